@@ -66,8 +66,12 @@ export class CommandLink {
     })
   }
 
-  /** Sends a command, and expects its reply. */
+  /** Sends a command, and expects its reply. While the link is down the reply is lost at once: it would take that of a later command. */
   ask(reply: Reply, ...args: readonly CommandArgument[]): void {
+    if (!this.link.isUp) {
+      reply.lost(false)
+      return
+    }
     this.link.send(...args)
     this.#missing.push(reply)
   }

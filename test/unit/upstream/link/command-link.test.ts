@@ -100,6 +100,19 @@ describe('A command link', () => {
     ])
   })
 
+  test('loses a command while it is down, and gives later replies to their own commands', () => {
+    const { network, link, told, reply, flush } = commandLink()
+    network.last.close()
+    link.ask(reply('early'), 'A')
+    network.turn.end()
+    network.clock.advance(200)
+    network.last.shakeHands()
+    link.ask(reply('later'), 'B')
+    flush()
+    network.last.receive(':1\r\n')
+    expect(told).toEqual(['down closed', 'early lost, not sent', 'later: 1'])
+  })
+
   test('is cut by a reply that nobody asked for', () => {
     const { network, told } = commandLink()
     network.last.receive(':1\r\n')
