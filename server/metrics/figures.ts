@@ -210,7 +210,7 @@ const DOWN_CAUSES: Readonly<Record<DownCause, 0>> = {
 }
 
 /** Causes of a gap, from 0 as well. */
-const GAP_CAUSES = { ...DOWN_CAUSES, moved: 0 }
+const GAP_CAUSES = { ...DOWN_CAUSES, moved: 0, bus: 0 }
 
 /** Reasons for which an entry of the shared log is not taken, from 0 as well. */
 const REJECTED_ENTRIES: Readonly<Record<RejectedEntry | 'replayed' | 'unknown', 0>> = {

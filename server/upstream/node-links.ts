@@ -16,6 +16,7 @@ import { nodeText, type Node } from './node.ts'
 import { MARK, Rinse } from './rinse.ts'
 import { Cover, Source } from './link/source.ts'
 import { SubscriberLink } from './link/subscriber-link.ts'
+import { PROBE, type BusWatch } from './topology/bus-watch.ts'
 import type { UpstreamLine } from './upstream-line.ts'
 
 /** Names that only gateways use begin so. */
@@ -80,6 +81,8 @@ export interface NodeHost {
   readonly misplaced: (source: Source, line: string, links: NodeLinks) => void
   /** It is asked each second whether the cluster is up. */
   readonly isCluster: boolean
+  /** Of a cluster. */
+  readonly bus?: BusWatch<NodeLinks>
   /** The place of the control plane, whose channels come before all other names. */
   readonly control: UpstreamLine | undefined
 }
@@ -288,6 +291,16 @@ export class NodeLinks {
     })
     this.#rinse = rinse
     if (this.#beaconSource.state === 'in') rinse.begin()
+  }
+
+  /** Sends a probe through each master, to come back on this subscriber link. */
+  probeBus(masters: Iterable<NodeLinks>): void {
+    const { bus } = this.#host
+    if (bus === undefined || this.#beaconSource.state !== 'in') return
+    for (const master of masters) {
+      if (master.command.link.isUp)
+        master.command.ask(UNHEARD, 'PUBLISH', this.#beaconName, bus.probe(master))
+    }
   }
 
   /** It waits for nothing any more: other links take the names. */
@@ -557,6 +570,7 @@ export class NodeLinks {
   }
 
   #commandDown(): void {
+    this.#host.bus?.broke(this)
     this.#askedMs = undefined
   }
 
@@ -629,6 +643,7 @@ export class NodeLinks {
   #ownCame(payload: ReadPayload): void {
     const text = payload.kept().toString('latin1')
     if (text.startsWith(MARK)) this.#rinse?.came(text)
+    else if (text.startsWith(PROBE)) this.#host.bus?.came(text)
     else this.#beaconCame(Number(text))
   }
 

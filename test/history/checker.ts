@@ -292,6 +292,9 @@ function checkLosses(
             channel.startsWith('channel ') && globs.matches(name, channel.slice(8)) ? [list] : [],
           )
         : [byChannel.get(`${space} ${name}`) ?? []]
+    const leavingMs = interval.leaving?.ms
+    const isLeftInFault =
+      leavingMs !== undefined && disturbed.overlap({ fromMs: leavingMs, toMs: leavingMs })
     const until = interval.left?.tick ?? Number.POSITIVE_INFINITY
     for (const message of lists.flatMap((list) => sentWithin(list, joined.tick, until))) {
       if (received.has(message)) continue
@@ -315,7 +318,10 @@ function checkLosses(
       }
       const isOfUpstream =
         session.place === NATIVE ||
-        (history.topology === 'cluster' && kind !== 'shard') ||
+        // Gateways watch the bus from masters only, and tell those who still hold the name when the loss is over.
+        (history.topology === 'cluster' &&
+          kind !== 'shard' &&
+          (message.place === NATIVE || isLeftInFault)) ||
         // An old master takes messages of its own clients, and says nothing of the new one.
         (history.topology === 'sentinel' && message.place === NATIVE)
       if (isOfUpstream && disturbed.overlap(time)) {

@@ -10,6 +10,7 @@ import type { Flight } from '../flight.ts'
 import { textOf, type DownCause, type NodeFacts } from '../link/link.ts'
 import { NodeLinks, NOT_PUBLISHED } from '../node-links.ts'
 import { isSameNode, nodeText, type Node } from '../node.ts'
+import { BusWatch } from './bus-watch.ts'
 import { SharedUpstream, type UpstreamParts } from './shared-upstream.ts'
 import { readRedirection } from '../link/redirection.ts'
 import { readSlots, SlotMap } from './slot-map.ts'
@@ -50,6 +51,7 @@ export class ClusterUpstream extends SharedUpstream {
   readonly #detours = new Map<number, Detour>()
   readonly #redirections = new WeakMap<Source, number>()
   readonly #id: string
+  readonly #bus = new BusWatch<NodeLinks>(this.parts.clock, (sinceMs) => this.#lostOnBus(sinceMs))
   #map = new SlotMap()
   #epoch = 0
   /** Answers in a row with an older epoch. */
@@ -219,6 +221,7 @@ export class ClusterUpstream extends SharedUpstream {
     const isLate = this.#askedMs !== undefined && nowMs - this.#askedMs > SCOUT_MS
     if (isLate || (!this.#scout.link.isUp && nowMs - sinceMs > SCOUT_MS)) this.#scoutElsewhere()
     else this.#refresh()
+    this.#home?.probeBus(this.#nodes.values())
     const { uncovered } = this.#map
     if (uncovered > 0 && this.#nodes.size > 0) {
       this.#problem = `upstream: ${uncovered} slots of the cluster have no owner`
@@ -305,6 +308,7 @@ export class ClusterUpstream extends SharedUpstream {
       if (masters.has(address)) continue
       this.#nodes.delete(address)
       links.stop()
+      this.#bus.remove(links)
     }
     for (const node of masters.values()) this.#nodeAt(node)
     this.control?.follow()
@@ -331,11 +335,13 @@ export class ClusterUpstream extends SharedUpstream {
         redirected: (flight, line, own) => this.#redirected(flight, line, own),
         misplaced: (source, line, own) => this.#misplaced(source, line, own),
         isCluster: true,
+        bus: this.#bus,
       }),
       ['shard'],
       this.#serial++,
     )
     this.#nodes.set(address, links)
+    this.#bus.add(links)
     links.connectTo(node)
     return links
   }
@@ -346,12 +352,23 @@ export class ClusterUpstream extends SharedUpstream {
     provenMs: number,
     lost: readonly Source[],
   ): void {
-    this.#beginGaps(cause, provenMs, lost)
+    // Its own beacon proves nothing of what was still on the bus.
+    const sinceMs = links === this.#home ? Math.min(provenMs, this.#bus.restart()) : provenMs
+    this.#beginGaps(cause, sinceMs, lost)
     this.#hurryUp()
     if (links !== this.#home) return
     this.#home = undefined
     // Any other node carries global names as well.
     this.#chooseHome()
+  }
+
+  /** Announces a gap that ends now for the global names in force. The others are within a gap already. */
+  #lostOnBus(sinceMs: number): void {
+    const affected = [...this.interest.sources()].filter(
+      ({ space, state, isNeeded }) => space !== 'shard' && state === 'in' && isNeeded,
+    )
+    this.#beginGaps('bus', sinceMs, affected)
+    for (const source of affected) this.gaps.settled(source)
   }
 
   /** Sources whose slot has moved without a word. */

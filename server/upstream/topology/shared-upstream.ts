@@ -201,7 +201,7 @@ export abstract class SharedUpstream implements Backplane {
   protected nodeHost(
     own: Pick<
       NodeHost,
-      'subscriberUp' | 'subscriberDown' | 'lost' | 'redirected' | 'misplaced' | 'isCluster'
+      'subscriberUp' | 'subscriberDown' | 'lost' | 'redirected' | 'misplaced' | 'isCluster' | 'bus'
     >,
   ): NodeHost {
     const { clock, registry } = this.parts

@@ -136,6 +136,19 @@ describe.skipIf(isMissing && process.env['CI'] !== 'true')('a cluster as upstrea
     await heard(holder, push(3, 'smessage', 'moving', 'after').toString())
   })
 
+  test('holders of global names are told of a gap whichever master may have died with their messages', async () => {
+    for (const { port } of await cluster.masters()) {
+      const holder = await webSocketTo(there)
+      holder.command('SUBSCRIBE', 'global')
+      await heard(holder, push(3, 'subscribe', 'global', 1).toString())
+      const node = await connectRaw(port)
+      open.onEnd(() => node.destroy())
+      node.command('CLIENT', 'KILL', 'TYPE', 'normal')
+      expect(await heard(holder, 'gap\r\n')).toContain('gap\r\n$6\r\nglobal\r\n')
+      await waitUntil('it is ready', async () => (await there.readiness()).isReady)
+    }
+  }, 60_000)
+
   test('a failover costs a gap and no restart', async () => {
     const [name = ''] = await oneForEachMaster(cluster)
     const holder = await webSocketTo(there)

@@ -433,18 +433,19 @@ describe('P3: losses', () => {
     expect(broken(given)).toEqual(['P3'])
   })
 
-  test('the bus of a cluster may lose what is published during a fault, but nothing else, and no shard message', () => {
-    const story = (ms: number, space: 'channel' | 'shard') => {
+  test('the bus of a cluster may silently lose what is published natively during a fault, but nothing else, and no shard message', () => {
+    const story = (ms: number, space: 'channel' | 'shard', place = 'upstream') => {
       const told = new Story('cluster')
       told.session('a').join('news', space)
       told.disturb(50).wait(ms)
-      told.answer(told.send('news', 'p', 'g1', space), 1)
+      told.answer(told.send('news', 'p', place, space), 1)
       return told
     }
     expect(broken(story(10, 'channel'))).toEqual([])
     expect(figures(story(10, 'channel')).lostUpstream).toBe(1)
     expect(broken(story(100, 'channel'))).toEqual(['P3'])
     expect(broken(story(10, 'shard'))).toEqual(['P3'])
+    expect(broken(story(10, 'channel', 'g1'))).toEqual(['P3'])
   })
 })
 
