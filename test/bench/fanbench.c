@@ -12,6 +12,7 @@
  * With --each every subscriber takes K channels instead of one, the same as the others or (--own 1) K of its own: for memory.
  * With --settle it waits S seconds before each look at the server's memory, so that a collector of garbage comes to its turn.
  * With sse subscribers are streams of events, and publishers WebSockets; with http publishers send requests over one connection each.
+ * With --paced 1 it keeps its connections, and runs once for each line of its input, which is the number of messages.
  * With --pid it also reads the server's CPU time (user+system) and peak memory: the figure that noise on a shared machine moves least.
  */
 #define _GNU_SOURCE
@@ -35,7 +36,7 @@ static enum proto P = RESP2;
 static int port = 6379, nsubs = 50, nchan = 1, payload = 32, depth = 16, npat = 0, npub = 1, each = 0, own = 0, settle = 0;
 static long messages = 100000;
 static double rate = 0, seconds = 5;
-static int serverpid = 0, events = 0;
+static int serverpid = 0, events = 0, paced = 0;
 static const char *path = "/ws", *token = NULL, *subproto = "resp3", *host = "127.0.0.1";
 
 static double now(void) { struct timespec t; clock_gettime(CLOCK_MONOTONIC, &t); return t.tv_sec + t.tv_nsec * 1e-9; }
@@ -70,13 +71,15 @@ static int dial(void) {
 }
 static void sendall(int fd, const char *b, size_t n) { while (n) { ssize_t w = write(fd, b, n); if (w < 0) { if (errno == EAGAIN) continue; die("write"); } b += w; n -= w; } }
 
-/* masked client frame; mask key zero keeps the payload readable and is legal on the wire */
+/* masked client frame; a key of zero would let a server skip the unmasking */
 static size_t wsframe(char *out, int opcode, const char *b, size_t n) {
   size_t h = 0; out[h++] = (char)(0x80 | opcode);
   if (n < 126) out[h++] = (char)(0x80 | n);
   else if (n < 65536) { out[h++] = (char)(0x80 | 126); out[h++] = n >> 8; out[h++] = n; }
   else { out[h++] = (char)(0x80 | 127); for (int i = 7; i >= 0; i--) out[h++] = (char)((uint64_t)n >> (8 * i)); }
-  memset(out + h, 0, 4); h += 4; memcpy(out + h, b, n); return h + n;
+  const char *key = "\x37\xfa\x21\x3d"; memcpy(out + h, key, 4); h += 4;
+  for (size_t i = 0; i < n; i++) out[h + i] = b[i] ^ key[i & 3];
+  return h + n;
 }
 static size_t command(char *out, int argc, const char **argv, const size_t *len) {
   char *b = out; if (P == WS) b = out + 16;
@@ -133,13 +136,14 @@ int main(int argc, char **argv) {
     else if (!strcmp(k, "--rate")) rate = atof(v); else if (!strcmp(k, "--seconds")) seconds = atof(v); else if (!strcmp(k, "--pid")) serverpid = atoi(v);
     else if (!strcmp(k, "--path")) path = v; else if (!strcmp(k, "--token")) token = v; else if (!strcmp(k, "--subproto")) subproto = v; else if (!strcmp(k, "--pattern")) npat = atoi(v);
     else if (!strcmp(k, "--publishers")) npub = atoi(v); else if (!strcmp(k, "--each")) each = atoi(v); else if (!strcmp(k, "--own")) own = atoi(v); else if (!strcmp(k, "--settle")) settle = atoi(v);
+    else if (!strcmp(k, "--paced")) paced = atoi(v);
     else { fprintf(stderr, "unknown %s\n", k); return 2; }
   }
   struct rlimit rl = { 1 << 20, 1 << 20 }; if (setrlimit(RLIMIT_NOFILE, &rl)) { getrlimit(RLIMIT_NOFILE, &rl); rl.rlim_cur = rl.rlim_max; setrlimit(RLIMIT_NOFILE, &rl); }
   if (payload < 24) payload = 24;
   int ep = epoll_create1(0); int *fds = calloc(nsubs, sizeof *fds); char chan[64];
   sleep(settle);
-  long rss0 = serverpid ? rss_of(serverpid, "VmRSS") : 0; double tc = now();
+  long rss0 = serverpid ? rss_of(serverpid, "VmRSS") : 0; double tc = now(), cpuc = cpu_of(serverpid);
   for (int i = 0; i < nsubs; i++) {
     fds[i] = dial(); if (!events && (P == WS || P == UWS || P == NATSWS)) handshake(fds[i]);
     if (P == RESP3) { char r[8192]; sendall(fds[i], "HELLO 3\r\n", 9); rxuntil(fds[i], "modules", r, sizeof r); }
@@ -154,13 +158,15 @@ int main(int argc, char **argv) {
     /* what a login pushes must not be taken for acknowledgements */
     if (P == WS) { char c[64], r[8192]; const char *a[1] = { "PING" }; size_t l[1] = { 4 }, n = command(c, 1, a, l); sendall(pubs[i].fd, c, n); rxuntil(pubs[i].fd, "PONG", r, sizeof r); }
   }
-  double tconn = now() - tc; usleep(300000); sleep(settle); long rss1 = serverpid ? rss_of(serverpid, "VmRSS") : 0;
+  double tconn = now() - tc, cpuconn = cpu_of(serverpid) - cpuc; usleep(300000); sleep(settle); long rss1 = serverpid ? rss_of(serverpid, "VmRSS") : 0;
   for (int i = 0; i < nsubs; i++) { fcntl(fds[i], F_SETFL, O_NONBLOCK); struct epoll_event e = { .events = EPOLLIN, .data.u64 = i }; epoll_ctl(ep, EPOLL_CTL_ADD, fds[i], &e); }
   for (int i = 0; i < npub; i++) { fcntl(pubs[i].fd, F_SETFL, O_NONBLOCK); struct epoll_event e = { .events = EPOLLIN, .data.u64 = (uint64_t)nsubs + i }; epoll_ctl(ep, EPOLL_CTL_ADD, pubs[i].fd, &e); }
 
   int acked = P == RESP2 || P == RESP3 || P == WS || P == HTTP; size_t head = P == HTTP ? 2048 : 256;
   char *body = malloc(payload + 1); memset(body, 'x', payload); size_t cap = (size_t)(payload + head) * (npub > 1 ? depth + 16 : depth > 4096 ? depth : 4096); for (int i = 0; i < npub; i++) pubs[i].obuf = malloc(cap);
   size_t bufsz = 1 << 20; char *mem = malloc(bufsz + 4), *rb = mem + 3; char (*carry)[3] = calloc(nsubs + npub, 3);
+next_run:
+  if (paced && scanf("%ld", &messages) != 1) return 0;
   uint64_t sent = 0, ack = 0, recv = 0; double cpu0 = serverpid ? cpu_of(serverpid) : 0, t0 = now(), tend = 0;
   /* per message: how many subscribers its channel has */
   int *per = calloc(nchan, sizeof *per); for (int i = 0; i < nsubs && !each; i++) per[i % nchan]++;
@@ -212,6 +218,9 @@ int main(int argc, char **argv) {
   double el = tend - t0, cpu = serverpid ? cpu_of(serverpid) - cpu0 : 0;
   printf("{\"proto\":%d,\"subs\":%d,\"channels\":%d,\"payload\":%d,\"pipeline\":%d,\"publishers\":%d,\"published\":%lu,\"deliveries\":%lu,\"seconds\":%.3f,\"publishes_per_s\":%.0f,\"deliveries_per_s\":%.0f,\"connect_s\":%.3f", P, nsubs, nchan, payload, depth, npub, sent, recv, el, sent / el, recv / el, tconn);
   if (serverpid) printf(",\"server_cpu_s\":%.4f,\"deliveries_per_cpu_s\":%.0f,\"rss_kb_before\":%ld,\"rss_kb_connected\":%ld,\"rss_kb_peak\":%ld,\"kb_per_connection\":%.2f,\"bytes_per_subscription\":%.0f", cpu, cpu > 0 ? recv / cpu : 0, rss0, rss1, rss_of(serverpid, "VmHWM"), nsubs ? (double)(rss1 - rss0) / nsubs : 0, each ? 1024.0 * (rss1 - rss0) / ((double)nsubs * each) : 0);
+  if (serverpid) printf(",\"connect_cpu_s\":%.4f", cpuconn);
   if (nlat) { qsort(lat, nlat, sizeof *lat, cmpd); printf(",\"latency_us\":{\"p50\":%.0f,\"p99\":%.0f,\"p999\":%.0f,\"max\":%.0f,\"n\":%zu}", lat[nlat / 2], lat[(size_t)(nlat * .99)], lat[(size_t)(nlat * .999)], lat[nlat - 1], nlat); }
-  printf("}\n"); return recv == expect ? 0 : 4;
+  printf("}\n"); fflush(stdout); free(per); free(lat);
+  if (paced && recv == expect) goto next_run;
+  return recv == expect ? 0 : 4;
 }

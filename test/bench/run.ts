@@ -1,22 +1,24 @@
 /**
  * Compares this server with others: one server at a time on one core, the load on another, in turns, several rounds.
  *
- * `npm run bench [-- --rounds N --only TEXT --skip TEXT --servers NAMES --against DIR --scale X --json FILE]`. Servers that are not
+ * `npm run bench [-- --rounds N --only TEXT --skip TEXT --servers NAMES --against DIR --scale X --slices N --json FILE]`. Servers that are not
  * installed are left out. `--only` takes several texts, separated by `|`, and `--servers` parts of their names, separated by
  * commas. With `--against` the other servers are the build in that directory, one commit against another, and Valkey.
  * `--scale 0.2` sends a fifth of the messages, for many short rounds. Quote ratios: they hold where absolute figures of a shared
  * machine do not.
+ *
+ * `--slices 20` compares throughput in pairs: all servers of a round stay up, and take 20 turns of a short load each. The speed of a
+ * shared machine drifts within seconds, so only neighbouring slices can show a difference of a few percent.
  */
-import { spawnSync } from 'node:child_process'
-import { mkdtempSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { freePort } from '../support/free-port.ts'
+import { paceLoad, runLoad, type LoadResult, type PacedLoad } from './load.ts'
+import { median, pairedRatio } from './statistics.ts'
 import { SCENARIOS, type Contender, type Measure, type Scenario } from './scenarios.ts'
 import {
-  benchToken,
   isInstalled,
-  LOAD_CPU,
   startBareNode,
   startGateway,
   startNats,
@@ -24,34 +26,6 @@ import {
   startRespcast,
   type BenchServer,
 } from './servers.ts'
-
-const PORTS = {
-  respcast: 7410,
-  http: 7480,
-  against: 7411,
-  againstHttp: 7481,
-  gateway: 7412,
-  gatewayHttp: 7482,
-  upstream: 7421,
-  valkey: 7420,
-  redis: 7430,
-  nats: 7440,
-  natsWs: 7441,
-  bare: 7450,
-}
-
-/** Output of the load generator. */
-interface LoadResult {
-  readonly published: number
-  readonly deliveries: number
-  readonly payload: number
-  readonly server_cpu_s: number
-  readonly connect_s: number
-  readonly subs: number
-  readonly kb_per_connection: number
-  readonly bytes_per_subscription: number
-  readonly latency_us?: { readonly p50: number; readonly p99: number; readonly p999: number }
-}
 
 /** Measures of which the smaller figure is the better one. */
 const LESS_IS_BETTER: readonly Measure[] = ['p99', 'memory', 'subscription memory']
@@ -69,40 +43,34 @@ const { values: options } = parseArgs({
     skip: { type: 'string', default: '' },
     against: { type: 'string', default: '' },
     scale: { type: 'string', default: '1' },
+    slices: { type: 'string', default: '0' },
     json: { type: 'string', default: '' },
     servers: { type: 'string', default: '' },
   },
 })
 
-function buildLoad(): string {
-  const binary = join(mkdtempSync(join(tmpdir(), 'fanbench-')), 'fanbench')
-  const source = join(import.meta.dirname, 'fanbench.c')
-  const { status, stderr } = spawnSync('cc', ['-O2', '-o', binary, source])
-  if (status !== 0) throw new Error(`cannot build the load generator: ${stderr.toString()}`)
-  return binary
-}
-
 async function startFor(contender: Contender): Promise<BenchServer> {
+  const [port, httpPort] = [await freePort(), await freePort()]
   switch (contender) {
     case 'respcast tcp':
     case 'respcast ws':
     case 'respcast sse':
     case 'respcast http':
-      return startRespcast(PORTS.respcast, PORTS.http, OWN_ROOT)
+      return startRespcast(port, httpPort, OWN_ROOT)
     case 'against tcp':
     case 'against ws':
-      return startRespcast(PORTS.against, PORTS.againstHttp, options.against)
+      return startRespcast(port, httpPort, options.against)
     case 'gateway tcp':
     case 'gateway ws':
-      return startGateway(PORTS.gateway, PORTS.gatewayHttp, OWN_ROOT, PORTS.upstream)
+      return startGateway(port, httpPort, OWN_ROOT, await freePort())
     case 'valkey':
-      return startRedis('valkey-server', PORTS.valkey)
+      return startRedis('valkey-server', port)
     case 'redis':
-      return startRedis('redis-server', PORTS.redis)
+      return startRedis('redis-server', port)
     case 'nats ws':
-      return startNats(PORTS.nats, PORTS.natsWs)
+      return startNats(port, httpPort)
     case 'bare node':
-      return startBareNode(PORTS.bare)
+      return startBareNode(port)
   }
 }
 
@@ -135,31 +103,9 @@ function isAvailable(contender: Contender): boolean {
   return program === undefined || isInstalled(program)
 }
 
-function runLoad(
-  binary: string,
-  contender: Contender,
-  server: BenchServer,
-  load: readonly string[],
-  token: string,
-): LoadResult | undefined {
-  const [, protocol = ''] = contender.split(' ')
-  const speaks =
-    contender === 'nats ws'
-      ? ['--proto', 'natsws', '--port', String(server.port)]
-      : ['ws', 'sse', 'http'].includes(protocol)
-        ? ['--proto', protocol, '--port', String(server.httpPort), '--token', token]
-        : ['--proto', 'resp3', '--port', String(server.port)]
-  const args = ['-c', LOAD_CPU, binary, ...speaks, '--pid', String(server.pid), ...load]
-  const { stdout, stderr } = spawnSync('taskset', args, { timeout: 120_000 })
-  const line = stdout.toString().trim()
-  if (line.startsWith('{')) return JSON.parse(line) as LoadResult
-  process.stderr.write(`  ${contender}: ${stderr.toString().trim() || 'no result'}\n`)
-  return undefined
-}
-
 /** The figure of one run; for CPU time the server's, in seconds. */
 function figureOf(result: LoadResult, kind: Measure): number {
-  const cpu = Math.max(result.server_cpu_s, 0.01)
+  const cpu = result.server_cpu_s
   switch (kind) {
     case 'deliveries':
       return result.deliveries / cpu
@@ -174,12 +120,17 @@ function figureOf(result: LoadResult, kind: Measure): number {
     case 'subscription memory':
       return result.bytes_per_subscription
     case 'connects':
-      return result.subs / result.connect_s
+      return result.subs / result.connect_cpu_s
   }
 }
 
 /** Brings the code to speed before a load that is measured; servers in C need none, and get the same. */
 const WARM_UP = ['--subs', '50', '--pipeline', '64', '--messages', '60000']
+
+function warmUp(contender: Contender, server: BenchServer): void {
+  if (contender !== 'bare node' && contender !== 'respcast http')
+    runLoad(contender, server, WARM_UP)
+}
 
 /** Measures of memory, taken on a server that has just been started. */
 const COLD: readonly Measure[] = ['memory', 'subscription memory']
@@ -192,12 +143,7 @@ function loadOf({ load, messages }: Scenario, contender: Contender): readonly st
   return [...load, '--messages', String(Math.ceil(count * Number(options.scale)))]
 }
 
-async function measure(
-  binary: string,
-  scenario: Scenario,
-  rounds: number,
-  token: string,
-): Promise<Figures> {
+async function measure(scenario: Scenario, rounds: number): Promise<Figures> {
   const figures: Figures = new Map()
   for (let round = 0; round < rounds; round++) {
     for (const contender of contendersOf(scenario)) {
@@ -206,12 +152,11 @@ async function measure(
       const load = loadOf(scenario, contender)
       try {
         if (!COLD.includes(scenario.measure)) {
-          if (contender !== 'bare node' && contender !== 'respcast http')
-            runLoad(binary, contender, server, WARM_UP, token)
+          warmUp(contender, server)
           // Figures are those of a server that has run under this load: compiling for it takes half a second of its core.
-          if (scenario.measure !== 'connects') runLoad(binary, contender, server, load, token)
+          if (scenario.measure !== 'connects') runLoad(contender, server, load)
         }
-        const result = runLoad(binary, contender, server, load, token)
+        const result = runLoad(contender, server, load)
         const known = figures.get(contender) ?? []
         figures.set(contender, result ? [...known, figureOf(result, scenario.measure)] : known)
       } finally {
@@ -222,9 +167,51 @@ async function measure(
   return figures
 }
 
-function median(values: readonly number[]): number {
-  const sorted = values.toSorted((a, b) => a - b)
-  return sorted[Math.floor(sorted.length / 2)] ?? Number.NaN
+const THROUGHPUT: readonly Measure[] = ['deliveries', 'publishes', 'bytes']
+
+/** A slice has this part of the messages of a load. */
+const SLICE_PART = 1 / 10
+
+/** Slices that run before any is measured, so that the code is compiled. */
+const UNMEASURED_SLICES = 15
+
+function isSliced({ measure: kind }: Scenario): boolean {
+  return Number(options.slices) > 0 && THROUGHPUT.includes(kind)
+}
+
+/** As {@link measure}, with one figure for each slice. Each round has new processes: the compiler treats no two alike. */
+async function measureSlices(scenario: Scenario, rounds: number): Promise<Figures> {
+  const contenders = contendersOf(scenario).filter(isAvailable)
+  const figures: Figures = new Map(contenders.map((contender) => [contender, []]))
+  for (let round = 0; round < rounds; round++) {
+    const running: {
+      contender: Contender
+      server: BenchServer
+      load: PacedLoad
+      messages: number
+    }[] = []
+    try {
+      for (const contender of contenders) {
+        const server = await startFor(contender)
+        warmUp(contender, server)
+        const args = loadOf(scenario, contender)
+        const messages = Math.ceil(Number(args.at(-1)) * SLICE_PART)
+        running.push({ contender, server, load: paceLoad(contender, server, args), messages })
+      }
+      for (let slice = -UNMEASURED_SLICES; slice < Number(options.slices); slice++) {
+        for (const { contender, load, messages } of running.reverse()) {
+          const result = await load.run(messages)
+          if (slice >= 0) figures.get(contender)?.push(figureOf(result, scenario.measure))
+        }
+      }
+    } finally {
+      for (const { server, load } of running) {
+        load.stop()
+        await server.stop()
+      }
+    }
+  }
+  return figures
 }
 
 /** The round that others disturbed least: noise of a shared machine only ever makes a figure worse. */
@@ -235,7 +222,7 @@ function best(values: readonly number[], kind: Measure): number {
 function format(value: number, kind: Measure): string {
   if (Number.isNaN(value)) return '-'
   if (kind === 'memory' || kind === 'p99') return value.toFixed(1)
-  if (kind === 'subscription memory') return value.toFixed(0)
+  if (kind === 'subscription memory' || kind === 'connects') return value.toFixed(0)
   if (kind === 'bytes') return `${(value / 1e6).toFixed(0)} MB`
   return value >= 1e6 ? `${(value / 1e6).toFixed(2)} M` : `${(value / 1e3).toFixed(0)} k`
 }
@@ -251,15 +238,16 @@ function row(scenario: Scenario, figures: Figures): string {
       contender === 'respcast tcp' ||
       figures.size === 1 ||
       (options.against !== '' && contender === 'respcast ws')
-    const ratio = isOwn ? '' : ` (ours ${ratioOf(median)}x, best rounds ${ratioOf(best)}x)`
+    const compared = isSliced(scenario)
+      ? pairedRatio(ownValues, values)
+      : `${ratioOf(median)}x, best rounds ${ratioOf(best)}x`
+    const ratio = isOwn ? '' : ` (ours ${compared})`
     return `${contender} ${format(value, scenario.measure)}${ratio}`
   })
   return `${scenario.name.padEnd(50)} ${cells.join('   ')}`
 }
 
 const rounds = Number(options.rounds)
-const binary = buildLoad()
-const token = await benchToken()
 const results: Record<string, Record<string, readonly number[]>> = {}
 process.stdout.write(
   'Medians, and ratios of medians and of best rounds; deliveries, publishes and bytes per second of the server’s CPU time; the load on another core.\n',
@@ -267,7 +255,7 @@ process.stdout.write(
 for (const scenario of SCENARIOS) {
   if (!options.only.split('|').some((text) => scenario.name.includes(text))) continue
   if (options.skip !== '' && scenario.name.includes(options.skip)) continue
-  const figures = await measure(binary, scenario, rounds, token)
+  const figures = await (isSliced(scenario) ? measureSlices : measure)(scenario, rounds)
   results[scenario.name] = Object.fromEntries(figures)
   process.stdout.write(`${row(scenario, figures)}\n`)
 }

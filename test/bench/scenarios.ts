@@ -81,13 +81,13 @@ export const SCENARIOS: readonly Scenario[] = [
   {
     name: 'no subscriber, pipeline 16',
     load: ['--subs', '0', '--pipeline', '16', '--messages', '800000'],
-    against: [...RESP, 'bare node'],
+    against: [...RESP, 'respcast ws', 'bare node'],
     measure: 'publishes',
   },
   {
     name: 'no subscriber, pipeline 256',
     load: ['--subs', '0', '--pipeline', '256', '--messages', '2000000'],
-    against: [...RESP, 'bare node'],
+    against: [...RESP, 'respcast ws', 'bare node'],
     measure: 'publishes',
   },
   {
@@ -158,7 +158,7 @@ export const SCENARIOS: readonly Scenario[] = [
     measure: 'publishes',
   },
   {
-    name: 'connects with a token per second',
+    name: 'connects with a token per CPU second',
     load: '--subs 5000 --pipeline 1 --messages 1'.split(' '),
     against: ['respcast ws'],
     measure: 'connects',

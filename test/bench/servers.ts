@@ -178,8 +178,8 @@ async function start(
     stop: () =>
       new Promise((resolve) => {
         child.once('exit', () => resolve())
-        // Without a drain: nobody is connected any more.
-        child.kill('SIGINT')
+        // It would drain if it had not noticed yet that the load has gone.
+        child.kill('SIGKILL')
       }),
   }
 }
