@@ -25,6 +25,9 @@ const SLACK_MS = 50
 /** An edit without an answer is in the log after so long, or never. */
 const LOST_MS = 10_000
 
+/** Deliveries after which revocations that are lifted by then are dropped: a long history has thousands. */
+const PRUNE_EVERY = 1_000
+
 /** Stands where the subject of a revocation would be. */
 const OF_CHANNELS = ''
 
@@ -258,7 +261,7 @@ function checkAcknowledged(
   const { orders } = control
   const lifts = liftsOf(orders)
   const edits = new Map<string, ControlOrder[]>()
-  for (const order of orders) {
+  for (const order of orders.toSorted((a, b) => a.sent.tick - b.sent.tick)) {
     const { kind, outcome } = order
     if (kind.type === 'role' && outcome.state !== 'none') add(edits, kind.role, order)
   }
@@ -271,32 +274,36 @@ function checkAcknowledged(
     if (kind.type === 'revoke-channel') add(revoked, OF_CHANNELS, order)
     if (kind.type === 'kill') add(kills, kind.sub, order)
   }
-  for (const delivery of deliveries) {
+  for (const [at, delivery] of deliveries
+    .toSorted((a, b) => a.event.tick - b.event.tick)
+    .entries()) {
     const { session, identity, event, message } = delivery
+    if (at % PRUNE_EVERY === 0) {
+      for (const [key, list] of revoked)
+        revoked.set(
+          key,
+          list.filter(({ label }) => !isLifted(lifts, label, event.tick)),
+        )
+    }
     const wanted = { kind: event.kind, name: event.name, channel: message.channel }
-    const lasting = [identity.sub, OF_CHANNELS].flatMap((key) => revoked.get(key) ?? [])
+    const lasting = (revoked.get(identity.sub) ?? []).concat(revoked.get(OF_CHANNELS) ?? [])
     for (const order of lasting) {
-      if (!denies(order.kind as RegisterValue, identity, wanted)) continue
       if (!isBinding(order, session.place, message)) continue
+      if (!denies(order.kind as RegisterValue, identity, wanted)) continue
       if (!isLifted(lifts, order.label, event.tick))
         report('C1', `${describe(delivery)}, sent after ${told(order)}`)
     }
     for (const order of kills.get(identity.sub) ?? []) {
       if (identity.openedMs > order.sent.ms - 10 * SLACK_MS) continue
-      if (isWithin(event.ms, control.forgetful)) continue
-      if (isBinding(order, session.place, message))
+      if (isBinding(order, session.place, message) && !isWithin(event.ms, control.forgetful))
         report('C1', `${describe(delivery)}, sent after ${told(order)}`)
     }
     const possible = edits.get(identity.role) ?? []
-    const last = possible.filter((order) => isBinding(order, session.place, message))
-    if (last.length === 0) continue
-    const newest: Moment = {
-      tick: Math.max(...last.map(({ sent }) => sent.tick)),
-      ms: Math.max(...last.map(({ sent }) => sent.ms)),
-    }
-    const current = possible.filter((order) => !isReplaced(order, newest, event))
+    const last = possible.findLast((order) => isBinding(order, session.place, message))
+    if (last === undefined) continue
+    const current = possible.filter((order) => !isReplaced(order, last.sent, event))
     if (current.every(({ kind }) => denies(kind as RegisterValue, identity, wanted)))
-      report('C1', `${describe(delivery)}, sent after ${told(last.at(-1) as ControlOrder)}`)
+      report('C1', `${describe(delivery)}, sent after ${told(last)}`)
   }
 }
 

@@ -22,7 +22,10 @@ const KILL_SLACK_MS = 500
 export class InForce {
   readonly #stamps = new Map<string, Stamp>()
   readonly #values = new Map<string, RegisterValue>()
-  readonly #kills: { readonly sub: string; readonly atMs: number }[] = []
+  /** Of each subject that was asked for, the values that may concern it: a long history revokes thousands of others. */
+  readonly #bySub = new Map<string, Map<string, RegisterValue>>()
+  /** The time of the latest, by subject. */
+  readonly #kills = new Map<string, number>()
 
   /** Takes an entry; registers that are older than what is known are left out. */
   apply({ registers, kill, atMs }: Commit): void {
@@ -36,13 +39,17 @@ export class InForce {
       this.#stamps.set(key, { version, uuid })
       if (value === undefined) this.#values.delete(key)
       else this.#values.set(key, value)
+      for (const [sub, values] of this.#bySub) {
+        if (value !== undefined && mayConcern(value, sub)) values.set(key, value)
+        else values.delete(key)
+      }
     }
-    if (kill !== undefined) this.#kills.push({ sub: kill, atMs })
+    if (kill !== undefined) this.#kills.set(kill, Math.max(atMs, this.#kills.get(kill) ?? atMs))
   }
 
   /** Kills were not kept. */
   forgetKills(): void {
-    this.#kills.length = 0
+    this.#kills.clear()
   }
 
   /**
@@ -54,15 +61,22 @@ export class InForce {
     wanted: Wanted,
     isLifted: (label: string) => boolean = () => false,
   ): string | undefined {
-    for (const [key, value] of this.#values) {
+    const { sub, openedMs } = identity
+    const values =
+      this.#bySub.get(sub) ??
+      new Map([...this.#values].filter(([, value]) => mayConcern(value, sub)))
+    this.#bySub.set(sub, values)
+    for (const [key, value] of values) {
       if (!denies(value, identity, wanted)) continue
       if (!('label' in value) || !isLifted(value.label)) return key
     }
-    const kill = this.#kills.find(
-      ({ sub, atMs }) => sub === identity.sub && identity.openedMs < atMs - KILL_SLACK_MS,
-    )
-    return kill && `kill of ${kill.sub} at ${kill.atMs}`
+    const killedMs = this.#kills.get(sub) ?? Number.NEGATIVE_INFINITY
+    return openedMs < killedMs - KILL_SLACK_MS ? `kill of ${sub} at ${killedMs}` : undefined
   }
+}
+
+function mayConcern(value: RegisterValue, sub: string): boolean {
+  return value.type !== 'revoke-sub' || value.sub === sub
 }
 
 /** Reports whether a revocation or a role takes a message from a session. */
