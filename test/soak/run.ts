@@ -1,7 +1,7 @@
 /**
  * Attacks a server with a heap of 256 MB in every way that is known, while honest clients publish and count.
  *
- * `npm run soak [-- --seconds 60 --floods 6 --seed 1 --only TEXT]`, after `npm run build:server`. Exits with 1 if the server ends, if an
+ * `npm run soak [-- --seconds 60 --floods 6 --seed 1 --calm SECONDS --only TEXT]`, after `npm run build:server`. Exits with 1 if the server ends, if an
  * honest client misses a message, is closed or waits too long for a PING, or if the server keeps memory.
  */
 import { parseArgs } from 'node:util'
@@ -41,6 +41,8 @@ function faultsOf({
   const { afterFloods } = megabytes
   const half = afterFloods[Math.ceil(afterFloods.length / 2) - 1] ?? 0
   if ((afterFloods.at(-1) ?? 0) > half * GROWTH) faults.push('each flood makes the process larger')
+  if (megabytes.inCalm.length > 0 && Math.min(...megabytes.inCalm) > megabytes.before * GROWTH)
+    faults.push('resident memory does not come back')
   return faults
 }
 
@@ -49,6 +51,7 @@ const { values } = parseArgs({
     seconds: { type: 'string', default: '60' },
     floods: { type: 'string', default: '6' },
     seed: { type: 'string', default: '1' },
+    calm: { type: 'string', default: '0' },
     only: { type: 'string', default: '' },
   },
 })
@@ -58,6 +61,7 @@ const report = await soak({
   floods: Number(values.floods),
   seed: Number(values.seed),
   restSeconds: 3,
+  calmSeconds: Number(values.calm),
   only: values.only,
   seats,
 })
@@ -83,6 +87,8 @@ console.log(
 console.log(
   `resident: ${megabytes.before} MB before, ${megabytes.most} MB at most, ${megabytes.afterFloods.join(', ')} MB after the floods`,
 )
+if (megabytes.inCalm.length > 0)
+  console.log(`then, every ten seconds: ${megabytes.inCalm.join(', ')} MB`)
 console.log(
   `in use after a collection: ${usedMegabytes.before.toFixed(1)} MB before, ${usedMegabytes.after.toFixed(1)} MB afterwards`,
 )

@@ -24,6 +24,8 @@ export interface SoakOptions {
   readonly seed: number
   /** Between two floods. */
   readonly restSeconds: number
+  /** After the last flood, with the honest clients going on; none by default. */
+  readonly calmSeconds?: number
   /** Only attacks whose names contain it. */
   readonly only?: string
   /** All processors for everybody by default. */
@@ -66,6 +68,8 @@ export interface SoakReport {
     readonly before: number
     readonly most: number
     readonly afterFloods: readonly number[]
+    /** Every ten seconds of the calm. */
+    readonly inCalm: readonly number[]
   }
   /** Heap and buffers in use after a full collection, in MB: before the attacks, and once they are over. */
   readonly usedMegabytes: { readonly before: number; readonly after: number }
@@ -106,6 +110,11 @@ export async function soak(options: SoakOptions): Promise<SoakReport> {
       await wait(restSeconds * 1000)
       afterFloods.push(residentMegabytes(server))
     }
+    const inCalm: number[] = []
+    while (inCalm.length * 10 < (options.calmSeconds ?? 0)) {
+      await wait(10_000)
+      inCalm.push(residentMegabytes(server))
+    }
     await honest.finish()
     clearInterval(watch)
     const { turnMs, usedBytes, told = [] } = await probe(server, 'last')
@@ -122,7 +131,7 @@ export async function soak(options: SoakOptions): Promise<SoakReport> {
       ownPing: percentiles(pings.map(({ ownMs }) => ownMs)),
       longestTurnMs: turnMs,
       longTurns: told,
-      megabytes: { before, most, afterFloods },
+      megabytes: { before, most, afterFloods, inCalm },
       usedMegabytes: { before: usedBefore / MEGABYTE, after: usedBytes / MEGABYTE },
       logLinesPerSecond: Math.round(lines / seconds),
     }
