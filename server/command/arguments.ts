@@ -81,8 +81,8 @@ export class InnerRequest implements Request {
     return this.#request.name(index + this.#from)
   }
 
-  equals(index: number, text: string): boolean {
-    return this.#request.equals(index + this.#from, text)
+  equals(index: number, bytes: Buffer): boolean {
+    return this.#request.equals(index + this.#from, bytes)
   }
 
   length(index: number): number {

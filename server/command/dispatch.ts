@@ -114,8 +114,13 @@ export class Dispatcher {
   /** The completion of a {@link Deferred} runs within the event that brings it; its client goes on after that event. */
   #settle(client: Client, waiting: Later<Completion> | undefined): Promise<void> | undefined {
     this.#finish(client, waiting !== undefined)
+    return waiting && this.#completeLater(client, waiting)
+  }
+
+  /** Apart from its caller, as {@link #countLater} is: a function that contains a closure allocates its scope at every call. */
+  #completeLater(client: Client, waiting: Later<Completion>): Promise<void> {
     if (!(waiting instanceof Deferred)) {
-      return waiting?.then((completion) => this.#complete(client, completion))
+      return waiting.then((completion) => this.#complete(client, completion))
     }
     return new Promise((resolve, reject) => {
       waiting.whenSettled((completion) => {
@@ -190,7 +195,7 @@ export class Dispatcher {
   #dispatch(client: Client, request: Request): Later<Completion> | undefined {
     const { login, pause, table } = this.#services
     const command = table.find(request)
-    client.lastCommand = command?.spec.name ?? ''
+    client.lastCommand = command?.name ?? ''
     if (client.inFlight !== undefined && client.inFlight.count > 0) {
       const answers = untilAnswered(client.inFlight, command, request)
       if (answers) return this.#hold(client, request, answers)
@@ -240,9 +245,9 @@ export class Dispatcher {
 
   #refusal(client: Client, command: Command, request: Request): Refusal | undefined {
     const { spec } = command
-    if (!command.accepts(request.count) || spec.handler === undefined)
+    if (!command.accepts(request.count) || command.handler === undefined)
       return { text: wrongArity(spec.name) }
-    if (spec.forbidden !== undefined) return spec.forbidden
+    if (command.forbidden !== undefined) return command.forbidden
     if (client.transaction && command.noMulti) {
       return NOT_IN_MULTI
     }
@@ -342,14 +347,12 @@ export class Dispatcher {
     let waiting: void | Later<Completion> = undefined
     this.#context.command = command
     try {
-      waiting = command.spec.handler?.(this.#context, request)
+      waiting = command.handler?.(this.#context, request)
       this.#note(client, command, request)
     } catch (error) {
       this.#answerFault(error, mark)
     }
-    if (waiting) {
-      return afterwards(waiting, (completion) => this.#countedAtEnd(command, completion))
-    }
+    if (waiting) return this.#countLater(command, waiting)
     this.#count(command)
     return undefined
   }
@@ -365,12 +368,12 @@ export class Dispatcher {
     this.#chargedErrors = errors
   }
 
-  #countedAtEnd(command: Command, completion: Completion): Completion {
-    return (context) => {
-      const waiting = completion(context)
-      if (waiting) return afterwards(waiting, (next) => this.#countedAtEnd(command, next))
+  #countLater(command: Command, waiting: Later<Completion>): Later<Completion> {
+    return afterwards(waiting, (completion): Completion => (context) => {
+      const next = completion(context)
+      if (next) return this.#countLater(command, next)
       this.#count(command)
-    }
+    })
   }
 
   /**
@@ -485,10 +488,8 @@ function isExec({ spec }: Command): boolean {
 
 /** Reports whether a command, or the transaction that it runs, publishes now. */
 function publishes(command: Command, transaction: Transaction | undefined): boolean {
-  if (transaction === undefined) return command.spec.publishes !== undefined
-  return (
-    isExec(command) && transaction.queue.some((one) => one.command.spec.publishes !== undefined)
-  )
+  if (transaction === undefined) return command.publishes
+  return isExec(command) && transaction.queue.some((one) => one.command.publishes)
 }
 
 /**
@@ -502,7 +503,7 @@ function untilAnswered(
   command: Command | undefined,
   request: Request,
 ): Promise<void> | undefined {
-  if (command?.spec.publishes === undefined) return inFlight.none()
+  if (command?.publishes !== true) return inFlight.none()
   const bytes = command.accepts(request.count) ? request.length(2) : 0
   return inFlight.isFull(bytes) ? inFlight.room(bytes) : undefined
 }

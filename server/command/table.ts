@@ -11,6 +11,13 @@ const LONGEST_NAME = 1_024
 /** A command in the table, with its statistics. */
 export class Command {
   readonly spec: CommandSpec
+  // Copies of the fields that every request reads. Specs have dozens of shapes, so that the runtime looks each field up by name once
+  // a server has seen five commands.
+  readonly name: string
+  readonly arity: number
+  readonly handler: CommandSpec['handler']
+  readonly forbidden: CommandSpec['forbidden']
+  readonly publishes: boolean
   readonly acl: CatalogEntry
   readonly container: Command | undefined
   readonly subcommands = new Map<string, Command>()
@@ -32,6 +39,11 @@ export class Command {
 
   constructor(spec: CommandSpec, acl: CatalogEntry, container: Command | undefined) {
     this.spec = spec
+    this.name = spec.name
+    this.arity = spec.arity
+    this.handler = spec.handler
+    this.forbidden = spec.forbidden
+    this.publishes = spec.publishes !== undefined
     this.acl = acl
     this.container = container
     this.noAuth = spec.flags.includes('no_auth')
@@ -57,7 +69,7 @@ export class Command {
 
   /** Reports whether the arity allows `count` arguments, the name included. */
   accepts(count: number): boolean {
-    const { arity } = this.spec
+    const { arity } = this
     return arity >= 0 ? count === arity : count >= -arity
   }
 
@@ -69,15 +81,20 @@ export class Command {
   }
 }
 
+/** The name of a top-level command as a client wrote it. */
+interface Spelling {
+  readonly bytes: Buffer
+  readonly command: Command
+}
+
 /** All commands of this server, by name. */
 export class CommandTable {
   /** Commands that ACL rules can name: these, and those of Redis that this server lacks. */
   readonly catalog: CommandCatalog
   readonly #byName = new Map<string, Command>()
-  readonly #bySpelling = new Map<string, Command>()
+  readonly #bySpelling = new Map<string, Spelling>()
   /** The last command found that has no subcommands, and how it was spelled. */
-  #last: Command | undefined
-  #lastSpelling = ''
+  #last: Spelling | undefined
 
   /**
    * @param specs Containers before their subcommands.
@@ -133,14 +150,13 @@ export class CommandTable {
   find(request: Request, at = 0): Command | undefined {
     // Mostly a request names the same command as the one before it: then no name has to be decoded.
     const last = this.#last
-    if (last && request.equals(at, this.#lastSpelling)) return last
+    if (last && request.equals(at, last.bytes)) return last.command
     if (request.length(at) > LONGEST_NAME) return undefined
-    const name = request.text(at)
-    const command = this.#spelled(name)
-    if (!command) return undefined
+    const spelling = this.#spelled(request.text(at))
+    if (!spelling) return undefined
+    const { command } = spelling
     if (command.subcommands.size === 0) {
-      this.#last = command
-      this.#lastSpelling = name
+      this.#last = spelling
       return command
     }
     if (request.count < at + 2) return command
@@ -151,7 +167,7 @@ export class CommandTable {
   /** Reports whether the first word of a request is a container. (`client|id` is a name in rules, but not on the wire.) */
   namesContainer(request: Request): boolean {
     if (request.length(0) > LONGEST_NAME) return false
-    const command = this.#spelled(request.text(0))
+    const command = this.#spelled(request.text(0))?.command
     return command !== undefined && command.subcommands.size > 0
   }
 
@@ -162,11 +178,14 @@ export class CommandTable {
     if (to !== '') this.#byName.set(to, command)
   }
 
-  #spelled(name: string): Command | undefined {
+  #spelled(name: string): Spelling | undefined {
     const known = this.#bySpelling.get(name)
     if (known) return known
     const command = this.#byName.get(name.toLowerCase())
-    if (command && this.#bySpelling.size < CACHED_SPELLINGS) this.#bySpelling.set(name, command)
-    return command
+    if (!command) return undefined
+    // Not from the pool, of which each spelling would keep 8 kB.
+    const spelling = { bytes: Buffer.alloc(name.length, name, 'latin1'), command }
+    if (this.#bySpelling.size < CACHED_SPELLINGS) this.#bySpelling.set(name, spelling)
+    return spelling
   }
 }

@@ -59,8 +59,13 @@ export class OutputQueue {
   /** Puts whole frames `buffer[start, end)` at the end. */
   append(buffer: Buffer, start: number, end: number): void {
     if (start === end) return
-    this.closeTail()
     this.#closedBytes += end - start
+    // The next reply of a pipeline.
+    if (this.#source === buffer && this.#end === start && this.#rest === undefined) {
+      this.#end = end
+      return
+    }
+    this.closeTail()
     this.#push(buffer, start, end)
   }
 

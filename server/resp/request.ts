@@ -13,8 +13,8 @@ export interface Request {
   text(index: number): string
   /** As {@link text}, for names that recur: mostly returns an existing string. */
   name(index: number): string
-  /** Reports whether argument `index` has just these bytes (byte string). */
-  equals(index: number, text: string): boolean
+  /** Reports whether argument `index` has just these bytes. */
+  equals(index: number, bytes: Buffer): boolean
   /** Length of argument `index` in bytes. */
   length(index: number): number
   /** Copies argument `index` to `target`, from `at` on; cheaper than by way of {@link bytes}. */
@@ -54,8 +54,8 @@ export class ArgumentList implements Request {
     return this.text(index)
   }
 
-  equals(index: number, text: string): boolean {
-    return this.length(index) === text.length && this.text(index) === text
+  equals(index: number, bytes: Buffer): boolean {
+    return this.bytes(index).equals(bytes)
   }
 
   length(index: number): number {
@@ -89,6 +89,9 @@ const PLACES = 512
  */
 export class RecentNames {
   readonly #names: string[] = Array<string>(PLACES).fill('')
+  /** The same names as bytes, which compare faster than the characters of a string. */
+  readonly #bytes = new Uint8Array(PLACES * LONGEST_NAME_BYTES)
+  readonly #lengths = new Uint8Array(PLACES)
 
   /** The byte string of `buffer[start, end)`. */
   of(buffer: Buffer, start: number, end: number): string {
@@ -98,19 +101,15 @@ export class RecentNames {
     const place =
       ((buffer[end - 1] as number) * 31 + (buffer[end - 2] as number) * 7 + length * 3) &
       (PLACES - 1)
-    const known = this.#names[place] as string
-    if (known.length === length && isAt(known, buffer, start)) return known
-    const name = buffer.toString('latin1', start, end)
-    this.#names[place] = name
-    return name
+    const bytes = this.#bytes
+    const at = place * LONGEST_NAME_BYTES
+    let same = 0
+    while (same < length && bytes[at + same] === buffer[start + same]) same++
+    if (same === length && this.#lengths[place] === length) return this.#names[place] as string
+    for (; same < length; same++) bytes[at + same] = buffer[start + same] as number
+    this.#lengths[place] = length
+    return (this.#names[place] = buffer.toString('latin1', start, end))
   }
-}
-
-function isAt(name: string, buffer: Buffer, start: number): boolean {
-  for (let i = name.length - 1; i >= 0; i--) {
-    if (buffer[start + i] !== name.charCodeAt(i)) return false
-  }
-  return true
 }
 
 /** Up to so many bytes a loop is cheaper than the call into the runtime (Node 20.20: 50 ns against 63 ns). */
@@ -162,11 +161,12 @@ export class ArgumentPositions implements Request {
     )
   }
 
-  equals(index: number, text: string): boolean {
+  equals(index: number, bytes: Buffer): boolean {
     const buffer = this.#buffers[index] as Buffer
     const start = this.#starts[index] as number
-    if ((this.#ends[index] as number) - start !== text.length) return false
-    for (let i = 0; i < text.length; i++) if (buffer[start + i] !== text.charCodeAt(i)) return false
+    const { length } = bytes
+    if ((this.#ends[index] as number) - start !== length) return false
+    for (let i = 0; i < length; i++) if (buffer[start + i] !== bytes[i]) return false
     return true
   }
 

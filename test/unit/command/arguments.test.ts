@@ -70,7 +70,11 @@ describe('A request within a request', () => {
 
   test('has the arguments from its position on', () => {
     expect(textsFrom(inner, 0)).toEqual(['ping', 'xy'])
-    expect([inner.count, inner.length(1), inner.equals(0, 'ping')]).toEqual([2, 2, true])
+    expect([inner.count, inner.length(1), inner.equals(0, Buffer.from('ping'))]).toEqual([
+      2,
+      2,
+      true,
+    ])
     expect(inner.bytes(1)).toEqual(Buffer.from('xy'))
     expect(inner.kept(1)).toEqual(Buffer.from('xy'))
     const target = Buffer.from('....')
