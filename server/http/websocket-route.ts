@@ -5,10 +5,11 @@ import type { WebSocket } from 'ws'
 import { RESP3_SUBPROTOCOL } from '../../shared/subprotocol.ts'
 import { hostAndPort, LocalAddress, trustOf } from '../addresses.ts'
 import type { KeepAlive } from '../transport/keep-alive.ts'
-import { forgetAddresses } from '../transport/raw-socket.ts'
+import { forgetAddresses, SharedReadBuffer } from '../transport/raw-socket.ts'
 import { connectWebSocket } from '../transport/reception.ts'
 import {
   CompressingSink,
+  DirectInput,
   ServedWebSocket,
   serveWebSocket,
   WebSocketSink,
@@ -45,6 +46,7 @@ interface WebSocketRoute extends Entrance {
 
 interface OpenRoute extends WebSocketRoute {
   readonly local: LocalAddress
+  readonly input: SharedReadBuffer
 }
 
 /** Most fragments of one message, and most chunks in which it arrives: many small ones would cost memory (CVE-2026-48779). */
@@ -74,7 +76,7 @@ export async function openWebSocketRoute(
   app: FastifyInstance,
   options: WebSocketRoute,
 ): Promise<void> {
-  const route: OpenRoute = { ...options, local: new LocalAddress() }
+  const route: OpenRoute = { ...options, local: new LocalAddress(), input: new SharedReadBuffer() }
   const { core, path } = route
   const { config } = core
   await app.register(fastifyWebsocket, {
@@ -289,8 +291,16 @@ function accept(
   const { socket } = request.raw
   const ip = peerAddress(request)
   route.waiting?.release(socket)
-  const Transport = core.config.boolean('ws-permessage-deflate') ? CompressingSink : WebSocketSink
+  const compresses = core.config.boolean('ws-permessage-deflate')
+  const Transport = compresses ? CompressingSink : WebSocketSink
   const sink = new Transport(webSocket, socket)
+  // Before the login pauses it: a stream that is paused goes on reading.
+  if (!compresses) {
+    route.input.divert(
+      socket,
+      new DirectInput(webSocket, socket, core.config.memory('ws-max-payload')),
+    )
+  }
   const connection = connectWebSocket(
     core,
     {

@@ -111,6 +111,10 @@ export class Connection {
     if (isText) this.#parser.feedText(chunk)
     else this.#parser.feed(chunk)
     if (!this.client.isWaiting) this.#process()
+    this.#afterInput()
+  }
+
+  #afterInput(): void {
     if (this.client.closed) return
     // What has come may hold no whole command.
     if (this.#rates && !this.client.isWaiting) this.#throttle(this.client.lastHeardMs)
@@ -122,16 +126,20 @@ export class Connection {
   /**
    * Takes bytes from the peer, cut anywhere, that may be overwritten as soon as this returns. They are all that can be read
    * from it now, so it is answered at once.
+   *
+   * @param isLast Of this turn of the event loop: its budget is renewed now, which saves a callback at the end of the turn.
    */
-  receiveLent(chunk: Buffer): void {
+  receiveLent(chunk: Buffer, isLast = false): void {
     if (!this.#admits(chunk)) return
+    if (this.client.isWebSocket) this.#saveIfLate()
     const { flusher } = this.#host
     flusher.hold()
     try {
       this.#parser.lend(chunk)
       if (!this.client.isWaiting) this.#process()
       this.#parser.keep(this.client.isWaiting && !this.#hasYielded)
-      if (!this.client.closed) this.#settle()
+      if (isLast && !this.client.isWaiting) this.client.work = 0
+      this.#afterInput()
     } finally {
       flusher.answer(this.client.lastHeardMs)
     }

@@ -23,7 +23,7 @@ interface Handle {
 }
 
 /** A socket that reads into a buffer that it is given. Its constructor makes the fields, empty. */
-type RawSocket = Socket & { reader?: ByteReader } & Record<symbol, Uint8Array | OnRead | null>
+type RawSocket = Socket & { reader?: LentReader } & Record<symbol, Uint8Array | OnRead | null>
 
 /** Called with the number of bytes that are in the buffer. */
 type OnRead = (this: RawSocket, bytes: number) => boolean
@@ -105,13 +105,19 @@ export function ignoreRequests(socket: Socket & HttpSocket): void {
 export interface ByteReader {
   /** Takes bytes that stay as they are. */
   receive(chunk: Buffer): void
-  /** Takes bytes that are overwritten as soon as it returns. */
-  receiveLent(chunk: Buffer): void
+  /**
+   * Takes bytes that are overwritten as soon as it returns.
+   *
+   * @param isLast The socket is not read again before the others have had their turn.
+   */
+  receiveLent(chunk: Buffer, isLast?: boolean): void
   /** Nothing more will come. */
   peerEnded(): void
   /** The socket is gone. */
   peerClosed(): void
 }
+
+type LentReader = Pick<ByteReader, 'receiveLent'>
 
 /** A socket, and the function that starts reading from it. Called again, it has another reader go on. */
 export interface ReadableSocket {
@@ -129,7 +135,8 @@ export class SharedReadBuffer {
   constructor() {
     const partOf = (length: number): Buffer => this.#partOf(length)
     this.#onRead = function (length) {
-      this.reader?.receiveLent(partOf(length))
+      // The runtime reads on only while reads fill the buffer.
+      this.reader?.receiveLent(partOf(length), length < READ_BUFFER_BYTES)
       return true
     }
   }
@@ -143,16 +150,8 @@ export class SharedReadBuffer {
    * @param isRaw False: read it as a stream in any case.
    */
   readInto(accepted: Socket, isRaw = IS_CAPABLE): ReadableSocket {
-    const { _handle: handle }: Socket & Handled = accepted
-    if (!isRaw || ON_READ === undefined || typeof handle?.useUserBuffer !== 'function') {
-      return readAsStream(accepted)
-    }
-    // What the constructor does with the option `onread`, which a server cannot hand to it. Another socket for the same handle, made
-    // with that option, took 2.3 kB more for each connection.
+    if (!isRaw || !this.#lendTo(accepted)) return readAsStream(accepted)
     const socket = accepted as RawSocket
-    socket[ON_READ.buffer] = this.#bytes
-    socket[ON_READ.callback] = this.#onRead
-    handle.useUserBuffer(this.#bytes)
     return {
       socket,
       start: (reader) => {
@@ -163,6 +162,32 @@ export class SharedReadBuffer {
         socket.read(0)
       },
     }
+  }
+
+  /**
+   * Gives the further bytes of an upgraded socket to `reader` instead of its stream, which still reports their end.
+   *
+   * @returns False if it stays a stream: it has TLS, or its stream holds bytes already.
+   */
+  divert(upgraded: Socket, reader: LentReader): boolean {
+    if (!IS_CAPABLE || upgraded instanceof TLSSocket || upgraded.readableLength > 0) return false
+    if (!this.#lendTo(upgraded)) return false
+    ;(upgraded as RawSocket).reader = reader
+    return true
+  }
+
+  /**
+   * Does what the constructor of a socket does with the option `onread`, which a server cannot hand to it. Another socket for the same
+   * handle, made with that option, took 2.3 kB more for each connection.
+   */
+  #lendTo(accepted: Socket): boolean {
+    const { _handle: handle }: Socket & Handled = accepted
+    if (ON_READ === undefined || typeof handle?.useUserBuffer !== 'function') return false
+    const socket = accepted as RawSocket
+    socket[ON_READ.buffer] = this.#bytes
+    socket[ON_READ.callback] = this.#onRead
+    handle.useUserBuffer(this.#bytes)
+    return true
   }
 
   #partOf(length: number): Buffer {

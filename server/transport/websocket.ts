@@ -1,8 +1,10 @@
 import type { Socket } from 'node:net'
+import type { Writable } from 'node:stream'
 import { WebSocket, type RawData } from 'ws'
 import { CLOSES } from '../client/close.ts'
 import type { WebSocketClose } from '../delivery/sink.ts'
 import type { Connection } from './connection.ts'
+import { FrameReader, type FrameReceiver } from './frame-reader.ts'
 import type { KeepAlive, Pingable } from './keep-alive.ts'
 import { SocketSink } from './raw-socket.ts'
 
@@ -92,6 +94,8 @@ interface Linked {
 /** A WebSocket with its link, so that listeners need not be made for each. */
 export class ServedWebSocket extends WebSocket implements Linked {
   link: WebSocketLink | undefined
+  /** The parser of ws. It knows of a bad frame a tick before the WebSocket does. */
+  declare readonly _receiver: Writable | undefined
 }
 
 /**
@@ -107,6 +111,42 @@ export function serveWebSocket(
   webSocket.on('message', onMessage).on('pong', onControl).on('ping', onControl)
   webSocket.on('error', onError).on('close', onClose)
   host.keepAlive.add(webSocket.link)
+}
+
+/**
+ * Reads the socket of a WebSocket without compression, and takes plain binary messages of a client that has logged in past ws. Its
+ * streams allocate for each read and each message: twice the CPU time for a pipeline of 256 PUBLISH (Node 20.20).
+ */
+export class DirectInput implements FrameReceiver {
+  readonly #webSocket: ServedWebSocket
+  readonly #socket: Socket
+  readonly #maxPayload: number
+  readonly #frames = new FrameReader(this)
+
+  /** @param maxPayload The limit that ws has for it, in bytes. */
+  constructor(webSocket: ServedWebSocket, socket: Socket, maxPayload: number) {
+    this.#webSocket = webSocket
+    this.#socket = socket
+    this.#maxPayload = maxPayload
+  }
+
+  receiveLent(chunk: Buffer): void {
+    this.#frames.read(chunk)
+  }
+
+  get directBytes(): number {
+    const { readyState, link, _receiver: parser } = this.#webSocket
+    const isSound = readyState === WebSocket.OPEN && parser?.errored === null
+    return isSound && link?.isLoggedIn === true ? this.#maxPayload : -1
+  }
+
+  receivePayloads(payloads: Buffer): void {
+    this.#webSocket.link?.receivedLent(payloads)
+  }
+
+  receiveFrames(frames: Buffer): void {
+    this.#socket.emit('data', frames)
+  }
 }
 
 function onMessage(this: WebSocket & Linked, data: RawData, isBinary: boolean): void {
@@ -163,6 +203,17 @@ class WebSocketLink implements Pingable {
   received(message: Buffer, isText: boolean): void {
     this.#heard()
     this.#connection.receive(message, isText)
+  }
+
+  /** Limits before the login count message by message. */
+  get isLoggedIn(): boolean {
+    return this.#connection.client.authenticated
+  }
+
+  /** Takes the payloads of binary messages, which are overwritten as soon as it returns. */
+  receivedLent(payloads: Buffer): void {
+    this.#heard()
+    this.#connection.receiveLent(payloads)
   }
 
   /**

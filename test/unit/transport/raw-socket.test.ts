@@ -1,3 +1,6 @@
+import { once } from 'node:events'
+import { createServer as createHttpServer, type IncomingMessage } from 'node:http'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net'
 import { afterEach, describe, expect, test } from 'vitest'
 import {
@@ -254,5 +257,38 @@ describe('An accepted socket', () => {
     forgetAddresses(socket)
     socket.destroy()
     expect([socket.remoteAddress, socket.localPort]).toEqual([undefined, undefined])
+  })
+})
+
+describe('An upgraded socket', () => {
+  /** Both ends of a connection, in the turn of its upgrade. */
+  async function upgraded(): Promise<{ peer: Socket; socket: Socket }> {
+    const server = createHttpServer().listen(0, '127.0.0.1')
+    await once(server, 'listening')
+    const peer = connect((server.address() as AddressInfo).port, '127.0.0.1')
+    peer.write('GET / HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n')
+    const [{ socket }] = (await once(server, 'upgrade')) as [IncomingMessage]
+    opened.push(server, peer, socket)
+    return { peer, socket }
+  }
+
+  test('that is diverted is not read while it is paused, and its stream reports the end', async () => {
+    const { peer, socket } = await upgraded()
+    const recorder = new Recorder()
+    socket.on('data', () => expect.unreachable()).on('end', () => recorder.peerEnded())
+    expect(new SharedReadBuffer().divert(socket, recorder)).toBe(true)
+    socket.pause()
+    await new Promise<void>((resolve) => peer.end('frames', resolve))
+    for (let turn = 0; turn < 10; turn++) await nextTurn()
+    expect(recorder.bytes).toBe('')
+    socket.resume()
+    await recorder.until(() => recorder.ended)
+    expect([recorder.bytes, recorder.lent]).toEqual(['frames', 1])
+  })
+
+  test('stays a stream if that holds bytes already', async () => {
+    const { socket } = await upgraded()
+    socket.unshift(Buffer.from('early'))
+    expect(new SharedReadBuffer().divert(socket, new Recorder())).toBe(false)
   })
 })

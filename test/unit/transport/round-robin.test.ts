@@ -91,6 +91,15 @@ describe('A budget for each client and turn', () => {
     },
   )
 
+  test('is new after the last read of a turn, unless that read has spent it', () => {
+    const { core, publish } = fewEachTurn(4)
+    const { client, connection } = core.connect()
+    for (let turn = 0; turn < 3; turn++) connection.receiveLent(publish('x', 3), true)
+    expect([client.commands, client.isWaiting]).toEqual([9, false])
+    connection.receiveLent(publish('x', 5), true)
+    expect([client.commands, client.isWaiting]).toEqual([13, true])
+  })
+
   test('is one for all reads of a turn, and new in the next', () => {
     const { core, publish } = fewEachTurn(4)
     const client = core.connect({ transport: 'websocket' })
