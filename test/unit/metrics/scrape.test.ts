@@ -273,6 +273,7 @@ describe('the upstream', () => {
       'respcast_upstream_gaps_total{cause="protocol"} 0',
       'respcast_upstream_gaps_total{cause="fenced"} 0',
       'respcast_upstream_gaps_total{cause="moved"} 2',
+      'respcast_upstream_gaps_total{cause="bus"} 0',
       'respcast_upstream_gap_seconds_sum 7.5',
       'respcast_upstream_gap_seconds_count 5',
     ])
