@@ -61,7 +61,9 @@ export async function cutEverywhere(options: CutOptions): Promise<CutReport> {
   const standalone = await startStandalone({ program })
   const proxy = await TcpProxy.start(standalone.node.port)
   const upstream = `redis://127.0.0.1:${proxy.port}`
-  const gateway = await startServer({ clock: hastyClock(), directives: { upstream } })
+  // The control link would be cut at the same byte, and the other two would wait for it instead of reaching theirs.
+  const directives = { upstream, 'upstream-control': 'no' }
+  const gateway = await startServer({ clock: hastyClock(), directives })
   const recorder = new Recorder()
   const place: Place = {
     name: 'g0',

@@ -152,7 +152,12 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     // A gateway that does nothing at that moment notices later.
     run: async ({ stage, dice }) => {
       const gateway = dice.pick(stage.gateways)
+      const proxy = stage.proxies[stage.gateways.indexOf(gateway)]
+      // A beacon is held up, so that it is read after the loss.
+      proxy?.hold('down')
+      await wait(1_100)
       gateway.pause()
+      proxy?.release()
       try {
         await wait(dice.below(500))
         const node = await mainNode(stage, dice)
