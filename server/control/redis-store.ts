@@ -182,6 +182,11 @@ export class RedisStore implements ControlStore {
   async readLog(after: string, uuid: string): Promise<LogTail | StoreFailure> {
     const before = await this.#namespace()
     if (before.state === 'failed') return before
+    // Nothing follows the last entry, though the log was trimmed to nothing.
+    const withoutEntry: LogTail =
+      before.last === after && before.lastUuid === uuid
+        ? { state: 'whole', entries: [], last: after, lastUuid: uuid }
+        : { state: 'gone' }
     const entries: LoggedEntry[] = []
     /** The next entry that is taken follows one of these: the last that was, or one since that was not. */
     const reached = new Set([after])
@@ -196,7 +201,7 @@ export class RedisStore implements ControlStore {
       for (const row of rows) {
         if (isFirst) {
           isFirst = false
-          if (row.id !== after || row.uuid !== uuid) return { state: 'gone' }
+          if (row.id !== after || row.uuid !== uuid) return withoutEntry
           continue
         }
         const read = this.#read(row)
@@ -213,7 +218,8 @@ export class RedisStore implements ControlStore {
       if (rows.length < LOG_PAGE) break
       from = `(${last}`
     }
-    if (isFirst || !hasLast) return { state: 'gone' }
+    if (isFirst) return withoutEntry
+    if (!hasLast) return { state: 'gone' }
     return { state: 'whole', entries, last, lastUuid }
   }
 

@@ -267,7 +267,12 @@ export class ModelServer {
   readLog(after: string, uuid: string): LogTail {
     const { log } = this.#keys
     const at = log.findIndex((item) => item.id === after && item.uuid === uuid)
-    if (at < 0) return { state: 'gone' }
+    if (at < 0) {
+      const isLast = this.#keys.last === after && this.#keys.lastUuid === uuid
+      return isLast
+        ? { state: 'whole', entries: [], last: after, lastUuid: uuid }
+        : { state: 'gone' }
+    }
     const { id: last, uuid: lastUuid } = log.at(-1) as LogItem
     return { state: 'whole', entries: log.slice(at + 1).map(loggedOf), last, lastUuid }
   }

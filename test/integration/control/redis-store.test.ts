@@ -270,9 +270,11 @@ describe.each(['valkey-server', 'redis-server'] as const)('the keys at a %s', (p
       expect(await store.readLog('', '')).toEqual({ state: 'gone' })
       expect(await from(3)).toMatchObject({ state: 'whole', entries: [] })
       await node.ask('XDEL', `${TAG}:log`, fourth)
-      expect(await from(3)).toEqual({ state: 'gone' })
+      // Whoever has applied the last entry misses nothing.
+      expect(await from(3)).toMatchObject({ state: 'whole', entries: [] })
       await node.ask('DEL', `${TAG}:log`)
-      expect(await from(3)).toEqual({ state: 'gone' })
+      expect(await from(3)).toMatchObject({ state: 'whole', entries: [] })
+      expect(await from(2)).toEqual({ state: 'gone' })
       expect([first, second]).toHaveLength(2)
       expect(await stateOf(store)).toMatchObject({ last: fourth, registers: [{ version: 4 }] })
     })
