@@ -125,6 +125,7 @@ export class Core implements Services {
   readonly login: Login
   readonly audit: Pick<AuditLog, 'recent'>
   /** Revocations as gateways share them. */
+  readonly sharedKills: SharedKills
   readonly sharedRevocations: SharedRevocations
   readonly pause: Pause
   readonly monitors: MonitorFeed
@@ -233,7 +234,8 @@ export class Core implements Services {
     this.control.share(this.sharedUsers)
     this.control.share(this.sharedRevocations)
     this.sharedRevocations.onUncommitted = (name) => this.#commitRevocation(name)
-    this.control.share(new SharedKills(this.clients, clock, () => this.control.upstreamMs))
+    this.sharedKills = new SharedKills(this.clients, clock, () => this.control.upstreamMs)
+    this.control.share(this.sharedKills)
     this.#fence = new ClientFence({
       clock,
       clients: this.clients,

@@ -15,6 +15,7 @@ import type { Logger, PeerLog } from '../log.ts'
 import type { Registry } from '../pubsub/registry.ts'
 import type { ReplyWriter } from '../resp/reply-writer.ts'
 import type { AuditLog } from '../token/revoke/audit.ts'
+import type { SharedKills } from '../client/shared-kills.ts'
 import type { SharedRevocations } from '../token/revoke/shared-revocations.ts'
 import type { TokenExplainer } from '../token/explain/explain.ts'
 import type { TokenSessions } from '../token/session/sessions.ts'
@@ -73,6 +74,7 @@ export interface Services {
   readonly explainer: TokenExplainer
   /** Revocations as gateways share them. */
   readonly sharedRevocations: Pick<SharedRevocations, 'changeOf'>
+  readonly sharedKills: Pick<SharedKills, 'keep'>
   /** Revocations by administrators. */
   readonly audit: Pick<AuditLog, 'recent'>
   readonly counters: Counters

@@ -1,5 +1,5 @@
 import { asciiJson } from '../ascii-json.ts'
-import type { Entry, Order } from './entry.ts'
+import type { Entry } from './entry.ts'
 import type { NodeRecord } from './node.ts'
 import type { Register } from './register.ts'
 import { UNSIGNED, type Mac, type Signature } from './signature.ts'
@@ -53,7 +53,7 @@ function isCount(value: unknown, least: number): value is number {
 
 /** The body of an entry: what is signed, logged and published. */
 export function encodeEntry(entry: Entry): string {
-  const { uuid, origin, atMs, registers, order } = entry
+  const { uuid, origin, atMs, registers } = entry
   return asciiJson({
     uuid,
     node: origin.node,
@@ -66,7 +66,6 @@ export function encodeEntry(entry: Entry): string {
       own,
       value ?? null,
     ]),
-    order: order === undefined ? null : [order.part, order.value],
   })
 }
 
@@ -81,13 +80,12 @@ export function decodeEntry(body: string): Entry | undefined {
   if (!isObject(found)) return undefined
   const { uuid, node, user, address, atMs } = found
   const registers = registersOf(found['registers'])
-  const order = orderOf(found['order'])
   if (!isText(uuid, TEXT_UNITS, UUID) || !isText(node, TEXT_UNITS)) return undefined
   if (!isText(user, TEXT_UNITS) || !isText(address, TEXT_UNITS) || !isCount(atMs, 0))
     return undefined
-  if (registers === undefined || order === undefined) return undefined
+  if (registers === undefined) return undefined
   const origin = { node, user, address }
-  const entry: Entry = { uuid, origin, atMs, registers, order: order ?? undefined }
+  const entry: Entry = { uuid, origin, atMs, registers }
   // A field that is unknown, repeated or written otherwise would be read in one way here and in another elsewhere.
   return encodeEntry(entry) === body ? entry : undefined
 }
@@ -106,15 +104,6 @@ function registersOf(value: unknown): Register[] | undefined {
     registers.push({ key, version, uuid, value: content ?? undefined })
   }
   return registers
-}
-
-/** @returns Null where there is none, undefined where it cannot be read. */
-function orderOf(value: unknown): Order | null | undefined {
-  if (value === null) return null
-  if (!Array.isArray(value)) return undefined
-  const [part, content] = value as readonly unknown[]
-  if (!isText(part, TEXT_UNITS, PART) || !isText(content, VALUE_UNITS)) return undefined
-  return { part, value: content }
 }
 
 /**

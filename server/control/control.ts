@@ -1,4 +1,3 @@
-import type { Order } from './entry.ts'
 import type { KnownNode, NodeRecord } from './node.ts'
 import type { SharedPart } from './part.ts'
 import type { Questions } from './questions.ts'
@@ -7,7 +6,6 @@ import type { Questions } from './questions.ts'
 export interface CommitRequest {
   /** Keys of registers (see {@link SharedPart}) with their new values; undefined deletes. They change together. */
   readonly changes: readonly { readonly key: string; readonly value: string | undefined }[]
-  readonly order?: Order | undefined
   /** Name of the ACL user, a byte string, and where it comes from. */
   readonly actor: { readonly user: string; readonly address: string }
   /**

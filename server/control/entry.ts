@@ -9,14 +9,7 @@ export interface Origin {
   readonly address: string
 }
 
-/** An order that changes no register: CLIENT KILL. It goes to every gateway once, and is not kept. */
-export interface Order {
-  /** The part that carries it out: see {@link SharedPart}. */
-  readonly part: string
-  readonly value: string
-}
-
-/** One entry of the log that gateways share: registers that change together, or an order. */
+/** One entry of the log that gateways share: registers that change together. */
 export interface Entry {
   /** 16 lower-case hexadecimal digits, random. The registers of an entry have it as theirs, unless they are committed anew. */
   readonly uuid: string
@@ -24,5 +17,4 @@ export interface Entry {
   /** The clock of the upstream as its gateway knew it, in ms since 1970. */
   readonly atMs: number
   readonly registers: readonly Register[]
-  readonly order: Order | undefined
 }

@@ -349,19 +349,13 @@ export class Follower {
 
   /** Puts an entry in force, but for those of its registers that are older than what is. */
   #apply({ id, entry }: LoggedEntry, isLate: boolean): number | Promise<number> {
-    const { parts, ledger, begun } = this.#host
-    const { origin, atMs, order, registers, uuid } = entry
+    const { ledger, begun } = this.#host
+    const { origin, atMs, registers, uuid } = entry
     const change = { origin, atMs, isLate }
     if (!this.#isUsable(registers, `entry ${id}`)) return 0
-    const obeying = order === undefined ? undefined : parts.get(order.part)
-    if (order !== undefined && obeying?.understands?.(order.value) !== true) {
-      this.#give(`entry ${id}`)
-      return 0
-    }
     const own = begun(uuid)
     const applied = this.#putInForce(ledger.newer(registers), change)
-    const obeyed = order && own === undefined ? (obeying?.obey?.(order.value, change) ?? 0) : 0
-    return sum([applied, obeyed, own ?? 0])
+    return sum([applied, own ?? 0])
   }
 
   #putInForce(registers: readonly Register[], change: Change): number | Promise<number> {

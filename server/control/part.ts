@@ -16,7 +16,7 @@ export interface Change {
  * control plane carries values and decides which is the newest.
  */
 export interface SharedPart {
-  /** Names its registers and orders: `u` users, `r` revocations, `k` kills. */
+  /** Names its registers: `u` users, `r` revocations, `k` kills. */
   readonly prefix: string
   /** What a journal has kept of it is in force before the control plane starts. */
   readonly restoresItself?: boolean
@@ -51,8 +51,4 @@ export interface SharedPart {
    * @returns When no session gets anything any more that the change takes from it: the number of sessions that it hit.
    */
   apply(registers: readonly Register[], change: Change): number | Promise<number>
-  /** Reports whether an order can be carried out. */
-  understands?(value: string): boolean
-  /** Carries an order out that it understands. @returns See {@link apply}. */
-  obey?(value: string, change: Change): number | Promise<number>
 }

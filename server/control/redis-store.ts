@@ -104,7 +104,7 @@ export class RedisStore implements ControlStore {
     const head = [
       ...[mode, line.publishCommand, this.#channel, entry.uuid],
       ...[signature.sign(signedOfEntry(namespace, body)), body],
-      ...[this.#unknown.has(entry.uuid) ? 'retry' : '', entry.order === undefined ? '' : 'order'],
+      this.#unknown.has(entry.uuid) ? 'retry' : '',
       signature === NO_SIGNATURE ? '' : 'verify',
     ]
     /** What has been found out about stored lines, by key. */

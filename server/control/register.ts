@@ -1,5 +1,5 @@
 /**
- * One versioned value that gateways share: a user or a revocation. Whoever holds two states of a register keeps the newer one, so
+ * One versioned value that gateways share: a user, a revocation or a kill. Whoever holds two states of a register keeps the newer one, so
  * that any two gateways, and any two upstreams, come to the same.
  */
 export interface Register {

@@ -7,7 +7,7 @@ export interface Script {
 }
 
 /** The layout of the keys that these scripts read and write. */
-export const FORMAT = '1'
+export const FORMAT = '2'
 
 /** Most entries in the log, nearly. */
 const LOG_ENTRIES = 100_000
@@ -55,7 +55,7 @@ end
  * that fails halfway has written stays.
  *
  * ARGV: 1 format, 2 epoch for a new namespace, 3 mode, 4 command to publish with, 5 channel, 6 uuid, 7 mac, 8 body, 9 `retry` or empty,
- * 10 `order` or empty, 11 `verify` or empty, then for each register its key, version, uuid, content, and what is known of the line that
+ * 10 `verify` or empty, then for each register its key, version, uuid, content, and what is known of the line that
  * is stored: empty, or `+` (it is valid) or `-` (it is not, and stands for none) and its SHA-1.
  *
  * @returns `committed`, id or empty, gateways (id, number, ms left, record, …); or `stale`, keys and lines that the caller has to verify
@@ -63,7 +63,7 @@ end
  */
 export const COMMIT = script(`${OPENING}
 local mode, publish, channel, uuid, mac, body = ARGV[3], ARGV[4], ARGV[5], ARGV[6], ARGV[7], ARGV[8]
-local isRetry, hasOrder, verifies = ARGV[9] ~= '', ARGV[10] ~= '', ARGV[11] ~= ''
+local isRetry, verifies = ARGV[9] ~= '', ARGV[10] ~= ''
 
 local function committed(id)
   local seen = {}
@@ -95,7 +95,7 @@ if isRetry then
 end
 
 local writes, stale, conflicts, count, same, sameId = {}, {}, {}, 0, 0, ''
-for at = 12, #ARGV, 5 do
+for at = 11, #ARGV, 5 do
   local key, version, own, known = ARGV[at], tonumber(ARGV[at + 1]), ARGV[at + 2], ARGV[at + 4]
   local line = redis.call('HGET', state, key)
   local storedVersion, storedUuid, storedId
@@ -140,7 +140,7 @@ end
 if mode == 'edit' and #conflicts > 0 then
   return {'conflict', conflicts}
 end
-if mode == 'merge' and #writes == 0 and not hasOrder then
+if mode == 'merge' and #writes == 0 then
   return committed('')
 end
 

@@ -262,7 +262,7 @@ export class SharedControl implements Control, ControlUser {
 
   async commit(request: CommitRequest): Promise<CommitOutcome> {
     const { clock, journal, line } = this.#parts
-    const { changes, order, actor, enforced, wait } = request
+    const { changes, actor, enforced, wait } = request
     const uuid = newId()
     const registers = changes.map(({ key, value }) => {
       return { key, value, uuid, version: (this.#ledger.stampOf(key)?.version ?? 0) + 1 }
@@ -272,15 +272,13 @@ export class SharedControl implements Control, ControlUser {
       origin: { node: this.#id, user: actor.user, address: actor.address },
       atMs: Math.floor(this.upstreamMs),
       registers,
-      order,
     }
     const isLocalFirst = enforced !== undefined
     let isKept = Promise.resolve(true)
     if (isLocalFirst) {
       for (const register of registers) this.#ledger.take(register)
       isKept = journal.append(registers, this.#follower.position)
-      // A kill is over when it has been carried out here: what the others do is not known.
-      if (order === undefined) this.#pending.set(uuid, entry)
+      this.#pending.set(uuid, entry)
     }
     const sentMs = clock.monotonicMs()
     const { applied, confirmations } = this.#begin(uuid, enforced)
@@ -479,7 +477,6 @@ export class SharedControl implements Control, ControlUser {
       origin: { node: this.#id, user: '', address: '' },
       atMs: Math.floor(this.upstreamMs),
       registers: complete,
-      order: undefined,
     }
     const answer = await this.#parts.store.commit({ entry, mode })
     if (answer.state === 'refused') this.#problem = answer.problem

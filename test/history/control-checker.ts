@@ -295,7 +295,7 @@ function checkAcknowledged(
     }
     for (const order of kills.get(identity.sub) ?? []) {
       if (identity.openedMs > order.sent.ms - 10 * SLACK_MS) continue
-      if (isBinding(order, session.place, message) && !isWithin(event.ms, control.forgetful))
+      if (isBinding(order, session.place, message))
         report('C1', `${describe(delivery)}, sent after ${told(order)}`)
     }
     const possible = edits.get(identity.role) ?? []

@@ -1,3 +1,4 @@
+import { readKill } from '../../server/client/shared-kills.ts'
 import { readRow, splitMessage } from '../../server/control/codec.ts'
 import { splitKey, type Register } from '../../server/control/register.ts'
 import type { Signature } from '../../server/control/signature.ts'
@@ -18,13 +19,14 @@ export function readCommit(
   const read = row && readRow(namespace, signature, row)
   if (read === undefined || typeof read === 'string') return undefined
   const { id, previous, entry } = read
-  const { uuid, atMs, registers, order } = entry
+  const { uuid, atMs, registers } = entry
+  // One that is committed anew has the time and the uuid of its first entry.
+  const kill = registers.find((one) => one.key.startsWith('k:') && one.uuid === uuid)
   return {
     ...{ uuid, id, previous },
     atMs,
     registers: registers.map((register) => ({ ...register, value: valueOf(register) })),
-    kill:
-      order?.part === 'k' ? (JSON.parse(order.value) as { readonly sub?: string }).sub : undefined,
+    kill: readKill(kill?.value ?? '')?.order.sub,
   }
 }
 

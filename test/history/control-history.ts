@@ -108,7 +108,7 @@ export interface ControlHistory {
   readonly orders: readonly ControlOrder[]
   readonly cutOffs: readonly CutOff[]
   readonly leaseMs: number
-  /** When the log or the state at the upstream was lost in part: kills are not kept. */
+  /** When the log or the state at the upstream was lost in part. */
   readonly forgetful: readonly Span[]
   readonly finals: readonly FinalState[]
   /** Reads what a native client got among the messages. @returns Undefined if gateways are not to take it. */

@@ -20,7 +20,6 @@ export class FakePart implements SharedPart {
   readonly values = new Map<string, string>()
   /** Names in the order in which they were put in force, with the changes. */
   readonly applied: { readonly registers: readonly Register[]; readonly change: Change }[] = []
-  readonly obeyed: string[] = []
   /** Values that begin so are not accepted. */
   unknown: string | undefined
   /** Sessions that each change hits. */
@@ -66,15 +65,6 @@ export class FakePart implements SharedPart {
     }
     if (!this.isSlow) return this.sessions
     return new Promise((resolve) => this.#slow.push(() => resolve(this.sessions)))
-  }
-
-  understands(value: string): boolean {
-    return this.accepts('', value)
-  }
-
-  obey(value: string): number {
-    this.obeyed.push(value)
-    return this.sessions
   }
 
   /** Lets slow changes settle. */

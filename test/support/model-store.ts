@@ -207,7 +207,7 @@ export class ModelServer {
     this.#found()
     const keys = this.#keys
     const nodes = this.#seen()
-    const { registers, uuid, order } = entry
+    const { registers, uuid } = entry
     const logged = isRetry ? keys.log.findLast((item) => item.uuid === uuid) : undefined
     if (logged !== undefined) return { state: 'committed', id: logged.id, nodes }
     const stored = (register: Register): Register | undefined => keys.registers.get(register.key)
@@ -226,7 +226,7 @@ export class ModelServer {
       }
     }
     const newer = registers.filter((register) => isNewer(register, stored(register)))
-    if (mode === 'merge' && newer.length === 0 && order === undefined) {
+    if (mode === 'merge' && newer.length === 0) {
       return { state: 'committed', id: '', nodes }
     }
     const id = `${this.#timeMs()}-${this.#sequence++}`

@@ -1,6 +1,7 @@
 import type { Client } from '../../client/client.ts'
 import { describeClient } from '../../client/describe.ts'
 import { clientType, isOfType, killClients, type KillOrder } from '../../client/kill.ts'
+import { MOST_FILTER_BYTES } from '../../client/shared-kills.ts'
 import type { CommitOutcome } from '../../control/control.ts'
 import type { Request } from '../../resp/request.ts'
 import { noteRedirect } from './tracking.ts'
@@ -97,7 +98,13 @@ function execute(
   answer: (reply: ReplyWriter, killed: number) => void,
 ): void | Promise<Completion> {
   const { client, inTransaction, reply, server } = context
-  const { clients, clock, control } = server
+  const { clients, clock, control, sharedKills } = server
+  if (!control.isAlone && JSON.stringify(order).length > MOST_FILTER_BYTES) {
+    reply.error(
+      `ERR filters of more than ${MOST_FILTER_BYTES} bytes cannot be shared among gateways`,
+    )
+    return
+  }
   const here = killClients(clients, order, clock.monotonicMs())
   // An id is that of one connection.
   if (control.isAlone || (order.id !== undefined && here > 0)) {
@@ -105,8 +112,7 @@ function execute(
     return
   }
   const committed = control.commit({
-    changes: [],
-    order: { part: 'k', value: JSON.stringify(order) },
+    changes: [sharedKills.keep(order, control.number)],
     actor: actorOf(context),
     enforced: Promise.resolve(here),
     wait: ALL_SOON,

@@ -266,7 +266,7 @@ export const CONTROL_FAULTS: Readonly<Record<string, ControlFault>> = {
       await gateway.kill()
       await gateway.start()
       await wait(2_000)
-      const kills = entries().filter((payload) => payload.includes('"order":["k"'))
+      const kills = entries().filter((payload) => payload.includes('"registers":[["k:'))
       for (const payload of kills.slice(-8)) {
         await replay(await keeper(stage), stage.upstream.kind === 'cluster', payload)
         await wait(300)

@@ -20,7 +20,7 @@ function greedy(dice: Dice, uuid: string, lifted: string): Entry {
     ? [{ key: lifted, version: 1_000, uuid, value: undefined }]
     : [{ key: 'u:role:r1', version: 1_000, uuid, value: ALL }]
   const origin = { node: hex(dice), user: 'default', address: '127.0.0.1:1' }
-  return { uuid, origin, atMs: Date.now(), registers, order: undefined }
+  return { uuid, origin, atMs: Date.now(), registers }
 }
 
 /** Publishes an entry again, as if it came after the last one. */

@@ -52,7 +52,6 @@ export async function revokeUnheard(
     origin: { node: newId(), user: 'default', address: '127.0.0.1:1' },
     atMs: Date.now(),
     registers: [{ key: `r:${id}`, version: 1, uuid, value }],
-    order: undefined,
   }
   const { state } = await store.commit({ entry, mode: 'merge' })
   line.close()

@@ -172,6 +172,24 @@ describe.each(PROGRAMS.filter((program) => findProgram(program) !== undefined))(
     )
 
     test(
+      'a gateway that was away carries out a kill that the log no longer has',
+      async () => {
+        const [a, , c] = fleet.gateways
+        const victim = await listener(c, 'max', 'room')
+        c.pause()
+        await fleet.node.killSubscribers()
+        await answerOf(a, 'CLIENT', 'KILL', 'JWT-SUB', 'max')
+        await fleet.node.ask('XTRIM', '{respcast:default}:log', 'MAXLEN', '0')
+        c.resume()
+        await victim.closed
+        expect(textOf(await askNode(c, 'CLIENT', 'LIST'))).not.toContain('jwt:max')
+        for (const gateway of fleet.gateways)
+          await waitUntil('it has caught up', async () => (await gateway.readiness()).isReady)
+      },
+      PATIENCE_MS,
+    )
+
+    test(
       'while the upstream is away a revocation is in force here, and an edit is not made',
       async () => {
         const [a, b] = fleet.gateways

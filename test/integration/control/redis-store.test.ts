@@ -28,7 +28,6 @@ function entryOf(registers: readonly Omit<Register, 'uuid'>[], more: Partial<Ent
     origin: { node: 'n1', user: 'caf\xe9\x00', address: '127.0.0.1:1' },
     atMs: 1_700_000_000_000,
     registers: registers.map((register) => ({ ...register, uuid })),
-    order: undefined,
     ...more,
   }
 }
@@ -114,8 +113,7 @@ describe.each(['valkey-server', 'redis-server'] as const)('the keys at a %s', (p
       const listener = connect()
       await listener.listen('SUBSCRIBE', `${TAG}:ctl`)
       const first = user(1, 'on ~\xff')
-      const order = { part: 'k', value: '{"id":1}' }
-      const second = { ...deleted(2), order }
+      const second = deleted(2)
       const ids = [await idOf(edit(store, first)), await idOf(edit(store, second))]
       const logged = [
         { id: ids[0], previous: '', entry: first },
@@ -180,7 +178,7 @@ describe.each(['valkey-server', 'redis-server'] as const)('the keys at a %s', (p
         const line = connect()
         const store = storeOn(line)
         await edit(store, user(1, 'on', 'other'))
-        const entry = { ...user(1), order: { part: 'k', value: '' } }
+        const entry = user(1)
         const lost = store.commit({ entry, mode })
         line.lose()
         expect(await lost).toEqual({ state: 'unknown' })
@@ -230,14 +228,12 @@ describe.each(['valkey-server', 'redis-server'] as const)('the keys at a %s', (p
       expect(states[2]).toEqual(states[0])
     })
 
-    test('a merge with nothing newer writes no entry, one with an order does', async () => {
+    test('a merge with nothing newer writes no entry', async () => {
       const store = newStore()
       const entry = user(1)
       await merge(store, entry)
       expect(await idOf(merge(store, { ...entry, uuid: newUuid() }))).toBe('')
       expect(await counted('log')).toBe(1)
-      const order = { part: 'k', value: '' }
-      expect(await idOf(merge(store, { ...entry, uuid: newUuid(), order }))).not.toBe('')
     })
 
     test('the log behind an entry is read in pages, by its id and its uuid', async () => {
@@ -296,9 +292,9 @@ describe.each(['valkey-server', 'redis-server'] as const)('the keys at a %s', (p
 
     test('a namespace of another format is left alone', async () => {
       const store = newStore()
-      await node.ask('HSET', `${TAG}:state`, 'format', '2', 'epoch', 'e')
+      await node.ask('HSET', `${TAG}:state`, 'format', '99', 'epoch', 'e')
       const problem =
-        "upstream-namespace: 'test' was written by a version that this one does not know (format 2): upgrade this gateway, or name another namespace"
+        "upstream-namespace: 'test' was written by a version that this one does not know (format 99): upgrade this gateway, or name another namespace"
       expect(await edit(store, user(1))).toEqual({ state: 'refused', problem })
       for (const answer of [
         await store.heartbeat(recordOf('a'), 1_000),
@@ -544,7 +540,7 @@ describe.each(['valkey-server', 'redis-server'] as const)('the keys at a %s', (p
       await node.ask('ACL', 'SETUSER', 'gateway', ...(granted?.[1] ?? '').split(' '))
       await beat(store, 'a')
       await idOf(edit(store, user(1)))
-      await idOf(merge(store, { ...user(5), order: { part: 'k', value: '' } }))
+      await idOf(merge(store, user(5)))
       await tailOf(store)
       await stateOf(store)
       await store.leave('a')

@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { SharedKills } from '../../../server/client/shared-kills.ts'
-import type { Change } from '../../../server/control/part.ts'
+import { KEPT_KILLS, SharedKills } from '../../../server/client/shared-kills.ts'
 import { TestCore } from '../../support/test-core.ts'
 
 /** The clock of the upstream, which is not that of this gateway. */
@@ -11,9 +10,15 @@ function gateway() {
   const startMs = core.clock.monotonicMs()
   const upstreamMs = () => UPSTREAM_MS + core.clock.monotonicMs() - startMs
   const part = new SharedKills(core.clients, core.clock, upstreamMs)
-  const change = (atMs: number): Change => ({ origin: undefined, atMs, isLate: false })
   const kill = (order: object | string, atMs = upstreamMs()) =>
-    part.obey(typeof order === 'string' ? order : JSON.stringify(order), change(atMs))
+    part.apply([
+      {
+        key: 'k:2:0',
+        version: 1,
+        uuid: '',
+        value: `${atMs} ${typeof order === 'string' ? order : JSON.stringify(order)}`,
+      },
+    ])
   return { core, part, kill, upstreamMs }
 }
 
@@ -93,24 +98,28 @@ describe('CLIENT KILL of another gateway', () => {
   ])('kills nobody if it is %s, and is not understood', (_title, order) => {
     const { core, kill, part } = gateway()
     const client = core.connect()
-    expect(part.understands(order)).toBe(false)
+    expect(part.accepts('2:0', `1 ${order}`)).toBe(false)
     expect(kill(order)).toBe(0)
     expect(client.client.closed).toBe(false)
   })
 
   test('is understood with all filters that this version knows', () => {
     const { part } = gateway()
-    expect(part.understands('{"id":2,"type":"pubsub","sub":"42","skip":1}')).toBe(true)
+    expect(part.accepts('2:0', '1 {"id":2,"type":"pubsub","sub":"42","skip":1}')).toBe(true)
   })
 
-  test('keeps nothing', () => {
-    const { part } = gateway()
-    expect([
-      [...part.names()],
-      part.valueOf(),
-      part.accepts(),
-      part.strays(),
-      part.apply(),
-    ]).toEqual([[], undefined, false, [], 0])
+  test('is kept, so that it can be committed anew', () => {
+    const { kill, part } = gateway()
+    kill({ sub: '42' })
+    expect([[...part.names()], part.valueOf('2:0')]).toEqual([['2:0'], '5000000 {"sub":"42"}'])
   })
+})
+
+test('A kill of this gateway replaces its oldest once all of its names are taken', () => {
+  const { core, part } = gateway()
+  const keys = Array.from({ length: KEPT_KILLS + 2 }, () => {
+    core.clock.advance(1)
+    return part.keep({}, 7).key
+  })
+  expect([new Set(keys).size, ...keys.slice(-2)]).toEqual([KEPT_KILLS, 'k:7:0', 'k:7:1'])
 })

@@ -32,7 +32,6 @@ function entry(more: Partial<Entry> = {}): Entry {
       { key: `u:${ALL_BYTES}`, version: 1, uuid: UUID, value: ALL_BYTES },
       { key: 'r:1', version: 2 ** 53 - 1, uuid: 'ffffffffffffffff', value: undefined },
     ],
-    order: { part: 'k', value: ALL_BYTES },
     ...more,
   }
 }
@@ -43,7 +42,7 @@ const register = (more: Partial<Register> = {}): Register => ({
 })
 
 describe('an entry', () => {
-  test.each([entry(), entry({ registers: [], order: undefined })])(
+  test.each([entry(), entry({ registers: [] })])(
     'is printable ASCII and comes back as it was',
     (one) => {
       expect(encodeEntry(one)).toMatch(/^[\x20-\x7e]+$/)
@@ -61,7 +60,6 @@ describe('an entry', () => {
     entry({
       origin: { node: 'n1', user: 'a', address: '' },
       registers: [{ key: 'u:x', version: 1, uuid: UUID, value: 'on' }],
-      order: undefined,
     }),
   )
 
@@ -88,8 +86,6 @@ describe('an entry', () => {
     ['a register twice', body.replace('[["u:x"', `[["u:x",1,"${UUID}","off"],["u:x"`)],
     ['a value that is a number', body.replace('"on"', '1')],
     ['a time below 0', body.replace(/"atMs":\d+/, '"atMs":-1')],
-    ['an order of one', body.replace('"order":null', '"order":["k"]')],
-    ['an order that is a text', body.replace('"order":null', '"order":"k"')],
     ['no object', '[]'],
     ['nothing', ''],
     ['bytes beyond ASCII', body.replace('"n1"', '"n\xe9"')],

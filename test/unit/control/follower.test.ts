@@ -25,7 +25,7 @@ async function two(): Promise<{
 }> {
   const fleet = new Fleet()
   const [one, other] = (await fleet.of(2)) as [FleetGateway, FleetGateway]
-  await fleet.commit(one, [{ key: 'u:a', value: 'first' }], { order: { part: 'u', value: 'go' } })
+  await fleet.commit(one, [{ key: 'u:a', value: 'first' }])
   return { fleet, one, other, row: rowOf(fleet.server.log.at(-1) as LoggedEntry) }
 }
 
@@ -38,7 +38,7 @@ describe('An entry that comes again', () => {
   test('as it was changes nothing, and is not counted: it may have been read from the log before', async () => {
     const { fleet, other, row } = await two()
     await publish(fleet, messageOf(row), messageOf(row))
-    expect(other.users.obeyed).toEqual(['go'])
+    expect(other.users.applied).toHaveLength(1)
     expect(other.control.figures.rejected.get('replayed')).toBeUndefined()
   })
 
@@ -47,7 +47,7 @@ describe('An entry that comes again', () => {
     await fleet.commit(other, [{ key: 'u:a', value: 'second' }])
     await publish(fleet, messageOf({ ...row, previous: fleet.server.last, id: '9-9' }))
     expect(other.users.values.get('a')).toBe('second')
-    expect(other.users.obeyed).toEqual(['go'])
+    expect(other.users.applied).toHaveLength(2)
     expect(other.control.figures.rejected.get('replayed')).toBe(1)
   })
 
@@ -87,36 +87,25 @@ describe('An entry that this version does not know', () => {
   const cases: readonly {
     readonly what: string
     readonly changes: CommitRequest['changes']
-    readonly more?: Partial<CommitRequest>
   }[] = [
     { what: 'a register of an unknown part', changes: on('u:a', 'x:a') },
     {
       what: 'a value that its part does not accept',
       changes: [...on('u:a'), { key: 'u:b', value: 'new thing' }],
     },
-    {
-      what: 'an order to an unknown part',
-      changes: on('u:a'),
-      more: { order: { part: 'x', value: 'go' } },
-    },
-    {
-      what: 'an order that its part does not understand',
-      changes: on('u:a'),
-      more: { order: { part: 'u', value: 'new order' } },
-    },
   ]
 
   test.each(cases)(
     '$what: is not applied in part, not confirmed, and lets the gateway be fenced',
-    async ({ changes, more }) => {
+    async ({ changes }) => {
       const fleet = new Fleet()
       const [newer, older] = (await fleet.of(2)) as [FleetGateway, FleetGateway]
       newer.control.share(new FakePart('x'))
       older.users.unknown = 'new'
-      const outcome = await fleet.commit(newer, changes, more)
+      const outcome = await fleet.commit(newer, changes)
       expect(outcome).toMatchObject({ state: 'committed', confirmed: [], isHere: true })
       expect(outcome).toHaveProperty('missing.0.name', 'gateway-2')
-      expect(older.users.values.size + older.users.obeyed.length).toBe(0)
+      expect(older.users.values.size).toBe(0)
       await fleet.commit(newer, [{ key: 'u:c', value: 'on' }])
       expect(older.users.values.has('c')).toBe(false)
       expect(older.control.problems).toEqual([

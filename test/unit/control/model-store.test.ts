@@ -17,7 +17,6 @@ function entryOf(
     origin: { node: 'n', user: 'default', address: '127.0.0.1:1' },
     atMs: 1,
     registers: keys.map(([key, version]) => ({ key, version, uuid: id, value: uuid })),
-    order: undefined,
   }
 }
 
@@ -74,7 +73,7 @@ describe('the upstream in memory', () => {
     const upstream = server()
     const { gateway, heard } = joined(upstream)
     gateway.store.losesAnswers = 1
-    const entry = { ...entryOf('a'), order: { part: 'k', value: '' } }
+    const entry = entryOf('a', ['u:x', 1])
     expect(await edit(gateway, entry)).toEqual({ state: 'unknown' })
     expect(await edit(gateway, entry)).toMatchObject({ state: 'committed', id: heard[0]?.id })
     expect(upstream.log).toHaveLength(1)

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { readKillOrder } from '../../../../server/client/kill.ts'
+import { readKill } from '../../../../server/client/shared-kills.ts'
 import { IDS_PER_NODE } from '../../../../server/control/node.ts'
 import { coreWithControl } from '../../../support/fake-control.ts'
 import { command, TestCore, type TestClient } from '../../../support/test-core.ts'
@@ -224,14 +224,21 @@ describe('CLIENT KILL at one of several gateways', () => {
     })
     expect(reply).toBe(':3\r\n')
     const [request] = control.requests
-    expect(request?.changes).toEqual([])
-    expect(request?.order?.part).toBe('k')
-    expect(readKillOrder(request?.order?.value ?? '')).toEqual({
+    expect(request?.changes.map(({ key }) => key)).toEqual([`k:${control.number}:0`])
+    expect(readKill(request?.changes[0]?.value ?? '')?.order).toEqual({
       type: 'normal',
       addr: '10.0.0.2:2',
       skip: admin.client.id,
     })
     expect(await request?.enforced).toBe(1)
+  })
+
+  test('is refused where its filters are too long to be shared', () => {
+    const { admin, control } = gateway()
+    expect(admin.send('CLIENT', 'KILL', 'JWT-SUB', 'x'.repeat(1_024))).toBe(
+      '-ERR filters of more than 1024 bytes cannot be shared among gateways\r\n',
+    )
+    expect(control.requests).toEqual([])
   })
 
   test('by an id of its own asks nobody else', () => {
@@ -244,7 +251,7 @@ describe('CLIENT KILL at one of several gateways', () => {
     const { control, ask } = gateway()
     const id = 2 * IDS_PER_NODE + 7
     expect(await ask(['ID', String(id)], () => control.commitNext({ sessions: 1 }))).toBe(':1\r\n')
-    expect(readKillOrder(control.requests[0]?.order?.value ?? '')?.id).toBe(id)
+    expect(readKill(control.requests[0]?.changes[0]?.value ?? '')?.order?.id).toBe(id)
   })
 
   test('in its old form finds nobody only if no gateway has', async () => {
