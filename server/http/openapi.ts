@@ -1,5 +1,5 @@
 import { RESPCAST_VERSION } from '../version.ts'
-import { MOST_MESSAGES } from './messages.ts'
+import { MOST_MESSAGES } from './publish/messages.ts'
 
 /** Values in JSON. */
 type Json = string | number | boolean | null | readonly Json[] | { readonly [name: string]: Json }

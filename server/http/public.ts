@@ -6,7 +6,7 @@ import type { WaitingSockets } from '../transport/waiting-sockets.ts'
 import type { RespcastHandle } from './handle.ts'
 import { openEventsRoute } from './events-route.ts'
 import { openApiDocument } from './openapi.ts'
-import { openPublishRoute } from './publish-route.ts'
+import { openPublishRoute } from './publish/route.ts'
 import { createHttpServer, serveFolder } from './server.ts'
 import { openWebSocketRoute } from './websocket-route.ts'
 

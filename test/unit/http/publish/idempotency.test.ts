@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { IdempotentAnswers, type Once } from '../../../server/http/idempotency.ts'
+import { IdempotentAnswers, type Once } from '../../../../server/http/publish/idempotency.ts'
 
 /** Counts what is done; an answer below 0 says that nothing was. */
 class Deeds {

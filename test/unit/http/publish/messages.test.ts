@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { MOST_MESSAGES, readMessages } from '../../../server/http/messages.ts'
+import { MOST_MESSAGES, readMessages } from '../../../../server/http/publish/messages.ts'
 
 function read(value: unknown): readonly string[][] | string {
   const messages = readMessages(Buffer.from(JSON.stringify(value)))
