@@ -1,6 +1,16 @@
 import type { IncomingMessage } from 'node:http'
 import { plainAddress } from '../addresses.ts'
 
+/** Headers of every answer. Pages run only scripts that this server serves, and no page may frame them. */
+export const SECURITY_HEADERS = {
+  'content-security-policy': "default-src 'self'; frame-ancestors 'none'; base-uri 'none'",
+  'x-content-type-options': 'nosniff',
+  'referrer-policy': 'no-referrer',
+} as const
+
+/** Content type of answers in JSON. */
+export const JSON_TYPE = 'application/json; charset=utf-8'
+
 /** Most headers of one request. */
 export const MAX_HEADERS = 64
 

@@ -4,6 +4,19 @@ import { ignoreRequests } from '../transport/raw-socket.ts'
 /** Requests of one connection that may wait for their answers. */
 const MOST_PIPELINED = 8
 
+/** Serves a request ahead of the framework. @returns False to leave it to the framework. */
+type FastPath = (request: IncomingMessage, response: ServerResponse) => boolean
+
+const fastPaths = new WeakMap<Server, FastPath>()
+
+/**
+ * Gives a server of {@link limitPipelines} a fast path; it has no effect on any other. The fast path sees only requests that have no
+ * unanswered one before them, so that it never overtakes the framework.
+ */
+export function setFastPath(server: Server, serve: FastPath): void {
+  fastPaths.set(server, serve)
+}
+
 /**
  * Closes connections that send request after request without waiting for answers. The runtime reads all that has come, and keeps each
  * request until its answer is sent. Browsers and proxies send one at a time.
@@ -25,9 +38,10 @@ export function limitPipelines(server: Server): void {
       return
     }
     unanswered.set(socket, count)
-    response.once('close', () => {
+    response.on('close', () => {
       unanswered.set(socket, (unanswered.get(socket) ?? 1) - 1)
     })
+    if (count === 1 && fastPaths.get(server)?.(request, response)) return
     for (const listener of listeners) listener.call(server, request, response)
   })
 }

@@ -12,7 +12,7 @@ import { trustOf } from '../addresses.ts'
 import type { Core } from '../core.ts'
 import { guardPeers, type ServerTls } from '../transport/tls.ts'
 import type { WaitingSockets } from '../transport/waiting-sockets.ts'
-import { headerProblem, MAX_HEADERS } from './headers.ts'
+import { headerProblem, MAX_HEADERS, SECURITY_HEADERS } from './headers.ts'
 import { limitPipelines } from './pipelines.ts'
 import { endInTime, REQUEST_TIMEOUT_MS } from './stalled.ts'
 
@@ -26,9 +26,6 @@ const STALL_TIMEOUT_MS = 10_000
 const CHECKING_INTERVAL_MS = 1_000
 const MAX_HEADER_BYTES = 16_384
 const MAX_BODY_BYTES = 65_536
-
-/** Pages run only scripts that this server serves, and no page may frame them. */
-const CONTENT_SECURITY_POLICY = "default-src 'self'; frame-ancestors 'none'; base-uri 'none'"
 
 /**
  * Makes an HTTP server with this project's limits and headers, and no routes.
@@ -96,11 +93,7 @@ export function createHttpServer(
   })
   endRefusedUpgrades(app)
   app.addHook('onSend', (_request, reply, payload, done) => {
-    void reply.headers({
-      'content-security-policy': CONTENT_SECURITY_POLICY,
-      'x-content-type-options': 'nosniff',
-      'referrer-policy': 'no-referrer',
-    })
+    void reply.headers(SECURITY_HEADERS)
     done(null, payload)
   })
   app.setNotFoundHandler((_request, reply) => reply.code(404).send({ error: 'not found' }))

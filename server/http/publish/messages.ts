@@ -1,3 +1,5 @@
+import { percentDecoded } from '../percent.ts'
+
 /** A message to be published. */
 export interface Message {
   readonly channel: Buffer
@@ -8,6 +10,18 @@ export interface Message {
 export const MOST_MESSAGES = 128
 
 const BASE64 = /^[\w+/-]*={0,2}$/
+
+/**
+ * Reads the channel of `<path>/<channel>?<query>`.
+ *
+ * @returns The reason why it is none, as a sentence for the peer.
+ */
+export function channelOfUrl(url: string, path: string): Buffer | string {
+  const query = url.indexOf('?')
+  const name = percentDecoded(url.slice(path.length + 1, query < 0 ? url.length : query))
+  if (name === undefined) return 'the channel has a bad percent-encoding'
+  return name === '' ? 'a channel is needed' : Buffer.from(name, 'latin1')
+}
 
 /**
  * Reads a list of messages from JSON: `channel` and `payload` are texts, or `b64channel` and `b64payload` bytes in base64.

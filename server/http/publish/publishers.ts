@@ -1,3 +1,4 @@
+import type { IncomingMessage } from 'node:http'
 import type { FastifyRequest } from 'fastify'
 import type { Identity } from '../../acl/authorize.ts'
 import { hostAndPort, LocalAddress } from '../../addresses.ts'
@@ -16,6 +17,8 @@ interface Lasting {
   readonly credentials: string
   /** The peer, behind a trusted proxy too. */
   readonly ip: string
+  /** The X-Forwarded-For of its login. On one connection, the same header means the same peer. */
+  readonly forwardedFor: IncomingMessage['headers'][string]
   readonly publisher: Publisher
   /** Undefined until it has logged in. */
   identity: Identity | undefined
@@ -45,6 +48,14 @@ export class Publishers {
     return this.#serves(lasting, request, ip) ? lasting.publisher : undefined
   }
 
+  /** As {@link known}, for a request that the framework has not seen; with the address of the peer. */
+  knownOf(request: IncomingMessage): Pick<Lasting, 'publisher' | 'ip'> | undefined {
+    const lasting = this.#bySocket.get(request.socket)
+    if (lasting?.identity === undefined) return undefined
+    const isSamePeer = lasting.forwardedFor === request.headers['x-forwarded-for']
+    return isSamePeer && this.#serves(lasting, request, lasting.ip) ? lasting : undefined
+  }
+
   /** Logs a request in. */
   async login(request: FastifyRequest, ip: string): Promise<Publisher | Failure> {
     const { socket } = request.raw
@@ -67,7 +78,15 @@ export class Publishers {
       origin: request.headers.origin,
     })
     const login = authenticate(this.#core, request, publisher.client, { query: false })
-    const lasting: Lasting = { credentials, ip, publisher, identity: undefined, login }
+    const forwardedFor = request.headers['x-forwarded-for']
+    const lasting: Lasting = {
+      credentials,
+      ip,
+      forwardedFor,
+      publisher,
+      identity: undefined,
+      login,
+    }
     if (before === undefined) {
       socket.once('close', () => this.#bySocket.get(socket)?.publisher.peerClosed())
     }
@@ -81,7 +100,7 @@ export class Publishers {
     return publisher
   }
 
-  #serves(lasting: Lasting, request: FastifyRequest, ip: string): boolean {
+  #serves(lasting: Lasting, request: Pick<IncomingMessage, 'headers'>, ip: string): boolean {
     const { client } = lasting.publisher
     if (client.closed || lasting.ip !== ip || lasting.credentials !== credentialsOf(request)) {
       return false
@@ -101,8 +120,8 @@ export class Publishers {
   }
 }
 
-/** What a login depends on. */
-function credentialsOf({ headers }: FastifyRequest): string {
+/** The headers that a login depends on. */
+function credentialsOf({ headers }: Pick<IncomingMessage, 'headers'>): string {
   return headers.cookie === undefined
     ? (headers.authorization ?? '')
     : `${headers.authorization ?? ''}\n${headers.cookie}`

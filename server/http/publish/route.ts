@@ -3,17 +3,18 @@ import type { IncomingMessage } from 'node:http'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { Core } from '../../core.ts'
 import { mayBePublished, type Publisher } from '../../transport/publisher.ts'
-import { AddressRates, PeerRates } from '../../transport/peer-rates.ts'
 import type { PublishAnswer } from '../../upstream/backplane.ts'
-import { collectBody } from './body.ts'
 import { allowPage, answerPreflight } from '../cors.ts'
 import { refusalOfRequest, type Entrance } from '../entrance.ts'
 import { fail, failureOf, failureOfLine, type Failure } from '../failure.ts'
-import { peerAddress } from '../headers.ts'
+import { JSON_TYPE, peerAddress } from '../headers.ts'
+import { setFastPath } from '../pipelines.ts'
+import { collectBody } from './body.ts'
+import { DirectPublishing } from './direct.ts'
 import { IdempotentAnswers } from './idempotency.ts'
-import { readMessages, type Message } from './messages.ts'
-import { percentDecoded } from '../percent.ts'
+import { channelOfUrl, readMessages, type Message } from './messages.ts'
 import { Publishers } from './publishers.ts'
+import { PublishRates, TOO_FAST } from './rates.ts'
 
 declare module 'fastify' {
   interface FastifyRequest {
@@ -30,15 +31,6 @@ interface Renamed {
 /** Longest idempotency key. */
 const LONGEST_KEY = 255
 
-const TOO_FAST = {
-  status: 429,
-  code: 'TOOFAST',
-  message: 'too many messages',
-  headers: { 'retry-after': '1' },
-} as const satisfies Failure
-
-const JSON_TYPE = 'application/json; charset=utf-8'
-
 /**
  * Publishing by requests: `POST <path>/<channel>`, whose body is the payload, and `POST <path>` with messages in JSON.
  *
@@ -49,13 +41,21 @@ export async function openPublishRoute(
   entrance: Entrance,
   path: string,
 ): Promise<void> {
-  const route = new PublishRoute(entrance, path)
+  const publishers = new Publishers(entrance)
+  const rates = new PublishRates(entrance.core)
+  const route = new PublishRoute(entrance, publishers, rates, path)
+  const direct = new DirectPublishing(entrance.core, publishers, rates, path)
+  const [prefix, standIn] = [`${path}/`, `${path}/-`]
   // The router decodes paths as UTF-8, which channels need not be.
   app.server.prependListener('request', (request: IncomingMessage & Renamed) => {
     const { url = '' } = request
-    if (!url.startsWith(`${path}/`)) return
+    if (!url.startsWith(prefix)) return
     request.originalUrl = url
-    request.url = `${path}/-`
+    request.url = standIn
+  })
+  setFastPath(app.server, (request: IncomingMessage & Renamed, response) => {
+    const { originalUrl } = request
+    return originalUrl !== undefined && direct.serve(request, response, originalUrl)
   })
   // What is registered here holds here alone, also in an application that embeds the server.
   await app.register(async (scope) => {
@@ -81,17 +81,17 @@ class PublishRoute {
   readonly #core: Core
   readonly #path: string
   readonly #publishers: Publishers
-  readonly #byAddress = new AddressRates()
-  readonly #byUser = new PeerRates()
+  readonly #rates: PublishRates
   readonly #answers = new IdempotentAnswers<readonly PublishAnswer[]>((answers) =>
     answers.some(mayBePublished),
   )
 
-  constructor(entrance: Entrance, path: string) {
+  constructor(entrance: Entrance, publishers: Publishers, rates: PublishRates, path: string) {
     this.#entrance = entrance
     this.#core = entrance.core
     this.#path = path
-    this.#publishers = new Publishers(entrance)
+    this.#publishers = publishers
+    this.#rates = rates
   }
 
   /** Lets a request in, before its body is read. */
@@ -126,23 +126,19 @@ class PublishRoute {
   }
 
   #refusal(request: FastifyRequest, reply: FastifyReply, ip: string): Failure | undefined {
-    const { clock, config } = this.#core
     const refusal = refusalOfRequest(request, this.#entrance)
     if (refusal) return failureOf(refusal)
     allowPage(request, reply, this.#core)
-    const perSecond = config.integer('http-publish-rate-per-ip')
-    if (!this.#byAddress.admits(ip, perSecond, clock.monotonicMs())) return TOO_FAST
+    if (!this.#rates.admitsRequest(ip)) return TOO_FAST
     const encoding = request.headers['content-encoding'] ?? 'identity'
     if (encoding === 'identity') return undefined
     return { status: 415, code: 'UNSUPPORTED', message: 'the body may not be compressed' }
   }
 
   readonly publishOne = (request: FastifyRequest, reply: FastifyReply): void => {
-    const [path = ''] = request.originalUrl.split('?', 1)
-    const name = percentDecoded(path.slice(this.#path.length + 1))
-    if (name === undefined || name === '') {
-      const message = name === '' ? 'a channel is needed' : 'the channel has a bad percent-encoding'
-      void fail(this.#core, reply, badRequest(message), true)
+    const channel = channelOfUrl(request.originalUrl, this.#path)
+    if (typeof channel === 'string') {
+      void fail(this.#core, reply, badRequest(channel), true)
       return
     }
     const payload = bodyOf(request)
@@ -150,16 +146,11 @@ class PublishRoute {
       void fail(this.#core, reply, this.#tooLarge())
       return
     }
-    this.#publish(
-      request,
-      reply,
-      [{ channel: Buffer.from(name, 'latin1'), payload }],
-      (answers) => {
-        const [answer = 0] = answers
-        if (typeof answer === 'number') void reply.type(JSON_TYPE).send(`{"receivers":${answer}}`)
-        else void fail(this.#core, reply, failureOfLine(answer), true)
-      },
-    )
+    this.#publish(request, reply, [{ channel, payload }], (answers) => {
+      const [answer = 0] = answers
+      if (typeof answer === 'number') void reply.type(JSON_TYPE).send(`{"receivers":${answer}}`)
+      else void fail(this.#core, reply, failureOfLine(answer), true)
+    })
   }
 
   readonly publishList = (request: FastifyRequest, reply: FastifyReply): void => {
@@ -187,16 +178,7 @@ class PublishRoute {
     const { clock, config } = this.#core
     const publisher = request.publisher as Publisher
     const { name: user } = publisher.client.identity.user
-    const nowMs = clock.monotonicMs()
-    const isWithin =
-      messages.length === 0 ||
-      this.#byUser.admits(
-        user,
-        config.integer('http-publish-rate-per-user'),
-        nowMs,
-        messages.length,
-      )
-    if (!isWithin) {
+    if (!this.#rates.admitsMessages(user, messages.length)) {
       void fail(this.#core, reply, TOO_FAST, true)
       return
     }
@@ -219,7 +201,7 @@ class PublishRoute {
     }
     const once = this.#answers.once(
       { user, key, print: printOf(messages) },
-      { nowMs, windowMs },
+      { nowMs: clock.monotonicMs(), windowMs },
       publishAll,
     )
     if (once === 'other-request') {

@@ -1,3 +1,4 @@
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { describe, expect, test } from 'vitest'
 import { FakeClock } from '../../support/fake-clock.ts'
 import { HttpClient, type HttpAnswer } from '../../support/http-client.ts'
@@ -360,6 +361,53 @@ describe('A connection', () => {
       failed(401, 'WRONGPASS', 'token expired'),
     )
     expect(server.core.clients.size).toBe(0)
+  })
+})
+
+describe('A connection that is logged in', () => {
+  test('publishes without the framework', async () => {
+    const [, http] = await withToken()
+    const channel = 'tracing:fastify.request.handler:start'
+    let handled = 0
+    const count = (): void => void handled++
+    subscribe(channel, count)
+    open.onEnd(() => void unsubscribe(channel, count))
+    for (let i = 0; i < 3; i++) expect((await http.post('/publish/a', 'x')).status).toBe(200)
+    expect(handled).toBe(1)
+  })
+
+  const MANY = Object.fromEntries(Array.from({ length: 70 }, (_, at) => [`x-${at}`, '']))
+
+  test.each<[string, number, string, Parameters<HttpClient['send']>[1]]>([
+    ['a message', 200, 'a%FF?query', {}],
+    ['an empty message', 200, 'a', { body: '' }],
+    ['an allowed origin', 200, 'a', { headers: { origin: 'https://app.test' } }],
+    ['a foreign origin', 403, 'a', { headers: { origin: 'https://evil.test' } }],
+    ['a forbidden channel', 403, 'b', {}],
+    ['a bad name', 400, 'a%', {}],
+    ['no name', 400, '', {}],
+    ['another token', 401, 'a', { headers: { authorization: 'Bearer no' } }],
+    ['another method', 404, 'a', { method: 'PUT' }],
+    ['a large body', 413, 'a', { body: 'x'.repeat(1_025) }],
+    [
+      'a large body in chunks',
+      413,
+      'a',
+      { body: 'x'.repeat(1_025), chunked: true, headers: { 'transfer-encoding': 'chunked' } },
+    ],
+    ['a compressed body', 415, 'a', { headers: { 'content-encoding': 'gzip' } }],
+    ['too many headers', 431, 'a', { headers: { host: 'localhost', ...MANY } }],
+  ])('gets the same answer as a new one to %s', async (_what, status, name, question) => {
+    const directives = { 'http-max-payload': '1kb', 'ws-allowed-origins': 'https://app.test' }
+    const [, http] = await withToken({ channels: ['a*'] }, { directives })
+    const ask = async (): Promise<object> => {
+      const answer = await http.send(`/publish/${name}`, { method: 'POST', body: 'x', ...question })
+      return { status: answer.status, text: answer.text, headers: { ...answer.headers, date: '' } }
+    }
+    const first = await ask()
+    expect(first).toMatchObject({ status })
+    expect((await http.post('/publish/a', 'x')).status).toBe(200)
+    expect(await ask()).toEqual(first)
   })
 })
 
