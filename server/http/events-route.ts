@@ -11,6 +11,7 @@ import { allowPage, answerPreflight } from './cors.ts'
 import { refusalOfRate, refusalOfRequest, rejectionRefusal, type Entrance } from './entrance.ts'
 import { fail, failureOf, failureOfLine, type Failure } from './failure.ts'
 import { peerAddress } from './headers.ts'
+import { EVENTS } from './openapi.ts'
 import { percentDecoded } from './percent.ts'
 
 /** Time after which an EventSource comes back by itself, in ms; the close event of a stream may say otherwise. */
@@ -48,7 +49,7 @@ export function readEventNames(query: string): EventNames | string {
     if (field === 'channel') channels.push(name)
     else patterns.push(name)
   }
-  return channels.length + patterns.length > 0 || parts.includes('login')
+  return channels.length + patterns.length > 0 || parts.some((part) => /^login=?$/.test(part))
     ? { channels, patterns }
     : 'a channel or a pattern is needed'
 }
@@ -70,6 +71,7 @@ export function openEventsRoute(
     method: 'GET',
     url: path,
     exposeHeadRoute: false,
+    config: { respcastOperation: EVENTS },
     handler: (request, reply) => {
       void serve(request, reply, route)
     },

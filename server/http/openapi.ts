@@ -1,20 +1,26 @@
+import fastifySwagger from '@fastify/swagger'
+import type { FastifyInstance, FastifySchema } from 'fastify'
 import { RESPCAST_VERSION } from '../version.ts'
 import { MOST_MESSAGES } from './publish/messages.ts'
 
 /** Values in JSON. */
 type Json = string | number | boolean | null | readonly Json[] | { readonly [name: string]: Json }
 
-interface Paths {
-  /** `http-publish-path`, `http-events-path`; empty is nowhere. */
-  readonly publish: string
-  readonly events: string
+declare module 'fastify' {
+  interface FastifyContextConfig {
+    /**
+     * Description of the route in the OpenAPI document. It is not the route's `schema`: an embedding application would hand that to
+     * its own validator and serializer, and bodies are raw bytes here.
+     */
+    respcastOperation?: FastifySchema
+  }
 }
 
-const ERROR = { $ref: '#/components/schemas/Error' }
-const MESSAGE = { $ref: '#/components/schemas/Message' }
-const RECEIVERS = { $ref: '#/components/schemas/Receivers' }
+const ERROR = { $ref: 'Error#' }
+const MESSAGE = { $ref: 'Message#' }
+const RECEIVERS = { $ref: 'Receivers#' }
 
-/** What each status means, of those that both kinds of requests have. */
+/** Statuses that both kinds of requests have, with their meanings. */
 const FAILURES = {
   400: 'The request cannot be read, or a name is too long or reserved (BADREQUEST, ERR).',
   401: 'Nobody, or somebody who cannot log in (NOAUTH, WRONGPASS).',
@@ -30,117 +36,102 @@ const PUBLISH_FAILURES = {
   422: 'The Idempotency-Key was used for another message (KEYREUSED).',
 } as const
 
-const IDEMPOTENCY_KEY = {
-  name: 'Idempotency-Key',
-  in: 'header',
-  description:
-    'Of two requests with the same key by the same user one publishes, and both have its answer.',
-  schema: { type: 'string', minLength: 1, maxLength: 255 },
-}
-
-/** The OpenAPI document of the requests that publish, and of streams of events. */
-export function openApiDocument({ publish, events }: Paths): Json {
-  return {
-    openapi: '3.1.0',
-    info: {
-      title: 'Respcast',
-      version: RESPCAST_VERSION,
-      description: 'Pub/Sub by requests: publishing, and messages as server-sent events.',
-      license: { name: 'Apache-2.0', identifier: 'Apache-2.0' },
-    },
-    security: [{ token: [] }, { password: [] }],
-    paths: {
-      ...(publish === '' ? {} : { [`${publish}/{channel}`]: PUBLISH_ONE, [publish]: PUBLISH_LIST }),
-      ...(events === '' ? {} : { [events]: EVENTS }),
-    },
-    components: {
-      securitySchemes: {
-        token: { type: 'http', scheme: 'bearer', bearerFormat: 'JWT' },
-        password: { type: 'http', scheme: 'basic', description: 'With ws-password-auth only.' },
-      },
-      schemas: SCHEMAS,
-    },
-  }
-}
-
-const PUBLISH_ONE = {
-  post: {
-    operationId: 'publish',
-    summary: 'Publishes one message.',
-    parameters: [
-      {
-        name: 'channel',
-        in: 'path',
-        required: true,
-        description: 'Any bytes, percent-encoded; slashes need not be.',
-        schema: { type: 'string', minLength: 1 },
-      },
-      IDEMPOTENCY_KEY,
-    ],
-    requestBody: { description: 'The payload: any bytes.', content: { '*/*': {} } },
-    responses: {
-      200: jsonOf('Published.', RECEIVERS),
-      ...failuresOf(PUBLISH_FAILURES),
-    },
+const PUBLISH_HEADERS = objectOf({
+  'Idempotency-Key': {
+    description:
+      'Of two requests with the same key by the same user one publishes, and both have its answer.',
+    type: 'string',
+    minLength: 1,
+    maxLength: 255,
   },
-}
+})
 
-const PUBLISH_LIST = {
-  post: {
-    operationId: 'publishAll',
-    summary: 'Publishes messages in their order.',
-    parameters: [IDEMPOTENCY_KEY],
-    requestBody: {
-      required: true,
-      content: {
-        'application/json': {
-          schema: {
-            oneOf: [{ type: 'array', items: MESSAGE, maxItems: MOST_MESSAGES }, MESSAGE],
-          },
+/** Serves `/openapi.json`, made by @fastify/swagger from the routes that are added afterwards. A page of any origin may read it. */
+export async function serveOpenApi(app: FastifyInstance): Promise<void> {
+  for (const [$id, schema] of Object.entries(SCHEMAS)) app.addSchema({ $id, ...schema })
+  await app.register(fastifySwagger, {
+    openapi: {
+      openapi: '3.1.0',
+      info: {
+        title: 'Respcast',
+        version: RESPCAST_VERSION,
+        description: 'Pub/Sub by requests: publishing, and messages as server-sent events.',
+        license: { name: 'Apache-2.0', identifier: 'Apache-2.0' },
+      },
+      security: [{ token: [] }, { password: [] }],
+      components: {
+        securitySchemes: {
+          token: { type: 'http', scheme: 'bearer', bearerFormat: 'JWT' },
+          password: { type: 'http', scheme: 'basic', description: 'With ws-password-auth only.' },
         },
       },
     },
-    responses: {
-      200: jsonOf('What became of each.', {
-        type: 'object',
-        required: ['results'],
-        properties: { results: { type: 'array', items: { oneOf: [RECEIVERS, ERROR] } } },
-        additionalProperties: false,
-      }),
-      ...failuresOf(PUBLISH_FAILURES),
+    refResolver: { buildLocalReference: ({ $id }) => $id as string },
+    transform: ({ url, route }) => ({
+      url,
+      schema: route.config?.respcastOperation ?? { hide: true },
+    }),
+  })
+  app.get('/openapi.json', (_request, reply) =>
+    reply.header('access-control-allow-origin', '*').send(app.swagger()),
+  )
+}
+
+/** `POST /publish/<channel>`. */
+export const PUBLISH_ONE: FastifySchema = {
+  operationId: 'publish',
+  summary: 'Publishes one message.',
+  params: objectOf({
+    channel: {
+      description: 'Any bytes, percent-encoded; slashes need not be.',
+      type: 'string',
+      minLength: 1,
     },
+  }),
+  headers: PUBLISH_HEADERS,
+  consumes: ['*/*'],
+  body: { description: 'The payload: any bytes.' },
+  response: { 200: jsonOf('Published.', RECEIVERS), ...failuresOf(PUBLISH_FAILURES) },
+}
+
+/** `POST /publish`. */
+export const PUBLISH_LIST: FastifySchema = {
+  operationId: 'publishAll',
+  summary: 'Publishes messages in their order.',
+  headers: PUBLISH_HEADERS,
+  body: { oneOf: [{ type: 'array', items: MESSAGE, maxItems: MOST_MESSAGES }, MESSAGE] },
+  response: {
+    200: jsonOf('The result of each.', {
+      type: 'object',
+      required: ['results'],
+      properties: { results: { type: 'array', items: { oneOf: [RECEIVERS, ERROR] } } },
+      additionalProperties: false,
+    }),
+    ...failuresOf(PUBLISH_FAILURES),
   },
 }
 
-const EVENTS = {
-  get: {
-    operationId: 'events',
-    summary: 'Subscribes, to all of the names or to none, and streams the messages.',
-    parameters: [
-      namesOf('channel', 'Channels: any bytes, percent-encoded.'),
-      namesOf('pattern', 'Patterns, as of PSUBSCRIBE.'),
-      {
-        name: 'login',
-        in: 'query',
-        description: 'Asks for no names: the stream tells of the login only.',
-        allowEmptyValue: true,
-        schema: { type: 'string', maxLength: 0 },
-      },
-      {
-        name: 'token',
-        in: 'query',
-        description: 'A token, with ws-token-query only.',
-        schema: { type: 'string' },
-      },
-    ],
-    responses: {
-      200: {
-        description:
-          'A message is an event without a name, whose data is a MessageEvent in JSON. Other events: subscribed, unsubscribed, token, gap, close.',
-        content: { 'text/event-stream': { schema: { type: 'string' } } },
-      },
-      ...failuresOf(FAILURES),
+/** `GET /events`. */
+export const EVENTS: FastifySchema = {
+  operationId: 'events',
+  summary: 'Subscribes, to all of the names or to none, and streams the messages.',
+  querystring: objectOf({
+    channel: namesOf('Channels: any bytes, percent-encoded.'),
+    pattern: namesOf('Patterns, as of PSUBSCRIBE.'),
+    login: {
+      description: 'Asks for no names: the stream tells of the login only.',
+      type: 'string',
+      maxLength: 0,
     },
+    token: { description: 'A token, with ws-token-query only.', type: 'string' },
+  }),
+  response: {
+    200: {
+      description:
+        'A message is an event without a name, whose data is a MessageEvent in JSON. Other events: subscribed, unsubscribed, token, gap, close.',
+      content: { 'text/event-stream': { schema: { type: 'string' } } },
+    },
+    ...failuresOf(FAILURES),
   },
 }
 
@@ -192,9 +183,12 @@ function failuresOf(failures: Readonly<Record<number, string>>): Readonly<Record
   )
 }
 
-function namesOf(name: string, description: string): Json {
-  const schema = { type: 'array', items: { type: 'string' } }
-  return { name, in: 'query', description, style: 'form', explode: true, schema }
+function objectOf(properties: Readonly<Record<string, Json>>): Json {
+  return { type: 'object', properties }
+}
+
+function namesOf(description: string): Json {
+  return { description, type: 'array', items: { type: 'string' } }
 }
 
 /** Each as text, and as bytes in base64. */

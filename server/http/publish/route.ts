@@ -8,6 +8,7 @@ import { allowPage, answerPreflight } from '../cors.ts'
 import { refusalOfRequest, type Entrance } from '../entrance.ts'
 import { fail, failureOf, failureOfLine, type Failure } from '../failure.ts'
 import { JSON_TYPE, peerAddress } from '../headers.ts'
+import { PUBLISH_LIST, PUBLISH_ONE } from '../openapi.ts'
 import { setFastPath } from '../pipelines.ts'
 import { collectBody } from './body.ts'
 import { DirectPublishing } from './direct.ts'
@@ -66,12 +67,12 @@ export async function openPublishRoute(
         done(null, body ?? null),
       )
     })
-    for (const [url, handle] of [
-      [path, route.publishList],
-      [`${path}/:channel`, route.publishOne],
+    for (const [url, handler, respcastOperation] of [
+      [`${path}/:channel`, route.publishOne, PUBLISH_ONE],
+      [path, route.publishList, PUBLISH_LIST],
     ] as const) {
       scope.options(url, (request, reply) => answerPreflight(request, reply, entrance, 'POST'))
-      scope.post(url, { onRequest: route.enter, handler: handle })
+      scope.post(url, { onRequest: route.enter, handler, config: { respcastOperation } })
     }
   })
 }

@@ -1,5 +1,7 @@
+import fastifySwagger from '@fastify/swagger'
 import fastify from 'fastify'
 import { describe, expect, test } from 'vitest'
+import { respcastPlugin } from '../../../server/http/public.ts'
 import { openEvents } from '../../support/event-source.ts'
 import { HttpClient } from '../../support/http-client.ts'
 import { opener } from '../../support/opened.ts'
@@ -67,7 +69,7 @@ describe('The OpenAPI document', () => {
     const server = await open.server()
     const document = await documentOf(server)
     expect(document.openapi).toBe('3.1.0')
-    expect(Object.keys(document.paths)).toEqual(['/publish/{channel}', '/publish', '/events'])
+    expect(Object.keys(document.paths)).toEqual(['/events', '/publish/{channel}', '/publish'])
     const moved = await open.server({
       directives: { 'http-publish-path': '/api/pub', 'http-events-path': '' },
     })
@@ -143,6 +145,22 @@ describe('The OpenAPI document', () => {
       expect(event).toBe('message')
       expect(await isValid(MessageEvent, data)).toBe(true)
     }
+  })
+
+  test('leaves an embedding application its own document, schemas and validator', async () => {
+    const { core, keepAlive } = (await open.server()).gateway
+    const app = fastify()
+    open.onEnd(() => app.close())
+    app.addSchema({ $id: 'Error', type: 'string' })
+    app.setValidatorCompiler(({ url }) => {
+      throw new Error(`${url} has a schema of another dialect`)
+    })
+    await app.register(fastifySwagger, { openapi: { info: { title: 'Shop', version: '1' } } })
+    await app.register(respcastPlugin, { core, keepAlive })
+    app.get('/openapi.json', () => app.swagger())
+    const document = (await app.inject('/openapi.json')).json<Document>()
+    expect(document).toMatchObject({ info: { title: 'Shop' } })
+    expect(Object.values(document.components.schemas)).toMatchObject([{ type: 'string' }])
   })
 
   test('refuses what is no message', async () => {

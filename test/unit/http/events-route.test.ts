@@ -21,3 +21,7 @@ test.each([
 ])('the query %j is refused: %s', (query, reason) => {
   expect(readEventNames(query)).toBe(reason)
 })
+
+test('login may have an empty value, as generated clients send it', () => {
+  expect(readEventNames('login=')).toEqual({ channels: [], patterns: [] })
+})
