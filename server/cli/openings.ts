@@ -2,7 +2,7 @@ import { statSync } from 'node:fs'
 import { isLoopback, leavesLoopback } from '../addresses.ts'
 import { DIRECTIVES } from '../config/directives.ts'
 import { issuersOf, type IssuerSettings } from '../config/issuers.ts'
-import { isAdminExposed, listensOnTcp, servesTheWorld } from '../config/listeners.ts'
+import { isAdminExposed, listensOnTcp, meetsStrangers } from '../config/listeners.ts'
 import { openFilesLimit } from '../config/open-files.ts'
 import type { Config } from '../config/store.ts'
 import type { Core } from '../core.ts'
@@ -217,7 +217,7 @@ function browserOpenings(config: Config): Opening[] {
   if (config.list('trusted-proxies').some((network) => /\/0+$/.test(network))) {
     add('trusted-proxies', 'every peer may claim any address. Name the addresses of your proxies.')
   }
-  if (!servesTheWorld(config)) return openings
+  if (!meetsStrangers(config)) return openings
   if (!config.boolean('http-tls') && config.list('trusted-proxies').length === 0) {
     add(
       'http-tls',

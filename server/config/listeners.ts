@@ -37,6 +37,13 @@ export function servesTheWorld(settings: Settings): boolean {
   return settings.integer('http-port') !== 0 && leavesLoopback(settings.list('http-bind'))
 }
 
+/** Reports whether strangers reach the public listener, directly or through a proxy. The limits for strangers are on by default then. */
+export function meetsStrangers(settings: Settings): boolean {
+  const isProxied =
+    settings.integer('http-port') !== 0 && settings.list('trusted-proxies').length > 0
+  return isProxied || servesTheWorld(settings)
+}
+
 /** Reports whether the administrators' listener can be reached from beyond this machine. */
 export function isAdminExposed(settings: Settings): boolean {
   return settings.integer('admin-port') !== 0 && leavesLoopback(settings.list('admin-bind'))

@@ -2,7 +2,7 @@ import { resolve } from 'node:path'
 import { leavesLoopback } from '../addresses.ts'
 import { findDirective, isForeignName, nearestName } from './directives.ts'
 import type { Directive } from './directives.ts'
-import { servesTheWorld } from './listeners.ts'
+import { meetsStrangers } from './listeners.ts'
 import type { Spec } from './spec.ts'
 import { ACL } from './tables/access.ts'
 import { holdsSecret, TOKENS } from './tables/tokens.ts'
@@ -70,7 +70,7 @@ export function loadConfig(input: LoadInput): LoadedConfig {
     file !== undefined ||
     statements.some(({ name }) => saysWhoMayEnter(name)) ||
     LISTENER_ADDRESSES.some((name) => leavesLoopback(before.list(name)))
-  if (servesTheWorld(before)) tightenDefaults(settings)
+  if (meetsStrangers(before)) tightenDefaults(settings)
   return {
     settings,
     cwd: input.cwd,

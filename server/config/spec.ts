@@ -52,7 +52,7 @@ export interface Traits {
   readonly sensitive?: true | 'refused'
   /** CONFIG GET shows it to its exact name only. */
   readonly hidden?: true
-  /** The default once the public listener leaves loopback; strangers are out there. */
+  /** The default once the public listener leaves loopback, or is behind a proxy. */
   readonly beyondLoopback?: string
   /** Several lines add up instead of the last one winning. */
   readonly multi?: true

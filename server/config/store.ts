@@ -1,6 +1,6 @@
 import type { User } from '../acl/user.ts'
 import type { DirectiveName, NameOf } from './directives.ts'
-import { servesTheWorld } from './listeners.ts'
+import { meetsStrangers } from './listeners.ts'
 import type { LoadedConfig } from './load.ts'
 import { ConfigError, type SourceKind } from './parse.ts'
 import { rewriteConfig, rewritingConfig } from './rewrite.ts'
@@ -173,7 +173,7 @@ export class Config extends Settings {
     const changes: Change[] = []
     const atNextStart: string[] = []
     // The listeners are those of the start, whatever the file says now, and so are the defaults that go with them.
-    const isPublic = servesTheWorld(this)
+    const isPublic = meetsStrangers(this)
     for (const [name, read] of this.#lowered(loaded.settings)) {
       const { directive } = read
       const isTied = read.source.kind === 'default' && directive.beyondLoopback !== undefined

@@ -1,9 +1,11 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { findDirective } from '../../../server/config/directives.ts'
+import { loadConfig } from '../../../server/config/load.ts'
 import { parseConfig } from '../../../server/config/parse.ts'
 import { configOf, configOfFile, failureOf } from './support.ts'
 import { folderWith } from '../../support/folder.ts'
+import { argvOf, settingsOf } from '../../support/settings.ts'
 
 describe('sources', () => {
   test('later ones win: defaults, file, environment, command line', () => {
@@ -323,3 +325,12 @@ function isReadable(path: string): boolean {
     return false
   }
 }
+
+test('limits for strangers are on behind a proxy on loopback, also after a reload', () => {
+  const directives = { 'trusted-proxies': '127.0.0.1', 'ws-command-rate': '0' }
+  const config = settingsOf(directives)
+  expect(config.integer('ws-publish-rate')).toBe(50)
+  config.reload(loadConfig({ argv: argvOf(directives), env: {}, cwd: '/' }))
+  expect(config.integer('ws-publish-rate')).toBe(50)
+  expect(config.integer('ws-command-rate')).toBe(0)
+})
