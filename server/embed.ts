@@ -54,7 +54,8 @@ export const respcast: FastifyPluginAsync<EmbedOptions> = async (app, options) =
   await gateway.start()
   // Hooks of one kind run in the order in which they were added: clients are told before the WebSocket server ends.
   app.addHook('preClose', () => gateway.stop())
-  await app.register(respcastPlugin, { core: gateway.core, keepAlive: gateway.keepAlive })
+  const { core, keepAlive, tracing } = gateway
+  await app.register(respcastPlugin, { core, keepAlive, tracing })
 }
 
 /** The configuration; unless it says where the application listens, that is assumed to be anywhere. */

@@ -12,6 +12,7 @@ import { Core } from './core.ts'
 import { changeTls, tlsOptions, type ServerTls } from './transport/tls.ts'
 import { createAdminApp } from './http/admin.ts'
 import { createPublicApp } from './http/public.ts'
+import { loadTracing, type Tracing } from './http/tracing.ts'
 import type { InheritedSockets, ListenerName } from './inherited-sockets.ts'
 import type { Logger } from './log.ts'
 import { nodeAddresses, type Bound, type NodeAddresses } from './node-facts.ts'
@@ -81,6 +82,8 @@ export class Gateway {
   readonly #clock: Clock
   readonly #log: Logger
   readonly keepAlive: KeepAlive
+  /** Set at the start, if `opentelemetry` is on. */
+  tracing: Tracing | undefined
   readonly #listeners: Listener[] = []
   readonly #bound: Readonly<Record<keyof NodeAddresses, Bound[]>> = {
     resp: [],
@@ -131,6 +134,7 @@ export class Gateway {
    */
   async start(): Promise<GatewayAddresses> {
     try {
+      if (this.core.config.boolean('opentelemetry')) this.tracing = await loadTracing()
       await this.core.start()
       this.#followTls()
       this.#followMetricsToken()
@@ -172,6 +176,9 @@ export class Gateway {
     timer.cancel()
     await Promise.all(this.#apps.map(({ app }) => app.close()))
     await this.core.stop()
+    await this.tracing?.flush().catch((error: unknown) => {
+      this.#log.warn({ reason: String(error) }, 'the last spans were not exported')
+    })
   }
 
   /** A balancer that still sends somebody here finds a closed port, and tries another. */
@@ -271,7 +278,7 @@ export class Gateway {
       : undefined
     const waiting = this.#waiting[listener]
     return listener === 'public'
-      ? createPublicApp(core, keepAlive, waiting, tls)
+      ? createPublicApp(core, keepAlive, waiting, tls, this.tracing)
       : createAdminApp(core, keepAlive, waiting, tls, () => this.#metricsToken)
   }
 

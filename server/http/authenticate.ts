@@ -3,7 +3,7 @@ import type { Client } from '../client/client.ts'
 import type { Core } from '../core.ts'
 import type { ErrorLine } from '../resp/reply-writer.ts'
 import { basicOf } from './credentials.ts'
-import { rejectionRefusal, tokenOf } from './entrance.ts'
+import { rejectionRefusal, tokenOf, type Entrance } from './entrance.ts'
 import { failureOf, failureOfLine, type Failure } from './failure.ts'
 
 /** Redis' own answer to who has not logged in. */
@@ -18,7 +18,17 @@ const OBJECT = 'http'
  * @param options.query A token of the query string counts, where `ws-token-query` allows it.
  * @returns The failure, if it is not logged in.
  */
-export async function authenticate(
+export function authenticate(
+  { core, tracing }: Entrance,
+  request: FastifyRequest,
+  client: Client,
+  options: { readonly query: boolean },
+): Promise<Failure | undefined> {
+  const run = (): Promise<Failure | undefined> => logIn(core, request, client, options)
+  return tracing ? tracing.step('login', request, run) : run()
+}
+
+async function logIn(
   core: Core,
   request: FastifyRequest,
   client: Client,

@@ -6,6 +6,7 @@ import type { WaitingSockets } from '../transport/waiting-sockets.ts'
 import { tokenOfUpgrade } from './credentials.ts'
 import { headerProblem, peerAddress } from './headers.ts'
 import { isOriginAllowed } from './origin.ts'
+import type { Tracing } from './tracing.ts'
 
 /** A way in for clients: a listener, and what judges those who come by it. */
 export interface Entrance {
@@ -13,6 +14,8 @@ export interface Entrance {
   readonly listener: 'public' | 'admin'
   /** The connections of the listener that are no clients; an embedding application counts its own. */
   readonly waiting?: WaitingSockets | undefined
+  /** Undefined unless `opentelemetry` is on. */
+  readonly tracing?: Tracing | undefined
 }
 
 /** A request as it is judged: one of the framework, or one that does without it. */

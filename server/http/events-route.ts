@@ -83,7 +83,8 @@ async function serve(
   reply: FastifyReply,
   route: EventsRoute,
 ): Promise<void> {
-  const { core } = route
+  const { core, tracing } = route
+  tracing?.startRequest(request, reply)
   const stream = await begin(request, reply, route)
   if ('status' in stream) {
     if (!reply.raw.destroyed) void fail(core, reply, stream)
@@ -102,6 +103,7 @@ async function serve(
   socket.setTimeout(0)
   socket.setNoDelay(true)
   route.waiting?.release(socket)
+  tracing?.endRequest(request, reply)
   stream.open(route.keepAlive)
 }
 
@@ -140,9 +142,10 @@ async function begin(
   )
   core.admission.joined(stream.client, ip)
   socket.once('close', () => stream.peerClosed())
+  const join = (): Promise<Failure | undefined> => subscribe(stream, names)
   const failure =
-    (await authenticate(core, request, stream.client, { query: true })) ??
-    (await subscribe(stream, names))
+    (await authenticate(route, request, stream.client, { query: true })) ??
+    (await (route.tracing?.step('subscribe', request, join) ?? join()))
   if (failure) {
     stream.client.close(CLOSES.quit)
     return failure

@@ -8,6 +8,7 @@ import { openEventsRoute } from './events-route.ts'
 import { serveOpenApi } from './openapi.ts'
 import { openPublishRoute } from './publish/route.ts'
 import { createHttpServer, serveFolder } from './server.ts'
+import type { Tracing } from './tracing.ts'
 import { openWebSocketRoute } from './websocket-route.ts'
 
 /** Options of the plugin. */
@@ -15,14 +16,15 @@ interface RespcastPluginOptions {
   readonly core: Core
   readonly keepAlive: KeepAlive
   readonly waiting?: WaitingSockets
+  readonly tracing?: Tracing | undefined
   /** The application is this project's own. */
   readonly isOwn?: boolean
 }
 
 /** The core as a Fastify plugin: the WebSocket at `ws-path`, streams of events, requests that publish, and `app.respcast`. */
 export const respcastPlugin: FastifyPluginAsync<RespcastPluginOptions> = async (app, options) => {
-  const { core, keepAlive, waiting, isOwn = false } = options
-  app.decorate('respcast', handleOf(core))
+  const { core, keepAlive, waiting, tracing, isOwn = false } = options
+  app.decorate('respcast', handleOf(core, tracing))
   await openWebSocketRoute(app, {
     core,
     keepAlive,
@@ -33,11 +35,11 @@ export const respcastPlugin: FastifyPluginAsync<RespcastPluginOptions> = async (
   })
   const eventsPath = core.config.text('http-events-path')
   if (eventsPath !== '') {
-    openEventsRoute(app, { core, keepAlive, listener: 'public', waiting }, eventsPath)
+    openEventsRoute(app, { core, keepAlive, listener: 'public', waiting, tracing }, eventsPath)
   }
   const publishPath = core.config.text('http-publish-path')
   if (publishPath !== '') {
-    await openPublishRoute(app, { core, listener: 'public', waiting }, publishPath)
+    await openPublishRoute(app, { core, listener: 'public', waiting, tracing }, publishPath)
   }
 }
 
@@ -56,21 +58,26 @@ export async function createPublicApp(
   keepAlive: KeepAlive,
   waiting: WaitingSockets,
   tls: ServerTls | undefined,
+  tracing?: Tracing,
 ): Promise<FastifyInstance> {
   const app = createHttpServer(core, 'public', waiting, tls)
   await serveOpenApi(app)
-  await app.register(respcastPlugin, { core, keepAlive, waiting, isOwn: true })
+  await app.register(respcastPlugin, { core, keepAlive, waiting, tracing, isOwn: true })
   await serveFolder(app, 'page', '/')
   await serveFolder(app, 'client', '/client/', OPEN_TO_ALL)
   return app
 }
 
 /** `app.respcast` of a core. */
-function handleOf(core: Core): RespcastHandle {
-  return {
-    publish: (channel, payload) => core.publish('channel', bytesOf(channel), bytesOf(payload)),
-    spublish: (channel, payload) => core.publish('shard', bytesOf(channel), bytesOf(payload)),
-  }
+function handleOf(core: Core, tracing: Tracing | undefined): RespcastHandle {
+  const method =
+    (name: keyof RespcastHandle, space: 'channel' | 'shard'): RespcastHandle['publish'] =>
+    (channel, payload) => {
+      const message = { channel: bytesOf(channel), payload: bytesOf(payload) }
+      const run = (): Promise<number> => core.publish(space, message.channel, message.payload)
+      return tracing ? tracing.publish(name, message, undefined, run) : run()
+    }
+  return { publish: method('publish', 'channel'), spublish: method('spublish', 'shard') }
 }
 
 /** A copy, since the core keeps the bytes and the caller may change them. */

@@ -1,7 +1,7 @@
 import { checkPercentiles, percentileText } from '../checks.ts'
-import { LONG_MAX, boolean, integer, list } from '../spec.ts'
+import { AT_START, LONG_MAX, boolean, integer, list } from '../spec.ts'
 
-/** Records of slow commands. */
+/** Records of slow commands, and traces. */
 export const DIAGNOSTICS = {
   'slowlog-log-slower-than': integer(
     10_000,
@@ -27,4 +27,9 @@ export const DIAGNOSTICS = {
     canonical: percentileText,
     singleSpaces: true,
   }),
+  opentelemetry: boolean(
+    'no',
+    'Record spans of HTTP requests and their messages with the OpenTelemetry SDK that the process has registered.',
+    AT_START,
+  ),
 }

@@ -77,7 +77,7 @@ export class Publishers {
       localAddress: this.#local.of(socket),
       origin: request.headers.origin,
     })
-    const login = authenticate(this.#core, request, publisher.client, { query: false })
+    const login = authenticate(this.#entrance, request, publisher.client, { query: false })
     const forwardedFor = request.headers['x-forwarded-for']
     const lasting: Lasting = {
       credentials,

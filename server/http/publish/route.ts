@@ -54,10 +54,13 @@ export async function openPublishRoute(
     request.originalUrl = url
     request.url = standIn
   })
-  setFastPath(app.server, (request: IncomingMessage & Renamed, response) => {
-    const { originalUrl } = request
-    return originalUrl !== undefined && direct.serve(request, response, originalUrl)
-  })
+  // Spans belong to requests of the framework.
+  if (entrance.tracing === undefined) {
+    setFastPath(app.server, (request: IncomingMessage & Renamed, response) => {
+      const { originalUrl } = request
+      return originalUrl !== undefined && direct.serve(request, response, originalUrl)
+    })
+  }
   // What is registered here holds here alone, also in an application that embeds the server.
   await app.register(async (scope) => {
     scope.decorateRequest('publisher', undefined)
@@ -97,6 +100,7 @@ class PublishRoute {
 
   /** Lets a request in, before its body is read. */
   readonly enter = (request: FastifyRequest, reply: FastifyReply, done: () => void): void => {
+    this.#entrance.tracing?.startRequest(request, reply)
     const ip = peerAddress(request)
     const failure = this.#refusal(request, reply, ip)
     if (failure) {
@@ -183,8 +187,11 @@ class PublishRoute {
       void fail(this.#core, reply, TOO_FAST, true)
       return
     }
-    const publishAll = (): Promise<readonly PublishAnswer[]> =>
-      Promise.all(messages.map(({ channel, payload }) => publisher.publish(channel, payload)))
+    const publish = (message: Message): Promise<PublishAnswer> => {
+      const run = (): Promise<PublishAnswer> => publisher.publish(message.channel, message.payload)
+      return this.#entrance.tracing?.publish('publish', message, request, run) ?? run()
+    }
+    const publishAll = (): Promise<readonly PublishAnswer[]> => Promise.all(messages.map(publish))
     const key = request.headers['idempotency-key']
     const windowMs = config.seconds('http-idempotency-window') * 1000
     if (key === undefined || windowMs === 0) {
