@@ -1,11 +1,12 @@
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import type { KeyPair } from './certificates.ts'
 import { freePort } from './free-port.ts'
 import { ROOT } from './process.ts'
 import { findProgram } from './redis-servers.ts'
+import { waitUntil } from './topologies/ask-node.ts'
 
 /** Longest start of a proxy, on a busy machine. */
 const PATIENCE_MS = 15_000
@@ -34,7 +35,7 @@ export interface RunningProxy {
 
 /** A make of proxy. */
 export interface ProxyKind {
-  readonly name: 'nginx' | 'haproxy' | 'caddy'
+  readonly name: 'nginx' | 'haproxy' | 'caddy' | 'traefik'
   /** It forwards RESP. */
   readonly forwardsTcp: boolean
   /** Directives of time in its snippet, with which a silent connection is ended after four seconds. */
@@ -64,9 +65,9 @@ function replaced(text: string, changes: Readonly<Record<string, string>>): stri
   }, text)
 }
 
-/** True if all proxies are installed. On a build machine (`CI=true`) a missing one is a failure of its tests. */
+/** Reports whether a proxy is installed. On a build machine (`CI=true`) a missing one that Debian has is a failure of its tests. */
 export function isInstalled(kind: ProxyKind): boolean {
-  return findProgram(kind.name) !== undefined || process.env['CI'] === 'true'
+  return findProgram(kind.name) !== undefined || (process.env['CI'] === 'true' && kind !== traefik)
 }
 
 interface Started {
@@ -295,5 +296,64 @@ const caddy: ProxyKind = {
   },
 }
 
+const traefik: ProxyKind = {
+  name: 'traefik',
+  forwardsTcp: true,
+  impatience: {},
+  keepsClients: true,
+  endsStreams: true,
+  goneStatus: 502,
+  start: async (options) => {
+    const { folder, certificate } = options
+    const [httpsPort, respPort, pingPort] = [await freePort(), await freePort(), await freePort()]
+    const [file, routesFile] = [join(folder, 'traefik.yml'), join(folder, 'respcast.yml')]
+    const [entryPoints = '', routes = ''] = snippetsOf('yaml')
+    const text = replaced(entryPoints, {
+      ':443': `127.0.0.1:${httpsPort}`,
+      ':6379': `127.0.0.1:${respPort}`,
+      '/etc/traefik/respcast.yml': routesFile,
+      'providers:': `  ping: { address: '127.0.0.1:${pingPort}' }\nproviders:`,
+    })
+    writeFileSync(
+      file,
+      `${text}ping: { manualRouting: true, entryPoint: ping }\nglobal: { checkNewVersion: false }\n`,
+    )
+    let version = 0
+    // Each version of the routes has one of its own, which answers once they are in force.
+    const writeRoutes = (): void => {
+      const marker = `{ rule: 'Path(\`/${++version}\`)', entryPoints: [ping], service: ping@internal }`
+      const next = replaced(routes, {
+        'http:\n  routers:': `http:\n  routers:\n    marker: ${marker}`,
+        '/etc/traefik/push.example.com.crt': certificate.cert,
+        '/etc/traefik/push.example.com.key': certificate.key,
+        'push.example.com': '127.0.0.1',
+        '127.0.0.1:8080': `127.0.0.1:${options.httpPort}`,
+        '127.0.0.1:6380': `127.0.0.1:${options.respPort}`,
+        ...options.changes,
+      })
+      writeFileSync(`${routesFile}.new`, next)
+      renameSync(`${routesFile}.new`, routesFile)
+    }
+    const inForce = (): Promise<void> =>
+      waitUntil(
+        'Traefik has its routes',
+        async () => (await fetch(`http://127.0.0.1:${pingPort}/${version}`)).ok,
+      )
+    writeRoutes()
+    const started = run('traefik', [`--configFile=${file}`])
+    await listens(started, pingPort)
+    await inForce()
+    return {
+      httpsPort,
+      respPort,
+      stop: started.stop,
+      reload: () => {
+        writeRoutes()
+        return inForce()
+      },
+    }
+  },
+}
+
 /** All that the tests know. */
-export const PROXY_KINDS: readonly ProxyKind[] = [nginx, haproxy, caddy]
+export const PROXY_KINDS: readonly ProxyKind[] = [nginx, haproxy, caddy, traefik]

@@ -254,11 +254,11 @@ describe('A silent connection', () => {
         return [kind.name, pinged, silent]
       })
       expect(await Promise.all(outcomes)).toEqual(
-        kinds.map(({ name }) =>
-          name === 'caddy'
-            ? [name, [true, true], [true, true]]
-            : [name, [true, true, false], [false, false, false]],
-        ),
+        kinds.map(({ name, impatience, forwardsTcp }) => {
+          const all = [true, true, ...(forwardsTcp ? [true] : [])]
+          const hasTimeouts = Object.keys(impatience).length > 0
+          return hasTimeouts ? [name, [true, true, false], [false, false, false]] : [name, all, all]
+        }),
       )
     },
   )
