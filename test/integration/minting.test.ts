@@ -24,9 +24,19 @@ const hasDjango = requireInCi(
 )
 const hasRuby = requireInCi(runs('ruby', '-e', 'require "jwt"'), "Ruby's jwt (ruby-jwt)")
 const hasPhp = requireInCi(runs('php', '--version'), 'PHP (php-cli)')
-// Its compiler is larger than all else that the build machine installs.
-const hasGo =
-  findProgram('go') !== undefined && existsSync(`${GO_PATH}/src/github.com/golang-jwt/jwt/v5`)
+const hasGo = requireInCi(
+  findProgram('go') !== undefined && existsSync(`${GO_PATH}/src/github.com/golang-jwt/jwt/v5`),
+  'Go and its jwt (golang-go, golang-github-golang-jwt-jwt-v5-dev)',
+)
+
+const JARS = [
+  ...['aop', 'beans', 'context', 'core', 'expression', 'test', 'web', 'web.servlet'].map(
+    (part) => `spring3-${part}`,
+  ),
+  ...['commons-logging', 'jose4j', 'servlet-api', 'slf4j-api'],
+].map((name) => `/usr/share/java/${name}.jar`)
+// Debian 12, which the build machine runs, has no JWT library for Java.
+const hasSpring = findProgram('javac') !== undefined && JARS.every((jar) => existsSync(jar))
 
 /** Blocks of the page as files of a folder, beside other files. */
 function folderOf(
@@ -93,7 +103,7 @@ async function compiled(folder: string, file: string): Promise<string> {
 }
 
 describe('docs/minting.md', { timeout: 60_000 }, () => {
-  test('has no program that no test runs, but the one that it says so of', () => {
+  test('has no program that no test runs', () => {
     const tested = [
       'mint.ts',
       'mint-es256.ts',
@@ -106,9 +116,10 @@ describe('docs/minting.md', { timeout: 60_000 }, () => {
       'app/Support/RespcastToken.php',
       'routes/web.php',
       'token.go',
+      'TokenController.java',
     ]
     const files = namedBlocks(PAGE).map(({ file }) => file)
-    expect(files).toEqual([...tested, 'TokenController.java'])
+    expect(files).toEqual(tested)
   })
 
   test('has a program with respcast/token that compiles under strict, and logs in with further claims', async () => {
@@ -225,6 +236,31 @@ namespace {
 `,
     })
     await expectMember(await tokenOf(folder, 'php', 'ask.php'))
+  })
+
+  test.runIf(hasSpring)('has a controller of Spring', async () => {
+    const folder = folderOf(['TokenController.java'], {
+      'Ask.java': `
+import static org.springframework.test.web.servlet.request.MockMvcRequestBuilders.*;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.test.web.servlet.setup.MockMvcBuilders;
+
+class Ask {
+  public static void main(String[] args) throws Exception {
+    var beans = new AnnotationConfigApplicationContext(TokenController.class);
+    var mvc = MockMvcBuilders.standaloneSetup(beans.getBean(TokenController.class)).build();
+    assert mvc.perform(post("/token")).andReturn().getResponse().getStatus() == 401;
+    assert mvc.perform(get("/token").principal(() -> "42")).andReturn().getResponse().getStatus() == 405;
+    var answer = mvc.perform(post("/token").principal(() -> "42")).andReturn().getResponse();
+    assert "no-store".equals(answer.getHeader("Cache-Control"));
+    System.out.println(answer.getContentAsString());
+  }
+}
+`,
+    })
+    const path = ['-cp', ['.', ...JARS].join(':')]
+    await run(folder, 'javac', [...path, '-parameters', 'Ask.java', 'TokenController.java'])
+    await expectMember(await tokenOf(folder, 'java', ...path, '-ea', 'Ask'))
   })
 
   test.runIf(hasGo)('has a handler of Go', async () => {
