@@ -98,8 +98,11 @@ async function serve(
   }
   // The end of the connection ends the stream: chunks would need a header of their own for each client.
   raw.removeHeader('transfer-encoding')
+  // Left alone, the runtime corks the socket until the next tick, and events, which bypass its stream, would overtake the head.
+  socket.cork()
   raw.writeHead(200)
   raw.write(`retry: ${RETRY_MS}\n\n`)
+  socket.uncork()
   socket.setTimeout(0)
   socket.setNoDelay(true)
   route.waiting?.release(socket)
