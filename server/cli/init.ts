@@ -105,7 +105,8 @@ function usersText(password: string): string {
     `user role:${ROLE} off resetchannels ` +
       '(resetchannels +subscribe +psubscribe +ssubscribe &news:* &user:{sub}:*) ' +
       '(resetchannels +publish +spublish &typing:{sub})',
-    `user ${CEILING} off resetchannels &news:* &user:* &typing:* ` +
+    // A ceiling that is off refuses every token. Without a password, nobody can log in as it.
+    `user ${CEILING} on resetchannels &news:* &user:* &typing:* ` +
       '+subscribe +psubscribe +ssubscribe +publish +spublish',
     '',
   ].join('\n')
