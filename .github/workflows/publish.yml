@@ -43,8 +43,11 @@ jobs:
       - run: npm pkg set repository.type=git repository.url="git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
       - run: npm pack
       - run: npm pack ./dist/package
-      - run: npm sbom --package-lock-only --sbom-format=spdx --omit=dev > respcast.spdx.json
+      - run: node scripts/print-sbom.mjs > respcast.spdx.json
       - run: sha256sum respcast-*.tgz respcast.spdx.json > SHA256SUMS
+      # npm refuses a prerelease without a tag of its own.
+      - if: contains(github.ref_name, '-')
+        run: npm config set tag next
       # First the client, which has no dependencies: the README names both.
       - run: npm publish --provenance --access public ./respcast-client-*.tgz
       - run: npm publish --provenance --access public ./respcast-[0-9]*.tgz

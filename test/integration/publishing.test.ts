@@ -5,6 +5,7 @@ import { describe, expect, test } from 'vitest'
 import { requireInCi } from '../interop/endpoint.ts'
 import { folderWith } from '../support/folder.ts'
 import { ROOT } from '../support/process.ts'
+import { findProgram } from '../support/redis-servers.ts'
 
 const PYTHON = '/usr/bin/python3'
 const WORKFLOW = join(ROOT, '.github/workflows/publish.yml')
@@ -36,6 +37,11 @@ function readWorkflow(): Workflow {
 const commandsOf = ({ steps }: Job): string[] => steps.flatMap(({ run }) => run ?? [])
 
 describe.runIf(hasYaml)('the workflow that publishes', () => {
+  test.runIf(findProgram('actionlint'))('passes actionlint', () => {
+    const outcome = spawnSync('actionlint', [WORKFLOW], { encoding: 'utf8' })
+    expect(outcome).toMatchObject({ status: 0, stdout: '' })
+  })
+
   test('runs all tests first, and only then may sign and write', () => {
     const { permissions, jobs } = readWorkflow()
     expect(commandsOf(jobs.test)).toContain('bash .ci/run')
@@ -57,7 +63,7 @@ describe.runIf(hasYaml)('the workflow that publishes', () => {
 
   test('writes a bill of materials with what the server installs, and nothing that only builds it', () => {
     const commands = commandsOf(readWorkflow().jobs.publish)
-    const [line = ''] = commands.filter((command) => command.startsWith('npm sbom'))
+    const [line = ''] = commands.filter((command) => command.endsWith('> respcast.spdx.json'))
     const [command = ''] = line.split(' > ')
     const [program = '', ...args] = command.split(' ')
     const document = JSON.parse(
@@ -74,6 +80,13 @@ describe.runIf(hasYaml)('the workflow that publishes', () => {
     for (const [name, version] of Object.entries(manifest.dependencies)) {
       expect(named.get(name)).toBe(version)
     }
+    const lock = JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8')) as {
+      packages: Record<string, { dev?: boolean; devOptional?: boolean }>
+    }
+    const installed = Object.entries(lock.packages)
+      .filter(([path, { dev, devOptional }]) => path !== '' && !dev && !devOptional)
+      .map(([path]) => path.replace(/.*node_modules\//, ''))
+    expect(installed.filter((name) => !named.has(name))).toEqual([])
     expect(['vitest', 'vite', 'typescript'].filter((name) => named.has(name))).toEqual([])
   })
 })
