@@ -328,7 +328,6 @@ export class Core implements Services {
     })
     if (typeof answer === 'string') throw new RespcastError('ERR_NOT_PUBLISHED', answer)
     counters.messagesPublished++
-    counters.messagesDelivered += answer
     return answer
   }
 

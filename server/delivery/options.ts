@@ -32,6 +32,7 @@ export function deliveryOptions(
     shareBytes: now.memory('min-string-size-avoid-copy-reply'),
     maxMessageBytes: now.limit('ws-max-message-out'),
     onTooLarge,
+    counters,
     maxPatternSteps: now.limit('ws-pattern-steps'),
     dropPattern,
   }))

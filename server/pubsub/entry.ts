@@ -13,6 +13,8 @@ export interface DeliveryOptions extends PatternBudget {
   readonly maxMessageBytes: number
   /** Called with the number of subscribers that were not given a message for its size: see {@link Subscriber.maxMessageBytes}. */
   readonly onTooLarge?: (payloadBytes: number, subscribers: number) => void
+  /** Counts deliveries to the subscribers here, wherever a message was published. */
+  readonly counters?: { messagesDelivered: number }
 }
 
 /** Size in bytes at which a segment is left for a new one: under steady load none would ever be released. */

@@ -205,12 +205,13 @@ export class Registry {
         receivers += entry.deliver(key, payload, this.options, this.#turn)
       }
     }
-    return receivers
+    return this.#counted(receivers)
   }
 
   /** Delivers a message to the subscribers of that very channel, and to no pattern. See {@link publish}. */
   publishToChannel(space: PublishSpace, key: string, payload: Payload): number {
-    return this.#table(space).get(key)?.deliver(key, payload, this.options, this.#turn) ?? 0
+    const exact = this.#table(space).get(key)
+    return exact ? this.#counted(exact.deliver(key, payload, this.options, this.#turn)) : 0
   }
 
   /** Delivers a message to those patterns that match and that are `chosen` by name. See {@link publish}. */
@@ -219,7 +220,13 @@ export class Registry {
     for (const entry of this.#patterns.matching(key)) {
       if (chosen(entry.name)) receivers += entry.deliver(key, payload, this.options, this.#turn)
     }
-    return receivers
+    return this.#counted(receivers)
+  }
+
+  #counted(deliveries: number): number {
+    const { counters } = this.options
+    if (counters) counters.messagesDelivered += deliveries
+    return deliveries
   }
 
   #table(space: PublishSpace): Map<string, Entry> {

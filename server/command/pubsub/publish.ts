@@ -88,7 +88,6 @@ export function countPublished(
     client.work += Math.floor((receivers * payloadBytes) / DELIVERED_BYTES_PER_WORK)
   }
   counters.messagesPublished++
-  counters.messagesDelivered += receivers
 }
 
 /** PUBLISH and SPUBLISH. */

@@ -23,7 +23,7 @@ async function stage() {
   open.onEnd(() => source.destroy())
   const http = new HttpClient(server.httpPort, headers)
   open.onEnd(() => http.close())
-  return { upstream, isReady, source, http }
+  return { server, upstream, isReady, source, http }
 }
 
 describe.runIf(hasValkey)('With an upstream,', () => {
@@ -35,6 +35,17 @@ describe.runIf(hasValkey)('With an upstream,', () => {
       expect((await http.post('/publish/a', payload)).json).toEqual({ receivers: 1 })
       expect(await source.take(1)).toEqual([{ event: 'message', data: { channel: 'a', payload } }])
     }
+  })
+
+  test('/metrics counts the deliveries of what back ends publish there', async () => {
+    const { server, upstream } = await stage()
+    const client = await open.tcp(server)
+    client.command('PSUBSCRIBE', 'a*')
+    await client.takeUntil(':1\r\n')
+    await upstream.node.ask('PUBLISH', 'a', 'hello')
+    await client.takeUntil('hello\r\n')
+    const metrics = await fetch(`http://127.0.0.1:${server.adminPort}/metrics`)
+    expect(await metrics.text()).toContain('\nrespcast_messages_delivered_total 2\n')
   })
 
   test('a stream is told of a gap after a lost link, and goes on', async () => {

@@ -40,7 +40,7 @@ describe('EXEC with an upstream', () => {
     expect(replies(client)).toBe('')
     upstream.answer(3, 4)
     expect(replies(client)).toBe('*3\r\n:3\r\n$1\r\nx\r\n:4\r\n')
-    expect(server.counters).toMatchObject({ messagesPublished: 2, messagesDelivered: 7 })
+    expect(server.counters).toMatchObject({ messagesPublished: 2, messagesDelivered: 0 })
     expect(server.table.named('exec')?.calls).toBe(1)
   })
 
@@ -215,7 +215,7 @@ describe('EXEC with an upstream', () => {
     transact(two, 'PUBLISH a 1')
     two.connection.peerClosed()
     upstream.answer(2)
-    expect(server.counters.messagesDelivered).toBe(2)
+    expect(server.counters.messagesPublished).toBe(1)
     expect(server.table.named('publish')?.calls).toBe(0)
   })
 

@@ -33,7 +33,7 @@ describe('PUBLISH with an upstream', () => {
     expect(client.read()).toBe(':3\r\n')
     upstream.answer(0)
     expect(client.read()).toBe(':0\r\n')
-    expect([counters.messagesPublished, counters.messagesDelivered]).toEqual([2, 3])
+    expect([counters.messagesPublished, counters.messagesDelivered]).toEqual([2, 0])
   })
 
   test('answers errors in their places, and counts them as those of any command', () => {
@@ -192,7 +192,7 @@ describe('PUBLISH with an upstream', () => {
     client.connection.peerClosed()
     upstream.answer(2)
     server.turn.end()
-    expect([client.sink.bytes.length, server.counters.messagesDelivered]).toEqual([0, 2])
+    expect([client.sink.bytes.length, server.counters.messagesPublished]).toEqual([0, 1])
   })
 
   test('does not take names that begin as those of gateways do', () => {
