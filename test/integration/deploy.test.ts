@@ -24,7 +24,10 @@ const hasYaml = requireInCi(
   spawnSync(PYTHON, ['-c', 'import yaml']).status === 0,
   'a reader of YAML (python3-yaml)',
 )
-const canAnalyse = findProgram('systemd-analyze') !== undefined
+const canAnalyse = requireInCi(
+  findProgram('systemd-analyze') !== undefined,
+  'systemd-analyze (systemd)',
+)
 const hasNginx = ['nginx', 'valkey-server'].every((name) => findProgram(name) !== undefined)
 
 afterEach(() => {
@@ -140,6 +143,11 @@ describe('deploy/systemd', () => {
     expect(names).toEqual(['resp', 'http'])
   })
 
+  test('has a template for several gateways that differs in its names only', () => {
+    const template = read('systemd/respcast@.service')
+    expect(template.replaceAll('%i.conf', 'respcast.conf').replaceAll(/[ /]%i/g, '')).toBe(service)
+  })
+
   test.runIf(canAnalyse)(
     'is a unit that systemd takes, with an exposure of at most 1.5 of 10',
     () => {
@@ -204,6 +212,17 @@ describe('deploy/compose', () => {
 
   test('has gateways whose configuration the server accepts', async () => {
     await check(configuration)
+  })
+
+  test.runIf(findProgram('docker-compose'))('is accepted by Compose, with a password only', () => {
+    const args = ['-f', join(DEPLOY, 'compose/compose.yml'), 'config', '--quiet']
+    const compose = (password: string) =>
+      spawnSync('docker-compose', args, {
+        env: { ...process.env, RESPCAST_PASSWORD: password },
+        encoding: 'utf8',
+      })
+    expect(compose('long-and-random')).toMatchObject({ status: 0, stderr: '' })
+    expect(compose('').stderr).toContain('set RESPCAST_PASSWORD')
   })
 
   test.runIf(hasYaml)('waits for the drain of its gateways, and has pinned images', () => {
