@@ -124,8 +124,11 @@ describe('A client whose WebSockets fail twice without ever having been open', (
         server.mint('42', { channels: ['a'] }, { lifetimeSeconds: ++count === 1 ? 3 : 600 }),
     })
     const heard: string[] = []
+    let gaps = 0
+    client.on('gap', () => gaps++)
     await client.subscribe('a', (message) => heard.push(message.text())).ready
-    await eventually('another token', () => count === 2)
+    // A message that is published while the token is still being signed may fall between the two streams.
+    await eventually('another token, on another stream', () => count === 2 && gaps > 0)
     await client.call('PING')
     expect(await client.publish('a', 'x')).toBe(1)
     await eventually('it is heard', () => heard.length === 1)
