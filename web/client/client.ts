@@ -6,7 +6,7 @@ import { codecOf } from './codec.ts'
 import type { AnyCodec, CodecName, DataOf } from './codec.ts'
 import { inTime, isCallOptions } from './call-options.ts'
 import type { CallOptions } from './call-options.ts'
-import { Connection } from './connection.ts'
+import { Connection } from './connection/connection.ts'
 import { Emitter } from './emitter.ts'
 import type { Environment } from './environment.ts'
 import {
@@ -17,13 +17,13 @@ import {
   RespcastError,
   SetupError,
 } from './errors.ts'
-import type { Link } from './link.ts'
+import type { Link } from './connection/link.ts'
 import type { Settings } from './options.ts'
-import { Pulse } from './pulse.ts'
-import { routePush, textOf } from './pushes.ts'
-import { Refresh } from './refresh.ts'
-import type { SubscribeOptions } from './subscriber.ts'
-import { Subscriptions } from './subscriptions.ts'
+import { Pulse } from './connection/pulse.ts'
+import { routePush, textOf } from './subscription/pushes.ts'
+import { Refresh } from './connection/refresh.ts'
+import type { SubscribeOptions } from './subscription/subscriber.ts'
+import { Subscriptions } from './subscription/subscriptions.ts'
 import type {
   Bytes,
   Cause,

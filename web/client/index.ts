@@ -78,7 +78,7 @@ export {
   SignedOutError,
 } from './errors.ts'
 export type { RespcastErrorCode } from './errors.ts'
-export type { BufferOptions, OverflowPolicy } from './message-buffer.ts'
+export type { BufferOptions, OverflowPolicy } from './subscription/message-buffer.ts'
 export type {
   CommonOptions,
   ConnectOptions,
@@ -89,7 +89,7 @@ export type {
   WebSocketConstructor,
   WebSocketLike,
 } from './options.ts'
-export type { SubscribeOptions } from './subscriber.ts'
-export type { TokenProvider, TokenReason } from './token-source.ts'
+export type { SubscribeOptions } from './subscription/subscriber.ts'
+export type { TokenProvider, TokenReason } from './connection/token-source.ts'
 export type * from './types.ts'
 export type * from '../../shared/resp/types.ts'

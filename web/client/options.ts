@@ -1,5 +1,5 @@
 import type { AnyCodec, CodecName } from './codec.ts'
-import type { TokenProvider } from './token-source.ts'
+import type { TokenProvider } from './connection/token-source.ts'
 
 /** Waits before a reconnect. Milliseconds. */
 export interface ReconnectOptions {

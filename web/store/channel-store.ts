@@ -1,7 +1,7 @@
 import type { RespcastClient } from '../client/client.ts'
 import { codecOf } from '../client/codec.ts'
 import type { AnyCodec, CodecName } from '../client/codec.ts'
-import type { SubscribeOptions } from '../client/subscriber.ts'
+import type { SubscribeOptions } from '../client/subscription/subscriber.ts'
 import type {
   Bytes,
   Denial,

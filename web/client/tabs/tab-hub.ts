@@ -6,8 +6,8 @@ import type { RespPush, RespValue } from '../../../shared/resp/types.ts'
 import { encodeValue } from '../../../shared/resp/writer.ts'
 import { BEARER_PREFIX } from '../../../shared/subprotocol.ts'
 import type { ClientClock, OpenSocket } from '../environment.ts'
-import { Link } from '../link.ts'
-import { COMMANDS, KINDS } from '../pushes.ts'
+import { Link } from '../connection/link.ts'
+import { COMMANDS, KINDS } from '../subscription/pushes.ts'
 import type { SubscriptionKind } from '../types.ts'
 
 /** Message of a tab to the worker that holds the shared connection. */

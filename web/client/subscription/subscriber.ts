@@ -1,7 +1,7 @@
-import { codecOf } from './codec.ts'
-import type { AnyCodec, Codec, CodecName } from './codec.ts'
-import { ClosedError, DecodeError, OverflowError } from './errors.ts'
-import type { RespcastError } from './errors.ts'
+import { codecOf } from '../codec.ts'
+import type { AnyCodec, Codec, CodecName } from '../codec.ts'
+import { ClosedError, DecodeError, OverflowError } from '../errors.ts'
+import type { RespcastError } from '../errors.ts'
 import { MessageBuffer } from './message-buffer.ts'
 import type { BufferOptions } from './message-buffer.ts'
 import type {
@@ -13,7 +13,7 @@ import type {
   SubscriptionEvents,
   SubscriptionKind,
   SubscriptionStatus,
-} from './types.ts'
+} from '../types.ts'
 
 /** Options of one subscription. */
 export interface SubscribeOptions {

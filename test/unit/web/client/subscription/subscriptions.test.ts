@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import type { Message, Subscription } from '../../../../web/client/types.ts'
-import { FakeServer, record, settle } from './support/fake-server.ts'
-import { inbox, online } from './support/scenes.ts'
+import type { Message, Subscription } from '../../../../../web/client/types.ts'
+import { FakeServer, record, settle } from '../support/fake-server.ts'
+import { inbox, online } from '../support/scenes.ts'
 
 const NOPERM = '-NOPERM No permissions to access a channel\r\n'
 const ignore = (): void => undefined

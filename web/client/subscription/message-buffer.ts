@@ -1,5 +1,5 @@
-import type { RespcastError } from './errors.ts'
-import type { Message } from './types.ts'
+import type { RespcastError } from '../errors.ts'
+import type { Message } from '../types.ts'
 
 /**
  * Policy for a message that does not fit: drop the oldest ones (`drop-oldest`), drop the new one

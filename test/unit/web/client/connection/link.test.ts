@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { LimitError } from '../../../../web/client/errors.ts'
-import { online } from './support/scenes.ts'
+import { LimitError } from '../../../../../web/client/errors.ts'
+import { online } from '../support/scenes.ts'
 
 const limits = (bytes: number, args: number): string =>
   `>4\r\n$5\r\ntoken\r\n$6\r\nlimits\r\n:${bytes}\r\n:${args}\r\n`

@@ -1,7 +1,7 @@
 import { describe, expect, test, vi } from 'vitest'
-import type { TokenReason } from '../../../../web/client/token-source.ts'
-import { FakeServer, record, settle } from './support/fake-server.ts'
-import { online } from './support/scenes.ts'
+import type { TokenReason } from '../../../../../web/client/connection/token-source.ts'
+import { FakeServer, record, settle } from '../support/fake-server.ts'
+import { online } from '../support/scenes.ts'
 
 describe('a client that has stopped', () => {
   test.each([

@@ -1,7 +1,7 @@
-import { fullJitter } from '../../shared/backoff.ts'
+import { fullJitter } from '../../../shared/backoff.ts'
 import type { Connection } from './connection.ts'
-import type { ClientTimer, Environment } from './environment.ts'
-import { ReplyError, SignedOutError } from './errors.ts'
+import type { ClientTimer, Environment } from '../environment.ts'
+import { ReplyError, SignedOutError } from '../errors.ts'
 import type { TokenReason } from './token-source.ts'
 
 /** Waits between attempts to replace a token that is about to end. */

@@ -1,5 +1,5 @@
-import { bytesOfString } from '../../shared/bytes.ts'
-import type { ClientClock } from './environment.ts'
+import { bytesOfString } from '../../../shared/bytes.ts'
+import type { ClientClock } from '../environment.ts'
 
 /** Time limit of a provider. Milliseconds. */
 const PROVIDER_TIMEOUT_MS = 30_000

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { SignedOutError } from '../../../../web/client/errors.ts'
-import type { TokenReason } from '../../../../web/client/token-source.ts'
-import { FakeServer, record, settle } from './support/fake-server.ts'
+import { SignedOutError } from '../../../../../web/client/errors.ts'
+import type { TokenReason } from '../../../../../web/client/connection/token-source.ts'
+import { FakeServer, record, settle } from '../support/fake-server.ts'
 
 /** A provider whose answers are given by the test. */
 class Desk {

@@ -1,14 +1,14 @@
-import { fullJitter } from '../../shared/backoff.ts'
-import { classifyClose, parseCloseReason } from '../../shared/close-codes.ts'
-import type { RespValue } from '../../shared/resp/types.ts'
-import { fitsSubprotocol, offerSubprotocols } from '../../shared/subprotocol.ts'
-import type { ClientTimer, Environment, OpenSocket } from './environment.ts'
-import { ReplyError, SignedOutError } from './errors.ts'
+import { fullJitter } from '../../../shared/backoff.ts'
+import { classifyClose, parseCloseReason } from '../../../shared/close-codes.ts'
+import type { RespValue } from '../../../shared/resp/types.ts'
+import { fitsSubprotocol, offerSubprotocols } from '../../../shared/subprotocol.ts'
+import type { ClientTimer, Environment, OpenSocket } from '../environment.ts'
+import { ReplyError, SignedOutError } from '../errors.ts'
 import { Link } from './link.ts'
-import type { Settings } from './options.ts'
+import type { Settings } from '../options.ts'
 import { TokenSource } from './token-source.ts'
 import type { TokenReason } from './token-source.ts'
-import type { Cause, ConnectionState } from './types.ts'
+import type { Cause, ConnectionState } from '../types.ts'
 
 /** Upper limit of a server's retry hint: an hour. Timers overflow at 24.8 days. */
 const MAX_HINT_MS = 3_600_000

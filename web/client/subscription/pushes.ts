@@ -1,7 +1,7 @@
-import { byteString, utf8Text } from '../../shared/bytes.ts'
-import type { RespValue } from '../../shared/resp/types.ts'
+import { byteString, utf8Text } from '../../../shared/bytes.ts'
+import type { RespValue } from '../../../shared/resp/types.ts'
 import type { Subscriptions } from './subscriptions.ts'
-import type { Message, SubscriptionKind } from './types.ts'
+import type { Message, SubscriptionKind } from '../types.ts'
 
 /** Commands and pushes of a kind of subscription. */
 interface SubscriptionCommands {

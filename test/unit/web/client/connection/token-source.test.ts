@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { SignedOutError } from '../../../../web/client/errors.ts'
-import { subjectOf } from '../../../../web/client/token-source.ts'
-import { FakeServer, record, settle } from './support/fake-server.ts'
+import { SignedOutError } from '../../../../../web/client/errors.ts'
+import { subjectOf } from '../../../../../web/client/connection/token-source.ts'
+import { FakeServer, record, settle } from '../support/fake-server.ts'
 
 describe('a token provider', () => {
   test('is not asked again for a mere loss of network', async () => {

@@ -1,12 +1,12 @@
-import { byteString } from '../../shared/bytes.ts'
-import { errorPrefix } from '../../shared/error-prefix.ts'
-import { encodeCommand } from '../../shared/resp/command.ts'
-import type { CommandArgument } from '../../shared/resp/command.ts'
-import { RespReader } from '../../shared/resp/reader.ts'
-import { isError, isPush, isTagged } from '../../shared/resp/types.ts'
-import type { RespPush, RespValue } from '../../shared/resp/types.ts'
-import type { ClientClock, ClientSocket, OpenSocket } from './environment.ts'
-import { ConnectionError, LimitError, ReplyError } from './errors.ts'
+import { byteString } from '../../../shared/bytes.ts'
+import { errorPrefix } from '../../../shared/error-prefix.ts'
+import { encodeCommand } from '../../../shared/resp/command.ts'
+import type { CommandArgument } from '../../../shared/resp/command.ts'
+import { RespReader } from '../../../shared/resp/reader.ts'
+import { isError, isPush, isTagged } from '../../../shared/resp/types.ts'
+import type { RespPush, RespValue } from '../../../shared/resp/types.ts'
+import type { ClientClock, ClientSocket, OpenSocket } from '../environment.ts'
+import { ConnectionError, LimitError, ReplyError } from '../errors.ts'
 
 /** Events of a link. Nothing more comes after `closed`, or after the link was dropped. */
 interface LinkListener {

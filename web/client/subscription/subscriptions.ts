@@ -1,12 +1,12 @@
-import { byteString, utf8Text } from '../../shared/bytes.ts'
-import { bytesOf } from './arguments.ts'
-import { DeniedError, RespcastError } from './errors.ts'
-import type { Link } from './link.ts'
-import type { AnyCodec, CodecName } from './codec.ts'
+import { byteString, utf8Text } from '../../../shared/bytes.ts'
+import { bytesOf } from '../arguments.ts'
+import { DeniedError, RespcastError } from '../errors.ts'
+import type { Link } from '../connection/link.ts'
+import type { AnyCodec, CodecName } from '../codec.ts'
 import { Subscriber } from './subscriber.ts'
 import type { SubscribeOptions } from './subscriber.ts'
 import { COMMANDS, KINDS } from './pushes.ts'
-import type { Bytes, Denial, Gap, Message, MessageHandler, SubscriptionKind } from './types.ts'
+import type { Bytes, Denial, Gap, Message, MessageHandler, SubscriptionKind } from '../types.ts'
 
 /** A server accepts 128 arguments and 64 KiB in one command of a browser; batches use half of that. */
 const MAX_BATCH_NAMES = 64

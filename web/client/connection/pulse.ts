@@ -1,6 +1,6 @@
 import { ownCause } from './connection.ts'
 import type { Connection } from './connection.ts'
-import type { ClientTimer, Environment } from './environment.ts'
+import type { ClientTimer, Environment } from '../environment.ts'
 import type { Link } from './link.ts'
 
 /** Longest interval of the checks; a shorter heartbeat is checked twice in its time. Milliseconds. */
