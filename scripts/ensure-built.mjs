@@ -13,8 +13,8 @@ const OUTPUTS = [
   // The types of all are in one folder, which the build of the client empties.
   ...['react', 'vue', 'svelte', 'testing'].map((name) => ({
     files: [`dist/${name}/${name}.js`, `dist/client/types/web/${name}/index.d.ts`],
-    script: `build:${name}`,
-    sources: [`web/${name}`, 'web/store', 'web/client', 'shared'],
+    script: 'build:bindings',
+    sources: [`web/${name}`, 'web/package', 'web/store', 'web/client', 'shared'],
   })),
   {
     files: ['dist/page/index.html'],

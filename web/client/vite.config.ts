@@ -1,26 +1,9 @@
-import { gzipSync } from 'node:zlib'
 import { build, defineConfig } from 'vite'
 import type { Plugin, UserConfig } from 'vite'
+import { reportSizes } from '../package/report-sizes.ts'
 
 /** The most that `client.js` may have, minified and with gzip. Bytes. */
 const MAX_GZIP_BYTES = 11_000
-
-/** Prints what a page has to load, and fails where that is more than promised. */
-function reportSizes(): Plugin {
-  return {
-    name: 'report-sizes',
-    writeBundle(_options, bundle) {
-      for (const output of Object.values(bundle)) {
-        if (output.type !== 'chunk') continue
-        const bytes = Buffer.byteLength(output.code)
-        const gzipBytes = gzipSync(output.code, { level: 9 }).length
-        console.log(`${output.fileName}: ${bytes} bytes, ${gzipBytes} with gzip`)
-        if (output.fileName === 'client.js' && gzipBytes > MAX_GZIP_BYTES)
-          throw new Error(`client.js may have ${MAX_GZIP_BYTES} bytes with gzip`)
-      }
-    },
-  }
-}
 
 /** Keeps `tabs.js` and `fallback.js` files of their own, beside whatever loads it. */
 function separateTabs(): Plugin {
@@ -98,7 +81,7 @@ function alsoBuildTabs(): Plugin {
 /** The client library: `client.js` for modules, `client.global.js` for a plain script (`Respcast.connect`). */
 export default defineConfig({
   ...shared,
-  plugins: [reportSizes(), separateTabs(), alsoBuildTabs()],
+  plugins: [reportSizes({ 'client.js': MAX_GZIP_BYTES }), separateTabs(), alsoBuildTabs()],
   build: {
     ...output,
     emptyOutDir: true,
