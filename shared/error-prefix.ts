@@ -4,7 +4,5 @@
  * @param text The line after `-`, without its line end.
  */
 export function errorPrefix(text: string): string {
-  const end = text.indexOf(' ')
-  const word = end < 0 ? text : text.slice(0, end)
-  return /^[A-Z][A-Z0-9_]*$/.test(word) ? word : 'ERR'
+  return /^[A-Z][A-Z0-9_]*(?= |$)/.exec(text)?.[0] ?? 'ERR'
 }

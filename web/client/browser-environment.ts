@@ -44,27 +44,29 @@ export function environmentOf(WebSocketClass?: WebSocketConstructor): Environmen
   }
 }
 
-const NO_WEB_SOCKET = 'There is no global WebSocket: give one as an option, as of the package ws'
+/** @throws {SetupError} */
+function required(WebSocketClass = surroundings.WebSocket): WebSocketConstructor {
+  if (WebSocketClass) return WebSocketClass
+  throw new SetupError(
+    'ERR_SETUP',
+    'There is no global WebSocket: give one as an option, as of the package ws',
+  )
+}
 
 /** @throws {SetupError} */
 function checkAddress(url: string, WebSocketClass: WebSocketConstructor | undefined): void {
-  if (!WebSocketClass && !surroundings.WebSocket) throw new SetupError('ERR_SETUP', NO_WEB_SOCKET)
-  const base = surroundings.document?.baseURI
-  let protocol: string
+  required(WebSocketClass)
   try {
-    protocol = new URL(url, base).protocol
+    if (/^(wss?|https?|ws\+unix):/.test(new URL(url, surroundings.document?.baseURI).href)) return
   } catch {
-    protocol = ''
+    // Not a URL at all: the same error.
   }
-  if (!/^(ws|http)s?:$|^ws\+unix:$/.test(protocol))
-    throw new SetupError('ERR_SETUP', `Not the address of a WebSocket: ${url} (wss://host/ws)`)
+  throw new SetupError('ERR_SETUP', `Not the address of a WebSocket: ${url} (wss://host/ws)`)
 }
 
 function opener(WebSocketClass: WebSocketConstructor | undefined): OpenSocket {
   return (url, protocols, listener) => {
-    const Class = WebSocketClass ?? surroundings.WebSocket
-    if (!Class) throw new SetupError('ERR_SETUP', NO_WEB_SOCKET)
-    const socket = new Class(url, [...protocols])
+    const socket = new (required(WebSocketClass))(url, [...protocols])
     socket.binaryType = 'arraybuffer'
     socket.addEventListener('open', () => listener.opened())
     socket.addEventListener('message', ({ data }) => {

@@ -1,4 +1,4 @@
-import type { ClientTimer, Environment } from './environment.ts'
+import type { ClientClock, ClientTimer } from './environment.ts'
 import { ConnectionError } from './errors.ts'
 
 /** Limits of one command. A command that was sent is not taken back: only its reply is no longer waited for. */
@@ -22,26 +22,25 @@ export function isCallOptions(value: unknown): value is CallOptions {
  * @param timeoutMs `Infinity`: no limit.
  * @throws {ConnectionError} `ERR_TIMEOUT`. The signal's reason. What the reply rejects with.
  */
-export async function inTime<Reply>(
+export function inTime<Reply>(
   reply: Promise<Reply>,
-  { clock }: Pick<Environment, 'clock'>,
+  clock: ClientClock,
   signal: AbortSignal | undefined,
   timeoutMs: number,
 ): Promise<Reply> {
-  let abort = (): void => undefined
+  let abort: () => void
   let timer: ClientTimer | undefined
-  const limit = new Promise<never>((_resolve, reject) => {
+  return new Promise<Reply>((resolve, reject) => {
     abort = () => reject(signal?.reason as Error)
-    if (timeoutMs === Infinity) return
-    timer = clock.after(timeoutMs, () => {
-      reject(new ConnectionError('ERR_TIMEOUT', `No reply within ${timeoutMs} ms`))
-    })
-  })
-  signal?.addEventListener('abort', abort)
-  try {
-    return await Promise.race([reply, limit])
-  } finally {
+    signal?.addEventListener('abort', abort)
+    if (timeoutMs < Infinity) {
+      timer = clock.after(timeoutMs, () => {
+        reject(new ConnectionError('ERR_TIMEOUT', `No reply within ${timeoutMs} ms`))
+      })
+    }
+    reply.then(resolve, reject)
+  }).finally(() => {
     timer?.cancel()
     signal?.removeEventListener('abort', abort)
-  }
+  })
 }

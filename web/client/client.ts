@@ -1,3 +1,4 @@
+import { byteString } from '../../shared/bytes.ts'
 import { isTagged } from '../../shared/resp/types.ts'
 import type { RespValue } from '../../shared/resp/types.ts'
 import { argumentOf, payloadOf } from './arguments.ts'
@@ -17,11 +18,11 @@ import {
   RespcastError,
   SetupError,
 } from './errors.ts'
-import type { Link } from './connection/link.ts'
 import type { Settings } from './options.ts'
-import { Pulse } from './connection/pulse.ts'
-import { routePush, textOf } from './subscription/pushes.ts'
-import { Refresh } from './connection/refresh.ts'
+import { startPulse } from './connection/pulse.ts'
+import { textOf } from './subscription/pushes.ts'
+import { tokenRefresh } from './connection/refresh.ts'
+import type { Refresh } from './connection/refresh.ts'
 import type { SubscribeOptions } from './subscription/subscriber.ts'
 import { Subscriptions } from './subscription/subscriptions.ts'
 import type {
@@ -63,38 +64,38 @@ type CodedArguments<Choice extends CodecName | AnyCodec> =
 export class RespcastClient<Channels extends object = Record<string, Uint8Array>> {
   readonly #environment: Environment
   readonly #settings: Settings
-  readonly #events = new Emitter<ClientEvents>()
+  readonly #events = new Emitter()
   readonly #connection: Connection
   readonly #refresh: Refresh
-  readonly #pulse: Pulse
   readonly #subscriptions: Subscriptions
   readonly #abort = (): void => this.close()
+  #stopPulse: (() => void) | undefined
   #identity: Identity | undefined
 
   /** Use `connect`. */
   constructor(url: string, settings: Settings, environment: Environment) {
-    const failed = (error: unknown): void => this.#fail(error)
     this.#environment = environment
     this.#settings = settings
-    this.#subscriptions = new Subscriptions(settings.codec, () => this.#nowMs(), {
-      gap: (gap) => this.#emit('gap', gap),
-      denied: (denial) => this.#emit('denied', denial),
-      failed,
-    })
+    this.#subscriptions = new Subscriptions(settings.codec, environment.clock, this.#events)
     this.#connection = new Connection(url, settings, environment, {
       state: (state) => this.#enter(state),
       online: () => this.#online(),
-      offline: (link, complete) => this.#offline(link, complete),
-      pushed: (kind, items) =>
-        routePush(kind, items, this.#subscriptions, (...notice) => this.#noticed(...notice)),
-      failed,
+      offline: (link, complete) => {
+        this.#refresh.stop()
+        // After an orderly close nothing was missed until now, after any other since the last byte.
+        this.#subscriptions.offline(
+          complete ? environment.clock.monotonicMs() : link.lastReceivedMs,
+        )
+      },
+      pushed: (kind, items) => {
+        const [, name, first = null, second = null] = items
+        if (!(name instanceof Uint8Array)) return
+        if (kind === 'token') this.#noticed(byteString(name), first, second)
+        else this.#subscriptions.pushed(kind, items, byteString(name))
+      },
+      failed: (error) => this.#events.failed(error),
     })
-    this.#refresh = new Refresh(this.#connection, environment, {
-      // The new token may allow what the old one did not.
-      refreshed: () => void this.#resubscribe(),
-      failed,
-    })
-    this.#pulse = new Pulse(this.#connection, environment, settings)
+    this.#refresh = tokenRefresh(this.#connection, environment, this.#events)
     settings.signal?.addEventListener('abort', this.#abort)
     if (settings.signal?.aborted) this.close()
     else this.#connection.start()
@@ -234,28 +235,26 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
       if (error instanceof ReplyError) throw error
     }
     this.#connection.tokens.use(token)
-    if (link && link === this.#connection.online) {
-      this.#connection.swapped(token)
-      await this.#resubscribe()
-    } else {
-      this.retry()
-    }
+    return this.#connection.swapped(link, token)
   }
 
   /** Closes the connection and ends all subscriptions. The client cannot be used again. */
   close(): void {
     this.#settings.signal?.removeEventListener('abort', this.#abort)
-    this.#pulse.end()
     this.#connection.close()
     this.#rejectAll()
   }
 
   #add(kind: SubscriptionKind, name: Bytes, args: Arguments<never>): unknown {
-    const [first, second] = args
-    const [handler, options] = typeof first === 'function' ? [first, second] : [undefined, first]
+    const [handler, options = {}] =
+      typeof args[0] === 'function' ? [args[0], args[1]] : [undefined, args[0]]
     // The codec, or the channel map, determines the type of the handler.
-    const call = handler as MessageHandler<unknown> | undefined
-    const subscription = this.#subscriptions.add(kind, name, call, options ?? {})
+    const subscription = this.#subscriptions.add(
+      kind,
+      name,
+      handler as MessageHandler<unknown> | undefined,
+      options,
+    )
     const { state } = this
     if (state.status === 'closed') this.#rejectAll()
     else if (state.status === 'denied') this.#subscriptions.reject('unready', denialOf(state.cause))
@@ -281,50 +280,42 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     const link = this.#connection.online
     if (!link) throw new ConnectionError('ERR_NOT_ONLINE', `The client is ${this.state.status}`)
     const reply = link.call(args.map((arg) => argumentOf(arg, 'An argument of a command')))
-    return signal === undefined && timeoutMs === Infinity
-      ? reply
-      : inTime(reply, this.#environment, signal, timeoutMs)
+    return inTime(reply, this.#environment.clock, signal, timeoutMs)
   }
 
   #enter(state: ConnectionState): void {
     const { login } = this.#settings
     if (login && state.status === 'online')
       this.#identity = { user: login.user, expiresAtMs: Infinity }
-    if (state.status === 'denied' || state.status === 'closed') this.#pulse.stop()
-    else this.#pulse.start()
-    this.#emit('state', state)
-    if (state.status === 'denied') this.#denied(state.cause)
-  }
-
-  /** The client has stopped: says why, to those who listen for errors or, if nobody listens, to the console. */
-  #denied(cause: Cause): void {
-    const error = denialOf(cause)
+    if (state.status === 'denied' || state.status === 'closed') {
+      this.#stopPulse?.()
+      this.#stopPulse = undefined
+    } else {
+      this.#stopPulse ??= startPulse(this.#connection, this.#environment, this.#settings)
+    }
+    const isHeard = this.#events.emit('state', state)
+    if (state.status !== 'denied') return
+    const error = denialOf(state.cause)
     this.#subscriptions.reject('unready', error)
-    if (this.#events.has('error')) this.#emit('error', error)
-    else if (!this.#events.has('state')) console.error(error)
+    // A client must not stop in silence.
+    if (!this.#events.emit('error', error) && !isHeard) console.error(error)
   }
 
   #rejectAll(): void {
     this.#subscriptions.reject('all', new ClosedError('ERR_CLOSED', 'The client was closed'))
   }
 
-  #online(): void {
-    if (this.#settings.login && this.#identity) this.#emit('accepted', this.#identity)
-    void this.#resubscribe()
+  #online(): Promise<void> {
+    if (this.#settings.login && this.#identity) this.#events.emit('accepted', this.#identity)
+    return this.#subscriptions.online(this.#connection.online)
   }
 
-  async #resubscribe(): Promise<void> {
-    const link = this.#connection.online
-    if (link) await this.#subscriptions.online(link)
-  }
-
-  /** After an orderly close nothing was missed until now, after any other since the last byte. */
-  #offline(link: Link, complete: boolean): void {
-    const sinceMs = complete ? this.#nowMs() : link.lastReceivedMs
-    this.#refresh.stop()
-    this.#subscriptions.offline(sinceMs)
-  }
-
+  /**
+   * Takes a notice of the server about the token of this connection.
+   *
+   * @param name `accepted` (user, ms left), `granted`, `expiring` (ms left), `expired` (ms of grace), `revoked` (channel, message);
+   *   servers may have others.
+   */
   #noticed(name: string, first: RespValue, second: RespValue): void {
     if (name === 'accepted') {
       // Who logs in by password is accepted by the reply.
@@ -333,33 +324,19 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
       this.#identity = { user: textOf(first), expiresAtMs }
       this.#connection.tokens.lasts(expiresAtMs)
       this.#connection.accepted()
-      this.#emit(name, this.#identity)
+      this.#events.emit(name, this.#identity)
     } else if (name === 'granted') {
-      this.#emit(name, undefined)
-      void this.#resubscribe()
+      this.#events.emit(name, undefined)
+      void this.#subscriptions.online(this.#connection.online)
     } else if (name === 'expiring') {
-      this.#emit(name, { leftMs: Number(first) })
+      this.#events.emit(name, { leftMs: Number(first) })
       this.#refresh.start(name)
     } else if (name === 'expired') {
-      this.#emit(name, { graceMs: Number(first) })
+      this.#events.emit(name, { graceMs: Number(first) })
       this.#refresh.start(name)
     } else if (name === 'revoked') {
-      this.#emit(name, { channel: textOf(first) || undefined, message: textOf(second) })
+      this.#events.emit(name, { channel: textOf(first) || undefined, message: textOf(second) })
     }
-  }
-
-  #nowMs(): number {
-    return this.#environment.clock.monotonicMs()
-  }
-
-  #emit<Name extends keyof ClientEvents>(name: Name, argument: ClientEvents[Name]): void {
-    this.#events.emit(name, argument, (error) => this.#fail(error))
-  }
-
-  /** Without a listener for errors they become uncaught errors. */
-  #fail(error: unknown): void {
-    if (this.#events.has('error')) this.#events.emit('error', error, rethrow)
-    else rethrow(error)
   }
 }
 
@@ -371,12 +348,6 @@ function denialOf({ name, text, prefix }: Cause): RespcastError {
       ? `Nobody is signed in: ${text}`
       : `The server does not accept this client: ${text === '' ? name : `${name}: ${text}`}`
   return new DeniedError('ERR_DENIED', why, prefix)
-}
-
-function rethrow(error: unknown): void {
-  queueMicrotask(() => {
-    throw error
-  })
 }
 
 /**

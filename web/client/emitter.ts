@@ -1,46 +1,50 @@
-/** Named events with typed arguments. */
-export class Emitter<Events extends object> {
-  readonly #listeners = new Map<keyof Events, Set<(argument: never) => void>>()
+import type { ClientEvents } from './types.ts'
+
+/** A listener and its event. The same function may be added twice and removed once. */
+type Registration = readonly [name: keyof ClientEvents, listener: (argument: never) => void]
+
+/** The events of a client. Each of its parts emits its own. */
+export class Emitter {
+  readonly #listeners = new Set<Registration>()
 
   /**
    * Calls `listener` for each event of that name.
    *
    * @returns A function that removes the listener.
    */
-  on<Name extends keyof Events>(
-    name: Name,
-    listener: (argument: Events[Name]) => void,
-  ): () => void {
-    let listeners = this.#listeners.get(name)
-    if (!listeners) this.#listeners.set(name, (listeners = new Set()))
-    // A separate function, so that the same listener may be added twice and removed once.
-    const own = (argument: Events[Name]): void => listener(argument)
-    listeners.add(own)
-    return () => void listeners.delete(own)
+  on(...registration: Registration): () => void {
+    this.#listeners.add(registration)
+    return () => void this.#listeners.delete(registration)
   }
 
   /**
-   * Calls the listeners in the order in which they were added.
+   * Calls the listeners in the order in which they were added. One that throws does not stop the others.
    *
-   * @param failed Takes errors of listeners; the other listeners are still called.
+   * @returns True if there was a listener.
    */
-  emit<Name extends keyof Events>(
-    name: Name,
-    argument: Events[Name],
-    failed: (error: unknown) => void,
-  ): void {
-    for (const listener of this.#listeners.get(name) ?? []) {
+  emit<Name extends keyof ClientEvents>(name: Name, argument: ClientEvents[Name]): boolean {
+    let isHeard = false
+    for (const [event, listener] of this.#listeners) {
+      if (event !== name) continue
+      isHeard = true
       try {
-        // Only listeners of this name are in the set.
-        ;(listener as (argument: Events[Name]) => void)(argument)
+        listener(argument as never)
       } catch (error) {
-        failed(error)
+        if (name === 'error') rethrow(error)
+        else this.failed(error)
       }
     }
+    return isHeard
   }
 
-  /** Reports whether the event has a listener. */
-  has(name: keyof Events): boolean {
-    return (this.#listeners.get(name)?.size ?? 0) > 0
+  /** Emits an error. Without a listener it becomes an uncaught error. */
+  failed(error: unknown): void {
+    if (!this.emit('error', error)) rethrow(error)
   }
+}
+
+function rethrow(error: unknown): void {
+  queueMicrotask(() => {
+    throw error
+  })
 }

@@ -95,22 +95,15 @@ export interface CommonOptions {
 /** Options of `connect`: a token or a login, not both. */
 export type ConnectOptions = CommonOptions & (TokenOptions | LoginOptions)
 
-/** {@link ConnectOptions} with every default filled in. */
-export interface Settings {
-  readonly login: Login | undefined
-  readonly token: string | TokenProvider | undefined
-  readonly tokenInBand: boolean | undefined
-  readonly codec: CodecName | AnyCodec
-  readonly signal: AbortSignal | undefined
-  readonly shareTabs: boolean
-  readonly fallsBack: boolean | undefined
-  readonly tabsWorker: string | URL | undefined
-  readonly heartbeatMs: number
-  readonly reconnect: Required<ReconnectOptions>
-  readonly handshakeTimeoutMs: number
-  readonly probeTimeoutMs: number
-  readonly replyTimeoutMs: number
+const DEFAULT_TIMES = {
+  heartbeatMs: 25_000,
+  handshakeTimeoutMs: 10_000,
+  probeTimeoutMs: 3000,
+  replyTimeoutMs: 30_000,
 }
+
+/** {@link ConnectOptions} with every time limit filled in. */
+export type Settings = ConnectOptions & Readonly<typeof DEFAULT_TIMES>
 
 /**
  * Fills in the defaults.
@@ -119,33 +112,15 @@ export interface Settings {
  */
 export function settingsOf(options: ConnectOptions): Settings {
   if (options.login) checkLogin(options.login, options)
-  return {
-    login: options.login,
-    token: options.token,
-    tokenInBand: options.tokenInBand,
-    codec: options.codec ?? 'bytes',
-    signal: options.signal,
-    shareTabs: options.share === 'tabs',
-    fallsBack: options.transports?.includes('sse'),
-    tabsWorker: options.tabsWorker,
-    heartbeatMs: duration(options, 'heartbeatMs', 25_000),
-    reconnect: { baseMs: 500, maxMs: 20_000, resetAfterMs: 10_000, ...options.reconnect },
-    handshakeTimeoutMs: duration(options, 'handshakeTimeoutMs', 10_000),
-    probeTimeoutMs: duration(options, 'probeTimeoutMs', 3_000),
-    replyTimeoutMs: duration(options, 'replyTimeoutMs', 30_000),
+  const settings = { ...options, ...DEFAULT_TIMES }
+  for (const name of Object.keys(DEFAULT_TIMES) as (keyof typeof DEFAULT_TIMES)[]) {
+    const value = options[name]
+    if (value === undefined) continue
+    if (typeof value !== 'number' || !(value > 0))
+      throw new TypeError(`${name} must be a positive number of milliseconds`)
+    settings[name] = value
   }
-}
-
-/** Callers may be plain JavaScript. @returns Milliseconds. */
-function duration(
-  options: CommonOptions,
-  name: 'heartbeatMs' | 'handshakeTimeoutMs' | 'probeTimeoutMs' | 'replyTimeoutMs',
-  byDefault: number,
-): number {
-  const { [name]: value = byDefault } = options
-  if (typeof value !== 'number' || !(value > 0))
-    throw new TypeError(`${name} must be a positive number of milliseconds`)
-  return value
+  return settings
 }
 
 /** Callers may be plain JavaScript. */

@@ -91,6 +91,7 @@ export default defineConfig({
       formats: ['es', 'iife'],
       fileName: (format) => (format === 'es' ? 'client.js' : 'client.global.js'),
     },
-    rolldownOptions: { output: { minify: true, comments: false } },
+    // The minifier inlines constants only while they are `const`.
+    rolldownOptions: { output: { minify: true, comments: false, topLevelVar: false } },
   },
 })

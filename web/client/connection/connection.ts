@@ -22,7 +22,8 @@ const NO_CONNECTION = 'no answer at this address, or it refuses this origin'
 /** Events of a connection. */
 interface ConnectionListener {
   state(state: ConnectionState): void
-  online(): void
+  /** A login was accepted: the first of the link, or one with another token. */
+  online(): Promise<void>
   /**
    * The link that was online has ended.
    *
@@ -72,11 +73,6 @@ export class Connection {
     return this.#state
   }
 
-  /** Changes with each attempt, and when the connection ends. */
-  get epoch(): number {
-    return this.#epoch
-  }
-
   /** The link, while it is online. */
   get online(): Link | undefined {
     return this.#state.status === 'online' ? this.#link : undefined
@@ -95,7 +91,7 @@ export class Connection {
     if (!this.#isWaiting) return
     const { clock } = this.#environment
     if (this.#environment.isOffline()) {
-      if (this.#state.status === 'waiting') this.#wait(this.#state.cause, undefined)
+      if (this.#state.status === 'waiting') this.#wait(this.#state.cause)
     } else if (clock.wallMs() >= this.#notBeforeMs) {
       this.start()
     }
@@ -105,26 +101,26 @@ export class Connection {
   accepted(): void {
     const link = this.#link
     if (!link || this.#state.status === 'online') return
-    this.#arm(this.#settings.reconnect.resetAfterMs, () => {
+    this.#arm(this.#settings.reconnect?.resetAfterMs ?? 10_000, () => {
       this.#attempt = 0
       this.#refusedTokens = 0
     })
     this.#enter({ status: 'online' })
-    this.#listener.online()
+    void this.#listener.online()
   }
 
-  /** Another token logged in on the live link. */
-  swapped(token: string): void {
+  /** Another token logged in on a link. Without a live link, connects. */
+  async swapped(link: Link | undefined, token: string): Promise<void> {
+    if (!link || link !== this.online) return this.start()
     this.#token = token
+    return this.#listener.online()
   }
 
   /** Drops a link that does not answer, and reconnects. */
   abandon(cause: Cause): void {
-    const link = this.#link
-    if (!link) return
-    link.drop()
+    this.#link?.drop()
     this.#lost(false)
-    this.#wait(cause, undefined)
+    this.#wait(cause)
   }
 
   /** Closes the connection. It cannot be started again. */
@@ -145,9 +141,10 @@ export class Connection {
     let openSocket: OpenSocket | undefined
     try {
       token = await this.tokens.current()
-      const { fallsBack, shareTabs, tabsWorker } = this.#settings
-      if (shareTabs) openSocket = await environment.shareTabs?.(this.#url, token, tabsWorker)
-      else if (fallsBack) openSocket = await environment.fallBack?.(this.#url, environment)
+      const { share, tabsWorker, transports } = this.#settings
+      if (share === 'tabs') openSocket = await environment.shareTabs?.(this.#url, token, tabsWorker)
+      else if (transports?.includes('sse'))
+        openSocket = await environment.fallBack?.(this.#url, environment)
     } catch (error) {
       if (epoch === this.#epoch) this.#withoutToken(error)
       return
@@ -166,7 +163,7 @@ export class Connection {
       return
     }
     this.#listener.failed(error)
-    this.#wait(ownCause('token-failed', text), undefined)
+    this.#wait(ownCause('token-failed', text))
   }
 
   #open(token: string | undefined, openSocket: OpenSocket): void {
@@ -182,8 +179,7 @@ export class Connection {
         failed: (error) => {
           this.#link?.drop(4400, 'protocol-error')
           this.#listener.failed(error)
-          this.#lost(false)
-          this.#wait(ownCause('protocol-error', error, 4400), undefined)
+          this.abandon(ownCause('protocol-error', error, 4400))
         },
       })
     } catch (error) {
@@ -198,17 +194,18 @@ export class Connection {
   #opened(inBand: boolean): void {
     const { login } = this.#settings
     this.#enter({ status: 'authenticating' })
-    if (login) void this.#logIn(this.#epoch, login.user, login.password)
-    else if (inBand) void this.#logIn(this.#epoch, 'jwt', this.#token ?? '')
+    if (login) void this.#logIn(login.user, login.password)
+    else if (inBand) void this.#logIn('jwt', this.#token ?? '')
   }
 
-  async #logIn(epoch: number, user: string, secret: string): Promise<void> {
+  async #logIn(user: string, secret: string): Promise<void> {
+    const link = this.#link
     try {
-      await this.#link?.call(['AUTH', user, secret])
-      if (epoch === this.#epoch) this.accepted()
+      await link?.call(['AUTH', user, secret])
+      if (link === this.#link) this.accepted()
     } catch (error) {
       // A token that is refused brings a close with the reason, and a connection that is lost its own.
-      if (epoch === this.#epoch && this.#settings.login && error instanceof ReplyError) {
+      if (link === this.#link && this.#settings.login && error instanceof ReplyError) {
         this.#refused(error)
       }
     }
@@ -232,39 +229,34 @@ export class Connection {
     const token = this.#token
     this.#lost(close.complete)
 
-    if (close.action === 'stop') {
-      this.#deny(cause)
-    } else if (close.action === 'reconnect') {
-      // The rest of its permissions is intact: it returns as fast as for the first time.
-      if (close.name === 'permissions-changed') this.#attempt = 0
-      this.#wait(cause, parsed?.retryMs)
-    } else {
-      const isRevoked = close.name === 'revoked'
+    let mayRetry = close.action === 'reconnect'
+    if (close.action === 'new-token') {
       if (!wasOnline) this.#refusedTokens++
-      const why: TokenReason = isRevoked ? 'revoked' : wasOnline ? 'expired' : 'refused'
-      const hasOther = this.tokens.refuse(token, why)
-      if (!hasOther || this.#refusedTokens >= MAX_REFUSED_TOKENS) this.#deny(cause)
-      else this.#wait(cause, parsed?.retryMs)
+      const why: TokenReason =
+        close.name === 'revoked' ? 'revoked' : wasOnline ? 'expired' : 'refused'
+      mayRetry = this.tokens.refuse(token, why) && this.#refusedTokens < MAX_REFUSED_TOKENS
     }
+    // The rest of its permissions is intact: it returns as fast as for the first time.
+    if (close.name === 'permissions-changed') this.#attempt = 0
+    if (mayRetry) this.#wait(cause, parsed?.retryMs)
+    else this.#deny(cause)
   }
 
   /** Ends the epoch: its link, timers and promises have no further effect. */
   #lost(complete: boolean): void {
-    const link = this.#link
-    const wasOnline = this.#state.status === 'online'
+    const link = this.online
     this.#epoch++
     this.#timer?.cancel()
     this.#link = undefined
-    this.#token = undefined
-    if (link && wasOnline) this.#listener.offline(link, complete)
+    if (link) this.#listener.offline(link, complete)
   }
 
   /**
    * Waits at least as long as the server asks for, plus a random time: up to the ceiling of the backoff, and at least up to the
    * hint, so that clients with the same hint do not return together. Without a network the wait is the longest one.
    */
-  #wait(cause: Cause, hintMs: number | undefined): void {
-    const { baseMs, maxMs } = this.#settings.reconnect
+  #wait(cause: Cause, hintMs?: number): void {
+    const { baseMs = 500, maxMs = 20_000 } = this.#settings.reconnect ?? {}
     const { clock } = this.#environment
     const isOffline = this.#environment.isOffline()
     const hint = Math.min(hintMs ?? Math.max(this.#notBeforeMs - clock.wallMs(), 0), MAX_HINT_MS)

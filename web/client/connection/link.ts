@@ -21,7 +21,7 @@ interface LinkListener {
 /** The answer that a command waits for: one reply, or one push per name. */
 interface Pending {
   /** Names that are not confirmed yet, as byte strings; empty for commands that get a reply. */
-  readonly names?: Set<string>
+  readonly names?: Set<string> | undefined
   /** Takes the reply, or an error instead of confirmations. */
   replied(value: RespValue): void
   /** Takes the confirmation of a name, as it is read: before anything that follows it. */
@@ -51,7 +51,8 @@ export class Link {
   #ended = false
   /** The push `token limits`: kind, name, bytes of a command, its arguments. */
   #limits: readonly RespValue[] = []
-  #lastReceivedMs: number
+  /** When the last byte arrived, in milliseconds of the monotonic clock. */
+  lastReceivedMs: number
 
   /** @throws {Error} If the address is not one that a WebSocket can be opened to. */
   constructor(
@@ -63,7 +64,7 @@ export class Link {
   ) {
     this.#clock = clock
     this.#listener = listener
-    this.#lastReceivedMs = this.#clock.monotonicMs()
+    this.lastReceivedMs = this.#clock.monotonicMs()
     this.#socket = openSocket(url, protocols, {
       opened: () => {
         if (!this.#ended) listener.opened()
@@ -75,11 +76,6 @@ export class Link {
         listener.closed(code, reason)
       },
     })
-  }
-
-  /** When the last byte arrived, in milliseconds of the monotonic clock. */
-  get lastReceivedMs(): number {
-    return this.#lastReceivedMs
   }
 
   /**
@@ -110,36 +106,31 @@ export class Link {
   }
 
   /**
-   * Sends a command that gets a reply.
+   * Sends a command and waits for its reply, or for one confirmation per name.
    *
+   * @param names Byte strings, for a command that pushes confirm. Each is deleted as it is confirmed.
+   * @param confirmed Called as a confirmation is read, so before anything that follows it.
    * @throws {RespcastError} `ERR_REPLY` for an error reply, `ERR_LOST` if the link ends first.
    */
-  call(args: readonly CommandArgument[]): Promise<RespValue> {
+  call(
+    args: readonly CommandArgument[],
+    names?: Set<string>,
+    confirmed?: (name: string) => void,
+  ): Promise<RespValue> {
     return new Promise((resolve, reject) => {
-      this.send(args, settling(resolve, reject))
-    })
-  }
-
-  /**
-   * Sends a command that is answered by one push per name, or by one error for all of them.
-   *
-   * @param names The arguments of the command.
-   * @param confirmed Called as the confirmation is read, so before anything that follows it: byte string.
-   * @throws {RespcastError} `ERR_REPLY`, `ERR_LOST`
-   */
-  request(
-    command: string,
-    names: readonly Uint8Array[],
-    confirmed: (name: string) => void,
-  ): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const open = new Set(names.map((name) => byteString(name)))
-      this.send([command, ...names], {
-        ...settling(() => resolve(), reject),
-        names: open,
-        confirmed: (name) => {
-          confirmed(name)
-          if (open.size === 0) resolve()
+      this.send(args, {
+        names,
+        confirmed: (name, push) => {
+          confirmed?.(name)
+          if (names?.size === 0) resolve(push)
+        },
+        replied: (value) => {
+          if (isError(value))
+            reject(new ReplyError('ERR_REPLY', value.message, errorPrefix(value.message)))
+          else resolve(value)
+        },
+        lost: () => {
+          reject(new ConnectionError('ERR_LOST', 'The connection was lost before the reply'))
         },
       })
     })
@@ -154,7 +145,7 @@ export class Link {
 
   #receive(bytes: Uint8Array): void {
     if (this.#ended) return
-    this.#lastReceivedMs = this.#clock.monotonicMs()
+    this.lastReceivedMs = this.#clock.monotonicMs()
     this.#reader.push(bytes)
     // A listener may end the link: then nothing more is read.
     while (!this.#ended) {
@@ -203,25 +194,6 @@ export class Link {
   }
 }
 
-/** Settles a promise with the reply. */
-function settling(
-  resolve: (value: RespValue) => void,
-  reject: (error: unknown) => void,
-): Pending & { lost(): void } {
-  return {
-    replied: (value) => {
-      if (isError(value))
-        reject(new ReplyError('ERR_REPLY', value.message, errorPrefix(value.message)))
-      else resolve(value)
-    },
-    lost: () => {
-      reject(new ConnectionError('ERR_LOST', 'The connection was lost before the reply'))
-    },
-  }
-}
-
 function withoutAttributes(value: RespValue): RespValue {
-  let bare = value
-  while (isTagged(bare) && bare.type === 'attributed') bare = bare.value
-  return bare
+  return isTagged(value) && value.type === 'attributed' ? withoutAttributes(value.value) : value
 }

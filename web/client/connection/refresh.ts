@@ -1,17 +1,20 @@
 import { fullJitter } from '../../../shared/backoff.ts'
+import type { Emitter } from '../emitter.ts'
 import type { Connection } from './connection.ts'
 import type { ClientTimer, Environment } from '../environment.ts'
 import { ReplyError, SignedOutError } from '../errors.ts'
+import type { Link } from './link.ts'
 import type { TokenReason } from './token-source.ts'
 
 /** Waits between attempts to replace a token that is about to end. */
 const RETRY = { baseMs: 1000, maxMs: 30_000 }
 
-/** Events of a refresh. */
-interface RefreshListener {
-  /** A fresh token is in use on the live connection. */
-  refreshed(): void
-  failed(error: unknown): void
+/** Controls of {@link tokenRefresh}. */
+export interface Refresh {
+  /** Starts, unless a refresh is already running on this connection or there is no provider. */
+  start(reason: TokenReason): void
+  /** Cancels the next attempt, once the connection has ended. */
+  stop(): void
 }
 
 /**
@@ -19,58 +22,46 @@ interface RefreshListener {
  *
  * It retries until it succeeds or the connection ends. The next connection then uses the token that is available.
  */
-export class Refresh {
-  readonly #connection: Connection
-  readonly #environment: Environment
-  readonly #listener: RefreshListener
-  /** The epoch of the running refresh. */
-  #epoch: number | undefined
-  #attempt = 0
-  #timer: ClientTimer | undefined
+export function tokenRefresh(
+  connection: Connection,
+  environment: Environment,
+  events: Emitter,
+): Refresh {
+  const { tokens } = connection
+  /** The link of the running refresh. */
+  let running: Link | undefined
+  let timer: ClientTimer | undefined
 
-  constructor(connection: Connection, environment: Environment, listener: RefreshListener) {
-    this.#connection = connection
-    this.#environment = environment
-    this.#listener = listener
-  }
-
-  /** Starts, unless a refresh is already running on this connection or there is no provider. */
-  start(reason: TokenReason): void {
-    const { epoch, tokens } = this.#connection
-    if (!tokens.canRefresh || this.#epoch === epoch) return
-    this.#epoch = epoch
-    this.#attempt = 0
-    void this.#run(epoch, reason)
-  }
-
-  /** Forgets the connection that ended. */
-  stop(): void {
-    this.#epoch = undefined
-    this.#timer?.cancel()
-  }
-
-  async #run(epoch: number, reason: TokenReason): Promise<void> {
+  async function run(link: Link, reason: TokenReason, attempt: number): Promise<void> {
     let token: string | undefined
     try {
-      token = await this.#connection.tokens.fresh(reason)
-      // Here and below, answers for a connection that has ended are dropped; the token itself is kept for the next one.
-      if (epoch !== this.#connection.epoch) return
-      await this.#connection.online?.call(['AUTH', 'jwt', token])
-      if (epoch !== this.#connection.epoch) return
-      this.#connection.swapped(token)
-      this.#epoch = undefined
-      this.#listener.refreshed()
+      token = await tokens.fresh(reason)
+      // On a link that has ended this rejects; the token itself is kept for the next one.
+      await link.call(['AUTH', 'jwt', token])
+      if (link !== connection.online) return
+      running = undefined
+      void connection.swapped(link, token)
     } catch (error) {
-      if (epoch !== this.#connection.epoch) return
-      this.#listener.failed(error)
-      if (error instanceof SignedOutError) return
+      if (link === connection.online) events.failed(error)
+      // A listener may have ended the link.
+      if (link !== connection.online || error instanceof SignedOutError) return
       // The server could not judge the token: it may be good.
       const wasRefused = error instanceof ReplyError && error.prefix !== 'TRYAGAIN'
-      if (wasRefused) this.#connection.tokens.refuse(token, 'refused')
-      const waitMs = fullJitter(++this.#attempt, RETRY, () => this.#environment.random())
-      this.#timer = this.#environment.clock.after(waitMs, () => {
-        void this.#run(epoch, wasRefused ? 'refused' : reason)
+      if (wasRefused) tokens.refuse(token, 'refused')
+      const waitMs = fullJitter(attempt, RETRY, () => environment.random())
+      timer = environment.clock.after(waitMs, () => {
+        void run(link, wasRefused ? 'refused' : reason, attempt + 1)
       })
     }
+  }
+
+  return {
+    start(reason) {
+      const link = connection.online
+      if (!link || link === running || !tokens.canRefresh) return
+      running = link
+      void run(link, reason, 1)
+    },
+    stop: () => timer?.cancel(),
   }
 }

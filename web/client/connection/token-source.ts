@@ -96,22 +96,20 @@ export class TokenSource {
 
   async #fetch(reason: TokenReason): Promise<string> {
     const controller = new AbortController()
-    let abort!: (error: Error) => void
-    const aborted = new Promise<never>((_resolve, reject) => {
-      abort = (error) => {
-        reject(error)
-        controller.abort(error)
-      }
-    })
-    this.#abort = abort
     const deadline = this.#clock.after(PROVIDER_TIMEOUT_MS, () => {
-      abort(new Error('The token provider gave no answer'))
+      this.#abort?.(new Error('The token provider gave no answer'))
     })
     try {
-      const token = await Promise.race([
-        this.#provider?.({ reason, signal: controller.signal }),
-        aborted,
-      ])
+      const token = await new Promise((resolve, reject) => {
+        this.#abort = (error) => {
+          reject(error)
+          controller.abort(error)
+        }
+        Promise.resolve(this.#provider?.({ reason, signal: controller.signal })).then(
+          resolve,
+          reject,
+        )
+      })
       if (typeof token !== 'string' || token === '')
         throw new TypeError('The token provider gave no token')
       this.use(token)

@@ -1,6 +1,5 @@
-import { byteString, utf8Text } from '../../../shared/bytes.ts'
+import { utf8Text } from '../../../shared/bytes.ts'
 import type { RespValue } from '../../../shared/resp/types.ts'
-import type { Subscriptions } from './subscriptions.ts'
 import type { Message, SubscriptionKind } from '../types.ts'
 
 /** Commands and pushes of a kind of subscription. */
@@ -30,49 +29,16 @@ function family(letter: string): SubscriptionCommands {
 export const KINDS = ['channel', 'pattern', 'shard'] as const
 
 /**
- * Takes a notice of the server about the token of this connection.
- *
- * @param name `accepted` (user, ms left), `granted`, `expiring` (ms left), `expired` (ms of grace), `revoked` (channel, message);
- *   servers may have others.
- */
-type TokenNotice = (name: string, first: RespValue, second: RespValue) => void
-
-/**
- * Routes a push that confirms no command: a message, the end of a subscription, a gap (name, or empty for all; its begin and end in
- * Unix ms), or a notice about the token. Unknown kinds are ignored.
- *
- * @param items The kind first.
- */
-export function routePush(
-  kind: string,
-  items: readonly RespValue[],
-  subscriptions: Subscriptions,
-  notice: TokenNotice,
-): void {
-  const [, name, first = null, second = null] = items
-  if (!(name instanceof Uint8Array)) return
-  const key = byteString(name)
-  if (kind === 'token') notice(key, first, second)
-  if (kind === 'gap') subscriptions.missed(key, Number(second) - Number(first))
-  for (const subscriptionKind of KINDS) {
-    const { message, unsubscribe } = COMMANDS[subscriptionKind]
-    if (kind === message) {
-      const read = messageOf(subscriptionKind, items)
-      if (read) subscriptions.dispatch(subscriptionKind, key, read)
-    } else if (kind === unsubscribe.toLowerCase()) {
-      subscriptions.taken(subscriptionKind, key)
-    }
-  }
-}
-
-/**
  * Reads the push of a message.
  *
  * @param items `message channel payload`, `pmessage pattern channel payload`, or `smessage channel payload`.
  * @returns Undefined for anything else.
  * @see Redis `SUBSCRIBE`, `PSUBSCRIBE`, `SSUBSCRIBE`
  */
-function messageOf(kind: SubscriptionKind, items: readonly RespValue[]): Message | undefined {
+export function messageOf(
+  kind: SubscriptionKind,
+  items: readonly RespValue[],
+): Message | undefined {
   const [channel, payload] = items.slice(-2)
   const pattern = kind === 'pattern' ? items[1] : undefined
   if (items.length !== (kind === 'pattern' ? 4 : 3)) return undefined

@@ -5,8 +5,6 @@ import type { RespcastError } from '../errors.ts'
 import { MessageBuffer } from './message-buffer.ts'
 import type { BufferOptions } from './message-buffer.ts'
 import type {
-  Denial,
-  Gap,
   Message,
   MessageHandler,
   Subscription,
@@ -31,7 +29,7 @@ interface SubscriberParts {
   readonly name: string
   readonly handler: MessageHandler<unknown> | undefined
   readonly options: SubscribeOptions
-  readonly codec: CodecName | AnyCodec
+  readonly codec: CodecName | AnyCodec | undefined
   /** Removes it from the registry. @returns Resolves when the server has confirmed. */
   leave(error: RespcastError): Promise<void>
   /** Takes errors of handlers and codecs. */
@@ -139,7 +137,7 @@ export class Subscriber extends Target implements Untyped {
     } catch (error) {
       this.#parts.failed(error)
     }
-    if (this.#hasListener) this.#tell('message', message)
+    if (this.#hasListener) this.emit('message', message)
     if (this.#keeps) this.#keep(message)
   }
 
@@ -151,15 +149,7 @@ export class Subscriber extends Target implements Untyped {
       this.wasReady = true
       this.#resolve()
     }
-    this.#tell('status', status)
-  }
-
-  gap(gap: Gap): void {
-    this.#tell('gap', gap)
-  }
-
-  denied(denial: Denial): void {
-    this.#tell('denied', denial)
+    this.emit('status', status)
   }
 
   /** Ends the subscription: `ready` rejects if it is pending, and iterators end. After a refusal they throw the error. */
@@ -176,11 +166,12 @@ export class Subscriber extends Target implements Untyped {
       void this.#parts.leave(new OverflowError('ERR_OVERFLOW', `${this.name} is read too slowly`))
     } else if (dropped > 0) {
       this.#dropped += dropped
-      this.#tell('drop', this.#dropped)
+      this.emit('drop', this.#dropped)
     }
   }
 
-  #tell<Name extends keyof SubscriptionEvents>(
+  /** Dispatches an event. */
+  emit<Name extends keyof SubscriptionEvents>(
     name: Name,
     detail: SubscriptionEvents<unknown>[Name],
   ): void {

@@ -1,25 +1,19 @@
 import { byteString, utf8Text } from '../../../shared/bytes.ts'
+import type { RespValue } from '../../../shared/resp/types.ts'
+import type { Emitter } from '../emitter.ts'
+import type { ClientClock } from '../environment.ts'
 import { bytesOf } from '../arguments.ts'
 import { DeniedError, RespcastError } from '../errors.ts'
 import type { Link } from '../connection/link.ts'
 import type { AnyCodec, CodecName } from '../codec.ts'
 import { Subscriber } from './subscriber.ts'
 import type { SubscribeOptions } from './subscriber.ts'
-import { COMMANDS, KINDS } from './pushes.ts'
-import type { Bytes, Denial, Gap, Message, MessageHandler, SubscriptionKind } from '../types.ts'
+import { COMMANDS, KINDS, messageOf } from './pushes.ts'
+import type { Bytes, MessageHandler, SubscriptionKind } from '../types.ts'
 
 /** A server accepts 128 arguments and 64 KiB in one command of a browser; batches use half of that. */
 const MAX_BATCH_NAMES = 64
 const MAX_BATCH_BYTES = 32 * 1024
-
-/** Events of the registry. */
-interface SubscriptionsListener {
-  /** At least one subscription was told of a gap: the longest, once names that were asked for together are answered. */
-  gap(gap: Gap): void
-  denied(denial: Denial): void
-  /** A handler or a codec threw. */
-  failed(error: unknown): void
-}
 
 /** One name with all its subscribers. */
 interface Entry {
@@ -31,13 +25,7 @@ interface Entry {
   /** `idle`: no connection. `asked`: sent, not confirmed. Messages are handed on in `live` only. */
   state: 'idle' | 'asked' | 'live' | 'denied'
   /** Start of the gap in which messages may have been missed, in milliseconds of the monotonic clock. */
-  gapSinceMs: number | undefined
-}
-
-/** Names of one kind that fit into one command. */
-interface Batch {
-  readonly kind: SubscriptionKind
-  readonly entries: readonly Entry[]
+  gapSinceMs?: number | undefined
 }
 
 /**
@@ -46,23 +34,19 @@ interface Batch {
  * A name is live only once the current connection confirmed it. Subscriptions to one name share one on the server.
  */
 export class Subscriptions {
-  readonly #entries: Record<SubscriptionKind, Map<string, Entry>> = {
-    channel: new Map(),
-    pattern: new Map(),
-    shard: new Map(),
-  }
-  readonly #codec: CodecName | AnyCodec
-  readonly #nowMs: () => number
-  readonly #listener: SubscriptionsListener
+  /** By kind and key, concatenated: no kind is a prefix of another. */
+  readonly #entries = new Map<string, Entry>()
+  readonly #codec: CodecName | AnyCodec | undefined
+  readonly #clock: ClientClock
+  readonly #events: Emitter
   #link: Link | undefined
-  /** The longest gap that subscriptions were told of since the listener was, in milliseconds. */
+  /** The longest gap that subscriptions were told of since the last `gap` event, in milliseconds. */
   #gapMs: number | undefined
 
-  /** @param nowMs The monotonic clock. */
-  constructor(codec: CodecName | AnyCodec, nowMs: () => number, listener: SubscriptionsListener) {
+  constructor(codec: CodecName | AnyCodec | undefined, clock: ClientClock, events: Emitter) {
     this.#codec = codec
-    this.#nowMs = nowMs
-    this.#listener = listener
+    this.#clock = clock
+    this.#events = events
   }
 
   /** Adds a subscription, and subscribes if the name is new and a connection is there. */
@@ -74,27 +58,28 @@ export class Subscriptions {
   ): Subscriber {
     const bytes = bytesOf(name, kind === 'pattern' ? 'A pattern' : 'A channel')
     const key = byteString(bytes)
-    let entry = this.#entries[kind].get(key)
-    if (!entry) {
-      entry = { kind, bytes, key, subscribers: new Set(), state: 'idle', gapSinceMs: undefined }
-      this.#entries[kind].set(key, entry)
+    const entry: Entry = this.#entries.get(kind + key) ?? {
+      kind,
+      bytes,
+      key,
+      subscribers: new Set(),
+      state: 'idle',
     }
-    const owner = entry
+    this.#entries.set(kind + key, entry)
     const subscriber: Subscriber = new Subscriber({
       kind,
       name: utf8Text(bytes),
       handler,
       options,
       codec: this.#codec,
-      leave: (error) => this.#remove(owner, subscriber, error),
-      failed: (error) => this.#listener.failed(error),
+      leave: (error) => this.#remove(entry, subscriber, error),
+      failed: (error) => this.#events.failed(error),
     })
-    owner.subscribers.add(subscriber)
-    if (owner.state === 'live') subscriber.enter('live')
+    entry.subscribers.add(subscriber)
+    if (entry.state === 'live') subscriber.enter('live')
     // An aborted signal has removed the subscriber again: then nothing is sent.
     subscriber.listen()
-    const isWanted = owner.subscribers.size > 0 && owner.state !== 'live' && owner.state !== 'asked'
-    if (this.#link && isWanted) void this.#askAll(this.#link, [{ kind, entries: [owner] }])
+    if (entry.subscribers.size > 0) void this.#askAll([entry])
     return subscriber
   }
 
@@ -103,16 +88,9 @@ export class Subscriptions {
    *
    * @returns Resolves when every name was confirmed or refused, or the link has ended.
    */
-  async online(link: Link): Promise<void> {
+  online(link: Link | undefined): Promise<void> {
     this.#link = link
-    const asked: Batch[] = []
-    for (const kind of KINDS) {
-      const wanted = [...this.#entries[kind].values()].filter(
-        (entry) => entry.state === 'idle' || entry.state === 'denied',
-      )
-      for (const entries of batches(wanted)) asked.push({ kind, entries })
-    }
-    await this.#askAll(link, asked)
+    return this.#askAll(this.#all())
   }
 
   /**
@@ -138,65 +116,75 @@ export class Subscriptions {
     }
   }
 
-  /** Delivers a message to the subscribers of a name. Byte string. */
-  dispatch(kind: SubscriptionKind, key: string, message: Message): void {
-    const entry = this.#entries[kind].get(key)
-    if (entry?.state !== 'live') return
-    for (const subscriber of entry.subscribers) subscriber.deliver(message)
-  }
-
-  /** The server took a subscription away without being asked. */
-  taken(kind: SubscriptionKind, key: string): void {
-    const entry = this.#entries[kind].get(key)
-    if (entry?.state !== 'live') return
-    entry.gapSinceMs = this.#nowMs()
-    this.#deny(entry, 'LOST', 'the server ended the subscription')
-  }
-
   /**
-   * The server itself may have missed messages.
+   * Takes a push that confirms no command: a message, the end of a subscription, or a gap (name, or empty for all; its begin and end
+   * in Unix ms). Unknown kinds are ignored.
    *
-   * @param key Channel or pattern, as a byte string; empty: all names.
+   * @param items The kind first.
+   * @param key The second item, as a byte string.
    */
-  missed(key: string, spanMs: number): void {
-    for (const entry of this.#all()) {
-      if (entry.state !== 'live' || (key !== '' && key !== entry.key)) continue
-      for (const subscriber of entry.subscribers) this.#missed(subscriber, spanMs)
+  pushed(word: string, items: readonly RespValue[], key: string): void {
+    if (word === 'gap') {
+      for (const entry of this.#all()) {
+        if (entry.state !== 'live' || (key !== '' && key !== entry.key)) continue
+        for (const subscriber of entry.subscribers)
+          this.#missed(subscriber, Number(items[3]) - Number(items[2]))
+      }
+      // The server tells of several names one by one; the client emits one event.
+      void this.#askAll([])
     }
-    // Of several names, which the server tells one by one, the listener is told once.
-    void this.#report([])
+    for (const kind of KINDS) {
+      const entry = this.#entries.get(kind + key)
+      if (entry?.state !== 'live') continue
+      if (word === COMMANDS[kind].message) {
+        const message = messageOf(kind, items)
+        if (message) for (const subscriber of entry.subscribers) subscriber.deliver(message)
+        return
+      }
+      if (word === COMMANDS[kind].unsubscribe.toLowerCase()) {
+        entry.gapSinceMs = this.#clock.monotonicMs()
+        this.#deny(entry, 'LOST', 'the server ended the subscription')
+      }
+    }
   }
 
-  /** Asks for names, and reports the gap once all are answered, or the link has ended. */
-  #askAll(link: Link, asked: readonly Batch[]): Promise<void> {
-    return this.#report(asked.map(({ kind, entries }) => this.#ask(link, kind, entries)))
-  }
-
-  /** Reports the longest gap that subscriptions were told of, once all answers are there. */
-  async #report(answers: readonly Promise<void>[]): Promise<void> {
-    await Promise.all(answers)
+  /** Asks for those names that the server does not hold. Once all are answered, emits the longest gap that subscriptions were told of. */
+  async #askAll(entries: readonly Entry[]): Promise<void> {
+    await Promise.all(
+      KINDS.flatMap((kind) =>
+        batches(entries.filter((entry) => entry.kind === kind && !isHeld(entry))).map((batch) =>
+          this.#ask(kind, batch),
+        ),
+      ),
+    )
     const spanMs = this.#gapMs
     this.#gapMs = undefined
-    if (spanMs !== undefined) this.#listener.gap({ spanMs })
+    if (spanMs !== undefined) this.#events.emit('gap', { spanMs })
   }
 
-  async #ask(link: Link, kind: SubscriptionKind, entries: readonly Entry[]): Promise<void> {
-    const asked = new Map(entries.map((entry) => [entry.key, entry]))
+  async #ask(kind: SubscriptionKind, entries: readonly Entry[]): Promise<void> {
+    const link = this.#link
+    if (!link) return
     for (const entry of entries) entry.state = 'asked'
     try {
-      await link.request(
-        COMMANDS[kind].subscribe,
-        entries.map((entry) => entry.bytes),
-        (key) => this.#confirm(link, asked.get(key)),
+      await link.call(
+        [COMMANDS[kind].subscribe, ...entries.map((entry) => entry.bytes)],
+        new Set(entries.map((entry) => entry.key)),
+        (key) => this.#confirm(entries.find((entry) => entry.key === key)),
       )
     } catch (error) {
       if (link !== this.#link || !(error instanceof RespcastError)) return
-      await this.#refused(link, kind, entries, error)
+      const wanted = entries.filter(
+        (entry) => entry.subscribers.size > 0 && entry.state === 'asked',
+      )
+      // An error names no channel: the names of a batch are retried one by one.
+      if (entries.length > 1) await Promise.all(wanted.map((entry) => this.#ask(kind, [entry])))
+      else for (const entry of wanted) this.#deny(entry, error.prefix ?? 'ERR', error.message)
     }
   }
 
-  #confirm(link: Link, entry: Entry | undefined): void {
-    if (!entry || link !== this.#link) return
+  #confirm(entry: Entry | undefined): void {
+    if (!entry) return
     entry.state = 'live'
     const { gapSinceMs } = entry
     entry.gapSinceMs = undefined
@@ -204,28 +192,13 @@ export class Subscriptions {
       // A subscriber added in between has missed nothing.
       const missed = gapSinceMs !== undefined && subscriber.wasReady
       subscriber.enter('live')
-      if (missed) this.#missed(subscriber, Math.round(this.#nowMs() - gapSinceMs))
+      if (missed) this.#missed(subscriber, Math.round(this.#clock.monotonicMs() - gapSinceMs))
     }
   }
 
   #missed(subscriber: Subscriber, spanMs: number): void {
     this.#gapMs = Math.max(this.#gapMs ?? 0, spanMs)
-    subscriber.gap({ spanMs })
-  }
-
-  /** An error names no channel: the names of a batch are retried one by one. */
-  async #refused(
-    link: Link,
-    kind: SubscriptionKind,
-    entries: readonly Entry[],
-    error: RespcastError,
-  ): Promise<void> {
-    const wanted = entries.filter((entry) => entry.subscribers.size > 0 && entry.state === 'asked')
-    if (entries.length > 1) {
-      await Promise.all(wanted.map((entry) => this.#ask(link, kind, [entry])))
-      return
-    }
-    for (const entry of wanted) this.#deny(entry, error.prefix ?? 'ERR', error.message)
+    subscriber.emit('gap', { spanMs })
   }
 
   /** Reports a refusal. Subscriptions that were never ready end; the others are retried later. */
@@ -236,35 +209,37 @@ export class Subscriptions {
     const error = new DeniedError('ERR_DENIED', `${denial.name}: ${message}`, code)
     for (const subscriber of entry.subscribers) {
       subscriber.enter('denied')
-      subscriber.denied(denial)
+      subscriber.emit('denied', denial)
       if (!subscriber.wasReady) this.#drop(entry, subscriber, error)
     }
-    this.#listener.denied(denial)
+    this.#events.emit('denied', denial)
   }
 
   async #remove(entry: Entry, subscriber: Subscriber, error: RespcastError): Promise<void> {
     if (!entry.subscribers.has(subscriber)) return
-    const { state } = entry
+    const left =
+      entry.subscribers.size === 1 && isHeld(entry)
+        ? this.#link?.call([COMMANDS[entry.kind].unsubscribe, entry.bytes], new Set([entry.key]))
+        : undefined
     this.#drop(entry, subscriber, error)
-    const link = this.#link
-    if (!link || entry.subscribers.size > 0 || (state !== 'live' && state !== 'asked')) return
-    try {
-      await link.request(COMMANDS[entry.kind].unsubscribe, [entry.bytes], () => undefined)
-    } catch {
-      // The connection went, and the subscription with it.
-    }
+    // If the connection goes, the subscription goes with it.
+    await left?.catch(() => undefined)
   }
 
   #drop(entry: Entry, subscriber: Subscriber, error: RespcastError): void {
-    entry.subscribers.delete(subscriber)
-    const entries = this.#entries[entry.kind]
-    if (entry.subscribers.size === 0 && entries.get(entry.key) === entry) entries.delete(entry.key)
+    if (entry.subscribers.delete(subscriber) && entry.subscribers.size === 0)
+      this.#entries.delete(entry.kind + entry.key)
     subscriber.end(error)
   }
 
   #all(): Entry[] {
-    return Object.values(this.#entries).flatMap((entries) => [...entries.values()])
+    return [...this.#entries.values()]
   }
+}
+
+/** Reports whether the server holds the name, or has been asked to. */
+function isHeld(entry: Entry): boolean {
+  return entry.state === 'live' || entry.state === 'asked'
 }
 
 /** Splits names into lists that fit into one command each. */
