@@ -1,4 +1,4 @@
-import { utf8Bytes } from '../bytes.ts'
+import { concatBytes, utf8Bytes } from '../bytes.ts'
 
 /** Argument of a command: a text, which is sent as UTF-8, or bytes, which are sent unchanged. */
 export type CommandArgument = string | Uint8Array
@@ -13,12 +13,5 @@ export function encodeCommand(args: readonly CommandArgument[]): Uint8Array<Arra
     const bytes = typeof arg === 'string' ? utf8Bytes(arg) : arg
     return [utf8Bytes(`$${bytes.length}\r\n`), bytes, utf8Bytes('\r\n')]
   })
-  parts.unshift(utf8Bytes(`*${args.length}\r\n`))
-  const command = new Uint8Array(parts.reduce((total, { length }) => total + length, 0))
-  let at = 0
-  for (const part of parts) {
-    command.set(part, at)
-    at += part.length
-  }
-  return command
+  return concatBytes([utf8Bytes(`*${args.length}\r\n`), ...parts])
 }

@@ -44,12 +44,14 @@ const APP = `
       view === 'first' && h(Lines, { key: 'first', name: 'news' }),
       view === 'second' && h(Lines, { key: 'second', name: 'news' }),
       view === 'other' && h(Lines, { key: 'first', name: 'room' }),
+      view === 'disabled' && h(Lines, { key: 'first', name: 'news', enabled: false }),
       view === 'secret' && h(Lines, { key: 'secret', name: 'secret' }),
     )
   }
 
-  function Lines({ name }) {
+  function Lines({ name, enabled }) {
     const { status, value, denial } = useChannel(name, {
+      enabled,
       initial: 0,
       reduce: (count) => count + 1,
       onGap: () => app.gaps++,
@@ -159,6 +161,15 @@ describeInChromium('the hooks in React, in StrictMode', (browser) => {
     await expect
       .poll(subscriptions, { timeout: 5000 })
       .toEqual(['SUBSCRIBE news', 'SUBSCRIBE room', 'UNSUBSCRIBE news'])
+  })
+
+  test('a channel is subscribed only while it is enabled', async () => {
+    await expectText('channel', 'news live 0 ')
+    await page.evaluate(`app.show('disabled')`)
+    await expectText('channel', 'news pending 0 ')
+    await expect.poll(subscriptions, { timeout: 20_000 }).toContain('UNSUBSCRIBE news')
+    await page.evaluate(`app.show('first')`)
+    await expectText('channel', 'news live 0 ')
   })
 
   test('messages that come together are rendered together', async () => {

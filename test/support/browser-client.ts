@@ -1,6 +1,7 @@
 import { WebSocket } from 'ws'
 import { systemClock } from '../../server/clock.ts'
 import { RespcastClient } from '../../web/client/client.ts'
+import { adaptWebSocket } from '../../web/client/connection/web-socket.ts'
 import type { Environment } from '../../web/client/environment.ts'
 import { settingsOf, type ConnectOptions } from '../../web/client/options.ts'
 
@@ -12,17 +13,8 @@ export const ENVIRONMENT: Environment = {
     after: (delayMs, callback) => systemClock.after(delayMs, callback),
   },
   random: () => Math.random(),
-  openSocket: (url, protocols, listener) => {
-    const socket = new WebSocket(url, [...protocols], { perMessageDeflate: false })
-    socket.on('open', () => listener.opened())
-    socket.on('message', (data) => listener.received(new Uint8Array(data as Buffer)))
-    socket.on('close', (code, reason) => listener.closed(code, reason.toString()))
-    socket.on('error', () => {})
-    return {
-      send: (bytes) => socket.send(bytes),
-      close: (code, reason) => socket.close(code, reason),
-    }
-  },
+  openSocket: (url, protocols, listener) =>
+    adaptWebSocket(new WebSocket(url, [...protocols], { perMessageDeflate: false }), listener),
   isOffline: () => false,
   onWake: () => () => {},
 }

@@ -1,4 +1,6 @@
 import { RespcastClient } from '../../web/client/client.ts'
+import { adaptWebSocket } from '../../web/client/connection/web-socket.ts'
+import { loadDebug } from '../../web/client/debug/load-debug.ts'
 import type { Environment } from '../../web/client/environment.ts'
 import { settingsOf } from '../../web/client/options.ts'
 import type { ConnectOptions, WebSocketConstructor } from '../../web/client/options.ts'
@@ -14,15 +16,9 @@ export function memoryClient(
     random: () => 0,
     isOffline: () => false,
     onWake: () => () => undefined,
-    openSocket: (url, protocols, listener) => {
-      const socket = new WebSocket(url, [...protocols])
-      socket.addEventListener('open', () => listener.opened())
-      socket.addEventListener('message', ({ data }) =>
-        listener.received(new Uint8Array(data as ArrayBuffer)),
-      )
-      socket.addEventListener('close', ({ code, reason }) => listener.closed(code, reason))
-      return socket
-    },
+    openSocket: (url, protocols, listener) =>
+      adaptWebSocket(new WebSocket(url, [...protocols]), listener),
+    debug: loadDebug,
   }
   const settings = settingsOf({ reconnect: { baseMs: 1, maxMs: 1 }, ...options })
   return new RespcastClient('ws://test/ws', settings, environment)

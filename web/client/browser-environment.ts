@@ -1,5 +1,5 @@
-import { utf8Bytes } from '../../shared/bytes.ts'
-import type { Environment, OpenSocket } from './environment.ts'
+import { adaptWebSocket } from './connection/web-socket.ts'
+import type { Environment } from './environment.ts'
 import { SetupError } from './errors.ts'
 import type { WebSocketConstructor } from './options.ts'
 
@@ -26,20 +26,21 @@ export function environmentOf(WebSocketClass?: WebSocketConstructor): Environmen
       },
     },
     random: () => Math.random(),
-    openSocket: opener(WebSocketClass),
+    openSocket: (url, protocols, listener) =>
+      adaptWebSocket(new (required(WebSocketClass))(url, [...protocols]), listener),
     checkAddress: (url) => checkAddress(url, WebSocketClass),
     isOffline: () => surroundings.navigator?.onLine === false,
     onWake(callback) {
       const visible = (): void => {
         if (surroundings.document?.visibilityState === 'visible') callback()
       }
-      const names = ['online', 'offline', 'pageshow', 'resume']
-      for (const name of names) surroundings.addEventListener?.(name, callback)
-      surroundings.document?.addEventListener('visibilitychange', visible)
-      return () => {
-        for (const name of names) surroundings.removeEventListener?.(name, callback)
-        surroundings.document?.removeEventListener('visibilitychange', visible)
+      const listen = (method: 'addEventListener' | 'removeEventListener'): void => {
+        for (const name of ['online', 'offline', 'pageshow', 'resume'])
+          surroundings[method]?.(name, callback)
+        surroundings.document?.[method]('visibilitychange', visible)
       }
+      listen('addEventListener')
+      return () => listen('removeEventListener')
     },
   }
 }
@@ -57,29 +58,10 @@ function required(WebSocketClass = surroundings.WebSocket): WebSocketConstructor
 function checkAddress(url: string, WebSocketClass: WebSocketConstructor | undefined): void {
   required(WebSocketClass)
   try {
+    // Not `protocol`: the URL of React Native may throw there.
     if (/^(wss?|https?|ws\+unix):/.test(new URL(url, surroundings.document?.baseURI).href)) return
   } catch {
     // Not a URL at all: the same error.
   }
   throw new SetupError('ERR_SETUP', `Not the address of a WebSocket: ${url} (wss://host/ws)`)
-}
-
-function opener(WebSocketClass: WebSocketConstructor | undefined): OpenSocket {
-  return (url, protocols, listener) => {
-    const socket = new (required(WebSocketClass))(url, [...protocols])
-    socket.binaryType = 'arraybuffer'
-    socket.addEventListener('open', () => listener.opened())
-    socket.addEventListener('message', ({ data }) => {
-      listener.received(
-        typeof data === 'string' ? utf8Bytes(data) : new Uint8Array(data as ArrayBuffer),
-      )
-    })
-    socket.addEventListener('close', ({ code, reason }) => listener.closed(code, reason))
-    // A close follows. Where sockets are event emitters an error without a listener would end the process.
-    socket.addEventListener('error', () => undefined)
-    return {
-      send: (bytes) => socket.send(bytes),
-      close: (code, reason) => socket.close(code, reason),
-    }
-  }
 }

@@ -7,7 +7,7 @@ import { codecOf } from './codec.ts'
 import type { AnyCodec, CodecName, DataOf } from './codec.ts'
 import { inTime, isCallOptions } from './call-options.ts'
 import type { CallOptions } from './call-options.ts'
-import { Connection } from './connection/connection.ts'
+import { Connection, ownCause } from './connection/connection.ts'
 import { Emitter } from './emitter.ts'
 import type { Environment } from './environment.ts'
 import {
@@ -27,7 +27,6 @@ import type { SubscribeOptions } from './subscription/subscriber.ts'
 import { Subscriptions } from './subscription/subscriptions.ts'
 import type {
   Bytes,
-  Cause,
   ClientEvents,
   ConnectionState,
   Identity,
@@ -69,15 +68,21 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
   readonly #refresh: Refresh
   readonly #subscriptions: Subscriptions
   readonly #abort = (): void => this.close()
+  /** Pending calls of `connect`. */
+  readonly #waiters: (() => void)[] = []
   #stopPulse: (() => void) | undefined
+  /** A lazy client that has not changed its state yet: a subscription starts it. */
+  #isUnused = true
   #identity: Identity | undefined
 
   /** Use `connect`. */
   constructor(url: string, settings: Settings, environment: Environment) {
     this.#environment = environment
     this.#settings = settings
-    this.#subscriptions = new Subscriptions(settings.codec, environment.clock, this.#events)
-    this.#connection = new Connection(url, settings, environment, {
+    this.#subscriptions = new Subscriptions(settings.codec, environment.clock, this.#events, () =>
+      this.#serve(),
+    )
+    this.#connection = new Connection(url, settings, environment, this.#events, {
       state: (state) => this.#enter(state),
       online: () => this.#online(),
       offline: (link, complete) => {
@@ -93,12 +98,11 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
         if (kind === 'token') this.#noticed(byteString(name), first, second)
         else this.#subscriptions.pushed(kind, items, byteString(name))
       },
-      failed: (error) => this.#events.failed(error),
     })
     this.#refresh = tokenRefresh(this.#connection, environment, this.#events)
     settings.signal?.addEventListener('abort', this.#abort)
     if (settings.signal?.aborted) this.close()
-    else this.#connection.start()
+    else if (!settings.lazy) this.#connection.start()
   }
 
   get state(): ConnectionState {
@@ -214,7 +218,32 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     return verdictOf(await this.#send(['TOKEN', 'WHY', command, channel]))
   }
 
-  /** Connects now if the client waits or was denied. */
+  /**
+   * Connects now, unless the client is connected or connecting. Need not be awaited.
+   *
+   * @returns Resolves once the client is online.
+   * @throws {RespcastError} If it stops first: `ERR_DENIED`, `ERR_SETUP`, `ERR_CLOSED`, or `ERR_NOT_ONLINE` when it becomes idle.
+   */
+  connect(): Promise<void> {
+    this.#connection.start()
+    const online = new Promise<void>((resolve, reject) => {
+      const check = (): void => {
+        if (this.#connection.online) resolve()
+        else if (this.#connection.isStopped) reject(errorOf(this.state))
+        else this.#waiters.push(check)
+      }
+      check()
+    })
+    online.catch(() => undefined)
+    return online
+  }
+
+  /** Closes the connection until `connect()`. Subscriptions stay, and report the pause as a gap. */
+  disconnect(): void {
+    this.#connection.stop({ status: 'idle', cause: ownCause('disconnected', '', 1000) })
+  }
+
+  /** Connects now if the client waits, is idle or was denied. */
   retry(): void {
     this.#connection.start()
   }
@@ -241,24 +270,27 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
   /** Closes the connection and ends all subscriptions. The client cannot be used again. */
   close(): void {
     this.#settings.signal?.removeEventListener('abort', this.#abort)
-    this.#connection.close()
-    this.#rejectAll()
+    this.#connection.stop({ status: 'closed', cause: ownCause('closed', '', 1000) })
   }
 
   #add(kind: SubscriptionKind, name: Bytes, args: Arguments<never>): unknown {
     const [handler, options = {}] =
       typeof args[0] === 'function' ? [args[0], args[1]] : [undefined, args[0]]
     // The codec, or the channel map, determines the type of the handler.
-    const subscription = this.#subscriptions.add(
+    return this.#subscriptions.add(
       kind,
       name,
       handler as MessageHandler<unknown> | undefined,
       options,
     )
+  }
+
+  /** Starts a lazy client, or ends the subscriptions that a stopped one cannot serve. */
+  #serve(): void {
+    if (this.#isUnused) this.#connection.start()
     const { state } = this
-    if (state.status === 'closed') this.#rejectAll()
-    else if (state.status === 'denied') this.#subscriptions.reject('unready', denialOf(state.cause))
-    return subscription
+    if (state.status === 'denied' || state.status === 'closed')
+      this.#subscriptions.reject(errorOf(state))
   }
 
   async #publish(
@@ -276,9 +308,10 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     args: readonly Bytes[],
     { signal, timeoutMs = this.#settings.replyTimeoutMs }: CallOptions = {},
   ): Promise<RespValue> {
-    signal?.throwIfAborted()
+    // React Native has no `throwIfAborted`.
+    if (signal?.aborted) throw signal.reason
     const link = this.#connection.online
-    if (!link) throw new ConnectionError('ERR_NOT_ONLINE', `The client is ${this.state.status}`)
+    if (!link) throw notOnline(this.state)
     const reply = link.call(args.map((arg) => argumentOf(arg, 'An argument of a command')))
     return inTime(reply, this.#environment.clock, signal, timeoutMs)
   }
@@ -287,22 +320,20 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     const { login } = this.#settings
     if (login && state.status === 'online')
       this.#identity = { user: login.user, expiresAtMs: Infinity }
-    if (state.status === 'denied' || state.status === 'closed') {
+    this.#isUnused = false
+    if (this.#connection.isStopped) {
       this.#stopPulse?.()
       this.#stopPulse = undefined
     } else {
       this.#stopPulse ??= startPulse(this.#connection, this.#environment, this.#settings)
     }
+    for (const check of this.#waiters.splice(0)) check()
     const isHeard = this.#events.emit('state', state)
+    this.#serve()
     if (state.status !== 'denied') return
-    const error = denialOf(state.cause)
-    this.#subscriptions.reject('unready', error)
+    const error = errorOf(state)
     // A client must not stop in silence.
     if (!this.#events.emit('error', error) && !isHeard) console.error(error)
-  }
-
-  #rejectAll(): void {
-    this.#subscriptions.reject('all', new ClosedError('ERR_CLOSED', 'The client was closed'))
   }
 
   #online(): Promise<void> {
@@ -340,8 +371,15 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
   }
 }
 
-/** Why the client has stopped. */
-function denialOf({ name, text, prefix }: Cause): RespcastError {
+function notOnline({ status }: ConnectionState): RespcastError {
+  return new ConnectionError('ERR_NOT_ONLINE', `The client is ${status}`)
+}
+
+/** The error of a client that has stopped. */
+function errorOf(state: ConnectionState): RespcastError {
+  if (state.status === 'closed') return new ClosedError('ERR_CLOSED', 'The client was closed')
+  if (state.status !== 'denied') return notOnline(state)
+  const { name, text, prefix } = state.cause
   if (name === 'bad-address') return new SetupError('ERR_SETUP', text)
   const why =
     name === 'signed-out'

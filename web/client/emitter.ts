@@ -12,7 +12,9 @@ export class Emitter {
    *
    * @returns A function that removes the listener.
    */
-  on(...registration: Registration): () => void {
+  on<Name extends keyof ClientEvents>(
+    ...registration: [name: Name, listener: (argument: ClientEvents[Name]) => void]
+  ): () => void {
     this.#listeners.add(registration)
     return () => void this.#listeners.delete(registration)
   }
@@ -35,6 +37,16 @@ export class Emitter {
       }
     }
     return isHeard
+  }
+
+  /** Runs code of the application. @returns Undefined if it throws; the error is emitted. */
+  guard<Result>(callback: () => Result): Result | undefined {
+    try {
+      return callback()
+    } catch (error) {
+      this.failed(error)
+      return undefined
+    }
   }
 
   /** Emits an error. Without a listener it becomes an uncaught error. */

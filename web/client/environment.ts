@@ -1,3 +1,6 @@
+import type { Emitter } from './emitter.ts'
+import type { ConnectionState } from './types.ts'
+
 /** A pending timer. */
 export interface ClientTimer {
   cancel(): void
@@ -9,6 +12,9 @@ export type OpenSocket = (
   protocols: readonly string[],
   listener: SocketListener,
 ) => ClientSocket
+
+/** Wraps sockets so that their traffic is logged. */
+export type Trace = (openSocket: OpenSocket) => OpenSocket
 
 /** The clock of the client. */
 export interface ClientClock {
@@ -30,8 +36,13 @@ export interface SocketListener {
 
 /** The part of a WebSocket that the client uses. */
 export interface ClientSocket {
-  /** @param bytes Not of shared memory, which browsers refuse to send. */
-  send(bytes: Uint8Array<ArrayBuffer>): void
+  /**
+   * Sends one command.
+   *
+   * @param bytes Not of shared memory, which browsers refuse to send.
+   * @param maxFrameBytes Limit for a socket that batches commands; undefined or NaN where the server has named none.
+   */
+  send(bytes: Uint8Array<ArrayBuffer>, maxFrameBytes?: number): void
   /** May be called at any time, also before the socket is open. */
   close(code?: number, reason?: string): void
 }
@@ -64,6 +75,16 @@ export interface Environment {
     url: string,
     environment: Pick<Environment, 'clock' | 'openSocket'>,
   ): Promise<OpenSocket | undefined>
+  /**
+   * Starts to log a client; undefined where the logger cannot be loaded. Never rejects.
+   *
+   * @param output True: the console.
+   */
+  debug?(
+    output: true | ((line: string) => void),
+    events: Emitter,
+    connection: { readonly state: ConnectionState },
+  ): Promise<Trace | undefined>
   /** The device reports no network. The report may be wrong. */
   isOffline(): boolean
   /**

@@ -2,6 +2,7 @@ import { RespcastClient } from './client.ts'
 import type { AnyCodec } from './codec.ts'
 import { environmentOf } from './browser-environment.ts'
 import type { Environment } from './environment.ts'
+import { loadDebug } from './debug/load-debug.ts'
 import { loadFallback } from './fallback/load-fallback.ts'
 import { loadTabs } from './tabs/load-tabs.ts'
 import { settingsOf } from './options.ts'
@@ -18,6 +19,7 @@ import type { ConnectOptions } from './options.ts'
  * @example
  * const client = connect('wss://example.test/ws', { token: () => fetchToken() })
  * client.subscribe('news', (message) => show(message.text()))
+ * await client.connect()
  * await client.publish('news', 'hello')
  */
 export function connect(
@@ -47,13 +49,16 @@ export function connect(
     ...environmentOf(options.WebSocket),
     shareTabs: loadTabs,
     fallBack: loadFallback,
+    debug: loadDebug,
   },
 ): unknown {
   const settings = settingsOf(options)
-  environment.checkAddress?.(url)
+  // A lazy client may be created on a server, which has neither a WebSocket nor a page for a relative address.
+  if (!settings.lazy) environment.checkAddress?.(url)
   return new RespcastClient(url, settings, environment)
 }
 
+export type { CallOptions } from './call-options.ts'
 export type { ChannelMap, DataIn, NameIn, PatternDataIn, Publishable } from './channels.ts'
 export type { RespcastClient } from './client.ts'
 export type { AnyCodec, Codec, CodecName, DataOf } from './codec.ts'
@@ -89,7 +94,7 @@ export type {
   WebSocketConstructor,
   WebSocketLike,
 } from './options.ts'
-export type { SubscribeOptions } from './subscription/subscriber.ts'
+export type { SubscribeOptions, SubscriptionListeners } from './subscription/subscriber.ts'
 export type { TokenProvider, TokenReason } from './connection/token-source.ts'
 export type * from './types.ts'
 export type * from '../../shared/resp/types.ts'

@@ -1,5 +1,6 @@
 import type { AnyCodec, CodecName } from './codec.ts'
 import type { TokenProvider } from './connection/token-source.ts'
+import type { Cause } from './types.ts'
 
 /** Waits before a reconnect. Milliseconds. */
 export interface ReconnectOptions {
@@ -9,6 +10,15 @@ export interface ReconnectOptions {
   readonly maxMs?: number
   /** Time online after which a connection counts as good and the waits start over. Default 10,000. */
   readonly resetAfterMs?: number
+  /**
+   * Replaces the built-in backoff. A wait that the server asks for is added to it.
+   *
+   * @param attempt 1 before the first reconnect.
+   * @returns The wait; undefined keeps the built-in one.
+   */
+  readonly delayMs?: (attempt: number, cause: Cause) => number | undefined
+  /** Reconnects in a row after which the client gives up and becomes `idle`; 0 never reconnects. Default: no limit. */
+  readonly maxAttempts?: number
 }
 
 /** The part of a WebSocket that the client uses. Browsers have it, Node.js from version 22 on, and the package `ws`. */
@@ -72,6 +82,10 @@ export interface LoginOptions {
 export interface CommonOptions {
   /** Conversion between payloads and the `data` of messages. Default `bytes`. */
   readonly codec?: CodecName | AnyCodec
+  /** Stays `idle` until the first subscription or `client.connect()`. Safe to create while a server renders. */
+  readonly lazy?: boolean
+  /** Logs states, commands and replies, without credentials or payloads: to the console, or to a function. Loads `debug.js`. */
+  readonly debug?: boolean | ((line: string) => void)
   /** Closes the client when it is aborted. */
   readonly signal?: AbortSignal
   /** Default: the global one. Node.js 20 has none: pass that of the package `ws`. */
@@ -120,6 +134,8 @@ export function settingsOf(options: ConnectOptions): Settings {
       throw new TypeError(`${name} must be a positive number of milliseconds`)
     settings[name] = value
   }
+  if (!((options.reconnect?.maxAttempts ?? 0) >= 0))
+    throw new TypeError('maxAttempts must be a positive number or 0')
   return settings
 }
 

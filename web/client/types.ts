@@ -32,8 +32,8 @@ export type MessageHandler<Data = Uint8Array> = (message: Message<Data>) => void
 /**
  * - `pending`: there is no connection, or the current one has not confirmed it yet.
  * - `live`: the current connection has confirmed it: messages arrive.
- * - `denied`: refused or taken away; retried with the next connection or token.
- * - `ended`: finished.
+ * - `denied`: refused or taken away; retried with the next connection or token, or by `retry()`.
+ * - `ended`: finished, or refused from the start.
  */
 export type SubscriptionStatus = 'pending' | 'live' | 'denied' | 'ended'
 
@@ -73,6 +73,12 @@ export interface Subscription<Data = Uint8Array> extends AsyncIterable<Message<D
    * @returns Resolves once the server confirmed, or at once if nothing has to be confirmed. Never rejects.
    */
   unsubscribe(): Promise<void>
+  /**
+   * Asks again for a name that was refused or taken away, also if the refusal ended the subscription. Does nothing otherwise.
+   *
+   * @returns `ready`, which a new request renews.
+   */
+  retry(): Promise<void>
   /** As in `EventTarget`. A `message` listener replaces the buffer. */
   addEventListener<Name extends keyof SubscriptionEvents>(
     name: Name,
@@ -93,7 +99,8 @@ export interface Cause {
   readonly code: number | undefined
   /**
    * A name of shared/close-codes.ts (`permissions-changed`, `draining`, ...), or one of the client's own: `lost`, `timeout`,
-   * `protocol-error`, `bad-address`, `token-failed`, `signed-out`, `wrong-password`, `login-refused`, `closed`.
+   * `protocol-error`, `bad-address`, `token-failed`, `signed-out`, `wrong-password`, `login-refused`, `lazy`,
+   * `disconnected`, `closed`.
    */
   readonly name: string
   /** The code of the error reply that refused a login by password (`WRONGPASS`). */
@@ -105,10 +112,12 @@ export interface Cause {
 /**
  * The state of a connection.
  *
- * `connecting` → `authenticating` → `online`; from each of them to `waiting` or `offline` and back to `connecting`. `denied` is
- * left by `retry()` and `authenticate()` only, `closed` never.
+ * `connecting` → `authenticating` → `online`; from each of them to `waiting` or `offline` and back to `connecting`. Only the
+ * application makes a client leave `idle` or `denied`; `closed` is final.
  */
 export type ConnectionState =
+  /** Not trying to connect: the client is lazy, `disconnect()` was called, or `reconnect.maxAttempts` ran out (with the last `cause`). */
+  | { readonly status: 'idle'; readonly cause: Cause }
   | { readonly status: 'connecting' }
   | { readonly status: 'authenticating' }
   | { readonly status: 'online' }

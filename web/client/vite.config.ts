@@ -5,13 +5,13 @@ import { reportSizes } from '../package/report-sizes.ts'
 /** The most that `client.js` may have, minified and with gzip. Bytes. */
 const MAX_GZIP_BYTES = 11_000
 
-/** Keeps `tabs.js` and `fallback.js` files of their own, beside whatever loads it. */
-function separateTabs(): Plugin {
+/** Keeps the parts that are loaded on demand files of their own, beside the library. */
+function separateParts(): Plugin {
   return {
-    name: 'separate-tabs',
+    name: 'separate-parts',
     enforce: 'pre',
     resolveId: (id) =>
-      id === './tabs.ts' || id === './fallback.ts'
+      ['./tabs.ts', './fallback.ts', './debug.ts'].includes(id)
         ? { id: id.replace('.ts', '.js'), external: true }
         : undefined,
   }
@@ -47,19 +47,20 @@ function bareWorkerAddress(): Plugin {
 }
 
 /**
- * Builds the parts that `share: 'tabs'` and `transports` load on demand. The worker is whole: it shares no file with the page.
+ * Builds the parts that `share: 'tabs'`, `transports` and `debug` load on demand. The worker is whole: it shares no file with the page.
  *
  * `tabs.js` is not minified: bundlers look for `new SharedWorker(new URL("...", import.meta.url), { type: "module" })` with quotes,
  * and a minifier makes other strings of them.
  */
-function alsoBuildTabs(): Plugin {
+function alsoBuildParts(): Plugin {
   return {
-    name: 'also-build-tabs',
+    name: 'also-build-parts',
     async closeBundle() {
       for (const [folder, name, minify] of [
         ['tabs', 'tabs', false],
         ['tabs', 'tabs-worker', true],
         ['fallback', 'fallback', true],
+        ['debug', 'debug', true],
       ] as const) {
         await build({
           ...shared,
@@ -81,7 +82,7 @@ function alsoBuildTabs(): Plugin {
 /** The client library: `client.js` for modules, `client.global.js` for a plain script (`Respcast.connect`). */
 export default defineConfig({
   ...shared,
-  plugins: [reportSizes({ 'client.js': MAX_GZIP_BYTES }), separateTabs(), alsoBuildTabs()],
+  plugins: [reportSizes({ 'client.js': MAX_GZIP_BYTES }), separateParts(), alsoBuildParts()],
   build: {
     ...output,
     emptyOutDir: true,

@@ -3,6 +3,7 @@ import { byId } from './dom.ts'
 import { showSpan } from './format.ts'
 
 const NAMES: Record<ConnectionState['status'], string> = {
+  idle: 'Not connected',
   connecting: 'Connecting',
   authenticating: 'Logging in',
   online: 'Online',

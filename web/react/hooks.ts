@@ -108,12 +108,13 @@ export function useChannel(
   options: ChannelOptions<never, unknown> = {},
 ): ChannelState<unknown> {
   const client = useAnyClient()
-  const { kind = 'channel', codec, initial } = options
-  const key = keyOf(name)
+  const { kind = 'channel', codec, initial, enabled = true } = options
+  const wanted = enabled ? name : undefined
+  const key = keyOf(wanted)
   // An object may be made anew at each rendering: it changes nothing but the reading of messages.
   const choice = typeof codec === 'object' ? 'own' : codec
   const store = useMemo(
-    () => new ChannelStore<never, unknown>(client, { kind, name, codec }, initial),
+    () => new ChannelStore<never, unknown>(client, { kind, name: wanted, codec }, initial),
     // `name` counts by its bytes, and `initial` once.
     [client, kind, key, choice],
   )
@@ -130,10 +131,13 @@ function keyOf(name: Bytes | null | undefined): string | undefined {
   return typeof name === 'string' ? name : `bytes ${bytesOf(name, 'A channel').join()}`
 }
 
+/** The state in HTML from a server. It is constant: a part of a page may hydrate when the client is online already. */
+const SERVER_STATE: ConnectionState = { status: 'connecting' }
+
 /** The state of the connection, with its reason; renders again when it changes. */
 export function useConnection(): ConnectionState {
   const client = useAnyClient()
   const subscribe = useCallback((listener: () => void) => client.on('state', listener), [client])
   const snapshot = (): ConnectionState => client.state
-  return useSyncExternalStore(subscribe, snapshot, snapshot)
+  return useSyncExternalStore(subscribe, snapshot, () => SERVER_STATE)
 }

@@ -42,6 +42,8 @@ export interface ChannelState<Value> {
   readonly denial: Denial | undefined
   /** The last gap; a new one is a new object. */
   readonly gap: Gap | undefined
+  /** Asks again for a channel that is `denied`. The outcome shows in `status`. */
+  readonly retry: () => void
 }
 
 /** Reaction to messages and gaps. */
@@ -54,6 +56,8 @@ export interface ChannelReaction<Data, Value> {
 
 /** Options of a channel, as the bindings take them. */
 export interface ChannelOptions<Data, Value> extends ChannelReaction<Data, Value> {
+  /** False: nothing is subscribed, and the status is `pending`. Default true. */
+  readonly enabled?: boolean
   /** Default `channel`. */
   readonly kind?: SubscriptionKind
   /** Instead of the client's. */
@@ -68,9 +72,13 @@ export function channelStore<Data, Value>(
   name: Bytes | null | undefined,
   options: ChannelOptions<Data, Value>,
 ): ChannelStore<Data, Value> {
-  const { kind = 'channel', codec, initial } = options
+  const { kind = 'channel', codec, initial, enabled = true } = options
   // Without an initial value the type of the value has undefined.
-  const store = new ChannelStore<Data, Value>(client, { kind, name, codec }, initial as Value)
+  const store = new ChannelStore<Data, Value>(
+    client,
+    { kind, name: enabled ? name : undefined, codec },
+    initial as Value,
+  )
   store.reaction = options
   return store
 }
@@ -109,7 +117,8 @@ export class ChannelStore<Data, Value> {
     this.#client = client
     this.#source = source
     this.codec = source.codec
-    this.#state = { status: 'pending', value: initial, denial: undefined, gap: undefined }
+    const retry = (): void => void this.#subscription?.retry()
+    this.#state = { status: 'pending', value: initial, denial: undefined, gap: undefined, retry }
   }
 
   /** Begins to look. @returns Ends that. */
@@ -126,31 +135,31 @@ export class ChannelStore<Data, Value> {
   readonly snapshot = (): ChannelState<Value> => this.#state
 
   #start(): void {
+    const { kind, name } = this.#source
+    if (name === null || name === undefined) return
     // A refusal from the start ends a subscription; another token, or wider permissions, may bring it back.
     const retry = (): void => {
-      if (this.#subscription?.status === 'ended' && this.#state.status === 'denied') this.#listen()
+      if (this.#subscription?.status === 'ended') this.#state.retry()
     }
     const ends = [this.#client.on('accepted', retry), this.#client.on('granted', retry)]
     this.#endRetries = () => {
       for (const end of ends) end()
     }
-    this.#listen()
-  }
-
-  #listen(): void {
-    const { kind, name } = this.#source
-    if (name === null || name === undefined) return
     const client = this.#client as unknown as Hearing
     const subscription = client[METHODS[kind]](
       name,
       (message: Message<Data>) => this.#take(message),
-      this.#options,
+      {
+        ...this.#options,
+        on: {
+          status: (status) => this.#status(status),
+          denied: (denial) => this.#change({ denial }),
+          gap: (gap) => this.#gap(gap),
+        },
+      },
     )
     this.#subscription = subscription
     this.#status(subscription.status)
-    subscription.addEventListener('status', ({ detail }) => this.#status(detail))
-    subscription.addEventListener('denied', ({ detail }) => this.#change({ denial: detail }))
-    subscription.addEventListener('gap', ({ detail }) => this.#gap(detail))
   }
 
   /** A codec of one's own is looked up at each message: it may be another object at each rendering. */

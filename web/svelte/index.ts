@@ -31,7 +31,9 @@ export function channel<Data = unknown, Value = Message<Data> | undefined>(
   const store = channelStore(client, name, options)
   return {
     subscribe: (run) => {
-      const end = store.subscribe(() => run(store.snapshot()))
+      // Svelte subscribes to stores while it renders on a server, too. That must not start a lazy client.
+      const isOnServer = !('window' in globalThis) && client.state.status === 'idle'
+      const end = isOnServer ? () => undefined : store.subscribe(() => run(store.snapshot()))
       run(store.snapshot())
       return end
     },

@@ -50,7 +50,8 @@ export class TestSocket implements WebSocketLike {
   open(after: () => void): void {
     this.#later(() => {
       this.#emit('open', undefined)
-      this.#later(after)
+      // The client sends its batch in a microtask, which takes another to arrive.
+      this.#later(() => this.#later(after))
     })
   }
 

@@ -1,4 +1,4 @@
-import { inject, onScopeDispose, shallowRef, toValue, watch } from 'vue'
+import { inject, onScopeDispose, shallowRef, ssrContextKey, toValue, watch } from 'vue'
 import type { InjectionKey, MaybeRefOrGetter, Plugin, ShallowRef } from 'vue'
 import type { RespcastClient } from '../client/client.ts'
 import type { Bytes, ConnectionState, Message } from '../client/types.ts'
@@ -30,6 +30,19 @@ function anyClient(): AnyClient {
   return client
 }
 
+/** A server renders once and disposes of no scope: whatever listens there would stay. */
+function isOnServer(): boolean {
+  return inject(ssrContextKey, undefined) !== undefined
+}
+
+/** {@link ChannelOptions} whose `enabled` may be a ref or a getter. */
+export interface VueChannelOptions<Data, Value> extends Omit<
+  ChannelOptions<Data, Value>,
+  'enabled'
+> {
+  readonly enabled?: MaybeRefOrGetter<boolean>
+}
+
 /**
  * Hears a channel as long as the component, or the scope, lives, and a second longer.
  *
@@ -40,12 +53,13 @@ function anyClient(): AnyClient {
  */
 export function useChannel<Data = unknown, Value = Message<Data> | undefined>(
   name: MaybeRefOrGetter<Bytes | null | undefined>,
-  options: ChannelOptions<Data, Value> = {},
+  { enabled = true, ...options }: VueChannelOptions<Data, Value> = {},
 ): Readonly<ShallowRef<ChannelState<Value>>> {
   const client = anyClient()
   const state = shallowRef(channelStore(client, undefined, options).snapshot())
+  if (isOnServer()) return state
   watch(
-    () => toValue(name),
+    () => (toValue(enabled) ? toValue(name) : undefined),
     (of, _before, onCleanup) => {
       const store = channelStore(client, of, options)
       const end = store.subscribe(() => {
@@ -63,6 +77,7 @@ export function useChannel<Data = unknown, Value = Message<Data> | undefined>(
 export function useConnection(): Readonly<ShallowRef<ConnectionState>> {
   const client = anyClient()
   const state = shallowRef(client.state)
+  if (isOnServer()) return state
   onScopeDispose(
     client.on('state', (next) => {
       state.value = next

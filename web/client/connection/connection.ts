@@ -2,7 +2,8 @@ import { fullJitter } from '../../../shared/backoff.ts'
 import { classifyClose, parseCloseReason } from '../../../shared/close-codes.ts'
 import type { RespValue } from '../../../shared/resp/types.ts'
 import { fitsSubprotocol, offerSubprotocols } from '../../../shared/subprotocol.ts'
-import type { ClientTimer, Environment, OpenSocket } from '../environment.ts'
+import type { ClientTimer, Environment, OpenSocket, Trace } from '../environment.ts'
+import type { Emitter } from '../emitter.ts'
 import { ReplyError, SignedOutError } from '../errors.ts'
 import { Link } from './link.ts'
 import type { Settings } from '../options.ts'
@@ -10,8 +11,8 @@ import { TokenSource } from './token-source.ts'
 import type { TokenReason } from './token-source.ts'
 import type { Cause, ConnectionState } from '../types.ts'
 
-/** Upper limit of a server's retry hint: an hour. Timers overflow at 24.8 days. */
-const MAX_HINT_MS = 3_600_000
+/** Upper limit of a server's retry hint, and of the application's own backoff: an hour. Timers overflow at 24.8 days. */
+const MAX_WAIT_MS = 3_600_000
 
 /** Number of tokens in a row that may be refused before the client stops: a provider that makes wrong ones makes more of them. */
 const MAX_REFUSED_TOKENS = 3
@@ -31,7 +32,6 @@ interface ConnectionListener {
    */
   offline(link: Link, complete: boolean): void
   pushed(kind: string, items: readonly RespValue[]): void
-  failed(error: unknown): void
 }
 
 /**
@@ -44,8 +44,10 @@ export class Connection {
   readonly #url: string
   readonly #settings: Settings
   readonly #environment: Environment
+  readonly #events: Emitter
+  readonly #trace: Promise<Trace | undefined> | undefined
   readonly #listener: ConnectionListener
-  #state: ConnectionState = { status: 'connecting' }
+  #state: ConnectionState = { status: 'idle', cause: ownCause('lazy', '') }
   #epoch = 0
   #link: Link | undefined
   /** The token that the link logged in with, or tries to. */
@@ -60,11 +62,14 @@ export class Connection {
     url: string,
     settings: Settings,
     environment: Environment,
+    events: Emitter,
     listener: ConnectionListener,
   ) {
     this.#url = url
     this.#settings = settings
     this.#environment = environment
+    this.#events = events
+    if (settings.debug) this.#trace = environment.debug?.(settings.debug, events, this)
     this.#listener = listener
     this.tokens = new TokenSource(settings.token, environment.clock)
   }
@@ -78,12 +83,19 @@ export class Connection {
     return this.#state.status === 'online' ? this.#link : undefined
   }
 
-  /** Connects now. Does nothing unless the connection is waiting, was denied, or has not been started. */
+  /** No attempt is running or planned. */
+  get isStopped(): boolean {
+    return ['idle', 'denied', 'closed'].includes(this.#state.status)
+  }
+
+  /** Connects now. Does nothing unless the connection is waiting, idle or denied. */
   start(): void {
-    const { status } = this.#state
-    if (this.#epoch > 0 && status !== 'denied' && !this.#isWaiting) return
-    if (status === 'denied') this.#refusedTokens = 0
-    void this.#connect()
+    if (this.#state.status === 'closed') return
+    if (this.isStopped) {
+      this.#attempt = 0
+      this.#refusedTokens = 0
+    }
+    if (this.isStopped || this.#isWaiting) void this.#connect()
   }
 
   /** Time or the network may have changed: a wait ends, or becomes one for the network. The server's hint still holds. */
@@ -109,11 +121,14 @@ export class Connection {
     void this.#listener.online()
   }
 
-  /** Another token logged in on a link. Without a live link, connects. */
+  /** Another token logged in on a link. Without a live link, connects unless it is idle. */
   async swapped(link: Link | undefined, token: string): Promise<void> {
-    if (!link || link !== this.online) return this.start()
-    this.#token = token
-    return this.#listener.online()
+    if (link && link === this.online) {
+      this.#token = token
+      await this.#listener.online()
+    } else if (this.#state.status !== 'idle') {
+      this.start()
+    }
   }
 
   /** Drops a link that does not answer, and reconnects. */
@@ -123,33 +138,35 @@ export class Connection {
     this.#wait(cause)
   }
 
-  /** Closes the connection. It cannot be started again. */
-  close(): void {
-    if (this.#state.status === 'closed') return
+  /** Ends the connection and all attempts. @param state `idle`, or `closed` for good. */
+  stop(state: ConnectionState): void {
     this.#link?.drop(1000, '')
     this.#lost(true)
     this.tokens.close()
-    this.#enter({ status: 'closed', cause: ownCause('closed', '', 1000) })
+    this.#enter(state)
   }
 
   async #connect(): Promise<void> {
     this.#timer?.cancel()
     const epoch = ++this.#epoch
     this.#enter({ status: 'connecting' })
+    if (epoch !== this.#epoch) return
     const environment = this.#environment
     let token: string | undefined
     let openSocket: OpenSocket | undefined
     try {
+      const { debug, share, tabsWorker, transports } = this.#settings
       token = await this.tokens.current()
-      const { share, tabsWorker, transports } = this.#settings
       if (share === 'tabs') openSocket = await environment.shareTabs?.(this.#url, token, tabsWorker)
       else if (transports?.includes('sse'))
         openSocket = await environment.fallBack?.(this.#url, environment)
+      openSocket ??= environment.openSocket
+      if (debug) openSocket = (await this.#trace)?.(openSocket) ?? openSocket
     } catch (error) {
       if (epoch === this.#epoch) this.#withoutToken(error)
       return
     }
-    if (epoch === this.#epoch) this.#open(token, openSocket ?? environment.openSocket)
+    if (epoch === this.#epoch) this.#open(token, openSocket)
   }
 
   get #isWaiting(): boolean {
@@ -162,7 +179,7 @@ export class Connection {
       this.#deny(ownCause('signed-out', text))
       return
     }
-    this.#listener.failed(error)
+    this.#events.failed(error)
     this.#wait(ownCause('token-failed', text))
   }
 
@@ -172,13 +189,14 @@ export class Connection {
       token !== undefined && (this.#settings.tokenInBand === true || !fitsSubprotocol(token))
     const protocols = offerSubprotocols(inBand ? undefined : token)
     try {
+      this.#environment.checkAddress?.(this.#url)
       this.#link = new Link(this.#environment.clock, openSocket, this.#url, protocols, {
         opened: () => this.#opened(inBand),
         pushed: (kind, items) => this.#listener.pushed(kind, items),
         closed: (code, reason) => this.#closed(code, reason),
         failed: (error) => {
           this.#link?.drop(4400, 'protocol-error')
-          this.#listener.failed(error)
+          this.#events.failed(error)
           this.abandon(ownCause('protocol-error', error, 4400))
         },
       })
@@ -256,12 +274,25 @@ export class Connection {
    * hint, so that clients with the same hint do not return together. Without a network the wait is the longest one.
    */
   #wait(cause: Cause, hintMs?: number): void {
-    const { baseMs = 500, maxMs = 20_000 } = this.#settings.reconnect ?? {}
+    const {
+      baseMs = 500,
+      maxMs = 20_000,
+      maxAttempts = Infinity,
+      delayMs,
+    } = this.#settings.reconnect ?? {}
     const { clock } = this.#environment
     const isOffline = this.#environment.isOffline()
-    const hint = Math.min(hintMs ?? Math.max(this.#notBeforeMs - clock.wallMs(), 0), MAX_HINT_MS)
+    const hint = Math.min(hintMs ?? Math.max(this.#notBeforeMs - clock.wallMs(), 0), MAX_WAIT_MS)
     const spread = { baseMs: Math.max(baseMs, hint), maxMs: Math.max(maxMs, hint) }
-    const jitterMs = fullJitter(this.#attempt, spread, () => this.#environment.random())
+    const ownMs = Number(this.#events.guard(() => delayMs?.(this.#attempt + 1, cause)))
+    // The application may have stopped or restarted the client from a callback.
+    if (this.isStopped) return
+    this.#epoch++
+    if (this.#attempt >= maxAttempts) return this.stop({ status: 'idle', cause })
+    const jitterMs =
+      ownMs >= 0
+        ? Math.min(ownMs, MAX_WAIT_MS)
+        : fullJitter(this.#attempt, spread, () => this.#environment.random())
     const retryInMs = hint + (isOffline ? maxMs : jitterMs)
     if (!isOffline) this.#attempt++
     this.#notBeforeMs = clock.wallMs() + hint
@@ -270,7 +301,7 @@ export class Connection {
   }
 
   #deny(cause: Cause): void {
-    this.#enter({ status: 'denied', cause })
+    if (!this.isStopped) this.#enter({ status: 'denied', cause })
   }
 
   /** One timer is enough: login deadline, stability check and wait exclude each other. */
@@ -280,6 +311,7 @@ export class Connection {
   }
 
   #enter(state: ConnectionState): void {
+    if (this.#state.status === 'closed') return
     this.#state = state
     this.#listener.state(state)
   }

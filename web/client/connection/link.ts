@@ -94,13 +94,11 @@ export class Link {
     const bytes = encodeCommand(args)
     this.#check(this.#limits[2], bytes.length, 'bytes')
     this.#check(this.#limits[3], args.length, 'arguments')
-    const sent = { ...pending, kind }
-    this.#sent.push(sent)
+    this.#sent.push({ ...pending, kind })
     try {
-      this.#socket.send(bytes)
+      this.#socket.send(bytes, Number(this.#limits[2]))
     } catch (error) {
-      const at = this.#sent.indexOf(sent)
-      if (at >= 0) this.#sent.splice(at, 1)
+      this.#sent.pop()
       throw error
     }
   }

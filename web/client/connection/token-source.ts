@@ -22,7 +22,7 @@ export type TokenReason = 'initial' | 'expiring' | 'expired' | 'refused' | 'revo
  */
 export type TokenProvider = (request: {
   readonly reason: TokenReason
-  /** Aborted when the answer is no longer needed: the time limit is over, or the client was closed. */
+  /** Aborted when the answer is no longer needed: the time limit is over, or the client was closed or disconnected. */
   readonly signal: AbortSignal
 }) => string | Promise<string>
 
@@ -57,10 +57,17 @@ export class TokenSource {
 
   /** Asks the provider. Concurrent callers share one call. */
   fresh(reason: TokenReason): Promise<string> {
-    this.#pending ??= this.#fetch(reason).finally(() => {
-      this.#pending = undefined
-    })
-    return this.#pending
+    if (this.#pending) return this.#pending
+    // `close` disowns a call: its outcome must not touch the next one.
+    const pending: Promise<string> = this.#fetch(reason)
+      .then((token) => {
+        if (this.#pending === pending) this.use(token)
+        return token
+      })
+      .finally(() => {
+        if (this.#pending === pending) this.#pending = undefined
+      })
+    return (this.#pending = pending)
   }
 
   /** Sets the expiry of the token in use. */
@@ -89,9 +96,11 @@ export class TokenSource {
     return true
   }
 
-  /** Aborts the pending call. */
+  /** Aborts the pending call, and forgets the provider's token: another user may be signed in by the next connection. */
   close(): void {
-    this.#abort?.(new Error('The client was closed'))
+    if (this.#pending) this.#abort?.(new Error('The client was closed'))
+    this.#pending = undefined
+    this.refuse(this.#token, 'initial')
   }
 
   async #fetch(reason: TokenReason): Promise<string> {
@@ -112,11 +121,9 @@ export class TokenSource {
       })
       if (typeof token !== 'string' || token === '')
         throw new TypeError('The token provider gave no token')
-      this.use(token)
       return token
     } finally {
       deadline.cancel()
-      this.#abort = undefined
     }
   }
 }

@@ -19,18 +19,13 @@ export interface BufferOptions {
 
 type Result<Data> = IteratorResult<Message<Data>, undefined>
 
-interface Waiting<Data> {
-  resolve(result: Result<Data>): void
-  reject(error: RespcastError): void
-}
-
 /** Bounded queue between arriving messages and an iterator. */
 export class MessageBuffer<Data> {
   readonly #limits: Required<BufferOptions>
   #messages: Message<Data>[] = []
   #bytes = 0
   /** Iterators that found nothing. */
-  readonly #waiting: Waiting<Data>[] = []
+  readonly #waiting: ((result: Promise<Result<Data>>) => void)[] = []
   #ended = false
   #error: RespcastError | undefined
 
@@ -44,11 +39,6 @@ export class MessageBuffer<Data> {
    * @returns How many messages were dropped; undefined if the policy is to end.
    */
   push(message: Message<Data>): number | undefined {
-    const waiting = this.#waiting.shift()
-    if (waiting) {
-      waiting.resolve({ done: false, value: message })
-      return 0
-    }
     const { overflow } = this.#limits
     let dropped = 0
     while (this.#messages.length > 0 && !this.#fits(message)) {
@@ -59,16 +49,17 @@ export class MessageBuffer<Data> {
     }
     this.#messages.push(message)
     this.#bytes += message.payload.length
+    this.#waiting.shift()?.(this.next())
     return dropped
   }
 
   /** The next message, as soon as there is one. @throws {RespcastError} What `end` was given. */
-  next(): Promise<Result<Data>> {
+  async next(): Promise<Result<Data>> {
     const value = this.#shift()
-    if (value) return Promise.resolve({ done: false, value })
-    if (this.#error) return Promise.reject(this.#error)
-    if (this.#ended) return Promise.resolve({ done: true, value: undefined })
-    return new Promise((resolve, reject) => this.#waiting.push({ resolve, reject }))
+    if (value) return { done: false, value }
+    if (this.#error) throw this.#error
+    if (this.#ended) return { done: true, value }
+    return new Promise((resolve) => this.#waiting.push(resolve))
   }
 
   /** Drops the buffered messages. */
@@ -82,10 +73,7 @@ export class MessageBuffer<Data> {
     this.#ended = true
     this.#error = error
     if (!error) this.clear()
-    for (const waiting of this.#waiting.splice(0)) {
-      if (error) waiting.reject(error)
-      else waiting.resolve({ done: true, value: undefined })
-    }
+    for (const resolve of this.#waiting.splice(0)) resolve(this.next())
   }
 
   #fits({ payload }: Message<Data>): boolean {

@@ -1,6 +1,7 @@
 import { codecOf } from '../codec.ts'
 import type { AnyCodec, Codec, CodecName } from '../codec.ts'
-import { ClosedError, DecodeError, OverflowError } from '../errors.ts'
+import type { Emitter } from '../emitter.ts'
+import { ClosedError, DecodeError, DeniedError, OverflowError } from '../errors.ts'
 import type { RespcastError } from '../errors.ts'
 import { MessageBuffer } from './message-buffer.ts'
 import type { BufferOptions } from './message-buffer.ts'
@@ -13,6 +14,13 @@ import type {
   SubscriptionStatus,
 } from '../types.ts'
 
+/** Listeners to the events of a subscription other than its messages. */
+export type SubscriptionListeners = {
+  readonly [Name in Notice]?: (detail: SubscriptionEvents[Name]) => void
+}
+
+type Notice = Exclude<keyof SubscriptionEvents, 'message'>
+
 /** Options of one subscription. */
 export interface SubscribeOptions {
   /** Instead of the client's codec. */
@@ -21,6 +29,8 @@ export interface SubscribeOptions {
   readonly buffer?: BufferOptions
   /** Ends the subscription when it is aborted. */
   readonly signal?: AbortSignal
+  /** Listeners by event. Unlike `addEventListener` they need no `EventTarget`, which React Native may lack. */
+  readonly on?: SubscriptionListeners
 }
 
 /** Parts of a subscriber. */
@@ -32,8 +42,10 @@ interface SubscriberParts {
   readonly codec: CodecName | AnyCodec | undefined
   /** Removes it from the registry. @returns Resolves when the server has confirmed. */
   leave(error: RespcastError): Promise<void>
+  /** Adds it to the registry, which asks the server for its name. */
+  join(): void
   /** Takes errors of handlers and codecs. */
-  failed(error: unknown): void
+  readonly events: Emitter
 }
 
 /** A subscription but for the types of its events, which `EventTarget` does not know. */
@@ -47,15 +59,18 @@ const Target = HAS_EVENTS ? EventTarget : (Object as unknown as typeof EventTarg
 export class Subscriber extends Target implements Untyped {
   readonly kind: SubscriptionKind
   readonly name: string
-  readonly ready: Promise<void>
+  ready!: Promise<void>
+  /** Rejects `ready`, if it is pending. */
+  reject!: (error: RespcastError) => void
   /** `ready` was resolved once: a later refusal is reported, and does not end the subscription. */
   wasReady = false
   readonly #parts: SubscriberParts
   readonly #codec: Codec<unknown>
-  readonly #buffer: MessageBuffer<unknown>
+  #buffer: MessageBuffer<unknown>
   readonly #abort = (): void => void this.unsubscribe()
   #resolve!: () => void
-  #reject!: (error: RespcastError) => void
+  /** The error that ended it. */
+  #error: RespcastError | undefined
   /** Messages are buffered for an iterator: no handler or listener takes them. */
   #keeps: boolean
   #hasListener = false
@@ -70,12 +85,6 @@ export class Subscriber extends Target implements Untyped {
     this.#codec = codecOf(parts.options.codec ?? parts.codec)
     this.#buffer = new MessageBuffer(parts.options.buffer)
     this.#keeps = !parts.handler
-    this.ready = new Promise<void>((resolve, reject) => {
-      this.#resolve = resolve
-      this.#reject = reject
-    })
-    // A page that ignores `ready` learns of a refusal by the `denied` event.
-    this.ready.catch(() => undefined)
   }
 
   get status(): SubscriptionStatus {
@@ -88,6 +97,11 @@ export class Subscriber extends Target implements Untyped {
 
   unsubscribe(): Promise<void> {
     return this.#parts.leave(new ClosedError('ERR_CLOSED', 'The subscription was ended'))
+  }
+
+  retry(): Promise<void> {
+    if (this.#status === 'denied' || this.#error instanceof DeniedError) this.start()
+    return this.ready
   }
 
   override addEventListener(...args: Parameters<EventTarget['addEventListener']>): void {
@@ -116,11 +130,20 @@ export class Subscriber extends Target implements Untyped {
     return this.unsubscribe()
   }
 
-  /** Starts to follow the abort signal. */
-  listen(): void {
-    const { signal } = this.#parts.options
+  /** Asks for the name, for the first time or again. */
+  start(): void {
+    const { buffer, signal } = this.#parts.options
+    if (this.#error) this.#buffer = new MessageBuffer(buffer)
+    this.#error = undefined
+    this.ready = new Promise<void>((resolve, reject) => {
+      this.#resolve = resolve
+      this.reject = reject
+    })
+    // A page that ignores `ready` learns of a refusal by the `denied` event.
+    this.ready.catch(() => undefined)
+    signal?.addEventListener('abort', this.#abort)
     if (signal?.aborted) this.#abort()
-    else signal?.addEventListener('abort', this.#abort)
+    else this.#parts.join()
   }
 
   /** Delivers a message: to the handler, the listeners, then the buffer. */
@@ -129,21 +152,17 @@ export class Subscriber extends Target implements Untyped {
     try {
       message = { ...raw, data: this.#codec.decode(raw.payload) }
     } catch (error) {
-      this.#parts.failed(new DecodeError(raw.channel, error))
+      this.#parts.events.failed(new DecodeError(raw.channel, error))
       return
     }
-    try {
-      this.#parts.handler?.(message)
-    } catch (error) {
-      this.#parts.failed(error)
-    }
-    if (this.#hasListener) this.emit('message', message)
+    this.#parts.events.guard(() => this.#parts.handler?.(message))
+    if (this.#hasListener) this.#dispatch('message', message)
     if (this.#keeps) this.#keep(message)
   }
 
   /** Changes the status. */
   enter(status: SubscriptionStatus): void {
-    if (this.#status === status || this.#status === 'ended') return
+    if (this.#status === status || (this.#error && status !== 'ended')) return
     this.#status = status
     if (status === 'live') {
       this.wasReady = true
@@ -154,7 +173,8 @@ export class Subscriber extends Target implements Untyped {
 
   /** Ends the subscription: `ready` rejects if it is pending, and iterators end. After a refusal they throw the error. */
   end(error: RespcastError): void {
-    this.#reject(error)
+    this.#error = error
+    this.reject(error)
     this.#parts.options.signal?.removeEventListener('abort', this.#abort)
     this.#buffer.end(error instanceof ClosedError ? undefined : error)
     this.enter('ended')
@@ -170,11 +190,13 @@ export class Subscriber extends Target implements Untyped {
     }
   }
 
-  /** Dispatches an event. */
-  emit<Name extends keyof SubscriptionEvents>(
-    name: Name,
-    detail: SubscriptionEvents<unknown>[Name],
-  ): void {
+  /** Tells the listeners of an event. */
+  emit<Name extends Notice>(name: Name, detail: SubscriptionEvents[Name]): void {
+    this.#parts.events.guard(() => this.#parts.options.on?.[name]?.(detail))
+    this.#dispatch(name, detail)
+  }
+
+  #dispatch(name: keyof SubscriptionEvents, detail: unknown): void {
     if (HAS_EVENTS) this.dispatchEvent(new CustomEvent(name, { detail }))
   }
 }

@@ -3,7 +3,7 @@ import type { RespValue } from '../../../shared/resp/types.ts'
 import type { Emitter } from '../emitter.ts'
 import type { ClientClock } from '../environment.ts'
 import { bytesOf } from '../arguments.ts'
-import { DeniedError, RespcastError } from '../errors.ts'
+import { ClosedError, DeniedError, RespcastError } from '../errors.ts'
 import type { Link } from '../connection/link.ts'
 import type { AnyCodec, CodecName } from '../codec.ts'
 import { Subscriber } from './subscriber.ts'
@@ -39,11 +39,19 @@ export class Subscriptions {
   readonly #codec: CodecName | AnyCodec | undefined
   readonly #clock: ClientClock
   readonly #events: Emitter
+  readonly #joined: () => void
   #link: Link | undefined
   /** The longest gap that subscriptions were told of since the last `gap` event, in milliseconds. */
   #gapMs: number | undefined
 
-  constructor(codec: CodecName | AnyCodec | undefined, clock: ClientClock, events: Emitter) {
+  /** @param joined Called after a subscription was added or retried. */
+  constructor(
+    codec: CodecName | AnyCodec | undefined,
+    clock: ClientClock,
+    events: Emitter,
+    joined: () => void,
+  ) {
+    this.#joined = joined
     this.#codec = codec
     this.#clock = clock
     this.#events = events
@@ -58,28 +66,30 @@ export class Subscriptions {
   ): Subscriber {
     const bytes = bytesOf(name, kind === 'pattern' ? 'A pattern' : 'A channel')
     const key = byteString(bytes)
-    const entry: Entry = this.#entries.get(kind + key) ?? {
-      kind,
-      bytes,
-      key,
-      subscribers: new Set(),
-      state: 'idle',
-    }
-    this.#entries.set(kind + key, entry)
     const subscriber: Subscriber = new Subscriber({
       kind,
       name: utf8Text(bytes),
       handler,
       options,
       codec: this.#codec,
-      leave: (error) => this.#remove(entry, subscriber, error),
-      failed: (error) => this.#events.failed(error),
+      events: this.#events,
+      join: () => {
+        const entry: Entry = this.#entries.get(kind + key) ?? {
+          kind,
+          bytes,
+          key,
+          subscribers: new Set(),
+          state: 'idle',
+        }
+        this.#entries.set(kind + key, entry)
+        entry.subscribers.add(subscriber)
+        if (!isHeld(entry)) void this.#askAll([entry])
+        subscriber.enter(entry.state === 'live' ? 'live' : 'pending')
+        this.#joined()
+      },
+      leave: (error) => this.#remove(this.#entries.get(kind + key), subscriber, error),
     })
-    entry.subscribers.add(subscriber)
-    if (entry.state === 'live') subscriber.enter('live')
-    // An aborted signal has removed the subscriber again: then nothing is sent.
-    subscriber.listen()
-    if (entry.subscribers.size > 0) void this.#askAll([entry])
+    subscriber.start()
     return subscriber
   }
 
@@ -107,11 +117,12 @@ export class Subscriptions {
     }
   }
 
-  /** Ends the subscriptions that were never ready, or all. */
-  reject(which: 'unready' | 'all', error: RespcastError): void {
+  /** Ends the subscriptions that were never ready; with a `ClosedError`, all. */
+  reject(error: RespcastError): void {
     for (const entry of this.#all()) {
       for (const subscriber of entry.subscribers) {
-        if (which === 'all' || !subscriber.wasReady) this.#drop(entry, subscriber, error)
+        if (error instanceof ClosedError || !subscriber.wasReady)
+          this.#drop(entry, subscriber, error)
       }
     }
   }
@@ -207,16 +218,23 @@ export class Subscriptions {
     const { kind, bytes } = entry
     const denial = { kind, name: utf8Text(bytes), nameBytes: bytes, code, message }
     const error = new DeniedError('ERR_DENIED', `${denial.name}: ${message}`, code)
-    for (const subscriber of entry.subscribers) {
+    // A listener may retry, which adds its subscription again.
+    for (const subscriber of Array.from(entry.subscribers)) {
+      subscriber.reject(error)
       subscriber.enter('denied')
       subscriber.emit('denied', denial)
-      if (!subscriber.wasReady) this.#drop(entry, subscriber, error)
+      if (!subscriber.wasReady && subscriber.status === 'denied')
+        this.#drop(entry, subscriber, error)
     }
     this.#events.emit('denied', denial)
   }
 
-  async #remove(entry: Entry, subscriber: Subscriber, error: RespcastError): Promise<void> {
-    if (!entry.subscribers.has(subscriber)) return
+  async #remove(
+    entry: Entry | undefined,
+    subscriber: Subscriber,
+    error: RespcastError,
+  ): Promise<void> {
+    if (!entry?.subscribers.has(subscriber)) return subscriber.end(error)
     const left =
       entry.subscribers.size === 1 && isHeld(entry)
         ? this.#link?.call([COMMANDS[entry.kind].unsubscribe, entry.bytes], new Set([entry.key]))

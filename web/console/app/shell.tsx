@@ -138,6 +138,7 @@ function Navigation({ current }: { readonly current: string }) {
 }
 
 const STATUS_TEXTS: Readonly<Record<ConnectionState['status'], string>> = {
+  idle: 'Not connected',
   connecting: 'Connecting',
   authenticating: 'Logging in',
   online: 'Online',

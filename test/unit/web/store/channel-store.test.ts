@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import type { RespcastClient } from '../../../../web/client/client.ts'
-import { ChannelStore, LINGER_MS } from '../../../../web/store/channel-store.ts'
+import { ChannelStore, channelStore, LINGER_MS } from '../../../../web/store/channel-store.ts'
 import type { ChannelSource } from '../../../../web/store/channel-store.ts'
 import { FakeServer, settle } from '../client/support/fake-server.ts'
 
@@ -73,6 +73,7 @@ describe('a channel as a store', () => {
     expect(store.snapshot()).toEqual({
       status: 'live',
       value: ['a', 'b', 'c'],
+      retry: expect.any(Function),
       denial: undefined,
       gap: undefined,
     })
@@ -189,4 +190,28 @@ describe('a channel as a store', () => {
     client.close()
     expect(store.snapshot().status).toBe('ended')
   })
+})
+
+test('a channel that is not enabled subscribes to nothing', () => {
+  const store = channelStore(client, 'news', { enabled: false })
+  store.subscribe(() => undefined)
+  expect([store.snapshot().status, server.socket.commands()]).toEqual(['pending', []])
+})
+
+test('retry asks again for a channel that was refused', async () => {
+  const { store } = lines()
+  server.socket.receive(NOPERM)
+  await settle()
+  store.snapshot().retry()
+  server.socket.confirm('subscribe', 'news')
+  expect(store.snapshot()).toMatchObject({ status: 'live', denial: undefined })
+})
+
+test('a channel that waited while the client was denied returns with the next login', async () => {
+  client.on('error', () => undefined)
+  lines()
+  await server.socket.end(4401, 'unauthorized||')
+  await client.authenticate('new')
+  await server.online()
+  expect(server.socket.commands()).toEqual([['SUBSCRIBE', 'news']])
 })

@@ -65,3 +65,14 @@ test('the client publishes, and its connection is a ref', async () => {
 test('without the plugin it says so', () => {
   expect(() => createApp({}).runWithContext(() => useRespcast())).toThrow('plugin respcast(client)')
 })
+
+test('a channel is subscribed only while it is enabled', async () => {
+  const enabled = ref(false)
+  const news = setup(() => useChannel('news', { enabled }))
+  await client.subscribe('other').ready
+  expect(server.subscribers('news')).toBe(0)
+  enabled.value = true
+  await expect.poll(() => news.value.status).toBe('live')
+  enabled.value = false
+  await expect.poll(() => server.subscribers('news'), { timeout: 20_000 }).toBe(0)
+})

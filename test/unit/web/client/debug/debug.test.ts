@@ -1,0 +1,37 @@
+import { expect, test } from 'vitest'
+import type { ConnectOptions } from '../../../../../web/client/options.ts'
+import { TestServer } from '../../../../../web/testing/index.ts'
+import { memoryClient } from '../../../../support/memory-client.ts'
+
+test.each<ConnectOptions>([
+  { token: 'secret' },
+  { token: 'secret', tokenInBand: true },
+  { login: { user: 'ops', password: 'secret' } },
+])('the log tells states and traffic, and no credential or payload: %j', async (options) => {
+  const server = new TestServer()
+  server.deny('staff')
+  const lines: string[] = []
+  const client = memoryClient(server.WebSocket, { ...options, debug: (line) => lines.push(line) })
+  await client.subscribe('news').ready
+  await client.publish('news', 'secret')
+  await Promise.allSettled([
+    client.call('PING', 'secret'),
+    client.call('ACL', 'SETUSER', 'ops', '>secret'),
+    client.subscribe('staff').ready,
+  ])
+  client.close()
+  expect(lines.slice(0, 3)).toEqual(['connecting', 'open ws://test/ws', 'authenticating'])
+  expect(lines).toEqual(
+    expect.arrayContaining([
+      '> SUBSCRIBE "news"',
+      '< subscribe "news" 1',
+      '> PUBLISH "news" (6 bytes)',
+      '< message "news" (6 bytes)',
+      '> ACL ...',
+      '< error NOPERM',
+      'denied channel "staff": NOPERM',
+      'closed: 1000 closed',
+    ]),
+  )
+  expect(lines.join()).not.toContain('secret')
+})

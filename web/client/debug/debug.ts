@@ -1,0 +1,114 @@
+import { utf8Text } from '../../../shared/bytes.ts'
+import { errorPrefix } from '../../../shared/error-prefix.ts'
+import { RespReader } from '../../../shared/resp/reader.ts'
+import { isError, isPush, isTagged } from '../../../shared/resp/types.ts'
+import type { RespValue } from '../../../shared/resp/types.ts'
+import type { Emitter } from '../emitter.ts'
+import type { Trace } from '../environment.ts'
+import { textOf } from '../subscription/pushes.ts'
+import type { ConnectionState } from '../types.ts'
+
+/** Longest part of a name that is logged. */
+const MAX_NAME_BYTES = 200
+
+/**
+ * Logs the states and the traffic of a client, a line each.
+ *
+ * Logs end up in bug reports, so only names of channels and notices of the server are spelled out. Anything else may be a
+ * credential or a payload, and is logged by its size.
+ *
+ * @param output True: the console.
+ */
+export function debug(
+  output: true | ((line: string) => void),
+  events: Emitter,
+  connection: { readonly state: ConnectionState },
+): Trace {
+  const log = (line: string): void => {
+    if (output === true) console.info('[respcast]', line)
+    else events.guard(() => output(line))
+  }
+  log(describeState(connection.state))
+  events.on('state', (state) => log(describeState(state)))
+  events.on('gap', ({ spanMs }) => log(`gap of ${spanMs} ms`))
+  events.on('denied', ({ kind, nameBytes, code }) =>
+    log(`denied ${kind} ${shown(nameBytes)}: ${code}`),
+  )
+
+  return (openSocket) => (url, protocols, listener) => {
+    const sent = tap((command) => log(`> ${describeCommand(command)}`))
+    const received = tap((value) => log(`< ${describeAnswer(value)}`))
+    log(`open ${url.replaceAll(/[^/]*@|[?#].*/g, '')}`)
+    const socket = openSocket(url, protocols, {
+      ...listener,
+      received(bytes) {
+        received(bytes)
+        listener.received(bytes)
+      },
+    })
+    return {
+      send(bytes, maxFrameBytes) {
+        socket.send(bytes, maxFrameBytes)
+        sent(bytes)
+      },
+      close: (code, reason) => socket.close(code, reason),
+    }
+  }
+}
+
+/** Returns a function that takes chunks of a stream and hands on its values. */
+function tap(take: (value: RespValue) => void): (bytes: Uint8Array) => void {
+  const reader = new RespReader()
+  return (bytes) => {
+    reader.push(bytes)
+    try {
+      for (let value = reader.next(); value !== undefined; value = reader.next()) take(value)
+    } catch {
+      // The link reads the same bytes and reports the protocol error.
+    }
+  }
+}
+
+function describeState(state: ConnectionState): string {
+  const wait = 'retryInMs' in state ? ` ${state.retryInMs} ms` : ''
+  if (!('cause' in state)) return state.status
+  const { code, name, text } = state.cause
+  return `${state.status}${wait}: ${[code, name, text].filter(Boolean).join(' ')}`
+}
+
+function describeCommand(command: RespValue): string {
+  // The client sends arrays only.
+  const [first = null, ...args] = command as readonly RespValue[]
+  const name = textOf(first).toUpperCase()
+  if (/^[PS]?(UN)?SUBSCRIBE$/.test(name)) return lineOf(name, args, args.length)
+  if (/^S?PUBLISH$/.test(name)) return lineOf(name, args, 1)
+  // Even the length of a password tells something.
+  return args.length > 0 ? `${name} ...` : name
+}
+
+function describeAnswer(value: RespValue): string {
+  // The text of an error may quote arguments.
+  if (isError(value)) return `error ${errorPrefix(value.message)}`
+  if (!isPush(value)) return summary(value)
+  const [first = null, ...items] = value.items
+  const kind = textOf(first)
+  return lineOf(kind, items, kind.endsWith('message') ? items.length - 1 : items.length)
+}
+
+function lineOf(word: string, items: readonly RespValue[], shownCount: number): string {
+  return [word, ...items.map((item, at) => (at < shownCount ? shown(item) : summary(item)))].join(
+    ' ',
+  )
+}
+
+function shown(value: RespValue): string {
+  return value instanceof Uint8Array
+    ? JSON.stringify(utf8Text(value.subarray(0, MAX_NAME_BYTES)))
+    : summary(value)
+}
+
+function summary(value: RespValue): string {
+  if (value === null || typeof value !== 'object') return String(value)
+  if (isTagged(value)) return `(${value.type})`
+  return `(${value.length} ${value instanceof Uint8Array ? 'bytes' : 'items'})`
+}
