@@ -105,9 +105,9 @@ function usersText(password: string): string {
     `user role:${ROLE} off resetchannels ` +
       '(resetchannels +subscribe +psubscribe +ssubscribe &news:* &user:{sub}:*) ' +
       '(resetchannels +publish +spublish &typing:{sub})',
-    // A ceiling that is off refuses every token. Without a password, nobody can log in as it.
+    // A ceiling that is off refuses every token. It has no password, so nobody logs in as it.
     `user ${CEILING} on resetchannels &news:* &user:* &typing:* ` +
-      '+subscribe +psubscribe +ssubscribe +publish +spublish',
+      '+@pubsub +@connection +@transaction +acl|whoami +token|why',
     '',
   ].join('\n')
 }

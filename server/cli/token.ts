@@ -55,7 +55,7 @@ async function mint(args: readonly string[]): Promise<number> {
     const request = readMintFlags(args.slice(file.length), signer)
     if (typeof request === 'string') return failed('mint', `${request}\n\n${USAGE}`, 2)
     const token = await mintToken(signer.secret, request, systemClock)
-    const inspected = await core.inspectToken(token)
+    const inspected = await judge(core, token)
     if (!inspected.accepted) {
       return failed('mint', `the server would refuse this token: ${inspected.detail}`, 1)
     }
@@ -110,17 +110,20 @@ export function signerOf(settings: Settings, iss: string | undefined): Signer | 
   }
 }
 
+/** Judges a token as a login does. */
+async function judge(core: Core, token: string): ReturnType<Core['inspectToken']> {
+  const inspected = await core.inspectToken(token)
+  if (!inspected.accepted) return inspected
+  // Circumstances outside the token may refuse it too.
+  const { allowed, revocation, ceiling } = await core.explainer.explainToken(token)
+  if (allowed) return inspected
+  const reply = revocation === undefined ? 'WRONGPASS invalid token' : 'WRONGPASS token revoked'
+  const detail = revocation === undefined ? `its ceiling ${ceiling} is off` : revocation
+  return { accepted: false, reply, detail: fromByteString(detail) }
+}
+
 async function verify(token: string, argv: readonly string[]): Promise<number> {
-  const result = await withOfflineCore(argv, async (core) => {
-    const inspected = await core.inspectToken(token)
-    if (!inspected.accepted) return inspected
-    // Circumstances outside the token may refuse it too.
-    const { allowed, revocation, ceiling } = await core.explainer.explainToken(token)
-    if (allowed) return inspected
-    const reply = revocation === undefined ? 'WRONGPASS invalid token' : 'WRONGPASS token revoked'
-    const detail = revocation === undefined ? `its ceiling ${ceiling} is off` : revocation
-    return { accepted: false, reply, detail: fromByteString(detail) }
-  })
+  const result = await withOfflineCore(argv, (core) => judge(core, token))
   process.stdout.write(`${JSON.stringify(result, null, 2)}\n`)
   return result.accepted ? 0 : 1
 }

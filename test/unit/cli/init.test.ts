@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, statSync, symlinkSync } from 'node:fs'
+import { readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { check } from '../../../server/cli/check.ts'
@@ -8,6 +8,7 @@ import { folderWith } from '../../support/folder.ts'
 import { runHere } from '../../support/process.ts'
 
 const initIn = (cwd: string, ...args: string[]) => runHere(cwd, () => Promise.resolve(init(args)))
+const MINT = ['mint', 'respcast.conf', '--sub', '42', '--role', 'member']
 const FILES = ['jwt-secret', 'respcast.conf', 'users.acl']
 
 test('a first configuration leaves nothing open, and its files are readable by their owner only', async () => {
@@ -29,8 +30,7 @@ test('its secret signs tokens, of the issuer and audience that were named', asyn
   const cwd = folderWith()
   await initIn(cwd, 'here', '--issuer', 'https://a.example', '--audience', 'chat')
   const folder = join(cwd, 'here')
-  const mint = ['mint', 'respcast.conf', '--sub', '42', '--role', 'member']
-  const { code, output } = await runHere(folder, () => tokenCommand(mint))
+  const { code, output } = await runHere(folder, () => tokenCommand(MINT))
   expect(code).toBe(0)
   const payload = JSON.parse(
     Buffer.from(output.split('.')[1] ?? '', 'base64url').toString(),
@@ -72,4 +72,33 @@ test.each([
   expect([code, output]).toEqual([2, ''])
   expect(errors).toMatch(/^Usage: respcast init/)
   expect(readdirSync(cwd)).toEqual([])
+})
+
+test('its tokens log in, and may run what the client library sends', async () => {
+  const cwd = folderWith()
+  await initIn(cwd)
+  const token = (await runHere(cwd, () => tokenCommand(MINT))).output.trim()
+  for (const command of [
+    'SUBSCRIBE news:all',
+    'UNSUBSCRIBE news:all',
+    'PING',
+    'TOKEN WHY subscribe a',
+  ]) {
+    const explain = ['explain', token, 'respcast.conf', '--', ...command.split(' ')]
+    expect((await runHere(cwd, () => tokenCommand(explain))).output, command).toMatch(
+      /^allowed +yes/,
+    )
+  }
+})
+
+test('no token is minted while its ceiling is off', async () => {
+  const cwd = folderWith()
+  await initIn(cwd)
+  writeFileSync(join(cwd, 'users.acl'), 'user browsers off\n')
+  expect(await runHere(cwd, () => tokenCommand(MINT))).toEqual({
+    code: 1,
+    output: '',
+    errors:
+      'respcast token mint: the server would refuse this token: its ceiling browsers is off\n',
+  })
 })
