@@ -48,7 +48,10 @@ function newest(path) {
 }
 
 const root = join(import.meta.dirname, '..')
+/** The build scripts to consider; all of them by default. */
+const wanted = process.argv.slice(2)
 for (const { files, script, sources } of OUTPUTS) {
+  if (wanted.length > 0 && !wanted.includes(script)) continue
   const built = Math.min(
     ...files.map((file) => join(root, file)).map((path) => (existsSync(path) ? newest(path) : 0)),
   )
