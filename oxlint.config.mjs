@@ -183,7 +183,7 @@ export default {
       rules: restricted({ regex: '\\.\\./(server|playground|test)/|^node:', message: WHO }),
     },
     {
-      files: ['web/*/vite.config.ts'],
+      files: ['web/*/vite.config.ts', 'web/examples/*/server.js'],
       rules: restricted({ regex: '\\.\\./(server|test)/', message: WHO }),
     },
     {

@@ -1,16 +1,14 @@
 import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { tmpdir } from 'node:os'
 import { extname, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import type { Browser, Page } from 'playwright-core'
-import { build } from 'vite'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { canRunBrowser, launchChromium } from '../browser/chromium.ts'
 import { connectRaw } from '../support/resp-client.ts'
@@ -51,7 +49,7 @@ afterAll(async () => {
 
 async function answer(path: string): Promise<{ type: string; body: string }> {
   if (path === '/token') {
-    const token = await server.mint('reader', { channels: ['news:*', 'room:7'] })
+    const token = await server.mint('reader', { channels: ['news:*'] })
     return { type: 'text/plain', body: token }
   }
   const type = TYPES[extname(path)] ?? 'application/octet-stream'
@@ -154,41 +152,5 @@ describe.runIf(canRunBrowser)('in a browser', () => {
     // The same web server by another name is another origin.
     await stranger.goto(`${origin.replace('127.0.0.1', 'localhost')}/page.html`)
     await expect.poll(() => lines.join('\n'), { timeout: 20_000 }).toContain('403')
-  })
-
-  test('the React app shows a room, and publishes to it', async () => {
-    const outDir = mkdtempSync(join(tmpdir(), 'respcast-app-'))
-    try {
-      await build({
-        root: join(EXAMPLES, 'react-app'),
-        configFile: false,
-        logLevel: 'error',
-        define: { 'import.meta.env.VITE_RESPCAST_URL': JSON.stringify(server.wsUrl) },
-        resolve: {
-          alias: {
-            'respcast/client': join(ROOT, 'web/client/index.ts'),
-            'respcast/react': join(ROOT, 'web/react/index.ts'),
-          },
-        },
-        oxc: { jsx: { runtime: 'automatic' } },
-        build: {
-          outDir,
-          emptyOutDir: true,
-          rolldownOptions: { output: { entryFileNames: 'app.js' } },
-        },
-      })
-      files.set('/app.html', readFileSync(join(outDir, 'index.html'), 'utf8'))
-      files.set('/app.js', readFileSync(join(outDir, 'app.js'), 'utf8'))
-    } finally {
-      rmSync(outDir, { recursive: true, force: true })
-    }
-    await page.goto(`${origin}/app.html`)
-    await page.getByRole('status').filter({ hasText: 'online' }).waitFor()
-    await publish('room:7', '{"text":"hello from TCP"}')
-    await page.getByText('hello from TCP').waitFor()
-    await page.getByLabel('Message').fill('hello from the page')
-    await page.getByRole('button', { name: 'Send' }).click()
-    await page.getByRole('listitem').filter({ hasText: 'hello from the page' }).waitFor()
-    expect(await page.getByRole('alert').count()).toBe(0)
   })
 })

@@ -1,12 +1,11 @@
 import { StrictMode, useState } from 'react'
 import { createRoot } from 'react-dom/client'
-import { connect } from 'respcast/client'
-import { RespcastProvider, useChannel, useConnection, useRespcast } from 'respcast/react'
+import { connect } from 'respcast-client'
+import { RespcastProvider, useChannel, useConnection, useRespcast } from 'respcast-client/react'
 
-const url = new URL(import.meta.env.VITE_RESPCAST_URL ?? '/ws', location.href)
-url.protocol = url.protocol.replace('http', 'ws')
+const ROOMS = ['lobby', 'random', 'staff']
 
-const client = connect(url.href, {
+const client = connect(import.meta.env.RESPCAST_WS, {
   token: async ({ signal }) => {
     const response = await fetch('/token', { method: 'POST', signal })
     if (!response.ok) throw new Error(`no token: ${response.status}`)
@@ -18,11 +17,28 @@ const client = connect(url.href, {
 createRoot(document.getElementById('root')).render(
   <StrictMode>
     <RespcastProvider client={client}>
-      <Connection />
-      <Room name="room:7" />
+      <Chat />
     </RespcastProvider>
   </StrictMode>,
 )
+
+function Chat() {
+  const [room, setRoom] = useState(ROOMS[0])
+  return (
+    <>
+      <h1>Chat</h1>
+      <Connection />
+      <nav aria-label="Rooms">
+        {ROOMS.map((name) => (
+          <button key={name} aria-pressed={name === room} onClick={() => setRoom(name)}>
+            {name}
+          </button>
+        ))}
+      </nav>
+      <Room key={room} name={`room:${room}`} />
+    </>
+  )
+}
 
 function Connection() {
   const { status, cause } = useConnection()
@@ -30,25 +46,30 @@ function Connection() {
 }
 
 function Room({ name }) {
-  const { status, value, gap } = useChannel(name, {
+  const { status, value, gap, retry } = useChannel(name, {
     initial: [],
-    reduce: (lines, { data }) => [...lines, data.text].slice(-50),
+    // Any guest can publish any JSON.
+    reduce: (lines, { data }) => [...lines, String(data?.text)].slice(-50),
   })
   return (
     <section aria-label={name}>
-      {status === 'denied' && <p role="alert">You may not read this room.</p>}
+      {status === 'denied' && (
+        <p role="alert">
+          You may not read this room. <button onClick={retry}>Try again</button>
+        </p>
+      )}
       {gap && <p role="alert">Messages of the last {gap.spanMs} ms may be missing.</p>}
       <ol>
         {value.map((text, at) => (
           <li key={at}>{text}</li>
         ))}
       </ol>
-      <Composer name={name} />
+      <Composer name={name} disabled={status !== 'live'} />
     </section>
   )
 }
 
-function Composer({ name }) {
+function Composer({ name, disabled }) {
   const respcast = useRespcast()
   const [text, setText] = useState('')
   const [error, setError] = useState('')
@@ -67,9 +88,9 @@ function Composer({ name }) {
   return (
     <form onSubmit={(event) => void send(event)}>
       <label>
-        Message <input value={text} onChange={(event) => setText(event.target.value)} />
+        Message <input required value={text} onChange={(event) => setText(event.target.value)} />
       </label>
-      <button>Send</button>
+      <button disabled={disabled}>Send</button>
       {error && <p role="alert">{error}</p>}
     </form>
   )
