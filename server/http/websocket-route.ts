@@ -293,13 +293,11 @@ function accept(
   route.waiting?.release(socket)
   const compresses = core.config.boolean('ws-permessage-deflate')
   const Transport = compresses ? CompressingSink : WebSocketSink
-  const sink = new Transport(webSocket, socket)
+  const maxPayload = core.config.memory('ws-max-payload')
+  const sink = new Transport(webSocket, socket, maxPayload)
   // Before the login pauses it: a stream that is paused goes on reading.
   if (!compresses) {
-    route.input.divert(
-      socket,
-      new DirectInput(webSocket, socket, core.config.memory('ws-max-payload')),
-    )
+    route.input.divert(socket, new DirectInput(webSocket, socket, maxPayload))
   }
   const connection = connectWebSocket(
     core,

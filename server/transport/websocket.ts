@@ -30,11 +30,13 @@ const CONTROLS_PER_SECOND = 10
  */
 export class WebSocketSink extends SocketSink {
   override readonly framed: boolean = true
+  readonly maxPayload: number
   protected readonly webSocket: WebSocket
 
   /** @param socket The socket that was upgraded. */
-  constructor(webSocket: WebSocket, socket: Socket) {
+  constructor(webSocket: WebSocket, socket: Socket, maxPayload: number) {
     super(socket)
+    this.maxPayload = maxPayload
     this.webSocket = webSocket
   }
 

@@ -121,11 +121,12 @@ export class TokenSessions {
       unsubscribePush(client, this.revocation.unsubscribe(client, lost)),
     )
     if (client.isWeb) {
-      // First, so that what is subscribed at once keeps to them.
-      tell(
-        client,
-        tokenPushes.limits(config.memory('ws-max-payload'), config.integer('ws-max-arguments')),
+      const maxPayload = Math.min(
+        config.memory('ws-max-payload'),
+        client.output.sink.maxPayload ?? Infinity,
       )
+      // First, so that what is subscribed at once keeps to them.
+      tell(client, tokenPushes.limits(maxPayload, config.integer('ws-max-arguments')))
       tell(client, tokenPushes.accepted(grant.userName, grant.expiresAtMs - clock.wallMs()))
     }
     return pushes

@@ -295,6 +295,15 @@ describe('input that is not read to its end', () => {
     expect((await wide.closed).code).toBe(4413)
   })
 
+  test('a refresh announces no larger ws-max-payload than its connection has', async () => {
+    const [server, admin] = await open.withTcp()
+    const session = await open.session(server, '42', { channels: ['*'] })
+    await admin.assertReply(['CONFIG', 'SET', 'ws-max-payload', '1mb'], '+OK\r\n')
+    session.command('AUTH', 'jwt', await server.mint('42', { channels: ['*'] }))
+    await session.takeExactly('+OK\r\n>4\r\n$5\r\ntoken\r\n$6\r\nlimits\r\n')
+    expect(await session.takeLine()).toBe(':65536')
+  })
+
   test('what a TCP peer sent before it ended its side is still answered', async () => {
     const server = await open.server()
     const socket = connect(server.port, '127.0.0.1')

@@ -59,7 +59,7 @@ class FakeWebSocket extends EventEmitter {
 describe('A sink on a WebSocket with compression', () => {
   test('gives each write to ws as one binary message, and is writable once ws has taken it', () => {
     const webSocket = new FakeWebSocket()
-    const sink = new CompressingSink(webSocket.served, new Socket())
+    const sink = new CompressingSink(webSocket.served, new Socket(), 65_536)
     let writable = 0
     sink.writer = { onWritable: () => writable++ }
     expect(sink.framed).toBe(false)
@@ -71,7 +71,7 @@ describe('A sink on a WebSocket with compression', () => {
 
   test('writes nothing after the close frame', () => {
     const webSocket = new FakeWebSocket()
-    const sink = new CompressingSink(webSocket.served, new Socket())
+    const sink = new CompressingSink(webSocket.served, new Socket(), 65_536)
     sink.end({ code: 4403, reason: 'why' })
     expect(sink.write([Buffer.from('late')])).toBe(true)
     expect(webSocket.calls).toEqual(['close 4403 why'])
@@ -79,7 +79,7 @@ describe('A sink on a WebSocket with compression', () => {
 
   test('closes with 1000 where there is nothing to tell, and hands the rest on', () => {
     const webSocket = new FakeWebSocket()
-    const sink = new CompressingSink(webSocket.served, new Socket())
+    const sink = new CompressingSink(webSocket.served, new Socket(), 65_536)
     sink.pause()
     sink.resume()
     sink.end(undefined)
