@@ -24,8 +24,8 @@ interface FenceParts {
 }
 
 /**
- * Keeps from clients what they may have lost meanwhile: while this gateway does not know what was revoked, nothing that waits for a
- * client is written. Nothing is lost by that: once it knows, sessions that were revoked are gone with what waited for them, and the
+ * Keeps from clients what they may have lost meanwhile: while this gateway does not know what was revoked, nothing is written to a
+ * client for whom messages wait. Nothing is lost by that: once it knows, sessions that were revoked are gone with what waited for them, and the
  * others get it. Administrators' connections go on.
  */
 export class ClientFence {
@@ -50,8 +50,8 @@ export class ClientFence {
   #begin(): void {
     const { clients, clock } = this.#parts
     for (const client of clients.all()) {
-      // Those for whom nothing waits get nothing either: no message comes any more, and commands are answered.
-      if (client.origin.listener === 'admin' || client.output.itemCount === 0) continue
+      // Those for whom no message waits get none either: no message comes any more, and commands are answered.
+      if (client.origin.listener === 'admin' || !awaitsMessages(client)) continue
       client.output.withhold()
       this.#withheld.push(client)
     }
@@ -77,6 +77,10 @@ export class ClientFence {
     }
     if (clients.length > 0) atEndOfTurn(() => this.#close(clients))
   }
+}
+
+function awaitsMessages({ output, isMonitor }: Client): boolean {
+  return isMonitor ? output.itemCount > 0 : output.hasMessages
 }
 
 function isOfBrowser({ transport, listener }: Client['origin']): boolean {

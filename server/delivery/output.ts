@@ -88,6 +88,16 @@ export class Output implements Writer {
     return this.#queue.itemCount + (this.#gates === undefined ? 0 : this.#gates.itemCount)
   }
 
+  /** Reports whether published messages are queued, and not only replies and other pushes. */
+  get hasMessages(): boolean {
+    let isAny = false
+    this.dropQueued(() => {
+      isAny = true
+      return false
+    })
+    return isAny
+  }
+
   /** Queues the segment from `start` on, including frames that will be appended. */
   attach(segment: Segment, start: number): void {
     if (this.#isClosed) return

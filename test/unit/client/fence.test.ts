@@ -54,6 +54,15 @@ describe('A gateway that is fenced', () => {
     expect(client.send('PING')).toContain('PONG')
   })
 
+  test('answers clients for whom only a reply waits', async () => {
+    const { server, control } = coreWithControl()
+    const client = await subscriber(server)
+    client.write(Buffer.from('PING\r\n'))
+    expect(client.client.output.itemCount).toBe(1)
+    control.fence(true)
+    expect(client.read()).toBe('+PONG\r\n')
+  })
+
   test('goes on with administrators', () => {
     const { server, control } = coreWithControl()
     server.setUser('ops', 'on >pw +@all allchannels')
