@@ -86,10 +86,8 @@ export const CONTROL_MUTANTS: readonly ControlMutant[] = [
     file: 'server/client/shared-kills.js',
     search: 'Math.max(0, this.#upstreamMs() - atMs)',
     replace: '0',
-    faults: ['one-way-up'],
-    isLong: true,
-    kinds: ['kill'],
-    restMs: 100,
+    faults: ['replay-kills'],
+    kinds: ['role'],
   },
   {
     name: 'a commit reaches the other gateways',

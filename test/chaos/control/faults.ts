@@ -7,6 +7,7 @@ import { FAULTS, mainNode, type Fault } from '../faults.ts'
 import type { Stage } from '../stage.ts'
 import { forge, replay } from './forger.ts'
 import { KEYS } from './keys.ts'
+import { killLate } from './namespace.ts'
 
 /** Where and how a fault of the control plane strikes. */
 export interface ControlScene {
@@ -266,6 +267,7 @@ export const CONTROL_FAULTS: Readonly<Record<string, ControlFault>> = {
       await gateway.kill()
       await gateway.start()
       await wait(2_000)
+      await killLate(await keeper(stage), stage.upstream.kind === 'cluster')
       const kills = entries().filter((payload) => payload.includes('"registers":[["k:'))
       for (const payload of kills.slice(-8)) {
         await replay(await keeper(stage), stage.upstream.kind === 'cluster', payload)

@@ -42,20 +42,37 @@ export async function revokeUnheard(
   }
   const signature = signatureOf(hasKey)
   const store = new RedisStore({ line: deaf, namespace: NAMESPACE, signature, user: 'default' })
-  const [id, uuid] = [++serial, newId()]
+  const id = ++serial
   const value = JSON.stringify({
     ...{ kind: 'sub', target: sub, hard: true, reason: label, message: '', id },
     ...{ by: 'default', atMs: Date.now(), hit: 0 },
   })
-  const entry: Entry = {
-    uuid,
-    origin: { node: newId(), user: 'default', address: '127.0.0.1:1' },
-    atMs: Date.now(),
-    registers: [{ key: `r:${id}`, version: 1, uuid, value }],
-  }
-  const { state } = await store.commit({ entry, mode: 'merge' })
+  const { state } = await store.commit({ entry: entryOf(`r:${id}`, value), mode: 'merge' })
   line.close()
   return state === 'committed'
+}
+
+/** Commits a kill of everybody that was ordered yesterday, as a gateway does that has been cut off since. */
+export async function killLate({ host, port }: Address, isCluster: boolean): Promise<void> {
+  const line = new DirectLine(port, isCluster ? 'SPUBLISH' : 'PUBLISH', host)
+  const store = new RedisStore({
+    line,
+    namespace: NAMESPACE,
+    signature: signatureOf(true),
+    user: 'default',
+  })
+  await store.commit({
+    entry: entryOf(`k:4000:${++serial}`, `${Date.now() - 86_400_000} {}`),
+    mode: 'merge',
+  })
+  line.close()
+}
+
+/** The entry of an unknown gateway that sets a new register. */
+function entryOf(key: string, value: string): Entry {
+  const uuid = newId()
+  const origin = { node: newId(), user: 'default', address: '127.0.0.1:1' }
+  return { uuid, origin, atMs: Date.now(), registers: [{ key, version: 1, uuid, value }] }
 }
 
 /** Another channel instead of that of entries. */
