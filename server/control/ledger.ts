@@ -67,11 +67,19 @@ export class Ledger {
     there: ReadonlySet<string>,
     valueOf: (prefix: string, name: string) => string | undefined,
   ): IterableIterator<Register | undefined> {
-    for (const [key, { version, uuid, isDeleted }] of this.#known) {
-      const isThere = there.has(key)
-      const value = isThere || isDeleted ? undefined : valueOf(...splitKey(key))
-      const isLacking = !isThere && (isDeleted || value !== undefined)
-      yield isLacking ? { key, version, uuid, value } : undefined
-    }
+    for (const key of this.#known.keys())
+      yield there.has(key) ? undefined : this.registerOf(key, valueOf)
+  }
+
+  /** A register as it is here; undefined if it is unknown, or its owner has no value any more. */
+  registerOf(
+    key: string,
+    valueOf: (prefix: string, name: string) => string | undefined,
+  ): Register | undefined {
+    const known = this.#known.get(key)
+    if (known === undefined) return undefined
+    const { version, uuid, isDeleted } = known
+    const value = isDeleted ? undefined : valueOf(...splitKey(key))
+    return isDeleted || value !== undefined ? { key, version, uuid, value } : undefined
   }
 }

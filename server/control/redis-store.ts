@@ -70,6 +70,8 @@ export class RedisStore implements ControlStore {
   readonly #channel: string
   /** Entries whose commit was not answered. */
   readonly #unknown = new Set<string>()
+  /** Of {@link findForged}. */
+  #cursor = '0'
 
   constructor(options: RedisStoreOptions) {
     this.#options = options
@@ -267,8 +269,24 @@ export class RedisStore implements ControlStore {
     return LOST
   }
 
-  #scan(cursor: string): Promise<RespValue | undefined> {
-    return this.#ask('HSCAN', this.#state, cursor, 'COUNT', `${STATE_PAGE}`)
+  async findForged(count: number): Promise<readonly string[]> {
+    const { namespace, signature } = this.#options
+    if (signature === NO_SIGNATURE) return []
+    const reply = await this.#scan(this.#cursor, count)
+    if (!Array.isArray(reply)) return []
+    const [next, page] = reply as readonly RespValue[]
+    this.#cursor = textOf(next)
+    const fields = textsOf(page)
+    return fields.filter(
+      (key, at) =>
+        at % 2 === 0 &&
+        key.includes(':') &&
+        typeof readRegister(namespace, signature, key, fields[at + 1] ?? '') === 'string',
+    )
+  }
+
+  #scan(cursor: string, count = STATE_PAGE): Promise<RespValue | undefined> {
+    return this.#ask('HSCAN', this.#state, cursor, 'COUNT', `${count}`)
   }
 
   async makeDurable(kind: { readonly replicas: number } | 'aof', waitMs: number): Promise<boolean> {

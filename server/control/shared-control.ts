@@ -504,6 +504,7 @@ export class SharedControl implements Control, ControlUser {
     else {
       await this.#commitPending()
       await this.#forgetSome()
+      await this.#repairSome()
     }
   }
 
@@ -517,6 +518,22 @@ export class SharedControl implements Control, ControlUser {
     const live = this.nodes.filter(({ leaseEndsMs }) => leaseEndsMs > nowMs)
     const isFirst = live.every(({ number }) => number > this.#number)
     if (forgotten.length > 0 && isFirst) await this.#parts.store.forget(forgotten)
+  }
+
+  /** Commits anew what somebody without the key has overwritten: a gateway that starts would not learn of it. */
+  async #repairSome(): Promise<void> {
+    const { log, store } = this.#parts
+    const registers = (await store.findForged(SWEPT_REGISTERS)).flatMap(
+      (key) =>
+        this.#ledger.registerOf(key, (prefix, name) => this.#shared.get(prefix)?.valueOf(name)) ??
+        [],
+    )
+    if (registers.length === 0) return
+    log.warn(
+      { registers: registers.length },
+      'shared state was overwritten without the key, and is committed anew: find out who may write to the upstream',
+    )
+    await this.#supply(registers, 'merge')
   }
 
   async #beat(): Promise<Heartbeat | undefined> {

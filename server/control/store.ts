@@ -102,6 +102,8 @@ export interface ControlStore {
       }
     | StoreFailure
   >
+  /** Verifies the signatures of about so many registers, the next ones at each call. @returns Keys of those that no gateway wrote. */
+  findForged(count: number): Promise<readonly string[]>
   /** Waits until what was committed is on so many replicas, or on the disk of the upstream. @returns False after `waitMs`. */
   makeDurable(kind: { readonly replicas: number } | 'aof', waitMs: number): Promise<boolean>
   /** A sentence where the upstream refused the last {@link makeDurable}. */

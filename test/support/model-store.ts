@@ -413,6 +413,11 @@ export class ModelStore implements ControlStore {
     this.#line = line
   }
 
+  /** Its registers have no signatures. */
+  findForged(): Promise<readonly string[]> {
+    return Promise.resolve([])
+  }
+
   async commit(order: CommitOrder): Promise<CommitAnswer> {
     if (this.refusal !== undefined) return { state: 'refused', problem: this.refusal }
     const { uuid } = order.entry
