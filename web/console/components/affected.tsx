@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact'
-import type { RuleChange } from '../model/acl-rules.ts'
-import type { Affected } from '../model/affected.ts'
+import type { RuleChange } from '../model/access/acl-rules.ts'
+import type { Affected } from '../model/access/affected.ts'
 import { useIsOneOfSeveral } from './gateways.tsx'
 import { plural } from '../model/format.ts'
 

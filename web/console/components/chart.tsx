@@ -1,8 +1,8 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import UPlot from 'uplot'
 import { showFigure, showTime } from '../model/format.ts'
-import type { Measure } from '../model/history.ts'
-import type { Sampler } from '../model/sampler.ts'
+import type { Measure } from '../model/monitor/history.ts'
+import type { Sampler } from '../model/monitor/sampler.ts'
 
 const HEIGHT = 180
 

@@ -1,7 +1,7 @@
-import { warningsOf } from '../model/gateways.ts'
-import type { WatchedGateway } from '../model/gateways.ts'
+import { warningsOf } from '../model/monitor/gateways.ts'
+import type { WatchedGateway } from '../model/monitor/gateways.ts'
 import { useSession } from '../model/session.ts'
-import { readUpstream } from '../model/upstream.ts'
+import { readUpstream } from '../model/monitor/upstream.ts'
 import { linkTo } from '../model/route.ts'
 
 /** Reports whether the gateway of this console has an upstream, and so may be one of several. */

@@ -1,6 +1,6 @@
 import { showBytes, showSeconds } from '../model/format.ts'
 import { linkTo } from '../model/route.ts'
-import type { Counts, Upstream } from '../model/upstream.ts'
+import type { Counts, Upstream } from '../model/monitor/upstream.ts'
 import { Facts } from './dialog.tsx'
 
 /** Says that the upstream is not ready, and why. Shows nothing while it is, and where there is none. */

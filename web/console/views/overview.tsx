@@ -7,7 +7,7 @@ import { ViewHeader } from '../components/view-header.tsx'
 import { showBytes, showFigure } from '../model/format.ts'
 import { useResource } from '../model/resource.ts'
 import { useSession } from '../model/session.ts'
-import { readUpstream } from '../model/upstream.ts'
+import { readUpstream } from '../model/monitor/upstream.ts'
 
 const MESSAGES: readonly ChartLine[] = [
   { measure: 'published', label: 'published', color: '--chart-1' },

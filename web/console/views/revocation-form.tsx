@@ -3,8 +3,8 @@ import { AffectedList } from '../components/affected.tsx'
 import { CommandList } from '../components/commands.tsx'
 import { Field, Form, SelectField, TextField } from '../components/fields.tsx'
 import { Problem } from '../components/problem.tsx'
-import { parseDryRun } from '../model/affected.ts'
-import type { Affected } from '../model/affected.ts'
+import { parseDryRun } from '../model/access/affected.ts'
+import type { Affected } from '../model/access/affected.ts'
 import { plural } from '../model/format.ts'
 import { announce, confirm } from '../model/messages.ts'
 import { numberOf } from '../model/reply.ts'
@@ -14,8 +14,8 @@ import {
   optionsOf,
   REVOCATION_KINDS,
   revokeCommand,
-} from '../model/revocations.ts'
-import type { RevocationForm } from '../model/revocations.ts'
+} from '../model/access/revocations.ts'
+import type { RevocationForm } from '../model/access/revocations.ts'
 import { useSession } from '../model/session.ts'
 import { useAction } from '../model/resource.ts'
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { infoFields, parseInfo } from '../../../../../web/console/model/info.ts'
+import { infoFields, parseInfo } from '../../../../../../web/console/model/monitor/info.ts'
 
 describe('INFO', () => {
   test('INFO is sections of fields', () => {

@@ -1,8 +1,8 @@
-import { bytesOfString } from '../../../shared/bytes.ts'
-import type { RespValue } from '../../../shared/resp/types.ts'
+import { bytesOfString } from '../../../../shared/bytes.ts'
+import type { RespValue } from '../../../../shared/resp/types.ts'
 import { alternativesOf, splitRules } from './acl-rules.ts'
 import type { Alternative } from './acl-rules.ts'
-import { fieldsOf } from './reply.ts'
+import { fieldsOf } from '../reply.ts'
 
 /** Answer of TOKEN EXPLAIN; fields that do not apply are empty. */
 export interface Explanation {

@@ -1,9 +1,9 @@
 import { signal } from '@preact/signals'
-import type { RespValue } from '../../../shared/resp/types.ts'
+import type { RespValue } from '../../../../shared/resp/types.ts'
 import { History } from './history.ts'
 import { infoFields, parseInfo } from './info.ts'
-import { textOf } from './reply.ts'
-import type { Command } from './commands.ts'
+import { textOf } from '../reply.ts'
+import type { Command } from '../commands.ts'
 
 const INTERVAL_MS = 1_000
 

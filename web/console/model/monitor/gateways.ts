@@ -1,6 +1,6 @@
-import type { RespValue } from '../../../shared/resp/types.ts'
-import { plural, showSeconds } from './format.ts'
-import { listOf, numberOf, recordOf, textOf } from './reply.ts'
+import type { RespValue } from '../../../../shared/resp/types.ts'
+import { plural, showSeconds } from '../format.ts'
+import { listOf, numberOf, recordOf, textOf } from '../reply.ts'
 
 /** A gateway of RESPCAST NODES. */
 export interface Gateway {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { History, MAX_SAMPLES } from '../../../../../web/console/model/history.ts'
+import { History, MAX_SAMPLES } from '../../../../../../web/console/model/monitor/history.ts'
 
 describe('the history of figures', () => {
   const fields = (published: number): ReadonlyMap<string, string> =>

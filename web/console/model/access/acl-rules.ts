@@ -1,5 +1,5 @@
-import { utf8Text } from '../../../shared/bytes.ts'
-import { strictText } from './reply.ts'
+import { utf8Text } from '../../../../shared/bytes.ts'
+import { strictText } from '../reply.ts'
 
 /** Purpose of an ACL user, derived from its name. */
 type UserKind = 'user' | 'role' | 'ceiling'

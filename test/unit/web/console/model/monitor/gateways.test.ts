@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { RespReader } from '../../../../../shared/resp/reader.ts'
+import { RespReader } from '../../../../../../shared/resp/reader.ts'
 import {
   consoleUrl,
   GatewayWatch,
@@ -9,9 +9,9 @@ import {
   warningsOf,
   type Gateway,
   type WatchedGateway,
-} from '../../../../../web/console/model/gateways.ts'
-import { coreWithControl, nodeRecord } from '../../../../support/fake-control.ts'
-import { TestCore } from '../../../../support/test-core.ts'
+} from '../../../../../../web/console/model/monitor/gateways.ts'
+import { coreWithControl, nodeRecord } from '../../../../../support/fake-control.ts'
+import { TestCore } from '../../../../../support/test-core.ts'
 
 const ONE: Gateway = {
   id: 'a1',

@@ -1,12 +1,12 @@
-import type { RespValue } from '../../../shared/resp/types.ts'
+import type { RespValue } from '../../../../shared/resp/types.ts'
 import { userKind } from './acl-rules.ts'
-import { parseClient, parseClientList } from './client-list.ts'
-import type { ConnectionRow } from './client-list.ts'
-import type { Command } from './commands.ts'
-import { plural } from './format.ts'
-import { announceOutcome, confirm } from './messages.ts'
-import { listOf, numberOf, recordOf, textOf } from './reply.ts'
-import type { Session } from './session.ts'
+import { parseClient, parseClientList } from '../client-list.ts'
+import type { ConnectionRow } from '../client-list.ts'
+import type { Command } from '../commands.ts'
+import { plural } from '../format.ts'
+import { announceOutcome, confirm } from '../messages.ts'
+import { listOf, numberOf, recordOf, textOf } from '../reply.ts'
+import type { Session } from '../session.ts'
 
 /** The live connections that a change affects. */
 export interface Affected {

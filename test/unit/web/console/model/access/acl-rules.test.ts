@@ -5,7 +5,7 @@ import {
   compareRules,
   parseAclLine,
   splitRules,
-} from '../../../../../web/console/model/acl-rules.ts'
+} from '../../../../../../web/console/model/access/acl-rules.ts'
 
 const bytes = (text: string): Uint8Array => Buffer.from(text, 'latin1')
 

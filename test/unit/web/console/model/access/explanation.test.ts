@@ -1,5 +1,8 @@
 import { describe, expect, test } from 'vitest'
-import { parseExplanation, tokenParts } from '../../../../../web/console/model/explanation.ts'
+import {
+  parseExplanation,
+  tokenParts,
+} from '../../../../../../web/console/model/access/explanation.ts'
 
 const bytes = (text: string): Uint8Array => Buffer.from(text, 'latin1')
 

@@ -1,6 +1,6 @@
-import type { RespValue } from '../../../shared/resp/types.ts'
-import type { Command } from './commands.ts'
-import { fieldsOf } from './reply.ts'
+import type { RespValue } from '../../../../shared/resp/types.ts'
+import type { Command } from '../commands.ts'
+import { fieldsOf } from '../reply.ts'
 
 /** Kinds of TOKEN REVOKE. */
 export const REVOCATION_KINDS = [

@@ -1,5 +1,8 @@
 import { describe, expect, test } from 'vitest'
-import { EMPTY_FORM, revokeCommand } from '../../../../../web/console/model/revocations.ts'
+import {
+  EMPTY_FORM,
+  revokeCommand,
+} from '../../../../../../web/console/model/access/revocations.ts'
 
 describe('revocations', () => {
   test('options that a kind does not take are left out', () => {
