@@ -17,6 +17,8 @@ import { clusterView, type ClusterView } from './command/cluster/view.ts'
 import { ALL_COMMANDS } from './command/commands.ts'
 import type { Services } from './command/context.ts'
 import { Counters } from './command/counters.ts'
+import { Activity } from './command/diagnostics/activity.ts'
+import { History } from './command/diagnostics/history.ts'
 import { LatencyMonitor } from './command/diagnostics/latency.ts'
 import { MonitorFeed } from './command/diagnostics/monitor.ts'
 import { SlowLog } from './command/diagnostics/slowlog.ts'
@@ -133,6 +135,8 @@ export class Core implements Services {
   readonly latency: LatencyMonitor
   readonly facts: ProcessFacts
   readonly load: LoadSampler
+  readonly history: History
+  readonly activity: Activity
   readonly cluster: ClusterView | undefined
   readonly dispatcher: Dispatcher
   readonly admission: Admission
@@ -252,6 +256,8 @@ export class Core implements Services {
     this.latency = new LatencyMonitor(config, clock)
     this.facts = processFacts(config, clock, parts.memory)
     this.load = new LoadSampler(clock, this.clients, this.counters, () => void this.facts.memory())
+    this.history = new History(this)
+    this.activity = new Activity(this, random)
     this.cluster = clusterView(config)
     this.dispatcher = new Dispatcher(this)
 
@@ -289,6 +295,7 @@ export class Core implements Services {
     this.guard.start()
     this.eviction.start()
     this.load.start()
+    this.history.start()
     if (readOnly) return
     this.control.start()
     this.backplane.start()
@@ -300,6 +307,8 @@ export class Core implements Services {
     this.eviction.stop()
     this.gapNotices.stop()
     this.load.stop()
+    this.history.stop()
+    this.activity.stop()
     this.#fence.stop()
     this.peerLog.flush()
     await this.control.stop()

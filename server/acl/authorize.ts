@@ -3,13 +3,15 @@ import type { Overlay } from '../pubsub/subscriber.ts'
 import type { Request } from '../resp/request.ts'
 import type { CatalogEntry } from './catalog.ts'
 import { asciiLower } from './rules.ts'
-import type { ChannelRule, Selector, User } from './user.ts'
+import { hasCommand, type ChannelRule, type Selector, type User } from './user.ts'
 import { errorLine, type ErrorLine } from '../resp/reply-writer.ts'
 
 /** The identity of a token session, for CLIENT LIST and the log. */
 interface TokenIdentity {
   readonly sub: string
   readonly iss: string
+  /** Names of the roles that it asks for, without `role:`. */
+  readonly roles?: readonly string[]
   readonly jti: string | undefined
   /** `kid` of the token's header. */
   readonly kid: string | undefined
@@ -106,6 +108,22 @@ export function allowingSelector(
       positionOfDeniedKey(selector, entry, request) === 0 &&
       positionOfDeniedChannel(selector, entry, request, false) === 0
     )
+  })
+}
+
+/**
+ * Reports whether a user may run a command with some arguments. This is advice for user interfaces; {@link authorize} decides.
+ *
+ * @param channel Byte string: a command that needs a channel must be allowed on this one.
+ */
+export function mayEverRun({ selectors }: User, entry: CatalogEntry, channel?: string): boolean {
+  if (ALWAYS_ALLOWED.has(entry.name)) return true
+  const kind = entry.channels?.kind ?? 'none'
+  return selectors.some((selector) => {
+    if (!hasCommand(selector, entry.id) && !selector.firstArguments.has(entry.id)) return false
+    if (kind === 'none') return true
+    if (channel === undefined) return selector.allChannels || selector.channels.length > 0
+    return allowsChannel(selector, channel, kind === 'pattern', false)
   })
 }
 

@@ -34,6 +34,11 @@ export interface Selector {
   readonly channels: readonly ChannelRule[]
 }
 
+/** Reports whether a selector allows a command with any arguments. */
+export function hasCommand({ allowed }: Selector, id: number): boolean {
+  return (((allowed[id >>> 5] ?? 0) >>> (id & 31)) & 1) === 1
+}
+
 /** A stored or compiled user. Never changed once built: an edit makes a new one. */
 export interface User {
   /** Byte string. */

@@ -119,6 +119,51 @@ export function describeClient(client: Client, nowMs: number): string {
   return fields.map(([name, value]) => `${name}=${value}`).join(' ')
 }
 
+/** Names of the fields of {@link clientSummary}. */
+export const SUMMARY_FIELDS = [
+  'id',
+  'addr',
+  'name',
+  'user',
+  'transport',
+  'origin',
+  'age',
+  'idle',
+  'omem',
+  'subs',
+  'cmd',
+  'jwt-roles',
+  'jwt-exp',
+] as const
+
+/**
+ * A client as a row of RESPCAST CLIENTS. Texts are byte strings; roles are space-separated; `user` is empty before the login.
+ *
+ * @param nowMs Monotonic milliseconds.
+ */
+export function clientSummary(
+  client: Client,
+  nowMs: number,
+): Record<(typeof SUMMARY_FIELDS)[number], string | number> {
+  const { origin, subscriptions } = client
+  const { user, token } = client.identity
+  return {
+    id: origin.id,
+    addr: origin.address,
+    name: shortened(client.name, LONGEST_TOKEN_FIELD),
+    user: client.authenticated ? shortened(user.name, LONGEST_FIELD) : '',
+    transport: origin.transport,
+    origin: shortened(origin.origin ?? '', LONGEST_TOKEN_FIELD),
+    age: seconds(nowMs - origin.connectedMs),
+    idle: seconds(nowMs - client.lastInteractionMs),
+    omem: client.output.heldBytes,
+    subs: subscriptions.count + subscriptions.shardCount,
+    cmd: client.lastCommand,
+    'jwt-roles': token?.roles?.join(' ') ?? '',
+    'jwt-exp': seconds(token?.expiresAtMs ?? 0),
+  }
+}
+
 function seconds(ms: number): number {
   return Math.max(0, Math.floor(ms / 1000))
 }

@@ -23,6 +23,8 @@ import type { Backplane } from '../upstream/backplane.ts'
 import type { ClusterView } from './cluster/view.ts'
 import type { Counters } from './counters.ts'
 import type { PreparedTransaction } from './prepare.ts'
+import type { Activity } from './diagnostics/activity.ts'
+import type { History } from './diagnostics/history.ts'
 import type { LatencyMonitor } from './diagnostics/latency.ts'
 import type { LoadSampler } from './server/load-sampler.ts'
 import type { ProcessFacts } from './server/process-facts.ts'
@@ -83,6 +85,8 @@ export interface Services {
   readonly slowLog: SlowLog
   readonly latency: LatencyMonitor
   readonly load: LoadSampler
+  readonly history: History
+  readonly activity: Activity
   /** Undefined unless `cluster-enabled` is set. */
   readonly cluster: ClusterView | undefined
   readonly config: Config

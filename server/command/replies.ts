@@ -21,6 +21,11 @@ export function writeFields(
 /** Writes one field of a map. */
 export function writeField(reply: ReplyWriter, name: string, value: FieldValue): void {
   reply.bulk(name)
+  writeValue(reply, value)
+}
+
+/** Writes a byte string, an integer or null. */
+export function writeValue(reply: ReplyWriter, value: FieldValue): void {
   if (value === undefined) reply.null()
   else if (typeof value === 'number') reply.integer(value)
   else reply.bulk(value)

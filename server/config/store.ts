@@ -151,6 +151,16 @@ export class Config extends Settings {
     return listConfig(this.settings, patterns)
   }
 
+  /** The directives of `CONFIG GET *` that differ from their default, each with that default and the source of its value. */
+  changed(): { readonly name: string; readonly initial: string; readonly where: string }[] {
+    const isPublic = meetsStrangers(this)
+    return [...this.settings.values()].flatMap(({ directive, text, source }) => {
+      if (directive.hidden || directive.fileOnly || source.kind === 'default') return []
+      const initial = defaultSetting(directive, isPublic).text
+      return text === initial ? [] : [{ name: directive.name, initial, where: source.where }]
+    })
+  }
+
   /**
    * Carries out CONFIG SET: all pairs or none.
    *

@@ -1,3 +1,4 @@
+import type { TrafficMeter } from '../pubsub/meter.ts'
 import type { Arenas } from './arenas.ts'
 import type { Segment } from './segment.ts'
 
@@ -18,6 +19,8 @@ export class Turn {
   readonly arenas: Arenas
   /** Of all messages of this turn, each counted once. */
   bytes = 0
+  /** Counts messages by name while an operator watches. */
+  meter: TrafficMeter | undefined
   #sharing: (Sharing | undefined)[] = []
   #count = 0
   /** Sealed in the middle of the turn. */

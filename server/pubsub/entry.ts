@@ -128,6 +128,7 @@ export abstract class Entry {
     if (this.#events) {
       receivers += this.#deliver('events', this.#events, key, payload, options, turn)
     }
+    turn.meter?.count(this.kind, this.name, receivers, payload.length)
     return receivers
   }
 

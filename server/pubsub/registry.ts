@@ -1,5 +1,6 @@
 import type { Payload } from '../delivery/segment.ts'
 import { ChannelEntry, ShardEntry, type DeliveryOptions, type Entry } from './entry.ts'
+import { TrafficMeter } from './meter.ts'
 import { PatternEntry, PatternIndex } from './pattern-index.ts'
 import type { Space, Subscriber } from './subscriber.ts'
 import type { Turn } from '../delivery/turn.ts'
@@ -58,6 +59,15 @@ export class Registry {
   /** Distinct patterns that only metered subscribers hold. */
   get meteredPatternCount(): number {
     return this.#meteredPatterns
+  }
+
+  /** Counts messages by name in a new meter from now on. @param random 0 to 1. */
+  startMeter(random: () => number): TrafficMeter {
+    return (this.#turn.meter = new TrafficMeter(random))
+  }
+
+  stopMeter(): void {
+    this.#turn.meter = undefined
   }
 
   /** Channels with at least one exact subscriber. */

@@ -27,6 +27,7 @@ function set({ reply, server }: CommandContext, request: Request): void {
 function resetStat({ reply, server }: CommandContext): void {
   server.counters.reset()
   server.load.reset()
+  server.history.reset()
   for (const command of server.table.all()) command.resetStatistics()
   reply.ok()
 }

@@ -1,4 +1,5 @@
 import * as arg from '../argument.ts'
+import { hasCommand } from '../../acl/user.ts'
 import { CLOSES } from '../../client/close.ts'
 import type { KnownNode, NodeRecord } from '../../control/node.ts'
 import type { AuditEntry } from '../../token/revoke/audit.ts'
@@ -8,6 +9,7 @@ import type { Request } from '../../resp/request.ts'
 import { parseInteger, textsFrom } from '../arguments.ts'
 import { ADMIN, CONTAINER, helpOf } from '../container.ts'
 import type { CommandContext } from '../context.ts'
+import { INSPECTIONS } from '../diagnostics/inspect.ts'
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../error-texts.ts'
 import { writeBulks, writeField, writeFields } from '../replies.ts'
 import type { CommandData } from '../spec.ts'
@@ -107,10 +109,27 @@ function check({ reply, server }: CommandContext, request: Request): void {
     reply.error(`ERR ${checked.error}`)
     return
   }
-  reply.map(2)
+  reply.map(3)
   writeField(reply, 'rules', checked.rules)
   reply.bulk('warnings')
   writeBulks(reply, checked.warnings)
+  reply.bulk('grants')
+  reply.array(checked.selectors.length)
+  for (const selector of checked.selectors) {
+    const commands = [...server.table.all()].flatMap(({ acl, spec }) => {
+      if (!spec.handler) return []
+      if (hasCommand(selector, acl.id)) return [acl.name]
+      return (selector.firstArguments.get(acl.id) ?? []).map((first) => `${acl.name}|${first}`)
+    })
+    reply.map(2)
+    reply.bulk('commands')
+    writeBulks(reply, commands)
+    reply.bulk('channels')
+    writeBulks(
+      reply,
+      selector.allChannels ? ['*'] : selector.channels.map(({ pattern }) => pattern),
+    )
+  }
 }
 
 /** RESPCAST NODES: this gateway, then the others of its namespace, by number. */
@@ -264,6 +283,7 @@ export const respcast: CommandData = {
       complexity: 'O(N) with N the number of its subscriptions.',
       handler: subscriptions,
     },
+    ...INSPECTIONS,
     help: helpOf('respcast', '0.1.0'),
   },
 }

@@ -1,9 +1,9 @@
 import type { CommandCatalog } from '../../acl/catalog.ts'
 import { describeUser } from '../../acl/describe.ts'
 import { applyRules, newUser, setUserErrorText, type RuleOptions } from '../../acl/rules.ts'
-import type { Selector, User } from '../../acl/user.ts'
+import { hasCommand, type Selector, type User } from '../../acl/user.ts'
 import { fixedText, parseRolePattern } from './placeholders.ts'
-import { CHANNEL_COMMANDS, CommandSets, hasCommand } from './token-commands.ts'
+import { CHANNEL_COMMANDS, CommandSets } from './token-commands.ts'
 
 /** The name under which rules are tried: that of a role, so that placeholders are checked. */
 const TRIED = 'role:'
@@ -15,6 +15,7 @@ type CheckedRules =
       readonly rules: string
       /** One sentence each. */
       readonly warnings: readonly string[]
+      readonly selectors: readonly Selector[]
     }
   /** The text after `ERR ` with which ACL SETUSER would refuse them. */
   | { readonly error: string }
@@ -34,6 +35,7 @@ export function checkRoleRules(
   return {
     rules: describeUser(applied.user).slice(`user ${TRIED} `.length),
     warnings: warningsOf(catalog, applied.user),
+    selectors: applied.user.selectors,
   }
 }
 

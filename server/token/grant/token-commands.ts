@@ -1,6 +1,6 @@
 import type { CommandCatalog } from '../../acl/catalog.ts'
 import { applyRules, newUser } from '../../acl/rules.ts'
-import type { Selector } from '../../acl/user.ts'
+import { hasCommand, type Selector } from '../../acl/user.ts'
 
 /** Commands that a token holds only through an alternative with channels. */
 export const CHANNEL_COMMANDS: readonly string[] = [
@@ -23,11 +23,6 @@ const COMMON_COMMANDS: readonly string[] = (
   'client|id client|getname client|setname client|setinfo client|info acl|whoami token|why ' +
   'unsubscribe punsubscribe sunsubscribe'
 ).split(' ')
-
-/** Reports whether a selector allows a command with any arguments. */
-export function hasCommand({ allowed }: Selector, id: number): boolean {
-  return (((allowed[id >>> 5] ?? 0) >>> (id & 31)) & 1) === 1
-}
 
 /** Makes selectors without channels for one catalog. */
 export class CommandSets {

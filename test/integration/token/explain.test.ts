@@ -273,6 +273,10 @@ describe('RESPCAST', () => {
     expect(await ask(admin, 'RESPCAST', 'CHECK', '(+subscribe', '&news:{sub})')).toEqual({
       rules: 'off resetchannels -@all (resetchannels &news:{sub} -@all +subscribe)',
       warnings: [],
+      grants: [
+        { commands: [], channels: [] },
+        { commands: ['subscribe'], channels: ['news:{sub}'] },
+      ],
     })
     const odd = await ask(
       admin,

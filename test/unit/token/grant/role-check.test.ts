@@ -14,6 +14,10 @@ describe('Rules of a role', () => {
     expect(check('(+subscribe &news:{sub})')).toEqual({
       rules: 'off resetchannels -@all (resetchannels &news:{sub} -@all +subscribe)',
       warnings: [],
+      selectors: [
+        expect.objectContaining({ commandRules: [] }),
+        expect.objectContaining({ commandRules: ['+subscribe'] }),
+      ],
     })
   })
 

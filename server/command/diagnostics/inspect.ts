@@ -1,0 +1,260 @@
+import { mayEverRun } from '../../acl/authorize.ts'
+import type { Client } from '../../client/client.ts'
+import { clientSummary, SUMMARY_FIELDS } from '../../client/describe.ts'
+import type { NameTraffic } from '../../pubsub/meter.ts'
+import type { ReplyWriter } from '../../resp/reply-writer.ts'
+import type { Request } from '../../resp/request.ts'
+import * as arg from '../argument.ts'
+import { parseInteger } from '../arguments.ts'
+import { ADMIN } from '../container.ts'
+import type { CommandContext } from '../context.ts'
+import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../error-texts.ts'
+import { utf8Bytes, writeBulks, writeField, writeFields, writeValue } from '../replies.ts'
+import type { CommandData } from '../spec.ts'
+import type { ClientTraffic } from './activity.ts'
+import { HISTORY_FIGURES } from './history.ts'
+
+/** Most users that RESPCAST CHANNEL lists. */
+const LISTED_USERS = 200
+
+/** RESPCAST HISTORY [AFTER end-ms]: a table of intervals; the last one is still open. */
+function history({ reply, server }: CommandContext, request: Request): void {
+  if (!hasAtMostOption(request, 'after')) {
+    reply.error(SYNTAX_ERROR)
+    return
+  }
+  const afterMs = request.count === 2 ? 0 : parseInteger(request.text(3))
+  if (afterMs === undefined || afterMs < 0) {
+    reply.error(NOT_AN_INTEGER)
+    return
+  }
+  writeTable(reply, [...HISTORY_FIGURES, 'events'], server.history.after(afterMs), (interval) => {
+    for (const name of HISTORY_FIGURES) reply.integer(interval.figures[name])
+    writeFields(reply, interval.events)
+  })
+}
+
+/** RESPCAST TOP: the rankings of the last window; `span-ms` is 0 until there is one. */
+function top({ reply, server }: CommandContext): void {
+  const {
+    spanMs = 0,
+    meter,
+    channels = [],
+    clients = [],
+    slow = [],
+  } = server.activity.watch() ?? {}
+  reply.map(5)
+  writeField(reply, 'span-ms', spanMs)
+  writeField(reply, 'sampled', meter?.isSampled ? 1 : 0)
+  reply.bulk('channels')
+  reply.array(channels.length)
+  for (const traffic of channels) {
+    writeFields(reply, [['kind', traffic.space], ['name', traffic.name], ...trafficFields(traffic)])
+  }
+  writeClients(reply, 'clients', clients)
+  writeClients(reply, 'slow', slow)
+}
+
+function writeClients(reply: ReplyWriter, title: string, ranking: readonly ClientTraffic[]): void {
+  reply.bulk(title)
+  reply.array(ranking.length)
+  for (const { id, user, bytesIn, bytesOut, queuedBytes } of ranking) {
+    writeFields(reply, [
+      ['id', id],
+      ['user', user],
+      ['bytes-in', bytesIn],
+      ['bytes-out', bytesOut],
+      ['omem', queuedBytes],
+    ])
+  }
+}
+
+function trafficFields(traffic: NameTraffic | undefined): (readonly [string, number])[] {
+  return (['messages', 'deliveries', 'bytes'] as const).map((name) => [name, traffic?.[name] ?? 0])
+}
+
+/** RESPCAST CHANNEL <name> [PATTERN | SHARD]: its traffic in the last window, and its subscribers by user. */
+function channel({ reply, server }: CommandContext, request: Request): void {
+  const option = request.count === 4 ? request.text(3).toLowerCase() : ''
+  const space = option === 'pattern' || option === 'shard' ? option : 'channel'
+  if (request.count > 3 && space === 'channel') {
+    reply.error(SYNTAX_ERROR)
+    return
+  }
+  const name = request.text(2)
+  const users = new Map<string, number>()
+  for (const { output } of server.registry.subscribersOf(space, name)) {
+    addOne(users, output.client.identity.user.name)
+  }
+  const window = server.activity.watch()
+  const fields: (readonly [string, number])[] = [
+    ['span-ms', window?.spanMs ?? 0],
+    ['sampled', window?.meter.isSampled ? 1 : 0],
+    ...trafficFields(window?.meter.of(space, name)),
+    ['subscribers', server.registry.countOf(space, name)],
+    ['user-count', users.size],
+  ]
+  reply.map(fields.length + 1)
+  for (const [field, value] of fields) writeField(reply, field, value)
+  reply.bulk('users')
+  writeFields(reply, [...users].sort((one, other) => other[1] - one[1]).slice(0, LISTED_USERS))
+}
+
+/** RESPCAST CLIENTS [USER name]: a table of clients. */
+function listClients({ reply, server }: CommandContext, request: Request): void {
+  if (!hasAtMostOption(request, 'user')) {
+    reply.error(SYNTAX_ERROR)
+    return
+  }
+  const { clients, clock } = server
+  const chosen: Client[] = [
+    ...(request.count === 2 ? clients.all() : clients.ofUser(request.text(3))),
+  ]
+  const nowMs = clock.monotonicMs()
+  writeTable(reply, SUMMARY_FIELDS, chosen, (client) => {
+    const summary = clientSummary(client, nowMs)
+    for (const name of SUMMARY_FIELDS) writeValue(reply, summary[name])
+  })
+}
+
+/** RESPCAST USAGE: the number of connections of each stored user, role and ceiling that has any. */
+function usage({ reply, server }: CommandContext): void {
+  const counts = new Map<string, number>()
+  for (const { authenticated, identity } of server.clients.all()) {
+    if (!authenticated) continue
+    const names = new Set([identity.user, ...identity.ceilings].map(({ name }) => name))
+    for (const role of identity.token?.roles ?? []) names.add(`role:${role}`)
+    for (const name of names) if (server.users.get(name)) addOne(counts, name)
+  }
+  writeFields(reply, [...counts])
+}
+
+/** RESPCAST DENIED [channel]: the commands that the caller may not run at all, or not on that channel. */
+function denied({ client, reply, server }: CommandContext, request: Request): void {
+  if (request.count > 3) {
+    reply.error(SYNTAX_ERROR)
+    return
+  }
+  const name = request.count === 3 ? request.text(2) : undefined
+  const refused = [...server.table.all()].filter(
+    ({ acl, subcommands }) =>
+      subcommands.size === 0 && !mayEverRun(client.identity.user, acl, name),
+  )
+  writeBulks(
+    reply,
+    refused.map(({ spec }) => spec.name),
+  )
+}
+
+/** RESPCAST CHANGED: the directives that differ from their default. Values are left to CONFIG GET. */
+function changed({ reply, server }: CommandContext): void {
+  const changes = server.config.changed()
+  reply.map(changes.length)
+  for (const { name, initial, where } of changes) {
+    reply.bulk(name)
+    writeFields(reply, [
+      ['default', initial],
+      ['source', utf8Bytes(where)],
+    ])
+  }
+}
+
+/** Reports whether a subcommand has no arguments, or just this option and its value. */
+function hasAtMostOption(request: Request, option: string): boolean {
+  return request.count === 2 || (request.count === 4 && request.text(2).toLowerCase() === option)
+}
+
+function addOne(counts: Map<string, number>, name: string): void {
+  counts.set(name, (counts.get(name) ?? 0) + 1)
+}
+
+/** Writes `fields` once and `rows` as arrays, which is half the size of a map for each row. */
+function writeTable<Row>(
+  reply: ReplyWriter,
+  fields: readonly string[],
+  rows: readonly Row[],
+  writeCells: (row: Row) => void,
+): void {
+  reply.map(2)
+  reply.bulk('fields')
+  writeBulks(reply, fields)
+  reply.bulk('rows')
+  reply.array(rows.length)
+  for (const row of rows) {
+    reply.array(fields.length)
+    writeCells(row)
+  }
+}
+
+const COMMON = { ...ADMIN, since: '0.1.0' } as const satisfies Partial<CommandData>
+
+/** Subcommands of RESPCAST that inspect a running server and change nothing. */
+export const INSPECTIONS: Readonly<Record<string, CommandData>> = {
+  changed: {
+    ...COMMON,
+    arity: 2,
+    summary: 'Lists the directives that differ from their default, and where each was set.',
+    complexity: 'O(N) with N the number of directives.',
+    handler: changed,
+  },
+  channel: {
+    ...COMMON,
+    arity: -3,
+    syntax: '<name> [PATTERN|SHARD]',
+    arguments: [
+      arg.string('name'),
+      arg.oneOf('kind', arg.words('PATTERN SHARD'), { optional: true }),
+    ],
+    summary: 'Answers the traffic of a channel, and its subscribers by user.',
+    complexity: 'O(N log N) with N the number of its subscribers.',
+    handler: channel,
+  },
+  clients: {
+    ...COMMON,
+    arity: -2,
+    syntax: '[USER <username>]',
+    arguments: [arg.string('username', { token: 'USER', optional: true })],
+    summary: 'Lists clients with their transport and roles.',
+    complexity: 'O(N) with N the number of clients listed.',
+    handler: listClients,
+  },
+  denied: {
+    ...COMMON,
+    // As ACL WHOAMI, it tells of the caller alone.
+    flags: ['noscript', 'loading', 'stale'],
+    categories: ['slow'],
+    arity: -2,
+    syntax: '[<channel>]',
+    arguments: [arg.string('channel', { optional: true })],
+    summary: 'Lists the commands that the caller may not run, at all or on a channel.',
+    complexity: 'O(N) with N the number of commands.',
+    handler: denied,
+  },
+  history: {
+    ...COMMON,
+    arity: -2,
+    syntax: '[AFTER <end-ms>]',
+    arguments: [arg.integer('end-ms', { token: 'AFTER', optional: true })],
+    summary: 'Answers load, refusals and closes of the last 15 minutes.',
+    complexity: 'O(N) with N the number of clients.',
+    handler: history,
+  },
+  top: {
+    ...COMMON,
+    arity: 2,
+    summary: 'Lists the busiest channels and clients, and slow consumers.',
+    help: [
+      'Lists the busiest channels and clients, and slow consumers. The first call starts',
+      'measuring: ask again after two seconds.',
+    ],
+    complexity: 'O(N) with N the number of clients for the first call, then O(1).',
+    handler: top,
+  },
+  usage: {
+    ...COMMON,
+    arity: 2,
+    summary: 'Counts the connections of each user, role and ceiling.',
+    complexity: 'O(N) with N the number of clients.',
+    handler: usage,
+  },
+}
