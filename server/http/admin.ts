@@ -6,7 +6,7 @@ import type { KeepAlive } from '../transport/keep-alive.ts'
 import type { ServerTls } from '../transport/tls.ts'
 import type { WaitingSockets } from '../transport/waiting-sockets.ts'
 import { refusalOfMetrics } from './metrics-access.ts'
-import { createHttpServer, serveFolder } from './server.ts'
+import { createHttpServer, serveConsole } from './server.ts'
 import { openWebSocketRoute } from './websocket-route.ts'
 
 /** The administrators' listener: the console, health for orchestrators, metrics, and a WebSocket on which ACL users log in by password. */
@@ -62,8 +62,10 @@ export async function createAdminApp(
       .send(text)
   })
   const webSocketPath = core.config.text('ws-path')
-  // For the console, before it can send commands.
-  app.get('/console.json', (_request, reply) => reply.send({ webSocketPath }))
+  // For the console: the path before it can send commands, and the reasons of /readyz without an error status.
+  app.get('/console.json', (_request, reply) =>
+    reply.header('cache-control', 'no-store').send({ webSocketPath, problems: notReady(core) }),
+  )
   await openWebSocketRoute(app, {
     core,
     keepAlive,
@@ -71,7 +73,7 @@ export async function createAdminApp(
     path: webSocketPath,
     waiting,
   })
-  await serveFolder(app, 'console', '/')
+  await serveConsole(app)
   return app
 }
 

@@ -186,6 +186,30 @@ export async function serveFolder(
 }
 
 /**
+ * Serves the console at `/`, if it was built, from the files that the build has compressed. The names of assets hold a hash of
+ * their content, so browsers keep them for good, and load only the page again.
+ */
+export async function serveConsole(app: FastifyInstance): Promise<void> {
+  const root = builtFolder('console')
+  if (root === undefined) return
+  await app.register(fastifyStatic, {
+    root,
+    decorateReply: false,
+    preCompressed: true,
+    setHeaders: (reply, path) => {
+      const isHashed = /[/\\]assets[/\\][^/\\]+$/.test(path)
+      void reply.header(
+        'cache-control',
+        isHashed ? 'public, max-age=31536000, immutable' : 'no-cache',
+      )
+    },
+    // Both come from size and time of a file, which may be the same in two releases of a package.
+    etag: false,
+    lastModified: false,
+  })
+}
+
+/**
  * Returns the path of a folder of the build, seen from the sources or from `dist/`; undefined where it was not built.
  *
  * @param name `page`, `client`, `console`.
