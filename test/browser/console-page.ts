@@ -41,6 +41,11 @@ export class ConsolePage {
 
   async logIn(user = 'admin', password = 'secret'): Promise<void> {
     await this.open()
+    await this.submitLogin(user, password)
+  }
+
+  /** Logs in on the page that is open. */
+  async submitLogin(user = 'admin', password = 'secret'): Promise<void> {
     await this.page.getByLabel('User').fill(user)
     await this.page.getByLabel('Password').fill(password)
     await this.page.getByRole('button', { name: 'Log in' }).click()
@@ -82,6 +87,19 @@ export class ConsolePage {
     return async () => this.page.evaluate<string[]>('window.states')
   }
 
+  /** Switches the open editor of a role to ACL text. @returns The field of its rules. */
+  async rulesAsText(): Promise<ReturnType<Page['locator']>> {
+    await this.button('ACL text').click()
+    return this.page.getByTestId('rules')
+  }
+
+  /** Bytes that the page has loaded over HTTP, as they were sent. */
+  async loadedBytes(): Promise<number> {
+    return this.page.evaluate<number>(
+      'performance.getEntries().reduce((sum, entry) => sum + (entry.transferSize ?? 0), 0)',
+    )
+  }
+
   /** The row of a table. */
   row(key: string): ReturnType<Page['locator']> {
     return this.page.locator(`[role=row][data-key="${key}"]`)
@@ -96,17 +114,15 @@ export class ConsolePage {
     return this.page.getByTestId('log').locator('summary code').allTextContents()
   }
 
-  /** Findings of axe that are serious or critical, each with its elements. */
-  async seriousFindings(): Promise<string[]> {
+  /** All findings of axe, each with its elements. */
+  async axeFindings(): Promise<string[]> {
     if (await this.page.evaluate('globalThis.axe === undefined')) {
       await this.page.evaluate(axe.source)
     }
     const { violations } = await this.page.evaluate<axe.AxeResults>(
       `axe.run({ resultTypes: ['violations'] })`,
     )
-    return violations
-      .filter(({ impact }) => impact === 'serious' || impact === 'critical')
-      .map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html).join(' ')}`)
+    return violations.map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html).join(' ')}`)
   }
 
   /** The width that the page needs. Pixels. */

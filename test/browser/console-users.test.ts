@@ -65,20 +65,41 @@ describeInChromium('users for operators, as docs/console.md makes them', (browse
     await console.goTo('users')
     await console.waitFor('problem', 'Not permitted.')
     await console.waitFor('problem', "'acl|list'")
-    await console.goTo('tail')
-    await console.button('Listen').click()
-    await console.waitFor('tail-status', 'Refused')
-    await console.goTo('revocations')
-    await console.page.getByLabel('Subject', { exact: true }).fill('ada')
-    await console.button('Preview').click()
-    await console.waitFor('problem', "'token|revoke'")
+    const disabled = [
+      ['users', 'New', 'acl|setuser'],
+      ['tail', 'Listen', 'psubscribe'],
+      ['publish', 'Publish', 'publish'],
+      ['revocations', 'Preview', 'token|revoke'],
+      ['subject?user=default', 'Kill sessions', 'client|kill'],
+      ['configuration', 'Write to file', 'config|rewrite'],
+    ] as const
+    for (const [view, button, command] of disabled) {
+      await console.goTo(view)
+      await console.waitFor('denied', command)
+      expect(await console.button(button).isDisabled()).toBe(true)
+      await console.button(button).press('Enter')
+      await console.waitFor('notice', `User viewer may not run '${command}'`)
+    }
+    expect(server.core.aclLog.denied.command).toBe(0)
+  })
+
+  test('somebody who may not ask for their permissions learns them from refusals', async () => {
+    await bed.command('ACL', 'SETUSER', 'bare', 'on', '>word', '+ping', '+info')
+    await console.logIn('bare', 'word')
+    await console.waitFor('denied', 'respcast|history')
+    await console.waitFor('tiles', 'Connections2')
+    expect(await console.page.getByText('Nothing needs attention').count()).toBe(0)
   })
 
   test('somebody on call cuts connections, takes tokens back, and hears their channels', async () => {
     await logInAs('oncall')
     await console.goTo('connections')
     await console.page.getByRole('searchbox').fill('default')
-    await console.page.locator('[role=row][data-key]').filter({ hasText: 'default' }).click()
+    await console.page
+      .locator('[role=row][data-key]')
+      .filter({ hasText: 'default' })
+      .getByText('tcp')
+      .click()
     await console.button('Kill').click()
     await console.page.getByTestId('confirm').click()
     await terminal.closed
@@ -95,5 +116,9 @@ describeInChromium('users for operators, as docs/console.md makes them', (browse
     await console.page.getByLabel('Name', { exact: true }).fill('news:*')
     await console.button('Listen').click()
     await console.waitFor('tail-status', 'Listening to pattern news:*')
+
+    await console.goTo('channel?name=billing')
+    await console.waitFor('tail-status', 'User oncall may not SUBSCRIBE here')
+    expect(await console.button('Listen').isDisabled()).toBe(true)
   })
 })

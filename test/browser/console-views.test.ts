@@ -23,6 +23,14 @@ const LOOKS: Readonly<Record<string, Look>> = {
     prepare: (console) => console.waitFor('upstream-warning', 'no link to 10.0.0.7:6379'),
   },
   channels: { view: 'channels', prepare: (console) => console.row('news:sport').waitFor() },
+  'a channel': {
+    view: 'channel?name=news:sport',
+    prepare: (console) => console.waitFor('message', 'hello'),
+  },
+  'a subject': {
+    view: 'subject?user=jwt:ada',
+    prepare: (console) => console.waitFor('explanation', 'member'),
+  },
   connections: {
     view: 'connections',
     prepare: async (console) => {
@@ -59,7 +67,7 @@ const LOOKS: Readonly<Record<string, Look>> = {
   'a question before a change': {
     view: 'users?name=role:member',
     prepare: async (console) => {
-      await console.page.getByTestId('rules').fill('off +nosuch')
+      await (await console.rulesAsText()).fill('off +nosuch')
       await console.waitFor('problem', 'nosuch')
       await console.button('Delete').click()
       await console.waitFor('affected', '1 live connection')
@@ -244,7 +252,7 @@ describeInChromium('views of the console in Chromium', (browser) => {
     })
 
     async function expectGoodLook(): Promise<void> {
-      expect(await console.seriousFindings()).toEqual([])
+      expect(await console.axeFindings()).toEqual([])
       const width = name === 'on a phone' ? 390 : 1280
       expect(await console.neededWidth()).toBe(width)
     }

@@ -121,7 +121,11 @@ describeInChromium('the console in Chromium', (browser) => {
     test('the console cannot kill itself', async () => {
       await console.goTo('connections')
       await console.page.getByRole('searchbox').fill('admin')
-      await console.page.locator('[role=row][data-key]').filter({ hasText: 'admin' }).click()
+      await console.page
+        .locator('[role=row][data-key]')
+        .filter({ hasText: 'admin' })
+        .getByText('websocket')
+        .click()
       await console.page.getByText('This is the console itself.').waitFor()
       expect(await console.button('Kill').isDisabled()).toBe(true)
     })
@@ -135,12 +139,15 @@ describeInChromium('the console in Chromium', (browser) => {
       const bob = await bed.subscribe('bob', 'user:bob:inbox')
       await console.goTo('users')
       await console.row('role:member').getByText('role:member').click()
-      const rules = console.page.getByTestId('rules')
+      const rules = await console.rulesAsText()
       await rules.fill((await rules.inputValue()).replace('&news:*', '&news:world'))
       await console.waitFor('rule-check', 'The server takes these rules.')
       await console.page.getByTestId('save-user').click()
       await console.waitFor('affected', '2 live connections')
-      await console.page.getByLabel('Changes').getByText('&news:world').waitFor()
+      await console.page
+        .getByLabel('Changes')
+        .getByText(/^Gains .* on news:world$/)
+        .waitFor()
       expect(ada.isClosed).toBe(false)
       await console.page.getByTestId('confirm').click()
       expect(await ada.closed).toMatchObject({ code: 4403 })
@@ -150,7 +157,7 @@ describeInChromium('the console in Chromium', (browser) => {
 
     test('rules that the server would refuse are refused while they are typed', async () => {
       await console.goTo('users?name=role:member')
-      await console.page.getByTestId('rules').fill('off +nosuchcommand')
+      await (await console.rulesAsText()).fill('off +nosuchcommand')
       await console.waitFor('problem', 'nosuchcommand')
       await console.page.getByTestId('rules').fill('off &news:* +subscribe &user:{nosuch}')
       await console.waitFor('problem', '{nosuch}')
@@ -369,7 +376,7 @@ describeInChromium('the console in Chromium', (browser) => {
       put([])
       await console.goTo('overview')
       await console.waitFor('tiles', 'Published')
-      await expect.poll(() => console.page.getByTestId('upstream-warning').count()).toBe(0)
+      await console.page.getByTestId('upstream-warning').waitFor({ state: 'detached' })
       Object.assign(core, { backplane })
     })
   })
@@ -389,7 +396,7 @@ describeInChromium('the console in Chromium', (browser) => {
       await console.page.getByText('1 of 3').waitFor()
       await console.page.getByRole('grid').focus()
       await console.page.keyboard.press('Enter')
-      await console.page.getByTestId('rules').waitFor()
+      await console.page.getByRole('dialog', { name: 'role:member' }).waitFor()
     })
 
     test('a view begins at its head, in a low window too', async () => {

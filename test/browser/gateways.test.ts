@@ -73,7 +73,7 @@ describeInChromium('an operator at one gateway, and a page at another one', (bro
       await see(page, 'message', 'before')
 
       await console.goTo('users?name=role:reader')
-      const rules = console.page.getByTestId('rules')
+      const rules = await console.rulesAsText()
       const withNews = await rules.inputValue()
       expect(withNews).toContain('&news')
       await rules.fill(withNews.replace('&news', ''))

@@ -1,5 +1,7 @@
+import type { ComponentType } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { ConnectionState } from '../../client/index.ts'
+import { Brand } from '../components/brand.tsx'
 import { LogDrawer } from '../components/commands.tsx'
 import { ConfirmHost } from '../components/dialog.tsx'
 import { showSeconds } from '../model/format.ts'
@@ -9,7 +11,7 @@ import { SessionContext, useSession } from '../model/session.ts'
 import type { Session } from '../model/session.ts'
 import { LoginView } from '../views/login.tsx'
 import { HelpDialog, listenToShortcuts } from './shortcuts.tsx'
-import { VIEW_GROUPS, viewNamed, VIEWS } from './views.tsx'
+import { VIEW_GROUPS, viewNamed, VIEWS, type View } from './views.tsx'
 
 /** The console: a login, then the views. Reloading the page logs out, since nothing is kept but in memory. */
 export function App() {
@@ -33,7 +35,8 @@ function Shell({ onLogOut }: { readonly onLogOut: () => void }) {
   const [showsLog, setShowsLog] = useState(false)
   const [showsHelp, setShowsHelp] = useState(false)
   const view = viewNamed(route.value.view)
-  const View = view.component
+  // The page of another item starts over.
+  const place = view.parent ? `${view.name}?${route.value.parameters.toString()}` : view.name
 
   // Layout effects run before the page is painted: a key pressed at once is handled, and keeps the focus that it set.
   useLayoutEffect(() => {
@@ -51,12 +54,8 @@ function Shell({ onLogOut }: { readonly onLogOut: () => void }) {
       answerConfirmation(false)
     }
   }, [session])
-  useLayoutEffect(() => {
-    document.title = `${view.title} – Respcast console`
-    // Keyboard and screen reader users continue from the heading.
-    document.querySelector<HTMLElement>('main h1')?.focus({ preventScroll: true })
-    scrollTo(0, 0)
-  }, [view])
+  // A question belongs to the place where it was asked.
+  useLayoutEffect(() => answerConfirmation(false), [route.value])
 
   return (
     <div class="shell" data-log={showsLog}>
@@ -69,15 +68,51 @@ function Shell({ onLogOut }: { readonly onLogOut: () => void }) {
         onHelp={() => setShowsHelp(true)}
         onLogOut={onLogOut}
       />
-      <Navigation current={view.name} />
-      <main id="main" data-testid={`view-${view.name}`}>
-        <View />
-      </main>
+      <Navigation current={view.parent ?? view.name} />
+      <ViewHost key={place} view={view} />
       {showsLog && <LogDrawer onClose={() => setShowsLog(false)} />}
       {showsHelp && <HelpDialog onClose={() => setShowsHelp(false)} />}
       <ConfirmHost />
       <NoticeLine />
     </div>
+  )
+}
+
+/** Loads the code of a view, and shows it. */
+function ViewHost({ view }: { readonly view: View }) {
+  const [{ Loaded, hasFailed }, setState] = useState<{ Loaded?: ComponentType; hasFailed?: true }>(
+    {},
+  )
+  useLayoutEffect(() => {
+    document.title = `${view.title} – Respcast console`
+    view.load().then(
+      (component) => setState({ Loaded: component }),
+      () => setState({ hasFailed: true }),
+    )
+  }, [])
+  useLayoutEffect(() => {
+    // Keyboard and screen reader users continue from the heading.
+    document.querySelector<HTMLElement>('main h1')?.focus({ preventScroll: true })
+    scrollTo(0, 0)
+  }, [Loaded])
+  if (Loaded)
+    return (
+      <main id="main" data-testid={`view-${view.name}`}>
+        <Loaded />
+      </main>
+    )
+  return (
+    <main id="main">
+      <h1 tabindex={-1}>{view.title}</h1>
+      {hasFailed ? (
+        <p class="problem" role="alert">
+          <strong>This view could not be loaded.</strong> The server is unreachable or was upgraded.
+          Reload the page.
+        </p>
+      ) : (
+        <p class="quiet">Loading ...</p>
+      )}
+    </main>
   )
 }
 
@@ -112,7 +147,7 @@ function Navigation({ current }: { readonly current: string }) {
     const link = list.current?.querySelector('[aria-current]')
     link?.scrollIntoView({ block: 'nearest', inline: 'center' })
   }, [current])
-  const isTailing = tail.view.value.status === 'live'
+  const isTailing = tail.isOn.value
   return (
     <nav aria-label="Views" ref={list}>
       {VIEW_GROUPS.map(({ title, views }) => (
@@ -125,6 +160,9 @@ function Navigation({ current }: { readonly current: string }) {
                   href={linkTo(view.name)}
                   aria-current={view.name === current ? 'page' : undefined}
                 >
+                  <svg viewBox="0 0 16 16" aria-hidden="true">
+                    <path d={view.icon} />
+                  </svg>
                   {view.title}
                   {view.name === 'tail' && isTailing && <span class="dot" title="listening" />}
                 </a>
@@ -159,9 +197,7 @@ function StatusBar(props: {
   const state = session.state.value
   return (
     <header class="top">
-      <p class="brand">
-        Respcast <span class="quiet">console</span>
-      </p>
+      <Brand />
       <p class="status" role="status" data-status={state.status} data-testid="status">
         <span class="status-name">{STATUS_TEXTS[state.status]}</span>{' '}
         <span class="quiet">{detailOf(state) || `as ${session.user}`}</span>

@@ -32,7 +32,10 @@ export function listenToShortcuts(actions: ShortcutActions): () => void {
 
 function isBusy(target: EventTarget | null): boolean {
   if (document.querySelector('dialog[open]')) return true
-  return target instanceof HTMLElement && target.matches('input, textarea, select')
+  return (
+    target instanceof HTMLElement &&
+    target.matches('input:not([type=range], [type=checkbox]), textarea, select')
+  )
 }
 
 function focusOn(event: KeyboardEvent, selector: string): void {

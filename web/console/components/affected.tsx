@@ -3,6 +3,7 @@ import type { RuleChange } from '../model/access/acl-rules.ts'
 import type { Affected } from '../model/access/affected.ts'
 import { useIsOneOfSeveral } from './gateways.tsx'
 import { plural } from '../model/format.ts'
+import { ConnectionLink, UserLink } from './links.tsx'
 
 /** Body of a question about a user: the affected connections, the consequence, and the changes. */
 export function changeBody(
@@ -13,15 +14,18 @@ export function changeBody(
   return (
     <>
       {change && (
-        <ul class="diff" aria-label="Changes">
+        <ul class="diff" aria-label="Changes" tabindex={0}>
+          {change.added.length + change.removed.length === 0 && (
+            <li>It allows the same as before.</li>
+          )}
           {change.removed.map((rule) => (
             <li key={`-${rule}`} data-change="removed">
-              {shown(rule)}
+              <b>Loses</b> {shown(rule)}
             </li>
           ))}
           {change.added.map((rule) => (
             <li key={`+${rule}`} data-change="added">
-              {shown(rule)}
+              <b>Gains</b> {shown(rule)}
             </li>
           ))}
         </ul>
@@ -48,8 +52,8 @@ export function AffectedList({ affected }: { readonly affected: Affected | undef
       <ul class="sample">
         {affected.sample.map((row) => (
           <li key={row.id}>
-            <b>{row.user}</b> <span class="quiet">{row.origin || row.address}</span>{' '}
-            <span class="quiet small">id {row.id}</span>
+            <UserLink user={row.user} /> <span class="quiet">{row.origin || row.address}</span>{' '}
+            <ConnectionLink id={row.id} />
           </li>
         ))}
       </ul>

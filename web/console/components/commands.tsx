@@ -13,7 +13,7 @@ export function CommandList({ commands }: { readonly commands: readonly Command[
   const texts = commands.slice(0, MAX_SHOWN).map((command) => commandText(command))
   if (commands.length > MAX_SHOWN) texts.push(`... and ${commands.length - MAX_SHOWN} more`)
   return (
-    <pre class="commands" tabindex={0} aria-label="Commands" data-testid="commands">
+    <pre class="commands" tabindex={0} role="group" aria-label="Commands" data-testid="commands">
       {texts.join('\n')}
     </pre>
   )

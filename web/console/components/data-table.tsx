@@ -6,6 +6,9 @@ import type { Sorting } from '../model/table.ts'
 /** The height of every row, that of the head included. Pixels; style/table.css has the same. */
 const ROW_PIXELS = 40
 
+/** The rows in the document follow scrolling in steps, well within their margin. Pixels. */
+const STEP_PIXELS = 4 * ROW_PIXELS
+
 /** A column of a table. */
 export interface Column<Row> {
   readonly key: string
@@ -54,7 +57,8 @@ export function DataTable<Row>(props: TableProps<Row>) {
   const [sorting, setSorting] = useState(props.initialSorting)
   const [top, setTop] = useState(0)
   const [height, setHeight] = useState(600)
-  const [active, setActive] = useState(-1)
+  const [wanted, setActive] = useState(-1)
+  const active = Math.min(wanted, props.rows.length - 1)
 
   const rows = useMemo(
     () => sortRows(props.rows, columns.find(({ key }) => key === sorting?.key)?.value, sorting),
@@ -90,7 +94,7 @@ export function DataTable<Row>(props: TableProps<Row>) {
     event.preventDefault()
   }
   const tracks = (all: readonly Column<Row>[]): string =>
-    [...(selection ? ['2.2rem'] : []), ...all.map(({ width }) => width)].join(' ')
+    [...(selection ? ['1rem'] : []), ...all.map(({ width }) => width)].join(' ')
   const style = {
     '--columns': tracks(columns),
     '--narrow-columns': tracks(columns.filter(({ narrow }) => narrow)),
@@ -106,11 +110,13 @@ export function DataTable<Row>(props: TableProps<Row>) {
       aria-label={props.label}
       aria-rowcount={rows.length + 1}
       aria-multiselectable={selection !== undefined}
-      aria-activedescendant={rows[active] ? `${id}-${active}` : undefined}
+      aria-activedescendant={active >= from && active < to ? `${id}-${active}` : undefined}
       onKeyDown={pressed}
-      onScroll={(event) => setTop(event.currentTarget.scrollTop)}
+      onScroll={(event) =>
+        setTop(Math.floor(event.currentTarget.scrollTop / STEP_PIXELS) * STEP_PIXELS)
+      }
       onFocus={(event) => {
-        if (event.target === event.currentTarget && active < 0 && rows.length > 0) setActive(0)
+        if (event.target === event.currentTarget && wanted < 0) setActive(0)
       }}
     >
       <HeadRow {...props} rows={rows} sorting={sorting} onSort={setSorting} />
@@ -210,8 +216,26 @@ function BodyRow<Row>(
   const { row, selection } = props
   const key = props.rowKey(row)
   const isChosen = selection?.keys.has(key) ?? false
+  const cells = useMemo(
+    () =>
+      props.columns.map((column) => (
+        <div key={column.key} role="gridcell" class={cellClass(column)}>
+          {column.cell ? column.cell(row) : <Value value={column.value?.(row)} />}
+        </div>
+      )),
+    [row, props.columns],
+  )
+  const element = useRef<HTMLDivElement>(null)
+  // Tab reaches the controls of the active row alone, and then leaves the table.
+  useLayoutEffect(() => {
+    for (const control of element.current?.querySelectorAll<HTMLElement>('a, button, input') ??
+      []) {
+      control.tabIndex = props.isActive ? 0 : -1
+    }
+  }, [row, props.isActive])
   return (
     <div
+      ref={element}
       id={props.id}
       class="table-row"
       role="row"
@@ -237,11 +261,7 @@ function BodyRow<Row>(
           />
         </div>
       )}
-      {props.columns.map((column) => (
-        <div key={column.key} role="gridcell" class={cellClass(column)}>
-          {column.cell ? column.cell(row) : <Value value={column.value?.(row)} />}
-        </div>
-      ))}
+      {cells}
     </div>
   )
 }
@@ -254,20 +274,6 @@ function toggle(selection: Selection, key: string): void {
   const keys = new Set(selection.keys)
   if (!keys.delete(key)) keys.add(key)
   selection.onChange(keys)
-}
-
-/** A button in a row of a table. */
-export function RowButton(props: {
-  /** Accessible name, which tells the rows apart. */
-  readonly label: string
-  readonly text: string
-  readonly onClick: () => void
-}) {
-  return (
-    <button type="button" class="small" aria-label={props.label} onClick={() => props.onClick()}>
-      {props.text}
-    </button>
-  )
 }
 
 /** A text may be cut to the width of the column: the tooltip has all of it. */

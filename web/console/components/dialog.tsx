@@ -3,7 +3,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks'
 import { answerConfirmation, confirmation } from '../model/messages.ts'
 import { CommandList } from './commands.tsx'
 
-/** Modal dialog, open while it is rendered. The browser traps the focus, and Escape closes it. */
+/** Modal dialog, open while it is rendered. The browser traps the focus, Escape closes it, and the focus returns to where it was. */
 export function Dialog(props: {
   readonly title: string
   readonly wide?: boolean
@@ -13,10 +13,17 @@ export function Dialog(props: {
   const element = useRef<HTMLDialogElement>(null)
   useLayoutEffect(() => {
     const dialog = element.current
-    if (!dialog) return
+    if (!dialog) return undefined
+    const opener = document.activeElement
     dialog.showModal()
     // The focus may be on a button at the end, but reading starts at the top.
     dialog.scrollTop = 0
+    return () => {
+      dialog.close()
+      const isBack = opener instanceof HTMLElement && opener.isConnected && opener !== document.body
+      const target = isBack ? opener : document.querySelector<HTMLElement>('main h1')
+      target?.focus({ preventScroll: true })
+    }
   }, [])
   return (
     <dialog
@@ -33,12 +40,12 @@ export function Dialog(props: {
       }}
     >
       <div class="dialog-body">
-        <header class="dialog-header">
+        <div class="dialog-header">
           <h2>{props.title}</h2>
           <button type="button" class="plain" aria-label="Close" onClick={() => props.onClose()}>
             ✕
           </button>
-        </header>
+        </div>
         {props.children}
       </div>
     </dialog>
@@ -46,7 +53,7 @@ export function Dialog(props: {
 }
 
 /** Names and values in two columns. */
-export type FactList = readonly (readonly [name: string, value: string])[]
+export type FactList = readonly (readonly [name: string, value: ComponentChildren])[]
 
 /** A list of names and values. Facts with an empty value are left out, unless a text stands for the empty value. */
 export function Facts(props: {
@@ -94,19 +101,19 @@ export function ConfirmHost() {
       {question.body}
       <p class="quiet">This will be sent:</p>
       <CommandList commands={question.commands} />
-      <footer class="dialog-footer">
+      <div class="dialog-footer">
         <button type="button" autofocus onClick={() => answerConfirmation(false)}>
           Cancel
         </button>
         <button
           type="button"
-          class={question.isDanger ? 'danger' : 'primary'}
+          class={question.isDanger ? 'danger solid' : 'primary'}
           data-testid="confirm"
           onClick={() => answerConfirmation(true)}
         >
           {question.action}
         </button>
-      </footer>
+      </div>
     </Dialog>
   )
 }

@@ -1,6 +1,7 @@
 import type { ComponentChildren } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import type { Resource } from '../model/resource.ts'
+import { matchesFilter } from '../model/table.ts'
 import { DataTable } from './data-table.tsx'
 import type { TableProps } from './data-table.tsx'
 import { Problem } from './problem.tsx'
@@ -11,6 +12,8 @@ interface FilteredTableProps<Row> extends Omit<TableProps<Row>, 'rows'> {
   readonly filterLabel: string
   /** The texts of a row that the filter searches. Must be a stable or pure function. */
   readonly textsOf: (row: Row) => readonly string[]
+  /** A further condition on rows. Must be a stable function. */
+  readonly where?: (row: Row) => boolean
   /** Another key makes another table: sorting and position start over, the filter stays. */
   readonly tableKey?: string
   /** Before the filter. */
@@ -23,16 +26,17 @@ interface FilteredTableProps<Row> extends Omit<TableProps<Row>, 'rows'> {
 
 /** A table of a loaded list, with a filter. */
 export function FilteredTable<Row>(props: FilteredTableProps<Row>) {
-  const { resource, filterLabel, textsOf, tableKey, choice, actions, note, ...table } = props
+  const { resource, filterLabel, textsOf, where, tableKey, choice, actions, note, ...table } = props
   const { value, error, loading } = resource
   const [filter, setFilter] = useState('')
   const rows = useMemo(
-    () => (value ?? []).filter((row) => matchesFilter(filter, textsOf(row))),
-    [value, filter],
+    () =>
+      (value ?? []).filter((row) => (where?.(row) ?? true) && matchesFilter(filter, textsOf(row))),
+    [value, filter, where],
   )
   // A list that could not be loaded is not known to be empty.
-  const isEmpty = filter === '' && value !== undefined
-  const empty = isEmpty ? table.empty : 'Nothing matches.'
+  const noRows = value ? 'Nothing matches.' : 'Not loaded.'
+  const empty = value?.length === 0 ? table.empty : noRows
   return (
     <>
       <div class="toolbar">
@@ -80,11 +84,4 @@ function FilterBox(props: {
       </span>
     </div>
   )
-}
-
-/** Reports whether the texts contain each word of a filter, ignoring case. */
-export function matchesFilter(filter: string, texts: readonly string[]): boolean {
-  const words = filter.toLowerCase().split(/\s+/)
-  const text = texts.join('\n').toLowerCase()
-  return words.every((word) => text.includes(word))
 }

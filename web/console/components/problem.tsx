@@ -1,6 +1,7 @@
 import { messageOf } from '../model/messages.ts'
 import { RespcastError } from '../../client/index.ts'
 import { ShapeError } from '../model/reply.ts'
+import { DeniedError } from '../model/access/permissions.ts'
 
 /** Message about an error, with a hint. Shows nothing without an error. */
 export function Problem({ error }: { readonly error: unknown }) {
@@ -19,6 +20,7 @@ function explain(error: unknown): readonly [title: string, hint: string] {
   if (error instanceof ShapeError) {
     return ['Unexpected reply.', 'The console and the server may be of different versions.']
   }
+  if (error instanceof DeniedError) return ['Not permitted.', '']
   if (!(error instanceof RespcastError)) return ['That did not work.', '']
   if (error.code === 'ERR_NOT_ONLINE' || error.code === 'ERR_LOST') {
     return ['No connection.', 'The console connects again by itself.']

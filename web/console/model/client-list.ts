@@ -1,4 +1,9 @@
-/** One client of CLIENT LIST. Texts are for display; missing fields are empty. */
+import { utf8Text } from '../../../shared/bytes.ts'
+import type { RespValue } from '../../../shared/resp/types.ts'
+import { parseHex } from './format.ts'
+import { tableOf, textOf } from './reply.ts'
+
+/** One client of RESPCAST CLIENTS or CLIENT LIST. Texts are for display; missing fields are empty. */
 export interface ConnectionRow {
   readonly id: string
   readonly address: string
@@ -8,34 +13,31 @@ export interface ConnectionRow {
   readonly idleSeconds: number
   /** Bytes of the output queue. */
   readonly queuedBytes: number
-  readonly memoryBytes: number
   readonly subscriptions: number
   readonly command: string
-  readonly protocol: string
   /** Origin of the page that opened a WebSocket. */
   readonly origin: string
   /** `websocket`, `tcp`, `unix`; empty if the server does not say. */
   readonly transport: string
-  readonly tokenSubject: string
+  /** Roles that its token names. */
+  readonly roles: readonly string[]
   /** Milliseconds since 1970; undefined where no token logged in. */
   readonly tokenEndsAtMs: number | undefined
-  /** The line itself. */
-  readonly line: string
 }
 
-/** Reads the reply of CLIENT LIST. */
-export function parseClientList(text: string): readonly ConnectionRow[] {
-  return text
-    .split('\n')
-    .filter((line) => line !== '')
-    .map((line) => parseClient(line))
+/** Reads the reply of RESPCAST CLIENTS. */
+export function readClients(reply: RespValue): readonly ConnectionRow[] {
+  return tableOf(reply).map((cell) => rowOf((name) => textOf(cell(name))))
 }
 
 /** Reads one line of CLIENT LIST. */
 export function parseClient(line: string): ConnectionRow {
   const fields = clientFields(line)
-  const text = (name: string): string => fields.get(name) ?? ''
-  const number = (name: string): number => Number(fields.get(name) ?? 0)
+  return rowOf((name) => fields.get(name) ?? '')
+}
+
+function rowOf(text: (name: string) => string): ConnectionRow {
+  const number = (name: string): number => Number(text(name))
   const tokenEnd = number('jwt-exp')
   return {
     id: text('id'),
@@ -45,15 +47,14 @@ export function parseClient(line: string): ConnectionRow {
     ageSeconds: number('age'),
     idleSeconds: number('idle'),
     queuedBytes: number('omem') + number('obl'),
-    memoryBytes: number('tot-mem'),
-    subscriptions: number('sub') + number('psub') + number('ssub'),
+    subscriptions: number('subs') + number('sub') + number('psub') + number('ssub'),
     command: text('cmd'),
-    protocol: `RESP${text('resp')}`,
     origin: text('origin'),
     transport: text('transport'),
-    tokenSubject: text('jwt-sub'),
+    roles: text('jwt-roles')
+      .split(' ')
+      .filter((role) => role !== ''),
     tokenEndsAtMs: tokenEnd > 0 ? tokenEnd * 1000 : undefined,
-    line,
   }
 }
 
@@ -69,7 +70,7 @@ export function clientFields(line: string): ReadonlyMap<string, string> {
 
 function unescapeField(value: string): string {
   if (!value.includes('\\')) return value
-  return value.replaceAll(/\\x([0-9a-f]{2})/g, (_escape, digits: string) => {
-    return String.fromCharCode(Number.parseInt(digits, 16))
-  })
+  return value.replaceAll(/(?:\\x[0-9a-f]{2})+/g, (escapes) =>
+    utf8Text(parseHex(escapes.replaceAll('\\x', '')) ?? new Uint8Array()),
+  )
 }

@@ -11,7 +11,7 @@ interface Directive {
 }
 
 /** A row of the manual's tables. A bar within a cell is escaped. */
-const ROW = /^\| `([^`]+)` \| (.*?) \| (.*?) \| (.*?) \| (.*) \|$/
+const ROW = /^\| `([^`]+)`[^|]* \| (.*?) \| (.*?) \| (.*?) \| (.*) \|$/
 
 /** The manual of directives at the time of the build, which is that of the server. */
 export const DIRECTIVES: ReadonlyMap<string, Directive> = new Map(

@@ -6,7 +6,7 @@ import { strictText } from './reply.ts'
 export function showBytes(bytes: number): string {
   let value = bytes
   for (const unit of ['B', 'KiB', 'MiB']) {
-    if (value < 1024) return `${unit === 'B' ? value : value.toFixed(1)} ${unit}`
+    if (value < 1024) return `${unit === 'B' ? Math.round(value) : value.toFixed(1)} ${unit}`
     value /= 1024
   }
   return `${value.toFixed(1)} GiB`
@@ -71,14 +71,45 @@ function twoDigits(value: number): string {
 /** Display format of payloads. `auto`: as text if they are UTF-8 without control characters, else as hex. */
 export type PayloadFormat = 'auto' | 'text' | 'hex' | 'json'
 
-/** What texts contain beside letters: tab, line ends, and the joiner of emoji. */
-const KEPT: ReadonlySet<string> = new Set(['\t', '\r', '\n', '\u200d'])
+/** Control characters that texts contain: tab and line ends. */
+const KEPT: ReadonlySet<string> = new Set(['\t', '\r', '\n'])
+
+/** The joiner within an emoji, where it shows. */
+const EMOJI_JOINER =
+  /(?<=\p{Extended_Pictographic}(?:\p{Emoji_Modifier}|\ufe0f)?)\u200d(?=\p{Extended_Pictographic})/u
 
 /** A text of strangers: characters that do not show, or that reorder what does, as `\u{202e}`. */
 export function showText(text: string): string {
-  return escapeInvisible(text, (char) =>
-    KEPT.has(char) ? char : `\\u{${(char.codePointAt(0) ?? 0).toString(16)}}`,
-  )
+  if (!/[^ -~]/.test(text)) return text
+  const escape = (char: string): string =>
+    KEPT.has(char) ? char : `\\u{${(char.codePointAt(0) ?? 0).toString(16)}}`
+  return text
+    .split(EMOJI_JOINER)
+    .map((part) => escapeInvisible(part, escape))
+    .join('\u200d')
+}
+
+/** Indentation grows no further, so that deep nesting cannot blow a message up. */
+const DEEPEST_INDENT = 20
+
+/** Indents JSON, and keeps numbers as they were written: parsing would round 64-bit ids. @throws {SyntaxError} It is no JSON. */
+function indentJson(text: string): string {
+  JSON.parse(text)
+  let depth = 0
+  const line = (): string => `\n${'  '.repeat(Math.min(depth, DEEPEST_INDENT))}`
+  return text.replaceAll(/"(?:[^"\\]|\\.)*"|\{\}|\[\]|[{}[\],:]|\s+/g, (token) => {
+    if (token === '{' || token === '[') {
+      depth++
+      return token + line()
+    }
+    if (token === '}' || token === ']') {
+      depth--
+      return line() + token
+    }
+    if (token === ',') return token + line()
+    if (token === ':') return ': '
+    return token.startsWith('"') ? JSON.stringify(JSON.parse(token)) : token.trim()
+  })
 }
 
 /** Formats a payload, its texts as {@link showText} does. JSON that cannot be parsed is shown as with `auto`. */
@@ -87,7 +118,7 @@ export function showPayload(payload: Uint8Array, format: PayloadFormat): string 
   if (format === 'text') return showText(utf8Text(payload))
   if (format === 'json') {
     try {
-      return showText(JSON.stringify(JSON.parse(utf8Text(payload)), undefined, 2))
+      return showText(indentJson(utf8Text(payload)))
     } catch {
       return showPayload(payload, 'auto')
     }
@@ -98,7 +129,7 @@ export function showPayload(payload: Uint8Array, format: PayloadFormat): string 
 }
 
 /** Bytes as pairs of hex digits. */
-function hexText(bytes: Uint8Array): string {
+export function hexText(bytes: Uint8Array): string {
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join(' ')
 }
 

@@ -25,13 +25,18 @@ export async function announceOutcome(work: () => Promise<string>): Promise<void
   try {
     announce(await work())
   } catch (error) {
-    show({ text: messageOf(error), failed: true })
+    announceFailure(messageOf(error))
   }
 }
 
 /** Announces that something was done. */
 export function announce(text: string): void {
   show({ text, failed: false })
+}
+
+/** Announces that something was not done, and why. */
+export function announceFailure(text: string): void {
+  show({ text, failed: true })
 }
 
 /** Removes the notice. */

@@ -78,6 +78,18 @@ export function fieldsOf(value: RespValue): (name: string) => string {
   return (name) => textOf(fields.get(name))
 }
 
+/** A map of texts to numbers. */
+export function countsOf(value: RespValue | undefined): ReadonlyMap<string, number> {
+  return new Map(pairsOf(value).map(([key, count]) => [textOf(key), numberOf(count) ?? 0]))
+}
+
+/** Reads a reply of `fields` and `rows`: for each row a function that gives a cell by name. */
+export function tableOf(value: RespValue): ((name: string) => RespValue | undefined)[] {
+  const table = recordOf(value)
+  const places = new Map(listOf(table.get('fields')).map((name, at) => [textOf(name), at]))
+  return listOf(table.get('rows')).map((row) => (name) => listOf(row)[places.get(name) ?? -1])
+}
+
 /** A name for display: as text if it is UTF-8 and all of it shows, else with `\xNN` for what is not printable ASCII. */
 export function labelOf(name: Uint8Array): string {
   const text = strictText(name)

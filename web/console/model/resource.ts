@@ -1,6 +1,9 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type { CommandSource } from './command-log.ts'
 
+/** A reload waits at least this many times as long as the last load took, so that lists do not fill a slow link. */
+const REST_FACTOR = 3
+
 /** A value that is loaded from the server, and can be reloaded. */
 export interface Resource<Value> {
   /** The value loaded last; undefined before that. */
@@ -34,8 +37,9 @@ export function useResource<Value>(
     let current = true
     let timer: ReturnType<typeof setTimeout> | undefined
     const run = async (source: CommandSource): Promise<void> => {
-      if (source === 'refresh' && document.visibilityState === 'hidden') return again()
+      if (source === 'refresh' && document.visibilityState === 'hidden') return again(0)
       if (source === 'user') setLoading(true)
+      const startedMs = performance.now()
       try {
         const loaded = await latest.current(source)
         if (!current) return
@@ -46,10 +50,11 @@ export function useResource<Value>(
         setError(failure)
       }
       setLoading(false)
-      again()
+      again(performance.now() - startedMs)
     }
-    const again = (): void => {
-      if (current && everyMs !== undefined) timer = setTimeout(() => void run('refresh'), everyMs)
+    const again = (tookMs: number): void => {
+      if (!current || everyMs === undefined) return
+      timer = setTimeout(() => void run('refresh'), Math.max(everyMs, REST_FACTOR * tookMs))
     }
     void run('user')
     return () => {

@@ -24,16 +24,16 @@ export function linkTo(view: string, parameters: Readonly<Record<string, string>
   return query === '' ? `#/${view}` : `#/${view}?${query}`
 }
 
-/** Leaves a view, unless that has already happened: {@link route} follows the address with a delay. */
-export function leave(
-  view: string,
-  parameters: Readonly<Record<string, string>>,
-  to: string,
-): void {
-  if (location.hash === linkTo(view, parameters)) go(to)
-}
-
 /** Goes to a view. */
 export function go(view: string, parameters: Readonly<Record<string, string>> = {}): void {
   location.hash = linkTo(view, parameters)
+}
+
+/** Sets a parameter of the current view and keeps the others; an empty value removes it. */
+export function setParameter(name: string, value: string): void {
+  // `route` follows the address with a delay.
+  hash.value = location.hash
+  const { view, parameters } = route.value
+  const { [name]: _replaced, ...others } = Object.fromEntries(parameters)
+  go(view, value === '' ? others : { ...others, [name]: value })
 }

@@ -3,8 +3,9 @@ import type { ReadonlySignal } from '@preact/signals'
 import { createContext } from 'preact'
 import { useContext } from 'preact/hooks'
 import type { RespValue } from '../../../shared/resp/types.ts'
-import { connect } from '../../client/index.ts'
+import { connect, RespcastError } from '../../client/index.ts'
 import type { ConnectionState, RespcastClient } from '../../client/index.ts'
+import { aclName, DeniedError, Permissions, readDenied } from './access/permissions.ts'
 import { CommandLog } from './command-log.ts'
 import type { CommandSource } from './command-log.ts'
 import { commandText } from './commands.ts'
@@ -13,11 +14,15 @@ import { GatewayWatch, readGateways } from './monitor/gateways.ts'
 import type { WatchedGateway } from './monitor/gateways.ts'
 import { messageOf } from './messages.ts'
 import { replyText } from './reply.ts'
+import { History } from './monitor/history.ts'
 import { Sampler } from './monitor/sampler.ts'
 import { Tail } from './tail.ts'
 
 /** Time limit of a reply: the server drops replies over `ws-max-message-out`. Milliseconds. */
 const REPLY_TIMEOUT_MS = 20_000
+
+/** Interval at which the user's permissions are loaded again. Milliseconds. */
+const PERMISSIONS_MS = 15_000
 
 /** A failed login; `message` is for display. */
 class LoginError extends Error {
@@ -34,11 +39,17 @@ export class Session {
   readonly log = new CommandLog()
   readonly sampler: Sampler
   readonly tail: Tail
+  readonly history = new History()
+  readonly permissions: Permissions
+  /** Contents of forms, see `useDraft`. */
+  readonly drafts = new Map<string, unknown>()
+  readonly #permissionsTimer = setInterval(() => void this.loadPermissions(), PERMISSIONS_MS)
   readonly #gateways = new GatewayWatch()
   readonly #state = signal<ConnectionState>({ status: 'connecting' })
 
   constructor(url: string, user: string, password: string) {
     this.user = user
+    this.permissions = new Permissions(user)
     this.client = connect(url, {
       login: { user, password },
       reconnect: { maxMs: 5_000 },
@@ -48,6 +59,7 @@ export class Session {
     this.#noteLogin()
     this.client.on('state', (state) => {
       if (state.status === 'connecting') this.#noteLogin()
+      if (state.status !== 'online') this.history.clear()
       this.#state.value = state
     })
     // Without a listener they would be uncaught errors. Each caller gets its own anyway.
@@ -62,11 +74,17 @@ export class Session {
    * Sends a command.
    *
    * @throws {RespcastError} `ReplyError` for an error reply, `ConnectionError` where there is no connection or no answer.
+   * @throws {DeniedError} The user may not run it. It is not sent, so that the console does not fill the log of refusals.
    */
-  send(command: Command, source: CommandSource = 'user'): Promise<RespValue> {
-    const end = this.log.begin(commandText(command), source)
-    const [name, ...args] = command
-    return this.#settle(this.client.call(name, ...args), end)
+  async send(command: Command, source: CommandSource = 'user'): Promise<RespValue> {
+    const reply = this.#call(command)
+    return this.#settle(reply, this.log.begin(commandText(command), source))
+  }
+
+  /** Asks which commands the user may not run. If that fails, refusals tell the same one by one. */
+  async loadPermissions(): Promise<void> {
+    const reply = await this.send(['RESPCAST', 'DENIED'], 'refresh').catch(() => undefined)
+    if (reply) this.permissions.replace(readDenied(reply))
   }
 
   /**
@@ -81,8 +99,8 @@ export class Session {
     const [first] = commands
     if (!first) return []
     if (commands.length === 1) return [await this.send(first, source)]
+    const replies = Promise.all(commands.map((command) => this.#call(command)))
     const end = this.log.begin(`${commandText(first)} ... (${commands.length} commands)`, source)
-    const replies = Promise.all(commands.map(([name, ...args]) => this.client.call(name, ...args)))
     return this.#settle(replies, end)
   }
 
@@ -98,8 +116,21 @@ export class Session {
 
   /** Logs out. The session cannot be used again. */
   end(): void {
+    clearInterval(this.#permissionsTimer)
     this.sampler.stop()
+    this.tail.stop()
     this.client.close()
+  }
+
+  #call(command: Command): Promise<RespValue> {
+    const name = aclName(command)
+    const reason = this.permissions.whyNot(name)
+    if (reason !== undefined) throw new DeniedError(reason)
+    return this.client.call(...command).catch((error: unknown) => {
+      if (error instanceof RespcastError && error.prefix === 'NOPERM')
+        this.permissions.noteRefusal(name)
+      throw error
+    })
   }
 
   async #settle<Reply extends RespValue | readonly RespValue[]>(
@@ -148,7 +179,10 @@ export async function logIn(url: string, user: string, password: string): Promis
       else if ('cause' in state) resolve(refusalText(state.cause.name, state.cause.text))
     })
   })
-  if (failure === undefined) return session
+  if (failure === undefined) {
+    await session.loadPermissions()
+    return session
+  }
   session.end()
   throw new LoginError(failure)
 }
@@ -178,20 +212,23 @@ const USUAL_PATH = '/ws'
 
 /** Address of the WebSocket beside the page, also behind a proxy. The server tells the path (`ws-path`). */
 export async function webSocketUrl(): Promise<string> {
-  const url = new URL(`.${await webSocketPath()}`, location.href)
+  // If the WebSocket does not open either, the login reports it.
+  const facts = await loadServerFacts().catch(() => undefined)
+  const url = new URL(`.${facts?.webSocketPath ?? USUAL_PATH}`, location.href)
   url.protocol = url.protocol === 'https:' ? 'wss:' : 'ws:'
   return url.href
 }
 
-async function webSocketPath(): Promise<string> {
-  try {
-    const response = await fetch('./console.json')
-    const settings: unknown = await response.json()
-    if (typeof settings === 'object' && settings !== null && 'webSocketPath' in settings) {
-      return String(settings.webSocketPath)
-    }
-  } catch {
-    // If the WebSocket does not open either, the login reports it.
-  }
-  return USUAL_PATH
+/** Facts that the server gives the page over HTTP. */
+interface ServerFacts {
+  readonly webSocketPath: string
+  /** Reasons why it is not ready, as of `/readyz`. */
+  readonly problems: readonly string[]
+}
+
+/** Loads `console.json`. @throws {Error} If there is no readable answer. */
+export async function loadServerFacts(): Promise<ServerFacts> {
+  const response = await fetch('./console.json')
+  if (!response.ok) throw new Error(`console.json: status ${response.status}`)
+  return (await response.json()) as ServerFacts
 }

@@ -62,3 +62,10 @@ export function nextRow(
   if (step === undefined || count === 0) return undefined
   return Math.min(Math.max(active + step, 0), count - 1)
 }
+
+/** Reports whether the texts contain each word of a filter, ignoring case. */
+export function matchesFilter(filter: string, texts: readonly string[]): boolean {
+  const words = filter.toLowerCase().split(/\s+/)
+  const text = texts.join('\n').toLowerCase()
+  return words.every((word) => text.includes(word))
+}

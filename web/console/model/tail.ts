@@ -1,9 +1,10 @@
 import { messageOf } from './messages.ts'
-import { signal } from '@preact/signals'
+import { computed, signal } from '@preact/signals'
 import type { Message, RespcastClient, Subscription, SubscriptionKind } from '../../client/index.ts'
 import type { CommandLog } from './command-log.ts'
 import { commandText } from './commands.ts'
-import { labelOf } from './reply.ts'
+import { hexText } from './format.ts'
+import { labelOf, strictText } from './reply.ts'
 
 /** Number of messages that are kept. */
 export const MAX_MESSAGES = 200
@@ -14,6 +15,9 @@ const MAX_KEPT_BYTES = 4_096
 /** Interval at which new messages are shown. A busy channel has more than a page can draw. Milliseconds. */
 const FLUSH_MS = 200
 
+/** Interval over which the rate is measured. Milliseconds. */
+const RATE_MS = 1_000
+
 /** The commands that subscribe and unsubscribe. */
 export const SUBSCRIBE_COMMANDS: Readonly<Record<SubscriptionKind, string>> = {
   channel: 'SUBSCRIBE',
@@ -22,13 +26,13 @@ export const SUBSCRIBE_COMMANDS: Readonly<Record<SubscriptionKind, string>> = {
 }
 
 /** A message kept by the tail. */
-interface TailMessage {
+export interface TailMessage {
   /** Counts up within a tail. */
   readonly id: number
   /** Milliseconds since 1970. */
   readonly atMs: number
-  /** For people. */
-  readonly channel: string
+  readonly channel: Uint8Array
+  readonly kind: 'channel' | 'shard'
   /** The start of it. */
   readonly payload: Uint8Array
   /** The length of the whole payload. */
@@ -54,6 +58,8 @@ interface TailView {
   readonly received: number
   /** Messages that came while it was paused. */
   readonly held: number
+  /** Messages per second; undefined until it is measured. */
+  readonly perSecond: number | undefined
 }
 
 const IDLE: TailView = {
@@ -63,11 +69,14 @@ const IDLE: TailView = {
   messages: [],
   received: 0,
   held: 0,
+  perSecond: undefined,
 }
 
 /** Listens to one channel, pattern or shard channel, and keeps its newest messages, also while other views are shown. */
 export class Tail {
   readonly view = signal<TailView>(IDLE)
+  /** It listens, or is about to. */
+  readonly isOn = computed(() => ['live', 'pending'].includes(this.view.value.status))
   readonly paused = signal(false)
   readonly #client: RespcastClient
   readonly #log: CommandLog
@@ -75,6 +84,8 @@ export class Tail {
   #messages: TailMessage[] = []
   #received = 0
   #heldFrom = 0
+  #sinceRate = 0
+  #rateTimer: ReturnType<typeof setInterval> | undefined
   #timer: ReturnType<typeof setTimeout> | undefined
 
   constructor(client: RespcastClient, log: CommandLog) {
@@ -91,6 +102,7 @@ export class Tail {
     this.view.value = { ...IDLE, target, status: 'pending' }
     const subscription = this.#subscribe(kind, name)
     this.#subscription = subscription
+    this.#measureRate()
     const end = this.#log.begin(commandText([SUBSCRIBE_COMMANDS[kind], name]), 'user')
     subscription.ready.then(
       () => end('ok', 'subscribed'),
@@ -115,15 +127,15 @@ export class Tail {
     const end = this.#log.begin(commandText([unsubscribeCommand(target.kind), target.name]), 'user')
     void this.#subscription.unsubscribe().then(() => end('ok', 'unsubscribed'))
     this.#subscription = undefined
+    clearInterval(this.#rateTimer)
     this.#flush()
     this.view.value = { ...this.view.value, status: 'idle', target: undefined }
   }
 
   /** Pausing keeps what is shown; what comes meanwhile is kept as well, and shown afterwards. */
   pause(paused: boolean): void {
-    this.#flush()
     this.paused.value = paused
-    this.#heldFrom = this.#received
+    this.#heldFrom = this.view.value.received
     this.#flush()
   }
 
@@ -134,19 +146,36 @@ export class Tail {
     this.view.value = { ...this.view.value, messages: [], received: 0, held: 0 }
   }
 
+  #measureRate(): void {
+    let fromMs = performance.now()
+    this.#sinceRate = 0
+    this.#rateTimer = setInterval(() => {
+      const nowMs = performance.now()
+      this.view.value = {
+        ...this.view.value,
+        perSecond: Math.round((this.#sinceRate * 1000) / (nowMs - fromMs)),
+      }
+      this.#sinceRate = 0
+      fromMs = nowMs
+    }, RATE_MS)
+  }
+
   #subscribe(kind: SubscriptionKind, name: Uint8Array): Subscription {
-    const handler = (message: Message): void => this.#take(message)
+    const handler = (message: Message): void =>
+      this.#take(message, kind === 'shard' ? kind : 'channel')
     if (kind === 'pattern') return this.#client.psubscribe(name, handler)
     if (kind === 'shard') return this.#client.ssubscribe(name, handler)
     return this.#client.subscribe(name, handler)
   }
 
-  #take(message: Message): void {
+  #take(message: Message, kind: TailMessage['kind']): void {
+    this.#sinceRate++
     this.#received++
     this.#messages.push({
       id: this.#received,
       atMs: Date.now(),
-      channel: labelOf(message.channelBytes),
+      channel: message.channelBytes.slice(),
+      kind,
       // A copy: the rest of a long payload need not be kept.
       payload: message.payload.slice(0, MAX_KEPT_BYTES),
       bytes: message.payload.length,
@@ -169,4 +198,20 @@ export class Tail {
 
 function unsubscribeCommand(kind: SubscriptionKind): string {
   return SUBSCRIBE_COMMANDS[kind].replace('SUBSCRIBE', 'UNSUBSCRIBE')
+}
+
+/** A message as a line of JSON. Bytes that are not UTF-8 stand in `channelHex` or `payloadHex`. */
+export function exportedLine({ atMs, channel, payload, bytes }: TailMessage): string {
+  const field = (name: string, value: Uint8Array): Record<string, string> => {
+    const text = strictText(value)
+    return text === undefined ? { [`${name}Hex`]: hexText(value) } : { [name]: text }
+  }
+  const line = {
+    at: new Date(atMs).toISOString(),
+    ...field('channel', channel),
+    ...field('payload', payload),
+    bytes,
+    truncated: bytes > payload.length,
+  }
+  return `${JSON.stringify(line)}\n`
 }

@@ -1,3 +1,4 @@
+import type { ComponentChildren } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import type { RespValue } from '../../../shared/resp/types.ts'
 import type { Column } from '../components/data-table.tsx'
@@ -6,10 +7,12 @@ import { Choice } from '../components/fields.tsx'
 import { FilteredTable } from '../components/filtered-table.tsx'
 import { RefreshButton, ViewHeader } from '../components/view-header.tsx'
 import { showDate } from '../model/format.ts'
-import { fieldsOf, listOf } from '../model/reply.ts'
+import { bytesOf, fieldsOf, listOf, recordOf } from '../model/reply.ts'
 import { useResource } from '../model/resource.ts'
 import { useSession } from '../model/session.ts'
 import type { FactList } from '../components/dialog.tsx'
+import { ChannelLink, RevocationTarget, UserLink } from '../components/links.tsx'
+import { route, setParameter } from '../model/route.ts'
 
 /** The server keeps a thousand entries in memory. */
 const AUDIT = ['RESPCAST', 'AUDIT', 'COUNT', '1000'] as const
@@ -25,7 +28,7 @@ const FEEDS = [
 /** Revocations by operators, and refusals of the server, newest first. */
 export function AuditView() {
   const session = useSession()
-  const [feed, setFeed] = useState<'audit' | 'refusals'>('audit')
+  const feed = route.value.parameters.get('feed') === 'refusals' ? 'refusals' : 'audit'
   const [opened, setOpened] = useState<AuditRow>()
   const isAudit = feed === 'audit'
   const resource = useResource(
@@ -45,8 +48,15 @@ export function AuditView() {
       <FilteredTable
         resource={resource}
         filterLabel="Filter"
-        textsOf={(row) => [row.action, row.by, row.what, row.reason]}
-        choice={<Choice label="Feed" value={feed} options={FEEDS} onChange={setFeed} />}
+        textsOf={(row) => [row.action, row.by, row.address, row.what, row.reason]}
+        choice={
+          <Choice
+            label="Feed"
+            value={feed}
+            options={FEEDS}
+            onChange={(chosen) => setParameter('feed', chosen)}
+          />
+        }
         tableKey={feed}
         label={isAudit ? 'Revocations, newest first' : 'Refusals, newest first'}
         columns={columns}
@@ -69,7 +79,9 @@ export function AuditView() {
 function factsOf(row: AuditRow, isAudit: boolean): FactList {
   return [
     ['When', showDate(row.atMs)],
-    [isAudit ? 'By' : 'To whom', row.by],
+    [isAudit ? 'By' : 'To whom', row.by && <UserLink user={row.by} />],
+    ['Address', row.address],
+    ['What', row.showWhat()],
     ['Reason', row.reason],
     [isAudit ? 'Live connections hit' : 'Times', String(row.count)],
   ]
@@ -87,7 +99,7 @@ function columnsOf(isAudit: boolean): readonly Column<AuditRow>[] {
     {
       key: 'action',
       title: isAudit ? 'Action' : 'Refused',
-      width: '6rem',
+      width: '4.6rem',
       narrow: true,
       value: (row) => row.action,
     },
@@ -97,24 +109,30 @@ function columnsOf(isAudit: boolean): readonly Column<AuditRow>[] {
       width: 'minmax(0, 1.4fr)',
       narrow: true,
       value: (row) => row.what,
-      cell: (row) => <b title={row.what}>{row.what}</b>,
+      cell: (row) => row.showWhat(),
     },
     {
       key: 'by',
       title: isAudit ? 'By' : 'To whom',
-      width: 'minmax(0, 1.2fr)',
+      width: isAudit ? 'minmax(0, 1fr)' : 'minmax(0, 1.6fr)',
       value: (row) => row.by,
+      cell: (row) => (
+        <>
+          {row.by && <UserLink user={row.by} />}
+          <small>{row.address}</small>
+        </>
+      ),
     },
     {
       key: 'reason',
-      title: 'Reason',
-      width: 'minmax(0, 1.2fr)',
+      title: isAudit ? 'Reason' : 'Context',
+      width: isAudit ? 'minmax(0, 1.2fr)' : '4rem',
       value: (row) => row.reason,
     },
     {
       key: 'count',
       title: isAudit ? 'Hit' : 'Times',
-      width: '5rem',
+      width: '3.2rem',
       narrow: true,
       align: 'end',
       value: (row) => row.count,
@@ -129,7 +147,10 @@ interface AuditRow {
   readonly atMs: number
   readonly action: string
   readonly by: string
+  readonly address: string
   readonly what: string
+  /** The same with links. */
+  readonly showWhat: () => ComponentChildren
   readonly reason: string
   /** Number of sessions that were hit, or of refusals of the same kind. */
   readonly count: number
@@ -145,7 +166,15 @@ function parseAuditEntry(record: RespValue): AuditRow {
     key: `${text('at')}-${text('id')}-${text('action')}`,
     atMs: Number(text('at')),
     action: text('action'),
-    by: `${text('by')} ${text('address')}`.trim(),
+    by: text('by'),
+    address: text('address'),
+    showWhat: () => (
+      <RevocationTarget
+        kind={text('kind').toUpperCase()}
+        target={text('target')}
+        options={text('options')}
+      />
+    ),
     what: words.filter((word) => word !== '').join(' '),
     reason: notes.filter((note) => note !== '').join(', '),
     count: Number(text('hit')),
@@ -160,7 +189,14 @@ function parseLogEntry(record: RespValue): AuditRow {
     key: text('entry-id'),
     atMs: Number(text('timestamp-last-updated')),
     action: text('reason'),
-    by: `${text('username')} ${address}`.trim(),
+    by: text('username'),
+    address,
+    showWhat: () =>
+      text('reason') === 'channel' ? (
+        <ChannelLink name={bytesOf(recordOf(record).get('object'))} />
+      ) : (
+        text('object')
+      ),
     what: text('object'),
     reason: text('context') === 'toplevel' ? '' : text('context'),
     count: Number(text('count')),

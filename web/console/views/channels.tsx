@@ -1,4 +1,4 @@
-import { useMemo, useState } from 'preact/hooks'
+import { useMemo } from 'preact/hooks'
 import { byteString } from '../../../shared/bytes.ts'
 import type { RespValue } from '../../../shared/resp/types.ts'
 import type { SubscriptionKind } from '../../client/index.ts'
@@ -11,10 +11,13 @@ import type { CommandSource } from '../model/command-log.ts'
 import type { Command } from '../model/commands.ts'
 import { bytesOf, labelOf, listOf, numberOf, pairsOf } from '../model/reply.ts'
 import { useResource } from '../model/resource.ts'
-import { go } from '../model/route.ts'
+import { go, route, setParameter } from '../model/route.ts'
 import { useSession } from '../model/session.ts'
 import type { Session } from '../model/session.ts'
-import { RowButton } from '../components/data-table.tsx'
+import { ActionButton } from '../components/action-button.tsx'
+import { channelAddress, ChannelLink } from '../components/links.tsx'
+import { kindOf } from '../model/monitor/activity.ts'
+import { SUBSCRIBE_COMMANDS } from '../model/tail.ts'
 
 const KINDS = [
   ['channel', 'Channels'],
@@ -33,7 +36,7 @@ const REFRESH_MS = 3_000
 /** Subscribed channels, patterns and shard channels, with their subscribers. */
 export function ChannelsView() {
   const session = useSession()
-  const [kind, setKind] = useState<SubscriptionKind>('channel')
+  const kind = kindOf(route.value.parameters.get('kind'))
   const resource = useResource((source) => loadChannels(session, kind, source), kind, REFRESH_MS)
   const columns = useMemo<readonly Column<ChannelRow>[]>(() => {
     const tail = (row: ChannelRow): void => {
@@ -47,7 +50,7 @@ export function ChannelsView() {
         width: 'minmax(0, 1fr)',
         narrow: true,
         value: (row) => row.label,
-        cell: (row) => <code title={row.label}>{row.label}</code>,
+        cell: (row) => <ChannelLink name={row.name} kind={kind} />,
       },
       {
         key: 'subscribers',
@@ -65,7 +68,14 @@ export function ChannelsView() {
         narrow: true,
         align: 'end',
         cell: (row) => (
-          <RowButton label={`Tail ${row.label}`} text="Tail" onClick={() => tail(row)} />
+          <ActionButton
+            needs={SUBSCRIBE_COMMANDS[kind].toLowerCase()}
+            class="small"
+            label={`Tail ${row.label}`}
+            onClick={() => tail(row)}
+          >
+            Tail
+          </ActionButton>
         ),
       },
     ]
@@ -80,7 +90,14 @@ export function ChannelsView() {
         resource={resource}
         filterLabel="Filter by name"
         textsOf={({ label }) => [label]}
-        choice={<Choice label="Kind" value={kind} options={KINDS} onChange={setKind} />}
+        choice={
+          <Choice
+            label="Kind"
+            value={kind}
+            options={KINDS}
+            onChange={(chosen) => setParameter('kind', chosen)}
+          />
+        }
         note={
           <>
             {kind === 'pattern' && <LocalNote what="Patterns" />}
@@ -95,6 +112,7 @@ export function ChannelsView() {
         rowKey={(row) => byteString(row.name)}
         initialSorting={{ key: 'subscribers', descending: true }}
         empty="Nobody is subscribed."
+        onOpen={(row) => location.assign(channelAddress(row.name, kind))}
       />
     </>
   )

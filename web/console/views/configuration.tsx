@@ -1,4 +1,3 @@
-import { useState } from 'preact/hooks'
 import { CommandList } from '../components/commands.tsx'
 import type { Column } from '../components/data-table.tsx'
 import { Dialog } from '../components/dialog.tsx'
@@ -9,15 +8,19 @@ import { RefreshButton, ViewHeader } from '../components/view-header.tsx'
 import type { Command } from '../model/commands.ts'
 import { DIRECTIVES, isEditable } from '../model/directives.ts'
 import { announce, announceOutcome, confirm } from '../model/messages.ts'
-import { pairsOf, textOf } from '../model/reply.ts'
+import { fieldsOf, pairsOf, recordOf, textOf } from '../model/reply.ts'
 import { useAction, useResource } from '../model/resource.ts'
 import { go, route } from '../model/route.ts'
 import { useSession } from '../model/session.ts'
+import { ActionButton, DeniedNote } from '../components/action-button.tsx'
+import { useDraft } from '../model/draft.ts'
 
 /** A directive with its value. */
 interface ConfigurationRow {
   readonly name: string
   readonly value: string
+  /** Present if the value is not the default: the default, and where the value was set. */
+  readonly change: { readonly initial: string; readonly source: string } | undefined
 }
 
 const COLUMNS: readonly Column<ConfigurationRow>[] = [
@@ -27,7 +30,12 @@ const COLUMNS: readonly Column<ConfigurationRow>[] = [
     width: 'minmax(8rem, 1.3fr)',
     narrow: true,
     value: (row) => row.name,
-    cell: (row) => <code title={row.name}>{row.name}</code>,
+    cell: (row) => (
+      <>
+        <code title={row.name}>{row.name}</code>
+        {row.change && <small title={row.change.source}>{row.change.source}</small>}
+      </>
+    ),
   },
   {
     key: 'value',
@@ -36,15 +44,16 @@ const COLUMNS: readonly Column<ConfigurationRow>[] = [
     narrow: true,
     value: (row) => row.value,
     cell: (row) => (
-      <span title={row.value} class={isChanged(row) ? 'changed' : ''}>
+      <span title={row.value} class={row.change ? 'changed' : ''}>
         {row.value === '' ? <span class="quiet">(empty)</span> : row.value}
+        {row.change && <small>default: {row.change.initial || '(empty)'}</small>}
       </span>
     ),
   },
   {
     key: 'change',
     title: 'Change',
-    width: '5rem',
+    width: '3.6rem',
     value: (row) => DIRECTIVES.get(row.name)?.change ?? '',
     cell: (row) =>
       isEditable(row.name) ? (
@@ -64,11 +73,26 @@ const COLUMNS: readonly Column<ConfigurationRow>[] = [
 /** All directives with their values; live ones can be changed. */
 export function ConfigurationView() {
   const session = useSession()
-  const resource = useResource(async (source) =>
-    pairsOf(await session.send(['CONFIG', 'GET', '*'], source)).map(
-      ([name, each]): ConfigurationRow => ({ name: textOf(name), value: textOf(each) }),
-    ),
-  )
+  const resource = useResource(async (source) => {
+    const [values, changed] = await Promise.all([
+      session.send(['CONFIG', 'GET', '*'], source),
+      // The values are of use without it; the header says if it is not permitted.
+      session.send(['RESPCAST', 'CHANGED'], source).then(recordOf, () => undefined),
+    ])
+    const rows = pairsOf(values).map(([key, value]): ConfigurationRow => {
+      const entry = changed?.get(textOf(key))
+      const text = entry === undefined ? undefined : fieldsOf(entry)
+      return {
+        name: textOf(key),
+        value: textOf(value),
+        change: text && { initial: text('default'), source: text('source') },
+      }
+    })
+    return rows.sort(
+      (a, b) => Number(!a.change) - Number(!b.change) || a.name.localeCompare(b.name),
+    )
+  })
+  const changedCount = resource.value?.filter((row) => row.change).length ?? 0
   const name = route.value.parameters.get('name')
   const edited = resource.value?.find((row) => row.name === name)
   const run = async (subcommand: 'REWRITE' | 'RESETSTAT', title: string): Promise<void> => {
@@ -83,21 +107,27 @@ export function ConfigurationView() {
     <>
       <ViewHeader
         title="Configuration"
-        commands={['CONFIG GET *', 'CONFIG SET name value', 'CONFIG REWRITE', 'CONFIG RESETSTAT']}
+        commands={[
+          'CONFIG GET *',
+          'RESPCAST CHANGED',
+          'CONFIG SET name value',
+          'CONFIG REWRITE',
+          'CONFIG RESETSTAT',
+        ]}
       >
         <RefreshButton loading={resource.loading} onClick={resource.refresh} />
-        <button
-          type="button"
+        <ActionButton
+          needs="config|resetstat"
           onClick={() => void run('RESETSTAT', 'Set what INFO counts to zero?')}
         >
           Reset counters
-        </button>
-        <button
-          type="button"
+        </ActionButton>
+        <ActionButton
+          needs="config|rewrite"
           onClick={() => void run('REWRITE', 'Write the values in force to the file?')}
         >
           Write to file
-        </button>
+        </ActionButton>
       </ViewHeader>
       <FilteredTable
         resource={resource}
@@ -106,7 +136,13 @@ export function ConfigurationView() {
         label="Directives"
         columns={COLUMNS}
         rowKey={(row) => row.name}
-        initialSorting={{ key: 'name', descending: false }}
+        note={
+          changedCount > 0 && (
+            <p class="quiet">
+              Directives that differ from their default come first: {changedCount}.
+            </p>
+          )
+        }
         empty="No directive."
         onOpen={(row) => go('configuration', { name: row.name })}
       />
@@ -126,14 +162,6 @@ function meaning(row: ConfigurationRow): string {
   return DIRECTIVES.get(row.name)?.meaning ?? ''
 }
 
-/** The manual writes an empty value as `""`. Values in other units than the manual's are not compared. */
-function isChanged({ name, value }: ConfigurationRow): boolean {
-  const initial = DIRECTIVES.get(name)?.initial
-  return initial !== undefined && /^(\d+|yes|no|"")$/.test(initial)
-    ? (initial === '""' ? '' : initial) !== value
-    : false
-}
-
 /** One directive, which can be changed if the server accepts that at run time. */
 function DirectiveEditor(props: {
   readonly row: { readonly name: string; readonly value: string }
@@ -142,7 +170,12 @@ function DirectiveEditor(props: {
 }) {
   const { name } = props.row
   const session = useSession()
-  const [value, setValue] = useState(props.row.value)
+  const [draft, setValue] = useDraft<string | undefined>(`directive ${name}`, undefined)
+  const value = draft ?? props.row.value
+  const finish = (): void => {
+    setValue(undefined)
+    props.onClose()
+  }
   const { error, run } = useAction()
   const directive = DIRECTIVES.get(name)
   const editable = isEditable(name)
@@ -152,7 +185,7 @@ function DirectiveEditor(props: {
       await session.send(command)
       announce(`${name} is ${value === '' ? 'empty' : value} now`)
       props.onSaved()
-      props.onClose()
+      finish()
     })
   return (
     <Dialog title={name} onClose={props.onClose}>
@@ -186,17 +219,22 @@ function DirectiveEditor(props: {
         ) : (
           <p class="quiet">It is read at start: change it in the file, and restart the server.</p>
         )}
+        <DeniedNote needs={['config|set']} />
         <Problem error={error} />
-        <footer class="dialog-footer">
-          <button type="button" onClick={() => props.onClose()}>
+        <div class="dialog-footer">
+          <button type="button" onClick={finish}>
             {editable ? 'Cancel' : 'Close'}
           </button>
           {editable && (
-            <button type="submit" class="primary" disabled={value === props.row.value}>
+            <ActionButton
+              needs="config|set"
+              unless={value === props.row.value && 'Nothing has changed'}
+              class="primary"
+            >
               Set
-            </button>
+            </ActionButton>
           )}
-        </footer>
+        </div>
       </Form>
     </Dialog>
   )

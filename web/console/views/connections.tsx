@@ -1,17 +1,26 @@
-import { useState } from 'preact/hooks'
-import type { Column } from '../components/data-table.tsx'
+import { useCallback, useMemo, useState } from 'preact/hooks'
+import { byteString } from '../../../shared/bytes.ts'
+import type { SubscriptionKind } from '../../client/index.ts'
+import { DeniedNote } from '../components/action-button.tsx'
+import {
+  connectionColumns,
+  KillButton,
+  RevokeButton,
+  useOwnId,
+} from '../components/connections.tsx'
+import { ChannelLink, UserLink } from '../components/links.tsx'
 import { Dialog, Facts } from '../components/dialog.tsx'
 import { FilteredTable } from '../components/filtered-table.tsx'
 import { LocalNote } from '../components/gateways.tsx'
 import { Problem } from '../components/problem.tsx'
 import { RefreshButton, ViewHeader } from '../components/view-header.tsx'
-import { killConnections } from '../model/access/affected.ts'
-import { clientFields, parseClient, parseClientList } from '../model/client-list.ts'
+import { subjectOf } from '../model/access/subject.ts'
+import { clientFields, parseClient, readClients } from '../model/client-list.ts'
 import type { ConnectionRow } from '../model/client-list.ts'
-import { showBytes, showId, showLeft, showSeconds } from '../model/format.ts'
-import { bytesOf, labelOf, numberOf, pairsOf, recordOf, textOf } from '../model/reply.ts'
+import { showId } from '../model/format.ts'
+import { bytesOf, pairsOf, recordOf, textOf } from '../model/reply.ts'
 import { useResource } from '../model/resource.ts'
-import { go, leave, linkTo, route } from '../model/route.ts'
+import { linkTo, route, setParameter } from '../model/route.ts'
 import { useSession } from '../model/session.ts'
 import type { Session } from '../model/session.ts'
 
@@ -20,6 +29,16 @@ const REFRESH_MS = 3_000
 const SLOW_REFRESH_MS = 15_000
 const LONG_LIST = 2_000
 
+/** Filters by parameter of the address: the values that a connection has. */
+const FACETS: Readonly<Record<string, (row: ConnectionRow) => readonly string[]>> = {
+  role: (row) => row.roles,
+  transport: (row) => [row.transport],
+  issuer: (row) => {
+    const subject = subjectOf(row.user)
+    return subject ? [subject.issuer] : []
+  },
+}
+
 /** The connected clients. */
 export function ConnectionsView() {
   const session = useSession()
@@ -27,60 +46,74 @@ export function ConnectionsView() {
   const [isLong, setIsLong] = useState(false)
   const resource = useResource(
     async (source) => {
-      const list = parseClientList(textOf(await session.send(['CLIENT', 'LIST'], source)))
+      const list = readClients(await session.send(['RESPCAST', 'CLIENTS'], source))
       setIsLong(list.length > LONG_LIST)
       return list
     },
     '',
     isLong ? SLOW_REFRESH_MS : REFRESH_MS,
   )
-  const own = useResource(async () => String(numberOf(await session.send(['CLIENT', 'ID']))))
-  const open = route.value.parameters.get('id')
-  const kill = async (victims: readonly ConnectionRow[]): Promise<void> => {
-    if (await killConnections(session, victims)) {
-      setChosen(new Set())
-      resource.refresh()
-    }
+  const ownId = useOwnId()
+  const { parameters } = route.value
+  const open = parameters.get('id')
+  const rows = resource.value ?? []
+  const where = useCallback(
+    (row: ConnectionRow) =>
+      Object.entries(FACETS).every(([name, valuesOf]) => {
+        const wanted = parameters.get(name)
+        return wanted === null || valuesOf(row).includes(wanted)
+      }),
+    [parameters],
+  )
+  const columns = useMemo(() => connectionColumns(rows.filter(where)), [resource.value, where])
+  const victims = rows.filter((row) => chosen.has(row.id) && row.id !== ownId && where(row))
+  const done = (): void => {
+    setChosen(new Set())
+    resource.refresh()
   }
-  const victims = (resource.value ?? []).filter(({ id }) => chosen.has(id) && id !== own.value)
+  const isByQueue = parameters.get('sort') === 'queue'
 
   return (
     <>
-      <ViewHeader title="Connections" commands={['CLIENT LIST', 'CLIENT ID', 'CLIENT KILL ID id']}>
+      <ViewHeader
+        title="Connections"
+        commands={[
+          'RESPCAST CLIENTS',
+          'CLIENT LIST ID id',
+          'CLIENT KILL ID id',
+          'TOKEN REVOKE SUB subject',
+        ]}
+      >
         <RefreshButton loading={resource.loading} onClick={resource.refresh} />
+        <RevokeButton users={victims.map((row) => row.user)} text="Revoke selected" onDone={done} />
+        <KillButton victims={victims} text={`Kill ${victims.length || 'selected'}`} onDone={done} />
       </ViewHeader>
       <FilteredTable
         resource={resource}
-        filterLabel="Search user, address, origin, token subject, command"
+        filterLabel="Search user, address, origin, command"
         textsOf={searchable}
-        actions={
-          <button
-            type="button"
-            class="danger"
-            disabled={victims.length === 0}
-            data-testid="kill-chosen"
-            onClick={() => void kill(victims)}
-          >
-            Kill {victims.length === 0 ? 'selected' : victims.length}
-          </button>
-        }
+        where={where}
+        actions={Object.entries(FACETS).map(([name, valuesOf]) => (
+          <Facet key={name} name={name} values={rows.flatMap(valuesOf)} />
+        ))}
         note={<LocalNote what="Connections" />}
         label="Connections"
-        columns={CONNECTION_COLUMNS}
+        columns={columns}
         rowKey={(row) => row.id}
-        initialSorting={{ key: 'id', descending: false }}
+        initialSorting={{ key: isByQueue ? 'queue' : 'id', descending: isByQueue }}
         selection={{ keys: chosen, onChange: setChosen }}
         empty="Nobody is connected."
-        onOpen={(row) => go('connections', { id: row.id })}
+        onOpen={(row) => setParameter('id', row.id)}
       />
       {open !== null && (
         <ConnectionDetails
           id={open}
-          isOwn={open === own.value}
-          onKill={(row) =>
-            void kill([row]).then(() => leave('connections', { id: row.id }, 'connections'))
-          }
-          onClose={() => go('connections')}
+          isOwn={open === ownId}
+          onCut={() => {
+            done()
+            if (route.value.parameters.get('id') === open) setParameter('id', '')
+          }}
+          onClose={() => setParameter('id', '')}
         />
       )}
     </>
@@ -96,98 +129,43 @@ function searchable(row: ConnectionRow): readonly string[] {
     row.name,
     row.origin,
     row.transport,
-    row.tokenSubject,
+    ...row.roles,
     row.command,
   ]
 }
 
-/** The columns of the table of connections. */
-const CONNECTION_COLUMNS: readonly Column<ConnectionRow>[] = [
-  {
-    key: 'id',
-    title: 'Id',
-    width: '3rem',
-    align: 'end',
-    value: (row) => Number(row.id),
-    cell: (row) => <span title={row.id}>{showId(Number(row.id))}</span>,
-  },
-  {
-    key: 'user',
-    title: 'User',
-    width: 'minmax(6rem, 1.2fr)',
-    narrow: true,
-    value: (row) => row.user,
-    cell: (row) => <b title={row.user}>{row.user === '' ? '(not logged in)' : row.user}</b>,
-  },
-  {
-    key: 'origin',
-    title: 'Origin or address',
-    width: 'minmax(9rem, 1.6fr)',
-    value: (row) => row.origin || row.address,
-    cell: (row) => <span title={row.address}>{row.origin || row.address}</span>,
-  },
-  {
-    key: 'transport',
-    title: 'Transport',
-    width: '5.2rem',
-    value: (row) => row.transport,
-    cell: (row) => row.transport || <span class="quiet">{row.protocol}</span>,
-  },
-  {
-    key: 'age',
-    title: 'Age',
-    width: '4.7rem',
-    align: 'end',
-    value: (row) => row.ageSeconds,
-    cell: (row) => showSeconds(row.ageSeconds),
-  },
-  {
-    key: 'idle',
-    title: 'Idle',
-    width: '4.7rem',
-    align: 'end',
-    value: (row) => row.idleSeconds,
-    cell: (row) => showSeconds(row.idleSeconds),
-  },
-  {
-    key: 'queue',
-    title: 'Queue',
-    width: '5rem',
-    narrow: true,
-    align: 'end',
-    value: (row) => row.queuedBytes,
-    cell: (row) => (
-      <span class={row.queuedBytes > 0 ? 'warn' : ''}>{showBytes(row.queuedBytes)}</span>
-    ),
-  },
-  {
-    key: 'subscriptions',
-    title: 'Subs',
-    width: '3.2rem',
-    narrow: true,
-    align: 'end',
-    value: (row) => row.subscriptions,
-  },
-  {
-    key: 'token',
-    title: 'Token ends',
-    width: '6.2rem',
-    value: (row) => row.tokenEndsAtMs ?? 0,
-    cell: (row) => (row.tokenEndsAtMs ? showLeft(row.tokenEndsAtMs, Date.now()) : ''),
-  },
-]
+/** A filter by one property, with the number of connections for each value. */
+function Facet({ name, values }: { readonly name: string; readonly values: readonly string[] }) {
+  const chosen = route.value.parameters.get(name) ?? ''
+  const counts = new Map<string, number>(chosen === '' ? [] : [[chosen, 0]])
+  for (const value of values) counts.set(value, (counts.get(value) ?? 0) + 1)
+  return (
+    <select
+      class="facet"
+      aria-label={`Filter by ${name}`}
+      value={chosen}
+      onChange={(event) => setParameter(name, event.currentTarget.value)}
+    >
+      <option value="">Any {name}</option>
+      {[...counts.keys()].sort().map((value) => (
+        <option key={value} value={value}>{`${value} (${counts.get(value)})`}</option>
+      ))}
+    </select>
+  )
+}
 
-/** The three kinds of subscriptions: field of the reply, and title. */
+/** The three kinds of subscriptions: field of the reply, title and kind. */
 const SPACES = [
-  ['channels', 'Channels'],
-  ['patterns', 'Patterns'],
-  ['shardchannels', 'Shard channels'],
+  ['channels', 'Channels', 'channel'],
+  ['patterns', 'Patterns', 'pattern'],
+  ['shardchannels', 'Shard channels', 'shard'],
 ] as const
 
 interface Held {
   readonly title: string
+  readonly kind: SubscriptionKind
   /** Each name with the user who subscribed to it. */
-  readonly names: readonly (readonly [name: string, user: string])[]
+  readonly names: readonly (readonly [name: Uint8Array, user: string])[]
 }
 
 /** One connection: its line of CLIENT LIST, and its subscriptions. */
@@ -195,7 +173,8 @@ function ConnectionDetails(props: {
   readonly id: string
   /** It is the connection of the console itself. */
   readonly isOwn: boolean
-  readonly onKill: (row: ConnectionRow) => void
+  /** It was killed or revoked. */
+  readonly onCut: () => void
   readonly onClose: () => void
 }) {
   const session = useSession()
@@ -213,37 +192,33 @@ function ConnectionDetails(props: {
       {row && (
         <>
           <p class="row">
-            <b>{row.user}</b> <span class="quiet">{row.origin || row.address}</span>
-            {row.tokenSubject !== '' && (
-              <a href={linkTo('tokens', { client: id })}>What may it do?</a>
-            )}
+            <UserLink user={row.user} /> <span class="quiet">{row.origin || row.address}</span>
+            {subjectOf(row.user) && <a href={linkTo('tokens', { client: id })}>What may it do?</a>}
           </p>
           <h3>Subscriptions</h3>
           <Problem error={held.error} />
-          {held.value?.map(({ title, names }) => (
-            <HeldNames key={title} title={title} names={names} />
+          {held.value?.map((each) => (
+            <HeldNames key={each.kind} {...each} current={row.user} />
           ))}
           {held.value?.every(({ names }) => names.length === 0) && <p class="quiet">None.</p>}
           <h3>CLIENT LIST</h3>
-          <Facts facts={[...clientFields(row.line)]} empty="–" testId="client-fields" />
-          <footer class="dialog-footer">
+          <Facts facts={[...clientFields(line.value ?? '')]} empty="–" testId="client-fields" />
+          <DeniedNote needs={['token|revoke', 'client|kill']} />
+          <div class="dialog-footer">
             {props.isOwn && <span class="quiet">This is the console itself.</span>}
-            <button
-              type="button"
-              class="danger"
-              disabled={props.isOwn}
-              onClick={() => props.onKill(row)}
-            >
-              Kill
-            </button>
-          </footer>
+            {subjectOf(row.user) && (
+              <RevokeButton users={[row.user]} text="Revoke" onDone={props.onCut} />
+            )}
+            <KillButton victims={props.isOwn ? [] : [row]} text="Kill" onDone={props.onCut} />
+          </div>
         </>
       )}
     </Dialog>
   )
 }
 
-function HeldNames({ title, names }: Held) {
+/** The user of a subscription is named only if the connection has logged in as another since. */
+function HeldNames({ title, kind, names, current }: Held & { readonly current: string }) {
   if (names.length === 0) return null
   return (
     <section class="held">
@@ -252,8 +227,8 @@ function HeldNames({ title, names }: Held) {
       </h4>
       <ul>
         {names.map(([name, user]) => (
-          <li key={name}>
-            <code>{name}</code> <span class="quiet small">{user}</span>
+          <li key={byteString(name)}>
+            <ChannelLink name={name} kind={kind} /> {user !== current && <UserLink user={user} />}
           </li>
         ))}
       </ul>
@@ -263,10 +238,11 @@ function HeldNames({ title, names }: Held) {
 
 async function subscriptionsOf(session: Session, id: string): Promise<readonly Held[]> {
   const reply = recordOf(await session.send(['RESPCAST', 'SUBSCRIPTIONS', id]))
-  return SPACES.map(([key, title]) => ({
+  return SPACES.map(([key, title, kind]) => ({
     title,
+    kind,
     names: pairsOf(reply.get(key) ?? []).map(
-      ([name, user]) => [labelOf(bytesOf(name)), textOf(user)] as const,
+      ([name, user]) => [bytesOf(name), textOf(user)] as const,
     ),
   }))
 }

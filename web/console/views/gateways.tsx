@@ -127,7 +127,7 @@ function columnsOf(self: WatchedGateway | undefined): readonly Column<WatchedGat
     {
       key: 'state',
       title: 'State',
-      width: '7.2rem',
+      width: '6rem',
       narrow: true,
       value: (gateway) => stateOf(gateway).text,
       cell: (gateway) => {

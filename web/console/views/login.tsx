@@ -1,9 +1,10 @@
 import { messageOf } from '../model/messages.ts'
-import { useState } from 'preact/hooks'
+import { useMemo, useState } from 'preact/hooks'
 import { Field, Form } from '../components/fields.tsx'
 import { logIn, webSocketUrl } from '../model/session.ts'
 import type { Session } from '../model/session.ts'
 import { useAction } from '../model/resource.ts'
+import { Brand } from '../components/brand.tsx'
 
 /** Login form for an ACL user and its password, which stay in the memory of this page. */
 export function LoginView({ onSession }: { readonly onSession: (session: Session) => void }) {
@@ -11,10 +12,12 @@ export function LoginView({ onSession }: { readonly onSession: (session: Session
   const [password, setPassword] = useState('')
   const { error, run } = useAction()
   const [busy, setBusy] = useState(false)
+  // Loaded while the operator types, and again after a failure.
+  const url = useMemo(webSocketUrl, [error])
 
   const submit = async (): Promise<void> => {
     setBusy(true)
-    await run(async () => onSession(await logIn(await webSocketUrl(), user, password)))
+    await run(async () => onSession(await logIn(await url, user, password)))
     setBusy(false)
   }
 
@@ -22,7 +25,7 @@ export function LoginView({ onSession }: { readonly onSession: (session: Session
     <main class="login">
       <Form class="card" onSubmit={() => void submit()}>
         <h1>
-          Respcast <span class="quiet">console</span>
+          <Brand />
         </h1>
         <p class="quiet">Log in as an ACL user with a password.</p>
         <Field label="User">

@@ -1,110 +1,333 @@
-import { Chart } from '../components/chart.tsx'
-import type { ChartLine } from '../components/chart.tsx'
-import { GatewayWarning } from '../components/gateways.tsx'
+import { useSignal } from '@preact/signals'
+import { useMemo } from 'preact/hooks'
+import { byteString } from '../../../shared/bytes.ts'
+import { Chart, type ChartSpec } from '../components/chart.tsx'
+import { Ranking, Tiles, type RankingRow } from '../components/figures.tsx'
+import { GatewayWarning, LocalNote, useIsOneOfSeveral } from '../components/gateways.tsx'
+import { ChannelLink, ConnectionLink, RevocationTarget, UserLink } from '../components/links.tsx'
 import { Problem } from '../components/problem.tsx'
 import { UpstreamWarning } from '../components/upstream.tsx'
 import { ViewHeader } from '../components/view-header.tsx'
-import { showBytes, showFigure } from '../model/format.ts'
-import { useResource } from '../model/resource.ts'
-import { useSession } from '../model/session.ts'
+import { showBytes, showFigure, showSeconds } from '../model/format.ts'
+import { readTop, WINDOW_MS, type RankedClient } from '../model/monitor/activity.ts'
+import { findingsOf, RECENT_MS, worstLagMs, type Finding } from '../model/monitor/findings.ts'
+import { warningsOf } from '../model/monitor/gateways.ts'
+import { eventsOf, rateOf, sum, within, type Interval } from '../model/monitor/history.ts'
 import { readUpstream } from '../model/monitor/upstream.ts'
+import { fieldsOf, listOf } from '../model/reply.ts'
+import { useResource } from '../model/resource.ts'
+import { linkTo } from '../model/route.ts'
+import { loadServerFacts, useSession } from '../model/session.ts'
 
-const MESSAGES: readonly ChartLine[] = [
-  { measure: 'published', label: 'published', color: '--chart-1' },
-  { measure: 'delivered', label: 'delivered', color: '--chart-2' },
-]
-const NETWORK: readonly ChartLine[] = [
-  { measure: 'bytesIn', label: 'in', color: '--chart-1' },
-  { measure: 'bytesOut', label: 'out', color: '--chart-2' },
-]
-const CONNECTIONS: readonly ChartLine[] = [
-  { measure: 'clients', label: 'connected', color: '--chart-1' },
-  { measure: 'subscribers', label: 'subscribed', color: '--chart-2' },
-]
-const LATENCY: readonly ChartLine[] = [
-  { measure: 'pingMs', label: 'PING, there and back', color: '--chart-1' },
-]
-const LOSSES: readonly ChartLine[] = [
-  { measure: 'slowDisconnects', label: 'output buffer over its limit', color: '--chart-1' },
-  { measure: 'rejected', label: 'connections rejected', color: '--chart-2' },
+const REFRESH_MS = 3_000
+
+type Count = 'published' | 'delivered' | 'bytesIn' | 'bytesOut'
+
+const rate = (count: Count) => (interval: Interval) => rateOf([interval], (each) => each[count])
+const eventRate = (kind: string) => (interval: Interval) =>
+  rateOf([interval], (each) => sum(eventsOf([each], kind).values()))
+
+const CHARTS: readonly ChartSpec[] = [
+  {
+    title: 'Messages',
+    unit: 'per second',
+    format: showFigure,
+    lines: { delivered: rate('delivered'), published: rate('published') },
+  },
+  {
+    title: 'Connections',
+    unit: '',
+    format: showFigure,
+    lines: { connected: (each) => each.clients, subscribed: (each) => each.subscribers },
+  },
+  {
+    title: 'Refusals',
+    unit: 'per second',
+    format: showFigure,
+    lines: { logins: eventRate('login'), commands: eventRate('denied') },
+  },
+  {
+    title: 'Network',
+    unit: 'per second',
+    format: showBytes,
+    isBinary: true,
+    lines: { out: rate('bytesOut'), in: rate('bytesIn') },
+  },
+  {
+    title: 'Event-loop lag',
+    unit: 'ms',
+    format: showFigure,
+    lines: { worst: (each) => each.lagMs },
+  },
+  {
+    title: 'Memory',
+    unit: '',
+    format: showBytes,
+    isBinary: true,
+    lines: { resident: (each) => each.residentBytes, used: (each) => each.usedBytes },
+  },
 ]
 
-const GATEWAYS_REFRESH_MS = 3_000
+const MORE: Readonly<Record<Finding['more'], readonly [text: string, address: string]>> = {
+  refusals: ['See who', linkTo('audit', { feed: 'refusals' })],
+  queues: ['Connections', linkTo('connections', { sort: 'queue' })],
+  configuration: ['Configuration', linkTo('configuration')],
+  health: ['Health', linkTo('health')],
+}
 
-/** Live figures, and charts of the last quarter of an hour. */
+/** Intervals of the history; undefined while they are not known. */
+interface OfHistory {
+  readonly intervals: readonly Interval[] | undefined
+}
+
+/** Current trouble first, then the load of the last 15 minutes and its sources. */
 export function OverviewView() {
-  const { sampler } = useSession()
-  const fields = sampler.fields.value
-  const { latest } = sampler.history
-  const upstream = readUpstream(fields)
-  const total = (name: string): string => showFigure(Number(fields.get(name) ?? 0))
-  const tiles: readonly (readonly [title: string, value: string, detail: string])[] = [
-    [
-      'Published',
-      `${showFigure(latest?.published)}/s`,
-      `${total('pubsub_messages_published')} in all`,
-    ],
-    [
-      'Delivered',
-      `${showFigure(latest?.delivered)}/s`,
-      `${total('pubsub_messages_delivered')} in all`,
-    ],
-    ['Connections', showFigure(latest?.clients), `${total('pubsub_clients')} subscribed`],
-    ['Channels', total('pubsub_channels'), `${total('pubsub_patterns')} patterns`],
-    ['Slow clients cut', total('client_output_buffer_limit_disconnections'), 'by output limits'],
-    ['PING', showMilliseconds(latest?.pingMs), 'there and back'],
-  ]
+  const session = useSession()
+  const { value: intervals, error } = useResource(
+    (source) => session.history.load((command) => session.send(command, source)),
+    '',
+    WINDOW_MS,
+  )
+  const events = (kinds: readonly string[]) => ({
+    columns: ['Cause', '1 min', '15 min'],
+    rows: intervals && eventRows(intervals, kinds),
+    empty: 'None in the last 15 minutes.',
+    error: intervals ? undefined : error,
+  })
   return (
     <>
       <ViewHeader
         title="Overview"
-        commands={['PING', 'INFO clients stats upstream', 'RESPCAST NODES']}
+        commands={[
+          'RESPCAST HISTORY',
+          'RESPCAST TOP',
+          'RESPCAST AUDIT',
+          'RESPCAST NODES',
+          'PING',
+          'INFO clients stats upstream',
+        ]}
       />
-      <Problem error={sampler.failure.value} />
-      <UpstreamWarning upstream={upstream} />
-      {upstream && <Gateways />}
-      <ul class="tiles" data-testid="tiles">
-        {tiles.map(([title, value, detail]) => (
-          <li key={title} class="card">
-            <span class="quiet">{title}</span>
-            <b>{value}</b>
-            <span class="quiet small">{detail}</span>
-          </li>
-        ))}
-      </ul>
-      <div class="charts">
-        <Chart title="Messages" unit="per second" lines={MESSAGES} sampler={sampler} />
-        <Chart
-          title="Latency"
-          unit="ms"
-          lines={LATENCY}
-          sampler={sampler}
-          format={(value) => (value === undefined || value === null ? '–' : value.toFixed(1))}
-        />
-        <Chart title="Connections" unit="" lines={CONNECTIONS} sampler={sampler} />
-        <Chart
-          title="Network"
-          unit="per second"
-          lines={NETWORK}
-          sampler={sampler}
-          binary
-          format={(value) =>
-            value === undefined || value === null ? '–' : showBytes(Math.round(value))
-          }
-        />
-        <Chart title="Losses" unit="per second" lines={LOSSES} sampler={sampler} />
-      </div>
+      <Problem error={error ?? session.sampler.failure.value} />
+      <Attention intervals={error === undefined ? intervals : undefined} />
+      <LocalNote what="Figures" />
+      <Headlines intervals={intervals} />
+      {intervals && <Charts intervals={intervals} />}
+      {(intervals !== undefined || error !== undefined) && (
+        <div class="panels halves">
+          <Busiest />
+          <Ranking title="Refused" {...events(['login', 'denied', 'rejected'])} />
+          <Ranking title="Closed connections" {...events(['closed'])} />
+          <LatestRevocations />
+        </div>
+      )}
     </>
   )
 }
 
-/** Asks for the other gateways only where there may be some. */
-function Gateways() {
+function Attention({ intervals }: OfHistory) {
   const session = useSession()
-  const { value } = useResource((source) => session.loadGateways(source), '', GATEWAYS_REFRESH_MS)
-  return <GatewayWarning gateways={value} isElsewhere />
+  const fields = session.sampler.fields.value
+  const upstream = readUpstream(fields)
+  const isOneOfSeveral = useIsOneOfSeveral()
+  const { value: gateways = [] } = useResource(
+    async (source) => (isOneOfSeveral ? session.loadGateways(source) : []),
+    String(isOneOfSeveral),
+    REFRESH_MS,
+  )
+  const { value: facts } = useResource(loadServerFacts, '', REFRESH_MS)
+  const findings = [
+    ...(facts?.problems ?? [])
+      .filter((problem) => !upstream?.problems.includes(problem))
+      .map((detail): Finding => ({ rank: 'bad', title: 'Not ready', detail, more: 'health' })),
+    ...findingsOf(intervals ?? [], Number(fields.get('maxclients') ?? Infinity)),
+  ]
+  const isWell = findings.length + warningsOf(gateways).length === 0 && upstream?.isReady !== false
+  return (
+    <>
+      <UpstreamWarning upstream={upstream} />
+      <GatewayWarning gateways={gateways} isElsewhere />
+      {isWell && intervals && facts && (
+        <p class="card finding" data-rank="good" data-testid="findings">
+          <b>Nothing needs attention</b>
+          <span class="quiet">No refusals, losses or stalls in the last minute.</span>
+        </p>
+      )}
+      {findings.length > 0 && (
+        <section class="card" data-testid="findings">
+          <h2>
+            Needs attention <span class="quiet">in the last minute</span>
+          </h2>
+          <ul>
+            {findings.map(({ rank, title, detail, more }, at) => (
+              <li key={at} class="finding" data-rank={rank}>
+                <b>{title}</b> <span class="quiet">{detail}</span>{' '}
+                <a href={MORE[more][1]}>{MORE[more][0]}</a>
+              </li>
+            ))}
+          </ul>
+        </section>
+      )}
+    </>
+  )
 }
 
-function showMilliseconds(ms: number | undefined): string {
-  return ms === undefined ? '–' : `${ms.toFixed(1)} ms`
+function Headlines({ intervals = [] }: OfHistory) {
+  const { sampler } = useSession()
+  const now = intervals.at(-1)
+  const info = (name: string): string => {
+    const value = sampler.fields.value.get(name)
+    return showFigure(value === undefined ? undefined : Number(value))
+  }
+  const traffic = (title: string, count: Count) =>
+    [
+      title,
+      `${showFigure(now && rateOf(intervals.slice(-2), (each) => each[count]))}/s`,
+      `${showFigure(now && sum(intervals.map((each) => each[count])))} in 15 min`,
+    ] as const
+  return (
+    <Tiles
+      tiles={[
+        traffic('Published', 'published'),
+        traffic('Delivered', 'delivered'),
+        ['Connections', info('connected_clients'), `${info('pubsub_clients')} subscribed`],
+        ['Channels', info('pubsub_channels'), `${info('pubsub_patterns')} patterns`],
+        [
+          'Event-loop lag',
+          `${showFigure(now && worstLagMs(intervals.slice(-2)))} ms`,
+          `PING ${showFigure(sampler.pingMs.value)} ms`,
+        ],
+        [
+          'Memory',
+          now ? showBytes(now.residentBytes) : '–',
+          `${now ? showBytes(now.usedBytes) : '–'} used`,
+        ],
+      ]}
+    />
+  )
+}
+
+function Charts({ intervals }: { readonly intervals: readonly Interval[] }) {
+  const cursor = useSignal<number | undefined>(undefined)
+  // The open interval may be too short for a steady rate.
+  const drawn = intervals.length > 1 ? intervals.slice(0, -1) : intervals
+  return useMemo(() => {
+    const startedAtMs = Date.now() - (intervals.at(-1)?.endMs ?? 0)
+    return (
+      <div class="panels">
+        {CHARTS.map((spec) => (
+          <Chart
+            key={spec.title}
+            spec={spec}
+            intervals={drawn}
+            startedAtMs={startedAtMs}
+            cursor={cursor}
+          />
+        ))}
+      </div>
+    )
+  }, [drawn.at(-1)])
+}
+
+function eventRows(intervals: readonly Interval[], kinds: readonly string[]): RankingRow[] {
+  return kinds.flatMap((kind) => {
+    const recent = eventsOf(within(intervals, RECENT_MS), kind)
+    return [...eventsOf(intervals, kind)].map(([reason, count]) => ({
+      key: `${kind} ${reason}`,
+      name: (
+        <>
+          {kinds.length > 1 && <span class="badge">{kind}</span>} {reason}
+        </>
+      ),
+      figures: [showFigure(recent.get(reason) ?? 0), showFigure(count)],
+      weight: count,
+    }))
+  })
+}
+
+function Busiest() {
+  const session = useSession()
+  const { value: top, error } = useResource(
+    async (source) => readTop(await session.send(['RESPCAST', 'TOP'], source)),
+    '',
+    WINDOW_MS,
+  )
+  const clientRow = ({ id, user }: RankedClient, ...bytes: number[]): RankingRow => ({
+    key: id,
+    name: (
+      <>
+        <ConnectionLink id={id} /> <UserLink user={user} />
+      </>
+    ),
+    figures: bytes.map(showBytes),
+    weight: sum(bytes),
+  })
+  return (
+    <>
+      <Ranking
+        title="Busiest channels"
+        note={top?.isSampled ? 'per second, sampled' : 'per second'}
+        columns={['Channel', 'Messages', 'Deliveries']}
+        rows={top?.channels.map(({ kind, name, messages, deliveries }) => ({
+          key: `${kind} ${byteString(name)}`,
+          name: (
+            <>
+              <ChannelLink name={name} kind={kind} />{' '}
+              {kind !== 'channel' && <span class="badge">{kind}</span>}
+            </>
+          ),
+          figures: [showFigure(messages), showFigure(deliveries)],
+          weight: deliveries,
+        }))}
+        empty="No message is being delivered."
+        error={error}
+      />
+      <Ranking
+        title="Busiest clients"
+        note="per second"
+        columns={['Client', 'In', 'Out']}
+        rows={top?.clients.map((each) => clientRow(each, each.bytesIn, each.bytesOut))}
+        empty="No traffic."
+        error={error}
+      />
+      <Ranking
+        title="Slow consumers"
+        columns={['Client', 'Queue']}
+        rows={top?.slow.map((each) => clientRow(each, each.queuedBytes))}
+        empty="Every client keeps up."
+        error={error}
+      />
+    </>
+  )
+}
+
+function LatestRevocations() {
+  const session = useSession()
+  const { value, error } = useResource(
+    async (source) =>
+      listOf(await session.send(['RESPCAST', 'AUDIT', 'COUNT', '6'], source)).map(fieldsOf),
+    '',
+    REFRESH_MS,
+  )
+  return (
+    <Ranking
+      title="Latest revocations"
+      columns={['Target', 'Hit', 'Ago']}
+      rows={value?.map((text) => ({
+        key: `${text('at')} ${text('id')} ${text('action')}`,
+        name: (
+          <>
+            {text('action') !== 'revoke' && `${text('action')} `}
+            <RevocationTarget
+              kind={text('kind').toUpperCase()}
+              target={text('target')}
+              options={text('options').replace(/BEFORE \d+/, '')}
+            />
+          </>
+        ),
+        figures: [text('hit'), showSeconds((Date.now() - Number(text('at'))) / 1000)],
+      }))}
+      empty="None yet."
+      error={error}
+    />
+  )
 }

@@ -18,11 +18,13 @@ import {
 import type { RevocationForm } from '../model/access/revocations.ts'
 import { useSession } from '../model/session.ts'
 import { useAction } from '../model/resource.ts'
+import { ActionButton } from '../components/action-button.tsx'
+import { useDraft } from '../model/draft.ts'
 
 /** Form of a revocation: previews the affected connections, and revokes after confirmation. */
 export function RevocationFormCard({ onRevoked }: { readonly onRevoked: () => void }) {
   const session = useSession()
-  const [form, setForm] = useState<RevocationForm>(EMPTY_FORM)
+  const [form, setForm] = useDraft<RevocationForm>('revocation form', EMPTY_FORM)
   const [preview, setPreview] = useState<Affected>()
   const { error, run, clear } = useAction()
   const [field, explanation] = KIND_TEXTS[form.kind]
@@ -98,17 +100,17 @@ export function RevocationFormCard({ onRevoked }: { readonly onRevoked: () => vo
       </div>
       <CommandList commands={[revokeCommand(form, false)]} />
       <div class="row">
-        <button type="submit">Preview</button>
-        <button
-          type="button"
+        <ActionButton needs="token|revoke">Preview</ActionButton>
+        <ActionButton
+          needs="token|revoke"
           class="danger"
-          data-testid="revoke"
-          onClick={(event) => {
-            if (event.currentTarget.form?.reportValidity()) void revoke()
+          testId="revoke"
+          onClick={(button) => {
+            if (button.form?.reportValidity()) void revoke()
           }}
         >
           Revoke ...
-        </button>
+        </ActionButton>
       </div>
       <div role="status" data-testid="preview">
         {preview && <AffectedList affected={preview} />}

@@ -1,5 +1,5 @@
 import { useMemo, useState } from 'preact/hooks'
-import { DataTable, RowButton } from '../components/data-table.tsx'
+import { DataTable } from '../components/data-table.tsx'
 import type { Column } from '../components/data-table.tsx'
 import { FactsDialog } from '../components/dialog.tsx'
 import { Problem } from '../components/problem.tsx'
@@ -14,6 +14,8 @@ import { useSession } from '../model/session.ts'
 import type { Command } from '../model/commands.ts'
 import { RevocationFormCard } from './revocation-form.tsx'
 import type { FactList } from '../components/dialog.tsx'
+import { ActionButton } from '../components/action-button.tsx'
+import { RevocationTarget, UserLink } from '../components/links.tsx'
 
 const REFRESH_MS = 5_000
 
@@ -84,8 +86,7 @@ export function RevocationsView() {
 
 function factsOf(row: RevocationRow): FactList {
   return [
-    ['What', `${row.kind} ${row.target}`.trimEnd()],
-    ['Options', row.options],
+    ['What', <RevocationTarget {...row} />],
     ['Since', row.atMs ? showDate(row.atMs) : ''],
     ['Ends', row.expiresAtMs ? showDate(row.expiresAtMs) : 'never'],
     ['By', row.by],
@@ -110,12 +111,7 @@ function columnsOf(onUndo: (row: RevocationRow) => void): readonly Column<Revoca
       width: 'minmax(7rem, 1.4fr)',
       narrow: true,
       value: (row) => `${row.kind} ${row.target}`,
-      cell: (row) => (
-        <span title={`${row.kind} ${row.target} ${row.options}`}>
-          <span class="quiet small">{row.kind}</span> <b>{row.target}</b>{' '}
-          <span class="quiet">{row.options}</span>
-        </span>
-      ),
+      cell: (row) => <RevocationTarget {...row} />,
     },
     {
       key: 'hit',
@@ -139,7 +135,7 @@ function columnsOf(onUndo: (row: RevocationRow) => void): readonly Column<Revoca
       value: (row) => row.by,
       cell: (row) => (
         <span title={row.atMs ? showDate(row.atMs) : ''}>
-          {row.by} <span class="quiet">{row.reason}</span>
+          {row.by && <UserLink user={row.by} />} <span class="quiet">{row.reason}</span>
         </span>
       ),
     },
@@ -150,7 +146,14 @@ function columnsOf(onUndo: (row: RevocationRow) => void): readonly Column<Revoca
       narrow: true,
       align: 'end',
       cell: (row) => (
-        <RowButton label={`Undo revocation ${row.id}`} text="Undo" onClick={() => onUndo(row)} />
+        <ActionButton
+          needs="token|unrevoke"
+          class="small"
+          label={`Undo revocation ${row.id}`}
+          onClick={() => onUndo(row)}
+        >
+          Undo
+        </ActionButton>
       ),
     },
   ]

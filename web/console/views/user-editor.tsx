@@ -1,90 +1,242 @@
 import { useEffect, useMemo, useState } from 'preact/hooks'
+import { hasInvisible } from '../../../shared/words.ts'
+import { ActionButton, DeniedNote } from '../components/action-button.tsx'
 import { changeBody } from '../components/affected.tsx'
 import { Dialog } from '../components/dialog.tsx'
-import { Field, Form, TextField } from '../components/fields.tsx'
+import { Choice, Field, Form, TextField } from '../components/fields.tsx'
 import { Problem } from '../components/problem.tsx'
-import { checkableRules, compareRules, splitRules, userKind } from '../model/access/acl-rules.ts'
+import {
+  checkableRules,
+  compareRules,
+  isPasswordRule,
+  otherRules,
+  splitRules,
+  userKind,
+} from '../model/access/acl-rules.ts'
 import type { AclUser, RuleChange } from '../model/access/acl-rules.ts'
 import { affectedBy } from '../model/access/affected.ts'
 import type { Affected } from '../model/access/affected.ts'
 import type { Command } from '../model/commands.ts'
 import { announce, confirm } from '../model/messages.ts'
-import { listOf, recordOf, textOf } from '../model/reply.ts'
 import { useAction, useResource } from '../model/resource.ts'
 import { useSession } from '../model/session.ts'
 import type { Session } from '../model/session.ts'
+import { useDraft } from '../model/draft.ts'
+import { compareGrants, readCheck, rowsOf, rulesOfRows } from '../model/access/grants.ts'
+import type { CheckedRules, GrantRow } from '../model/access/grants.ts'
+import { go } from '../model/route.ts'
+import { GrantRows } from './grant-rows.tsx'
 
 /** Initial rules of a new role. */
 const NEW_RULES =
   'off\nresetchannels\n-@all\n(resetchannels -@all +subscribe +psubscribe +ssubscribe &news:*)'
 
+const MODES = [
+  ['rows', 'Rows'],
+  ['text', 'ACL text'],
+] as const
+
+/** Unsaved contents of the editor. */
+interface Draft {
+  readonly name: string
+  readonly text: string
+  /** The rows as typed, if the text was made from them. */
+  readonly rows?: readonly GrantRow[]
+}
+
 /** Editor of the rules of one user. The server checks them as they are typed, and nothing changes before it is confirmed. */
 export function UserEditor(props: {
   /** Undefined: a new one. */
   readonly user: AclUser | undefined
+  /** The one that a new one is a clone of. */
+  readonly original: AclUser | undefined
+  /** Names that are taken. */
+  readonly names: readonly string[]
   readonly onSaved: () => void
   readonly onClose: () => void
 }) {
-  const { user } = props
+  const { user, original } = props
   const session = useSession()
-  const [name, setName] = useState(user?.name ?? 'role:')
-  const [text, setText] = useState(user?.rules.join('\n') ?? NEW_RULES)
+  const initial = initialDraft(user, original)
+  const [draft, setDraft] = useDraft<Draft | undefined>(
+    `${user ? 'edit' : 'new'} user ${initial.name}`,
+    undefined,
+  )
+  const current = draft ?? initial
+  const { name, text } = current
+  const [mode, setMode] = useState<'rows' | 'text'>('rows')
   const { error, run } = useAction()
   const rules = useMemo(() => splitRules(text), [text])
-  const change = compareRules(user?.rules ?? [], rules)
-  const isChanged = change.added.length + change.removed.length > 0
+  const isBinary = (user ?? original)?.isBinary ?? false
+  const hasRows = userKind(name) === 'role' && !isBinary
+  const hidden = [name, ...rules].filter((word) => !isPasswordRule(word) && hasInvisible(word))
+  const obstacle =
+    (isBinary && 'These rules hold bytes that are not text; change them over RESP.') ||
+    (!user && props.names.includes(name) && `${name} exists already.`)
 
   const act = (work: () => Promise<boolean>): Promise<boolean> =>
     run(async () => {
       if (!(await work())) return
+      setDraft(undefined)
+      void session.loadPermissions()
       props.onSaved()
       props.onClose()
     })
   return (
     <Dialog title={user ? user.name : 'New user, role or ceiling'} wide onClose={props.onClose}>
-      <Form class="stack" onSubmit={() => void act(() => saveUser(session, name, rules, change))}>
-        {!user && <TextField label="Name" value={name} required onInput={setName} />}
-        <Field label="Rules, as ACL SETUSER takes them" wide>
-          <textarea
-            rows={10}
-            value={text}
-            spellcheck={false}
-            autocomplete="off"
-            autocapitalize="off"
-            readOnly={user?.isBinary ?? false}
-            data-testid="rules"
-            onInput={(event) => setText(event.currentTarget.value)}
+      <Form
+        class="stack"
+        onSubmit={() => void act(() => saveUser(session, name, user?.rules ?? [], rules))}
+      >
+        {!user && (
+          <TextField
+            label="Name"
+            value={name}
+            required
+            onInput={(typed) => setDraft({ ...current, name: typed })}
           />
-        </Field>
-        {user?.isBinary && (
+        )}
+        {hasRows && <Choice label="Edit as" value={mode} options={MODES} onChange={setMode} />}
+        {hasRows && mode === 'rows' ? (
+          <RoleRows draft={current} onChange={setDraft} />
+        ) : (
+          <Field label="Rules, as ACL SETUSER takes them" wide>
+            <textarea
+              rows={10}
+              value={text}
+              spellcheck={false}
+              autocomplete="off"
+              autocapitalize="off"
+              readOnly={isBinary}
+              data-testid="rules"
+              onInput={(event) => setDraft({ name, text: event.currentTarget.value })}
+            />
+          </Field>
+        )}
+        {hasRows && mode === 'text' && (
+          <p class="quiet small">
+            A role grants the same whether it is <code>on</code> or <code>off</code>: nobody logs in
+            as a role.
+          </p>
+        )}
+        {obstacle && <p class="warn">{obstacle}</p>}
+        {hidden.length > 0 && (
           <p class="warn">
-            These rules hold bytes that are no text; they can be changed over RESP only.
+            Has invisible characters: <code>{hidden.join(' ')}</code>
           </p>
         )}
         <RuleCheck name={name} rules={rules} />
+        <DeniedNote needs={['acl|setuser', 'acl|deluser']} />
         <Problem error={error} />
-        <footer class="dialog-footer">
+        <div class="dialog-footer">
           {user && user.name !== 'default' && (
-            <button
-              type="button"
-              class="danger"
+            <ActionButton
+              needs="acl|deluser"
+              class="danger apart"
               onClick={() => void act(() => deleteUser(session, user.name))}
             >
               Delete
+            </ActionButton>
+          )}
+          {draft && (
+            <button type="button" onClick={() => setDraft(undefined)}>
+              Discard changes
             </button>
           )}
-          <button
-            type="submit"
+          {user && (
+            <ActionButton needs="acl|setuser" onClick={() => go('users', { clone: user.name })}>
+              Clone
+            </ActionButton>
+          )}
+          <ActionButton
+            needs="acl|setuser"
+            unless={obstacle || (user && text === initial.text && 'Nothing has changed')}
             class="primary"
-            disabled={!isChanged || (user?.isBinary ?? false)}
-            data-testid="save-user"
+            testId="save-user"
           >
             Save
-          </button>
-        </footer>
+          </ActionButton>
+        </div>
       </Form>
     </Dialog>
   )
+}
+
+function initialDraft(user: AclUser | undefined, original: AclUser | undefined): Draft {
+  if (user) return { name: user.name, text: user.rules.join('\n') }
+  if (!original) return { name: 'role:', text: NEW_RULES }
+  const rules = original.rules.filter((rule) => !isPasswordRule(rule))
+  return { name: `${original.name}-copy`, text: rules.join('\n') }
+}
+
+/** A role as rows. The server turns the text into rows, since it knows categories and the order of rules. */
+function RoleRows({
+  draft,
+  onChange,
+}: {
+  readonly draft: Draft
+  readonly onChange: (draft: Draft) => void
+}) {
+  const session = useSession()
+  const { name, text } = draft
+  const source = draft.rows ? '' : text
+  const { value, error } = useResource(() => checkRules(session, name, splitRules(source)), source)
+  const rows = draft.rows ?? (value && rowsOf(value.grants))
+  if (!rows) {
+    return (
+      <p class="quiet">
+        {value || error !== undefined
+          ? 'These rules can be edited as ACL text only.'
+          : 'Loading ...'}
+      </p>
+    )
+  }
+  const kept = splitRules(text).filter((rule) => /^(on|off)$/i.test(rule))
+  return (
+    <GrantRows
+      rows={rows}
+      onChange={(changed) =>
+        onChange({ name, rows: changed, text: [...kept, ...rulesOfRows(changed)].join('\n') })
+      }
+    />
+  )
+}
+
+async function checkRules(
+  session: Session,
+  name: string,
+  rules: readonly string[],
+): Promise<CheckedRules> {
+  const checkable = checkableRules(name, rules)
+  if (checkable.length === 0) return { warnings: [], grants: [] }
+  return readCheck(await session.send(['RESPCAST', 'CHECK', ...checkable], 'refresh'))
+}
+
+/**
+ * Compares rules by their effect. Where the server may not be asked, or cannot check a user's rules, they are compared as text.
+ *
+ * @throws {RespcastError} The server refuses the rules of a role.
+ */
+async function changeOf(
+  session: Session,
+  name: string,
+  before: readonly string[],
+  after: readonly string[],
+): Promise<RuleChange> {
+  const isRole = userKind(name) === 'role'
+  try {
+    const [old, next] = await Promise.all([
+      checkRules(session, name, before),
+      checkRules(session, name, after),
+    ])
+    const change = compareGrants(old.grants, next.grants, isRole)
+    if (isRole) return change
+    const { added, removed } = compareRules(otherRules(before), otherRules(after))
+    return { added: [...added, ...change.added], removed: [...removed, ...change.removed] }
+  } catch (error) {
+    if (isRole && session.permissions.whyNot('respcast|check') === undefined) throw error
+    return compareRules(before, after)
+  }
 }
 
 /** Pause after which typing counts as finished. Milliseconds. */
@@ -99,32 +251,13 @@ function RuleCheck(props: { readonly name: string; readonly rules: readonly stri
     const timer = setTimeout(() => setSettled(text), PAUSE_MS)
     return () => clearTimeout(timer)
   }, [text])
-  const check = useResource(async () => {
-    if (settled === '') return { rules: '', warnings: [] }
-    const reply = recordOf(
-      await session.send(['RESPCAST', 'CHECK', ...settled.split('\n')], 'refresh'),
-    )
-    return {
-      rules: textOf(reply.get('rules')),
-      warnings: listOf(reply.get('warnings') ?? []).map((warning) => textOf(warning)),
-    }
-  }, settled)
+  const check = useResource(() => checkRules(session, props.name, splitRules(settled)), settled)
   // The warnings are about roles.
   const warnings = userKind(props.name) === 'role' ? (check.value?.warnings ?? []) : []
   if (check.error !== undefined) return <Problem error={check.error} />
   return (
     <div class="check-result" role="status" data-testid="rule-check">
-      {check.value && (
-        <p class="good">
-          The server takes these rules.
-          {check.value.rules !== '' && (
-            <>
-              {' '}
-              <span class="quiet">Stored as</span> <code>{withoutHashes(check.value.rules)}</code>
-            </>
-          )}
-        </p>
-      )}
+      {check.value && <p class="good">The server takes these rules.</p>}
       {warnings.map((warning) => (
         <p key={warning} class="warn">
           {warning}
@@ -132,10 +265,6 @@ function RuleCheck(props: { readonly name: string; readonly rules: readonly stri
       ))}
     </div>
   )
-}
-
-function withoutHashes(rules: string): string {
-  return rules.replaceAll(/#[0-9a-f]{64}/g, '#(hash)')
 }
 
 /**
@@ -147,13 +276,10 @@ function withoutHashes(rules: string): string {
 async function saveUser(
   session: Session,
   name: string,
+  before: readonly string[],
   rules: readonly string[],
-  change: RuleChange,
 ): Promise<boolean> {
-  // The server checks a role before the question. ACL SETUSER changes nothing if it finds a fault.
-  if (userKind(name) === 'role' && rules.length > 0) {
-    await session.send(['RESPCAST', 'CHECK', ...rules])
-  }
+  const change = await changeOf(session, name, before, rules)
   const command: Command = ['ACL', 'SETUSER', name, 'reset', ...rules]
   const confirmed = await confirm({
     title: `Save ${name}?`,

@@ -1,54 +1,79 @@
-import { useState } from 'preact/hooks'
+import { useMemo, useState } from 'preact/hooks'
 import type { Column } from '../components/data-table.tsx'
 import { Field, Form, TextField } from '../components/fields.tsx'
 import { FilteredTable } from '../components/filtered-table.tsx'
 import { Problem } from '../components/problem.tsx'
 import { RefreshButton, ViewHeader } from '../components/view-header.tsx'
-import { parseAclLine } from '../model/access/acl-rules.ts'
+import { alternativesOf, parseAclLine } from '../model/access/acl-rules.ts'
 import type { AclUser } from '../model/access/acl-rules.ts'
 import { splitWords } from '../model/commands.ts'
-import { bytesOf, listOf, textOf } from '../model/reply.ts'
+import { bytesOf, countsOf, listOf, textOf } from '../model/reply.ts'
 import { useAction, useResource } from '../model/resource.ts'
-import { go, route } from '../model/route.ts'
+import { go, linkTo, route } from '../model/route.ts'
 import { useSession } from '../model/session.ts'
 import { UserEditor } from './user-editor.tsx'
 import { announceOutcome } from '../model/messages.ts'
+import { ActionButton } from '../components/action-button.tsx'
+import { UserLink } from '../components/links.tsx'
+import { useDraft } from '../model/draft.ts'
 
-const KIND_TEXTS: Readonly<Record<AclUser['kind'], string>> = {
-  user: 'user',
-  role: 'role for tokens',
-  ceiling: 'ceiling of a token user',
-}
+const USAGE_REFRESH_MS = 5_000
 
-const COLUMNS: readonly Column<AclUser>[] = [
+/** @param usage Connections by name; undefined if they are not known. */
+const columnsOf = (usage: ReadonlyMap<string, number> | undefined): readonly Column<AclUser>[] => [
   {
     key: 'name',
     title: 'Name',
     width: 'minmax(8rem, 1fr)',
     narrow: true,
     value: (user) => user.name,
-    cell: (user) => <b title={user.name}>{user.name}</b>,
+    cell: (user) =>
+      user.kind === 'ceiling' ? (
+        <UserLink user={user.name} />
+      ) : (
+        <b title={user.name}>{user.name}</b>
+      ),
   },
   {
     key: 'kind',
     title: 'Kind',
-    width: '11rem',
+    width: '6.5rem',
+    narrow: true,
     value: (user) => user.kind,
-    cell: (user) => KIND_TEXTS[user.kind],
+    // A role grants the same whether it is on or off.
+    cell: ({ kind, enabled }) =>
+      kind === 'role' || enabled ? (
+        <span class="badge">{kind}</span>
+      ) : (
+        <span class="badge warn">{kind}, off</span>
+      ),
   },
   {
-    key: 'enabled',
-    title: 'State',
-    width: '4.5rem',
+    key: 'sessions',
+    title: 'Sessions',
+    width: '4.4rem',
     narrow: true,
-    value: (user) => Number(user.enabled),
-    cell: (user) => (user.enabled ? 'on' : <span class="quiet">off</span>),
+    align: 'end',
+    value: (user) => usage?.get(user.name) ?? 0,
+    cell: ({ name, kind }) => {
+      const count = usage?.get(name)
+      if (count === undefined) return <span class="quiet">{usage ? 0 : '–'}</span>
+      const address =
+        kind === 'role'
+          ? linkTo('connections', { role: name.slice('role:'.length) })
+          : linkTo('subject', { user: name })
+      return (
+        <a href={address} title={`Sessions of ${name}`}>
+          {count.toLocaleString('en')}
+        </a>
+      )
+    },
   },
   {
     key: 'rules',
-    title: 'Rules',
+    title: 'Allows',
     width: 'minmax(0, 2.5fr)',
-    cell: (user) => <code>{rulesWithoutPasswords(user)}</code>,
+    cell: (user) => <code title={summaryOf(user)}>{summaryOf(user)}</code>,
   },
 ]
 
@@ -58,10 +83,17 @@ export function UsersView() {
   const resource = useResource(async (source) =>
     listOf(await session.send(['ACL', 'LIST'], source)).map((line) => parseAclLine(bytesOf(line))),
   )
+  const { value: usage } = useResource(
+    async (source) => countsOf(await session.send(['RESPCAST', 'USAGE'], source)),
+    '',
+    USAGE_REFRESH_MS,
+  )
+  const columns = useMemo(() => columnsOf(usage), [usage])
   const all = resource.value ?? []
   const { parameters } = route.value
   const name = parameters.get('name')
   const edited = all.find((user) => user.name === name)
+  const original = all.find((user) => user.name === parameters.get('clone'))
 
   const save = (): Promise<void> =>
     announceOutcome(async () => {
@@ -74,6 +106,8 @@ export function UsersView() {
         title="Users and roles"
         commands={[
           'ACL LIST',
+          'RESPCAST USAGE',
+          'ACL SAVE',
           'RESPCAST CHECK rule ...',
           'ACL SETUSER name reset rule ...',
           'ACL DELUSER name',
@@ -81,29 +115,34 @@ export function UsersView() {
         ]}
       >
         <RefreshButton loading={resource.loading} onClick={resource.refresh} />
-        <button type="button" onClick={() => void save()}>
+        <ActionButton needs="acl|save" onClick={() => void save()}>
           Save to file
-        </button>
-        <button type="button" class="primary" onClick={() => go('users', { new: '' })}>
+        </ActionButton>
+        <ActionButton needs="acl|setuser" class="primary" onClick={() => go('users', { new: '' })}>
           New
-        </button>
+        </ActionButton>
       </ViewHeader>
+      {name !== null && resource.value && !edited && (
+        <p class="warn">There is no user or role named {name}.</p>
+      )}
       <FilteredTable
         resource={resource}
         filterLabel="Filter by name or rule"
         textsOf={(user) => [user.name, user.kind, ...user.rules]}
         label="Users and roles"
-        columns={COLUMNS}
+        columns={columns}
         rowKey={(user) => user.name}
         initialSorting={{ key: 'name', descending: false }}
         empty="No user."
         onOpen={(user) => go('users', { name: user.name })}
       />
       <DryRunBox names={all.map((user) => user.name)} />
-      {(edited || parameters.has('new')) && (
+      {(edited || original || parameters.has('new')) && (
         <UserEditor
-          key={name}
+          key={parameters.toString()}
           user={edited}
+          original={original}
+          names={all.map((user) => user.name)}
           onSaved={resource.refresh}
           onClose={() => go('users')}
         />
@@ -112,15 +151,25 @@ export function UsersView() {
   )
 }
 
-function rulesWithoutPasswords({ rules }: AclUser): string {
-  return rules.filter((rule) => !/^(on|off|sanitize-payload|#[0-9a-f]{64})$/.test(rule)).join(' ')
+/** Each alternative as `commands on channels`, without the rules that only reset. */
+function summaryOf({ rules }: AclUser): string {
+  const alternatives = alternativesOf(rules).map(({ commands, channels }) => {
+    const names = commands.filter((rule) => rule !== '-@all').map((rule) => rule.replace(/^\+/, ''))
+    const where =
+      channels.length > 0 ? ` on ${channels.map((rule) => rule.slice(1)).join(' ')}` : ''
+    return (names.join(' ') || 'nothing') + where
+  })
+  return (
+    (rules.includes('nopass') ? 'without a password: ' : '') +
+    (alternatives.join('; ') || 'nothing')
+  )
 }
 
 /** Asks whether a user may run a command, without running it. */
 function DryRunBox({ names }: { readonly names: readonly string[] }) {
   const session = useSession()
-  const [name, setName] = useState('')
-  const [text, setText] = useState('')
+  const [name, setName] = useDraft('dry run name', '')
+  const [text, setText] = useDraft('dry run text', '')
   const [answer, setAnswer] = useState('')
   const { error, run } = useAction()
   const ask = (): void => {
@@ -156,7 +205,7 @@ function DryRunBox({ names }: { readonly names: readonly string[] }) {
           value={text}
           onInput={setText}
         />
-        <button type="submit">Dry run</button>
+        <ActionButton needs="acl|dryrun">Dry run</ActionButton>
       </Form>
       <p role="status" data-testid="dry-run">
         {answer !== '' && <span class={answer === 'OK' ? 'good' : 'bad'}>{answer}</span>}

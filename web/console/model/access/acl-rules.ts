@@ -33,6 +33,11 @@ export function userKind(name: string): UserKind {
   return name.startsWith('jwt:') || name.startsWith('jwt@') ? 'ceiling' : 'user'
 }
 
+/** Splits at ASCII white space. As for the server, other spaces are part of a name. */
+export function wordsOf(text: string): string[] {
+  return text.split(/[\t-\r ]+/).filter((word) => word !== '')
+}
+
 /**
  * Splits the text of rules at white space and line ends. A selector, from a `(` that begins a rule to the `)` that ends one, stays
  * whole.
@@ -40,8 +45,7 @@ export function userKind(name: string): UserKind {
 export function splitRules(text: string): string[] {
   const rules: string[] = []
   let selector: string[] | undefined
-  for (const word of text.split(/\s+/)) {
-    if (word === '') continue
+  for (const word of wordsOf(text)) {
     if (selector) selector.push(word)
     else if (word.startsWith('(')) selector = [word]
     else rules.push(word)
@@ -61,7 +65,17 @@ export function splitRules(text: string): string[] {
  */
 export function checkableRules(name: string, rules: readonly string[]): readonly string[] {
   if (userKind(name) === 'role') return rules
-  return rules.filter((rule) => !/^([><#!].*|(no|reset)pass)$/i.test(rule))
+  return rules.filter((rule) => !isPasswordRule(rule))
+}
+
+/** Reports whether a rule sets or removes passwords. */
+export function isPasswordRule(rule: string): boolean {
+  return /^([><#!].*|(no|reset)pass)$/is.test(rule)
+}
+
+/** The rules about neither commands nor channels: state, passwords and keys. */
+export function otherRules(rules: readonly string[]): readonly string[] {
+  return rules.filter((rule) => !/^([-+&(]|(all|no)commands$|(all|reset)channels$)/i.test(rule))
 }
 
 /** The rules that a change adds and removes. */

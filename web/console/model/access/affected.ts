@@ -1,12 +1,13 @@
 import type { RespValue } from '../../../../shared/resp/types.ts'
 import { userKind } from './acl-rules.ts'
-import { parseClient, parseClientList } from '../client-list.ts'
+import { parseClient, readClients } from '../client-list.ts'
 import type { ConnectionRow } from '../client-list.ts'
 import type { Command } from '../commands.ts'
 import { plural } from '../format.ts'
-import { announceOutcome, confirm } from '../messages.ts'
+import { announceFailure, announceOutcome, messageOf, confirm } from '../messages.ts'
 import { listOf, numberOf, recordOf, textOf } from '../reply.ts'
 import type { Session } from '../session.ts'
+import { subjectOf, type Subject } from './subject.ts'
 
 /** The live connections that a change affects. */
 export interface Affected {
@@ -27,14 +28,14 @@ export function parseDryRun(reply: RespValue): Affected {
 }
 
 /**
- * Finds the live connections of a user, role or ceiling: those of tokens by a dry run of a revocation, others in CLIENT LIST.
+ * Finds the live connections of a user, role or ceiling: those of tokens by a dry run of a revocation, others by RESPCAST CLIENTS.
  *
  * @throws {RespcastError} As {@link Session.send}.
  */
 export async function affectedBy(session: Session, user: string): Promise<Affected> {
   const command = dryRunFor(user)
   if (command) return parseDryRun(await session.send(command))
-  const list = parseClientList(textOf(await session.send(['CLIENT', 'LIST'])))
+  const list = readClients(await session.send(['RESPCAST', 'CLIENTS', 'USER', user]))
   const own = list.filter((row) => row.user === user)
   return { count: own.length, sample: own.slice(0, SAMPLE_SIZE) }
 }
@@ -42,9 +43,46 @@ export async function affectedBy(session: Session, user: string): Promise<Affect
 function dryRunFor(user: string): Command | undefined {
   const kind = userKind(user)
   if (kind === 'role') return ['TOKEN', 'REVOKE', 'ROLE', user.slice('role:'.length), 'DRYRUN']
-  if (kind === 'user') return undefined
-  const [, alias = 'default', subject = ''] = /^jwt(?:@([^:]*))?:(.*)$/s.exec(user) ?? []
-  return ['TOKEN', 'REVOKE', 'SUB', subject, 'FROM', alias, 'DRYRUN']
+  const subject = subjectOf(user)
+  return subject && [...revocationOf(subject), 'DRYRUN']
+}
+
+function revocationOf({ sub, issuer }: Subject): Command {
+  return ['TOKEN', 'REVOKE', 'SUB', sub, 'FROM', issuer]
+}
+
+/**
+ * Asks, with the number of affected connections, then revokes the tokens of subjects.
+ *
+ * @returns True if the commands were sent.
+ */
+export async function revokeSubjects(
+  session: Session,
+  subjects: readonly Subject[],
+): Promise<boolean> {
+  const commands = subjects.map(revocationOf)
+  const previews = await session
+    .sendAll(commands.map((command): Command => [...command, 'DRYRUN']))
+    .catch((error: unknown) => announceFailure(messageOf(error)))
+  if (!previews) return false
+  const count = previews.reduce<number>((sum, reply) => sum + parseDryRun(reply).count, 0)
+  const confirmed = await confirm({
+    title: `Revoke the tokens of ${plural(subjects.length, 'subject')}?`,
+    body: `This closes ${plural(count, 'live connection')} at this gateway. Tokens issued until now are refused everywhere; newer ones log in.`,
+    commands,
+    action: 'Revoke',
+    isDanger: true,
+  })
+  if (!confirmed) return false
+  await announceOutcome(
+    async () =>
+      `Revoked; it hit ${plural(totalOf(await session.sendAll(commands)), 'live connection')}`,
+  )
+  return true
+}
+
+function totalOf(replies: readonly RespValue[]): number {
+  return replies.reduce<number>((sum, reply) => sum + (numberOf(reply) ?? 0), 0)
 }
 
 /**
@@ -66,8 +104,7 @@ export async function killConnections(
   })
   if (!confirmed) return false
   await announceOutcome(async () => {
-    const replies = await session.sendAll(commands)
-    const killed = replies.reduce<number>((sum, reply) => sum + (numberOf(reply) ?? 0), 0)
+    const killed = totalOf(await session.sendAll(commands))
     return `${plural(killed, 'connection')} killed`
   })
   return true

@@ -114,6 +114,10 @@ export interface RevocationRow {
   readonly id: number
   readonly kind: string
   readonly target: string
+  /** The subject that it names, as its target or after FOR. */
+  readonly sub: string | undefined
+  /** Alias; empty is any. */
+  readonly issuer: string
   /** The options, in the words of TOKEN REVOKE. */
   readonly options: string
   readonly atMs: number | undefined
@@ -137,6 +141,8 @@ export function parseRevocation(record: RespValue): RevocationRow {
     id: Number(text('id')),
     kind: text('kind').toUpperCase(),
     target: text('target'),
+    sub: text('kind') === 'sub' ? text('target') : /^sub (.*)/i.exec(text('for'))?.[1],
+    issuer: text('issuer'),
     options: options.join(' '),
     atMs: timeOf(text('at')),
     expiresAtMs: timeOf(text('expires')),

@@ -1,98 +1,102 @@
-/** Figures of one second. Rates are per second; unknown figures are undefined. */
-interface Sample {
-  /** Seconds since 1970. */
-  readonly at: number
-  readonly published: number | undefined
-  readonly delivered: number | undefined
-  readonly bytesIn: number | undefined
-  readonly bytesOut: number | undefined
-  readonly clients: number | undefined
-  readonly subscribers: number | undefined
-  /** Clients that were closed since their output buffer was over its limit. */
-  readonly slowDisconnects: number | undefined
-  readonly rejected: number | undefined
-  /** PING, there and back. Milliseconds. */
-  readonly pingMs: number | undefined
+import type { RespValue } from '../../../../shared/resp/types.ts'
+import type { Command } from '../commands.ts'
+import { countsOf, numberOf, tableOf } from '../reply.ts'
+
+/** Time that the history covers. Milliseconds. */
+export const HISTORY_MS = 15 * 60_000
+
+/** One interval of RESPCAST HISTORY. */
+export interface Interval {
+  /** Milliseconds since the start of the server. */
+  readonly endMs: number
+  readonly spanMs: number
+  readonly published: number
+  readonly delivered: number
+  readonly bytesIn: number
+  readonly bytesOut: number
+  readonly lagMs: number
+  readonly clients: number
+  readonly subscribers: number
+  /** Clients whose socket is full. */
+  readonly slow: number
+  readonly usedBytes: number
+  readonly residentBytes: number
+  /** Counts by `kind:reason`. */
+  readonly events: ReadonlyMap<string, number>
 }
 
-/** A figure that a chart can draw. */
-export type Measure = Exclude<keyof Sample, 'at'>
-
-/** Number of samples that are kept: a quarter of an hour. */
-export const MAX_SAMPLES = 900
-
-/** INFO's counters that become rates. */
-const COUNTERS = {
-  published: 'pubsub_messages_published',
-  delivered: 'pubsub_messages_delivered',
-  bytesIn: 'total_net_input_bytes',
-  bytesOut: 'total_net_output_bytes',
-  slowDisconnects: 'client_output_buffer_limit_disconnections',
-  rejected: 'rejected_connections',
-} as const satisfies Partial<Record<Measure, string>>
-
-/** INFO's figures that are drawn as they are. */
-const GAUGES = {
-  clients: 'connected_clients',
-  subscribers: 'pubsub_clients',
-} as const satisfies Partial<Record<Measure, string>>
-
-/** Longer spans between two samples become a gap in the line. Seconds. */
-const MAX_SPAN = 10
-
-/** The samples of the last quarter of an hour. */
+/** The page's copy of the server's history. Only new intervals are loaded. */
 export class History {
-  readonly #samples: Sample[] = []
-  #before: { readonly at: number; readonly fields: ReadonlyMap<string, string> } | undefined
+  #finished: readonly Interval[] = []
 
-  get samples(): readonly Sample[] {
-    return this.#samples
+  /** Loads what is new. @returns All intervals, oldest first; the last one is still open. */
+  async load(send: (command: Command) => Promise<RespValue>): Promise<readonly Interval[]> {
+    const known = this.#finished
+    const reply = await send(['RESPCAST', 'HISTORY', 'AFTER', String(known.at(-1)?.endMs ?? 0)])
+    const all = within([...known, ...readIntervals(reply)], HISTORY_MS)
+    this.#finished = all.slice(0, -1)
+    return all
   }
 
-  get latest(): Sample | undefined {
-    return this.#samples.at(-1)
-  }
-
-  /**
-   * Adds a sample.
-   *
-   * @param at Seconds since 1970.
-   * @param fields Of INFO stats and INFO clients.
-   */
-  add(at: number, fields: ReadonlyMap<string, string>, pingMs: number | undefined): void {
-    const before = this.#before
-    this.#before = { at, fields }
-    const rate = (name: string): number | undefined => {
-      const span = before ? at - before.at : 0
-      const growth = figure(fields, name) - figure(before?.fields, name)
-      // A counter that went back was set to zero: by CONFIG RESETSTAT, or by another server process.
-      return span > 0 && span <= MAX_SPAN && growth >= 0 ? growth / span : undefined
-    }
-    const gauge = (name: string): number | undefined => {
-      const value = figure(fields, name)
-      return Number.isNaN(value) ? undefined : value
-    }
-    this.#samples.push({
-      at,
-      published: rate(COUNTERS.published),
-      delivered: rate(COUNTERS.delivered),
-      bytesIn: rate(COUNTERS.bytesIn),
-      bytesOut: rate(COUNTERS.bytesOut),
-      slowDisconnects: rate(COUNTERS.slowDisconnects),
-      rejected: rate(COUNTERS.rejected),
-      clients: gauge(GAUGES.clients),
-      subscribers: gauge(GAUGES.subscribers),
-      pingMs,
-    })
-    if (this.#samples.length > MAX_SAMPLES) this.#samples.shift()
-  }
-
-  /** One line of a chart: a value per sample, null where it is not known. */
-  line(measure: Measure): (number | null)[] {
-    return this.#samples.map((sample) => sample[measure] ?? null)
+  /** Forgets everything: the next connection may reach another process. */
+  clear(): void {
+    this.#finished = []
   }
 }
 
-function figure(fields: ReadonlyMap<string, string> | undefined, name: string): number {
-  return Number(fields?.get(name) ?? Number.NaN)
+function readIntervals(reply: RespValue): Interval[] {
+  return tableOf(reply).map((cell) => {
+    const number = (name: string): number => numberOf(cell(name)) ?? 0
+    return {
+      endMs: number('end-ms'),
+      spanMs: number('span-ms'),
+      published: number('published'),
+      delivered: number('delivered'),
+      bytesIn: number('bytes-in'),
+      bytesOut: number('bytes-out'),
+      lagMs: number('lag-ms'),
+      clients: number('clients'),
+      subscribers: number('subscribers'),
+      slow: number('slow'),
+      usedBytes: number('used-kb') * 1024,
+      residentBytes: number('rss-kb') * 1024,
+      events: countsOf(cell('events')),
+    }
+  })
+}
+
+/** The intervals that end less than `spanMs` before the last one. */
+export function within(intervals: readonly Interval[], spanMs: number): readonly Interval[] {
+  const fromMs = (intervals.at(-1)?.endMs ?? 0) - spanMs
+  return intervals.filter(({ endMs }) => endMs > fromMs)
+}
+
+/** A count per second over some intervals. */
+export function rateOf(
+  intervals: readonly Interval[],
+  countOf: (interval: Interval) => number,
+): number {
+  const spanMs = sum(intervals.map((interval) => interval.spanMs))
+  return spanMs === 0 ? 0 : (sum(intervals.map(countOf)) * 1000) / spanMs
+}
+
+/** Events of one kind by reason, the most frequent first. */
+export function eventsOf(
+  intervals: readonly Interval[],
+  kind: string,
+): ReadonlyMap<string, number> {
+  const counts = new Map<string, number>()
+  for (const { events } of intervals) {
+    for (const [name, count] of events) {
+      if (!name.startsWith(`${kind}:`)) continue
+      const reason = name.slice(kind.length + 1)
+      counts.set(reason, (counts.get(reason) ?? 0) + count)
+    }
+  }
+  return new Map([...counts].sort((one, other) => other[1] - one[1]))
+}
+
+/** Adds numbers up. */
+export function sum(values: Iterable<number>): number {
+  return [...values].reduce((total, value) => total + value, 0)
 }

@@ -1,17 +1,15 @@
 import { signal } from '@preact/signals'
 import type { RespValue } from '../../../../shared/resp/types.ts'
-import { History } from './history.ts'
 import { infoFields, parseInfo } from './info.ts'
 import { textOf } from '../reply.ts'
 import type { Command } from '../commands.ts'
 
-const INTERVAL_MS = 1_000
+const INTERVAL_MS = 2_000
 
-/** Samples the figures of the server once a second, on every view: `PING` and `INFO clients stats upstream`. */
+/** Samples the figures of the server every two seconds, on every view: `PING` and `INFO clients stats upstream`. */
 export class Sampler {
-  readonly history = new History()
-  /** Number of samples: components read it to be redrawn. */
-  readonly version = signal(0)
+  /** The last round trip of PING. Milliseconds. */
+  readonly pingMs = signal<number | undefined>(undefined)
   /** The last fields of INFO. */
   readonly fields = signal<ReadonlyMap<string, string>>(new Map())
   /** Error of the last sample; undefined if it succeeded. */
@@ -39,16 +37,14 @@ export class Sampler {
     const startedMs = performance.now()
     try {
       await this.#send(['PING'])
-      const pingMs = performance.now() - startedMs
+      this.pingMs.value = performance.now() - startedMs
       const info = await this.#send(['INFO', 'clients', 'stats', 'upstream'])
       const fields = infoFields(parseInfo(textOf(info)))
-      this.history.add(Date.now() / 1000, fields, pingMs)
       this.fields.value = fields
       this.failure.value = undefined
     } catch (error) {
       this.failure.value = error
     }
-    this.version.value++
     const leftMs = startedMs + INTERVAL_MS - performance.now()
     if (this.#running) this.#timer = setTimeout(() => void this.#sample(), Math.max(leftMs, 100))
   }

@@ -14,12 +14,11 @@ describe('the list of clients', () => {
       queuedBytes: 11,
       subscriptions: 4,
       command: 'acl|list',
-      protocol: 'RESP3',
       origin: 'https://a.example',
       transport: 'websocket',
-      tokenSubject: 'a b',
       tokenEndsAtMs: 1_800_000_000_000,
     })
+    expect(parseClient(String.raw`user=a\xe2\x80\xaeb`).user).toBe('a\u202eb')
     expect(parseClient('id=8 user=default').tokenEndsAtMs).toBeUndefined()
   })
 })

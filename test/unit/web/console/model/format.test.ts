@@ -33,3 +33,22 @@ describe('payloads', () => {
     expect(parseHex('0x')).toBeUndefined()
   })
 })
+
+test('JSON is indented with its numbers and strings intact', () => {
+  const json = String.raw`{"id": 9007199254740993,"a":["x, {\"y\"}",[]]}`
+  expect(showPayload(Buffer.from(json), 'json').split('\n')).toEqual([
+    '{',
+    '  "id": 9007199254740993,',
+    '  "a": [',
+    String.raw`    "x, {\"y\"}",`,
+    '    []',
+    '  ]',
+    '}',
+  ])
+})
+
+test('a joiner is escaped unless it joins emoji', () => {
+  expect(showPayload(Buffer.from('a\u200db \u{1f469}\u200d\u{1f4bb}'), 'text')).toBe(
+    'a\\u{200d}b \u{1f469}\u200d\u{1f4bb}',
+  )
+})

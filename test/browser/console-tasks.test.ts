@@ -1,0 +1,309 @@
+import { text } from 'node:stream/consumers'
+import type { Locator, Page } from 'playwright-core'
+import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { hasInvisible } from '../../shared/words.ts'
+import { Bed } from './bed.ts'
+import { describeInChromium } from './chromium.ts'
+import { ADMIN, MEMBER, openConsole, type ConsolePage } from './console-page.ts'
+
+describeInChromium("an operator's tasks in the console", (browser) => {
+  let bed: Bed
+  let console: ConsolePage
+  let page: Page
+
+  beforeEach(async () => {
+    bed = await Bed.start({
+      user: [[...ADMIN], [...MEMBER]],
+      'client-output-buffer-limit': 'websocket 0 0 0',
+    })
+    console = await openConsole(browser(), bed.server)
+    page = console.page
+  })
+
+  afterEach(async () => {
+    await page.close()
+    await bed.stop()
+  })
+
+  const link = (name: string): Locator => page.getByRole('link', { name, exact: true }).first()
+  const card = (name: string): Locator => page.getByRole('region', { name, exact: true })
+  const field = (name: string): Locator => page.getByLabel(name, { exact: true })
+
+  async function open(view: string): Promise<void> {
+    await console.logIn()
+    await console.goTo(view)
+  }
+
+  test('the first view takes at most 60 kB, and shows the trouble from before the login', async () => {
+    await bed.command('AUTH', 'admin', 'guess')
+    await bed.command('TOKEN', 'REVOKE', 'SUB', 'gone')
+    const ada = await bed.subscribe('ada', 'news:sport')
+    ada.command('SUBSCRIBE', 'billing')
+    await ada.takeLine()
+    ada.pause()
+    const [slow] = bed.server.core.clients.ofUser('jwt:ada')
+    while ((slow?.output.heldBytes ?? 0) < 8_000_000)
+      await bed.publish('news:sport', 'x'.repeat(1_000_000))
+    await console.logIn()
+    await console.waitFor(
+      'findings',
+      /1 login refused wrong-password.*1 command denied.*1 slow consumer/,
+    )
+    await console.waitFor('chart', 'Memory')
+    expect(await console.loadedBytes()).toBeLessThanOrEqual(60_000)
+    await card('Latest revocations').getByRole('link', { name: 'gone' }).waitFor()
+    await card('Slow consumers').getByRole('link', { name: 'jwt:ada' }).click()
+    await card('Recent refusals').getByRole('link', { name: 'billing' }).waitFor()
+  })
+
+  test('links lead from a busy channel to its subscriber, whose tokens are revoked', async () => {
+    const ada = await bed.subscribe('ada', 'news:sport')
+    const ticking = setInterval(() => bed.terminal.command('PUBLISH', 'news:sport', 'tick'), 200)
+    try {
+      await console.logIn()
+      await link('news:sport').click()
+      await console.waitFor('tiles', /Messages[1-9]/)
+      await console.waitFor('tail-rate', /^[1-9]/)
+    } finally {
+      clearInterval(ticking)
+    }
+    await field('Message').fill('from the page')
+    await console.button('Publish').click()
+    await console.waitFor('message', 'from the page')
+    await link('jwt:ada').click()
+    await console.waitFor('explanation', '&user:ada:*')
+    expect(bed.server.core.registry.countOf('channel', 'news:sport')).toBe(1)
+    await console.button('Revoke tokens').click()
+    await page.getByTestId('confirm').click()
+    expect(await ada.closed).toMatchObject({ code: 4403 })
+    await card('Revocations').getByRole('link', { name: 'ada' }).waitFor()
+    expect(console.complaints).toEqual([])
+  })
+
+  test('connections are filtered by role, transport and issuer, uncut, and revoked', async () => {
+    const session = await bed.subscribe('7c9e6679-7425-40de-944b-e07fc1f90ae7', 'news:sport')
+    await open('users')
+    expect(await console.row('role:member').textContent()).not.toContain('off')
+    await console.row('role:member').getByRole('link', { name: '1' }).click()
+    await page.getByText('1 of 3').waitFor()
+    const cut = `[...document.querySelectorAll('[role=gridcell], small')].filter((cell) => cell.scrollWidth > cell.clientWidth).map((cell) => cell.textContent)`
+    expect(await page.evaluate(cut)).toEqual([])
+    await field('Filter by role').selectOption('')
+    await field('Filter by transport').selectOption('tcp')
+    await console.row('1').waitFor()
+    await console.button('Expires').waitFor({ state: 'detached' })
+    await field('Filter by transport').selectOption('websocket')
+    await page.getByText('2 of 3').waitFor()
+    await field('Filter by issuer').selectOption('default')
+    await page.getByText('1 of 3').waitFor()
+    await field('Choose all that are shown').check()
+    await console.button('Revoke selected').click()
+    await page.getByTestId('confirm').click()
+    expect(await session.closed).toMatchObject({ code: 4403 })
+  })
+
+  test('a clone has the grants of its original, and cannot take a name that exists', async () => {
+    await open('users?name=role:member')
+    await console.button('Clone').click()
+    await field('Name').fill('role:member')
+    await page.getByText('role:member exists already.').waitFor()
+    expect(await console.button('Save').isDisabled()).toBe(true)
+    await field('Name').fill('role:guest')
+    await console.button('Remove row 2').click()
+    await console.button('Save').click()
+    await page.getByTestId('confirm').click()
+    expect(await console.row('role:guest').locator('code').textContent()).toBe(
+      'subscribe psubscribe ssubscribe on news:* user:{sub}:*',
+    )
+  })
+
+  test('invisible characters of names are escaped in every view', async () => {
+    const name = 'ad\u202e\u200dmin'
+    const bytes = Buffer.from(name).toString('latin1')
+    await bed.command('ACL', 'SETUSER', bytes, 'on', '>word', '+@all', `&${bytes}`)
+    await bed.command('AUTH', bytes, 'word')
+    await bed.command('TOKEN', 'REVOKE', 'SUB', 'gone')
+    await bed.command('PUBLISH', `${bytes}2`, 'denied')
+    bed.terminal.command('SUBSCRIBE', bytes)
+    await console.logIn()
+    const encoded = encodeURIComponent(name)
+    for (const view of [
+      'channels',
+      'connections',
+      'connections?id=1',
+      'users',
+      `users?name=${encoded}`,
+      `subject?user=${encoded}`,
+      `channel?name=${encoded}`,
+      'revocations',
+      'audit',
+      'audit?feed=refusals',
+    ]) {
+      await console.goTo(view)
+      await page
+        .getByText(/ad\\(u\{202e\}|xe2)/)
+        .first()
+        .waitFor()
+      const shown = await page.evaluate<string>(
+        `document.body.textContent + [...document.querySelectorAll('*')].map((each) => each.title + each.ariaLabel)`,
+      )
+      expect(hasInvisible(shown.replaceAll('\n', '')), view).toBe(false)
+    }
+  })
+
+  test('a long message is clamped until it is expanded, and the tail is exported', async () => {
+    await open('tail')
+    await console.button('Listen').click()
+    await console.waitFor('tail-status', 'Listening')
+    const long = `${'word '.repeat(200)}the end`
+    await bed.publish('a', long)
+    await bed.publish('\xff', '\xfe')
+    await console.waitFor('tail-count', '2')
+    expect(await page.getByText('the end').count()).toBe(0)
+    await console.button('Show more').click()
+    await console.waitFor('message', 'the end')
+    const [download] = await Promise.all([
+      page.waitForEvent('download'),
+      console.button('Export').click(),
+    ])
+    const lines = (await text(await download.createReadStream())).trimEnd().split('\n')
+    expect(lines.map((line): unknown => JSON.parse(line))).toMatchObject([
+      { channel: 'a', payload: long, truncated: false },
+      { channelHex: 'ff', payloadHex: 'fe' },
+    ])
+  })
+
+  test('half-typed forms survive navigation, but not the logout', async () => {
+    const forms = [
+      ['publish', 'Message'],
+      ['revocations', 'Subject'],
+      ['tokens', 'Token'],
+      ['users?name=role:member', 'Channels'],
+      ['configuration?name=timeout', 'Value'],
+    ] as const
+    await console.logIn()
+    for (const [view, label] of forms) {
+      await console.goTo(view)
+      await field(label).first().fill(`half ${label}`)
+    }
+    for (const [view, label] of forms) {
+      await console.goTo(view)
+      expect(await field(label).first().inputValue()).toBe(`half ${label}`)
+    }
+    await console.goTo('tokens')
+    await console.button('Log out').click()
+    await console.submitLogin()
+    expect(await field('Token').inputValue()).toBe('')
+  })
+
+  test('directives that differ from their default come first', async () => {
+    await bed.command('CONFIG', 'SET', 'ws-max-message-out', '1mb')
+    await open('configuration')
+    const place = async (name: string): Promise<number> =>
+      Number(await console.row(name).getAttribute('aria-rowindex'))
+    expect(await place('ws-max-message-out')).toBeLessThan(await place('acl-autosave'))
+    expect(await console.row('ws-max-message-out').textContent()).toMatch(
+      /CONFIG SET.*default: 16777216/,
+    )
+  })
+
+  test('a view whose code is gone says so', async () => {
+    await page.route('**/assets/health-*', (route) => route.abort())
+    await console.logIn()
+    await page.getByRole('navigation').getByRole('link', { name: 'Health' }).click()
+    await page.getByText('This view could not be loaded.').waitFor()
+  })
+
+  describe('by keyboard alone', () => {
+    const focused = (target: Locator): Locator => target.and(page.locator(':focus'))
+
+    /** Presses Tab until an element has the focus, then types there. */
+    async function reach(target: Locator, keys = '\n'): Promise<void> {
+      await target.waitFor()
+      for (let presses = 0; (await focused(target).count()) === 0; presses++) {
+        expect(presses).toBeLessThan(40)
+        await page.keyboard.press('Tab')
+      }
+      await page.keyboard.type(keys)
+    }
+
+    async function jump(letter: string, view: string): Promise<void> {
+      await page.keyboard.type(`g${letter}`)
+      await page.getByTestId(`view-${view}`).waitFor()
+    }
+
+    async function filterToOne(words: string): Promise<void> {
+      await page.keyboard.type(`/${words}`)
+      await page.getByText(/^1 of \d+$/).waitFor()
+    }
+
+    beforeEach(async () => {
+      await console.open()
+      await reach(field('User'), 'admin')
+      await reach(field('Password'), 'secret\n')
+      await page.getByTestId('view-overview').waitFor()
+    })
+
+    test('a role is edited as rows, and the focus returns after each dialog', async () => {
+      await jump('u', 'users')
+      await filterToOne('member')
+      await reach(page.getByRole('grid'))
+      await reach(field('Row 2').getByLabel('subscribe', { exact: true }), ' ')
+      await reach(field('Row 2').getByLabel('spublish'), ' ')
+      await reach(page.getByTestId('save-user'))
+      await field('Changes').waitFor()
+      expect(await field('Changes').locator('li').allTextContents()).toEqual([
+        'Loses spublish on typing:{sub}',
+        'Gains subscribe on typing:{sub}',
+      ])
+      await page.keyboard.press('Escape')
+      await focused(page.getByTestId('save-user')).waitFor()
+      await page.keyboard.press('Enter')
+      await reach(page.getByTestId('confirm'))
+      await focused(page.getByRole('grid')).waitFor()
+      await bed.subscribe('ada', 'typing:ada')
+    })
+
+    test('a connection is killed, a subject revoked, and the revocation undone', async () => {
+      const ada = await bed.subscribe('ada', 'news:sport')
+      await jump('n', 'connections')
+      await filterToOne('jwt:ada')
+      await reach(page.getByRole('grid'))
+      await reach(console.button('Kill'))
+      await reach(page.getByTestId('confirm'))
+      await ada.closed
+      await focused(page.getByRole('grid')).waitFor()
+      await jump('r', 'revocations')
+      await reach(field('Subject'), 'ada')
+      await reach(page.getByTestId('revoke'))
+      await reach(page.getByTestId('confirm'))
+      await reach(console.button('Undo revocation 1'))
+      await reach(page.getByTestId('confirm'))
+      await console.waitFor('notice', 'Revocation 1 undone')
+    })
+
+    test('a chart is read, a channel tailed and published to, a token explained, a directive set', async () => {
+      await bed.subscribe('ada', 'news:sport')
+      await reach(page.getByRole('slider').first(), '')
+      expect(await page.locator(':focus').getAttribute('aria-valuetext')).toContain('delivered 0')
+      await jump('c', 'channels')
+      await reach(console.button('Tail news:sport'))
+      await reach(link('news:sport').and(page.locator('[data-testid=tail-status] a')))
+      await reach(field('Message'), 'typed')
+      await reach(console.button('Publish'))
+      await jump('t', 'tail')
+      await console.waitFor('message', 'typed')
+      await jump('i', 'tokens')
+      await reach(page.getByLabel('Or the id'), '3')
+      await reach(console.button('Explain the connection'))
+      await console.waitFor('explanation', 'jwt:ada')
+      await jump('f', 'configuration')
+      await filterToOne('acllog-max-len')
+      await reach(page.getByRole('grid'))
+      await focused(field('Value')).waitFor()
+      await page.keyboard.press('ControlOrMeta+a')
+      await page.keyboard.type('7\n')
+      await console.waitFor('notice', 'acllog-max-len is 7 now')
+    })
+  })
+})

@@ -1,0 +1,141 @@
+import { useState } from 'preact/hooks'
+import { parseExplanation, type Explanation } from '../model/access/explanation.ts'
+import { CHANNEL_COMMANDS } from '../model/access/grants.ts'
+import type { Command } from '../model/commands.ts'
+import { useAction } from '../model/resource.ts'
+import { useSession } from '../model/session.ts'
+import { ActionButton } from './action-button.tsx'
+import { Facts, type FactList } from './dialog.tsx'
+import { Form, TextField } from './fields.tsx'
+import { GlobLink, RoleLinks, UserLink } from './links.tsx'
+import { Problem } from './problem.tsx'
+import { useDraft } from '../model/draft.ts'
+
+/** Card of the answer of TOKEN EXPLAIN. */
+export function ExplanationCard({ explanation }: { readonly explanation: Explanation }) {
+  const facts: FactList = [
+    ['User', explanation.user && <UserLink user={explanation.user} />],
+    ['Issuer', explanation.issuer],
+    ['Key id', explanation.kid],
+    ['Key', explanation.key],
+    ['Roles', explanation.role && <RoleLinks roles={explanation.role.split(' ')} />],
+    [explanation.allowed ? 'Rule' : 'What is wrong', explanation.rule],
+    ['Source', explanation.source],
+    ['Ceiling', explanation.ceiling],
+    ['Revocation', explanation.revocation],
+    ['What would help', explanation.fix],
+  ]
+  return (
+    <section class="card explanation" data-testid="explanation">
+      <h2>
+        <span class={explanation.allowed ? 'good' : 'bad'}>
+          {explanation.allowed ? 'This token logs in' : 'This token is refused'}
+        </span>
+      </h2>
+      <Facts facts={facts} />
+      {explanation.allowed && <Alternatives explanation={explanation} />}
+    </section>
+  )
+}
+
+/** The alternatives that allow a command: any of them suffices. */
+function Alternatives({ explanation }: { readonly explanation: Explanation }) {
+  const { alternatives } = explanation
+  return (
+    <>
+      <h3>What it may do</h3>
+      <p class="quiet small">
+        Each line is enough by itself. The first one holds what every token may, such as{' '}
+        <code>ping</code>.
+      </p>
+      <ul class="alternatives">
+        {alternatives.map(({ commands, channels }, at) => (
+          <li key={at}>
+            <span>
+              {commands
+                .filter((rule) => rule.startsWith('+'))
+                .map((rule) => (
+                  <code key={rule}>{rule.slice(1)}</code>
+                ))}
+            </span>
+            <span class="on">
+              {channels.length === 0 && <span class="quiet">no channel</span>}
+              {channels.map((rule) => (
+                <code key={rule}>
+                  &<GlobLink glob={rule.slice(1)} />
+                </code>
+              ))}
+            </span>
+          </li>
+        ))}
+      </ul>
+    </>
+  )
+}
+
+/** Asks what a token may do with a channel. */
+export function ChannelMatrix({ subject }: { readonly subject: Command }) {
+  const session = useSession()
+  const [channel, setChannel] = useDraft('why channel', '')
+  const [answers, setAnswers] = useState<readonly Explanation[]>([])
+  const { error, run } = useAction()
+  const ask = async (): Promise<void> => {
+    const questions = CHANNEL_COMMANDS.map((command): Command => [
+      ...subject,
+      command,
+      channel,
+      ...(command.endsWith('publish') ? ['payload'] : []),
+    ])
+    const answered = await run(async () => {
+      const replies = await Promise.all(questions.map((question) => session.send(question)))
+      setAnswers(replies.map((reply) => parseExplanation(reply)))
+    })
+    if (!answered) setAnswers([])
+  }
+  return (
+    <section class="card">
+      <h2>What may it do with a channel?</h2>
+      <Form class="fields" onSubmit={() => void ask()}>
+        <TextField
+          label="Channel or pattern"
+          value={channel}
+          required
+          wide
+          placeholder="news:sport"
+          onInput={setChannel}
+        />
+        <ActionButton needs="token|explain">Ask</ActionButton>
+      </Form>
+      <Problem error={error} />
+      {answers.length > 0 && (
+        <ul class="verdicts" data-testid="verdicts">
+          {CHANNEL_COMMANDS.map((command, at) => {
+            const answer = answers[at]
+            return (
+              answer && (
+                <li key={command} data-command={command} data-allowed={answer.allowed}>
+                  <code>{command}</code>
+                  <b class={answer.allowed ? 'good' : 'bad'}>
+                    {answer.allowed ? 'allowed' : 'refused'}
+                  </b>
+                  <span>{reasonOf(answer)}</span>
+                </li>
+              )
+            )
+          })}
+        </ul>
+      )}
+    </section>
+  )
+}
+
+function reasonOf(answer: Explanation): string {
+  const parts: string[] = []
+  if (answer.rule !== '') parts.push(`by ${answer.rule}`)
+  if (answer.role !== '') parts.push(`of role ${answer.role}`)
+  else if (answer.source !== '') parts.push(`(${answer.source})`)
+  if (!answer.allowed && answer.ceiling !== '') parts.push(`ceiling ${answer.ceiling}`)
+  if (answer.revocation !== '') parts.push(`revocation ${answer.revocation}`)
+  if (answer.fix !== '') parts.push(`would help: ${answer.fix}`)
+  return parts.join(' ')
+}

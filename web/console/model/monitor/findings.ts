@@ -1,0 +1,72 @@
+import { plural } from '../format.ts'
+import { eventsOf, sum, within, type Interval } from './history.ts'
+
+/** Events count as current for this long. Milliseconds. */
+export const RECENT_MS = 60_000
+
+/** Lag of the event loop that is reported. Milliseconds. */
+const NOTICEABLE_LAG_MS = 100
+
+/** Share of `maxclients` that is reported. */
+const NEARLY_FULL = 0.9
+
+/** Closes that the peer or an operator asked for. */
+const INTENDED_CLOSES: ReadonlySet<string> = new Set([
+  'quit',
+  'peer-closed',
+  'idle',
+  'killed',
+  'shutdown',
+  'draining',
+  'revoked',
+  'permissions-changed',
+])
+
+/** Something that needs an operator's attention. */
+export interface Finding {
+  /** `bad`: service or messages were lost. */
+  readonly rank: 'bad' | 'warn'
+  readonly title: string
+  readonly detail: string
+  /** The view that tells more. */
+  readonly more: 'refusals' | 'queues' | 'configuration' | 'health'
+}
+
+const EVENTS = [
+  ['gap', 'bad', 'gap', 'in messages from the upstream', 'health'],
+  ['lost', 'bad', 'drop', 'by WebSocket limits', 'configuration'],
+  ['rejected', 'bad', 'connection', 'rejected', 'configuration'],
+  ['closed', 'warn', 'connection', 'closed by the server', 'queues'],
+  ['login', 'warn', 'login', 'refused', 'refusals'],
+  ['denied', 'warn', 'command', 'denied', 'refusals'],
+] as const
+
+/** Finds the trouble of the last minute, the worst first. */
+export function findingsOf(intervals: readonly Interval[], maxClients: number): Finding[] {
+  const recent = within(intervals, RECENT_MS)
+  const findings: Finding[] = []
+  for (const [kind, rank, noun, fate, more] of EVENTS) {
+    const reasons = [...eventsOf(recent, kind)].filter(
+      ([reason]) => kind !== 'closed' || !INTENDED_CLOSES.has(reason),
+    )
+    if (reasons.length === 0) continue
+    const title = `${plural(sum(reasons.map(([, count]) => count)), noun)} ${fate}`
+    findings.push({ rank, title, detail: reasons.map(([reason]) => reason).join(', '), more })
+  }
+  const warn = (title: string, detail: string, more: Finding['more']): void => {
+    findings.push({ rank: 'warn', title, detail, more })
+  }
+  const { slow = 0, clients = 0 } = recent.at(-1) ?? {}
+  const lagMs = worstLagMs(recent)
+  if (slow > 0) warn(plural(slow, 'slow consumer'), 'messages are queueing up', 'queues')
+  if (lagMs >= NOTICEABLE_LAG_MS)
+    warn(`Event loop stalled for ${lagMs} ms`, 'all clients waited', 'health')
+  if (clients >= maxClients * NEARLY_FULL)
+    warn('Nearly full', `${clients} of maxclients ${maxClients}`, 'configuration')
+  return findings
+}
+
+/** The longest lag of the event loop in some intervals. */
+export function worstLagMs(intervals: readonly Interval[]): number {
+  return Math.max(0, ...intervals.map(({ lagMs }) => lagMs))
+}

@@ -1,0 +1,160 @@
+import { useEffect, useMemo } from 'preact/hooks'
+import { byteString, utf8Bytes } from '../../../shared/bytes.ts'
+import { compileGlob } from '../../../shared/glob.ts'
+import { ActionButton } from '../components/action-button.tsx'
+import { Feed } from '../components/feed.tsx'
+import { Ranking, Tiles } from '../components/figures.tsx'
+import { LocalNote } from '../components/gateways.tsx'
+import { ChannelLink, UserLink } from '../components/links.tsx'
+import { PublishForm } from '../components/publish-form.tsx'
+import { ViewHeader } from '../components/view-header.tsx'
+import { readDenied } from '../model/access/permissions.ts'
+import { parseHex, plural, showBytes, showFigure } from '../model/format.ts'
+import { kindOf, readChannel, WINDOW_MS } from '../model/monitor/activity.ts'
+import { bytesOf, labelOf, pairsOf, textOf } from '../model/reply.ts'
+import { useResource } from '../model/resource.ts'
+import { route } from '../model/route.ts'
+import { useSession } from '../model/session.ts'
+import { SUBSCRIBE_COMMANDS, Tail } from '../model/tail.ts'
+
+/** The page listens unasked only below these rates per second: following a link must not flood the console. */
+const QUIET_MESSAGES = 100
+const QUIET_BYTES = 16_384
+
+const PATTERNS_REFRESH_MS = 15_000
+
+const KIND_TITLES = { channel: 'Channel', pattern: 'Pattern', shard: 'Shard channel' } as const
+
+/** One channel, pattern or shard channel: its rate, subscribers and messages, and a form to publish. */
+export function ChannelView() {
+  const session = useSession()
+  const { parameters } = route.value
+  const kind = kindOf(parameters.get('kind'))
+  const hex = parameters.get('hex')
+  const name = (hex === null ? undefined : parseHex(hex)) ?? utf8Bytes(parameters.get('name') ?? '')
+  const option = kind === 'channel' ? [] : [kind.toUpperCase()]
+  const { value, error } = useResource(
+    async (source) =>
+      readChannel(await session.send(['RESPCAST', 'CHANNEL', name, ...option], source)),
+    '',
+    WINDOW_MS,
+  )
+  const denied = useResource(async () =>
+    readDenied(await session.send(['RESPCAST', 'DENIED', name])),
+  )
+  const whyNot = (command: string): string | undefined =>
+    denied.value?.has(command.toLowerCase())
+      ? `User ${session.user} may not ${command} here`
+      : undefined
+  const subscribe = SUBSCRIBE_COMMANDS[kind]
+  const publish = kind === 'shard' ? 'SPUBLISH' : 'PUBLISH'
+
+  const tail = useMemo(() => new Tail(session.client, session.log), [])
+  const rates = value?.rates
+  const isBusy =
+    rates !== undefined && (rates.messages > QUIET_MESSAGES || rates.bytes > QUIET_BYTES)
+  const isKnown = rates !== undefined && !denied.loading
+  useEffect(() => {
+    // Without a subscriber nothing was measured, so the rate may be anything.
+    const isQuiet = isKnown && !isBusy && value?.subscribers !== 0
+    if (isQuiet && !whyNot(subscribe) && !tail.isOn.peek()) tail.start(kind, name)
+  }, [isKnown])
+  useEffect(() => () => tail.stop(), [])
+  const isOn = tail.isOn.value
+  const measured = value?.isSampled ? 'sampled' : 'in the last 2 s'
+  const idleText = isBusy ? 'Traffic is heavy: press Listen to see messages.' : 'Not listening.'
+
+  return (
+    <>
+      <ViewHeader
+        title={labelOf(name) || '""'}
+        kind={KIND_TITLES[kind]}
+        commands={['RESPCAST CHANNEL name', 'RESPCAST PATTERNS', subscribe, publish]}
+      >
+        <ActionButton
+          needs={subscribe.toLowerCase()}
+          unless={whyNot(subscribe)}
+          onClick={() => (isOn ? tail.stop() : tail.start(kind, name))}
+        >
+          {isOn ? 'Stop listening' : 'Listen'}
+        </ActionButton>
+      </ViewHeader>
+      <LocalNote what="Subscribers and rates" />
+      <Tiles
+        tiles={[
+          [
+            'Subscribers',
+            showFigure(value?.subscribers),
+            value ? plural(value.userCount, 'user') : '',
+          ],
+          ['Messages', `${showFigure(rates?.messages)}/s`, measured],
+          ['Deliveries', `${showFigure(rates?.deliveries)}/s`, measured],
+          ['Payload', `${rates ? showBytes(rates.bytes) : '–'}/s`, measured],
+        ]}
+      />
+      <div class="split">
+        <div class="stack">
+          <Ranking
+            title="Subscribers by user"
+            note={value && value.userCount > value.users.size ? `top ${value.users.size}` : ''}
+            columns={['User', 'Sessions']}
+            rows={
+              value &&
+              [...value.users].map(([user, count]) => ({
+                key: user,
+                name: <UserLink user={user} />,
+                figures: [showFigure(count)],
+              }))
+            }
+            empty="Nobody is subscribed."
+            error={error}
+          />
+          {kind === 'channel' && <MatchingPatterns channel={byteString(name)} />}
+        </div>
+        <div class="stack">
+          {kind !== 'pattern' && (
+            <PublishForm
+              draftKey={`publish ${kind} ${byteString(name)}`}
+              command={publish}
+              channel={name}
+              unless={whyNot(publish)}
+            />
+          )}
+          <p class="quiet" role="status" data-testid="tail-status">
+            {isOn
+              ? 'Listening as one more subscriber. The server stores no earlier messages.'
+              : (whyNot(subscribe) ?? (tail.view.value.problem || idleText))}
+          </p>
+          <Feed tail={tail} />
+        </div>
+      </div>
+    </>
+  )
+}
+
+/** @param props.channel Byte string. */
+function MatchingPatterns({ channel }: { readonly channel: string }) {
+  const session = useSession()
+  const { value, error } = useResource(
+    async (source) =>
+      pairsOf(await session.send(['RESPCAST', 'PATTERNS'], source)).flatMap(([pattern, count]) => {
+        const bytes = bytesOf(pattern)
+        const key = byteString(bytes)
+        if (!compileGlob(key).matches(channel)) return []
+        return [
+          { key, name: <ChannelLink name={bytes} kind="pattern" />, figures: [textOf(count)] },
+        ]
+      }),
+    '',
+    PATTERNS_REFRESH_MS,
+  )
+  return (
+    <Ranking
+      title="Patterns that match"
+      columns={['Pattern', 'Sessions']}
+      rows={value}
+      empty="None is subscribed."
+      error={error}
+    />
+  )
+}

@@ -1,0 +1,64 @@
+import { useRef } from 'preact/hooks'
+import { TextField } from '../components/fields.tsx'
+import { CHANNEL_COMMANDS, type GrantRow } from '../model/access/grants.ts'
+
+/** The grants of a role as rows: channels, and the commands that are allowed on them. */
+export function GrantRows(props: {
+  readonly rows: readonly GrantRow[]
+  readonly onChange: (rows: readonly GrantRow[]) => void
+}) {
+  const { rows, onChange } = props
+  const add = useRef<HTMLButtonElement>(null)
+  return (
+    <>
+      {rows.map((row, at) => (
+        <div key={at} class="grant fields" role="group" aria-label={`Row ${at + 1}`}>
+          <TextField
+            label="Channels"
+            wide
+            value={row.channels}
+            onInput={(channels) => onChange(rows.with(at, { ...row, channels }))}
+          />
+          {CHANNEL_COMMANDS.map((name) => (
+            <label key={name} class="check">
+              <input
+                type="checkbox"
+                checked={row.commands.includes(name)}
+                onChange={({ currentTarget: { checked } }) => {
+                  const others = row.commands.filter((each) => each !== name)
+                  const commands = checked ? [...others, name] : others
+                  onChange(rows.with(at, { ...row, commands }))
+                }}
+              />
+              {name}
+            </label>
+          ))}
+          <button
+            type="button"
+            class="plain"
+            aria-label={`Remove row ${at + 1}`}
+            onClick={() => {
+              onChange(rows.toSpliced(at, 1))
+              add.current?.focus()
+            }}
+          >
+            ✕
+          </button>
+        </div>
+      ))}
+      <div class="row">
+        <button
+          type="button"
+          ref={add}
+          onClick={() => onChange([...rows, { commands: ['subscribe'], channels: '' }])}
+        >
+          Add row
+        </button>
+        <span class="quiet small">
+          Separate channels with spaces. <code>*</code> matches anything, <code>{'{sub}'}</code> is
+          the token's subject.
+        </span>
+      </div>
+    </>
+  )
+}

@@ -1,0 +1,193 @@
+import { useMemo, useState } from 'preact/hooks'
+import {
+  connectionColumns,
+  KillButton,
+  RevokeButton,
+  useOwnId,
+} from '../components/connections.tsx'
+import { DataTable } from '../components/data-table.tsx'
+import { ChannelMatrix, ExplanationCard } from '../components/explanation.tsx'
+import { SelectField } from '../components/fields.tsx'
+import { Ranking } from '../components/figures.tsx'
+import { LocalNote } from '../components/gateways.tsx'
+import { ChannelLink, RevocationTarget } from '../components/links.tsx'
+import { Problem } from '../components/problem.tsx'
+import { ViewHeader } from '../components/view-header.tsx'
+import { parseExplanation } from '../model/access/explanation.ts'
+import { parseRevocation } from '../model/access/revocations.ts'
+import { subjectOf, type Subject } from '../model/access/subject.ts'
+import { readClients, type ConnectionRow } from '../model/client-list.ts'
+import type { Command } from '../model/commands.ts'
+import { showId, showLeft, showSeconds } from '../model/format.ts'
+import { bytesOf, fieldsOf, listOf, recordOf } from '../model/reply.ts'
+import { useResource } from '../model/resource.ts'
+import { go, linkTo, route } from '../model/route.ts'
+import { useSession } from '../model/session.ts'
+
+const REFRESH_MS = 3_000
+const SLOW_REFRESH_MS = 10_000
+
+/** One subject of tokens, or one ACL user: its sessions, grants and refusals, and the means to cut it off. */
+export function SubjectView() {
+  const session = useSession()
+  const user = route.value.parameters.get('user') ?? ''
+  const subject = subjectOf(user)
+  const ownId = useOwnId()
+  const [revoked, setRevoked] = useState(0)
+  const { value, error, refresh } = useResource(
+    async (source) =>
+      readClients(await session.send(['RESPCAST', 'CLIENTS', 'USER', user], source)).filter(
+        (row) => row.user === user,
+      ),
+    String(revoked),
+    REFRESH_MS,
+  )
+  const rows = value ?? []
+  const columns = useMemo(() => connectionColumns(rows), [value])
+  const forTokens = ['TOKEN EXPLAIN CLIENT id', 'TOKEN REVOCATIONS', 'TOKEN REVOKE SUB subject']
+  return (
+    <>
+      <ViewHeader
+        title={subject?.sub ?? user}
+        kind={subject ? `Subject of issuer ${subject.issuer}` : 'ACL user'}
+        commands={[
+          'RESPCAST CLIENTS USER name',
+          'ACL LOG',
+          'CLIENT KILL ID id',
+          ...(subject ? forTokens : []),
+        ]}
+      >
+        {subject ? (
+          <RevokeButton
+            users={[user]}
+            text="Revoke tokens"
+            onDone={() => setRevoked(revoked + 1)}
+          />
+        ) : (
+          <a href={linkTo('users', { name: user })}>Rules</a>
+        )}
+        <KillButton
+          victims={rows.filter(({ id }) => id !== ownId)}
+          text="Kill sessions"
+          onDone={refresh}
+        />
+      </ViewHeader>
+      <Problem error={error} />
+      <h2>
+        Sessions <span class="quiet">{value?.length}</span>
+      </h2>
+      <LocalNote what="Sessions" />
+      <DataTable
+        label="Sessions"
+        rows={rows}
+        columns={columns}
+        rowKey={(row) => row.id}
+        empty={value ? 'Not connected.' : 'Not loaded.'}
+        onOpen={(row) => go('connections', { id: row.id })}
+      />
+      {subject && rows.length > 0 && <Grants sessions={rows} />}
+      <div class="columns">
+        <Refusals user={user} />
+        {subject && <Revocations key={revoked} subject={subject} />}
+      </div>
+    </>
+  )
+}
+
+/** Each session has its own token, so grants are shown for one of them. */
+function Grants({ sessions }: { readonly sessions: readonly ConnectionRow[] }) {
+  const session = useSession()
+  const [chosen, setChosen] = useState('')
+  const id = (sessions.find((row) => row.id === chosen) ?? sessions[0])?.id ?? ''
+  const command: Command = ['TOKEN', 'EXPLAIN', 'CLIENT', id]
+  const { value, error } = useResource(
+    async (source) => parseExplanation(await session.send(command, source)),
+    id,
+    SLOW_REFRESH_MS,
+  )
+  return (
+    <>
+      {sessions.length > 1 && (
+        <div class="fields">
+          <SelectField
+            label="Grants of session"
+            value={id}
+            options={sessions.map(
+              (row) => [row.id, `#${showId(Number(row.id))} ${row.address}`] as const,
+            )}
+            onChange={setChosen}
+          />
+        </div>
+      )}
+      <Problem error={error} />
+      {value && <ExplanationCard explanation={value} />}
+      <ChannelMatrix key={id} subject={command} />
+    </>
+  )
+}
+
+function Refusals({ user }: { readonly user: string }) {
+  const session = useSession()
+  const { value, error } = useResource(
+    async (source) => listOf(await session.send(['ACL', 'LOG', '128'], source)),
+    '',
+    SLOW_REFRESH_MS,
+  )
+  const rows = value?.flatMap((entry) => {
+    const text = fieldsOf(entry)
+    if (text('username') !== user) return []
+    const object =
+      text('reason') === 'channel' ? (
+        <ChannelLink name={bytesOf(recordOf(entry).get('object'))} />
+      ) : (
+        text('object')
+      )
+    return {
+      key: text('entry-id'),
+      name: (
+        <>
+          <span class="badge">{text('reason')}</span> {object}
+        </>
+      ),
+      figures: [text('count'), showSeconds(Number(text('age-seconds')))],
+    }
+  })
+  return (
+    <Ranking
+      title="Recent refusals"
+      columns={['Refused', 'Times', 'Ago']}
+      rows={rows}
+      empty="None in the ACL log."
+      error={error}
+    />
+  )
+}
+
+function Revocations({ subject }: { readonly subject: Subject }) {
+  const session = useSession()
+  const { value, error } = useResource(async () =>
+    listOf(await session.send(['TOKEN', 'REVOCATIONS']))
+      .map(parseRevocation)
+      .filter(
+        ({ sub, issuer }) => sub === subject.sub && (issuer === '' || issuer === subject.issuer),
+      ),
+  )
+  const rows = value?.map((row) => ({
+    key: String(row.id),
+    name: (
+      <>
+        <RevocationTarget {...row} /> {row.reason}
+      </>
+    ),
+    figures: [row.expiresAtMs ? showLeft(row.expiresAtMs, Date.now()) : 'never'],
+  }))
+  return (
+    <Ranking
+      title="Revocations"
+      columns={['Target', 'Ends']}
+      rows={rows}
+      empty="None names this subject."
+      error={error}
+    />
+  )
+}
