@@ -412,6 +412,9 @@ export class RedisStore implements ControlStore {
 
   #formatProblem(format: string): string {
     const { namespace } = this.#options
+    if (Number(format) < Number(FORMAT)) {
+      return `upstream-namespace: '${namespace}' was written by an older version (format ${format}): name another namespace`
+    }
     return `upstream-namespace: '${namespace}' was written by a version that this one does not know (format ${format}): upgrade this gateway, or name another namespace`
   }
 }

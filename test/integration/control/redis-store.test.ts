@@ -290,11 +290,16 @@ describe.each(['valkey-server', 'redis-server'] as const)('the keys at a %s', (p
       expect(newEpoch).not.toBe(epoch)
     })
 
-    test('a namespace of another format is left alone', async () => {
+    test.each([
+      [
+        '99',
+        'a version that this one does not know (format 99): upgrade this gateway, or name another namespace',
+      ],
+      ['1', 'an older version (format 1): name another namespace'],
+    ])('a namespace of format %s is left alone', async (format, advice) => {
       const store = newStore()
-      await node.ask('HSET', `${TAG}:state`, 'format', '99', 'epoch', 'e')
-      const problem =
-        "upstream-namespace: 'test' was written by a version that this one does not know (format 99): upgrade this gateway, or name another namespace"
+      await node.ask('HSET', `${TAG}:state`, 'format', format, 'epoch', 'e')
+      const problem = `upstream-namespace: 'test' was written by ${advice}`
       expect(await edit(store, user(1))).toEqual({ state: 'refused', problem })
       for (const answer of [
         await store.heartbeat(recordOf('a'), 1_000),
