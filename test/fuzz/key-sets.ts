@@ -134,10 +134,7 @@ export const keySets: FuzzTarget = {
             key.algorithms.every((name) => KEY_PAIR_ALGORITHMS.includes(name)),
         )
         ok(key.kid === undefined || typeof key.kid === 'string')
-        for (const algorithm of key.algorithms) {
-          const made = key.for(algorithm)
-          ok('type' in made && made.type === 'public')
-        }
+        ok(key.material.type === 'public')
       }
     }
   },

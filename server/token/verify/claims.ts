@@ -76,14 +76,12 @@ function readClaim(payload: JsonObject, path: string): ClaimedGrant {
   }
   const claim = found.value
   checkKeys(claim, CLAIM_KEYS, 'the claim')
-  const lists = {
-    channels: readList(claim, 'channels', MAX_PATTERN_BYTES),
-    subscribe: readList(claim, 'subscribe', MAX_PATTERN_BYTES),
-    publish: readList(claim, 'publish', MAX_PATTERN_BYTES),
-    deny: readList(claim, 'deny', MAX_PATTERN_BYTES) ?? [],
-  }
+  const channels = readList(claim, 'channels', MAX_PATTERN_BYTES)
+  const subscribe = readList(claim, 'subscribe', MAX_PATTERN_BYTES)
+  const publish = readList(claim, 'publish', MAX_PATTERN_BYTES)
+  const deny = readList(claim, 'deny', MAX_PATTERN_BYTES) ?? NO_CLAIMS.deny
   const roles = readList(claim, 'roles', MAX_NAME_BYTES)
-  return checkCounts({ roles, ...lists, group: readGroup(claim) })
+  return checkCounts({ roles, channels, subscribe, publish, deny, group: readGroup(claim) })
 }
 
 function readList(claim: JsonObject, key: string, maxBytes: number): readonly string[] | undefined {

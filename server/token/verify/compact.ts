@@ -23,6 +23,7 @@ interface DecodedToken {
   readonly payload: JsonObject
   /** The payload as JSON text. */
   readonly json: string
+  readonly signature: Buffer
 }
 
 /**
@@ -40,10 +41,10 @@ export function decodeCompact(token: string): DecodedToken {
   if (parts.length !== 3 || !header || !payload || !signature) {
     throw new TokenFault('malformed', 'not three parts with dots between them')
   }
-  decodePart(signature, 'signature')
+  const bytes = decodePart(signature, 'signature')
   const decodedHeader = decodeHeader(header)
   const json = decodeText(payload, 'payload')
-  return { header: decodedHeader, payload: parseObject(json, 'payload'), json }
+  return { header: decodedHeader, payload: parseObject(json, 'payload'), json, signature: bytes }
 }
 
 function decodeHeader(part: string): JsonObject {

@@ -1,4 +1,4 @@
-import { createHash, createPublicKey, scryptSync, webcrypto } from 'node:crypto'
+import { createHash, createPublicKey, createSecretKey, scryptSync } from 'node:crypto'
 import type { KeyObject } from 'node:crypto'
 import { isJsonObject, toByteString } from '../text.ts'
 import type { JsonObject } from '../text.ts'
@@ -67,24 +67,14 @@ export interface VerificationKey {
   readonly names: KeyNames
   /** The algorithms that it may verify, by its type and by the `alg` of its key set. */
   readonly algorithms: readonly string[]
-  /** Tokens that it has verified. */
+  /** Tokens that it has verified; none for a secret, whose HMAC is as cheap as a look-up. */
   readonly proven: ProvenTokens
-  /** The key for one of its algorithms. */
-  for(algorithm: string): KeyObject | Promise<webcrypto.CryptoKey>
+  /** The secret or the public key. */
+  readonly material: KeyObject
 }
 
-interface SecretKey extends VerificationKey {
-  for(algorithm: string): Promise<webcrypto.CryptoKey>
-}
-
-/**
- * Makes a verification key of a secret. It is imported once for each algorithm: left to the verification, the import took a
- * fifth of the memory that a WebSocket with its login allocates (59 kB, against 47 kB this way).
- *
- * @param secret Not changed afterwards.
- */
-export function secretKey(secret: Uint8Array): SecretKey {
-  const imported = new Map<string, Promise<webcrypto.CryptoKey>>()
+/** Makes a verification key of a secret. */
+export function secretKey(secret: Uint8Array): VerificationKey {
   const octets = JSON.stringify({ k: Buffer.from(secret).toString('base64url'), kty: 'oct' })
   return {
     id: fingerprint(secret),
@@ -96,15 +86,7 @@ export function secretKey(secret: Uint8Array): SecretKey {
     },
     algorithms: SECRET_ALGORITHMS,
     proven: new ProvenTokens(),
-    for: (algorithm) => {
-      let key = imported.get(algorithm)
-      if (key === undefined) {
-        const parameters = { name: 'HMAC', hash: `SHA-${algorithm.slice('HS'.length)}` }
-        key = webcrypto.subtle.importKey('raw', secret, parameters, false, ['verify'])
-        imported.set(algorithm, key)
-      }
-      return key
-    },
+    material: createSecretKey(secret),
   }
 }
 
@@ -121,7 +103,7 @@ export function publicKey(
     digests: [digest(spki)],
   }
   const proven = new ProvenTokens()
-  return { id: fingerprint(spki), kid, names, algorithms, proven, for: () => key }
+  return { id: fingerprint(spki), kid, names, algorithms, proven, material: key }
 }
 
 /** Thumbprint of a public key (RFC 7638 section 3): the required members of its JWK in the order of their names, hashed. */

@@ -1,5 +1,4 @@
 import { isDeepStrictEqual } from 'node:util'
-import { compactVerify } from 'jose'
 import type { Clock } from '../../clock.ts'
 import { MAX_NAME_BYTES, readGrants } from './claims.ts'
 import type { ClaimedGrant } from './claims.ts'
@@ -8,9 +7,9 @@ import { pinnedAlgorithms } from './issuer.ts'
 import type { Issuer, PayloadRules } from './issuer.ts'
 import type { KeyNames, VerificationKey } from './keys.ts'
 import type { KeySet } from './key-set.ts'
-import { digestOf } from './proven.ts'
 import { MAX_TOKEN_BYTES, refuse, TokenFault } from './refusal.ts'
 import type { TokenNames, TokenRefusal } from './refusal.ts'
+import { isSignedBy } from './signature.ts'
 import { plainName, toByteString } from '../text.ts'
 import type { JsonObject } from '../text.ts'
 
@@ -78,7 +77,7 @@ export async function verify(
 ): Promise<Verification> {
   const names: TokenNames = { kid: undefined, jti: undefined, key: undefined }
   try {
-    const { header, payload, json } = decodeCompact(token)
+    const { header, payload, json, signature } = decodeCompact(token)
     const { alg, kid } = readHeader(header)
     names.kid = kid === undefined ? undefined : toByteString(kid)
     const trusted = issuers.get(readIssuer(payload))
@@ -92,7 +91,7 @@ export async function verify(
     checkKid(trusted.issuer, kid)
     const keys = await trusted.keys.candidates(alg, kid)
     if (keys.length === 0) throw missingKey(trusted.keys)
-    const key = await verifySignature(token, alg, keys)
+    const key = await signerAmong(keys, alg, token, signature)
     names.key = key.names
     // The key may have been removed during the verification, and its sessions closed without this one.
     if (!trusted.keys.holds(key.id))
@@ -137,22 +136,13 @@ function missingKey({ outage }: KeySet): TokenFault {
   return new TokenFault('keys-unavailable', `the keys of the issuer cannot be loaded: ${outage}`)
 }
 
-async function verifySignature(
-  token: string,
-  alg: string,
+async function signerAmong(
   keys: readonly VerificationKey[],
+  alg: string,
+  token: string,
+  signature: Buffer,
 ): Promise<VerificationKey> {
-  const digest = digestOf(token)
-  for (const key of keys) {
-    if (key.proven.has(digest)) return key
-    try {
-      await compactVerify(token, await key.for(alg), { algorithms: [alg] })
-      key.proven.add(digest)
-      return key
-    } catch {
-      // The next key may fit; the failure of each does not matter.
-    }
-  }
+  for (const key of keys) if (await isSignedBy(key, alg, token, signature)) return key
   throw new TokenFault('signature', 'the signature is wrong')
 }
 

@@ -250,7 +250,7 @@ describe('keys out of a key set', () => {
     const jwk = { ...second.jwk, ...second.privateKey.export({ format: 'jwk' }) }
     expect(jwk).toHaveProperty('d')
     const [key] = await (await loaded(jwk)).candidates('EdDSA', 'second')
-    expect(key?.for('EdDSA')).toHaveProperty('type', 'public')
+    expect(key?.material).toHaveProperty('type', 'public')
   })
 
   test('algorithm names never reach HMAC', async () => {

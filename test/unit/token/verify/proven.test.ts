@@ -1,26 +1,35 @@
+import { createPublicKey } from 'node:crypto'
+import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { createKeySet } from '../../../../server/token/verify/key-set.ts'
 import type { VerificationKey } from '../../../../server/token/verify/keys.ts'
 import { digestOf, ProvenTokens } from '../../../../server/token/verify/proven.ts'
 import { verify } from '../../../../server/token/verify/verify.ts'
 import { FakeClock } from '../../../support/fake-clock.ts'
+import { folderWith } from '../../../support/folder.ts'
 import {
+  makeKey,
   noFetch,
   NOW,
   payload,
   testIssuer,
-  token,
+  tokenBy,
   type IssuerChanges,
 } from '../../../support/tokens.ts'
+
+const PAIR = makeKey('ES256', 'k')
+const token = (body = payload()): string => tokenBy(PAIR, body, { kid: undefined })
 
 /** Verifies tokens with the one key of an issuer, which is the same each time. */
 async function verifier() {
   const clock = new FakeClock(NOW * 1000)
-  const issuer = testIssuer()
+  const path = join(folderWith({ 'key.pem': PAIR.pem }), 'key.pem')
+  const own: IssuerChanges = { algorithms: ['ES256'], keys: { kind: 'public-key-file', path } }
+  const issuer = testIssuer(own)
   const keys = createKeySet(issuer, { clock, fetch: noFetch, listener: {} })
-  const [key] = (await keys.candidates('HS256', undefined)) as [VerificationKey]
+  const [key] = (await keys.candidates('ES256', undefined)) as [VerificationKey]
   const fault = async (text: string, changes: IssuerChanges = {}): Promise<string | undefined> => {
-    const trusted = { issuer: testIssuer(changes), keys }
+    const trusted = { issuer: testIssuer({ ...own, ...changes }), keys }
     const result = await verify(text, new Map([[issuer.iss, trusted]]), clock)
     return 'ok' in result ? undefined : result.refused.code
   }
@@ -33,9 +42,9 @@ describe('A token whose signature was found good', () => {
     const text = token()
     expect(await fault(text)).toBeUndefined()
     expect(proven.has(digestOf(text))).toBe(true)
-    const [key] = await keys.candidates('HS256', undefined)
+    const [key] = await keys.candidates('ES256', undefined)
     Object.assign(key as VerificationKey, {
-      for: () => Promise.reject(new Error('not to be asked for')),
+      material: createPublicKey(makeKey('ES256', 'other').pem),
     })
     expect(await fault(text)).toBeUndefined()
     expect(await fault(token(payload({ sub: 'other' })))).toBe('signature')
@@ -51,7 +60,7 @@ describe('A token whose signature was found good', () => {
 
   test.each<[string, IssuerChanges, string]>([
     ['audience', { audience: ['elsewhere'] }, 'wrong-audience'],
-    ['algorithms', { algorithms: ['HS512'] }, 'algorithm'],
+    ['algorithms', { algorithms: ['ES512'] }, 'algorithm'],
     ['longest life', { maxLifetimeSeconds: 60 }, 'lifetime'],
     ['need of a kid', { requireKid: true }, 'no-kid'],
   ])('is judged by the %s that its issuer has now', async (_what, changes, code) => {
