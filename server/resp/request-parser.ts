@@ -145,11 +145,11 @@ export class RequestParser extends ArgumentPositions {
 
   /** All bytes were parsed, and the last ones begin a request. */
   get isUnfinished(): boolean {
-    return this.#state !== START && !this.#hasRest
+    return this.#state !== START && !this.hasRest
   }
 
   /** Bytes that came before are not parsed yet. */
-  get #hasRest(): boolean {
+  get hasRest(): boolean {
     return (
       this.#at < this.#chunk.length || (this.#waiting !== undefined && this.#waiting.length > 0)
     )
@@ -158,7 +158,7 @@ export class RequestParser extends ArgumentPositions {
   /** Adds bytes after those not parsed yet. The parser keeps the chunk, and does not change it. */
   feed(chunk: Buffer): void {
     if (chunk.length === 0) return
-    if (this.#hasRest) {
+    if (this.hasRest) {
       this.#waiting ??= []
       this.#waiting.push(chunk)
     } else {
@@ -180,7 +180,7 @@ export class RequestParser extends ArgumentPositions {
    * Mostly whole requests arrive, which are over by then, so that nothing has to be copied.
    */
   lend(chunk: Buffer): void {
-    if (this.#hasRest) {
+    if (this.hasRest) {
       this.feed(Buffer.from(chunk))
       return
     }
@@ -197,6 +197,8 @@ export class RequestParser extends ArgumentPositions {
     const lent = this.#lent
     if (lent === undefined) return
     this.#lent = undefined
+    // All of it was executed, and let go of.
+    if (this.#chunk === EMPTY && this.#state === START && this.count === 0) return
     const restAt = this.#chunk === lent ? this.#at : lent.length
     const needsArguments = isExecuting || this.#state !== START
     const from = needsArguments ? this.firstPositionIn(lent, restAt) : restAt

@@ -43,6 +43,9 @@ const CARRIED_PART = 1 / 16
 /** Part of its budget that a WebSocket has in a turn that is late. */
 const LATE_PART = 1 / 16
 
+/** A client that has nothing more to execute queues behind the greedy only from this part of its budget on. */
+const OVERDRAWN_PART = 5 / 4
+
 /** Input of so many bytes, as a power of two, is as much work as a command is at least: it is copied. */
 const INPUT_WORK_BITS = 12
 
@@ -65,8 +68,8 @@ export class Connection {
   readonly #parser: RequestParser
   /** Its client waits for its next turn. */
   #hasYielded = false
-  /** Its next turn is due. */
-  #isListed = false
+  /** Its budget is renewed at the end of this turn. */
+  #isRenewing = false
   /** The peer sends nothing more. */
   #hasEnded = false
   #bytesBeforeLogin = 0
@@ -153,11 +156,15 @@ export class Connection {
       client.work = Math.max(client.work, turnBudget * (1 - LATE_PART))
   }
 
-  /** Goes on with the input that waited, if any did, after the other connections. */
+  /** Begins a new budget, unless it waits for its turn. */
+  renewBudget(): void {
+    this.#isRenewing = false
+    if (!this.#hasYielded) this.client.work = 0
+  }
+
+  /** Goes on with the input that waited, after the other connections. */
   takeTurn(): void {
-    this.#isListed = false
     this.client.work = 0
-    if (!this.#hasYielded) return
     this.#hasYielded = false
     const { clock, flusher } = this.#host
     flusher.hold()
@@ -219,7 +226,11 @@ export class Connection {
     const { dispatcher, login } = this.#host
     const parser = this.#parser
     while (!client.closed) {
-      if (client.work >= client.limits.turnBudget) {
+      const { turnBudget } = client.limits
+      if (
+        client.work >= turnBudget &&
+        (parser.hasRest || client.work >= turnBudget * OVERDRAWN_PART)
+      ) {
         this.#yield()
         return
       }
@@ -305,19 +316,16 @@ export class Connection {
     this.#hasYielded = true
     this.#host.counters.turnsYielded++
     this.#hold()
-    this.#list()
-  }
-
-  #list(): void {
-    if (this.#isListed) return
-    this.#isListed = true
     this.#host.turns.add(this)
   }
 
   /** Has the budget renewed if some of it is spent, and closes a client that has too much waiting. */
   #settle(): void {
     const { work, limits } = this.client
-    if (work >= limits.turnBudget * CARRIED_PART) this.#list()
+    if (work >= limits.turnBudget * CARRIED_PART && !this.#isRenewing && !this.#hasYielded) {
+      this.#isRenewing = true
+      this.#host.turns.renew(this)
+    }
     this.#checkQueryBuffer()
   }
 
@@ -357,6 +365,7 @@ export class Connection {
   #checkQueryBuffer(): void {
     const pending = this.#parser.pendingBytes
     this.client.queryBytes = pending
+    if (pending === 0 && this.client.transaction === undefined) return
     // As in Redis, whose query buffer an argument leaves when it is whole. What a command has so far is limited apart.
     const finished = this.#parser.finishedBytes
     if (this.#fits(pending - finished)) this.#fits(finished, 0)

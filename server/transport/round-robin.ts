@@ -4,10 +4,18 @@ const SLICE_MS = 2
 /** A turn of the event loop that has read input of clients for longer is late, in ms. */
 const LATE_MS = 5
 
+/** Shortest time between the beginnings of two turns that are watched, in ms: watching one costs as much as several commands. */
+const WATCH_MS = 0.5
+
 /** A connection that shares the event loop with the others. */
 interface Participant {
   /** Begins a new budget, and goes on with the input that waited for it. */
   takeTurn(): void
+}
+
+/** A connection that has spent a part of its budget, and has no input waiting. */
+interface Spender {
+  renewBudget(): void
 }
 
 /** Environment of a {@link RoundRobin}. */
@@ -26,9 +34,11 @@ interface RoundRobinOptions {
 export class RoundRobin {
   readonly #options: RoundRobinOptions
   #waiting: Participant[] = []
+  readonly #spenders: Spender[] = []
   #scheduled = false
-  /** When this turn of the event loop was first asked whether it is late. */
-  #beganMs: number | undefined
+  /** When the last turn that was watched began to be. */
+  #beganMs = Number.NEGATIVE_INFINITY
+  #isWatching = false
 
   constructor(options: RoundRobinOptions) {
     this.#options = options
@@ -40,9 +50,16 @@ export class RoundRobin {
     this.#schedule()
   }
 
+  /** Renews a budget at the end of this turn, however many wait: behind them, the single commands of a modest client would add up. */
+  renew(spender: Spender): void {
+    this.#spenders.push(spender)
+    this.#schedule()
+  }
+
   /** Tells whether those who are read from now on should leave most of their budget for turns to come: others wait for its end. */
   isLate(nowMs: number): boolean {
-    if (this.#beganMs === undefined) {
+    if (!this.#isWatching && nowMs - this.#beganMs >= WATCH_MS) {
+      this.#isWatching = true
       this.#beganMs = nowMs
       this.#options.atEndOfTurn(this.#endTurn)
     }
@@ -50,7 +67,7 @@ export class RoundRobin {
   }
 
   readonly #endTurn = (): void => {
-    this.#beganMs = undefined
+    this.#isWatching = false
   }
 
   #schedule(): void {
@@ -61,6 +78,7 @@ export class RoundRobin {
 
   readonly #run = (): void => {
     this.#scheduled = false
+    while (this.#spenders.length > 0) this.#spenders.pop()?.renewBudget()
     const { nowMs } = this.#options
     const round = this.#waiting
     this.#waiting = []

@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { CLOSES } from '../../../server/client/close.ts'
 import { Connection } from '../../../server/transport/connection.ts'
 import { command, TestCore, type ConnectOptions } from '../../support/test-core.ts'
@@ -320,4 +320,23 @@ describe('A command on a WebSocket that stays unfinished', () => {
     core.clock.advance(600_000)
     expect(client.closed).toBe(false)
   })
+})
+
+test('A WebSocket that sends one command in each late turn never queues behind the greedy', () => {
+  const server = new TestCore()
+  const modest = server.connect({ transport: 'websocket' })
+  modest.becomeDefault()
+  // Each of them fills a turn.
+  for (let at = 0; at < 100; at++) server.turns.add({ takeTurn: () => server.clock.advance(3) })
+  // Each command takes a tenth of the budget.
+  const note = vi
+    .spyOn(server.slowLog, 'note')
+    .mockImplementation((client) => void (client.work += 100))
+  for (let turn = 1; turn <= 20; turn++) {
+    server.turns.isLate(server.clock.monotonicMs())
+    server.clock.advance(6)
+    modest.write(command('PING'))
+    expect(note).toHaveBeenCalledTimes(turn)
+    server.turn.endOne()
+  }
 })
