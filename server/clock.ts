@@ -1,5 +1,3 @@
-import { performance } from 'node:perf_hooks'
-
 /** A pending timer; `cancel` may be called at any time, also after it fired. */
 export interface Timer {
   cancel(): void
@@ -22,10 +20,19 @@ export interface Clock {
 /** The longest delay that Node's timers take: 2^31 - 1 ms, about 24.8 days; longer ones fire at once. */
 const LONGEST_TIMEOUT_MS = 2_147_483_647
 
+const { hrtime } = process
+
+/** The origin of monotonic time, a second before this module was loaded: 0 stands for "never" in many places. */
+const ORIGIN_SECONDS = hrtime()[0] - 1
+
 /** The clock of the machine. */
 export const systemClock: Clock = {
   wallMs: () => Date.now(),
-  monotonicMs: () => performance.now(),
+  monotonicMs() {
+    // Read once for each command. `performance.now()` checks its receiver and boxes its result at every call.
+    const time = hrtime()
+    return (time[0] - ORIGIN_SECONDS) * 1e3 + time[1] * 1e-6
+  },
   after(delayMs, callback) {
     let handle: NodeJS.Timeout
     const arm = (remainingMs: number): void => {

@@ -47,9 +47,6 @@ export type Denial = {
   | { readonly by: 'ceiling'; readonly ceiling: User }
 )
 
-/** Commands that every user may run regardless of its rules: Redis' flag `no_auth`. */
-const ALWAYS_ALLOWED: ReadonlySet<string> = new Set(['auth', 'hello', 'quit', 'reset'])
-
 /**
  * Decides whether a client may run a command. Every permission in the server is decided here.
  *
@@ -117,7 +114,7 @@ export function allowingSelector(
  * @param channel Byte string: a command that needs a channel must be allowed on this one.
  */
 export function mayEverRun({ selectors }: User, entry: CatalogEntry, channel?: string): boolean {
-  if (ALWAYS_ALLOWED.has(entry.name)) return true
+  if (entry.isAlwaysAllowed) return true
   const kind = entry.channels?.kind ?? 'none'
   return selectors.some((selector) => {
     if (!hasCommand(selector, entry.id) && !selector.firstArguments.has(entry.id)) return false
@@ -140,7 +137,8 @@ export function channelsOf({ channels }: CatalogEntry, request: Request): string
 /** Reports whether a selector allows a command, regardless of its keys and channels. */
 export function allowsCommand(selector: Selector, entry: CatalogEntry, request: Request): boolean {
   if (((selector.allowed[entry.id >>> 5] as number) >>> (entry.id & 31)) & 1) return true
-  if (ALWAYS_ALLOWED.has(entry.name)) return true
+  if (entry.isAlwaysAllowed) return true
+  if (selector.firstArguments.size === 0) return false
   const firstArguments = selector.firstArguments.get(entry.id)
   if (!firstArguments || request.count < 2) return false
   return firstArguments.includes(asciiLower(request.text(1)))

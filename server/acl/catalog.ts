@@ -33,6 +33,9 @@ export interface CommandSource {
   readonly keys?: KeyUse | undefined
 }
 
+/** Commands that every user may run regardless of its rules: Redis' flag `no_auth`. */
+const ALWAYS_ALLOWED: ReadonlySet<string> = new Set(['auth', 'hello', 'quit', 'reset'])
+
 /** A command as the ACL knows it. */
 export interface CatalogEntry {
   /** Position in the catalog, from 0 without holes: the bit that stands for the command in a selector. */
@@ -42,6 +45,8 @@ export interface CatalogEntry {
   readonly categories: readonly Category[]
   readonly channels: ChannelUse | undefined
   readonly keys: KeyUse | undefined
+  /** No rule can take it from a user. */
+  readonly isAlwaysAllowed: boolean
   /** The container of a subcommand. */
   readonly parent: CatalogEntry | undefined
   /** Subcommands of a container; empty for others. */
@@ -74,6 +79,7 @@ export class CommandCatalog {
         categories,
         channels,
         keys,
+        isAlwaysAllowed: ALWAYS_ALLOWED.has(name),
         parent: undefined,
         subcommands: [],
       }

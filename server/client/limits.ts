@@ -94,9 +94,9 @@ export function transportLimits(settings: Settings): TransportLimits {
         maxMessageBytes: Number.POSITIVE_INFINITY,
       }
       return {
-        ...limits,
         turnBudget: now.limit('tcp-turn-budget'),
         maxQueuedCommands: now.limit('tcp-max-queued-commands'),
+        ...limits,
         unlimited: Object.values(limits).every((limit) => limit === Infinity),
       }
     }),

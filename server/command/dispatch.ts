@@ -203,31 +203,37 @@ export class Dispatcher {
     if (!client.authenticated && !command?.noAuth && login.isRequired(client)) {
       return this.#reject(client, command, NO_AUTH)
     }
-    if (command === undefined) {
-      const isContainer = table.namesContainer(request)
-      const unknown = isContainer ? unknownSubcommand(request) : unknownCommand(request)
-      return this.#reject(client, command, unknown)
-    }
+    if (command === undefined) return this.#rejectUnknown(client, request)
     const refusal = this.#refusal(client, command, request)
     if (refusal !== undefined) return this.#reject(client, command, refusal)
     const { transaction } = client
     if (!client.isMonitor && pause.holds(command, transaction?.queue)) {
       return this.#hold(client, request, pause.over())
     }
-    if (transaction && !command.spec.notQueued) {
-      const refused = command.spec.refuseInMulti?.(this.#context, request)
-      if (refused !== undefined) return this.#reject(client, command, refused)
-      const { maxQueuedCommands } = client.limits
-      if (transaction.queue.length >= maxQueuedCommands && !transaction.dirty) {
-        return this.#reject(client, command, tooManyQueued(maxQueuedCommands))
-      }
-      enqueue(transaction, command, request)
-      this.#reply.simple('QUEUED')
-      return undefined
-    }
+    if (transaction && !command.spec.notQueued)
+      return this.#queue(client, command, request, transaction)
     return this.#isAlone
       ? this.#run(client, command, request)
       : this.#runUpstream(client, command, request)
+  }
+
+  #rejectUnknown(client: Client, request: Request): undefined {
+    const isContainer = this.#services.table.namesContainer(request)
+    const unknown = isContainer ? unknownSubcommand(request) : unknownCommand(request)
+    return this.#reject(client, undefined, unknown)
+  }
+
+  /** Queues a command for EXEC. */
+  #queue(client: Client, command: Command, request: Request, transaction: Transaction): undefined {
+    const refused = command.spec.refuseInMulti?.(this.#context, request)
+    if (refused !== undefined) return this.#reject(client, command, refused)
+    const { maxQueuedCommands } = client.limits
+    if (transaction.queue.length >= maxQueuedCommands && !transaction.dirty) {
+      return this.#reject(client, command, tooManyQueued(maxQueuedCommands))
+    }
+    enqueue(transaction, command, request)
+    this.#reply.simple('QUEUED')
+    return undefined
   }
 
   /** Runs a command that may need the upstream: PUBLISH once there is room, EXEC once it is prepared. */

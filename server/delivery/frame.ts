@@ -40,3 +40,10 @@ export function frameHeader(payloadBytes: number): Buffer {
   writeFrameHeader(header, 0, payloadBytes)
   return header
 }
+
+/** A whole frame with a copy of the payload. */
+export function frameOf(payload: Buffer): Buffer {
+  const frame = Buffer.allocUnsafe(frameHeaderLength(payload.length) + payload.length)
+  frame.set(payload, writeFrameHeader(frame, 0, payload.length))
+  return frame
+}

@@ -1,4 +1,4 @@
-import { frameHeader } from './frame.ts'
+import { frameHeader, frameOf } from './frame.ts'
 import type { Output } from './output.ts'
 import { Segment, type DropTest, type Pinnable, type Write } from './segment.ts'
 
@@ -85,6 +85,10 @@ export class OutputQueue {
 
   /** Closes an open share at the present end of its segment; the segment notes that its owner must be attached again. */
   closeTail(): void {
+    if (this.#end === OPEN || this.#rest !== undefined) this.#closeShare()
+  }
+
+  #closeShare(): void {
     const segment = this.#openSegment()
     if (!segment) return
     this.#closedBytes += segment.length - this.#tailStart()
@@ -141,9 +145,10 @@ export class OutputQueue {
       this.#advance(slice.end, slice.plain.length)
       return framed ? slice.framed : slice.plain
     }
-    if (this.#rest === undefined && !framed) {
+    if (this.#rest === undefined && (!framed || this.#end - this.#start <= JOIN_BYTES)) {
       // A run of replies, which is one item: the answer to most reads.
-      const buffers = [(source as Buffer).subarray(this.#start, this.#end)]
+      const replies = (source as Buffer).subarray(this.#start, this.#end)
+      const buffers = [framed ? frameOf(replies) : replies]
       const length = this.#end - this.#start
       this.#advance(this.#end, length)
       return { buffers, length, from: NOWHERE }

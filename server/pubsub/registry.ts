@@ -158,6 +158,16 @@ export class Registry {
     if (!subscriber.subscriptions.any) return undefined
     this.#subscribers--
     const { subscriptions } = subscriber
+    if (subscriptions.count + subscriptions.shardCount > FORGOTTEN_AT_ONCE)
+      return this.#forgetInParts(subscriber)
+    for (const space of SPACES) {
+      for (const name of subscriptions.take(space)) this.#leave(space, subscriber, name)
+    }
+    return undefined
+  }
+
+  #forgetInParts(subscriber: Subscriber): (() => boolean) | undefined {
+    const { subscriptions } = subscriber
     const held = SPACES.map((space) => ({
       space,
       names: subscriptions.take(space)[Symbol.iterator](),
@@ -211,9 +221,7 @@ export class Registry {
     const exact = this.#table(space).get(key)
     let receivers = exact ? exact.deliver(key, payload, this.options, this.#turn) : 0
     if (space === 'channel' && this.#patterns.size > 0) {
-      for (const entry of this.#patterns.matching(key)) {
-        receivers += entry.deliver(key, payload, this.options, this.#turn)
-      }
+      receivers += this.#deliverToPatterns(key, payload)
     }
     return this.#counted(receivers)
   }
@@ -226,11 +234,16 @@ export class Registry {
 
   /** Delivers a message to those patterns that match and that are `chosen` by name. See {@link publish}. */
   publishToPatterns(key: string, payload: Payload, chosen: (pattern: string) => boolean): number {
+    return this.#counted(this.#deliverToPatterns(key, payload, chosen))
+  }
+
+  #deliverToPatterns(key: string, payload: Payload, chosen?: (pattern: string) => boolean): number {
     let receivers = 0
     for (const entry of this.#patterns.matching(key)) {
-      if (chosen(entry.name)) receivers += entry.deliver(key, payload, this.options, this.#turn)
+      if (chosen?.(entry.name) !== false)
+        receivers += entry.deliver(key, payload, this.options, this.#turn)
     }
-    return this.#counted(receivers)
+    return receivers
   }
 
   #counted(deliveries: number): number {

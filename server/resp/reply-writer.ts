@@ -3,8 +3,8 @@ export type Protocol = 2 | 3
 
 const SLAB_BYTES = 16_384
 
-/** The longest frame header: type byte, 20 digits, CRLF. */
-const HEADER_BYTES = 24
+/** The commonest frame header: type byte, one digit, CRLF. */
+const DIGIT_HEADER_BYTES = 4
 
 const CR = 0x0d
 const LF = 0x0a
@@ -175,8 +175,8 @@ export class ReplyWriter {
 
   /** No value: `_` in RESP3, a null bulk string in RESP2. */
   null(): void {
-    this.#reserve(HEADER_BYTES)
-    this.#text(this.protocol === 2 ? '$-1\r\n' : '_\r\n')
+    if (this.protocol === 2) this.#header(0x24, -1)
+    else this.#line(0x5f, '')
   }
 
   /** A number with a fraction: RESP3 double, RESP2 bulk string; the shortest text that reads back the same. */
@@ -228,13 +228,18 @@ export class ReplyWriter {
   }
 
   #header(type: number, value: number): void {
-    this.#reserve(HEADER_BYTES)
+    if (!(value >= 0 && value < 10)) {
+      this.#line(type, String(value))
+      return
+    }
+    this.#reserve(DIGIT_HEADER_BYTES)
     const slab = this.#slab
-    slab[this.#at++] = type
-    if (value >= 0 && value < 10) slab[this.#at++] = ZERO + value
-    else this.#text(String(value))
-    slab[this.#at++] = CR
-    slab[this.#at++] = LF
+    const at = this.#at
+    slab[at] = type
+    slab[at + 1] = ZERO + value
+    slab[at + 2] = CR
+    slab[at + 3] = LF
+    this.#at = at + DIGIT_HEADER_BYTES
   }
 
   #lineEnd(): void {
@@ -262,7 +267,10 @@ export class ReplyWriter {
   }
 
   #reserve(bytes: number): void {
-    if (this.#at + bytes <= this.#slab.length) return
+    if (this.#at + bytes > this.#slab.length) this.#moveToNewSlab(bytes)
+  }
+
+  #moveToNewSlab(bytes: number): void {
     const written = this.#at - this.#start
     const needed = written + bytes
     const slab = Buffer.allocUnsafeSlow(needed * 2 <= SLAB_BYTES ? SLAB_BYTES : needed * 2)

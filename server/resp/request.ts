@@ -25,56 +25,6 @@ export interface Request {
   detach(): Request
 }
 
-/** A command whose arguments are already separate buffers. */
-export class ArgumentList implements Request {
-  readonly #args: readonly Buffer[]
-
-  constructor(args: readonly Buffer[]) {
-    this.#args = args
-  }
-
-  /** Makes a command from byte strings (one unit per byte). */
-  static of(...args: string[]): ArgumentList {
-    return new ArgumentList(args.map((arg) => Buffer.from(arg, 'latin1')))
-  }
-
-  get count(): number {
-    return this.#args.length
-  }
-
-  bytes(index: number): Buffer {
-    return this.#args[index] as Buffer
-  }
-
-  text(index: number): string {
-    return this.bytes(index).toString('latin1')
-  }
-
-  name(index: number): string {
-    return this.text(index)
-  }
-
-  equals(index: number, bytes: Buffer): boolean {
-    return this.bytes(index).equals(bytes)
-  }
-
-  length(index: number): number {
-    return this.bytes(index).length
-  }
-
-  copy(index: number, target: Buffer, at: number): void {
-    this.bytes(index).copy(target, at)
-  }
-
-  kept(index: number): Buffer {
-    return this.bytes(index)
-  }
-
-  detach(): Request {
-    return this
-  }
-}
-
 /** Longer names are made anew each time. */
 const LONGEST_NAME_BYTES = 64
 
@@ -136,6 +86,9 @@ export class ArgumentPositions implements Request {
   #starts = NO_PLACES
   #ends = NO_PLACES
   #count = 0
+  /** The argument that was last asked for by {@link name}, and the answer: the ACL and the command both ask. */
+  #namedAt = -1
+  #name = ''
 
   get count(): number {
     return this.#count
@@ -154,11 +107,13 @@ export class ArgumentPositions implements Request {
   }
 
   name(index: number): string {
-    return NAMES.of(
+    if (index === this.#namedAt) return this.#name
+    this.#namedAt = index
+    return (this.#name = NAMES.of(
       this.#buffers[index] as Buffer,
       this.#starts[index] as number,
       this.#ends[index] as number,
-    )
+    ))
   }
 
   equals(index: number, bytes: Buffer): boolean {
@@ -191,15 +146,13 @@ export class ArgumentPositions implements Request {
 
   detach(): Request {
     const own = Buffer.allocUnsafeSlow(this.argumentBytes)
-    const args: Buffer[] = []
+    const copy = new ArgumentList([])
     let at = 0
     for (let i = 0; i < this.#count; i++) {
-      const end = at + this.length(i)
-      ;(this.#buffers[i] as Buffer).copy(own, at, this.#starts[i], this.#ends[i])
-      args.push(own.subarray(at, end))
-      at = end
+      this.copy(i, own, at)
+      copy.add(own, at, (at += this.length(i)))
     }
-    return new ArgumentList(args)
+    return copy
   }
 
   /** Bytes of all arguments so far. */
@@ -211,6 +164,7 @@ export class ArgumentPositions implements Request {
 
   /** Starts a request without arguments. */
   protected clear(): void {
+    this.#namedAt = -1
     this.#count = 0
     if (this.#buffers.length > KEPT_POSITIONS || this.#buffers === NO_BUFFERS) {
       // Places for PUBLISH: an array that grows by itself begins with 17.
@@ -222,6 +176,7 @@ export class ArgumentPositions implements Request {
 
   /** Releases the bytes; the request cannot be read any more. */
   protected release(): void {
+    this.#name = ''
     this.#count = 0
     // Most connections are idle, and there may be very many.
     this.#buffers = NO_BUFFERS
@@ -257,5 +212,26 @@ export class ArgumentPositions implements Request {
     this.#starts[this.#count] = start
     this.#ends[this.#count] = end
     this.#count++
+  }
+}
+
+/**
+ * A command whose arguments own their bytes. It shares the methods of the parser: with two implementations, the runtime would inline
+ * both into every command once a server has run a transaction.
+ */
+export class ArgumentList extends ArgumentPositions {
+  constructor(args: readonly Buffer[]) {
+    super()
+    this.clear()
+    for (const arg of args) this.add(arg, 0, arg.length)
+  }
+
+  /** Makes a command from byte strings (one unit per byte). */
+  static of(...args: string[]): ArgumentList {
+    return new ArgumentList(args.map((arg) => Buffer.from(arg, 'latin1')))
+  }
+
+  override detach(): Request {
+    return this
   }
 }

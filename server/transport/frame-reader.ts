@@ -129,10 +129,11 @@ function payloadBytes(bytes: Buffer, at: number): number {
 }
 
 /** Of the memory that was read last: all sockets of a listener read into the same. */
-let lastView: DataView = new DataView(new ArrayBuffer(0))
+let lastMemory: ArrayBufferLike = new ArrayBuffer(0)
+let lastView: DataView = new DataView(lastMemory)
 
 function viewOf({ buffer }: Buffer): DataView {
-  if (lastView.buffer !== buffer) lastView = new DataView(buffer)
+  if (lastMemory !== buffer) lastView = new DataView((lastMemory = buffer))
   return lastView
 }
 

@@ -214,8 +214,8 @@ class WebSocketLink implements Pingable {
 
   /** Takes the payloads of binary messages, which are overwritten as soon as it returns. */
   receivedLent(payloads: Buffer): void {
-    this.#heard()
     this.#connection.receiveLent(payloads)
+    this.#heardMs = this.#connection.client.lastHeardMs
   }
 
   /**

@@ -42,7 +42,10 @@ export class Pause {
 
   /** Reports whether a command has to wait. @param queued Commands of the transaction that EXEC would run. */
   holds(command: Command, queued: readonly QueuedCommand[] | undefined): boolean {
-    if (!this.#isActive()) return false
+    return this.#untilMs > 0 && this.#isActive() && this.#concerns(command, queued)
+  }
+
+  #concerns(command: Command, queued: readonly QueuedCommand[] | undefined): boolean {
     if (this.#mode === 'all' || command.replicates) return true
     if (command.spec.name !== 'exec') return false
     return queued?.some((one) => one.command.replicates) ?? false

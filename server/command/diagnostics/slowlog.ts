@@ -52,7 +52,11 @@ export class SlowLog {
   /** Records a command that took at least as long as `slowlog-log-slower-than`. */
   note(client: Client, command: Command, request: Request, microseconds: number): void {
     const { slowerThan } = this.#bound
-    if (slowerThan < 0 || microseconds < slowerThan) return
+    if (slowerThan >= 0 && microseconds >= slowerThan)
+      this.#add(client, command, request, microseconds)
+  }
+
+  #add(client: Client, command: Command, request: Request, microseconds: number): void {
     if (command.spec.flags.includes('skip_slowlog')) return
     const maxLength = this.#settings.integer('slowlog-max-len')
     if (maxLength > 0) {

@@ -34,8 +34,6 @@ export class RequestPayload implements Payload {
 /** Bytes of messages to subscribers that are as much work as a command is at least. Subscribers share most of it. */
 const DELIVERED_BYTES_PER_WORK = 65_536
 
-const NEVER_CALLED = (): void => {}
-
 /** The reply of a PUBLISH that the upstream answers later, while its client goes on to publish. */
 class LaterAnswer {
   readonly #client: Client
@@ -102,7 +100,7 @@ export function publish(space: PublishSpace): Handler {
     const payload = new RequestPayload(request)
     const key = request.name(1)
     const answer = server.backplane.isAlone
-      ? server.backplane.publish(space, key, payload, NEVER_CALLED)
+      ? server.registry.publish(space, key, payload)
       : publishUpstream(context, space, key, request, payload)
     if (typeof answer !== 'number') {
       if (answer !== undefined) reply.error(answer)

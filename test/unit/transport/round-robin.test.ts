@@ -149,9 +149,9 @@ describe('A budget for each client and turn', () => {
   test('is spent by the time that commands take', () => {
     const { core, publish } = fewEachTurn(1_000)
     const [slow, other] = [core.connect(), core.connect()]
-    const { backplane } = core
-    const through = backplane.publish.bind(backplane)
-    backplane.publish = (...args) => {
+    const { registry } = core
+    const through = registry.publish.bind(registry)
+    registry.publish = (...args) => {
       core.clock.advance(0.4)
       return through(...args)
     }
