@@ -4,17 +4,20 @@ import { ignoreRequests } from '../transport/raw-socket.ts'
 /** Requests of one connection that may wait for their answers. */
 const MOST_PIPELINED = 8
 
-/** Serves a request ahead of the framework. @returns False to leave it to the framework. */
-type FastPath = (request: IncomingMessage, response: ServerResponse) => boolean
+const unanswered = new WeakMap<IncomingMessage['socket'], number>()
+const takers = new WeakMap<IncomingMessage, (response: ServerResponse) => void>()
 
-const fastPaths = new WeakMap<Server, FastPath>()
+/** Reports whether a connection of a server of {@link limitPipelines} waits for a response. */
+export function hasUnanswered(socket: IncomingMessage['socket']): boolean {
+  return (unanswered.get(socket) ?? 0) > 0
+}
 
-/**
- * Gives a server of {@link limitPipelines} a fast path; it has no effect on any other. The fast path sees only requests that have no
- * unanswered one before them, so that it never overtakes the framework.
- */
-export function setFastPath(server: Server, serve: FastPath): void {
-  fastPaths.set(server, serve)
+/** Has the response of a request that the server is about to see go to `take`, and not to the framework. */
+export function takeResponse(
+  request: IncomingMessage,
+  take: (response: ServerResponse) => void,
+): void {
+  takers.set(request, take)
 }
 
 /**
@@ -24,7 +27,6 @@ export function setFastPath(server: Server, serve: FastPath): void {
  * @param server Its listeners for requests see no more of such a connection.
  */
 export function limitPipelines(server: Server): void {
-  const unanswered = new WeakMap<IncomingMessage['socket'], number>()
   const listeners = server.listeners('request') as RequestListener[]
   server.removeAllListeners('request')
   server.on('request', (request: IncomingMessage, response: ServerResponse) => {
@@ -41,7 +43,8 @@ export function limitPipelines(server: Server): void {
     response.on('close', () => {
       unanswered.set(socket, (unanswered.get(socket) ?? 1) - 1)
     })
-    if (count === 1 && fastPaths.get(server)?.(request, response)) return
-    for (const listener of listeners) listener.call(server, request, response)
+    const take = takers.get(request)
+    if (take) take(response)
+    else for (const listener of listeners) listener.call(server, request, response)
   })
 }

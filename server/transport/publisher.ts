@@ -84,14 +84,20 @@ export class Publisher {
    * @param payload Never changed afterwards.
    */
   publish(channel: Buffer, payload: Buffer): Promise<PublishAnswer> {
-    if (this.client.closed) return Promise.resolve(NOT_PUBLISHED)
-    return new Promise((resolve) => {
-      this.#unanswered.push(resolve)
-      this.#waiting.push(new ArgumentList([PUBLISH, channel, payload]))
-      this.client.bytesIn += payload.length
-      this.#host.counters.bytesIn += payload.length
-      if (!this.client.isWaiting) this.#run()
-    })
+    return new Promise((resolve) => this.send(channel, payload, resolve))
+  }
+
+  /** As {@link publish}. @param done Called once; within this call unless the answer has to wait. */
+  send(channel: Buffer, payload: Buffer, done: (answer: PublishAnswer) => void): void {
+    if (this.client.closed) {
+      done(NOT_PUBLISHED)
+      return
+    }
+    this.#unanswered.push(done)
+    this.#waiting.push(new ArgumentList([PUBLISH, channel, payload]))
+    this.client.bytesIn += payload.length
+    this.#host.counters.bytesIn += payload.length
+    if (!this.client.isWaiting) this.#run()
   }
 
   /** Ends it once all answers are there. */

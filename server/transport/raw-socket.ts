@@ -4,10 +4,12 @@
  * All reaching into the runtime's internals is in this file: the handle of an accepted socket, the fields behind the option
  * `onread` (which is for outgoing connections only), and `_write` and `_writev`, which a stream calls to write. Where
  * they are missing, and for TLS, sockets are read and written as streams: slower, with the same outcome. So is the parser of a
- * socket of an HTTP server; where it is missing, what {@link ignoreRequests} saves is not saved. And so are the addresses that a
+ * socket of an HTTP server; where it is missing, what {@link ignoreRequests} and {@link interceptRequests} save is not saved. And so are the addresses that a
  * socket remembers.
  */
+import type { IncomingMessage } from 'node:http'
 import { Socket } from 'node:net'
+import { Readable } from 'node:stream'
 import { TLSSocket } from 'node:tls'
 import type { Sink, WebSocketClose, Writer } from '../delivery/sink.ts'
 import type { Departures } from './departures.ts'
@@ -37,11 +39,16 @@ const ENCODING = 'buffer' as BufferEncoding
 /** The fields behind the option `onread`: the buffer, and the function. */
 const ON_READ = onReadFields()
 
+/** The field of a socket that holds its idle timer. */
+const IDLE_TIMER = fieldOf('timeout')
+
 function onReadFields(): { readonly buffer: symbol; readonly callback: symbol } | undefined {
-  const symbols = Object.getOwnPropertySymbols(new Socket())
-  const buffer = symbols.find(({ description }) => description === 'kBuffer')
-  const callback = symbols.find(({ description }) => description === 'kBufferCb')
+  const [buffer, callback] = [fieldOf('kBuffer'), fieldOf('kBufferCb')]
   return buffer && callback && { buffer, callback }
+}
+
+function fieldOf(name: string): symbol | undefined {
+  return Object.getOwnPropertySymbols(new Socket()).find(({ description }) => description === name)
 }
 
 /** True if this runtime supports raw reads and writes. Checked once, when the server is loaded. */
@@ -73,10 +80,34 @@ export function forgetAddresses(socket: Socket & Named): void {
   if (socket._sockname !== undefined) socket._sockname = undefined
 }
 
+/** Lets an upgraded socket forget the idle timer that ws has stopped: 170 bytes, and a call at each read and write. */
+export function forgetIdleTimer(socket: Socket): void {
+  if (IDLE_TIMER !== undefined && socket.timeout === 0) (socket as RawSocket)[IDLE_TIMER] = null
+}
+
+/** Accepted sockets between two repairs of {@link keepSocketsCheap}. */
+const SOCKETS_PER_REPAIR = 128
+
+let acceptedSockets = 0
+
+/**
+ * Works around a slow case of V8 11 (Node.js 20); to be called for each accepted socket.
+ *
+ * The constructor of a socket copies its options by a spread and adds to the copy. While V8 has a fast path for that spread, each copy
+ * gets hidden classes of its own, and some 35 property accesses miss their caches: an eighth of the CPU time of a login. Options without
+ * a prototype turn that path off, until V8 discards what it has learnt about a function that rests.
+ */
+export function keepSocketsCheap(): void {
+  if (++acceptedSockets % SOCKETS_PER_REPAIR === 0)
+    new Socket(Object.create(null) as object).destroy()
+}
+
 /** The runtime's parser of requests: a function for each kind of event, by number. */
 interface HttpParser {
   readonly constructor: { readonly kOnHeadersComplete?: number }
   [event: number]: () => number
+  /** Makes the response of a request whose head was parsed, and emits both. Reset when the parser leaves its socket. */
+  onIncoming?: ((request: IncomingMessage, keepsAlive: boolean) => number) | null
 }
 
 /** A socket of an HTTP server. */
@@ -99,6 +130,48 @@ export function ignoreRequests(socket: Socket & HttpSocket): void {
   socket.once('close', () => {
     parser[event] = handle
   })
+}
+
+/** A whole request that its server has not seen. */
+export interface InterceptedRequest {
+  readonly body: Buffer
+  /** Lets the server see it after all, without its body. To be called at once, before the next request is parsed. */
+  readonly giveBack: () => void
+}
+
+/**
+ * Offers the further requests of a socket of an HTTP server to `choose`, before the server makes a response for them; but not one
+ * that ends the connection.
+ *
+ * @param choose Returns the function that takes the request once it is whole; undefined leaves it to the server.
+ */
+export function interceptRequests(
+  { parser }: Socket & HttpSocket,
+  choose: (request: IncomingMessage) => ((whole: InterceptedRequest) => void) | undefined,
+): void {
+  const serve = parser?.onIncoming
+  if (!parser || typeof serve !== 'function') return
+  parser.onIncoming = (request, keepsAlive) => {
+    const take = keepsAlive ? choose(request) : undefined
+    if (take === undefined) return serve(request, keepsAlive)
+    const chunks: Buffer[] = []
+    const giveBack = (): void => {
+      serve(request, keepsAlive)
+      Readable.prototype.push.call(request, null)
+    }
+    // The parser pushes the body into the request, and then null.
+    request.push = (chunk: Buffer | null) => {
+      if (chunk !== null) {
+        chunks.push(chunk)
+        return true
+      }
+      // Taken out: the parser keeps its last request.
+      const body = chunks.length === 1 ? (chunks.pop() as Buffer) : Buffer.concat(chunks.splice(0))
+      take({ body, giveBack })
+      return true
+    }
+    return 0
+  }
 }
 
 /** Receiver of the bytes of a socket. */

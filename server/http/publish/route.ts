@@ -9,7 +9,7 @@ import { refusalOfRequest, type Entrance } from '../entrance.ts'
 import { fail, failureOf, failureOfLine, type Failure } from '../failure.ts'
 import { JSON_TYPE, peerAddress } from '../headers.ts'
 import { PUBLISH_LIST, PUBLISH_ONE } from '../openapi.ts'
-import { setFastPath } from '../pipelines.ts'
+import { Shortcut } from '../shortcut.ts'
 import { collectBody } from './body.ts'
 import { DirectPublishing } from './direct.ts'
 import { IdempotentAnswers } from './idempotency.ts'
@@ -46,6 +46,11 @@ export async function openPublishRoute(
   const rates = new PublishRates(entrance.core)
   const route = new PublishRoute(entrance, publishers, rates, path)
   const direct = new DirectPublishing(entrance.core, publishers, rates, path)
+  // The connections of an embedding application are its own affair, and spans belong to requests of the framework.
+  const shortcut =
+    entrance.waiting && entrance.tracing === undefined
+      ? new Shortcut(app.server, entrance.waiting, entrance.core.clock, direct.choose)
+      : undefined
   const [prefix, standIn] = [`${path}/`, `${path}/-`]
   // The router decodes paths as UTF-8, which channels need not be.
   app.server.prependListener('request', (request: IncomingMessage & Renamed) => {
@@ -53,14 +58,8 @@ export async function openPublishRoute(
     if (!url.startsWith(prefix)) return
     request.originalUrl = url
     request.url = standIn
+    shortcut?.attach(request.socket)
   })
-  // Spans belong to requests of the framework.
-  if (entrance.tracing === undefined) {
-    setFastPath(app.server, (request: IncomingMessage & Renamed, response) => {
-      const { originalUrl } = request
-      return originalUrl !== undefined && direct.serve(request, response, originalUrl)
-    })
-  }
   // What is registered here holds here alone, also in an application that embeds the server.
   await app.register(async (scope) => {
     scope.decorateRequest('publisher', undefined)
