@@ -1,5 +1,6 @@
 import { networkOf, splitAddress } from '../addresses.ts'
 import type { Client, ClientOrigin } from './client.ts'
+import { ClientIndex } from './client-index.ts'
 
 /** Clients that have to log in and have not: by listener, and by the network of their address. The oldest comes first. */
 export class UnauthenticatedClients {
@@ -9,25 +10,19 @@ export class UnauthenticatedClients {
     admin: new Set(),
   }
   /** Of the public listener. */
-  readonly #byNetwork = new Map<string, Set<Client>>()
+  readonly #byNetwork = new ClientIndex()
 
   add(client: Client): void {
     const { address, listener } = client.origin
     this.#byListener[listener].add(client)
     if (listener !== 'public') return
-    const network = networkOf(splitAddress(address).ip)
-    const others = this.#byNetwork.get(network)
-    if (others) others.add(client)
-    else this.#byNetwork.set(network, new Set([client]))
+    this.#byNetwork.add(networkOf(splitAddress(address).ip), client)
   }
 
   delete(client: Client): void {
     const { address, listener } = client.origin
     if (!this.#byListener[listener].delete(client) || listener !== 'public') return
-    const network = networkOf(splitAddress(address).ip)
-    const others = this.#byNetwork.get(network)
-    others?.delete(client)
-    if (others?.size === 0) this.#byNetwork.delete(network)
+    this.#byNetwork.delete(networkOf(splitAddress(address).ip), client)
   }
 
   /** All of a listener. */
@@ -37,8 +32,6 @@ export class UnauthenticatedClients {
 
   /** Those of the public listener from the network of an address. */
   from(ip: string): ReadonlySet<Client> {
-    return this.#byNetwork.get(networkOf(ip)) ?? NOBODY
+    return this.#byNetwork.get(networkOf(ip))
   }
 }
-
-const NOBODY: ReadonlySet<Client> = new Set()

@@ -5,7 +5,7 @@ import type { WebSocket } from 'ws'
 import { RESP3_SUBPROTOCOL } from '../../shared/subprotocol.ts'
 import { hostAndPort, LocalAddress, trustOf } from '../addresses.ts'
 import type { KeepAlive } from '../transport/keep-alive.ts'
-import { forgetAddresses, SharedReadBuffer } from '../transport/raw-socket.ts'
+import { forgetAddresses, forgetIdleTimer, SharedReadBuffer } from '../transport/raw-socket.ts'
 import { connectWebSocket } from '../transport/reception.ts'
 import {
   CompressingSink,
@@ -312,5 +312,6 @@ function accept(
   )
   core.admission.joined(connection.client, ip)
   forgetAddresses(socket)
+  forgetIdleTimer(socket)
   serveWebSocket(webSocket, connection, host)
 }

@@ -24,8 +24,9 @@ type HttpPeer = Omit<ClientOrigin, 'id' | 'connectedMs' | 'transport'>
 /** Makes a client of an accepted RESP connection, in RESP2. */
 export function connectTcp(host: ReceptionHost, peer: RespPeer, sink: Sink): Connection {
   const { limits, login } = host
-  const origin = { ...peer, listener: 'resp', origin: undefined } as const
-  const client = newClient(host, origin, sink, 2, limits.tcpClients)
+  const { transport, address, localAddress } = peer
+  const place = { listener: 'resp', address, localAddress, origin: undefined } as const
+  const client = newClient(host, transport, place, sink, 2, limits.tcpClients)
   return new Connection(client, limits.tcpRequests, host, login.start(client))
 }
 
@@ -41,16 +42,14 @@ export function connectWebSocket(
   token: string | undefined,
 ): Connection {
   const { limits, login } = host
-  const origin = { ...peer, transport: 'websocket' } as const
-  const client = newClient(host, origin, sink, 3, limits.webSocketClients)
+  const client = newClient(host, 'websocket', peer, sink, 3, limits.webSocketClients)
   return new Connection(client, limits.webSocketRequests, host, login.start(client, token))
 }
 
 /** Makes a client of a peer that reads events. It has not logged in. */
 export function connectEvents(host: ReceptionHost, peer: HttpPeer, sink: EventSink): EventStream {
   const { limits, login } = host
-  const origin = { ...peer, transport: 'sse' } as const
-  const client = newClient(host, origin, sink, 3, limits.webSocketClients)
+  const client = newClient(host, 'sse', peer, sink, 3, limits.webSocketClients)
   void login.start(client)
   return new EventStream(host, client, sink)
 }
@@ -60,14 +59,15 @@ export function connectPublisher(host: ReceptionHost, peer: HttpPeer): Publisher
   const { limits, login } = host
   const sink = new ReplySink()
   // Replies to PUBLISH are the same in both, and only RESP3 has the pushes of a token session.
-  const client = newClient(host, { ...peer, transport: 'http' }, sink, 2, limits.webSocketClients)
+  const client = newClient(host, 'http', peer, sink, 2, limits.webSocketClients)
   void login.start(client)
   return new Publisher(host, client, sink)
 }
 
 function newClient(
   host: ReceptionHost,
-  peer: Omit<ClientOrigin, 'id' | 'connectedMs'>,
+  transport: ClientOrigin['transport'],
+  peer: HttpPeer,
   sink: Sink,
   protocol: Protocol,
   limits: ClientLimits,
@@ -76,7 +76,7 @@ function newClient(
   // Written out: spread together, each would keep whatever else the peer has, 110 bytes.
   const origin: ClientOrigin = {
     id: clients.takeId(),
-    transport: peer.transport,
+    transport,
     address: peer.address,
     localAddress: peer.localAddress,
     listener: peer.listener,

@@ -11,6 +11,7 @@ import { ProxyHeaders } from './proxy-headers.ts'
 import type { ProxiedClient } from './proxy-protocol.ts'
 import {
   forgetAddresses,
+  keepSocketsCheap,
   readAsStream,
   readHead,
   SharedReadBuffer,
@@ -136,6 +137,7 @@ export async function listenTcp(endpoint: TcpEndpoint, host: TcpHost): Promise<L
     endpoint.kind === 'tls'
       ? secureServer(listening, endpoint.tls)
       : { server: plainServer(listening), secure: undefined }
+  server.on('connection', keepSocketsCheap)
   await listen(server, endpoint)
   const { host: at, port } = placeOf(server, endpoint)
   return {

@@ -83,6 +83,9 @@ export function isDenied(grant: Pick<CompiledGrant, 'deny'>, channel: string): b
   return grant.deny.some(({ pattern, glob }) => pattern === '*' || glob.matches(channel))
 }
 
+/** The empty list of all sessions. */
+const NONE: readonly never[] = []
+
 /** Compiles verified tokens into ACL users. */
 export class GrantCompiler {
   readonly #parts: GrantParts
@@ -117,8 +120,8 @@ export class GrantCompiler {
     const userName = tokenUserName(issuer.alias, token.sub)
     return {
       userName,
-      user: { name: userName, enabled: true, noPassword: false, passwords: [], selectors },
-      roles: claimed.roles ?? [],
+      user: { name: userName, enabled: true, noPassword: false, passwords: NONE, selectors },
+      roles: claimed.roles ?? NONE,
       deny: this.#denyOf(claimed),
       group: claimed.group,
       sub: token.sub,
@@ -171,7 +174,7 @@ export class GrantCompiler {
     if (issuerCeiling !== '') {
       ceilings.push(this.#parts.findUser(issuerCeiling) ?? this.#missing(issuerCeiling))
     }
-    return ceilings
+    return ceilings.length === 0 ? NONE : ceilings
   }
 
   #missing(name: string): User {
@@ -221,17 +224,23 @@ export class GrantCompiler {
       payload: () => (payload ??= parseObject(token.payload, 'payload')),
       separators: this.#parts.separators,
     }
-    return [...new Set(token.claimed.roles)].flatMap((name) => {
-      if (!mayNameRole(token.issuer, name)) return []
-      const role = this.#parts.findUser(`role:${name}`)
-      const alternatives = role === undefined ? [] : this.#roles.of(role, values, budget)
-      return alternatives.map(
-        (alternative) => ({ alternative, source: 'role', role: name }) as const,
-      )
-    })
+    const found: SourcedAlternative[] = []
+    for (const name of new Set(token.claimed.roles)) {
+      const role = mayNameRole(token.issuer, name) && this.#parts.findUser(`role:${name}`)
+      if (!role) continue
+      for (const alternative of this.#roles.of(role, values, budget)) {
+        found.push({ alternative, source: 'role', role: name })
+      }
+    }
+    return found
   }
 
-  #selector({ rules, allChannels, patterns }: Alternative): Selector {
+  /** The alternatives of roles without placeholders are the same objects for all tokens, and are found without their content. */
+  #selector(alternative: Alternative): Selector {
+    return (alternative.selector ??= this.#selectorByContent(alternative))
+  }
+
+  #selectorByContent({ rules, allChannels, patterns }: Alternative): Selector {
     const channels = allChannels ? [] : patterns
     const content = [rules.join(' '), allChannels ? '1' : '0', ...channels].join('\n')
     return this.#selectors.get(content, () => ({
@@ -242,6 +251,7 @@ export class GrantCompiler {
   }
 
   #denyOf({ deny }: ClaimedGrant): readonly ChannelRule[] {
+    if (deny.length === 0) return NONE
     return this.#denials.get(deny.join('\n'), () => [...new Set(deny)].map(channelRule))
   }
 
@@ -259,6 +269,8 @@ interface Alternative {
   readonly allChannels: boolean
   /** Byte strings, each once, in the order of the role or list. */
   readonly patterns: readonly string[]
+  /** Its compiled form, once that is known. */
+  selector?: Selector
 }
 
 interface SourcedAlternative extends Pick<SourcedSelector, 'source' | 'role'> {

@@ -1,4 +1,5 @@
 import { Client } from '../../client/client.ts'
+import { ClientIndex } from '../../client/client-index.ts'
 import type { Registry } from '../../pubsub/registry.ts'
 import type { Subscriber } from '../../pubsub/subscriber.ts'
 import { compileGlob } from '../../../shared/glob.ts'
@@ -10,54 +11,37 @@ import type { IdentityKind, RevocationOrder } from './revocation.ts'
 /** `ALL` needs no index. */
 type IndexedKind = Exclude<IdentityKind, 'all'>
 
-/** One client, or several: most subjects and token ids have one session, which then needs no set. */
-type OneOrMore = Client | Set<Client>
-
-const NOBODY: readonly Client[] = []
-
 /**
  * Index of the live token sessions by every name that a revocation can use, so that a revocation costs only the sessions that
  * it hits. All of these names are fixed for the life of a grant: roles are those that the token asks for.
  */
 export class SessionIndex {
-  readonly #byKind: Readonly<Record<IndexedKind, Map<string, OneOrMore>>> = {
-    jti: new Map(),
-    sub: new Map(),
-    group: new Map(),
-    role: new Map(),
-    kid: new Map(),
-    key: new Map(),
-    issuer: new Map(),
+  readonly #byKind: Readonly<Record<IndexedKind, ClientIndex>> = {
+    jti: new ClientIndex(),
+    sub: new ClientIndex(),
+    group: new ClientIndex(),
+    role: new ClientIndex(),
+    kid: new ClientIndex(),
+    key: new ClientIndex(),
+    issuer: new ClientIndex(),
   }
 
   add(client: Client, grant: CompiledGrant): void {
     eachName(grant, (kind, name) => {
-      if (kind === 'all') return
-      const clients = this.#byKind[kind]
-      const known = clients.get(name)
-      if (known === undefined) clients.set(name, client)
-      else if (known instanceof Set) known.add(client)
-      else if (known !== client) clients.set(name, new Set([known, client]))
+      if (kind !== 'all') this.#byKind[kind].add(name, client)
     })
   }
 
   /** @param grant The one that the session was added with. */
   delete(client: Client, grant: CompiledGrant): void {
     eachName(grant, (kind, name) => {
-      if (kind === 'all') return
-      const clients = this.#byKind[kind]
-      const known = clients.get(name)
-      if (known === client) clients.delete(name)
-      else if (known instanceof Set && known.delete(client) && known.size === 0)
-        clients.delete(name)
+      if (kind !== 'all') this.#byKind[kind].delete(name, client)
     })
   }
 
   /** The sessions of a name. */
   find(kind: IndexedKind, name: string): Iterable<Client> {
-    const known = this.#byKind[kind].get(name)
-    if (known === undefined) return NOBODY
-    return known instanceof Set ? known : [known]
+    return this.#byKind[kind].get(name)
   }
 }
 
@@ -80,13 +64,11 @@ export function findTargets(
   const { kind, target, scope } = order
   if (kind !== 'channel') {
     const found = kind === 'all' ? sessions.clients() : sessions.index.find(kind, target)
-    // Most of very many revocations hit nobody.
-    if (found === NOBODY && order.keys === undefined) return []
-    const named = new Set(found)
-    for (const key of order.keys ?? []) {
-      for (const client of sessions.index.find('key', key)) named.add(client)
-    }
-    return [...named].filter((client) => {
+    const ofKeys = order.keys?.flatMap((key) => [...sessions.index.find('key', key)])
+    const named = ofKeys ? [...new Set([...found, ...ofKeys])] : [...found]
+    // This runs in one turn, for however many: no session is looked up without need.
+    if (order.issuer === undefined) return named
+    return named.filter((client) => {
       const grant = sessions.grantOf(client)
       return grant && isFrom(order, grant)
     })
