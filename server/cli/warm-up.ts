@@ -1,5 +1,5 @@
-import { randomBytes } from 'node:crypto'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { generateKeyPairSync } from 'node:crypto'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { connect, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -11,7 +11,7 @@ import { loadConfig } from '../config/load.ts'
 import { Config } from '../config/store.ts'
 import { Gateway } from '../gateway.ts'
 import { silentLog, type Logger } from '../log.ts'
-import { mintToken } from '../token/mint.ts'
+import { tokenMinter } from '../token/minter.ts'
 
 /** Time for which the rehearsal goes on, in ms. Longer makes nothing faster that was measured. */
 const SPAN_MS = 400
@@ -21,15 +21,14 @@ const PATIENCE_MS = 1_000
 
 const LOOPBACK = '127.0.0.1'
 
-/** The token of all who rehearse. */
-const REQUEST = {
-  iss: 'https://rehearsal.invalid',
-  aud: 'rehearsal',
-  sub: 'rehearsal',
-  claim: 'respcast',
-  lifetimeSeconds: 60,
-  grants: { channels: ['r:*'] },
-}
+/** The issuer of all who rehearse. */
+const ISSUER = {
+  issuer: 'https://rehearsal.invalid',
+  audience: 'rehearsal',
+  algorithm: 'ES256',
+} as const
+
+const KEY_FILE = 'key.pem'
 
 /** Clients of one round. */
 const BROWSERS = 8
@@ -66,11 +65,16 @@ export async function warmUp(log: Pick<Logger, 'debug'>): Promise<number> {
 }
 
 async function rehearse(dir: string): Promise<number> {
-  const secret = randomBytes(32).toString('base64url')
-  const gateway = new Gateway({ config: configOf(dir, secret), log: silentLog(), anyPort: true })
+  // Not a secret: the thumbprint of one takes 16 MB, and glibc keeps a block of that size from its second use on.
+  const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
+  writeFileSync(join(dir, KEY_FILE), publicKey.export({ type: 'spki', format: 'pem' }))
+  const gateway = new Gateway({ config: configOf(dir), log: silentLog(), anyPort: true })
   try {
     const { resp, http = 0 } = await gateway.start()
-    const token = await mintToken(Buffer.from(secret), REQUEST, systemClock)
+    const token = await tokenMinter({ ...ISSUER, privateKey }).mint({
+      sub: 'rehearsal',
+      channels: ['r:*'],
+    })
     const stage = { respPort: resp[0]?.port ?? 0, httpPort: http, token }
     const endMs = systemClock.monotonicMs() + SPAN_MS
     while (systemClock.monotonicMs() < endMs) await round(stage)
@@ -81,13 +85,14 @@ async function rehearse(dir: string): Promise<number> {
 }
 
 /** Nothing of the server's own configuration is in it, the environment's neither. */
-function configOf(dir: string, secret: string): Config {
+function configOf(dir: string): Config {
   const argv = [
     ...['--bind', LOOPBACK, '--http-bind', LOOPBACK, '--port', '0', '--http-port', '0'],
     ...['--admin-port', '0', '--dir', dir, '--user', 'default', 'off'],
-    ...['--jwt-issuer', REQUEST.iss, '--jwt-audience', REQUEST.aud],
+    ...['--jwt-issuer', ISSUER.issuer, '--jwt-audience', ISSUER.audience],
+    ...['--jwt-public-key-file', KEY_FILE, '--jwt-algorithms', ISSUER.algorithm],
   ]
-  return new Config(loadConfig({ argv, env: { RESPCAST_CONF_JWT_SECRET: secret }, cwd: dir }))
+  return new Config(loadConfig({ argv, env: {}, cwd: dir }))
 }
 
 /** Browsers and backends come, subscribe, publish to each other, are refused, and go. */
