@@ -1,11 +1,5 @@
 #!/usr/bin/env node
-import { check } from './cli/check.ts'
-import { completion } from './cli/completions.ts'
-import { healthcheck } from './cli/healthcheck.ts'
-import { init } from './cli/init.ts'
-import { manPage } from './cli/man-page.ts'
-import { serve } from './cli/serve.ts'
-import { tokenCommand } from './cli/token.ts'
+import { tuneEngine } from './cli/engine.ts'
 import { RespcastError } from './errors.ts'
 import { RESPCAST_VERSION } from './version.ts'
 
@@ -24,7 +18,7 @@ Every directive of redis.conf works as --name value, as RESPCAST_CONF_NAME in th
 They are listed in docs/directives.md.
 `
 
-/** Runs the command line. @returns The exit code. */
+/** Runs the command line, and loads only the command that it names. @returns The exit code. */
 async function run(args: readonly string[]): Promise<number> {
   const [first, ...rest] = args
   switch (first) {
@@ -39,20 +33,25 @@ async function run(args: readonly string[]): Promise<number> {
       process.stdout.write(HELP)
       return 0
     case '--check':
-      return check(rest)
+      return (await import('./cli/check.ts')).check(rest)
     case 'init':
-      return init(rest)
+      return (await import('./cli/init.ts')).init(rest)
     case 'completion':
-      return completion(rest)
+      return (await import('./cli/completions.ts')).completion(rest)
     case 'man':
-      process.stdout.write(manPage())
+      process.stdout.write((await import('./cli/man-page.ts')).manPage())
       return 0
     case 'token':
-      return tokenCommand(rest)
+      return (await import('./cli/token.ts')).tokenCommand(rest)
     case 'healthcheck':
-      return healthcheck(rest)
+      return (await import('./cli/healthcheck.ts')).healthcheck(rest)
     default:
-      await serve(args)
+      // Before the server is loaded, which would grow the heap.
+      tuneEngine()
+      // In steps: the loader opens all modules of one depth at once, more than a low `ulimit -n` allows.
+      await import('./command/commands.ts')
+      await import('./core.ts')
+      await (await import('./cli/serve.ts')).serve(args)
       return 0
   }
 }
