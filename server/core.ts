@@ -196,6 +196,7 @@ export class Core implements Services {
       atEndOfTurn,
       nowMs: () => clock.monotonicMs(),
       turn,
+      counters: this.counters,
       guard: this.guard,
       eviction: this.eviction,
       check: () => this.control.checkLease(),
@@ -205,8 +206,6 @@ export class Core implements Services {
       client.pendingNames?.cancel()
       const rest = this.registry.forget(client)
       if (rest) repeatEachTurn(rest, atEndOfTurn)
-      this.counters.bytesOutClosed += client.output.bytes
-      this.counters.writesClosed += client.output.writes
       this.counters.countClose(cause.name)
       const { id, address } = client.origin
       this.peerLog.write('clientClosed', () => ({ id, address, cause: cause.name }))

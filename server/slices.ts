@@ -27,3 +27,46 @@ export class Slices {
     this.#startMs = this.#clock.monotonicMs()
   }
 }
+
+/** Longest time that a {@link Sweep} takes of one turn, in ms: several may be under way. */
+const SWEEP_SLICE_MS = 2
+
+/** Items between two readings of the clock. */
+const ITEMS_PER_LOOK = 32
+
+/** A recurring visit of all clients, divided among turns of the event loop. Few are visited within the call. */
+export class Sweep {
+  readonly #clock: Pick<Clock, 'monotonicMs'>
+  #isUnderWay = false
+
+  constructor(clock: Pick<Clock, 'monotonicMs'>) {
+    this.#clock = clock
+  }
+
+  /**
+   * Begins a visit, unless the last one is still under way.
+   *
+   * @param items May change meanwhile, as a map or a set may.
+   * @param visit Is told when its slice began, in monotonic milliseconds.
+   */
+  run<T>(items: Iterable<T>, visit: (item: T, nowMs: number) => void, done?: () => void): void {
+    if (this.#isUnderWay) return
+    this.#isUnderWay = true
+    const iterator = items[Symbol.iterator]()
+    const slice = (): void => {
+      const startMs = this.#clock.monotonicMs()
+      for (let count = 1; ; count++) {
+        const next = iterator.next()
+        if (next.done === true) break
+        visit(next.value, startMs)
+        if (count % ITEMS_PER_LOOK === 0 && this.#clock.monotonicMs() - startMs > SWEEP_SLICE_MS) {
+          atEndOfTurn(slice)
+          return
+        }
+      }
+      this.#isUnderWay = false
+      done?.()
+    }
+    slice()
+  }
+}

@@ -100,6 +100,7 @@ interface CloseReason {
 export function closeReason(name: CloseName, retryMs: number | undefined, text: string): string {
   let reason = `${name}|${retryMs ?? ''}|`
   let bytes = utf8Length(reason)
+  if (bytes + utf8Length(text) <= MAX_REASON_BYTES) return reason + text
   for (const character of text) {
     bytes += utf8Length(character)
     if (bytes > MAX_REASON_BYTES) break

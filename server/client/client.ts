@@ -158,7 +158,7 @@ export class Client implements Subscriber {
     protocol: Protocol,
     limits: ClientLimits,
     sink: Sink,
-    flusher: Pick<Flusher, 'add'>,
+    flusher: Pick<Flusher, 'add' | 'addCut'>,
     host: ClientHost,
   ) {
     this.origin = origin

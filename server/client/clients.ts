@@ -2,33 +2,31 @@ import type { Identity } from '../acl/authorize.ts'
 import type { Clock } from '../clock.ts'
 import { IDS_PER_NODE } from '../control/node.ts'
 import type { Client, ClientHost } from './client.ts'
+import { ClientIndex } from './client-index.ts'
 import { CLOSES, type CloseCause } from './close.ts'
+import { LingeringClients } from './lingering.ts'
 import { UnauthenticatedClients } from './unauthenticated.ts'
-
-/** Longest time that a closed client's socket may take to send its remaining output and to shake hands, in ms. */
-const LINGER_MS = 2_000
 
 /** Told that a client is closed, before its socket is. */
 type ClosedListener = (client: Client, cause: CloseCause) => void
 
 /** All clients, in the order in which they connected, and by the name of their user. */
 export class ClientTable implements ClientHost {
-  readonly #clock: Clock
   readonly #nodeNumber: () => number
   readonly #byId = new Map<number, Client>()
-  readonly #byUser = new Map<string, Set<Client>>()
+  readonly #byUser = new ClientIndex()
   readonly #closedListeners: ClosedListener[] = []
   /** Closed clients whose socket is still there. */
   readonly #leaving = new Set<Client>()
   /** Those of them that still send their output or shake hands. */
-  readonly #lingering = new Set<Client>()
+  readonly #lingering: LingeringClients
   readonly #unauthenticated = new UnauthenticatedClients()
   #whenDrained: (() => void)[] = []
   #nextId = 1
 
   /** @param nodeNumber The number of this gateway, as it is now; 0 alone. */
   constructor(clock: Clock, nodeNumber: () => number = () => 0) {
-    this.#clock = clock
+    this.#lingering = new LingeringClients(clock)
     this.#nodeNumber = nodeNumber
   }
 
@@ -54,11 +52,9 @@ export class ClientTable implements ClientHost {
 
   /** Ends the socket of the client that was closed first of those that still send their output. @returns False if there is none. */
   hurryOldest(): boolean {
-    for (const client of this.#lingering) {
-      this.hurry(client)
-      return true
-    }
-    return false
+    const { oldest } = this.#lingering
+    if (oldest) this.hurry(oldest)
+    return oldest !== undefined
   }
 
   /** The id for the next connection; never given twice, by no gateway of one namespace. */
@@ -68,7 +64,7 @@ export class ClientTable implements ClientHost {
 
   add(client: Client): void {
     this.#byId.set(client.id, client)
-    this.#index(client)
+    this.#byUser.add(client.identity.user.name, client)
   }
 
   get(id: number): Client | undefined {
@@ -81,12 +77,12 @@ export class ClientTable implements ClientHost {
 
   /** Clients that are logged in (or would be) as a user, by its byte string. */
   ofUser(name: string): ReadonlySet<Client> {
-    return this.#byUser.get(name) ?? NOBODY
+    return this.#byUser.get(name)
   }
 
   /** Names of the users of connected clients. */
   userNames(): IterableIterator<string> {
-    return this.#byUser.keys()
+    return this.#byUser.names()
   }
 
   /** Gives a client another identity. */
@@ -97,9 +93,9 @@ export class ClientTable implements ClientHost {
       client.identity = identity
       return
     }
-    this.#unindex(client)
+    this.#byUser.delete(client.identity.user.name, client)
     client.identity = identity
-    this.#index(client)
+    this.#byUser.add(client.identity.user.name, client)
   }
 
   /** Adds a listener for closed clients; they are called in the order in which they were added. */
@@ -109,12 +105,11 @@ export class ClientTable implements ClientHost {
 
   closed(client: Client, cause: CloseCause): void {
     this.#byId.delete(client.id)
-    this.#unindex(client)
+    this.#byUser.delete(client.identity.user.name, client)
     this.#leaving.add(client)
     this.#unauthenticated.delete(client)
     if (cause !== CLOSES.peerClosed) this.#lingering.add(client)
     for (const listener of this.#closedListeners) listener(client, cause)
-    if (cause !== CLOSES.peerClosed) this.#clock.after(LINGER_MS, () => this.hurry(client))
   }
 
   gone(client: Client): void {
@@ -143,20 +138,4 @@ export class ClientTable implements ClientHost {
     this.#lingering.delete(client)
     if (this.#leaving.has(client)) client.output.terminate()
   }
-
-  #index(client: Client): void {
-    const { name } = client.identity.user
-    const clients = this.#byUser.get(name)
-    if (clients) clients.add(client)
-    else this.#byUser.set(name, new Set([client]))
-  }
-
-  #unindex(client: Client): void {
-    const { name } = client.identity.user
-    const clients = this.#byUser.get(name)
-    clients?.delete(client)
-    if (clients?.size === 0) this.#byUser.delete(name)
-  }
 }
-
-const NOBODY: ReadonlySet<Client> = new Set()

@@ -1,6 +1,7 @@
 import type { Timer } from '../clock.ts'
 import type { Services } from '../command/context.ts'
 import type { Client } from './client.ts'
+import { Sweep } from '../slices.ts'
 import { CLOSES } from './close.ts'
 import { clientForLog, clientMemory } from './describe.ts'
 
@@ -97,10 +98,12 @@ export class ClientEviction {
   readonly #server: EvictingServer
   readonly #ledger = new MemoryLedger()
   #limitBytes = 0
+  readonly #sweep: Sweep
   #timer: Timer | undefined
 
   constructor(server: EvictingServer) {
     this.#server = server
+    this.#sweep = new Sweep(server.clock)
     server.clients.onClosed((client) => this.#ledger.forget(client))
     server.config.onChange(['maxmemory-clients', 'maxmemory'], () => this.#limitChanged())
   }
@@ -129,13 +132,17 @@ export class ClientEviction {
 
   #look(): void {
     if (this.#limitBytes === 0) return
-    for (const client of this.#server.clients.all()) this.#ledger.note(client)
-    this.#evict()
+    this.#sweep.run(
+      this.#server.clients.all(),
+      (client) => this.#ledger.note(client),
+      () => this.#evict(),
+    )
   }
 
   #evict(): void {
     const { clock, config, counters, peerLog } = this.#server
-    while (this.#ledger.total >= this.#limitBytes) {
+    // The limit may have been lifted during a sweep.
+    while (this.#limitBytes > 0 && this.#ledger.total >= this.#limitBytes) {
       const victim = this.#ledger.biggest()
       if (!victim) return
       counters.evictedClients++

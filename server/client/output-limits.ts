@@ -1,4 +1,5 @@
 import type { Client } from './client.ts'
+import { Sweep } from '../slices.ts'
 import { CLOSES, closeWith } from './close.ts'
 import { clientForLog } from './describe.ts'
 import type { Timer } from '../clock.ts'
@@ -57,10 +58,12 @@ type GuardedServer = Pick<Services, 'clients' | 'clock' | 'config' | 'counters' 
 /** Closes clients that do not read their output, or that are silent for longer than `timeout`. */
 export class OutputGuard {
   readonly #server: GuardedServer
+  readonly #sweep: Sweep
   #timer: Timer | undefined
 
   constructor(server: GuardedServer) {
     this.#server = server
+    this.#sweep = new Sweep(server.clock)
   }
 
   /** Starts the checks of clients that nothing is sent to. */
@@ -131,10 +134,9 @@ export class OutputGuard {
   }
 
   #look(): void {
-    const { clients, clock, config } = this.#server
-    const nowMs = clock.monotonicMs()
+    const { clients, config } = this.#server
     const idleMs = config.seconds('timeout') * 1000
-    for (const client of clients.all()) {
+    this.#sweep.run(clients.all(), (client, nowMs) => {
       if (client.output.isHeldUp) {
         this.beforeWrite(client.output, nowMs)
         this.afterWrite(client.output, nowMs)
@@ -147,6 +149,6 @@ export class OutputGuard {
       ) {
         client.close(CLOSES.idle)
       }
-    }
+    })
   }
 }

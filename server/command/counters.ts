@@ -39,9 +39,9 @@ export class Counters {
   originsRefused = 0
   /** Reads from sockets. */
   reads = 0
-  /** Bytes sent to clients that are gone. */
-  bytesOutClosed = 0
-  writesClosed = 0
+  /** Bytes sent to clients. */
+  bytesOut = 0
+  writes = 0
   /** Refused logins by reason. The set of reasons is fixed. */
   readonly loginFailures = new Map<LoginFailure, number>()
   /** Connections of the HTTP listeners that are no WebSockets. */

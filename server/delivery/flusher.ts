@@ -1,4 +1,5 @@
 import type { ClientEviction } from '../client/eviction.ts'
+import type { Counters } from '../command/counters.ts'
 import { MOST_BYTES_IN_FLIGHT, type Output } from './output.ts'
 import type { OutputGuard } from '../client/output-limits.ts'
 import type { Turn } from './turn.ts'
@@ -62,6 +63,8 @@ interface FlusherOptions {
   readonly nowMs: () => number
   /** Ended when all outputs have been written. */
   readonly turn: Pick<Turn, 'bytes' | 'end'>
+  /** Told of all that is written. */
+  readonly counters: Pick<Counters, 'bytesOut' | 'writes'>
   /** Judges each output right before and right after its write. */
   readonly guard: Pick<OutputGuard, 'beforeWrite' | 'afterWrite'>
   /** Measures each client right after its write. */
@@ -80,6 +83,7 @@ export class Flusher {
   readonly #options: FlusherOptions
   readonly #first = new WriteQueue()
   readonly #others = new WriteQueue()
+  readonly #cut = new WriteQueue()
   /** Runs before the writes of the next slice. */
   #earlier: (() => void)[] = []
   #scheduled = false
@@ -98,6 +102,12 @@ export class Flusher {
     if (first) this.#first.push(output)
     else this.#others.push(output)
     if (!this.#scheduled && !(first && this.#holds)) this.#schedule()
+  }
+
+  /** As {@link add}, for a client that was cut. Thousands may be at once, and neither replies nor messages are to wait for them. */
+  addCut(output: Output): void {
+    this.#cut.push(output)
+    if (!this.#scheduled) this.#schedule()
   }
 
   /**
@@ -139,7 +149,8 @@ export class Flusher {
     this.#write(this.#first, true, startMs)
     this.#write(this.#others, false, startMs)
     if (this.#others.isEmpty) this.#options.turn.end()
-    const isLeft = !this.#first.isEmpty || !this.#others.isEmpty
+    this.#write(this.#cut, false, startMs)
+    const isLeft = !this.#first.isEmpty || !this.#others.isEmpty || !this.#cut.isEmpty
     if (isLeft && !this.#scheduled) this.#schedule()
   }
 
@@ -152,7 +163,7 @@ export class Flusher {
   /** Writes outputs until the slice is over, at least some. */
   #write(queue: WriteQueue, first: boolean, startMs: number): void {
     if (queue.isEmpty) return
-    const { guard, eviction, check } = this.#options
+    const { counters, guard, eviction, check } = this.#options
     check()
     let nowMs = startMs
     const sliceMs = this.#options.turn.bytes < MOST_BYTES_IN_FLIGHT ? SLICE_MS : LONG_SLICE_MS
@@ -163,7 +174,10 @@ export class Flusher {
       }
       const output = queue.shift() as Output
       guard.beforeWrite(output, nowMs)
+      const { bytes, writes } = output
       output.flush(nowMs, first)
+      counters.bytesOut += output.bytes - bytes
+      counters.writes += output.writes - writes
       guard.afterWrite(output, nowMs)
       eviction.note(output.client)
     }

@@ -35,7 +35,7 @@ export class Output implements Writer {
   lastWriteMs = 0
   /** The soft clock of its limit; undefined until more is held than never counts. */
   limiter: OutputLimiter | undefined
-  readonly #flusher: Pick<Flusher, 'add'>
+  readonly #flusher: Pick<Flusher, 'add' | 'addCut'>
   readonly #queue = new OutputQueue(this)
   #ownPushes: OutputQueue | undefined
   /** Places of replies that come later, and what waits for them; undefined if there are none. */
@@ -50,11 +50,12 @@ export class Output implements Writer {
   #isWithheld = false
   /** Nothing more is queued. */
   #isClosed = false
+  #isEndPending = false
   #close: WebSocketClose | undefined
   /** The socket has been ended. */
   #isOver = false
 
-  constructor(client: Client, sink: Sink, flusher: Pick<Flusher, 'add'>) {
+  constructor(client: Client, sink: Sink, flusher: Pick<Flusher, 'add' | 'addCut'>) {
     this.client = client
     this.sink = sink
     sink.writer = this
@@ -64,6 +65,11 @@ export class Output implements Writer {
   /** Reports whether nothing more is queued: its client has been closed. */
   get isClosed(): boolean {
     return this.#isClosed
+  }
+
+  /** Reports whether it was ended, and the flusher has not come to it since. */
+  get isEndPending(): boolean {
+    return this.#isEndPending
   }
 
   /** Reports whether the kernel has not taken the last write yet. */
@@ -117,7 +123,7 @@ export class Output implements Writer {
     if (this.#isClosed) return
     const own = this.sink.translate?.(frame) ?? frame
     this.#pushQueue().append(own, 0, own.length)
-    this.#wantFlush(true)
+    this.#wantFlush(false)
   }
 
   /** Writes nothing more of what is queued, or will be, until {@link release}, unless the client is closed and its queue dropped. */
@@ -208,6 +214,7 @@ export class Output implements Writer {
   flush(nowMs: number, first: boolean): void {
     if (first) this.#isQueuedFirst = false
     else this.#isQueued = false
+    this.#isEndPending = false
     if (this.#isWithheld) return
     while (!this.#isBlocked && !this.#queue.isEmpty) {
       const write = this.#queue.take(MOST_BYTES_IN_FLIGHT, this.sink.framed)
@@ -257,7 +264,9 @@ export class Output implements Writer {
     }
     // A client that was waiting for a login is paused, and its half of the closing handshake has to be read.
     this.sink.resume()
-    this.#wantFlush(true)
+    this.#isEndPending = true
+    if (drops) this.#flusher.addCut(this)
+    else this.#wantFlush(true)
   }
 
   /** Discards the queue, and ends the socket at once. */

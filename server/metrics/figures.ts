@@ -122,7 +122,7 @@ const SERVER_FIGURES: readonly Figure[] = [
   counter(
     'respcast_sent_bytes_total',
     'Bytes of replies and pushes written to clients, WebSocket headers left out.',
-    ({ load }) => load.sent.bytes,
+    ({ counters }) => counters.bytesOut,
   ),
   counted(
     'respcast_commands_processed_total',

@@ -1,5 +1,6 @@
 import type { Clock, Timer } from '../clock.ts'
 import type { Settings } from '../config/settings.ts'
+import { Sweep } from '../slices.ts'
 
 /** A peer that is kept alive. There may be very many, so its state is kept in it. */
 export interface Pingable {
@@ -28,11 +29,13 @@ export class KeepAlive {
   readonly #settings: Settings
   readonly #random: () => number
   readonly #peers = new Set<Pingable>()
+  readonly #sweep: Sweep
   #timer: Timer | undefined
 
   /** @param random 0 to 1. */
   constructor(clock: Clock, settings: Settings, random: () => number) {
     this.#clock = clock
+    this.#sweep = new Sweep(clock)
     this.#settings = settings
     this.#random = random
   }
@@ -58,9 +61,8 @@ export class KeepAlive {
 
   #look(): void {
     if (this.#settings.seconds('ws-ping-interval') === 0) return
-    const nowMs = this.#clock.monotonicMs()
-    for (const peer of this.#peers) {
-      if (peer.dueMs > nowMs) continue
+    this.#sweep.run(this.#peers, (peer, nowMs) => {
+      if (peer.dueMs > nowMs) return
       if (peer.pingedMs === 0) {
         this.#ping(peer, nowMs)
       } else if (peer.lastHeardMs() >= peer.pingedMs) {
@@ -73,7 +75,7 @@ export class KeepAlive {
       } else {
         peer.dueMs = this.#answerDueMs(peer)
       }
-    }
+    })
   }
 
   #ping(peer: Pingable, nowMs: number): void {

@@ -41,7 +41,7 @@ interface Totals {
 
 type Parts = Pick<
   Services,
-  'aclLog' | 'backplane' | 'clients' | 'clock' | 'counters' | 'facts' | 'load' | 'registry'
+  'aclLog' | 'backplane' | 'clients' | 'clock' | 'counters' | 'facts' | 'registry'
 >
 
 /** Load and trouble of the last 15 minutes, read on the clock from counters that are kept anyway. */
@@ -126,7 +126,7 @@ export class History {
   }
 
   #totals(): Totals {
-    const { aclLog, backplane, counters, load } = this.#parts
+    const { aclLog, backplane, counters } = this.#parts
     const kinds: Record<string, Iterable<readonly [string, number]>> = {
       login: counters.loginFailures,
       denied: Object.entries(aclLog.denied).filter(([reason]) => reason !== 'auth'),
@@ -147,7 +147,7 @@ export class History {
         published: counters.messagesPublished,
         delivered: counters.messagesDelivered,
         'bytes-in': counters.bytesIn,
-        'bytes-out': load.sent.bytes,
+        'bytes-out': counters.bytesOut,
       },
       events,
     }

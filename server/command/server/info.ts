@@ -165,15 +165,15 @@ function ratio(a: number, b: number): string {
 }
 
 /** INFO threads: one thread does all. */
-function threadsSection({ clients, counters, load }: Services): InfoFields {
-  const { writes } = load.sent
+function threadsSection({ clients, counters }: Services): InfoFields {
+  const { writes } = counters
   return [['io_thread_0', `clients=${clients.size},reads=${counters.reads},writes=${writes}`]]
 }
 
 /** INFO stats: the fields of Redis, then those of this server alone. */
 function statsSection({ aclLog, counters, load, registry, table }: Services): InfoFields {
   const { denied } = aclLog
-  const { bytes, writes } = load.sent
+  const { bytesOut: bytes, writes } = counters
   let commandMicroseconds = 0
   for (const command of table.all()) commandMicroseconds += command.microseconds
   return [

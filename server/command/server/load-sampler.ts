@@ -1,5 +1,6 @@
 import type { ClientTable } from '../../client/clients.ts'
 import type { Clock, Timer } from '../../clock.ts'
+import { Sweep } from '../../slices.ts'
 import type { Counters } from '../counters.ts'
 
 /** Interval of the samples, in ms. Each is one pass over all clients. */
@@ -26,9 +27,8 @@ export class LoadSampler {
   readonly #counters: Counters
   readonly #onSample: () => void
   readonly #samples: Sample[] = []
+  readonly #sweep: Sweep
   #timer: Timer | undefined
-  /** Sent at the last CONFIG RESETSTAT to the clients that were connected then. */
-  #sentBefore = { bytes: 0, writes: 0 }
 
   /** @param onSample Called with each sample, for others that sample. */
   constructor(
@@ -38,6 +38,7 @@ export class LoadSampler {
     onSample: () => void = () => {},
   ) {
     this.#clock = clock
+    this.#sweep = new Sweep(clock)
     this.#onSample = onSample
     this.#clients = clients
     this.#counters = counters
@@ -52,21 +53,8 @@ export class LoadSampler {
     this.#timer?.cancel()
   }
 
-  /** Bytes sent and writes made, since the start or CONFIG RESETSTAT. */
-  get sent(): { readonly bytes: number; readonly writes: number } {
-    let bytes = this.#counters.bytesOutClosed - this.#sentBefore.bytes
-    let writes = this.#counters.writesClosed - this.#sentBefore.writes
-    for (const client of this.#clients.all()) {
-      bytes += client.output.bytes
-      writes += client.output.writes
-    }
-    return { bytes, writes }
-  }
-
   /** CONFIG RESETSTAT, after the counters were reset. */
   reset(): void {
-    this.#sentBefore = { bytes: 0, writes: 0 }
-    this.#sentBefore = this.sent
     this.#samples.length = 0
     this.#sample()
   }
@@ -102,16 +90,14 @@ export class LoadSampler {
 
   #sample(): void {
     this.#onSample()
-    let maxInput = 0
-    let maxOutput = 0
-    for (const client of this.#clients.all()) {
-      maxInput = Math.max(maxInput, client.queryBytes)
-      maxOutput = Math.max(maxOutput, client.output.heldBytes)
-    }
-    const { commandsProcessed: commands, bytesIn } = this.#counters
+    const { commandsProcessed: commands, bytesIn, bytesOut } = this.#counters
     const atMs = this.#clock.monotonicMs()
-    const bytesOut = this.sent.bytes
-    this.#samples.push({ atMs, commands, bytesIn, bytesOut, maxInput, maxOutput })
+    const sample = { atMs, commands, bytesIn, bytesOut, maxInput: 0, maxOutput: 0 }
+    this.#samples.push(sample)
     if (this.#samples.length > KEPT_SAMPLES) this.#samples.shift()
+    this.#sweep.run(this.#clients.all(), (client) => {
+      sample.maxInput = Math.max(sample.maxInput, client.queryBytes)
+      sample.maxOutput = Math.max(sample.maxOutput, client.output.heldBytes)
+    })
   }
 }

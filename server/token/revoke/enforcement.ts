@@ -57,7 +57,7 @@ interface RevocationOutcome {
 }
 
 /** Time for which sessions are cut in one go, in ms; then other clients get their turn. */
-const SLICE_MS = 8
+const SLICE_MS = 4
 
 /** Sessions between two readings of the clock. */
 const SESSIONS_PER_LOOK = 64
@@ -243,18 +243,6 @@ export class Enforcement {
     return { record, done: finish() }
   }
 
-  /** Ends a session whose token is revoked. Its queued messages are dropped. */
-  cut(client: Client, record: Revocation): void {
-    const text = messageOf(record)
-    const retryMs = this.#table.retryAfterMs(record)
-    this.end(
-      client,
-      closeWith(CLOSES.sessionRevoked, { text }),
-      tokenPushes.revoked('', text),
-      retryMs,
-    )
-  }
-
   /**
    * Closes a session. Where many are closed at once, each is told a time of its own at which to return.
    *
@@ -325,9 +313,12 @@ export class Enforcement {
   async #enforce(record: Revocation, targets: readonly Client[]): Promise<void> {
     if (targets.length === 0) return
     const { id } = record
+    const cause = closeWith(CLOSES.sessionRevoked, { text: messageOf(record) })
+    const push = tokenPushes.revoked('', cause.text)
     const cut = this.#inSlices(targets, (client, grant) => {
       if (record.kind === 'channel') this.#restrict(client, record)
-      else if (isNamed(record, grant)) this.cut(client, record)
+      else if (isNamed(record, grant))
+        this.end(client, cause, push, this.#table.retryAfterMs(record))
     })
     this.#cutting.set(id, cut)
     await cut

@@ -134,11 +134,9 @@ export function isFrom(
 /** Reports whether an order names a token, apart from its `iat`. */
 export function isNamed(order: RevocationOrder, subject: RevocationSubject): boolean {
   const { kind, target, keys } = order
-  return (
-    isFrom(order, subject) &&
-    (keys?.includes(subject.key.thumbprint) === true ||
-      namesOf(subject).some(([each, name]) => each === kind && name === target))
-  )
+  let isFound = keys?.includes(subject.key.thumbprint) === true
+  eachName(subject, (each, name) => (isFound ||= each === kind && name === target))
+  return isFound && isFrom(order, subject)
 }
 
 /** Reports whether a kind revokes keys. */

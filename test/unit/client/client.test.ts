@@ -222,6 +222,7 @@ describe('A client that is closed in good order', () => {
   test('is terminated if it does not go within two seconds', () => {
     const { server, client, sink } = subscriber()
     client.close(CLOSES.quit)
+    server.turn.end()
     server.clock.advance(1_999)
     expect(sink.terminated).toBe(false)
     server.clock.advance(1)

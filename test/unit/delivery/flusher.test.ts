@@ -16,6 +16,7 @@ function flusher(costMs: number, count: number, openBytes = 0) {
       afterWrite: ({ client }) => log.push(`after ${client.id}`),
     },
     eviction: { note: (client) => log.push(`measure ${client.id}`) },
+    counters: { bytesOut: 0, writes: 0 },
     check: () => {},
   })
   const outputs = Array.from({ length: count }, (_, id) => {
@@ -184,4 +185,14 @@ test('A write queue gives outputs out in the order in which they came, however m
   expect(taken).toBe(came)
   queue.push(output(7))
   expect(queue.shift()?.client.id).toBe(7)
+})
+
+test('A message does not wait for the closes of clients that were cut before it', () => {
+  const { flush, turns, log, outputs } = flusher(1, 30)
+  for (const output of outputs.slice(1)) flush.addCut(output)
+  flush.add(outputs[0] as Output, false)
+  while (turns.length > 0) turns.shift()?.()
+  expect(log.filter((line) => line.startsWith('write'))).toEqual(
+    outputs.map((_, id) => `write ${id}`),
+  )
 })

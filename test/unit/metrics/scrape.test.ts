@@ -78,7 +78,7 @@ test.each([
   ['connectionsReceived', 'respcast_connections_received_total'],
   ['commandsProcessed', 'respcast_commands_processed_total'],
   ['bytesIn', 'respcast_received_bytes_total'],
-  ['bytesOutClosed', 'respcast_sent_bytes_total'],
+  ['bytesOut', 'respcast_sent_bytes_total'],
   ['messagesPublished', 'respcast_messages_published_total'],
   ['messagesDelivered', 'respcast_messages_delivered_total'],
   ['patternsDropped', 'respcast_patterns_dropped_total'],

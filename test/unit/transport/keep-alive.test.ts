@@ -120,3 +120,17 @@ describe('keep-alive', () => {
     expect([...silent.events, ...answering.events]).toEqual([])
   })
 })
+
+test('Pings that are due together leave turns to others', async () => {
+  const clock = new FakeClock()
+  const keepAlive = new KeepAlive(clock, settingsOf({ 'ws-ping-interval': '1' }), () => 0)
+  let pings = 0
+  const ping = (): void => {
+    pings++
+    clock.advance(1)
+  }
+  for (let at = 0; at < 100; at++) keepAlive.add({ ...peerOf(clock, true), ping })
+  clock.advance(1_000)
+  expect(pings).toBe(32)
+  await expect.poll(() => pings).toBe(100)
+})

@@ -1,0 +1,66 @@
+import type { Clock } from '../clock.ts'
+import { Sweep } from '../slices.ts'
+import type { Client } from './client.ts'
+
+/** Longest time that a closed client's socket may take to send its remaining output and to shake hands, in ms. */
+const LINGER_MS = 2_000
+
+/** Time until the next look at clients that are overdue, in ms. */
+const RETRY_MS = 50
+
+/**
+ * Closed clients that still send their output or shake hands, oldest first. One timer serves all. None is ended before its output was
+ * offered to its socket: where very many are closed at once, the last would never learn why, nor when to return.
+ */
+export class LingeringClients {
+  readonly #clock: Clock
+  readonly #sweep: Sweep
+  /** The deadline of each, in whole monotonic milliseconds. */
+  readonly #dueMs = new Map<Client, number>()
+  #isArmed = false
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+    this.#sweep = new Sweep(clock)
+  }
+
+  get size(): number {
+    return this.#dueMs.size
+  }
+
+  get oldest(): Client | undefined {
+    return this.#dueMs.keys().next().value
+  }
+
+  add(client: Client): void {
+    this.#dueMs.set(client, Math.floor(this.#clock.monotonicMs()) + LINGER_MS)
+    if (!this.#isArmed) this.#arm()
+  }
+
+  delete(client: Client): void {
+    this.#dueMs.delete(client)
+  }
+
+  #arm(): void {
+    const dueMs = this.#dueMs.values().next().value
+    this.#isArmed = dueMs !== undefined
+    if (dueMs === undefined) return
+    const leftMs = dueMs - this.#clock.monotonicMs()
+    this.#clock.after(leftMs > 0 ? leftMs : RETRY_MS, () => {
+      this.#sweep.run(this.#overdue(), this.#end, () => this.#arm())
+    })
+  }
+
+  *#overdue(): Iterable<Client> {
+    const nowMs = this.#clock.monotonicMs()
+    for (const [client, dueMs] of this.#dueMs) {
+      if (dueMs > nowMs || client.output.isEndPending) return
+      yield client
+    }
+  }
+
+  readonly #end = (client: Client): void => {
+    this.delete(client)
+    client.output.terminate()
+  }
+}
