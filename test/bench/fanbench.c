@@ -12,6 +12,7 @@
  * With --each every subscriber takes K channels instead of one, the same as the others or (--own 1) K of its own: for memory.
  * With --settle it waits S seconds before each look at the server's memory, so that a collector of garbage comes to its turn.
  * With sse subscribers are streams of events, and publishers WebSockets; with http publishers send requests over one connection each.
+ * With --tokens FILE each subscriber logs in with the next line of it, and with --relogins R each does so R more times, by AUTH.
  * With --paced 1 it keeps its connections, and runs once for each line of its input, which is the number of messages.
  * With --pid it also reads the server's CPU time (user+system) and peak memory: the figure that noise on a shared machine moves least.
  */
@@ -36,7 +37,8 @@ static enum proto P = RESP2;
 static int port = 6379, nsubs = 50, nchan = 1, payload = 32, depth = 16, npat = 0, npub = 1, each = 0, own = 0, settle = 0;
 static long messages = 100000;
 static double rate = 0, seconds = 5;
-static int serverpid = 0, events = 0, paced = 0;
+static int serverpid = 0, events = 0, paced = 0, relogins = 0;
+static FILE *tokens = NULL;
 static const char *path = "/ws", *token = NULL, *subproto = "resp3", *host = "127.0.0.1";
 
 static double now(void) { struct timespec t; clock_gettime(CLOCK_MONOTONIC, &t); return t.tv_sec + t.tv_nsec * 1e-9; }
@@ -92,6 +94,16 @@ static void rxuntil(int fd, const char *needle, char *buf, size_t cap) {
   size_t n = 0; while (n < cap - 1) { ssize_t r = read(fd, buf + n, cap - 1 - n); if (r <= 0) die("read during set-up"); n += r; buf[n] = 0;
     if (memmem(buf, n, needle, strlen(needle))) return; }
 }
+static void next_token(void) {
+  static char line[4096];
+  if (tokens && fscanf(tokens, "%4095s", line) != 1) { fprintf(stderr, "too few tokens\n"); exit(2); }
+  if (tokens) token = line;
+}
+static void relogin(int fd) {
+  next_token();
+  char b[8192]; const char *a[3] = { "AUTH", "jwt", token }; size_t l[3] = { 4, 3, strlen(token) };
+  sendall(fd, b, command(b, 3, a, l)); rxuntil(fd, "accepted", b, sizeof b);
+}
 static void handshake(int fd) {
   char b[8192]; int n = sprintf(b, "GET %s HTTP/1.1\r\nHost: localhost:%d\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Version: 13\r\n", path, port);
   if (P == WS) n += sprintf(b + n, "Sec-WebSocket-Protocol: %s\r\n", subproto);
@@ -136,7 +148,8 @@ int main(int argc, char **argv) {
     else if (!strcmp(k, "--rate")) rate = atof(v); else if (!strcmp(k, "--seconds")) seconds = atof(v); else if (!strcmp(k, "--pid")) serverpid = atoi(v);
     else if (!strcmp(k, "--path")) path = v; else if (!strcmp(k, "--token")) token = v; else if (!strcmp(k, "--subproto")) subproto = v; else if (!strcmp(k, "--pattern")) npat = atoi(v);
     else if (!strcmp(k, "--publishers")) npub = atoi(v); else if (!strcmp(k, "--each")) each = atoi(v); else if (!strcmp(k, "--own")) own = atoi(v); else if (!strcmp(k, "--settle")) settle = atoi(v);
-    else if (!strcmp(k, "--paced")) paced = atoi(v);
+    else if (!strcmp(k, "--paced")) paced = atoi(v); else if (!strcmp(k, "--relogins")) relogins = atoi(v);
+    else if (!strcmp(k, "--tokens")) { if (!(tokens = fopen(v, "r"))) die(v); }
     else { fprintf(stderr, "unknown %s\n", k); return 2; }
   }
   struct rlimit rl = { 1 << 20, 1 << 20 }; if (setrlimit(RLIMIT_NOFILE, &rl)) { getrlimit(RLIMIT_NOFILE, &rl); rl.rlim_cur = rl.rlim_max; setrlimit(RLIMIT_NOFILE, &rl); }
@@ -145,7 +158,7 @@ int main(int argc, char **argv) {
   sleep(settle);
   long rss0 = serverpid ? rss_of(serverpid, "VmRSS") : 0; double tc = now(), cpuc = cpu_of(serverpid);
   for (int i = 0; i < nsubs; i++) {
-    fds[i] = dial(); if (!events && (P == WS || P == UWS || P == NATSWS)) handshake(fds[i]);
+    next_token(); fds[i] = dial(); if (!events && (P == WS || P == UWS || P == NATSWS)) handshake(fds[i]);
     if (P == RESP3) { char r[8192]; sendall(fds[i], "HELLO 3\r\n", 9); rxuntil(fds[i], "modules", r, sizeof r); }
     if (each) { subscribe_each(fds[i], i); continue; }
     snprintf(chan, sizeof chan, "bench.%d", i % nchan); subscribe(fds[i], chan, 0);
@@ -159,6 +172,9 @@ int main(int argc, char **argv) {
     if (P == WS) { char c[64], r[8192]; const char *a[1] = { "PING" }; size_t l[1] = { 4 }, n = command(c, 1, a, l); sendall(pubs[i].fd, c, n); rxuntil(pubs[i].fd, "PONG", r, sizeof r); }
   }
   double tconn = now() - tc, cpuconn = cpu_of(serverpid) - cpuc; usleep(300000); sleep(settle); long rss1 = serverpid ? rss_of(serverpid, "VmRSS") : 0;
+  double cpur = cpu_of(serverpid);
+  for (int i = 0; i < nsubs * relogins; i++) relogin(fds[i % nsubs]);
+  cpur = cpu_of(serverpid) - cpur;
   for (int i = 0; i < nsubs; i++) { fcntl(fds[i], F_SETFL, O_NONBLOCK); struct epoll_event e = { .events = EPOLLIN, .data.u64 = i }; epoll_ctl(ep, EPOLL_CTL_ADD, fds[i], &e); }
   for (int i = 0; i < npub; i++) { fcntl(pubs[i].fd, F_SETFL, O_NONBLOCK); struct epoll_event e = { .events = EPOLLIN, .data.u64 = (uint64_t)nsubs + i }; epoll_ctl(ep, EPOLL_CTL_ADD, pubs[i].fd, &e); }
 
@@ -218,7 +234,7 @@ next_run:
   double el = tend - t0, cpu = serverpid ? cpu_of(serverpid) - cpu0 : 0;
   printf("{\"proto\":%d,\"subs\":%d,\"channels\":%d,\"payload\":%d,\"pipeline\":%d,\"publishers\":%d,\"published\":%lu,\"deliveries\":%lu,\"seconds\":%.3f,\"publishes_per_s\":%.0f,\"deliveries_per_s\":%.0f,\"connect_s\":%.3f", P, nsubs, nchan, payload, depth, npub, sent, recv, el, sent / el, recv / el, tconn);
   if (serverpid) printf(",\"server_cpu_s\":%.4f,\"deliveries_per_cpu_s\":%.0f,\"rss_kb_before\":%ld,\"rss_kb_connected\":%ld,\"rss_kb_peak\":%ld,\"kb_per_connection\":%.2f,\"bytes_per_subscription\":%.0f", cpu, cpu > 0 ? recv / cpu : 0, rss0, rss1, rss_of(serverpid, "VmHWM"), nsubs ? (double)(rss1 - rss0) / nsubs : 0, each ? 1024.0 * (rss1 - rss0) / ((double)nsubs * each) : 0);
-  if (serverpid) printf(",\"connect_cpu_s\":%.4f", cpuconn);
+  if (serverpid) printf(",\"connect_cpu_s\":%.4f,\"relogins\":%d,\"relogin_cpu_s\":%.4f", cpuconn, nsubs * relogins, cpur);
   if (nlat) { qsort(lat, nlat, sizeof *lat, cmpd); printf(",\"latency_us\":{\"p50\":%.0f,\"p99\":%.0f,\"p999\":%.0f,\"max\":%.0f,\"n\":%zu}", lat[nlat / 2], lat[(size_t)(nlat * .99)], lat[(size_t)(nlat * .999)], lat[nlat - 1], nlat); }
   printf("}\n"); fflush(stdout); free(per); free(lat);
   if (paced && recv == expect) goto next_run;

@@ -1,11 +1,12 @@
 /** Builds and runs the load generator, `fanbench.c`. */
 import { spawn, spawnSync } from 'node:child_process'
-import { mkdtempSync } from 'node:fs'
+import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import type { Contender } from './scenarios.ts'
-import { benchToken, LOAD_CPU, type BenchServer } from './servers.ts'
+import { LOAD_CPU, type BenchServer } from './servers.ts'
+import { benchToken } from './tokens.ts'
 
 /** Output of the load generator. */
 export interface LoadResult {
@@ -14,6 +15,9 @@ export interface LoadResult {
   readonly payload: number
   readonly server_cpu_s: number
   readonly connect_cpu_s: number
+  readonly relogins: number
+  readonly relogin_cpu_s: number
+  readonly rss_kb_peak: number
   readonly subs: number
   readonly kb_per_connection: number
   readonly bytes_per_subscription: number
@@ -28,7 +32,7 @@ export interface PacedLoad {
 }
 
 const generator = buildLoad()
-const token = await benchToken()
+const token = benchToken()
 
 function buildLoad(): string {
   const binary = join(mkdtempSync(join(tmpdir(), 'fanbench-')), 'fanbench')
@@ -36,6 +40,13 @@ function buildLoad(): string {
   const { status, stderr } = spawnSync('cc', ['-O2', '-o', binary, source])
   if (status !== 0) throw new Error(`cannot build the load generator: ${stderr.toString()}`)
   return binary
+}
+
+/** The arguments by which each login of the next load has a token of its own. @param lines The tokens. */
+export function withTokens(lines: string): string[] {
+  const file = `${generator}.tokens`
+  writeFileSync(file, lines)
+  return ['--tokens', file]
 }
 
 /** The arguments of `taskset`. */

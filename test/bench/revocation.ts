@@ -4,10 +4,13 @@
  *
  *     node --expose-gc --import tsx test/bench/revocation.ts [sessions]
  */
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Sink } from '../../server/delivery/sink.ts'
+import type { Connection } from '../../server/transport/connection.ts'
 import { connectWebSocket } from '../../server/transport/reception.ts'
 import { connectRaw, encodeCommand, type RawClient } from '../support/resp-client.ts'
 import { startServer, type TestGateway } from '../support/server.ts'
+import { pingDuring } from './pinger.ts'
 
 const SESSIONS = Number(process.argv[2] ?? 100_000)
 /** Each role has so many sessions. */
@@ -53,12 +56,20 @@ function show(what: string, milliseconds: readonly number[]): void {
   cpu = process.cpuUsage()
 }
 
-async function connectSessions(server: TestGateway): Promise<void> {
-  const connect = async (i: number): Promise<void> => {
-    const role = Math.floor(i / PER_ROLE)
+let connected = 0
+const connections: Connection[] = []
+
+async function connectSessions(
+  server: TestGateway,
+  count: number,
+  roleOf: (i: number) => number,
+): Promise<void> {
+  const connect = async (): Promise<void> => {
+    const i = connected++
+    const role = roleOf(i)
     const token = await server.mint(
       `user-${i}`,
-      { roles: [`r${role}`], group: `g${i % 100}` },
+      { roles: [`r${role}`], group: `g${i < SESSIONS ? i % 100 : ''}` },
       { jti: `jti-${i}` },
     )
     const peer = {
@@ -68,14 +79,17 @@ async function connectSessions(server: TestGateway): Promise<void> {
       origin: undefined,
     } as const
     const connection = connectWebSocket(server.core, peer, nowhere, token)
+    connections.push(connection)
     while (!connection.client.authenticated) await nextTurn()
     connection.receive(encodeCommand('SUBSCRIBE', 'news', `room:${role}`))
   }
-  for (let from = 0; from < SESSIONS; from += BATCH) {
-    const size = Math.min(BATCH, SESSIONS - from)
-    await Promise.all(Array.from({ length: size }, (_, i) => connect(from + i)))
+  for (let from = 0; from < count; from += BATCH) {
+    const size = Math.min(BATCH, count - from)
+    await Promise.all(Array.from({ length: size }, connect))
   }
-  await nextTurn()
+  // Nobody waited for the confirmations, so most are still queued.
+  while (connections.at(-1)?.client.output.itemCount !== 0) await nextTurn()
+  await sleep(1_000)
 }
 
 /** Time from sending a command to reading its one-line reply. */
@@ -90,6 +104,7 @@ async function reply(admin: RawClient, ...words: string[]): Promise<number> {
 async function main(): Promise<void> {
   const server = await startServer({ directives: { 'auth-timeout': '60', maxclients: '1000000' } })
   const admin = await connectRaw(server.port)
+  const bystander = await connectRaw(server.port)
   // The log is silent, but a disk that fails would make the figures worthless.
   server.core.log.error = (what: unknown) => console.error(what)
   for (let role = 0; role * PER_ROLE < SESSIONS; role++) {
@@ -98,7 +113,7 @@ async function main(): Promise<void> {
   }
   const before = heapBytes()
   const startMs = performance.now()
-  await connectSessions(server)
+  await connectSessions(server, SESSIONS, (i) => Math.floor(i / PER_ROLE))
   const perSession = (heapBytes() - before) / SESSIONS
   const { tokens } = server.core
   console.log(
@@ -157,14 +172,15 @@ async function main(): Promise<void> {
   show('GROUP that hits about 900: reply, and all of them cut', [
     await reply(admin, 'TOKEN', 'REVOKE', 'GROUP', 'g7'),
   ])
+  // Others take the places of those that were cut, in the role that has kept its channels.
+  await connectSessions(server, SESSIONS - tokens.size, () => 0)
   const left = tokens.size
-  const all = tokens.revocation.read(['ALL'])
-  if ('error' in all) throw new Error(all.error)
-  const allMs = performance.now()
-  await tokens.revocation.revoke(all.order, actor)
-  show(`ALL that hits ${left}: on disk, and all of them cut`, [performance.now() - allMs])
+  const took = await pingDuring(bystander, () => reply(admin, 'TOKEN', 'REVOKE', 'ALL'))
+  console.log(`ALL that hits ${left}: reply, and all of them cut: ${took}`)
   if (tokens.size > 0) throw new Error('sessions are left')
+  for (const connection of connections) connection.peerClosed()
   admin.destroy()
+  bystander.destroy()
   await server.stop()
 }
 

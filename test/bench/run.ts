@@ -3,7 +3,7 @@
  *
  * `npm run bench [-- --rounds N --only TEXT --skip TEXT --servers NAMES --against DIR --scale X --slices N --json FILE]`. Servers that are not
  * installed are left out. `--only` takes several texts, separated by `|`, and `--servers` parts of their names, separated by
- * commas. With `--against` the other servers are the build in that directory, one commit against another, and Valkey.
+ * commas. With `--against` the other servers are the build in that directory, one commit against another, Valkey and NATS.
  * `--scale 0.2` sends a fifth of the messages, for many short rounds. Quote ratios: they hold where absolute figures of a shared
  * machine do not.
  *
@@ -12,9 +12,10 @@
  */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { freePort } from '../support/free-port.ts'
-import { paceLoad, runLoad, type LoadResult, type PacedLoad } from './load.ts'
+import { paceLoad, runLoad, withTokens, type LoadResult, type PacedLoad } from './load.ts'
 import { median, pairedRatio } from './statistics.ts'
 import { SCENARIOS, type Contender, type Measure, type Scenario } from './scenarios.ts'
 import {
@@ -82,20 +83,19 @@ const PROGRAMS: Partial<Record<Contender, string>> = {
   'nats ws': 'nats-server',
 }
 
-/** The servers to run: with `--against` both builds in turn and Valkey, else the scenario's own list. */
+/** The servers to run: with `--against` both builds in turn and the peers, else the scenario's own list. */
 function contendersOf({ against }: Scenario): readonly Contender[] {
   const all = options.against === '' ? against : withBuild(against)
   const wanted = options.servers.split(',').filter((name) => name !== '')
   return wanted.length === 0 ? all : all.filter((one) => wanted.some((name) => one.includes(name)))
 }
 
-/** Both builds of Respcast, transport by transport, and the server that ratios are quoted to. */
+/** Both builds of Respcast, transport by transport, and the servers that ratios are quoted to. */
 function withBuild(contenders: readonly Contender[]): readonly Contender[] {
   const both: Contender[] = []
   if (contenders.includes('respcast tcp')) both.push('respcast tcp', 'against tcp')
   if (contenders.includes('respcast ws')) both.push('respcast ws', 'against ws')
-  if (contenders.includes('valkey')) both.push('valkey')
-  return both
+  return [...both, ...contenders.filter((one) => one === 'valkey' || one === 'nats ws')]
 }
 
 function isAvailable(contender: Contender): boolean {
@@ -121,6 +121,8 @@ function figureOf(result: LoadResult, kind: Measure): number {
       return result.bytes_per_subscription
     case 'connects':
       return result.subs / result.connect_cpu_s
+    case 'relogins':
+      return result.relogins / result.relogin_cpu_s
   }
 }
 
@@ -149,14 +151,20 @@ async function measure(scenario: Scenario, rounds: number): Promise<Figures> {
     for (const contender of contendersOf(scenario)) {
       if (!isAvailable(contender)) continue
       const server = await startFor(contender)
-      const load = loadOf(scenario, contender)
+      const { tokens, isCold = COLD.includes(scenario.measure), rehearsals = 1 } = scenario
+      const run = async (): Promise<LoadResult | undefined> => {
+        const own = tokens ? withTokens(tokens()) : []
+        // The server has to close the connections of the run before, which is no part of a login.
+        if (tokens) await sleep(500)
+        return runLoad(contender, server, [...loadOf(scenario, contender), ...own])
+      }
       try {
-        if (!COLD.includes(scenario.measure)) {
+        if (!isCold) {
           warmUp(contender, server)
           // Figures are those of a server that has run under this load: compiling for it takes half a second of its core.
-          if (scenario.measure !== 'connects') runLoad(contender, server, load)
+          for (let at = 0; at < rehearsals; at++) await run()
         }
-        const result = runLoad(contender, server, load)
+        const result = await run()
         const known = figures.get(contender) ?? []
         figures.set(contender, result ? [...known, figureOf(result, scenario.measure)] : known)
       } finally {
@@ -164,6 +172,28 @@ async function measure(scenario: Scenario, rounds: number): Promise<Figures> {
       }
     }
   }
+  return figures
+}
+
+/** Time between the starts of two loads that mostly wait, in ms: they open their connections one after the other. */
+const STAGGER_MS = 4_000
+
+/** As {@link measure}, for a load that mostly waits: the servers of a round wait side by side. */
+async function measureIdle(scenario: Scenario, rounds: number): Promise<Figures> {
+  const contenders = contendersOf(scenario).filter(isAvailable)
+  const figures: Figures = new Map(contenders.map((contender) => [contender, []]))
+  const measureOne = async (contender: Contender, at: number): Promise<void> => {
+    await sleep(at * STAGGER_MS)
+    const server = await startFor(contender)
+    const load = paceLoad(contender, server, scenario.load)
+    try {
+      figures.get(contender)?.push(figureOf(await load.run(0), scenario.measure))
+    } finally {
+      load.stop()
+      await server.stop()
+    }
+  }
+  for (let round = 0; round < rounds; round++) await Promise.all(contenders.map(measureOne))
   return figures
 }
 
@@ -222,7 +252,8 @@ function best(values: readonly number[], kind: Measure): number {
 function format(value: number, kind: Measure): string {
   if (Number.isNaN(value)) return '-'
   if (kind === 'memory' || kind === 'p99') return value.toFixed(1)
-  if (kind === 'subscription memory' || kind === 'connects') return value.toFixed(0)
+  if (kind === 'subscription memory' || kind === 'connects' || kind === 'relogins')
+    return value.toFixed(0)
   if (kind === 'bytes') return `${(value / 1e6).toFixed(0)} MB`
   return value >= 1e6 ? `${(value / 1e6).toFixed(2)} M` : `${(value / 1e3).toFixed(0)} k`
 }
@@ -242,7 +273,11 @@ function row(scenario: Scenario, figures: Figures): string {
       ? pairedRatio(ownValues, values)
       : `${ratioOf(median)}x, best rounds ${ratioOf(best)}x`
     const ratio = isOwn ? '' : ` (ours ${compared})`
-    return `${contender} ${format(value, scenario.measure)}${ratio}`
+    const [least, most] = [Math.min(...values), Math.max(...values)].map((one) =>
+      format(one, scenario.measure),
+    )
+    const spread = isSliced(scenario) ? '' : ` [${least} to ${most}]`
+    return `${contender} ${format(value, scenario.measure)}${spread}${ratio}`
   })
   return `${scenario.name.padEnd(50)} ${cells.join('   ')}`
 }
@@ -255,7 +290,12 @@ process.stdout.write(
 for (const scenario of SCENARIOS) {
   if (!options.only.split('|').some((text) => scenario.name.includes(text))) continue
   if (options.skip !== '' && scenario.name.includes(options.skip)) continue
-  const figures = await (isSliced(scenario) ? measureSlices : measure)(scenario, rounds)
+  const method = isSliced(scenario)
+    ? measureSlices
+    : scenario.load.includes('--settle')
+      ? measureIdle
+      : measure
+  const figures = await method(scenario, rounds)
   results[scenario.name] = Object.fromEntries(figures)
   process.stdout.write(`${row(scenario, figures)}\n`)
 }

@@ -1,3 +1,5 @@
+import { freshTokens, type Algorithm } from './tokens.ts'
+
 /** The figure that a run yields. */
 export type Measure =
   | 'deliveries'
@@ -7,6 +9,7 @@ export type Measure =
   | 'memory'
   | 'subscription memory'
   | 'connects'
+  | 'relogins'
 
 /** One row of the table. */
 export interface Scenario {
@@ -18,6 +21,12 @@ export interface Scenario {
   /** The servers that are compared. */
   readonly against: readonly Contender[]
   readonly measure: Measure
+  /** Makes the tokens of one run; without it, all log in with the same. */
+  readonly tokens?: () => string
+  /** The load is the first thing that the server sees. */
+  readonly isCold?: boolean
+  /** Runs of the load before the one that is measured; 1 by default. */
+  readonly rehearsals?: number
 }
 
 /** A server and its protocol. `against` is another build of Respcast. */
@@ -52,6 +61,18 @@ function fanOut(subscribers: number, pipeline: number, messages: number): Scenar
     load: ['--subs', subscribers, '--pipeline', pipeline, '--messages', messages].map(String),
     against: ALL,
     measure: 'deliveries',
+  }
+}
+
+/** Each connection is opened, logged in with a token of its own and subscribed, one after the other. */
+function logins(alg: Algorithm): Scenario {
+  return {
+    name: `logins with new tokens, ${alg}, per CPU second`,
+    load: '--subs 5000 --pipeline 1 --messages 1'.split(' '),
+    against: ['respcast ws'],
+    measure: 'connects',
+    tokens: () => freshTokens(alg, 5_000),
+    rehearsals: 2,
   }
 }
 
@@ -116,15 +137,22 @@ export const SCENARIOS: readonly Scenario[] = [
     measure: 'p99',
   },
   {
-    name: '10,000 connections, idle for 40 s (kB each)',
-    load: '--subs 10000 --messages 0 --settle 40'.split(' '),
-    against: ['respcast tcp', 'respcast ws', 'valkey'],
+    name: 'first minute at 1,000 msg/s x 50, p99 (us)',
+    load: '--subs 50 --rate 1000 --seconds 60'.split(' '),
+    against: ['respcast tcp', 'valkey'],
+    measure: 'p99',
+    isCold: true,
+  },
+  {
+    name: '10,000 connections, idle for 45 s (kB each)',
+    load: '--subs 10000 --messages 0 --settle 45'.split(' '),
+    against: ['respcast tcp', 'respcast ws', 'valkey', 'nats ws'],
     measure: 'memory',
   },
   {
     name: '10,000 connections, just opened (kB each)',
     load: '--subs 10000 --messages 0'.split(' '),
-    against: ['respcast tcp', 'respcast ws', 'valkey'],
+    against: ['respcast tcp', 'respcast ws', 'valkey', 'nats ws'],
     measure: 'memory',
   },
   {
@@ -160,7 +188,17 @@ export const SCENARIOS: readonly Scenario[] = [
   {
     name: 'connects with a token per CPU second',
     load: '--subs 5000 --pipeline 1 --messages 1'.split(' '),
-    against: ['respcast ws'],
+    against: ['respcast ws', 'nats ws'],
     measure: 'connects',
+    rehearsals: 0,
+  },
+  logins('HS256'),
+  logins('ES256'),
+  {
+    name: 'logins on live connections, HS256, per CPU second',
+    load: '--subs 1000 --relogins 15 --messages 0'.split(' '),
+    against: ['respcast ws'],
+    measure: 'relogins',
+    tokens: () => freshTokens('HS256', 16_000, 1_000),
   },
 ]

@@ -3,13 +3,11 @@ import { mkdtempSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { SignJWT } from 'jose'
+import { ISSUER_DIRECTIVES, PUBLIC_KEY } from './tokens.ts'
 
 /** The server's core, and the load's. */
 export const SERVER_CPU = '0'
 export const LOAD_CPU = '1'
-
-const SECRET = '0123456789abcdef0123456789abcdef'
 
 /** Longest time that a server may take to start, in ms. */
 const START_MS = 60_000
@@ -31,16 +29,6 @@ export function isInstalled(program: string): boolean {
   return spawnSync('sh', ['-c', `command -v ${program}`]).status === 0
 }
 
-/** A token for the WebSocket scenarios. */
-export async function benchToken(): Promise<string> {
-  const now = Math.floor(Date.now() / 1000)
-  return new SignJWT({ respcast: { roles: ['bench'] }, iss: 'bench', aud: 'bench', sub: 'bench' })
-    .setIssuedAt(now)
-    .setExpirationTime(now + 6 * 3600)
-    .setProtectedHeader({ alg: 'HS256' })
-    .sign(Buffer.from(SECRET))
-}
-
 /**
  * Starts the Respcast that is built in the directory `root`, with large limits, as a Redis has them.
  *
@@ -54,6 +42,7 @@ export function startRespcast(
 ): Promise<BenchServer> {
   const dir = mkdtempSync(join(tmpdir(), 'respcast-bench-'))
   const file = join(dir, 'respcast.conf')
+  writeFileSync(join(dir, 'bench.pem'), PUBLIC_KEY)
   writeFileSync(
     file,
     [
@@ -61,7 +50,7 @@ export function startRespcast(
       `http-port ${httpPort}`,
       'admin-port 0',
       `dir ${dir}`,
-      'maxclients 60000',
+      'maxclients 200000',
       'loglevel warning',
       'ws-ping-interval 0',
       'ws-max-patterns 0',
@@ -69,9 +58,7 @@ export function startRespcast(
       'ws-max-payload 8mb',
       'client-output-buffer-limit websocket 64mb 0 0',
       'user role:bench off allchannels +subscribe +psubscribe +publish',
-      'jwt-issuer bench',
-      'jwt-audience bench',
-      `jwt-secret ${SECRET}`,
+      ...ISSUER_DIRECTIVES,
       ...(upstreamPort === 0 ? [] : [`upstream redis://127.0.0.1:${upstreamPort}`]),
       '',
     ].join('\n'),
