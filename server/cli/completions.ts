@@ -45,7 +45,7 @@ function scriptFor(shell: string | undefined): string | undefined {
     case 'bash':
       return bash()
     case 'zsh':
-      return `#compdef respcast\nautoload -U +X bashcompinit && bashcompinit\n${bash()}`
+      return zsh()
     case 'fish':
       return fish()
     default:
@@ -53,52 +53,111 @@ function scriptFor(shell: string | undefined): string | undefined {
   }
 }
 
-/** Directives that people set, as flags. */
-const DIRECTIVE_FLAGS = DIRECTIVES.filter(takesEffect).map(({ name }) => `--${name}`)
+/** A word to offer, and its help. */
+type Candidate = readonly [word: string, text?: string]
 
-/** A flag of `respcast token mint`, without its value, and its help. */
-const MINT: readonly (readonly [flag: string, text: string])[] = MINT_FLAGS.map(([flag, text]) => [
-  flag.split(' ', 1)[0] ?? '',
-  text,
-])
+/** The candidates at one place of the command line. */
+interface Place {
+  /** Glob for the arguments before the cursor, each followed by a space. */
+  readonly after: string
+  readonly candidates: readonly Candidate[]
+  readonly takesFiles: boolean
+}
+
+const bare = (words: readonly string[]): Candidate[] => words.map((word) => [word])
+
+/** Directives that people set, as flags. */
+const DIRECTIVE_FLAGS = bare(DIRECTIVES.filter(takesEffect).map(({ name }) => `--${name}`))
+
+/** The first place that matches counts, in every shell. */
+const PLACES: readonly Place[] = [
+  {
+    after: '',
+    candidates: [...COMMANDS, ['--check', 'check a configuration'], ...DIRECTIVE_FLAGS],
+    takesFiles: true,
+  },
+  { after: 'token ', candidates: bare(TOKEN_ACTIONS), takesFiles: false },
+  {
+    after: 'token mint *',
+    candidates: MINT_FLAGS.map(([flag, text]) => [flag.replace(/ .*/, ''), text]),
+    takesFiles: true,
+  },
+  { after: 'completion *', candidates: bare(SHELLS), takesFiles: false },
+  { after: 'init *', candidates: bare(INIT_FLAGS), takesFiles: true },
+  {
+    after: '--check *',
+    candidates: [['--strict', 'count what is open as a fault'], ...DIRECTIVE_FLAGS],
+    takesFiles: true,
+  },
+  { after: '*', candidates: DIRECTIVE_FLAGS, takesFiles: true },
+]
+
+function quoted(text: string): string {
+  return `'${text.replaceAll("'", String.raw`'\''`)}'`
+}
+
+/** Branches of a `case` of bash or zsh that set `list` and `files`. */
+function branches(show: (candidate: Candidate) => string): string {
+  return PLACES.map(({ after, candidates, takesFiles }) => {
+    const pattern = after.split('*').map(quoted).join('*')
+    return `    ${pattern}) files=${takesFiles} list=(${candidates.map(show).map(quoted).join(' ')}) ;;`
+  }).join('\n')
+}
 
 function bash(): string {
-  const words = (list: readonly string[]): string => `'${list.join(' ')}'`
   return `_respcast() {
-  local word=\${COMP_WORDS[COMP_CWORD]} list
-  case "\${COMP_WORDS[1]} \${COMP_WORDS[2]}" in
-    'token mint') list=${words(MINT.map(([flag]) => flag))} ;;
-    token*) [ "$COMP_CWORD" = 2 ] && list=${words(TOKEN_ACTIONS)} || list=${words(DIRECTIVE_FLAGS)} ;;
-    completion*) list=${words(SHELLS)} ;;
-    init*) list=${words(INIT_FLAGS)} ;;
-    *) list=${words(['--check', '--strict', ...DIRECTIVE_FLAGS])}
-      [ "$COMP_CWORD" = 1 ] && list="${COMMANDS.map(([name]) => name).join(' ')} $list" ;;
+  local word=\${COMP_WORDS[COMP_CWORD]} before= each files list
+  for each in "\${COMP_WORDS[@]:1:COMP_CWORD-1}"; do before+="$each "; done
+  case $before in
+${branches(([word]) => word)}
   esac
-  COMPREPLY=($(compgen -W "$list" -- "$word"))
-  case $word in -*) ;; *) COMPREPLY+=($(compgen -f -- "$word")) ;; esac
+  COMPREPLY=()
+  for each in "\${list[@]}"; do
+    if [[ $each == "$word"* && ($word || $each != -*) ]]; then COMPREPLY+=("$each"); fi
+  done
+  if $files; then
+    while IFS= read -r each; do COMPREPLY+=("$each"); done < <(compgen -f -- "$word")
+  fi
 }
 complete -o filenames -F _respcast respcast
 `
 }
 
+function zsh(): string {
+  return `#compdef respcast
+_respcast() {
+  local before= each files result=1
+  local -a list
+  for each in \${words[2,CURRENT-1]}; do before+="$each "; done
+  case $before in
+${branches((candidate) => candidate.join(':'))}
+  esac
+  [[ $PREFIX == -* ]] || list=(\${list:#-*})
+  _describe argument list && result=0
+  $files && _files && result=0
+  return result
+}
+# Loaded from fpath by a Tab, or sourced.
+if [[ $zsh_eval_context[-1] == loadautofunc ]]; then _respcast "$@"; else compdef _respcast respcast; fi
+`
+}
+
 function fish(): string {
-  const quoted = (text: string): string => `'${text.replaceAll("'", "\\'")}'`
-  const line = (condition: string, more: string): string =>
-    `complete -c respcast -n ${quoted(condition)} ${more}\n`
-  const inFirst = '__fish_use_subcommand'
-  const within = (command: string): string => `__fish_seen_subcommand_from ${command}`
-  return [
-    ...COMMANDS.map(([name, text]) => line(inFirst, `-a ${name} -d ${quoted(text)}`)),
-    ...TOKEN_ACTIONS.map((name) => line(within('token'), `-a ${name}`)),
-    ...SHELLS.map((name) => line(within('completion'), `-f -a ${name}`)),
-    ...INIT_FLAGS.map((flag) => line(within('init'), `-x -l ${flag.slice(2)}`)),
-    ...MINT.map(([flag, text]) =>
-      line(within('mint'), `-x -l ${flag.slice(2)} -d ${quoted(text)}`),
-    ),
-    line(inFirst, "-l check -d 'check a configuration'"),
-    line(inFirst, "-l strict -d 'count what is open as a fault'"),
-    ...DIRECTIVE_FLAGS.map((flag) =>
-      line(`not ${within('token init completion help version')}`, `-x -l ${flag.slice(2)}`),
-    ),
-  ].join('')
+  const cases = PLACES.map(({ after }, at) => `    case ${quoted(after)}; test $argv = ${at}`)
+  const rules = PLACES.flatMap(({ candidates, takesFiles }, at) => {
+    const options = candidates.map(
+      ([word, text = '']) =>
+        `${word.startsWith('--') ? `-l ${word.slice(2)}` : `-a ${word}`} -d ${quoted(text)}`,
+    )
+    if (!takesFiles) options.push('-f')
+    return options.map((option) => `complete -c respcast -n '__respcast_at ${at}' ${option}`)
+  })
+  return `function __respcast_at
+  set -l before (commandline -opc)[2..] ''
+  switch "$before"
+${cases.join('\n')}
+  end
+end
+${rules.join('\n')}
+`
 }

@@ -19,6 +19,8 @@ const PROGRAMS: readonly (readonly [names: readonly string[], debian: string])[]
   [['haproxy'], 'haproxy'],
   [['caddy'], 'caddy'],
   [['systemd-analyze'], 'systemd'],
+  [['zsh'], 'zsh'],
+  [['fish'], 'fish'],
   [['go'], 'golang-go golang-github-golang-jwt-jwt-v5-dev'],
 ]
 
