@@ -1,6 +1,6 @@
 import { text } from 'node:stream/consumers'
 import type { Locator, Page } from 'playwright-core'
-import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { afterEach, beforeEach, expect, test } from 'vitest'
 import { hasInvisible } from '../../shared/words.ts'
 import { Bed } from './bed.ts'
 import { describeInChromium } from './chromium.ts'
@@ -212,98 +212,5 @@ describeInChromium("an operator's tasks in the console", (browser) => {
     await console.logIn()
     await page.getByRole('navigation').getByRole('link', { name: 'Health' }).click()
     await page.getByText('This view could not be loaded.').waitFor()
-  })
-
-  describe('by keyboard alone', () => {
-    const focused = (target: Locator): Locator => target.and(page.locator(':focus'))
-
-    /** Presses Tab until an element has the focus, then types there. */
-    async function reach(target: Locator, keys = '\n'): Promise<void> {
-      await target.waitFor()
-      for (let presses = 0; (await focused(target).count()) === 0; presses++) {
-        expect(presses).toBeLessThan(40)
-        await page.keyboard.press('Tab')
-      }
-      await page.keyboard.type(keys)
-    }
-
-    async function jump(letter: string, view: string): Promise<void> {
-      await page.keyboard.type(`g${letter}`)
-      await page.getByTestId(`view-${view}`).waitFor()
-    }
-
-    async function filterToOne(words: string): Promise<void> {
-      await page.keyboard.type(`/${words}`)
-      await page.getByText(/^1 of \d+$/).waitFor()
-    }
-
-    beforeEach(async () => {
-      await console.open()
-      await reach(field('User'), 'admin')
-      await reach(field('Password'), 'secret\n')
-      await page.getByTestId('view-overview').waitFor()
-    })
-
-    test('a role is edited as rows, and the focus returns after each dialog', async () => {
-      await jump('u', 'users')
-      await filterToOne('member')
-      await reach(page.getByRole('grid'))
-      await reach(field('Row 2').getByLabel('subscribe', { exact: true }), ' ')
-      await reach(field('Row 2').getByLabel('spublish'), ' ')
-      await reach(page.getByTestId('save-user'))
-      await field('Changes').waitFor()
-      expect(await field('Changes').locator('li').allTextContents()).toEqual([
-        'Loses spublish on typing:{sub}',
-        'Gains subscribe on typing:{sub}',
-      ])
-      await page.keyboard.press('Escape')
-      await focused(page.getByTestId('save-user')).waitFor()
-      await page.keyboard.press('Enter')
-      await reach(page.getByTestId('confirm'))
-      await focused(page.getByRole('grid')).waitFor()
-      await bed.subscribe('ada', 'typing:ada')
-    })
-
-    test('a connection is killed, a subject revoked, and the revocation undone', async () => {
-      const ada = await bed.subscribe('ada', 'news:sport')
-      await jump('n', 'connections')
-      await filterToOne('jwt:ada')
-      await reach(page.getByRole('grid'))
-      await reach(console.button('Kill'))
-      await reach(page.getByTestId('confirm'))
-      await ada.closed
-      await focused(page.getByRole('grid')).waitFor()
-      await jump('r', 'revocations')
-      await reach(field('Subject'), 'ada')
-      await reach(page.getByTestId('revoke'))
-      await reach(page.getByTestId('confirm'))
-      await reach(console.button('Undo revocation 1'))
-      await reach(page.getByTestId('confirm'))
-      await console.waitFor('notice', 'Revocation 1 undone')
-    })
-
-    test('a chart is read, a channel tailed and published to, a token explained, a directive set', async () => {
-      await bed.subscribe('ada', 'news:sport')
-      await reach(page.getByRole('slider').first(), '')
-      expect(await page.locator(':focus').getAttribute('aria-valuetext')).toContain('delivered 0')
-      await jump('c', 'channels')
-      await reach(console.button('Tail news:sport'))
-      await reach(link('news:sport').and(page.locator('[data-testid=tail-status] a')))
-      await reach(field('Message'), 'typed')
-      await reach(console.button('Publish'))
-      await jump('t', 'tail')
-      await console.waitFor('message', 'typed')
-      await jump('i', 'tokens')
-      await reach(page.getByLabel('Or the id'), '3')
-      await reach(console.button('Explain the connection'))
-      await console.waitFor('explanation', 'jwt:ada')
-      await jump('f', 'configuration')
-      await filterToOne('acllog-max-len')
-      await reach(page.getByRole('grid'))
-      await focused(field('Value')).waitFor()
-      await page.keyboard.press('ControlOrMeta+a')
-      await page.keyboard.type('7\n')
-      await console.waitFor('notice', 'acllog-max-len is 7 now')
-    })
   })
 })

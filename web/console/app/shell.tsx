@@ -4,6 +4,7 @@ import type { ConnectionState } from '../../client/index.ts'
 import { Brand } from '../components/brand.tsx'
 import { LogDrawer } from '../components/commands.tsx'
 import { ConfirmHost } from '../components/dialog.tsx'
+import { focusHeading } from '../model/focus.ts'
 import { showSeconds } from '../model/format.ts'
 import { answerConfirmation, dismissNotice, notice } from '../model/messages.ts'
 import { go, linkTo, route } from '../model/route.ts'
@@ -52,6 +53,7 @@ function Shell({ onLogOut }: { readonly onLogOut: () => void }) {
     return () => {
       end()
       answerConfirmation(false)
+      dismissNotice()
     }
   }, [session])
   // A question belongs to the place where it was asked.
@@ -92,7 +94,7 @@ function ViewHost({ view }: { readonly view: View }) {
   }, [])
   useLayoutEffect(() => {
     // Keyboard and screen reader users continue from the heading.
-    document.querySelector<HTMLElement>('main h1')?.focus({ preventScroll: true })
+    focusHeading()
     scrollTo(0, 0)
   }, [Loaded])
   if (Loaded)

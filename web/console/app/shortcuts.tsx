@@ -1,4 +1,5 @@
 import { Dialog } from '../components/dialog.tsx'
+import { focusHeading } from '../model/focus.ts'
 import { VIEWS } from './views.tsx'
 
 /** Actions of the keys that work on every view. */
@@ -16,7 +17,12 @@ const SEQUENCE_MS = 1_500
 export function listenToShortcuts(actions: ShortcutActions): () => void {
   let leaderAtMs = -SEQUENCE_MS
   const pressed = (event: KeyboardEvent): void => {
-    if (event.ctrlKey || event.metaKey || event.altKey || isBusy(event.target)) return
+    if (event.ctrlKey || event.metaKey || event.altKey || event.isComposing) return
+    if (document.querySelector('dialog[open]')) return
+    if (isField(event.target)) {
+      if (event.key === 'Escape') focusHeading()
+      return
+    }
     const isSequence = performance.now() - leaderAtMs < SEQUENCE_MS
     leaderAtMs = -SEQUENCE_MS
     if (isSequence) actions.go(event.key)
@@ -30,8 +36,7 @@ export function listenToShortcuts(actions: ShortcutActions): () => void {
   return () => window.removeEventListener('keydown', pressed)
 }
 
-function isBusy(target: EventTarget | null): boolean {
-  if (document.querySelector('dialog[open]')) return true
+function isField(target: EventTarget | null): boolean {
   return (
     target instanceof HTMLElement &&
     target.matches('input:not([type=range], [type=checkbox]), textarea, select')
@@ -50,7 +55,7 @@ const SHORTCUTS: readonly (readonly [keys: string, meaning: string])[] = [
   ['l', 'Open or close the command log'],
   ['/', 'To the filter of the view'],
   ['r', 'Load the view again'],
-  ['Escape', 'Close a dialog'],
+  ['Escape', 'Close a dialog, or leave a field'],
   ['↑ ↓ Home End', 'Move through a table that has the focus'],
   ['Enter', 'Open the row'],
   ['Space', 'Choose the row'],

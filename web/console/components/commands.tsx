@@ -1,7 +1,8 @@
-import { useState } from 'preact/hooks'
+import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { LogEntry } from '../model/command-log.ts'
 import { commandText } from '../model/commands.ts'
 import type { Command } from '../model/commands.ts'
+import { rememberFocus } from '../model/focus.ts'
 import { showTime } from '../model/format.ts'
 import { useSession } from '../model/session.ts'
 
@@ -23,6 +24,16 @@ export function CommandList({ commands }: { readonly commands: readonly Command[
 export function LogDrawer(props: { readonly onClose: () => void }) {
   const { log } = useSession()
   const [withRefreshes, setWithRefreshes] = useState(false)
+  const list = useRef<HTMLOListElement>(null)
+  // The log is last in the page: Tab would have to cross the whole view.
+  useLayoutEffect(() => {
+    const restoreFocus = rememberFocus()
+    const drawer = list.current?.parentElement
+    list.current?.focus()
+    return () => {
+      if (drawer?.contains(document.activeElement)) restoreFocus()
+    }
+  }, [])
   const entries = withRefreshes
     ? [...log.of('user').value, ...log.of('refresh').value].sort((a, b) => b.id - a.id)
     : log.of('user').value.toReversed()
@@ -50,7 +61,7 @@ export function LogDrawer(props: { readonly onClose: () => void }) {
           ✕
         </button>
       </header>
-      <ol tabindex={0} aria-label="Commands, newest first">
+      <ol ref={list} tabindex={0} aria-label="Commands, newest first">
         {entries.map((entry) => (
           <Entry key={entry.id} entry={entry} />
         ))}

@@ -57,13 +57,31 @@ export function DataTable<Row>(props: TableProps<Row>) {
   const [sorting, setSorting] = useState(props.initialSorting)
   const [top, setTop] = useState(0)
   const [height, setHeight] = useState(600)
-  const [wanted, setActive] = useState(-1)
-  const active = Math.min(wanted, props.rows.length - 1)
+  const [wanted, setWanted] = useState<{ index: number; key: string | undefined }>()
 
   const rows = useMemo(
     () => sortRows(props.rows, columns.find(({ key }) => key === sorting?.key)?.value, sorting),
     [props.rows, columns, sorting],
   )
+  // The active row keeps its identity while a live list changes. If it goes, the next one takes its place.
+  const active = useMemo(() => {
+    if (!wanted) return -1
+    const index = rows.findIndex((row) => props.rowKey(row) === wanted.key)
+    return index >= 0 ? index : Math.min(wanted.index, rows.length - 1)
+  }, [rows, wanted])
+  const setActive = (index: number): void => {
+    const row = rows[index]
+    const key = row === undefined ? undefined : props.rowKey(row)
+    setWanted((old) => (old?.index === index && old.key === key ? old : { index, key }))
+  }
+  useLayoutEffect(() => {
+    if (active >= 0) setActive(active)
+  }, [rows])
+  const sort = (next: Sorting): void => {
+    setSorting(next)
+    setWanted({ index: 0, key: undefined })
+    scroller.current?.scrollTo({ top: 0 })
+  }
   useLayoutEffect(() => {
     const element = scroller.current
     if (!element) return undefined
@@ -115,11 +133,11 @@ export function DataTable<Row>(props: TableProps<Row>) {
       onScroll={(event) =>
         setTop(Math.floor(event.currentTarget.scrollTop / STEP_PIXELS) * STEP_PIXELS)
       }
-      onFocus={(event) => {
-        if (event.target === event.currentTarget && wanted < 0) setActive(0)
+      onFocusIn={() => {
+        if (!wanted) setActive(0)
       }}
     >
-      <HeadRow {...props} rows={rows} sorting={sorting} onSort={setSorting} />
+      <HeadRow {...props} rows={rows} sorting={sorting} onSort={sort} />
       <div class="table-body" role="rowgroup">
         <div role="presentation" style={{ height: `${from * ROW_PIXELS}px` }} />
         {rows.slice(from, to).map((row, offset) => (
@@ -232,7 +250,15 @@ function BodyRow<Row>(
       []) {
       control.tabIndex = props.isActive ? 0 : -1
     }
-  }, [row, props.isActive])
+  }, [cells, props.isActive])
+  // A row that goes hands the focus to its table.
+  useLayoutEffect(() => {
+    const own = element.current
+    return () => {
+      if (own?.contains(document.activeElement))
+        own.closest<HTMLElement>('[role=grid]')?.focus({ preventScroll: true })
+    }
+  }, [])
   return (
     <div
       ref={element}

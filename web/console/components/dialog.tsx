@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
+import { rememberFocus } from '../model/focus.ts'
 import { answerConfirmation, confirmation } from '../model/messages.ts'
 import { CommandList } from './commands.tsx'
 
@@ -14,15 +15,13 @@ export function Dialog(props: {
   useLayoutEffect(() => {
     const dialog = element.current
     if (!dialog) return undefined
-    const opener = document.activeElement
+    const restoreFocus = rememberFocus()
     dialog.showModal()
     // The focus may be on a button at the end, but reading starts at the top.
     dialog.scrollTop = 0
     return () => {
       dialog.close()
-      const isBack = opener instanceof HTMLElement && opener.isConnected && opener !== document.body
-      const target = isBack ? opener : document.querySelector<HTMLElement>('main h1')
-      target?.focus({ preventScroll: true })
+      restoreFocus()
     }
   }, [])
   return (

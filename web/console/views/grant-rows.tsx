@@ -1,4 +1,4 @@
-import { useRef } from 'preact/hooks'
+import { useLayoutEffect, useRef } from 'preact/hooks'
 import { TextField } from '../components/fields.tsx'
 import { CHANNEL_COMMANDS, type GrantRow } from '../model/access/grants.ts'
 
@@ -9,10 +9,22 @@ export function GrantRows(props: {
 }) {
   const { rows, onChange } = props
   const add = useRef<HTMLButtonElement>(null)
+  const lastRow = useRef<HTMLDivElement>(null)
+  const isAdding = useRef(false)
+  useLayoutEffect(() => {
+    if (isAdding.current) lastRow.current?.querySelector('input')?.focus()
+    isAdding.current = false
+  }, [rows.length])
   return (
     <>
       {rows.map((row, at) => (
-        <div key={at} class="grant fields" role="group" aria-label={`Row ${at + 1}`}>
+        <div
+          key={at}
+          ref={at === rows.length - 1 ? lastRow : null}
+          class="grant fields"
+          role="group"
+          aria-label={`Row ${at + 1}`}
+        >
           <TextField
             label="Channels"
             wide
@@ -50,7 +62,10 @@ export function GrantRows(props: {
         <button
           type="button"
           ref={add}
-          onClick={() => onChange([...rows, { commands: ['subscribe'], channels: '' }])}
+          onClick={() => {
+            isAdding.current = true
+            onChange([...rows, { commands: ['subscribe'], channels: '' }])
+          }}
         >
           Add row
         </button>

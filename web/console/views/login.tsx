@@ -1,5 +1,5 @@
 import { messageOf } from '../model/messages.ts'
-import { useMemo, useState } from 'preact/hooks'
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { Field, Form } from '../components/fields.tsx'
 import { logIn, webSocketUrl } from '../model/session.ts'
 import type { Session } from '../model/session.ts'
@@ -14,11 +14,18 @@ export function LoginView({ onSession }: { readonly onSession: (session: Session
   const [busy, setBusy] = useState(false)
   // Loaded while the operator types, and again after a failure.
   const url = useMemo(webSocketUrl, [error])
+  const userField = useRef<HTMLInputElement>(null)
+  const passwordField = useRef<HTMLInputElement>(null)
+  // `autofocus` works once for a page, so not after a logout.
+  useLayoutEffect(() => userField.current?.focus(), [])
 
   const submit = async (): Promise<void> => {
     setBusy(true)
-    await run(async () => onSession(await logIn(await url, user, password)))
+    const isIn = await run(async () => onSession(await logIn(await url, user, password)))
     setBusy(false)
+    if (isIn) return
+    passwordField.current?.focus()
+    passwordField.current?.select()
   }
 
   return (
@@ -33,7 +40,7 @@ export function LoginView({ onSession }: { readonly onSession: (session: Session
             name="user"
             value={user}
             required
-            autofocus
+            ref={userField}
             autocomplete="username"
             autocapitalize="off"
             spellcheck={false}
@@ -44,6 +51,7 @@ export function LoginView({ onSession }: { readonly onSession: (session: Session
           <input
             name="password"
             type="password"
+            ref={passwordField}
             value={password}
             required
             autocomplete="current-password"

@@ -10,6 +10,7 @@ import {
   compareRules,
   isPasswordRule,
   otherRules,
+  readUsers,
   splitRules,
   userKind,
 } from '../model/access/acl-rules.ts'
@@ -84,10 +85,7 @@ export function UserEditor(props: {
     })
   return (
     <Dialog title={user ? user.name : 'New user, role or ceiling'} wide onClose={props.onClose}>
-      <Form
-        class="stack"
-        onSubmit={() => void act(() => saveUser(session, name, user?.rules ?? [], rules))}
-      >
+      <Form class="stack" onSubmit={() => void act(() => saveUser(session, name, rules))}>
         {!user && (
           <TextField
             label="Name"
@@ -139,7 +137,13 @@ export function UserEditor(props: {
             </ActionButton>
           )}
           {draft && (
-            <button type="button" onClick={() => setDraft(undefined)}>
+            <button
+              type="button"
+              onClick={({ currentTarget }) => {
+                currentTarget.form?.querySelector<HTMLElement>('[type=submit]')?.focus()
+                setDraft(undefined)
+              }}
+            >
               Discard changes
             </button>
           )}
@@ -276,9 +280,13 @@ function RuleCheck(props: { readonly name: string; readonly rules: readonly stri
 async function saveUser(
   session: Session,
   name: string,
-  before: readonly string[],
   rules: readonly string[],
 ): Promise<boolean> {
+  // Somebody may have changed the user since the editor was opened, and saving replaces that too.
+  const users = session.permissions.whyNot('acl|list')
+    ? []
+    : readUsers(await session.send(['ACL', 'LIST']))
+  const before = users.find((user) => user.name === name)?.rules ?? []
   const change = await changeOf(session, name, before, rules)
   const command: Command = ['ACL', 'SETUSER', name, 'reset', ...rules]
   const confirmed = await confirm({

@@ -4,10 +4,10 @@ import { Field, Form, TextField } from '../components/fields.tsx'
 import { FilteredTable } from '../components/filtered-table.tsx'
 import { Problem } from '../components/problem.tsx'
 import { RefreshButton, ViewHeader } from '../components/view-header.tsx'
-import { alternativesOf, parseAclLine } from '../model/access/acl-rules.ts'
+import { alternativesOf, readUsers } from '../model/access/acl-rules.ts'
 import type { AclUser } from '../model/access/acl-rules.ts'
 import { splitWords } from '../model/commands.ts'
-import { bytesOf, countsOf, listOf, textOf } from '../model/reply.ts'
+import { countsOf, textOf } from '../model/reply.ts'
 import { useAction, useResource } from '../model/resource.ts'
 import { go, linkTo, route } from '../model/route.ts'
 import { useSession } from '../model/session.ts'
@@ -81,7 +81,7 @@ const columnsOf = (usage: ReadonlyMap<string, number> | undefined): readonly Col
 export function UsersView() {
   const session = useSession()
   const resource = useResource(async (source) =>
-    listOf(await session.send(['ACL', 'LIST'], source)).map((line) => parseAclLine(bytesOf(line))),
+    readUsers(await session.send(['ACL', 'LIST'], source)),
   )
   const { value: usage } = useResource(
     async (source) => countsOf(await session.send(['RESPCAST', 'USAGE'], source)),

@@ -1,5 +1,6 @@
 import { utf8Text } from '../../../../shared/bytes.ts'
-import { strictText } from '../reply.ts'
+import type { RespValue } from '../../../../shared/resp/types.ts'
+import { bytesOf, listOf, strictText } from '../reply.ts'
 
 /** Purpose of an ACL user, derived from its name. */
 type UserKind = 'user' | 'role' | 'ceiling'
@@ -13,6 +14,11 @@ export interface AclUser {
   readonly rules: readonly string[]
   /** The line is not valid UTF-8: editing it as text would change it. */
   readonly isBinary: boolean
+}
+
+/** Reads the reply of ACL LIST. */
+export function readUsers(reply: RespValue): AclUser[] {
+  return listOf(reply).map((line) => parseAclLine(bytesOf(line)))
 }
 
 /** Reads one line of ACL LIST: `user <name> <rule> ...`. */
