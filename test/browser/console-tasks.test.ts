@@ -213,4 +213,20 @@ describeInChromium("an operator's tasks in the console", (browser) => {
     await page.getByRole('navigation').getByRole('link', { name: 'Health' }).click()
     await page.getByText('This view could not be loaded.').waitFor()
   })
+
+  test('findings and charts do not wait for the whole history', async () => {
+    await bed.command('AUTH', 'admin', 'guess')
+    await page.routeWebSocket('**/ws', (socket) => {
+      const server = socket.connectToServer()
+      let isStalled = false
+      socket.onMessage((frame) => {
+        isStalled ||= frame.includes('AFTER')
+        if (!isStalled) server.send(frame)
+      })
+    })
+    await console.logIn()
+    await console.waitFor('findings', '1 login refused')
+    await console.waitFor('chart', 'Memory')
+    await console.waitFor('tiles', /– in 15 min.*Connections2/)
+  })
 })

@@ -18,6 +18,7 @@ import { startLoad, subjectOf } from './console-load.ts'
 import { nowMs, sleep, spread } from './figures.ts'
 
 const FRAMES_MS = 6_000
+const SLOW_RUNS = 5
 const SLOW_LINK = {
   offline: false,
   latency: 100,
@@ -144,30 +145,41 @@ async function measureFrames(): Promise<void> {
   })
 }
 
-async function measureSlowLink(): Promise<void> {
+/** Opens the console on the slow link with an empty cache, logs in as soon as there is a form, and prints the milestones. */
+async function openSlowly(): Promise<ConsolePage> {
   const tab = await openConsole(browser, gateway, { viewport: DESKTOP })
   const devTools = await tab.page.context().newCDPSession(tab.page)
   await devTools.send('Network.enable')
   await devTools.send('Network.emulateNetworkConditions', SLOW_LINK)
-  const timeOf = (selector: string): Promise<number> =>
-    tab.page.evaluate(`(async () => {
-      while (!document.querySelector('${selector}')) await new Promise(requestAnimationFrame)
-      return performance.now()
-    })()`)
+  await tab.page.addInitScript(`window.milestones = (async () => {
+    const times = []
+    const find = (selector) => document.querySelector(selector)
+    const tiles = () => find('.tiles')?.textContent
+    const reach = async (name, isThere) => {
+      do await new Promise(requestAnimationFrame)
+      while (!isThere())
+      // A task after the frame: it has been painted.
+      await new Promise((resolve) => setTimeout(resolve))
+      times.push(name + ' ' + Math.round(performance.now()) + ' ms')
+    }
+    await reach('login form', () => find('form'))
+    for (const [name, value] of [['user', 'admin'], ['password', 'secret']])
+      Object.assign(find('form')[name], { value }).dispatchEvent(new Event('input'))
+    setTimeout(() => find('form').requestSubmit())
+    await reach('findings, figures and charts', () => find('.finding') && find('.chart') && /Connections[0-9]/.test(tiles()))
+    await reach('whole history', () => !tiles().includes('– in 15 min'))
+    await reach('rankings', () => find('[aria-label="Busiest channels"] td'))
+    return times.join('; ')
+  })()`)
   await tab.open()
-  const formMs = await timeOf('form')
-  await shoot(tab, 'slow-login')
-  await tab.page.evaluate(
-    `addEventListener('submit', () => (window.submitMs = performance.now()), true)`,
-  )
-  await tab.submitLogin()
-  const shellMs = await timeOf('.tiles')
-  const chartsMs = await timeOf('.chart')
-  const submitMs = await tab.page.evaluate<number>('submitMs')
-  console.log(
-    `slow link: login form ${formMs.toFixed(0)} ms; after its submit: overview ${(shellMs - submitMs).toFixed(0)} ms, ` +
-      `charts ${(chartsMs - submitMs).toFixed(0)} ms; ${await tab.loadedBytes()} bytes over HTTP`,
-  )
+  const times = await tab.page.evaluate<string>('milestones')
+  console.log(`slow link: ${times}; ${await tab.loadedBytes()} bytes over HTTP`)
+  return tab
+}
+
+async function measureSlowLink(): Promise<void> {
+  for (let run = 1; run < SLOW_RUNS; run++) await (await openSlowly()).page.close()
+  const tab = await openSlowly()
   await eachView(tab, 'news:*', async (name, tookMs) => {
     console.log(`slow link, ${name}: ${tookMs.toFixed(0)} ms`)
     await shoot(tab, `slow-${name}`)

@@ -90,6 +90,11 @@ export class History {
     return [...finished, this.#interval(this.#totals(), this.#nowMs())]
   }
 
+  /** The intervals that ended less than `spanMs` ago, and then the open one. */
+  last(spanMs: number): readonly Interval[] {
+    return this.after(this.#nowMs() - spanMs)
+  }
+
   #nowMs(): number {
     return Math.round(this.#parts.clock.monotonicMs() - this.#startMs)
   }

@@ -17,18 +17,20 @@ import { HISTORY_FIGURES } from './history.ts'
 /** Most users that RESPCAST CHANNEL lists. */
 const LISTED_USERS = 200
 
-/** RESPCAST HISTORY [AFTER end-ms]: a table of intervals; the last one is still open. */
+/** RESPCAST HISTORY [AFTER end-ms | LAST ms]: a table of intervals; the last one is still open. */
 function history({ reply, server }: CommandContext, request: Request): void {
-  if (!hasAtMostOption(request, 'after')) {
+  const isAfter = hasAtMostOption(request, 'after')
+  if (!isAfter && !hasAtMostOption(request, 'last')) {
     reply.error(SYNTAX_ERROR)
     return
   }
-  const afterMs = request.count === 2 ? 0 : parseInteger(request.text(3))
-  if (afterMs === undefined || afterMs < 0) {
+  const ms = request.count === 2 ? 0 : parseInteger(request.text(3))
+  if (ms === undefined || ms < 0) {
     reply.error(NOT_AN_INTEGER)
     return
   }
-  writeTable(reply, [...HISTORY_FIGURES, 'events'], server.history.after(afterMs), (interval) => {
+  const intervals = isAfter ? server.history.after(ms) : server.history.last(ms)
+  writeTable(reply, [...HISTORY_FIGURES, 'events'], intervals, (interval) => {
     for (const name of HISTORY_FIGURES) reply.integer(interval.figures[name])
     writeFields(reply, interval.events)
   })
@@ -233,8 +235,14 @@ export const INSPECTIONS: Readonly<Record<string, CommandData>> = {
   history: {
     ...COMMON,
     arity: -2,
-    syntax: '[AFTER <end-ms>]',
-    arguments: [arg.integer('end-ms', { token: 'AFTER', optional: true })],
+    syntax: '[AFTER <end-ms>|LAST <ms>]',
+    arguments: [
+      arg.oneOf(
+        'range',
+        [arg.integer('end-ms', { token: 'AFTER' }), arg.integer('ms', { token: 'LAST' })],
+        { optional: true },
+      ),
+    ],
     summary: 'Answers load, refusals and closes of the last 15 minutes.',
     complexity: 'O(N) with N the number of clients.',
     handler: history,

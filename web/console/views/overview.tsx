@@ -1,5 +1,5 @@
 import { useSignal } from '@preact/signals'
-import { useMemo } from 'preact/hooks'
+import { useMemo, useState } from 'preact/hooks'
 import { byteString } from '../../../shared/bytes.ts'
 import { Chart, type ChartSpec } from '../components/chart.tsx'
 import { Ranking, Tiles, type RankingRow } from '../components/figures.tsx'
@@ -8,11 +8,19 @@ import { ChannelLink, ConnectionLink, RevocationTarget, UserLink } from '../comp
 import { Problem } from '../components/problem.tsx'
 import { UpstreamWarning } from '../components/upstream.tsx'
 import { ViewHeader } from '../components/view-header.tsx'
+import type { Command } from '../model/commands.ts'
 import { showBytes, showFigure, showSeconds } from '../model/format.ts'
 import { readTop, WINDOW_MS, type RankedClient } from '../model/monitor/activity.ts'
 import { findingsOf, RECENT_MS, worstLagMs, type Finding } from '../model/monitor/findings.ts'
 import { warningsOf } from '../model/monitor/gateways.ts'
-import { eventsOf, rateOf, sum, within, type Interval } from '../model/monitor/history.ts'
+import {
+  eventsOf,
+  rateOf,
+  readIntervals,
+  sum,
+  within,
+  type Interval,
+} from '../model/monitor/history.ts'
 import { readUpstream } from '../model/monitor/upstream.ts'
 import { fieldsOf, listOf } from '../model/reply.ts'
 import { useResource } from '../model/resource.ts'
@@ -83,16 +91,24 @@ interface OfHistory {
 /** Current trouble first, then the load of the last 15 minutes and its sources. */
 export function OverviewView() {
   const session = useSession()
-  const { value: intervals, error } = useResource(
-    (source) => session.history.load((command) => session.send(command, source)),
+  const [lastMinute, setLastMinute] = useState<readonly Interval[]>()
+  const { value: all, error } = useResource(
+    async (source) => {
+      const send = (command: Command) => session.send(command, source)
+      // The findings need a fifteenth of the history: on a slow link they do not wait for the rest.
+      if (source === 'user' && session.history.isEmpty)
+        setLastMinute(readIntervals(await send(['RESPCAST', 'HISTORY', 'LAST', String(RECENT_MS)])))
+      return session.history.load(send)
+    },
     '',
     WINDOW_MS,
   )
+  const intervals = all ?? lastMinute
   const events = (kinds: readonly string[]) => ({
     columns: ['Cause', '1 min', '15 min'],
-    rows: intervals && eventRows(intervals, kinds),
+    rows: all && eventRows(all, kinds),
     empty: 'None in the last 15 minutes.',
-    error: intervals ? undefined : error,
+    error: all ? undefined : error,
   })
   return (
     <>
@@ -110,7 +126,7 @@ export function OverviewView() {
       <Problem error={error ?? session.sampler.failure.value} />
       <Attention intervals={error === undefined ? intervals : undefined} />
       <LocalNote what="Figures" />
-      <Headlines intervals={intervals} />
+      <Headlines intervals={intervals} isComplete={all !== undefined} />
       {intervals && <Charts intervals={intervals} />}
       {(intervals !== undefined || error !== undefined) && (
         <div class="panels halves">
@@ -171,7 +187,7 @@ function Attention({ intervals }: OfHistory) {
   )
 }
 
-function Headlines({ intervals = [] }: OfHistory) {
+function Headlines({ intervals = [], isComplete }: OfHistory & { readonly isComplete: boolean }) {
   const { sampler } = useSession()
   const now = intervals.at(-1)
   const info = (name: string): string => {
@@ -182,7 +198,7 @@ function Headlines({ intervals = [] }: OfHistory) {
     [
       title,
       `${showFigure(now && rateOf(intervals.slice(-2), (each) => each[count]))}/s`,
-      `${showFigure(now && sum(intervals.map((each) => each[count])))} in 15 min`,
+      `${showFigure(isComplete ? sum(intervals.map((each) => each[count])) : undefined)} in 15 min`,
     ] as const
   return (
     <Tiles

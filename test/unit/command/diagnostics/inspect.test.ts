@@ -45,6 +45,15 @@ describe('RESPCAST HISTORY', () => {
     expect(askTable(admin, 'HISTORY', 'AFTER', '5000')).toHaveLength(1)
   })
 
+  test('LAST counts back from now', () => {
+    const { core, admin } = started()
+    core.clock.advance(21_000)
+    const ends = (ms: string) => askTable(admin, 'HISTORY', 'LAST', ms).map((row) => row['end-ms'])
+    expect(ends('0')).toEqual([21_000])
+    expect(ends('11000')).toEqual([15_000, 20_000, 21_000])
+    expect(ends('60000')).toHaveLength(5)
+  })
+
   test('keeps 15 minutes', () => {
     const { core, admin } = started()
     core.clock.advance(20 * 60_000)
@@ -188,6 +197,8 @@ test.each([
   'HISTORY AFTER',
   'HISTORY AFTER x',
   'HISTORY AFTER -1',
+  'HISTORY LAST -1',
+  'HISTORY AFTER 1 LAST 1',
   'CLIENTS ROLE a',
   'CHANNEL a b',
   'CHANNEL a SHARD b',

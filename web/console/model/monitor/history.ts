@@ -29,6 +29,10 @@ export interface Interval {
 export class History {
   #finished: readonly Interval[] = []
 
+  get isEmpty(): boolean {
+    return this.#finished.length === 0
+  }
+
   /** Loads what is new. @returns All intervals, oldest first; the last one is still open. */
   async load(send: (command: Command) => Promise<RespValue>): Promise<readonly Interval[]> {
     const known = this.#finished
@@ -44,7 +48,8 @@ export class History {
   }
 }
 
-function readIntervals(reply: RespValue): Interval[] {
+/** Reads the reply of RESPCAST HISTORY. */
+export function readIntervals(reply: RespValue): Interval[] {
   return tableOf(reply).map((cell) => {
     const number = (name: string): number => numberOf(cell(name)) ?? 0
     return {

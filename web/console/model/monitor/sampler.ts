@@ -36,11 +36,11 @@ export class Sampler {
   async #sample(): Promise<void> {
     const startedMs = performance.now()
     try {
-      await this.#send(['PING'])
-      this.pingMs.value = performance.now() - startedMs
       const info = await this.#send(['INFO', 'clients', 'stats', 'upstream'])
-      const fields = infoFields(parseInfo(textOf(info)))
-      this.fields.value = fields
+      this.fields.value = infoFields(parseInfo(textOf(info)))
+      const pingedMs = performance.now()
+      await this.#send(['PING'])
+      this.pingMs.value = performance.now() - pingedMs
       this.failure.value = undefined
     } catch (error) {
       this.failure.value = error
