@@ -229,4 +229,28 @@ describeInChromium("an operator's tasks in the console", (browser) => {
     await console.waitFor('chart', 'Memory')
     await console.waitFor('tiles', /– in 15 min.*Connections2/)
   })
+
+  test('the question before a save shows what it would undo of a change made meanwhile', async () => {
+    await open('users?name=role:member')
+    await field('Channels').last().fill('typing:{sub} chat')
+    await bed.command('ACL', 'SETUSER', 'role:member', '(+subscribe &alerts)')
+    await console.button('Save').click()
+    await field('Changes').waitFor()
+    expect(await field('Changes').textContent()).toContain('Loses subscribe on alerts')
+  })
+
+  test('revocations that may not be listed are not reported as none', async () => {
+    await bed.command('ACL', 'SETUSER', 'admin', '-token|revocations')
+    await open('revocations')
+    await page.getByRole('grid').getByText('Not loaded.').waitFor()
+  })
+
+  test('a notice does not outlive its session', async () => {
+    await open('connections')
+    await console.button('Kill selected').press('Enter')
+    await console.waitFor('notice', 'Needs a connection')
+    await console.button('Log out').click()
+    await console.submitLogin()
+    expect(await page.getByTestId('notice').textContent()).toBe('')
+  })
 })

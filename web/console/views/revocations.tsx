@@ -70,7 +70,7 @@ export function RevocationsView() {
         columns={columns}
         rowKey={(row) => String(row.id)}
         initialSorting={{ key: 'id', descending: true }}
-        empty={loading ? 'Loading ...' : 'Nothing is revoked.'}
+        empty={value ? 'Nothing is revoked.' : loading ? 'Loading ...' : 'Not loaded.'}
         onOpen={(row) => setOpened(row)}
       />
       {opened && (

@@ -34,7 +34,7 @@ export function SubjectView() {
   const subject = subjectOf(user)
   const ownId = useOwnId()
   const [revoked, setRevoked] = useState(0)
-  const { value, error, refresh } = useResource(
+  const { value, error, loading, refresh } = useResource(
     async (source) =>
       readClients(await session.send(['RESPCAST', 'CLIENTS', 'USER', user], source)).filter(
         (row) => row.user === user,
@@ -82,7 +82,7 @@ export function SubjectView() {
         rows={rows}
         columns={columns}
         rowKey={(row) => row.id}
-        empty={value ? 'Not connected.' : 'Not loaded.'}
+        empty={value ? 'Not connected.' : loading ? 'Loading ...' : 'Not loaded.'}
         onOpen={(row) => go('connections', { id: row.id })}
       />
       {subject && rows.length > 0 && <Grants sessions={rows} />}
