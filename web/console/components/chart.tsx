@@ -85,7 +85,7 @@ export function Chart(props: {
             return (
               <g key={label}>
                 <path class="area" d={`M${points}V100H${xs[0]}z`} />
-                <path d={`M${points}h0`} />
+                <path d={`M${points}h0`} class={last === 0 ? 'point' : ''} />
               </g>
             )
           })}

@@ -100,7 +100,7 @@ function columnsOf(isAudit: boolean): readonly Column<AuditRow>[] {
       key: 'action',
       title: isAudit ? 'Action' : 'Refused',
       width: '4.6rem',
-      narrow: true,
+      narrow: isAudit,
       value: (row) => row.action,
     },
     {
@@ -115,6 +115,7 @@ function columnsOf(isAudit: boolean): readonly Column<AuditRow>[] {
       key: 'by',
       title: isAudit ? 'By' : 'To whom',
       width: isAudit ? 'minmax(0, 1fr)' : 'minmax(0, 1.6fr)',
+      narrow: !isAudit,
       value: (row) => row.by,
       cell: (row) => (
         <>

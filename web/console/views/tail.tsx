@@ -28,12 +28,14 @@ export function TailView() {
       <Form class="card fields" onSubmit={() => tail.start(kind, utf8Bytes(name))}>
         <SelectField label="Kind" value={kind} options={KINDS} onChange={setKind} />
         <TextField label="Name" value={name} required wide onInput={setName} />
-        <ActionButton needs={SUBSCRIBE_COMMANDS[kind].toLowerCase()} class="primary">
-          {isOn ? 'Listen to this' : 'Listen'}
-        </ActionButton>
-        <button type="button" disabled={!isOn} onClick={() => tail.stop()}>
-          Stop
-        </button>
+        <div class="row">
+          <ActionButton needs={SUBSCRIBE_COMMANDS[kind].toLowerCase()} class="primary">
+            {isOn ? 'Listen to this' : 'Listen'}
+          </ActionButton>
+          <button type="button" disabled={!isOn} onClick={() => tail.stop()}>
+            Stop
+          </button>
+        </div>
       </Form>
       <p role="status" data-testid="tail-status" data-status={status}>
         {target && status === 'live' && (
