@@ -51,6 +51,7 @@ describeInChromium("an operator's tasks in the console", (browser) => {
     )
     await console.waitFor('chart', 'Memory')
     expect(await console.loadedBytes()).toBeLessThanOrEqual(60_000)
+    await console.waitFor('process', /^v\d.*up \d.*CPU \d+ %/)
     await card('Latest revocations').getByRole('link', { name: 'gone' }).waitFor()
     await card('Slow consumers').getByRole('link', { name: 'jwt:ada' }).click()
     await card('Recent refusals').getByRole('link', { name: 'billing' }).waitFor()
@@ -243,6 +244,19 @@ describeInChromium("an operator's tasks in the console", (browser) => {
     await bed.command('ACL', 'SETUSER', 'admin', '-token|revocations')
     await open('revocations')
     await page.getByRole('grid').getByText('Not loaded.').waitFor()
+  })
+
+  test('a message in JSON is sent as typed, and not at all if it is malformed', async () => {
+    const ada = await bed.subscribe('ada', 'news:sport')
+    await open('publish')
+    await field('Name').fill('news:sport')
+    await console.button('JSON').click()
+    await field('Message').fill('{goals: 2}')
+    await console.button('Publish').click()
+    await console.waitFor('problem', 'JSON')
+    await field('Message').fill('{"id": 9007199254740993}')
+    await console.button('Publish').click()
+    expect(await ada.takeUntil('{"id": 9007199254740993}\r\n')).not.toContain('goals')
   })
 
   test('a notice does not outlive its session', async () => {

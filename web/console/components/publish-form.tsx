@@ -11,6 +11,7 @@ import { ChannelLink } from './links.tsx'
 
 const ENCODINGS = [
   ['text', 'Text'],
+  ['json', 'JSON'],
   ['hex', 'Hex'],
 ] as const
 
@@ -38,12 +39,14 @@ export function PublishForm(props: {
   const { draftKey, command, channel } = props
   const session = useSession()
   const [payload, setPayload] = useDraft(`payload ${draftKey}`, '')
-  const [encoding, setEncoding] = useDraft<'text' | 'hex'>(`encoding ${draftKey}`, 'text')
+  const [encoding, setEncoding] = useDraft<'text' | 'json' | 'hex'>(`encoding ${draftKey}`, 'text')
   const [sent, setSent] = useDraft<readonly Sent[]>(`sent ${draftKey}`, [])
   const { error, run } = useAction()
 
   const publish = (): Promise<boolean> =>
     run(async () => {
+      // Only checked: it is sent as typed.
+      if (encoding === 'json') JSON.parse(payload)
       const bytes = encoding === 'hex' ? parseHex(payload) : payload
       if (bytes === undefined) throw new Error('The message is no pairs of hex digits')
       const receivers = numberOf(await session.send([command, channel, bytes])) ?? 0
@@ -57,7 +60,7 @@ export function PublishForm(props: {
       {props.children}
       <Field label="Message" wide>
         <textarea
-          rows={3}
+          rows={Math.min(Math.max(payload.split('\n').length, 3), 16)}
           value={payload}
           spellcheck={false}
           onInput={(event) => setPayload(event.currentTarget.value)}

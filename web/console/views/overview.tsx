@@ -120,9 +120,11 @@ export function OverviewView() {
           'RESPCAST AUDIT',
           'RESPCAST NODES',
           'PING',
-          'INFO clients stats upstream',
+          'INFO server cpu clients stats upstream',
         ]}
-      />
+      >
+        <ProcessFacts />
+      </ViewHeader>
       <Problem error={error ?? session.sampler.failure.value} />
       <Attention intervals={error === undefined ? intervals : undefined} />
       <LocalNote what="Figures" />
@@ -137,6 +139,19 @@ export function OverviewView() {
         </div>
       )}
     </>
+  )
+}
+
+function ProcessFacts() {
+  const { fields, cpuPercent } = useSession().sampler
+  const version = fields.value.get('respcast_version')
+  if (version === undefined) return null
+  return (
+    <p class="row" data-testid="process">
+      <span class="badge">v{version}</span>
+      <span class="badge">up {showSeconds(Number(fields.value.get('uptime_in_seconds')))}</span>
+      <span class="badge">CPU {showFigure(cpuPercent.value)} %</span>
+    </p>
   )
 }
 

@@ -22,3 +22,14 @@ export function parseInfo(text: string): readonly InfoSection[] {
 export function infoFields(sections: readonly InfoSection[]): ReadonlyMap<string, string> {
   return new Map(sections.flatMap(({ fields }) => fields))
 }
+
+/** CPU use between two readings of INFO, where 100 is one core; undefined unless both are of one process. */
+export function cpuPercent(
+  before: ReadonlyMap<string, string>,
+  after: ReadonlyMap<string, string>,
+): number | undefined {
+  const growth = (name: string): number => Number(after.get(name)) - Number(before.get(name))
+  const seconds = growth('server_time_usec') / 1e6
+  if (before.get('run_id') !== after.get('run_id') || !(seconds > 0)) return undefined
+  return Math.round((100 * (growth('used_cpu_sys') + growth('used_cpu_user'))) / seconds)
+}

@@ -1,15 +1,17 @@
 import { signal } from '@preact/signals'
 import type { RespValue } from '../../../../shared/resp/types.ts'
-import { infoFields, parseInfo } from './info.ts'
+import { cpuPercent, infoFields, parseInfo } from './info.ts'
 import { textOf } from '../reply.ts'
 import type { Command } from '../commands.ts'
 
 const INTERVAL_MS = 2_000
 
-/** Samples the figures of the server every two seconds, on every view: `PING` and `INFO clients stats upstream`. */
+/** Samples the figures of the server every two seconds, on every view: `PING` and `INFO server cpu clients stats upstream`. */
 export class Sampler {
   /** The last round trip of PING. Milliseconds. */
   readonly pingMs = signal<number | undefined>(undefined)
+  /** CPU use of the server between the last two samples; 100 is one core. */
+  readonly cpuPercent = signal<number | undefined>(undefined)
   /** The last fields of INFO. */
   readonly fields = signal<ReadonlyMap<string, string>>(new Map())
   /** Error of the last sample; undefined if it succeeded. */
@@ -36,8 +38,10 @@ export class Sampler {
   async #sample(): Promise<void> {
     const startedMs = performance.now()
     try {
-      const info = await this.#send(['INFO', 'clients', 'stats', 'upstream'])
-      this.fields.value = infoFields(parseInfo(textOf(info)))
+      const info = await this.#send(['INFO', 'server', 'cpu', 'clients', 'stats', 'upstream'])
+      const fields = infoFields(parseInfo(textOf(info)))
+      this.cpuPercent.value = cpuPercent(this.fields.peek(), fields)
+      this.fields.value = fields
       const pingedMs = performance.now()
       await this.#send(['PING'])
       this.pingMs.value = performance.now() - pingedMs
