@@ -143,6 +143,8 @@ const bySecret: [string, () => string][] = [
   ['sub with a line feed', () => token(payload({ sub: 'a\n+OK' }))],
   ['sub with a no-break space', () => token(payload({ sub: 'a\u00a0b' }))],
   ['sub with a paragraph separator', () => token(payload({ sub: 'a\u2029' }))],
+  ['sub with a bidi override', () => token(payload({ sub: 'a\u202eb' }))],
+  ['sub with a zero-width space', () => token(payload({ sub: 'a\u200bb' }))],
   ['sub with half a surrogate pair', () => token(payload({ sub: '\udc00' }))],
   ['sub of 257 bytes', () => token(payload({ sub: 'x'.repeat(257) }))],
   ['jti a number', () => token(payload({ jti: 7 }))],
