@@ -27,7 +27,7 @@ export class Sampler {
   start(): void {
     if (this.#running) return
     this.#running = true
-    void this.#sample()
+    void this.#sample(true)
   }
 
   stop(): void {
@@ -35,16 +35,18 @@ export class Sampler {
     clearTimeout(this.#timer)
   }
 
-  async #sample(): Promise<void> {
+  async #sample(isFirst = false): Promise<void> {
     const startedMs = performance.now()
     try {
+      // At the start a PING would delay the first figures, and time the page's rendering.
+      if (!isFirst) {
+        await this.#send(['PING'])
+        this.pingMs.value = performance.now() - startedMs
+      }
       const info = await this.#send(['INFO', 'server', 'cpu', 'clients', 'stats', 'upstream'])
       const fields = infoFields(parseInfo(textOf(info)))
       this.cpuPercent.value = cpuPercent(this.fields.peek(), fields)
       this.fields.value = fields
-      const pingedMs = performance.now()
-      await this.#send(['PING'])
-      this.pingMs.value = performance.now() - pingedMs
       this.failure.value = undefined
     } catch (error) {
       this.failure.value = error
