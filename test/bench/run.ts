@@ -229,7 +229,8 @@ async function measureSlices(scenario: Scenario, rounds: number): Promise<Figure
         running.push({ contender, server, load: paceLoad(contender, server, args), messages })
       }
       for (let slice = -UNMEASURED_SLICES; slice < Number(options.slices); slice++) {
-        for (const { contender, load, messages } of running.reverse()) {
+        // In one order: back and forth, the first and the last would run twice in a row, and find their caches warm.
+        for (const { contender, load, messages } of running) {
           const result = await load.run(messages)
           if (slice >= 0) figures.get(contender)?.push(figureOf(result, scenario.measure))
         }
