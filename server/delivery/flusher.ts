@@ -17,8 +17,8 @@ const SLICE_MS = 0.1
  */
 const LONG_SLICE_MS = 10
 
-/** Outputs written between two readings of the clock. */
-const OUTPUTS_PER_LOOK = 8
+/** Outputs of each queue that a slice writes in any case. After them it reads the clock for each: a hundredth of a write. */
+const LEAST_OUTPUTS = 7
 
 /** Places that are kept while no output waits, and that may lie unused in front of waiting ones. */
 const SPARE_PLACES = 4_096
@@ -168,7 +168,7 @@ export class Flusher {
     let nowMs = startMs
     const sliceMs = this.#options.turn.bytes < MOST_BYTES_IN_FLIGHT ? SLICE_MS : LONG_SLICE_MS
     for (let count = 1; !queue.isEmpty; count++) {
-      if (count % OUTPUTS_PER_LOOK === 0) {
+      if (count > LEAST_OUTPUTS) {
         nowMs = this.#options.nowMs()
         if (nowMs - startMs > sliceMs) return
       }

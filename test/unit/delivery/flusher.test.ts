@@ -101,7 +101,7 @@ describe('A flusher', () => {
       turns.shift()?.()
       slices.push(writes(log).length - before)
     }
-    expect(slices).toEqual([15, 15, 10])
+    expect(slices).toEqual([11, 11, 11, 7])
   })
 
   test('writes who waits before those who came later', () => {
