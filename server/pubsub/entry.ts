@@ -74,7 +74,7 @@ export abstract class Entry {
   }
 
   add(subscriber: Subscriber): void {
-    const group = this.#group(subscriber.encoding)
+    const group = this.group(subscriber.encoding)
     if (subscriber.overlay && this.mustAsk(subscriber.overlay)) {
       group.filtered = withMember(group.filtered, subscriber)
     } else {
@@ -123,16 +123,17 @@ export abstract class Entry {
    */
   deliver(key: string, payload: Payload, options: DeliveryOptions, turn: Turn): number {
     let receivers = 0
-    if (this.#resp3) receivers += this.#deliver(3, this.#resp3, key, payload, options, turn)
-    if (this.#resp2) receivers += this.#deliver(2, this.#resp2, key, payload, options, turn)
+    if (this.#resp3) receivers += this.deliverTo(3, this.#resp3, key, payload, options, turn)
+    if (this.#resp2) receivers += this.deliverTo(2, this.#resp2, key, payload, options, turn)
     if (this.#events) {
-      receivers += this.#deliver('events', this.#events, key, payload, options, turn)
+      receivers += this.deliverTo('events', this.#events, key, payload, options, turn)
     }
     turn.meter?.count(this.kind, this.name, receivers, payload.length)
     return receivers
   }
 
-  #deliver(
+  // No `#` methods: they would add a word to each of a million entries.
+  private deliverTo(
     encoding: Encoding,
     group: Group,
     key: string,
@@ -143,7 +144,7 @@ export abstract class Entry {
     const channel = this.kind === 'pmessage' ? key : undefined
     if (payload.length > options.maxMessageBytes) {
       const apart = new Segment(this.kind, this.name)
-      this.#append(apart, encoding, group, channel, payload, options)
+      this.append(apart, encoding, group, channel, payload, options)
       turn.bytes += apart.length
       return deliverLarge(group, key, payload.length, apart, options)
     }
@@ -155,11 +156,11 @@ export abstract class Entry {
     let start = 0
     if (segment) {
       start = segment.length
-      this.#append(segment, encoding, group, channel, payload, options)
+      this.append(segment, encoding, group, channel, payload, options)
       if (segment.detached !== undefined) attachAgain(group, segment, start)
     } else {
       segment = new Segment(this.kind, this.name, turn.arenas)
-      this.#append(segment, encoding, group, channel, payload, options)
+      this.append(segment, encoding, group, channel, payload, options)
       group.open = segment
       turn.began(group)
       for (const subscriber of eachMember(group.plain)) subscriber.output.attach(segment, 0)
@@ -170,7 +171,7 @@ export abstract class Entry {
     return plain + deliverFiltered(group, key, segment, start)
   }
 
-  #append(
+  private append(
     segment: Segment,
     encoding: Encoding,
     group: Group,
@@ -187,7 +188,7 @@ export abstract class Entry {
     }
   }
 
-  #group(encoding: Encoding): Group {
+  private group(encoding: Encoding): Group {
     if (encoding === 2) return (this.#resp2 ??= new Group())
     if (encoding === 3) return (this.#resp3 ??= new Group())
     return (this.#events ??= new Group())
