@@ -13,8 +13,8 @@ const COMPILER_OPTIONS = {
 /** Size at which each half of the young generation stops growing, in bytes. */
 const SEMI_SPACE_BYTES = 4 * 1_048_576
 
-/** Time between two looks at its size, in ms. Logins take longer to fill it. */
-const LOOK_MS = 100
+/** Time between two looks at its size, in ms: while it may grow, less than logins take to fill it. */
+const LOOK_MS = { growing: 100, bound: 5_000 }
 
 /** The newest V8 that is known to have these options, that of Node.js 24. They are no stable interface. */
 const NEWEST_ENGINE = 13
@@ -42,9 +42,11 @@ function boundYoungGeneration(): void {
   }
   // No timer runs while modules load.
   growBy(1)
-  setInterval(() => {
+  const look = (): void => {
     const young = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space')
     const bytes = young ? young.space_used_size + young.space_available_size : 0
     growBy(bytes * 2 <= SEMI_SPACE_BYTES ? 2 : 1)
-  }, LOOK_MS).unref()
+    setTimeout(look, factor === 1 ? LOOK_MS.bound : LOOK_MS.growing).unref()
+  }
+  setTimeout(look, LOOK_MS.growing).unref()
 }
