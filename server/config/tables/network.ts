@@ -133,8 +133,9 @@ export const LIMITS = {
   maxmemory: memory('0', 'Base of percentages in `maxmemory-clients`; limits nothing else.', {
     range: [0, ULONG_MAX],
   }),
+  // Valkey has 16kb. Here a smaller payload has to leave the shared read buffer anyway, and a pooled arena is a tenth cheaper.
   'min-string-size-avoid-copy-reply': memory(
-    '16kb',
+    '64kb',
     'Payloads from this size on are shared among subscribers, smaller ones are copied together.',
   ),
   'tcp-max-subscriptions': integer(

@@ -44,7 +44,7 @@ describe('the table of directives', () => {
     ['protected-mode', 'yes'],
     ['maxclients', '10000'],
     ['proto-max-bulk-len', '536870912'],
-    ['min-string-size-avoid-copy-reply', '16384'],
+    ['min-string-size-avoid-copy-reply', '65536'],
     ['save', '3600 1 300 100 60 10000'],
     ['appendonly', 'no'],
     [
