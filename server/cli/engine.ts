@@ -1,5 +1,6 @@
 /** Settings of V8 for a process that only serves. A server that is embedded in an application leaves them alone. */
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
+import { systemClock } from '../clock.ts'
 
 /** Options of the compiler. Gains are for PUBLISH without receivers (Node 20.20). */
 const COMPILER_OPTIONS = {
@@ -46,7 +47,7 @@ function boundYoungGeneration(): void {
     const young = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space')
     const bytes = young ? young.space_used_size + young.space_available_size : 0
     growBy(bytes * 2 <= SEMI_SPACE_BYTES ? 2 : 1)
-    setTimeout(look, factor === 1 ? LOOK_MS.bound : LOOK_MS.growing).unref()
+    systemClock.after(factor === 1 ? LOOK_MS.bound : LOOK_MS.growing, look)
   }
-  setTimeout(look, LOOK_MS.growing).unref()
+  systemClock.after(LOOK_MS.growing, look)
 }

@@ -189,7 +189,7 @@ test('A write queue gives outputs out in the order in which they came, however m
 
 test('A message does not wait for the closes of clients that were cut before it', () => {
   const { flush, turns, log, outputs } = flusher(1, 30)
-  for (const output of outputs.slice(1)) flush.addCut(output)
+  for (const cut of outputs.slice(1)) flush.addCut(cut)
   flush.add(outputs[0] as Output, false)
   while (turns.length > 0) turns.shift()?.()
   expect(log.filter((line) => line.startsWith('write'))).toEqual(
