@@ -22,7 +22,7 @@ const LONGEST_TIMEOUT_MS = 2_147_483_647
 
 const { hrtime } = process
 
-/** The origin of monotonic time, a second before this module was loaded: 0 stands for "never" in many places. */
+/** The origin of monotonic time, at least a second before this module was loaded: 0 stands for "never" in many places. */
 const ORIGIN_SECONDS = hrtime()[0] - 1
 
 /** The clock of the machine. */

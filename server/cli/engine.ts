@@ -31,7 +31,7 @@ export function tuneEngine(): void {
 }
 
 /**
- * V8 doubles the young generation while many objects survive in it, as those of new connections do. That saves no work, since they
+ * V8 doubles the young generation while many objects survive in it, as those of new connections do. That saves little, since they
  * survive anyway, but it lengthens each collection and leaves 3 kB resident for each of 10,000 connections. `--max-semi-space-size`
  * counts only on the command line of `node`, so growth is turned off at the bound, and on again when V8 has shrunk the space.
  */
