@@ -2,7 +2,7 @@
  * Reads and writes of plain sockets that bypass the streams of Node.js.
  *
  * All reaching into the runtime's internals is in this file: the handle of an accepted socket, the fields behind the option
- * `onread` (which is for outgoing connections only), and `_write` and `_writev`, which a stream calls to write. Where
+ * `onread` (which is for outgoing connections only), and the requests that a handle takes to write. Where
  * they are missing, and for TLS, sockets are read and written as streams: slower, with the same outcome. So is the parser of a
  * socket of an HTTP server; where it is missing, what {@link ignoreRequests} and {@link interceptRequests} save is not saved. And so are the addresses that a
  * socket remembers.
@@ -11,6 +11,7 @@ import type { IncomingMessage } from 'node:http'
 import { Socket } from 'node:net'
 import { Readable } from 'node:stream'
 import { TLSSocket } from 'node:tls'
+import { getSystemErrorName } from 'node:util'
 import type { Sink, WebSocketClose, Writer } from '../delivery/sink.ts'
 import type { Departures } from './departures.ts'
 
@@ -22,7 +23,22 @@ interface Handled {
 /** The handle of a connected socket, as far as it is used. */
 interface Handle {
   useUserBuffer?: (buffer: Uint8Array) => void
+  /** Both return 0, or the number of a system error. */
+  writeBuffer(request: WriteRequest, buffer: Buffer): number
+  writev(request: WriteRequest, buffers: readonly Buffer[], areBuffers: true): number
 }
+
+/** The runtime's record of a write. A handle uses it only if the kernel does not take all bytes at once. */
+interface WriteRequest {
+  readonly constructor: new () => WriteRequest
+  /** {@link UNUSED} until a handle uses it. */
+  getAsyncId?(): number
+  oncomplete?: (status: number) => void
+  /** Keeps the bytes alive: the runtime holds only their addresses. */
+  buffers?: readonly Buffer[]
+}
+
+const UNUSED = -1
 
 /** A socket that reads into a buffer that it is given. Its constructor makes the fields, empty. */
 type RawSocket = Socket & { reader?: LentReader } & Record<symbol, Uint8Array | OnRead | null>
@@ -33,8 +49,6 @@ type OnRead = (this: RawSocket, bytes: number) => boolean
 const READ_BUFFER_BYTES = 65_536
 
 const NOTHING = Buffer.alloc(0)
-
-const ENCODING = 'buffer' as BufferEncoding
 
 /** The fields behind the option `onread`: the buffer, and the function. */
 const ON_READ = onReadFields()
@@ -51,18 +65,25 @@ function fieldOf(name: string): symbol | undefined {
   return Object.getOwnPropertySymbols(new Socket()).find(({ description }) => description === name)
 }
 
-/** True if this runtime supports raw reads and writes. Checked once, when the server is loaded. */
-const IS_CAPABLE = isCapable()
+/** The request for the next raw write; undefined if this runtime has none. */
+let spareRequest = firstRequest()
 
-function isCapable(): boolean {
+/** The runtime does not export the class of requests, so a socket is made to hand one over. */
+function firstRequest(): WriteRequest | undefined {
+  let request: WriteRequest | undefined
+  const take = (made: WriteRequest): number => {
+    request = new made.constructor()
+    return 0
+  }
   const socket: Socket & Handled = new Socket()
-  return (
-    ON_READ !== undefined &&
-    socket._handle === null &&
-    typeof socket._write === 'function' &&
-    typeof socket._writev === 'function'
-  )
+  if (socket._handle !== null) return undefined
+  socket._handle = { writeBuffer: take, writev: take }
+  socket._write(NOTHING, 'buffer' as BufferEncoding, () => {})
+  return request?.getAsyncId?.() === UNUSED ? request : undefined
 }
+
+/** True if this runtime supports raw reads and writes. Checked once, when the server is loaded. */
+const IS_CAPABLE = ON_READ !== undefined && spareRequest !== undefined
 
 /** The addresses that the runtime keeps with a socket once they were asked for. */
 interface Named {
@@ -324,14 +345,14 @@ export function readHead(socket: Socket): ReadableHead {
  * Hands a client's bytes to a TCP, TLS or Unix socket, each write in one system call. One write at a time is under way; the
  * next is given to it once the kernel has taken the last.
  *
- * A plain socket is written by the function that its stream would call: the stream keeps a queue and a tick for each write,
- * which an owner with its own queue does not need (1.5 µs of 12 µs for a write of 100 bytes, Node 20.20). Writes of others to
- * the stream stay whole, before or after. TLS takes one write at a time and is written by its stream.
+ * A plain socket is written by its handle, and one request serves all writes that the kernel takes at once: a fan-out allocates nothing
+ * for a subscriber. The stream would keep a queue and a tick for each write (1.5 µs of 12 µs for 100 bytes, Node 20.20), and make a request.
+ * Writes of others to the stream stay whole, before or after. TLS takes one write at a time and is written by its stream.
  */
 export class SocketSink implements Sink {
   readonly framed: boolean = false
   writer: Writer | undefined
-  readonly #socket: Socket
+  readonly #socket: Socket & Handled
   readonly #departures: Departures | undefined
   readonly #isRaw: boolean
   #pendingBytes = 0
@@ -343,7 +364,7 @@ export class SocketSink implements Sink {
   constructor(socket: Socket, departures?: Departures, isRaw = IS_CAPABLE) {
     this.#socket = socket
     this.#departures = departures
-    this.#isRaw = isRaw && !(socket instanceof TLSSocket)
+    this.#isRaw = isRaw && !(socket instanceof TLSSocket) && Boolean(this.#socket._handle)
   }
 
   /** Bytes of the write that is under way. */
@@ -352,7 +373,6 @@ export class SocketSink implements Sink {
   }
 
   write(buffers: readonly Buffer[]): boolean {
-    if (this.#socket.destroyed) return true
     return this.#isRaw ? this.#writeRaw(buffers) : this.#writeStream(buffers)
   }
 
@@ -374,31 +394,38 @@ export class SocketSink implements Sink {
   }
 
   #writeRaw(buffers: readonly Buffer[]): boolean {
-    const socket = this.#socket
-    outcome.isTaken = false
-    outcome.error = undefined
-    if (buffers.length === 1) socket._write(buffers[0], ENCODING, noteOutcome)
-    else socket._writev?.(buffers.map(asChunk), noteOutcome)
-    if (outcome.isTaken) {
-      if (outcome.error) socket.destroy(outcome.error)
-      return true
-    }
+    // A destroyed socket has none.
+    const handle = this.#socket._handle
+    if (!handle) return true
+    const request = spareRequest as WriteRequest
+    const status =
+      buffers.length === 1
+        ? handle.writeBuffer(request, buffers[0] as Buffer)
+        : handle.writev(request, buffers, true)
+    if (status === 0 && request.getAsyncId?.() === UNUSED) return true
+    spareRequest = new request.constructor()
+    if (status === 0) this.#waitFor(request, buffers)
+    else this.#failed(status)
+    return status !== 0
+  }
+
+  #waitFor(request: WriteRequest, buffers: readonly Buffer[]): void {
     this.#pendingBytes = lengthOf(buffers)
-    // Follows the rest: its callback reports that all is gone.
-    let isOver = false
-    let isLater = false
-    socket._write(NOTHING, ENCODING, (error) => {
-      isOver = true
-      if (error) socket.destroy(error)
-      else if (isLater) this.#taken()
-    })
-    isLater = true
-    if (isOver as boolean) this.#pendingBytes = 0
-    return isOver
+    request.buffers = buffers
+    request.oncomplete = (status) => {
+      if (status < 0) this.#failed(status)
+      this.#taken()
+    }
+  }
+
+  #failed(errno: number): void {
+    const code = getSystemErrorName(errno)
+    this.#socket.destroy(Object.assign(new Error(`write ${code}`), { code, errno }))
   }
 
   #writeStream(buffers: readonly Buffer[]): boolean {
     const socket = this.#socket
+    if (socket.destroyed) return true
     socket.cork()
     for (const buffer of buffers) socket.write(buffer)
     socket.uncork()
@@ -413,21 +440,6 @@ export class SocketSink implements Sink {
     // An unfinished write of a destroyed socket is reported as finished.
     if (!this.#socket.destroyed) this.writer?.onWritable()
   }
-}
-
-/**
- * Outcome of the raw write that is being made. Its callback runs within the call, or much later and to no end. All sockets share
- * it, so that a write of a fan-out allocates no callback.
- */
-const outcome: { isTaken: boolean; error: Error | undefined } = { isTaken: false, error: undefined }
-
-function noteOutcome(error?: Error | null): void {
-  outcome.isTaken = true
-  outcome.error = error ?? undefined
-}
-
-function asChunk(chunk: Buffer): { chunk: Buffer; encoding: BufferEncoding } {
-  return { chunk, encoding: ENCODING }
 }
 
 function lengthOf(buffers: readonly Buffer[]): number {

@@ -175,6 +175,24 @@ describe.each([
     expect(writable()).toBe(1)
   })
 
+  test('is written while the writes of others are under way, and each hears of its own', async () => {
+    const [first, second, free] = [await pair(isRaw), await pair(isRaw), await pair(isRaw)]
+    expect([first.sink.write([LARGE]), second.sink.write([LARGE])]).toEqual([false, false])
+    expect(free.sink.write([Buffer.from('free')])).toBe(true)
+    expect((await read(free.peer, 4)).toString()).toBe('free')
+    await read(first.peer, LARGE.length)
+    await expect.poll(first.writable).toBe(1)
+    expect([second.writable(), free.writable()]).toEqual([0, 0])
+  })
+
+  test('ends with the error of a write that fails at once', async () => {
+    const { peer, sink, socket } = await pair(isRaw)
+    peer.resetAndDestroy()
+    const failed = once(socket, 'error')
+    sink.write([Buffer.from('late')])
+    expect(await failed).toMatchObject([{ code: 'ECONNRESET' }])
+  })
+
   test('reads nothing while it is paused', async () => {
     const { peer, reader, sink } = await pair(isRaw)
     peer.write('a')

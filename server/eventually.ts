@@ -1,0 +1,13 @@
+/**
+ * A value that is mostly there at once, and otherwise promised. Waiting is costly for a connection: its input is copied, its socket
+ * paused and resumed, and its reply takes another turn of the event loop.
+ */
+export type Eventually<T> = T | Promise<T>
+
+/** As `then`, but within the call if the value is there. */
+export function andThen<T, U>(
+  value: Eventually<T>,
+  convert: (value: T) => Eventually<U>,
+): Eventually<U> {
+  return value instanceof Promise ? value.then(convert) : convert(value)
+}
