@@ -41,6 +41,15 @@ const EMPTY = Buffer.alloc(0)
 /** Bytes that an accumulator has room for at first. */
 const SMALLEST_CAPACITY = 256
 
+/** Largest buffer that is kept for the next accumulator, in bytes. */
+const LARGEST_SPARE = 1_048_576
+
+/**
+ * Buffers that accumulators have outgrown, by size: one of each power of two. As garbage they would be as large as the messages
+ * themselves, and memory outside of the heap makes V8 collect the whole heap.
+ */
+const spares = new Map<number, Buffer>()
+
 /**
  * Collects bytes that arrive in pieces. It grows by doubling, so any number of pieces costs linear time, and it
  * never holds more than twice the received bytes, regardless of the length that a peer announced.
@@ -80,10 +89,15 @@ export class ByteAccumulator {
   }
 
   #grow(needed: number, most: number): void {
-    const capacity = Math.max(needed, Math.min(Math.max(needed * 2, SMALLEST_CAPACITY), most))
-    const grown = Buffer.allocUnsafeSlow(capacity)
-    this.#bytes?.copy(grown, 0, 0, this.#length)
-    this.#bytes = grown
+    const doubled = Math.max(2 ** Math.ceil(Math.log2(needed + 1)), SMALLEST_CAPACITY)
+    const capacity = Math.max(needed, Math.min(doubled, most))
+    const outgrown = this.#bytes
+    this.#bytes = spares.get(capacity) ?? Buffer.allocUnsafeSlow(capacity)
+    spares.delete(capacity)
+    if (outgrown === undefined) return
+    outgrown.copy(this.#bytes, 0, 0, this.#length)
+    const { length } = outgrown
+    if (length <= LARGEST_SPARE && Number.isInteger(Math.log2(length))) spares.set(length, outgrown)
   }
 }
 

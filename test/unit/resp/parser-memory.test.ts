@@ -1,6 +1,6 @@
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { ByteAccumulator, RequestParser } from '../../../server/resp/request-parser.ts'
 import { TCP_LIMITS } from '../../support/parse-requests.ts'
 
@@ -120,20 +120,27 @@ describe('Small pieces', () => {
   })
 
   test('are copied a fixed number of times on average', () => {
-    const counted = { copied: 0 }
     const source = Buffer.from('x')
     const accumulator = new ByteAccumulator()
-    let capacity = 0
-    for (let i = 0; i < 65_536; i++) {
-      accumulator.append(source, 0, 1, 131_072)
-      // Doubling from 256 bytes on: a growth copies what is there.
-      if (accumulator.length > capacity) {
-        counted.copied += accumulator.length - 1
-        capacity = Math.max(256, 2 * accumulator.length)
-      }
+    const copy = vi.spyOn(Buffer.prototype as Buffer, 'copy')
+    for (let i = 0; i < 20_000; i++) accumulator.append(source, 0, 1, 131_072)
+    const copied = copy.mock.results.reduce((sum, { value }) => sum + Number(value), 0)
+    copy.mockRestore()
+    expect(copied).toBeLessThan(3 * 20_000)
+    expect(accumulator.take().buffer.byteLength).toBe(32_768)
+  })
+
+  test('never reach the bytes of another accumulator, taken or not', () => {
+    const fill = (letter: string, bytes: number): ByteAccumulator => {
+      const accumulator = new ByteAccumulator()
+      while (accumulator.length < bytes) accumulator.append(Buffer.alloc(100, letter), 0, 100, 1e6)
+      return accumulator
     }
-    expect(counted.copied).toBeLessThan(2 * 65_536)
-    expect(accumulator.take().buffer.byteLength).toBe(capacity)
+    fill('a', 5_000)
+    const taken = fill('b', 1_000).take()
+    const waiting = fill('c', 500)
+    fill('d', 5_000)
+    expect([taken, waiting.take()].map(String)).toEqual(['b'.repeat(1_000), 'c'.repeat(500)])
   })
 })
 
