@@ -17,6 +17,9 @@ const SLICE_MS = 0.1
  */
 const LONG_SLICE_MS = 10
 
+/** Bytes of messages after which their segments are sealed even though outputs wait: under steady load some always do. */
+const LARGEST_TURN_BYTES = 4_194_304
+
 /** Outputs of each queue that a slice writes in any case. After them it reads the clock for each: a hundredth of a write. */
 const LEAST_OUTPUTS = 7
 
@@ -28,6 +31,12 @@ export class WriteQueue {
   #outputs: (Output | undefined)[] = []
   #head = 0
   #tail = 0
+  /** Outputs that were ever taken. */
+  taken = 0
+
+  get length(): number {
+    return this.#tail - this.#head
+  }
 
   get isEmpty(): boolean {
     return this.#head === this.#tail
@@ -47,6 +56,7 @@ export class WriteQueue {
     if (this.#head === this.#tail) return undefined
     const output = this.#outputs[this.#head]
     this.#outputs[this.#head++] = undefined
+    this.taken++
     if (this.#head === this.#tail) {
       this.#head = this.#tail = 0
       if (this.#outputs.length > SPARE_PLACES) this.#outputs = []
@@ -88,6 +98,12 @@ export class Flusher {
   #earlier: (() => void)[] = []
   #scheduled = false
   #holds = false
+  /** A pass writes all outputs that waited at its start. It is over when so many were taken. */
+  #passEnd = 0
+  /** Bytes of the turn at the start of this pass. */
+  #passBytes = 0
+  /** The same of the pass before: all subscribers have been offered those. */
+  #offeredBytes = 0
 
   constructor(options: FlusherOptions) {
     this.#options = options
@@ -148,10 +164,24 @@ export class Flusher {
     const startMs = this.#options.nowMs()
     this.#write(this.#first, true, startMs)
     this.#write(this.#others, false, startMs)
-    if (this.#others.isEmpty) this.#options.turn.end()
+    this.#noteProgress()
     this.#write(this.#cut, false, startMs)
     const isLeft = !this.#first.isEmpty || !this.#others.isEmpty || !this.#cut.isEmpty
     if (isLeft && !this.#scheduled) this.#schedule()
+  }
+
+  #noteProgress(): void {
+    const { turn } = this.#options
+    const { taken, length } = this.#others
+    if (taken >= this.#passEnd) {
+      this.#offeredBytes = length === 0 ? turn.bytes : this.#passBytes
+      this.#passBytes = turn.bytes
+      this.#passEnd = taken + length
+    }
+    if (length > 0 && turn.bytes < LARGEST_TURN_BYTES) return
+    this.#offeredBytes -= turn.bytes
+    this.#passBytes -= turn.bytes
+    turn.end()
   }
 
   #runEarlier(): void {
@@ -166,7 +196,8 @@ export class Flusher {
     const { counters, guard, eviction, check } = this.#options
     check()
     let nowMs = startMs
-    const sliceMs = this.#options.turn.bytes < MOST_BYTES_IN_FLIGHT ? SLICE_MS : LONG_SLICE_MS
+    const waitingBytes = this.#options.turn.bytes - this.#offeredBytes
+    const sliceMs = waitingBytes < MOST_BYTES_IN_FLIGHT ? SLICE_MS : LONG_SLICE_MS
     for (let count = 1; !queue.isEmpty; count++) {
       if (count > LEAST_OUTPUTS) {
         nowMs = this.#options.nowMs()

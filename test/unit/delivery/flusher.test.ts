@@ -7,10 +7,17 @@ function flusher(costMs: number, count: number, openBytes = 0) {
   const turns: (() => void)[] = []
   const log: string[] = []
   let nowMs = 0
+  const turn = {
+    bytes: openBytes,
+    end: () => {
+      turn.bytes = 0
+      log.push('end of turn')
+    },
+  }
   const flush = new Flusher({
     atEndOfTurn: (callback) => turns.push(callback),
     nowMs: () => nowMs,
-    turn: { bytes: openBytes, end: () => log.push('end of turn') },
+    turn,
     guard: {
       beforeWrite: ({ client }) => log.push(`before ${client.id}`),
       afterWrite: ({ client }) => log.push(`after ${client.id}`),
@@ -26,7 +33,7 @@ function flusher(costMs: number, count: number, openBytes = 0) {
     }
     return { client: { id }, flush: write } as unknown as Output
   })
-  return { flush, turns, log, outputs }
+  return { flush, turn, turns, log, outputs }
 }
 
 describe('A flusher', () => {
@@ -102,6 +109,25 @@ describe('A flusher', () => {
       slices.push(writes(log).length - before)
     }
     expect(slices).toEqual([11, 11, 11, 7])
+  })
+
+  test.each([
+    ['short while subscribers keep up', 10_000, 7, 1],
+    ['long while more comes in a pass than a write holds', 100_000, 11, 11],
+  ])('under steady load keeps slices %s, and seals every 4 MB', (_what, bytes, size, ends) => {
+    const { flush, turn, turns, log, outputs } = flusher(1, 40)
+    for (const output of outputs) flush.add(output, false)
+    const slices: number[] = []
+    let sealed = 0
+    while (slices.length < 500) {
+      turn.bytes += bytes
+      turns.shift()?.()
+      if (log.includes('end of turn')) sealed++
+      const written = writes(log.splice(0))
+      slices.push(written.length)
+      for (const output of outputs.slice(0, written.length)) flush.add(output, false)
+    }
+    expect([[...new Set(slices.slice(3))], sealed]).toEqual([[size], ends])
   })
 
   test('writes who waits before those who came later', () => {
