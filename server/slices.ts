@@ -34,7 +34,7 @@ const SWEEP_SLICE_MS = 2
 /** Items between two readings of the clock. */
 const ITEMS_PER_LOOK = 32
 
-/** A recurring visit of all clients, divided among turns of the event loop. Few are visited within the call. */
+/** A visit of many clients, divided among turns of the event loop. Few are visited within the call. */
 export class Sweep {
   readonly #clock: Pick<Clock, 'monotonicMs'>
   #isUnderWay = false

@@ -16,6 +16,7 @@ import type { FailureRun } from './login-failures.ts'
 import type { Flusher } from '../delivery/flusher.ts'
 import { Output } from '../delivery/output.ts'
 import type { Sink } from '../delivery/sink.ts'
+import type { Session } from '../token/session/sessions.ts'
 import type { PendingNames } from '../upstream/backplane.ts'
 
 /** Transport of a client: `sse` is a stream of events, `http` a publisher whose messages come in requests. */
@@ -103,6 +104,8 @@ export class Client implements Subscriber {
 
   protocol: Protocol
   identity: Identity
+  /** While it is logged in with a token. */
+  session: Session | undefined
   /** Logged in, or the default user needed no password when the connection was made. */
   authenticated = false
   /** Counts logins: an answer that arrives for an older one is void. */
@@ -151,6 +154,7 @@ export class Client implements Subscriber {
 
   readonly #host: ClientHost
   #cause: CloseCause | undefined
+  #isForgotten = false
 
   constructor(
     origin: ClientOrigin,
@@ -248,13 +252,23 @@ export class Client implements Subscriber {
    * @param lastPush A frame that a WebSocket is still sent even if all else is dropped.
    */
   close(cause: CloseCause, lastPush?: Buffer): void {
+    this.cut(cause, lastPush)
+    if (this.#isForgotten) return
+    this.#isForgotten = true
+    this.#host.closed(this, this.#cause ?? cause)
+  }
+
+  /**
+   * The urgent part of {@link close}, which has to follow: until then the client is still listed and counted, though nothing is
+   * executed for it or delivered to it. Removing it from all tables takes three to four times as long.
+   */
+  cut(cause: CloseCause, lastPush?: Buffer): void {
     if (this.#cause) return
     this.#cause = cause
     this.#endDeadline()
     this.endTransaction()
     if (cause === CLOSES.peerClosed) this.output.terminate()
     else this.output.end(cause, lastPush)
-    this.#host.closed(this, cause)
   }
 
   /** The socket is gone. */

@@ -80,11 +80,6 @@ export class ClientTable implements ClientHost {
     return this.#byUser.get(name)
   }
 
-  /** Names of the users of connected clients. */
-  userNames(): IterableIterator<string> {
-    return this.#byUser.names()
-  }
-
   /** Gives a client another identity. */
   setIdentity(client: Client, identity: Identity): void {
     if (client.closed) return

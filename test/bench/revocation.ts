@@ -2,7 +2,9 @@
  * Measures revocation among 100,000 live token sessions, in one process on the real code paths: connections without a socket,
  * tokens that are verified, a log that is on disk.
  *
- *     node --expose-gc --import tsx test/bench/revocation.ts [sessions]
+ *     node --expose-gc --max-semi-space-size=4 --import tsx test/bench/revocation.ts [sessions]
+ *
+ * That is the size to which the command bounds the young generation.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Sink } from '../../server/delivery/sink.ts'
@@ -123,6 +125,15 @@ async function main(): Promise<void> {
     `memory per session: ${(perSession / 1024).toFixed(2)} KB (client, parser, grant, subscriptions, indexes)`,
   )
 
+  console.log(`held: ${await pingDuring(bystander, () => sleep(6_000))}`)
+  const publish = async (): Promise<void> => {
+    for (let i = 0; i < 5; i++) {
+      await reply(admin, 'PUBLISH', 'news', 'to all')
+      while (connections.at(-1)?.client.output.itemCount !== 0) await nextTurn()
+    }
+  }
+  console.log(`5 messages to all: ${await pingDuring(bystander, publish)}`)
+
   const actor = { user: 'bench', address: '' }
   cpu = process.cpuUsage()
   const enforced: number[] = []
@@ -175,8 +186,18 @@ async function main(): Promise<void> {
   // Others take the places of those that were cut, in the role that has kept its channels.
   await connectSessions(server, SESSIONS - tokens.size, () => 0)
   const left = tokens.size
-  const took = await pingDuring(bystander, () => reply(admin, 'TOKEN', 'REVOKE', 'ALL'))
-  console.log(`ALL that hits ${left}: reply, and all of them cut: ${took}`)
+  // Sessions of one key are cut in the order of their logins.
+  const lastCut = async (): Promise<void> => {
+    const sentMs = performance.now()
+    while (connections.at(-1)?.client.closed === false) await nextTurn()
+    console.log(
+      `ALL that hits ${left}: last one cut after ${(performance.now() - sentMs).toFixed(0)} ms`,
+    )
+  }
+  const took = await pingDuring(bystander, () =>
+    Promise.all([lastCut(), reply(admin, 'TOKEN', 'REVOKE', 'ALL')]),
+  )
+  console.log(`ALL that hits ${left}: reply, and all of them forgotten: ${took}`)
   if (tokens.size > 0) throw new Error('sessions are left')
   for (const connection of connections) connection.peerClosed()
   admin.destroy()

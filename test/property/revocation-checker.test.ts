@@ -243,10 +243,10 @@ const BROKEN: readonly Breakage[] = [
     () =>
       replace(
         Client.prototype,
-        'close',
-        (close) =>
+        'cut',
+        (cut) =>
           function (this: Client, cause, push) {
-            close.call(this, { ...cause, output: 'flush' }, push)
+            cut.call(this, { ...cause, output: 'flush' }, push)
           },
       ),
   ],

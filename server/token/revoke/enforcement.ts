@@ -10,6 +10,7 @@ import { issuersOf } from '../../config/issuers.ts'
 import type { Change } from '../../control/part.ts'
 import type { Space } from '../../pubsub/subscriber.ts'
 import type { MessageKind } from '../../resp/push.ts'
+import { Sweep } from '../../slices.ts'
 import type { CompiledGrant } from '../grant/grants.ts'
 import { tell, tokenPushes, unsubscribePush, type LostSubscription } from '../session/pushes.ts'
 import { ReturnSlots } from '../session/return-slots.ts'
@@ -55,12 +56,6 @@ interface RevocationOutcome {
   /** It is on disk. If not, it is still in force while this process lives. */
   readonly durable: boolean
 }
-
-/** Time for which sessions are cut in one go, in ms; then other clients get their turn. */
-const SLICE_MS = 4
-
-/** Sessions between two readings of the clock. */
-const SESSIONS_PER_LOOK = 64
 
 const SPACES: Readonly<Record<MessageKind, Space>> = {
   message: 'channel',
@@ -243,15 +238,19 @@ export class Enforcement {
     return { record, done: finish() }
   }
 
+  /** Closes a session. */
+  end(client: Client, cause: CodedCause, push?: Buffer): void {
+    client.close(this.#withReturn(client, cause), push)
+  }
+
   /**
-   * Closes a session. Where many are closed at once, each is told a time of its own at which to return.
+   * Where many are closed at once, each is told a time of its own at which to return.
    *
    * @param retryMs It need not return before so many milliseconds.
    */
-  end(client: Client, cause: CodedCause, push?: Buffer, retryMs?: number): void {
+  #withReturn(client: Client, cause: CodedCause, retryMs?: number): CodedCause {
     const slotMs = client.isWeb ? this.#returns.next() : undefined
-    const hintMs = slotMs === undefined ? retryMs : slotMs + (retryMs ?? 0)
-    client.close(closeWith(cause, { retryMs: hintMs }), push)
+    return closeWith(cause, { retryMs: slotMs === undefined ? retryMs : slotMs + (retryMs ?? 0) })
   }
 
   /**
@@ -313,35 +312,40 @@ export class Enforcement {
   async #enforce(record: Revocation, targets: readonly Client[]): Promise<void> {
     if (targets.length === 0) return
     const { id } = record
-    const cause = closeWith(CLOSES.sessionRevoked, { text: messageOf(record) })
-    const push = tokenPushes.revoked('', cause.text)
-    const cut = this.#inSlices(targets, (client, grant) => {
-      if (record.kind === 'channel') this.#restrict(client, record)
-      else if (isNamed(record, grant))
-        this.end(client, cause, push, this.#table.retryAfterMs(record))
+    const cut = new Promise<void>((resolve) => {
+      if (record.kind !== 'channel') this.#closeAll(record, targets, resolve)
+      else this.#sweep(targets, (client) => this.#restrict(client, record), resolve)
     })
     this.#cutting.set(id, cut)
     await cut
     if (this.#cutting.get(id) === cut) this.#cutting.delete(id)
   }
 
+  /** Cuts all sessions before it forgets any, so that the last one does not receive messages during the slow part. */
+  #closeAll(record: Revocation, targets: readonly Client[], done: () => void): void {
+    const cause = closeWith(CLOSES.sessionRevoked, { text: messageOf(record) })
+    const push = tokenPushes.revoked('', cause.text)
+    const cut = (client: Client, grant: CompiledGrant): void => {
+      if (client.closed || !isNamed(record, grant)) return
+      client.cut(this.#withReturn(client, cause, this.#table.retryAfterMs(record)), push)
+    }
+    const forget = (client: Client): void => {
+      if (client.closed) client.close(cause)
+    }
+    this.#sweep(targets, cut, () => this.#sweep(targets, forget, done))
+  }
+
   /** Calls `act` for each client that has a session still; one may have logged in as another subject meanwhile. */
-  async #inSlices(
+  #sweep(
     clients: readonly Client[],
     act: (client: Client, grant: CompiledGrant) => void,
-  ): Promise<void> {
-    const { clock } = this.#parts
-    let startMs = clock.monotonicMs()
-    for (const [i, client] of clients.entries()) {
-      if (i % SESSIONS_PER_LOOK === SESSIONS_PER_LOOK - 1) {
-        if (clock.monotonicMs() - startMs > SLICE_MS) {
-          await new Promise<void>((resolve) => void clock.after(0, resolve))
-          startMs = clock.monotonicMs()
-        }
-      }
+    done?: () => void,
+  ): void {
+    const visit = (client: Client): void => {
       const grant = this.#sessions.grantOf(client)
       if (grant) act(client, grant)
     }
+    new Sweep(this.#parts.clock).run(clients, visit, done)
   }
 
   /**
@@ -363,7 +367,7 @@ export class Enforcement {
     if (record.kind !== 'channel') return
     for (const client of this.targets(record)) this.#parts.registry.regroup(client, () => {})
     const reaches = reachOf(record.target)
-    void this.#inSlices(sessionsOfScope(record, this.#sessions), (client, { user }) => {
+    this.#sweep(sessionsOfScope(record, this.#sessions), (client, { user }) => {
       if (reaches(user.selectors)) tell(client, tokenPushes.granted())
     })
   }

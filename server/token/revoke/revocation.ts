@@ -134,9 +134,15 @@ export function isFrom(
 /** Reports whether an order names a token, apart from its `iat`. */
 export function isNamed(order: RevocationOrder, subject: RevocationSubject): boolean {
   const { kind, target, keys } = order
-  let isFound = keys?.includes(subject.key.thumbprint) === true
-  eachName(subject, (each, name) => (isFound ||= each === kind && name === target))
+  const isFound = hasName(subject, kind, target) || keys?.includes(subject.key.thumbprint) === true
   return isFound && isFrom(order, subject)
+}
+
+/** Reports whether a name is among those of {@link namesOf}. */
+export function hasName(subject: RevocationSubject, kind: RevocationKind, name: string): boolean {
+  let isFound = false
+  eachName(subject, (eachKind, each) => (isFound ||= eachKind === kind && each === name))
+  return isFound
 }
 
 /** Reports whether a kind revokes keys. */

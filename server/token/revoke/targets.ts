@@ -5,44 +5,88 @@ import type { Subscriber } from '../../pubsub/subscriber.ts'
 import { compileGlob } from '../../../shared/glob.ts'
 import type { CompiledGrant } from '../grant/grants.ts'
 import { targetTest } from './channels.ts'
-import { eachName, isFrom, isInScope } from './revocation.ts'
+import { eachName, hasName, isFrom, isInScope } from './revocation.ts'
 import type { IdentityKind, RevocationOrder } from './revocation.ts'
 
 /** `ALL` needs no index. */
 type IndexedKind = Exclude<IdentityKind, 'all'>
+
+/** Kinds whose names all tokens of one signer have in common. */
+type SignerKind = 'kid' | 'key' | 'issuer'
+
+/** The sessions of one issuer, key and `kid`. Signers are few, so a session is in one set for these three names. */
+interface Signer {
+  /** Of any of them. */
+  readonly grant: CompiledGrant
+  readonly clients: Set<Client>
+}
 
 /**
  * Index of the live token sessions by every name that a revocation can use, so that a revocation costs only the sessions that
  * it hits. All of these names are fixed for the life of a grant: roles are those that the token asks for.
  */
 export class SessionIndex {
-  readonly #byKind: Readonly<Record<IndexedKind, ClientIndex>> = {
+  readonly #byKind: Readonly<Record<Exclude<IndexedKind, SignerKind>, ClientIndex>> = {
     jti: new ClientIndex(),
     sub: new ClientIndex(),
     group: new ClientIndex(),
     role: new ClientIndex(),
-    kid: new ClientIndex(),
-    key: new ClientIndex(),
-    issuer: new ClientIndex(),
+  }
+  readonly #signers = new Map<string, Signer>()
+  #size = 0
+
+  get size(): number {
+    return this.#size
   }
 
   add(client: Client, grant: CompiledGrant): void {
     eachName(grant, (kind, name) => {
-      if (kind !== 'all') this.#byKind[kind].add(name, client)
+      if (kind !== 'all' && !isOfSigner(kind)) this.#byKind[kind].add(name, client)
     })
+    const name = signerName(grant)
+    const signer = this.#signers.get(name)
+    if (signer?.clients.has(client)) return
+    if (signer) signer.clients.add(client)
+    else this.#signers.set(name, { grant, clients: new Set([client]) })
+    this.#size++
   }
 
   /** @param grant The one that the session was added with. */
   delete(client: Client, grant: CompiledGrant): void {
     eachName(grant, (kind, name) => {
-      if (kind !== 'all') this.#byKind[kind].delete(name, client)
+      if (kind !== 'all' && !isOfSigner(kind)) this.#byKind[kind].delete(name, client)
     })
+    const name = signerName(grant)
+    const clients = this.#signers.get(name)?.clients
+    if (clients?.delete(client)) this.#size--
+    if (clients?.size === 0) this.#signers.delete(name)
   }
 
   /** The sessions of a name. */
   find(kind: IndexedKind, name: string): Iterable<Client> {
-    return this.#byKind[kind].get(name)
+    return isOfSigner(kind) ? this.#ofSigners(kind, name) : this.#byKind[kind].get(name)
   }
+
+  all(): Client[] {
+    return this.#ofSigners('all', '')
+  }
+
+  #ofSigners(kind: SignerKind | 'all', name: string): Client[] {
+    const found: Client[] = []
+    for (const { grant, clients } of this.#signers.values()) {
+      if (hasName(grant, kind, name)) clients.forEach((client) => found.push(client))
+    }
+    return found
+  }
+}
+
+function isOfSigner(kind: IndexedKind): kind is SignerKind {
+  return kind === 'kid' || kind === 'key' || kind === 'issuer'
+}
+
+function signerName({ issuerAlias, key, kid }: CompiledGrant): string {
+  // Either `kid` may hold any byte, so their lengths tell them apart.
+  return `${issuerAlias ?? ''} ${key.thumbprint} ${key.kid?.length} ${kid?.length} ${key.kid}${kid}`
 }
 
 /** The live token sessions. */

@@ -33,7 +33,7 @@ export type SessionHost = Pick<
 }
 
 /** A client that is logged in with a token. */
-class Session implements ExpiryListener {
+export class Session implements ExpiryListener {
   grant: CompiledGrant
   expiry: ExpiryEntry | undefined
   readonly #client: Client
@@ -62,7 +62,6 @@ class Session implements ExpiryListener {
  */
 export class TokenSessions {
   readonly #parts: SessionHost
-  readonly #sessions = new Map<Client, Session>()
   readonly #index = new SessionIndex()
   readonly #wheel: ExpiryWheel
   /** The revocations in force. */
@@ -76,7 +75,7 @@ export class TokenSessions {
     this.revocations = parts.revocations
     this.revocation = new Enforcement(parts, this.revocations, {
       index: this.#index,
-      clients: () => this.#sessions.keys(),
+      clients: () => this.#index.all(),
       grantOf: (client) => this.grantOf(client),
     })
     parts.clients.onClosed((client) => this.end(client))
@@ -85,12 +84,12 @@ export class TokenSessions {
 
   /** Number of live sessions. */
   get size(): number {
-    return this.#sessions.size
+    return this.#index.size
   }
 
   /** The grant of a live session. */
   grantOf(client: Client): CompiledGrant | undefined {
-    return this.#sessions.get(client)?.grant
+    return client.session?.grant
   }
 
   /**
@@ -111,7 +110,7 @@ export class TokenSessions {
     const session = new Session(client, grant)
     const graceMs = config.seconds('token-expiry-grace') * 1000
     session.expiry = this.#wheel.add({ expiresAtMs: grant.expiresAtMs, graceMs }, session, random())
-    this.#sessions.set(client, session)
+    client.session = session
     this.#index.add(client, grant)
     clients.setIdentity(client, authenticator.grants.identityOf(grant))
     const overlay = new TokenOverlay(grant, this.revocations.channels)
@@ -140,9 +139,9 @@ export class TokenSessions {
 
   /** @returns False if it was no session. */
   #forget(client: Client): boolean {
-    const session = this.#sessions.get(client)
+    const { session } = client
     if (!session) return false
-    this.#sessions.delete(client)
+    client.session = undefined
     session.expiry?.remove()
     this.#index.delete(client, session.grant)
     return true
@@ -167,8 +166,9 @@ export class TokenSessions {
    */
   issuersChanged(concerns: (grant: CompiledGrant) => boolean): void {
     const { authenticator } = this.#parts
-    for (const [client, { grant }] of [...this.#sessions]) {
-      if (!concerns(grant)) continue
+    for (const client of this.#index.all()) {
+      const grant = this.grantOf(client)
+      if (!grant || !concerns(grant)) continue
       if (authenticator.trusts(grant)) this.#reevaluate(client, true)
       else this.#cut(client, CLOSES.issuerChanged)
     }
@@ -176,8 +176,9 @@ export class TokenSessions {
 
   /** Cuts the sessions of keys that are no longer trusted. */
   keysRemoved(keyIds: readonly string[]): void {
-    for (const [client, { grant }] of [...this.#sessions]) {
-      if (keyIds.includes(grant.keyId)) this.#cut(client, CLOSES.keyRemoved)
+    for (const client of this.#index.all()) {
+      const grant = this.grantOf(client)
+      if (grant && keyIds.includes(grant.keyId)) this.#cut(client, CLOSES.keyRemoved)
     }
   }
 
@@ -203,7 +204,7 @@ export class TokenSessions {
    * @returns False if it has lost nothing.
    */
   #reevaluate(client: Client, always: boolean): boolean {
-    const session = this.#sessions.get(client)
+    const { session } = client
     if (!session) return false
     const grant = this.#parts.authenticator.recompile(session.grant)
     if (grant === session.grant && !always) return false
@@ -233,7 +234,7 @@ export class TokenSessions {
     hit: Set<Client>,
   ): void {
     for (const client of this.#boundBy(name)) {
-      const session = this.#sessions.get(client)
+      const { session } = client
       if (!session) continue
       if (before && !after) {
         // As Redis closes the clients of a deleted user, regardless of their subscriptions.
@@ -247,8 +248,10 @@ export class TokenSessions {
   #boundBy(name: string): readonly Client[] {
     const own = [...this.#parts.clients.ofUser(name)]
     if (!this.#parts.authenticator.issuers.isCeiling(name)) return own
-    const sessions = [...this.#sessions].filter(([, { grant }]) => grant.issuerCeiling === name)
-    return [...own, ...sessions.map(([client]) => client)]
+    const sessions = this.#index
+      .all()
+      .filter(({ session }) => session?.grant.issuerCeiling === name)
+    return [...own, ...sessions]
   }
 
   /** Ends a session whose token could not log in again. */

@@ -36,9 +36,7 @@ describe('The table of clients', () => {
     one.send('AUTH', 'ann', 'x')
     expect([...clients.ofUser('default')]).toEqual([two.client])
     expect([...clients.ofUser('ann')]).toEqual([one.client])
-    expect([...clients.userNames()]).toEqual(['default', 'ann'])
     one.client.close(CLOSES.peerClosed)
-    expect([...clients.userNames()]).toEqual(['default'])
     expect(clients.ofUser('ann').size).toBe(0)
   })
 

@@ -22,6 +22,7 @@ import {
   tokenFor,
   type TestKey,
 } from '../../../support/tokens.ts'
+import { verifyLater } from '../../../support/verify-later.ts'
 import { closeOf, login, revocable, revokedPush } from './support.ts'
 
 const REVOKED = '-WRONGPASS token revoked\r\n'
@@ -137,6 +138,7 @@ describe('TOKEN REVOKE of identities', () => {
   })
 
   test('refuse a token that was being verified when they came', async () => {
+    verifyLater()
     const { server, token } = revocable()
     const client = server.connect({ transport: 'websocket' })
     const answer = login(client, tokenFor({}))
@@ -267,7 +269,7 @@ describe('A revocation that hits very many sessions', () => {
     vi.spyOn(server.clock, 'monotonicMs').mockImplementation(() => (nowMs += 10))
     let answer = ''
     const done = token('REVOKE SUB 42').then((text) => (answer = text))
-    expect(server.tokens.size).toBe(SESSIONS - 63)
+    expect(clients.filter(({ client }) => client.closed)).toHaveLength(32)
     expect(admin.client.closed).toBe(false)
 
     // Nobody that it names comes in meanwhile, and whoever leaves the subject is spared.
@@ -283,6 +285,26 @@ describe('A revocation that hits very many sessions', () => {
     expect(answer).toBe(`:${SESSIONS}\r\n`)
     expect(server.tokens.size).toBe(1)
     expect(last.client.closed).toBe(false)
+  })
+
+  test('cuts the last before it spends time on forgetting the others, and forgets each once', async () => {
+    const { server, session, token, publish } = revocable()
+    const clients = await Promise.all(Array.from({ length: SESSIONS }, () => session()))
+    for (const client of clients) client.send('SUBSCRIBE', 'a')
+    const forgotten: [cause: string, areAllCut: boolean][] = []
+    server.clients.onClosed((_client, { name }) => {
+      forgotten.push([name, clients.every(({ client }) => client.closed)])
+    })
+    let nowMs = 0
+    vi.spyOn(server.clock, 'monotonicMs').mockImplementation(() => (nowMs += 10))
+    const done = token('REVOKE ALL')
+    const [gone, listed] = clients as [TestClient, TestClient]
+    gone.client.peerClosed()
+    server.connect().send('PUBLISH', 'a', 'secret')
+    expect(listed.send('PING')).toBe(revokedPush('', 'token revoked'))
+    await done
+    expect(forgotten).toEqual(clients.map((client) => ['revoked', client !== gone]))
+    expect(publish('a', 'm')).toBe(':0\r\n')
   })
 })
 
