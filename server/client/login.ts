@@ -4,9 +4,10 @@ import { passwordLogsIn } from '../acl/password.ts'
 import { isRoleName, isTokenUserName, type User } from '../acl/user.ts'
 import { newUser } from '../acl/rules.ts'
 import type { Services } from '../command/context.ts'
+import { andThen, type Eventually } from '../eventually.ts'
 import { shown } from '../log.ts'
 import type { CompiledGrant } from '../token/grant/grants.ts'
-import type { TokenAuthenticator } from '../token/session/authenticator.ts'
+import type { Authentication, TokenAuthenticator } from '../token/session/authenticator.ts'
 import type { TokenRefusal } from '../token/verify/refusal.ts'
 import { comesByHttp, type Client } from './client.ts'
 import { CLOSES, closeWith, type CodedCause } from './close.ts'
@@ -112,7 +113,7 @@ const NO_PASSWORD_CONFIGURED = errorLine(
 )
 
 /** Outcome of a verification. Nothing has changed yet, see {@link Login.settle}. */
-type LoginVerdict = { readonly epoch: number } & (
+export type LoginVerdict = { readonly epoch: number } & (
   | { readonly grant: CompiledGrant }
   | {
       readonly refusal: LoginRefusal
@@ -120,6 +121,9 @@ type LoginVerdict = { readonly epoch: number } & (
       readonly isLast?: boolean
     }
 )
+
+/** Outcome of a verification, before failures are counted. */
+type Judgement = { readonly grant: CompiledGrant } | { readonly refusal: LoginRefusal }
 
 /** End of a login by token: the error line, or the pushes for the subscriptions that the client lost, which precede the reply. */
 type LoginOutcome = { readonly error: ErrorLine } | { readonly pushes: readonly Buffer[] }
@@ -149,7 +153,7 @@ type LoginHost = Pick<
  * - **open**: TCP as the default user, which needs no password.
  * - **logged in**: as a user by password, or as the user of a token, which is a session of its own.
  *
- * A token is verified in the background (`verify`) while the connection keeps its state and executes nothing;
+ * A token is verified (`verify`), at once or in the background, while the connection keeps its state and executes nothing;
  * its outcome is put in force in one turn (`settle`), unless another login came in between. A login that is refused changes
  * nothing, but closes a WebSocket that is nobody; see {@link LoginFailures} for those that fail again and again. RESET leads
  * back to the first state (`reset`). No way leads a WebSocket to the default user.
@@ -181,19 +185,25 @@ export class Login {
    * Begins the first state of a connection that was just made.
    *
    * @param token The token of a WebSocket's upgrade. A refused one closes the connection.
-   * @returns With a token, a promise: nothing may be executed before it settles.
+   * @returns A promise unless the token is accepted at once: nothing may be executed before it settles.
    */
   start(client: Client, token?: string): Promise<void> | undefined {
     const { config, users } = this.#parts
+    const verdict = token === undefined ? undefined : this.verify(client, token)
+    if (verdict !== undefined && !(verdict instanceof Promise)) {
+      this.settle(client, verdict, 'upgrade')
+      if (client.authenticated || client.closed) return undefined
+    }
     if (!client.isWeb && users.defaultIsOpen) client.authenticate()
     else client.requireLogin()
     if (client.isWeb) this.#armDeadline(client, config.seconds('auth-timeout'))
     else if (!client.authenticated) this.#armDeadline(client, config.seconds('tcp-auth-timeout'))
-    return token === undefined ? undefined : this.#loginAtUpgrade(client, token)
+    return verdict instanceof Promise ? this.#loginAtUpgrade(client, verdict) : undefined
   }
 
-  async #loginAtUpgrade(client: Client, token: string): Promise<void> {
-    await this.byToken(client, token, 'upgrade')
+  async #loginAtUpgrade(client: Client, pending: Promise<LoginVerdict>): Promise<void> {
+    const verdict = await pending
+    if (!client.closed) this.settle(client, verdict, 'upgrade')
   }
 
   /**
@@ -320,29 +330,34 @@ export class Login {
   }
 
   /**
-   * Verifies a token. Never rejects.
+   * Verifies a token. Never rejects. Only a token that is accepted may be so within the call.
    *
    * @param token Byte string, as it came.
    */
-  async verify(client: Client, token: string): Promise<LoginVerdict> {
+  verify(client: Client, token: string): Eventually<LoginVerdict> {
     const epoch = ++client.authEpoch
-    const result = await this.#judge(client, token)
-    if ('grant' in result) return { epoch, grant: result.grant }
-    const { refusal } = result
+    return andThen(this.#judge(client, token), (result) =>
+      'grant' in result
+        ? { epoch, grant: result.grant }
+        : this.#failed(client, epoch, result.refusal),
+    )
+  }
+
+  async #failed(client: Client, epoch: number, refusal: LoginRefusal): Promise<LoginVerdict> {
     if (refusal.reason === undefined) return { epoch, refusal }
     const { waitMs, isLast } = this.#failures.note(client, refusal.reason)
     if (waitMs > 0) await this.waited(waitMs)
     return { epoch, refusal, isLast }
   }
 
-  async #judge(
-    client: Client,
-    token: string,
-  ): Promise<{ readonly grant: CompiledGrant } | { readonly refusal: LoginRefusal }> {
+  #judge(client: Client, token: string): Eventually<Judgement> {
     const { authenticator } = this.#parts
     if (!authenticator.enabled) return { refusal: REFUSALS.token }
     if (this.#isCutOff) return { refusal: REFUSALS.cutOff }
-    const result = await authenticator.authenticate(token)
+    return andThen(authenticator.authenticate(token), (result) => this.#judgement(client, result))
+  }
+
+  #judgement(client: Client, result: Authentication): Judgement {
     if ('refused' in result) {
       this.#logRefused(client, result.refused)
       const { code } = result.refused

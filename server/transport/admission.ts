@@ -160,7 +160,7 @@ export class Admission {
 
   /** Counts the address of an admitted client until it is closed. */
   joined(client: Client, ip: string): void {
-    if (ip === '') return
+    if (ip === '' || client.closed) return
     const name = placeOf(client.origin.transport, ip)
     let place = this.#byPlace.get(name)
     if (place === undefined) this.#byPlace.set(name, (place = { name, clients: 0 }))

@@ -234,6 +234,7 @@ export class Connection {
         this.#yield()
         return
       }
+      if (client.authenticated) this.#bytesBeforeLogin = this.#commandsBeforeLogin = 0
       parser.unauthenticated = !client.authenticated && login.isRequired(client)
       let found: boolean
       try {
@@ -338,7 +339,6 @@ export class Connection {
     this.client.isWaiting = false
     if (this.client.closed) return
     this.#host.dispatcher.startBatch(this.#host.clock.monotonicMs())
-    if (this.client.authenticated) this.#bytesBeforeLogin = this.#commandsBeforeLogin = 0
     this.#process()
     if (this.client.isWaiting || this.client.closed) return
     this.#checkQueryBuffer()

@@ -1,7 +1,7 @@
 import * as arg from '../argument.ts'
 import type { AclLogEvent } from '../../acl/log.ts'
 import { CLOSES } from '../../client/close.ts'
-import type { Credentials, FailedLogin } from '../../client/login.ts'
+import type { Credentials, FailedLogin, LoginVerdict } from '../../client/login.ts'
 import { errorLine, type Protocol, type ErrorLine } from '../../resp/reply-writer.ts'
 import type { Request } from '../../resp/request.ts'
 import { nameError, parseInteger } from '../arguments.ts'
@@ -55,27 +55,39 @@ function authCredentials({ server }: CommandContext, request: Request): Credenti
 }
 
 /** Logs in with a token, then has `answer` write the reply; the pushes for lost subscriptions precede it. */
-async function loginByToken(
-  { client, server }: CommandContext,
+function loginByToken(
+  context: CommandContext,
   token: string,
   word: string,
   answer: (context: CommandContext) => void,
-): Promise<Completion> {
-  const verdict = await server.login.verify(client, token)
-  return (context) => {
-    const { reply } = context
-    const login = server.login.settle(client, verdict, word)
-    if ('error' in login) {
-      reply.error(login.error)
-      return
-    }
-    for (const push of login.pushes) {
-      // CLIENT REPLY drops replies, but no push.
-      if (client.replyMode === 'on') reply.raw(push)
-      else client.output.push(push)
-    }
-    answer(context)
+): Promise<Completion> | void {
+  const verdict = context.server.login.verify(context.client, token)
+  if (verdict instanceof Promise || context.inTransaction) {
+    return Promise.resolve(verdict).then(
+      (known) => (later) => settleLogin(later, known, word, answer),
+    )
   }
+  settleLogin(context, verdict, word, answer)
+}
+
+function settleLogin(
+  context: CommandContext,
+  verdict: LoginVerdict,
+  word: string,
+  answer: (context: CommandContext) => void,
+): void {
+  const { client, reply, server } = context
+  const login = server.login.settle(client, verdict, word)
+  if ('error' in login) {
+    reply.error(login.error)
+    return
+  }
+  for (const push of login.pushes) {
+    // CLIENT REPLY drops replies, but no push.
+    if (client.replyMode === 'on') reply.raw(push)
+    else client.output.push(push)
+  }
+  answer(context)
 }
 
 /** Refuses a token inside MULTI: EXEC cannot wait for its verification. */

@@ -1,4 +1,5 @@
 import type { Clock } from '../../clock.ts'
+import { andThen, type Eventually } from '../../eventually.ts'
 import { GrantCompiler } from '../grant/grants.ts'
 import type { CompiledGrant, GrantParts } from '../grant/grants.ts'
 import type { Issuer } from '../verify/issuer.ts'
@@ -16,7 +17,7 @@ export interface AuthenticatorParts extends GrantParts, IssuerParts {
 }
 
 /** Result of an authentication. */
-type Authentication = { readonly ok: CompiledGrant } | { readonly refused: TokenRefusal }
+export type Authentication = { readonly ok: CompiledGrant } | { readonly refused: TokenRefusal }
 
 /** Turns the text of a token into the grant of a session. */
 export class TokenAuthenticator {
@@ -46,22 +47,23 @@ export class TokenAuthenticator {
   /**
    * Verifies and compiles a token. Never rejects.
    *
-   * Roles are read at its end: put the grant in force in the turn in which the promise settles, or {@link recompile} it
+   * Roles are read at its end: put the grant in force in the turn in which it comes, or {@link recompile} it
    * first.
    *
    * @param token As it came, of any size.
    */
-  async authenticate(token: string): Promise<Authentication> {
+  authenticate(token: string): Eventually<Authentication> {
     const issuers = this.issuers.byIss
-    const verified = await verify(token, issuers, this.#clock)
-    // The issuers were replaced meanwhile: the result is void.
-    if (issuers !== this.issuers.byIss) return this.authenticate(token)
-    if ('refused' in verified) return verified
-    try {
-      return { ok: this.grants.compile(verified.ok) }
-    } catch (error) {
-      return { refused: refuse(token, error, verified.ok) }
-    }
+    return andThen(verify(token, issuers, this.#clock), (verified): Eventually<Authentication> => {
+      // The issuers were replaced meanwhile: the result is void.
+      if (issuers !== this.issuers.byIss) return this.authenticate(token)
+      if ('refused' in verified) return verified
+      try {
+        return { ok: this.grants.compile(verified.ok) }
+      } catch (error) {
+        return { refused: refuse(token, error, verified.ok) }
+      }
+    })
   }
 
   /**

@@ -3,6 +3,7 @@ import { readFileSync, statSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import type { Clock, Timer } from '../../clock.ts'
 import { RespcastError } from '../../errors.ts'
+import type { Eventually } from '../../eventually.ts'
 import { issuerDirective, MIN_SECRET_BYTES, pinnedAlgorithms } from './issuer.ts'
 import type { Issuer, PreviousSecret } from './issuer.ts'
 import { JwksCache } from './jwks-cache.ts'
@@ -41,7 +42,7 @@ export interface KeySet {
    */
   inherit(keyIds: readonly string[]): void
   /** The keys that may verify a token of this header; may look for new keys first. Never rejects. */
-  candidates(algorithm: string, kid: string | undefined): Promise<readonly VerificationKey[]>
+  candidates(algorithm: string, kid: string | undefined): Eventually<readonly VerificationKey[]>
   /** Reports whether the key that once verified a token is still trusted. */
   holds(keyId: string): boolean
   stop(): void
@@ -175,8 +176,8 @@ class FixedKeySet implements KeySet {
     return this.#valid().some((key) => key.id === keyId)
   }
 
-  candidates(algorithm: string): Promise<readonly VerificationKey[]> {
-    return Promise.resolve(this.#valid().filter((key) => key.algorithms.includes(algorithm)))
+  candidates(algorithm: string): readonly VerificationKey[] {
+    return this.#valid().filter((key) => key.algorithms.includes(algorithm))
   }
 
   #valid(): readonly VerificationKey[] {

@@ -1,5 +1,6 @@
 import { createHmac, timingSafeEqual, verify, type KeyObject } from 'node:crypto'
 import { compactVerify } from 'jose'
+import type { Eventually } from '../../eventually.ts'
 import type { VerificationKey } from './keys.ts'
 import { digestOf } from './proven.ts'
 
@@ -24,7 +25,7 @@ export function isSignedBy(
   alg: string,
   token: string,
   signature: Buffer,
-): boolean | Promise<boolean> {
+): Eventually<boolean> {
   if (!key.algorithms.includes(alg)) return false
   const hash = HMAC_HASHES.get(alg)
   if (hash === undefined) return isSignedByPair(key, alg, token, signature)

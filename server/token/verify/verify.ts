@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Clock } from '../../clock.ts'
+import { andThen, type Eventually } from '../../eventually.ts'
 import { MAX_NAME_BYTES, readGrants } from './claims.ts'
 import type { ClaimedGrant } from './claims.ts'
 import { decodeCompact, decodeObject, parseObject, readHeader } from './compact.ts'
@@ -65,33 +66,53 @@ export function looksLikeToken(text: string): boolean {
  * Verifies a token (RFC 7519 section 7.2, RFC 8725).
  *
  * The issuer is chosen by the exact `iss` of the unverified payload; everything else that decides (keys, algorithms,
- * audience) comes from its settings. Never rejects.
+ * audience) comes from its settings. Never throws or rejects. A token of a shared secret is verified within the call.
  *
  * @param token The compact form, as it came.
  * @param issuers By `iss`.
  */
-export async function verify(
+export function verify(
   token: string,
   issuers: ReadonlyMap<string, TrustedIssuer>,
   clock: Clock,
-): Promise<Verification> {
+): Eventually<Verification> {
   const names: TokenNames = { kid: undefined, jti: undefined, key: undefined }
+  const refused = (error: unknown): Verification => ({ refused: refuse(token, error, names) })
   try {
-    const { header, payload, json, signature } = decodeCompact(token)
-    const { alg, kid } = readHeader(header)
-    names.kid = kid === undefined ? undefined : toByteString(kid)
-    const trusted = issuers.get(readIssuer(payload))
-    if (trusted === undefined)
-      throw new TokenFault('unknown-issuer', 'no issuer of this name is configured')
-    const pinned = pinnedAlgorithms(trusted.issuer)
-    if (!pinned.includes(alg)) {
-      throw new TokenFault('algorithm', `the algorithm is not one of ${pinned.join(', ')}`)
-    }
+    const result = accept(token, issuers, clock, names)
+    return result instanceof Promise ? result.catch(refused) : result
+  } catch (error) {
+    return refused(error)
+  }
+}
 
-    checkKid(trusted.issuer, kid)
-    const keys = await trusted.keys.candidates(alg, kid)
+/**
+ * @param names Filled in as they become known.
+ * @throws TokenFault at once, or by its promise.
+ */
+function accept(
+  token: string,
+  issuers: ReadonlyMap<string, TrustedIssuer>,
+  clock: Clock,
+  names: TokenNames,
+): Eventually<Verification> {
+  const { header, payload, json, signature } = decodeCompact(token)
+  const { alg, kid } = readHeader(header)
+  names.kid = kid === undefined ? undefined : toByteString(kid)
+  const trusted = issuers.get(readIssuer(payload))
+  if (trusted === undefined)
+    throw new TokenFault('unknown-issuer', 'no issuer of this name is configured')
+  const pinned = pinnedAlgorithms(trusted.issuer)
+  if (!pinned.includes(alg)) {
+    throw new TokenFault('algorithm', `the algorithm is not one of ${pinned.join(', ')}`)
+  }
+
+  checkKid(trusted.issuer, kid)
+  const signer = andThen(trusted.keys.candidates(alg, kid), (keys) => {
     if (keys.length === 0) throw missingKey(trusted.keys)
-    const key = await signerAmong(keys, alg, token, signature)
+    return signerAmong(keys, alg, token, signature)
+  })
+  return andThen(signer, (key) => {
     names.key = key.names
     // The key may have been removed during the verification, and its sessions closed without this one.
     if (!trusted.keys.holds(key.id))
@@ -116,9 +137,7 @@ export async function verify(
         payload: json,
       },
     }
-  } catch (error) {
-    return { refused: refuse(token, error, names) }
-  }
+  })
 }
 
 function readIssuer(payload: JsonObject): string {
@@ -136,14 +155,17 @@ function missingKey({ outage }: KeySet): TokenFault {
   return new TokenFault('keys-unavailable', `the keys of the issuer cannot be loaded: ${outage}`)
 }
 
-async function signerAmong(
+function signerAmong(
   keys: readonly VerificationKey[],
   alg: string,
   token: string,
   signature: Buffer,
-): Promise<VerificationKey> {
-  for (const key of keys) if (await isSignedBy(key, alg, token, signature)) return key
-  throw new TokenFault('signature', 'the signature is wrong')
+): Eventually<VerificationKey> {
+  const key = keys[0]
+  if (key === undefined) throw new TokenFault('signature', 'the signature is wrong')
+  return andThen(isSignedBy(key, alg, token, signature), (isSigner) =>
+    isSigner ? key : signerAmong(keys.slice(1), alg, token, signature),
+  )
 }
 
 function readJti(payload: JsonObject): string | undefined {

@@ -3,6 +3,7 @@ import { payloadOf } from '../../../server/delivery/segment.ts'
 import { coreWithControl } from '../../support/fake-control.ts'
 import type { ConnectOptions, TestCore } from '../../support/test-core.ts'
 import { token, payload, tokenFor } from '../../support/tokens.ts'
+import { verifyLater } from '../../support/verify-later.ts'
 
 const TOKEN = token(payload({ respcast: { channels: ['a'] } }))
 const WEBSOCKET: ConnectOptions = { transport: 'websocket', token: TOKEN }
@@ -122,6 +123,7 @@ describe('A gateway that is fenced', () => {
   })
 
   test('does not log in whose verification was under way', async () => {
+    verifyLater()
     const { server, control } = coreWithControl()
     const client = server.connect(WEBSOCKET)
     control.fence(true)

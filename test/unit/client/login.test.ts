@@ -5,6 +5,7 @@ import { helloReply } from '../../support/hello-reply.ts'
 import type { Directives } from '../../support/settings.ts'
 import { command, TestCore, type ConnectOptions, type TestClient } from '../../support/test-core.ts'
 import { AUD, ISS, makeKey, payload, token, tokenBy, tokenFor } from '../../support/tokens.ts'
+import { verifyLater } from '../../support/verify-later.ts'
 
 const HOUR_MS = 3_600_000
 const OK = '+OK\r\n'
@@ -240,7 +241,16 @@ describe('AUTH with a token', () => {
     expect(whoIs(client)).toBe('default')
   })
 
+  test('of a secret is answered within the read, with what follows it', () => {
+    const client = new TestCore().connect(PUBLIC)
+    client.write(
+      Buffer.concat([command('AUTH', 'jwt', tokenFor(GRANTS)), command('SUBSCRIBE', 'a')]),
+    )
+    expect(client.read()).toBe(`${OK}${ACCEPTED}${SUBSCRIBED('a', 1)}`)
+  })
+
   test('holds back what follows it until it is verified', async () => {
+    verifyLater()
     const client = new TestCore().connect(PUBLIC)
     client.write(
       Buffer.concat([
@@ -255,6 +265,7 @@ describe('AUTH with a token', () => {
   })
 
   test('lets other clients go on meanwhile', async () => {
+    verifyLater()
     const server = new TestCore()
     const [client, other] = [server.connect(PUBLIC), server.connect()]
     client.write(command('AUTH', 'jwt', tokenFor(GRANTS)))
@@ -264,6 +275,7 @@ describe('AUTH with a token', () => {
   })
 
   test('that is answered after the client has gone changes nothing', async () => {
+    verifyLater()
     const server = new TestCore()
     const client = server.connect(PUBLIC)
     client.write(command('AUTH', 'jwt', tokenFor(GRANTS)))
@@ -441,6 +453,7 @@ describe('A token at the upgrade', () => {
   })
 
   test('changes nothing if the peer has gone meanwhile', async () => {
+    verifyLater()
     const server = new TestCore()
     const client = server.connect({ ...PUBLIC, token: tokenFor(GRANTS) })
     client.client.peerClosed()

@@ -17,6 +17,7 @@ import {
 } from '../../support/tokens.ts'
 import { fromShop, login, maySubscribe, OTHER, refusal, shop, type Tested } from './support/shop.ts'
 import { folderWith } from '../../support/folder.ts'
+import { verifyLater } from '../../support/verify-later.ts'
 
 describe('issuers that change under a running server', () => {
   test('a candidate that cannot be used changes nothing', async () => {
@@ -142,6 +143,7 @@ describe('issuers that change under a running server', () => {
   })
 
   test('a verification under way when its issuer goes is refused', async () => {
+    verifyLater()
     const tested = testAuthenticator({ issuers: [testIssuer(), shop()] })
     const pending = tested.authenticator.authenticate(fromShop({}))
     tested.authenticator.issuers.replace(tested.authenticator.issuers.prepare([testIssuer()]))
@@ -149,6 +151,7 @@ describe('issuers that change under a running server', () => {
   })
 
   test('a verification under way when the secret changes is judged by the new one', async () => {
+    verifyLater()
     const tested = testAuthenticator({ issuers: [shop()] })
     const pending = tested.authenticator.authenticate(fromShop({}))
     const keys = { kind: 'secret', secret: SECRET } as const

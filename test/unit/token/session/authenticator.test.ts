@@ -16,6 +16,7 @@ import {
   tokenFor,
   userOf,
 } from '../../../support/tokens.ts'
+import { verifyLater } from '../../../support/verify-later.ts'
 
 const remote = testIssuer({
   keys: { kind: 'jwks-url', url: 'https://auth.example/keys' },
@@ -115,6 +116,7 @@ describe('the token authenticator', () => {
   })
 
   test('reads roles as they are when it answers', async () => {
+    verifyLater()
     const { authenticator, roles } = testAuthenticator()
     roles.set('role:r', userOf('role:r', '+subscribe &old'))
     const pending = authenticator.authenticate(tokenFor({ roles: ['r'] }))
@@ -141,9 +143,10 @@ describe('the token authenticator', () => {
   })
 
   test('verifies many tokens at once, each for itself', async () => {
+    verifyLater()
     const { authenticator } = testAuthenticator()
     const results = await Promise.all(
-      Array.from({ length: 50 }, (_, at) =>
+      Array.from({ length: 50 }, async (_, at) =>
         authenticator.authenticate(token(payload({ sub: `${at}`, exp: NOW + (at % 2) * 60 }))),
       ),
     )
