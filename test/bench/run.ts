@@ -7,7 +7,7 @@
  * `--scale 0.2` sends a fifth of the messages, for many short rounds. Quote ratios: they hold where absolute figures of a shared
  * machine do not.
  *
- * `--slices 20` compares throughput in pairs: all servers of a round stay up, and take 20 turns of a short load each. The speed of a
+ * `--slices 20` compares throughput and warm latency in pairs: all servers of a round stay up, and take 20 turns of a short load each. The speed of a
  * shared machine drifts within seconds, so only neighbouring slices can show a difference of a few percent.
  */
 import { writeFileSync } from 'node:fs'
@@ -197,16 +197,16 @@ async function measureIdle(scenario: Scenario, rounds: number): Promise<Figures>
   return figures
 }
 
-const THROUGHPUT: readonly Measure[] = ['deliveries', 'publishes', 'bytes']
+const PAIRED: readonly Measure[] = ['deliveries', 'publishes', 'bytes', 'p99']
 
-/** A slice has this part of the messages of a load. */
+/** A slice has this part of the messages of a load; at a fixed rate, one second. */
 const SLICE_PART = 1 / 10
 
 /** Slices that run before any is measured, so that the code is compiled. */
-const UNMEASURED_SLICES = 15
+const UNMEASURED_SLICES = { throughput: 15, latency: 5 }
 
-function isSliced({ measure: kind }: Scenario): boolean {
-  return Number(options.slices) > 0 && THROUGHPUT.includes(kind)
+function isSliced({ measure: kind, isCold }: Scenario): boolean {
+  return Number(options.slices) > 0 && PAIRED.includes(kind) && isCold !== true
 }
 
 /** As {@link measure}, with one figure for each slice. Each round has new processes: the compiler treats no two alike. */
@@ -226,9 +226,14 @@ async function measureSlices(scenario: Scenario, rounds: number): Promise<Figure
         warmUp(contender, server)
         const args = loadOf(scenario, contender)
         const messages = Math.ceil(Number(args.at(-1)) * SLICE_PART)
-        running.push({ contender, server, load: paceLoad(contender, server, args), messages })
+        const load = paceLoad(contender, server, [...args, '--seconds', '1'])
+        running.push({ contender, server, load, messages })
       }
-      for (let slice = -UNMEASURED_SLICES; slice < Number(options.slices); slice++) {
+      for (
+        let slice = -UNMEASURED_SLICES[scenario.measure === 'p99' ? 'latency' : 'throughput'];
+        slice < Number(options.slices);
+        slice++
+      ) {
         // In one order: back and forth, the first and the last would run twice in a row, and find their caches warm.
         for (const { contender, load, messages } of running) {
           const result = await load.run(messages)
