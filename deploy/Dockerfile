@@ -7,6 +7,9 @@ COPY . .
 RUN npm run build && npm prune --omit=dev --ignore-scripts && rm -rf dist/package
 
 FROM node:20.19-bookworm-slim
+# jemalloc returns memory after a flood, which glibc's allocator keeps.
+RUN apt-get update && apt-get install -y --no-install-recommends libjemalloc2 && rm -rf /var/lib/apt/lists/*
+ENV LD_PRELOAD=libjemalloc.so.2 MALLOC_CONF=background_thread:true,dirty_decay_ms:1000
 ENV NODE_ENV=production
 RUN groupadd --gid 10001 respcast \
   && useradd --uid 10001 --gid 10001 --no-create-home --shell /usr/sbin/nologin respcast \

@@ -6,6 +6,7 @@ import { trustOf } from '../../server/addresses.ts'
 import { checkConfiguration } from '../../server/cli/check.ts'
 import { requireInCi } from '../interop/endpoint.ts'
 import { endProgram, runProgram } from '../interop/run-program.ts'
+import { JEMALLOC } from '../support/allocator.ts'
 import { folderWith } from '../support/folder.ts'
 import { freePort } from '../support/free-port.ts'
 import { eventually } from '../support/opened.ts'
@@ -73,6 +74,14 @@ async function check(configuration: string): Promise<void> {
     checkConfiguration([join(folder, 'respcast.conf'), '--dir', folder, ...files]),
   ).resolves.toBeDefined()
 }
+
+test.each(['Dockerfile', 'systemd/respcast.service', 'systemd/respcast@.service'])(
+  'deploy/%s chooses the allocator that the soak runs on',
+  (file) => {
+    const variables = Object.entries(JEMALLOC).map((pair) => pair.join('='))
+    expect(read(file)).toMatch(new RegExp(`^(ENV |Environment=)${variables.join(' ')}$`, 'm'))
+  },
+)
 
 describe('deploy/Dockerfile', () => {
   const dockerfile = read('Dockerfile')

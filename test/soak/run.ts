@@ -1,12 +1,17 @@
 /**
  * Attacks a server with a heap of 256 MB in every way that is known, while honest clients publish and count.
  *
- * `npm run soak [-- --seconds 60 --floods 6 --seed 1 --calm SECONDS --only TEXT]`, after `npm run build:server`. Exits with 1 if the server ends, if an
+ * `npm run soak [-- --seconds 60 --floods 6 --seed 1 --system-allocator --only TEXT]`. Exits with 1 if the server ends, if an
  * honest client misses a message, is closed or waits too long for a PING, or if the server keeps memory.
+ *
+ * The server runs on jemalloc, as deploy/ runs it, and its resident memory has to come back. glibc keeps what a flood took, so with
+ * `--system-allocator` it only has to stop growing.
  */
+import { spawnSync } from 'node:child_process'
 import { parseArgs } from 'node:util'
+import { JEMALLOC } from '../support/allocator.ts'
 import { takeSeats } from './processor.ts'
-import { soak, type SoakReport } from './soak.ts'
+import { GROWTH, soak, type SoakReport } from './soak.ts'
 
 /**
  * Longest round trip of an honest PING, in ms. Where the server has no processor of its own, the time is left out for which others had it.
@@ -19,8 +24,8 @@ const LONGEST_PING_MS = 100
  */
 const KEPT_MEGABYTES = 8
 
-/** The later half of the floods may make the process so much larger: it is no leak if what the first ones took is used again. */
-const GROWTH = 1.1
+/** Longest wait for resident memory to come back. V8 shrinks the heap of a busy process 100 s after its last full collection. */
+const CALM_SECONDS = 230
 
 /** Faults of the server under attack. */
 function faultsOf({
@@ -40,8 +45,9 @@ function faultsOf({
     faults.push(`more than ${KEPT_MEGABYTES} MB are still in use`)
   const { afterFloods } = megabytes
   const half = afterFloods[Math.ceil(afterFloods.length / 2) - 1] ?? 0
-  if ((afterFloods.at(-1) ?? 0) > half * GROWTH) faults.push('each flood makes the process larger')
-  if (megabytes.inCalm.length > 0 && Math.min(...megabytes.inCalm) > megabytes.before * GROWTH)
+  if (!isDeployed && (afterFloods.at(-1) ?? 0) > half * GROWTH)
+    faults.push('each flood makes the process larger')
+  if (isDeployed && Math.min(...megabytes.inCalm) > megabytes.before * GROWTH)
     faults.push('resident memory does not come back')
   return faults
 }
@@ -51,17 +57,22 @@ const { values } = parseArgs({
     seconds: { type: 'string', default: '60' },
     floods: { type: 'string', default: '6' },
     seed: { type: 'string', default: '1' },
-    calm: { type: 'string', default: '0' },
+    'system-allocator': { type: 'boolean', default: false },
     only: { type: 'string', default: '' },
   },
 })
+const isDeployed = !values['system-allocator']
+if (isDeployed && spawnSync(process.execPath, ['--version'], { env: JEMALLOC }).stderr.length > 0) {
+  console.error('jemalloc is missing: install libjemalloc2, or pass --system-allocator')
+  process.exit(1)
+}
 const seats = takeSeats()
 const report = await soak({
   seconds: Number(values.seconds),
   floods: Number(values.floods),
   seed: Number(values.seed),
   restSeconds: 3,
-  calmSeconds: Number(values.calm),
+  ...(isDeployed ? { allocator: JEMALLOC, calmSeconds: CALM_SECONDS } : {}),
   only: values.only,
   seats,
 })

@@ -16,6 +16,9 @@ import type { RoundTrip } from './round-trips.ts'
 const HEAP_MEGABYTES = 256
 const MEGABYTE = 1_048_576
 
+/** Resident memory has come back once it is at most this multiple of what it was. */
+export const GROWTH = 1.1
+
 export interface SoakOptions {
   /** Of all floods together. */
   readonly seconds: number
@@ -24,8 +27,10 @@ export interface SoakOptions {
   readonly seed: number
   /** Between two floods. */
   readonly restSeconds: number
-  /** After the last flood, with the honest clients going on; none by default. */
+  /** Longest wait for memory to come back after the last flood, with the honest clients going on; none by default. */
   readonly calmSeconds?: number
+  /** Variables that choose the server's allocator; the system's by default. */
+  readonly allocator?: Readonly<Record<string, string>>
   /** Only attacks whose names contain it. */
   readonly only?: string
   /** All processors for everybody by default. */
@@ -82,7 +87,7 @@ export async function soak(options: SoakOptions): Promise<SoakReport> {
   const folder = mkdtempSync(join(tmpdir(), 'respcast-soak-'))
   const target = { respPort: await freePort(), httpPort: await freePort() }
   const logFile = join(folder, 'log')
-  const server = startServer(target, folder, logFile, seats)
+  const server = startServer(target, folder, logFile, seats, options.allocator)
   let crash: string | undefined
   server.once('exit', (code, signal) => (crash = `code ${code}, ${signal ?? 'no signal'}`))
   const stopped = new Promise((resolve) => void server.once('exit', resolve))
@@ -93,6 +98,8 @@ export async function soak(options: SoakOptions): Promise<SoakReport> {
     await honest.start(target, await tokenFor('honest', 'honest'), server.pid, seats)
     await wait(500)
     const { usedBytes: usedBefore } = await probe(server, 'look')
+    // Memory of the start that is about to be returned would flatter the comparison.
+    await wait(restSeconds * 1000)
     const before = residentMegabytes(server)
     let most = before
     const watch = setInterval(() => (most = Math.max(most, residentMegabytes(server))), 50)
@@ -113,7 +120,9 @@ export async function soak(options: SoakOptions): Promise<SoakReport> {
     const inCalm: number[] = []
     while (inCalm.length * 10 < (options.calmSeconds ?? 0)) {
       await wait(10_000)
-      inCalm.push(residentMegabytes(server))
+      const resident = residentMegabytes(server)
+      inCalm.push(resident)
+      if (resident <= before * GROWTH) break
     }
     await honest.finish()
     clearInterval(watch)
@@ -171,6 +180,7 @@ function startServer(
   folder: string,
   logFile: string,
   seats: Seats,
+  allocator: SoakOptions['allocator'],
 ): ChildProcess {
   const log = openSync(logFile, 'a')
   const listeners = [
@@ -199,6 +209,7 @@ function startServer(
     cwd: folder,
     env: {
       PATH: process.env['PATH'],
+      ...allocator,
       ...(process.env['SOAK_PROFILE'] === undefined ? {} : { SOAK_PROFILE: '1' }),
       RESPCAST_CONF_JWT_ISSUER: TEST_ISSUER,
       RESPCAST_CONF_JWT_AUDIENCE: TEST_AUDIENCE,
@@ -252,7 +263,10 @@ async function startHostile(
   child.stdout.on('data', (chunk: Buffer) => (output += chunk.toString()))
   const ended = new Promise((resolve) => void child.once('close', resolve))
   // It says so when it begins.
-  await new Promise((resolve) => void child.stdout.once('data', resolve))
+  await new Promise((resolve, reject) => {
+    child.stdout.once('data', resolve)
+    child.once('exit', () => reject(new Error('the hostile peers did not start')))
+  })
   output = ''
   return {
     stop: async () => {
