@@ -2,7 +2,7 @@
  * Reads and writes of plain sockets that bypass the streams of Node.js.
  *
  * All reaching into the runtime's internals is in this file: the handle of an accepted socket, the fields behind the option
- * `onread` (which is for outgoing connections only), and the requests that a handle takes to write. Where
+ * `onread` (which is for outgoing connections only), the requests that a handle takes to write, and `_write` and `_writev`. Where
  * they are missing, and for TLS, sockets are read and written as streams: slower, with the same outcome. So is the parser of a
  * socket of an HTTP server; where it is missing, what {@link ignoreRequests} and {@link interceptRequests} save is not saved. And so are the addresses that a
  * socket remembers.
@@ -50,6 +50,8 @@ const READ_BUFFER_BYTES = 65_536
 
 const NOTHING = Buffer.alloc(0)
 
+const ENCODING = 'buffer' as BufferEncoding
+
 /** The fields behind the option `onread`: the buffer, and the function. */
 const ON_READ = onReadFields()
 
@@ -65,25 +67,40 @@ function fieldOf(name: string): symbol | undefined {
   return Object.getOwnPropertySymbols(new Socket()).find(({ description }) => description === name)
 }
 
-/** The request for the next raw write; undefined if this runtime has none. */
+/** The request for the next raw write; undefined if this runtime makes them only where they are needed, as Node.js 24 does. */
 let spareRequest = firstRequest()
 
 /** The runtime does not export the class of requests, so a socket is made to hand one over. */
 function firstRequest(): WriteRequest | undefined {
   let request: WriteRequest | undefined
-  const take = (made: WriteRequest): number => {
-    request = new made.constructor()
+  const take = (made: WriteRequest | null): number => {
+    if (made) request = new made.constructor()
     return 0
   }
   const socket: Socket & Handled = new Socket()
   if (socket._handle !== null) return undefined
   socket._handle = { writeBuffer: take, writev: take }
-  socket._write(NOTHING, 'buffer' as BufferEncoding, () => {})
+  try {
+    socket._write(NOTHING, ENCODING, () => {})
+  } catch {
+    // It wants more of a handle.
+    return undefined
+  }
   return request?.getAsyncId?.() === UNUSED ? request : undefined
 }
 
 /** True if this runtime supports raw reads and writes. Checked once, when the server is loaded. */
-const IS_CAPABLE = ON_READ !== undefined && spareRequest !== undefined
+const IS_CAPABLE = isCapable()
+
+function isCapable(): boolean {
+  const socket: Socket & Handled = new Socket()
+  return (
+    ON_READ !== undefined &&
+    socket._handle === null &&
+    typeof socket._write === 'function' &&
+    typeof socket._writev === 'function'
+  )
+}
 
 /** The addresses that the runtime keeps with a socket once they were asked for. */
 interface Named {
@@ -397,7 +414,8 @@ export class SocketSink implements Sink {
     // A destroyed socket has none.
     const handle = this.#socket._handle
     if (!handle) return true
-    const request = spareRequest as WriteRequest
+    const request = spareRequest
+    if (request === undefined) return this.#writeWithoutRequest(buffers)
     const status =
       buffers.length === 1
         ? handle.writeBuffer(request, buffers[0] as Buffer)
@@ -423,6 +441,31 @@ export class SocketSink implements Sink {
     this.#socket.destroy(Object.assign(new Error(`write ${code}`), { code, errno }))
   }
 
+  /** By the functions that the stream would call. */
+  #writeWithoutRequest(buffers: readonly Buffer[]): boolean {
+    const socket = this.#socket
+    outcome.isTaken = false
+    outcome.error = undefined
+    if (buffers.length === 1) socket._write(buffers[0], ENCODING, noteOutcome)
+    else socket._writev?.(buffers.map(asChunk), noteOutcome)
+    if (outcome.isTaken) {
+      if (outcome.error) socket.destroy(outcome.error)
+      return true
+    }
+    this.#pendingBytes = lengthOf(buffers)
+    // Follows the rest: its callback reports that all is gone.
+    let isOver = false
+    let isLater = false
+    socket._write(NOTHING, ENCODING, (error) => {
+      isOver = true
+      if (error) socket.destroy(error)
+      else if (isLater) this.#taken()
+    })
+    isLater = true
+    if (isOver as boolean) this.#pendingBytes = 0
+    return isOver
+  }
+
   #writeStream(buffers: readonly Buffer[]): boolean {
     const socket = this.#socket
     if (socket.destroyed) return true
@@ -440,6 +483,21 @@ export class SocketSink implements Sink {
     // An unfinished write of a destroyed socket is reported as finished.
     if (!this.#socket.destroyed) this.writer?.onWritable()
   }
+}
+
+/**
+ * Outcome of the raw write that is being made. Its callback runs within the call, or much later and to no end. All sockets share
+ * it, so that a write of a fan-out allocates no callback.
+ */
+const outcome: { isTaken: boolean; error: Error | undefined } = { isTaken: false, error: undefined }
+
+function noteOutcome(error?: Error | null): void {
+  outcome.isTaken = true
+  outcome.error = error ?? undefined
+}
+
+function asChunk(chunk: Buffer): { chunk: Buffer; encoding: BufferEncoding } {
+  return { chunk, encoding: ENCODING }
 }
 
 function lengthOf(buffers: readonly Buffer[]): number {
