@@ -353,10 +353,10 @@ describe('A connection', () => {
       {
         directives: { 'jwt-leeway': '0', 'token-expiry-grace': '60' },
       },
-      { lifetimeSeconds: 1 },
+      { lifetimeSeconds: 2 },
     )
     expect((await http.post('/publish/a', 'x')).status).toBe(200)
-    await new Promise((resolve) => setTimeout(resolve, 1_100))
+    await new Promise((resolve) => setTimeout(resolve, 2_100))
     expect(outcomeOf(await http.post('/publish/a', 'x'))).toEqual(
       failed(401, 'WRONGPASS', 'token expired'),
     )
