@@ -96,7 +96,18 @@ describe('whatever the clock does and whoever comes and goes', () => {
         expect(wheel.size).toBe(open.length)
         expect(clock.pendingTimers).toBe(open.length > 0 ? 1 : 0)
       }),
-      { numRuns: 500 },
+      {
+        numRuns: 500,
+        examples: [
+          [
+            [
+              { kind: 'add', lifeMs: -329, graceMs: 0, random: 0 },
+              { kind: 'jump', ms: -4251 },
+              { kind: 'advance', ms: 4422 },
+            ],
+          ],
+        ],
+      },
     )
   })
 })

@@ -79,7 +79,7 @@ export class ExpiryWheel {
   add(life: TokenLife, listener: ExpiryListener, random: number): ExpiryEntry {
     const nowMs = this.#clock.wallMs()
     const leftMs = Math.max(life.expiresAtMs - nowMs, 0)
-    const dueMs = nowMs + leftMs * (0.6 + 0.25 * random)
+    const dueMs = Math.min(nowMs + leftMs * (0.6 + 0.25 * random), life.expiresAtMs)
     const entry = new Entry(this, life, listener, dueMs)
     if (this.#size === 0) {
       this.#tick = tickBefore(nowMs)
