@@ -62,10 +62,11 @@ static int dial(void) {
   static int k = 0;
   int fd = socket(AF_INET, SOCK_STREAM, 0); if (fd < 0) die("socket");
   int one = 1; setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
-  /* source addresses of its own, spread: more than 28k connections, and none that waits in TIME_WAIT after another run */
+  /* source addresses of its own, spread: more than 28k connections, and none that waits in TIME_WAIT after another run.
+   * Few on each: the kernel searches long for a port once half of them are taken. */
   int late = 1; setsockopt(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &late, sizeof late);
   struct sockaddr_in src = { .sin_family = AF_INET };
-  char ip[32]; snprintf(ip, sizeof ip, "127.0.%d.%d", getpid() % 250, 1 + (k++ / 20000)); inet_pton(AF_INET, ip, &src.sin_addr);
+  char ip[32]; snprintf(ip, sizeof ip, "127.0.%d.%d", getpid() % 250, 1 + (k++ / 5000)); inet_pton(AF_INET, ip, &src.sin_addr);
   bind(fd, (void *)&src, sizeof src);
   struct sockaddr_in a = { .sin_family = AF_INET, .sin_port = htons(port) }; inet_pton(AF_INET, host, &a.sin_addr);
   if (connect(fd, (void *)&a, sizeof a) < 0) die("connect");
