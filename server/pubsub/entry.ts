@@ -163,7 +163,7 @@ export abstract class Entry {
       this.append(segment, encoding, group, channel, payload, options)
       group.open = segment
       turn.began(group)
-      for (const subscriber of eachMember(group.plain)) subscriber.output.attach(segment, 0)
+      attachAll(group.plain, segment)
     }
     turn.bytes += segment.length - start
     const plain = memberCount(group.plain)
@@ -211,6 +211,12 @@ export class ShardEntry extends Entry {
 
 function groupSize(group: Group | undefined): number {
   return group === undefined ? 0 : memberCount(group.plain) + memberCount(group.filtered)
+}
+
+/** Not by {@link eachMember}: a loop that has seen both arrays and sets allocates a result for each subscriber. */
+function attachAll(members: Members, segment: Segment): void {
+  if (members instanceof Set) for (const { output } of members) output.attach(segment, 0)
+  else members?.output.attach(segment, 0)
 }
 
 function attachAgain(group: Group, segment: Segment, start: number): void {
