@@ -220,7 +220,7 @@ next_run:
     if (sent == (uint64_t)messages && recv >= expect && (!acked || ack >= sent)) { tend = now(); break; }
     int timeout = (unsent || (latmode && sent < (uint64_t)messages)) ? 0 : 100;
     int n = epoll_wait(ep, ev, 512, timeout); t = now();
-    if (n > 0) last = t; else if (t - last > 15) { fprintf(stderr, "stalled: sent %lu acked %lu expected %lu received %lu\n", sent, ack, expect, recv); tend = t; break; }
+    if (n > 0) last = t; else if (t - last > 15) { fprintf(stderr, "stalled: sent %lu acked %lu expected %lu received %lu\n", sent, ack, expect, recv); return 4; }
     for (int i = 0; i < n; i++) {
       int k = (int)ev[i].data.u64, fd = k >= nsubs ? pubs[k - nsubs].fd : fds[k];
       ssize_t r = read(fd, rb, bufsz); if (r < 0) { if (errno == EAGAIN) continue; die("read"); } if (r == 0) { fprintf(stderr, "closed by server after %lu deliveries\n", recv); exit(3); }

@@ -16,6 +16,7 @@ export const ISSUER_DIRECTIVES = [
   `jwt-secret ${SECRET.toString()}`,
   'issuer pair issuer pair',
   'issuer pair audience bench',
+  'issuer pair roles bench',
   'issuer pair algorithms ES256',
   'issuer pair public-key-file bench.pem',
 ]
