@@ -49,7 +49,10 @@ try {
   })
   await step('TOKEN REVOKE ALL', async () => {
     admin.command('TOKEN', 'REVOKE', 'ALL')
-    console.log(`sessions cut ${await admin.takeLine()}`)
+    // It may take longer than `takeLine` waits.
+    let reply = ''
+    while (!(reply += admin.takeAll()).endsWith('\r\n')) await sleep(10)
+    console.log(`sessions cut ${reply.trim()}`)
   })
   await step('close their sockets', () => sleep(10_000))
 } finally {
