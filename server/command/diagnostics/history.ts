@@ -1,4 +1,5 @@
 import type { Timer } from '../../clock.ts'
+import { Sweep } from '../../slices.ts'
 import type { Services } from '../context.ts'
 
 /** Length of an interval, in ms. */
@@ -48,6 +49,7 @@ type Parts = Pick<
 export class History {
   readonly #parts: Parts
   readonly #startMs: number
+  readonly #sweep: Sweep
   readonly #intervals: Interval[] = []
   /** At the start of the open interval. */
   #before: Totals
@@ -57,6 +59,7 @@ export class History {
 
   constructor(parts: Parts) {
     this.#parts = parts
+    this.#sweep = new Sweep(parts.clock)
     this.#startMs = parts.clock.monotonicMs()
     this.#before = this.#totals()
   }
@@ -67,11 +70,7 @@ export class History {
       const nowMs = this.#nowMs()
       this.#lagMs = Math.max(this.#lagMs, nowMs - probedMs - PROBE_MS)
       probedMs = nowMs
-      if (nowMs - this.#openedMs < INTERVAL_MS) return
-      const totals = this.#totals()
-      this.#intervals.push(this.#interval(totals, nowMs))
-      if (this.#intervals.length > KEPT_INTERVALS) this.#intervals.shift()
-      this.#open(totals, nowMs)
+      if (nowMs - this.#openedMs >= INTERVAL_MS) this.#finishInterval()
     })
   }
 
@@ -87,7 +86,9 @@ export class History {
   /** The finished intervals whose `end-ms` is after `endMs`, oldest first, and then the open one. */
   after(endMs: number): readonly Interval[] {
     const finished = this.#intervals.filter(({ figures }) => figures['end-ms'] > endMs)
-    return [...finished, this.#interval(this.#totals(), this.#nowMs())]
+    let slow = 0
+    for (const { output } of this.#parts.clients.all()) if (output.isBlocked) slow++
+    return [...finished, this.#interval(this.#totals(), this.#nowMs(), slow)]
   }
 
   /** The intervals that ended less than `spanMs` ago, and then the open one. */
@@ -99,18 +100,34 @@ export class History {
     return Math.round(this.#parts.clock.monotonicMs() - this.#startMs)
   }
 
+  /** Counts the slow clients, in turns, and then ends the open interval. */
+  #finishInterval(): void {
+    let slow = 0
+    const finish = (): void => {
+      const [totals, nowMs] = [this.#totals(), this.#nowMs()]
+      this.#intervals.push(this.#interval(totals, nowMs, slow))
+      if (this.#intervals.length > KEPT_INTERVALS) this.#intervals.shift()
+      this.#open(totals, nowMs)
+    }
+    this.#sweep.run(
+      this.#parts.clients.all(),
+      ({ output }) => {
+        if (output.isBlocked) slow++
+      },
+      finish,
+    )
+  }
+
   #open(totals: Totals, nowMs: number): void {
     this.#before = totals
     this.#openedMs = nowMs
     this.#lagMs = 0
   }
 
-  #interval(totals: Totals, nowMs: number): Interval {
+  #interval(totals: Totals, nowMs: number, slow: number): Interval {
     const { clients, facts, registry } = this.#parts
     const counts = { ...totals.counts }
     for (const name of COUNTS) counts[name] -= this.#before.counts[name]
-    let slow = 0
-    for (const client of clients.all()) if (client.output.isBlocked) slow++
     const { used, rss } = facts.memory()
     return {
       figures: {
