@@ -193,7 +193,7 @@ export class Segment {
     if (channel !== undefined) room += channel.length + BULK_OVERHEAD_BYTES
     if (!shared) room += payload.length
     this.#reserve(room)
-    prefix.copy(this.#arena, this.#used())
+    this.#arena.set(prefix, this.#used())
     this.#length += prefix.length
     if (channel !== undefined) {
       this.#bulkHeader(channel.length)
