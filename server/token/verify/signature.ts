@@ -1,6 +1,8 @@
 import { createHmac, timingSafeEqual, verify, type KeyObject } from 'node:crypto'
+import { promisify } from 'node:util'
 import { compactVerify } from 'jose'
-import type { Eventually } from '../../eventually.ts'
+import { atEndOfTurn } from '../../clock.ts'
+import { andThen, type Eventually } from '../../eventually.ts'
 import type { VerificationKey } from './keys.ts'
 import { digestOf } from './proven.ts'
 
@@ -11,8 +13,10 @@ const HMAC_HASHES = new Map([
   ['HS512', 'sha512'],
 ])
 
+const verifyInPool = promisify(verify)
+
 /**
- * Reports whether a key has signed a token. Never rejects.
+ * Reports whether a key has signed a token. Never throws or rejects.
  *
  * HMAC and ES256, the commonest, go to `node:crypto`, and all others to jose. jose decodes the token again and goes through Web Crypto,
  * which sends even an HMAC to the thread pool: 51 µs of CPU against 3 for HS256, 154 against 113 for ES256 (Node 20.20).
@@ -33,32 +37,47 @@ export function isSignedBy(
   return expected.length === signature.length && timingSafeEqual(expected, signature)
 }
 
-async function isSignedByPair(
+function isSignedByPair(
   { material, proven }: VerificationKey,
   alg: string,
   token: string,
   signature: Buffer,
-): Promise<boolean> {
+): Eventually<boolean> {
   const digest = digestOf(token)
   if (proven.has(digest)) return true
+  const verdict =
+    alg === 'ES256' ? verifyEs256(material, token, signature) : verifyByJose(material, alg, token)
+  return andThen(verdict, (isGood) => {
+    if (isGood) proven.add(digest)
+    return isGood
+  })
+}
+
+function verifyByJose(key: KeyObject, alg: string, token: string): Promise<boolean> {
+  return compactVerify(token, key, { algorithms: [alg] }).then(
+    () => true,
+    () => false,
+  )
+}
+
+/** This turn of the event loop has verified an ES256 signature. All servers of a process share that loop. */
+let isTurnSpent = false
+
+/**
+ * RFC 7518 section 3.4. The first signature of a turn is verified in place: the way to the thread pool and back costs a seventh of a
+ * single login. Further ones go to the pool, so that a crowd uses other cores, and forged tokens cannot hold the loop.
+ */
+function verifyEs256(material: KeyObject, token: string, signature: Buffer): Eventually<boolean> {
+  const input = Buffer.from(signingInput(token), 'latin1')
+  const key = { key: material, dsaEncoding: 'ieee-p1363' } as const
+  if (isTurnSpent) return verifyInPool('sha256', input, key, signature).catch(() => false)
+  isTurnSpent = true
+  atEndOfTurn(() => (isTurnSpent = false))
   try {
-    if (alg !== 'ES256') await compactVerify(token, material, { algorithms: [alg] })
-    else if (!(await verifyEs256(material, token, signature))) return false
+    return verify('sha256', input, key, signature)
   } catch {
     return false
   }
-  proven.add(digest)
-  return true
-}
-
-/** RFC 7518 section 3.4, in the thread pool. */
-function verifyEs256(key: KeyObject, token: string, signature: Buffer): Promise<boolean> {
-  const input = Buffer.from(signingInput(token), 'latin1')
-  return new Promise((resolve) => {
-    verify('sha256', input, { key, dsaEncoding: 'ieee-p1363' }, signature, (error, isGood) =>
-      resolve(error === null && isGood),
-    )
-  })
 }
 
 /** RFC 7515 section 5.2, step 8. */

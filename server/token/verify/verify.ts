@@ -66,7 +66,7 @@ export function looksLikeToken(text: string): boolean {
  * Verifies a token (RFC 7519 section 7.2, RFC 8725).
  *
  * The issuer is chosen by the exact `iss` of the unverified payload; everything else that decides (keys, algorithms,
- * audience) comes from its settings. Never throws or rejects. A token of a shared secret is verified within the call.
+ * audience) comes from its settings. Never throws or rejects. Answers within the call where keys and signature need no waiting.
  *
  * @param token The compact form, as it came.
  * @param issuers By `iss`.

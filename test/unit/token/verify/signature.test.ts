@@ -1,9 +1,10 @@
 import { createPublicKey, randomBytes, sign, type KeyObject } from 'node:crypto'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { compactVerify, SignJWT } from 'jose'
 import { describe, expect, test } from 'vitest'
 import { publicKey, secretKey, type VerificationKey } from '../../../../server/token/verify/keys.ts'
 import { isSignedBy } from '../../../../server/token/verify/signature.ts'
-import { compact, hmac, makeKey, payload } from '../../../support/tokens.ts'
+import { compact, hmac, makeKey, payload, signer } from '../../../support/tokens.ts'
 
 type Algorithm = 'HS256' | 'HS384' | 'HS512' | 'ES256' | 'RS256' | 'EdDSA'
 
@@ -62,6 +63,24 @@ describe.each<Algorithm>(['HS256', 'HS384', 'HS512', 'ES256', 'RS256', 'EdDSA'])
       expect(await verdicts(key, alg, token)).toEqual([false, false])
     }
   })
+})
+
+test.each<[string, (good: Buffer) => Buffer, boolean]>([
+  ['good', (good) => good, true],
+  ['forged', (good) => good.reverse(), false],
+  ['cut', (good) => good.subarray(1), false],
+])('Of %s ES256 signatures, each turn verifies one in place', async (_what, change, isGood) => {
+  const { signing, key } = keysOf('ES256')
+  const check = () => {
+    const token = compact({ alg: 'ES256' }, payload(), (input) => change(signer(signing)(input)))
+    return isSignedBy(key, 'ES256', token, signatureOf(token))
+  }
+  for (let turn = 0; turn < 2; turn++) {
+    await nextTurn()
+    const [first, second] = [check(), check()]
+    expect(first).toBe(isGood)
+    await expect(second).resolves.toBe(isGood)
+  }
 })
 
 test('ES256 refuses a signature in DER', async () => {
