@@ -17,6 +17,13 @@ const SLICE_MS = 0.1
  */
 const LONG_SLICE_MS = 10
 
+/**
+ * A small flush after a rest has a slice as long as that rest, up to `sliceMs`. Publishers that left the server idle have nothing to
+ * add, so a break only delays the last subscribers, by a turn of the loop and the timers that are due in it. Larger flushes lost 7 %
+ * of their throughput that way.
+ */
+const SMALL_FLUSH = { outputs: 128, bytes: 4_096, sliceMs: 1 }
+
 /** Bytes of messages after which their segments are sealed even though outputs wait: under steady load some always do. */
 const LARGEST_TURN_BYTES = 4_194_304
 
@@ -104,6 +111,8 @@ export class Flusher {
   #passBytes = 0
   /** The same of the pass before: all subscribers have been offered those. */
   #offeredBytes = 0
+  /** Time at which no output was left, in monotonic ms; Infinity while some are. */
+  #restingSinceMs = Infinity
 
   constructor(options: FlusherOptions) {
     this.#options = options
@@ -163,11 +172,19 @@ export class Flusher {
     if (this.#earlier.length > 0) this.#runEarlier()
     const startMs = this.#options.nowMs()
     this.#write(this.#first, true, startMs)
-    this.#write(this.#others, false, startMs)
+    this.#write(this.#others, false, startMs, Math.max(this.#restedMs(startMs), SLICE_MS))
     this.#noteProgress()
     this.#write(this.#cut, false, startMs)
     const isLeft = !this.#first.isEmpty || !this.#others.isEmpty || !this.#cut.isEmpty
+    this.#restingSinceMs = isLeft ? Infinity : this.#options.nowMs()
     if (isLeft && !this.#scheduled) this.#schedule()
+  }
+
+  /** See {@link SMALL_FLUSH}. Not positive for any other. */
+  #restedMs(nowMs: number): number {
+    const { outputs, bytes, sliceMs } = SMALL_FLUSH
+    if (this.#others.length > outputs || this.#options.turn.bytes > bytes) return 0
+    return Math.min(nowMs - this.#restingSinceMs, sliceMs)
   }
 
   #noteProgress(): void {
@@ -191,13 +208,13 @@ export class Flusher {
   }
 
   /** Writes outputs until the slice is over, at least some. */
-  #write(queue: WriteQueue, first: boolean, startMs: number): void {
+  #write(queue: WriteQueue, first: boolean, startMs: number, shortMs = SLICE_MS): void {
     if (queue.isEmpty) return
     const { counters, guard, eviction, check } = this.#options
     check()
     let nowMs = startMs
     const waitingBytes = this.#options.turn.bytes - this.#offeredBytes
-    const sliceMs = waitingBytes < MOST_BYTES_IN_FLIGHT ? SLICE_MS : LONG_SLICE_MS
+    const sliceMs = waitingBytes < MOST_BYTES_IN_FLIGHT ? shortMs : LONG_SLICE_MS
     for (let count = 1; !queue.isEmpty; count++) {
       if (count > LEAST_OUTPUTS) {
         nowMs = this.#options.nowMs()

@@ -33,7 +33,7 @@ function flusher(costMs: number, count: number, openBytes = 0) {
     }
     return { client: { id }, flush: write } as unknown as Output
   })
-  return { flush, turn, turns, log, outputs }
+  return { flush, turn, turns, log, outputs, rest: (ms: number) => (nowMs += ms) }
 }
 
 describe('A flusher', () => {
@@ -97,6 +97,26 @@ describe('A flusher', () => {
     expect(writes(log)).toEqual(outputs.map(({ client }) => `write ${client.id}`))
     expect(log.filter((line) => line === 'end of turn')).toHaveLength(1)
     expect(log.at(-1)).toBe('end of turn')
+  })
+
+  test.each([
+    ['a short slice without a rest', 0, 40, 100, 7],
+    ['a slice as long as its rest', 0.5, 40, 100, 9],
+    ['a millisecond after any rest', 60_000, 40, 100, 17],
+    ['a short slice for many subscribers', 60_000, 129, 100, 7],
+    ['a short slice for a burst', 60_000, 40, 4_097, 7],
+  ])('begins with %s', (_what, restMs, count, bytes, size) => {
+    const { flush, turn, turns, log, outputs, rest } = flusher(1 / 16, count)
+    const slice = (): number => {
+      turns.shift()?.()
+      return writes(log.splice(0)).length
+    }
+    flush.add(outputs[0] as Output, false)
+    slice()
+    rest(restMs)
+    turn.bytes = bytes
+    for (const output of outputs) flush.add(output, false)
+    expect([slice(), slice()]).toEqual([size, 7])
   })
 
   test('takes up to ten milliseconds where so much waits that nothing is gained by letting more come', () => {
