@@ -1,4 +1,4 @@
-import { generateKeyPairSync } from 'node:crypto'
+import { generateKeyPairSync, randomUUID } from 'node:crypto'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { connect, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -13,11 +13,20 @@ import { Gateway } from '../gateway.ts'
 import { silentLog, type Logger } from '../log.ts'
 import { tokenMinter } from '../token/minter.ts'
 
-/** Time for which the rehearsal goes on, in ms. Longer makes nothing faster that was measured. */
-const SPAN_MS = 400
+/** Time for which clients of one server come and go, in ms. Longer makes nothing faster that was measured. */
+const SPAN_MS = 150
+
+/**
+ * Messages of the fan-out of each server. V8 discards compiled code when it first sees a server end and another begin, so a short
+ * one goes first. The first real fan-out then waits for 140 ms of compiling instead of 860 (one core, Node 20.20).
+ */
+const FAN_OUTS = [50, 3_000]
+
+/** Subscribers of a fan-out on each transport. */
+const SUBSCRIBERS = 4
 
 /** Longest time that one of its clients may take, in ms. */
-const PATIENCE_MS = 1_000
+const PATIENCE_MS = 2_000
 
 const LOOPBACK = '127.0.0.1'
 
@@ -38,12 +47,14 @@ interface Stage {
   readonly respPort: number
   readonly httpPort: number
   readonly token: string
+  /** Of the user `backend`. */
+  readonly password: string
 }
 
 /**
  * Lets a server that nobody else knows of serve for a moment: the runtime compiles a function when it is first called, and improves
  * it when it has been called often. Without this, the first clients of a server wait for that, those who are many at once above all.
- * It listens at free ports of the loopback interface, has no user but that of one token, and ends before this returns. Where that is
+ * It listens at free ports of the loopback interface, has one token and one random password, and ends before this returns. Where that is
  * not possible, nothing is rehearsed, and the log says why.
  *
  * @returns The commands that were rehearsed.
@@ -52,7 +63,8 @@ export async function warmUp(log: Pick<Logger, 'debug'>): Promise<number> {
   try {
     const dir = mkdtempSync(join(tmpdir(), 'respcast-rehearsal-'))
     try {
-      const commands = await rehearse(dir)
+      let commands = 0
+      for (const messages of FAN_OUTS) commands += await rehearse(dir, messages)
       log.debug({ commands }, 'rehearsed')
       return commands
     } finally {
@@ -64,20 +76,22 @@ export async function warmUp(log: Pick<Logger, 'debug'>): Promise<number> {
   }
 }
 
-async function rehearse(dir: string): Promise<number> {
+async function rehearse(dir: string, messages: number): Promise<number> {
   // Not a secret: the thumbprint of one takes 16 MB, and glibc keeps a block of that size from its second use on.
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   writeFileSync(join(dir, KEY_FILE), publicKey.export({ type: 'spki', format: 'pem' }))
-  const gateway = new Gateway({ config: configOf(dir), log: silentLog(), anyPort: true })
+  const password = randomUUID()
+  const gateway = new Gateway({ config: configOf(dir, password), log: silentLog(), anyPort: true })
   try {
     const { resp, http = 0 } = await gateway.start()
     const token = await tokenMinter({ ...ISSUER, privateKey }).mint({
       sub: 'rehearsal',
       channels: ['r:*'],
     })
-    const stage = { respPort: resp[0]?.port ?? 0, httpPort: http, token }
+    const stage = { respPort: resp[0]?.port ?? 0, httpPort: http, token, password }
     const endMs = systemClock.monotonicMs() + SPAN_MS
     while (systemClock.monotonicMs() < endMs) await round(stage)
+    await fanOut(stage, messages)
     return gateway.core.counters.commandsProcessed
   } finally {
     await gateway.stop()
@@ -85,10 +99,11 @@ async function rehearse(dir: string): Promise<number> {
 }
 
 /** Nothing of the server's own configuration is in it, the environment's neither. */
-function configOf(dir: string): Config {
+function configOf(dir: string, password: string): Config {
   const argv = [
     ...['--bind', LOOPBACK, '--http-bind', LOOPBACK, '--port', '0', '--http-port', '0'],
     ...['--admin-port', '0', '--dir', dir, '--user', 'default', 'off'],
+    ...['--user', 'backend', 'on', `>${password}`, '~*', '&*', '+@all'],
     ...['--jwt-issuer', ISSUER.issuer, '--jwt-audience', ISSUER.audience],
     ...['--jwt-public-key-file', KEY_FILE, '--jwt-algorithms', ISSUER.algorithm],
   ]
@@ -106,6 +121,32 @@ async function round({ respPort, httpPort, token }: Stage): Promise<void> {
     dial(httpPort, ['GET /nowhere HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n']),
     dial(httpPort, [UPGRADE_OF_A_STRANGER]),
   ])
+}
+
+/** One message at a time to subscribers that stay, for the code that runs once for each read and each write. */
+async function fanOut(
+  { respPort, httpPort, token, password }: Stage,
+  messages: number,
+): Promise<void> {
+  const hello = Buffer.from(`HELLO 3 AUTH backend ${password}\r\n`)
+  const subscribe = encodeCommand(['SUBSCRIBE', 'r:1'])
+  const leaves = Array.from({ length: SUBSCRIBERS }, () => {
+    // They read nothing: that would take as long as the server's work.
+    const socket = connect(respPort, LOOPBACK).on('error', () => {})
+    socket.pause().write(Buffer.concat([hello, subscribe]))
+    const webSocket = openWebSocket(httpPort, token).on('error', () => {})
+    webSocket.on('open', () => webSocket.send(subscribe, () => webSocket.pause()))
+    return () => {
+      socket.destroy()
+      webSocket.terminate()
+    }
+  })
+  const publisher = connect(respPort, LOOPBACK)
+  let left = messages
+  publisher.on('data', () => (left-- > 0 ? publisher.write(PUBLISH) : publisher.destroy()))
+  publisher.write(hello)
+  await closed(publisher, () => publisher.destroy())
+  for (const leave of leaves) leave()
 }
 
 const PUBLISH = encodeCommand(['PUBLISH', 'r:1', 'rehearsed'])
@@ -127,12 +168,15 @@ const UPGRADE_OF_A_STRANGER =
   'GET /ws HTTP/1.1\r\nHost: a\r\nOrigin: https://stranger.invalid\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n' +
   'Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n'
 
-/** A WebSocket with a token, until the server has closed it. */
-function browse(port: number, token: string): Promise<void> {
-  const url = `ws://${LOOPBACK}:${port}/ws`
-  const webSocket = new WebSocket(url, [RESP3_SUBPROTOCOL, `bearer.${token}`], {
+function openWebSocket(port: number, token: string): WebSocket {
+  return new WebSocket(`ws://${LOOPBACK}:${port}/ws`, [RESP3_SUBPROTOCOL, `bearer.${token}`], {
     handshakeTimeout: PATIENCE_MS,
   })
+}
+
+/** A WebSocket with a token, until the server has closed it. */
+function browse(port: number, token: string): Promise<void> {
+  const webSocket = openWebSocket(port, token)
   webSocket.on('open', () => {
     for (const command of COMMANDS) webSocket.send(command)
   })

@@ -71,7 +71,7 @@ export const PROCESS = {
   ),
   'warm-up': boolean(
     'yes',
-    'Rehearse before the listeners open, for half a second, so that the first clients do not wait for code to be compiled.',
+    'Rehearse before the listeners open, for a second or two, so that the first clients do not wait for code to be compiled.',
     AT_START,
   ),
   'drain-grace-seconds': seconds(
