@@ -91,8 +91,9 @@ export function newUser(
 
 /** The built-in user `default`: `on nopass ~* &* +@all`. */
 export function defaultUser(catalog: CommandCatalog): User {
-  const user = unrestrictedUser(catalog, 'default')
-  return { ...user, noPassword: true }
+  const { name, enabled, passwords, selectors } = unrestrictedUser(catalog, 'default')
+  // Not by a spread: with a hidden class of its own, its first command would have the dispatcher compiled again.
+  return { name, enabled, noPassword: true, passwords, selectors }
 }
 
 /** `on ~* &* +@all` without a password: a new ceiling, which bounds nothing yet. */

@@ -215,10 +215,14 @@ export class UserTable {
    */
   requirePassword(password: string): void {
     this.#version++
-    this.#users.set('default', {
-      ...this.default,
+    // Not by a spread, as in `defaultUser`.
+    const { name, enabled, selectors } = this.default
+    this.#users.set(name, {
+      name,
+      enabled,
       noPassword: password === '',
       passwords: password === '' ? [] : [hashPassword(password)],
+      selectors,
     })
   }
 
