@@ -13,7 +13,7 @@ import { Gateway } from '../gateway.ts'
 import { silentLog, type Logger } from '../log.ts'
 import { tokenMinter } from '../token/minter.ts'
 
-/** Time for which clients of one server come and go, in ms. Longer makes nothing faster that was measured. */
+/** Time for which clients of one server come and go, in ms. */
 const SPAN_MS = 150
 
 /**
