@@ -4,15 +4,22 @@ import { MOST_BYTES_IN_FLIGHT, type Output } from './output.ts'
 import type { OutputGuard } from '../client/output-limits.ts'
 import type { Turn } from './turn.ts'
 
-/**
- * Longest slice of a flush before the event loop gets its turn, in ms. While a slice is short, publishers are read
- * between slices, and subscribers that were not written yet get their next messages in the same write: 500 subscribers of
- * a publisher that waits for each reply get several messages per write instead of one.
- */
+/** Longest slice of replies, or of clients that were cut, before the event loop gets its turn, in ms. */
 const SLICE_MS = 0.1
 
 /**
- * As {@link SLICE_MS} once more waits than one write holds: then nothing is gained by letting more messages come, and
+ * A slice of subscribers lasts this part of the publishers' silence, the present one or the last if that was longer, up to `mostMs`.
+ * While they send fast, the loop reads them after each write, and subscribers that were not written yet get the next messages in the
+ * same write: against slices of 0.1 ms, 50 subscribers of a publisher that waits for each reply need a seventh of the writes. Where
+ * they are slow or silent, a break only delays subscribers.
+ */
+const SILENCE = { part: 1 / 32, mostMs: 0.25 }
+
+/** It also lasts this part of the break before it, up to the same bound: a loop that is busy reading must not starve subscribers. */
+const BREAK_PART = 1 / 4
+
+/**
+ * Any slice once more waits than one write holds: then nothing is gained by letting more messages come, and
  * publishers must not get ahead of subscribers that read as fast as they are written.
  */
 const LONG_SLICE_MS = 10
@@ -27,8 +34,8 @@ const SMALL_FLUSH = { outputs: 128, bytes: 4_096, sliceMs: 1 }
 /** Bytes of messages after which their segments are sealed even though outputs wait: under steady load some always do. */
 const LARGEST_TURN_BYTES = 4_194_304
 
-/** Outputs of each queue that a slice writes in any case. After them it reads the clock for each: a hundredth of a write. */
-const LEAST_OUTPUTS = 7
+/** Outputs that a slice writes in any case. After them it reads the clock for each: a hundredth of a write. */
+const LEAST_OUTPUTS = { subscribers: 1, others: 7 }
 
 /** Places that are kept while no output waits, and that may lie unused in front of waiting ones. */
 const SPARE_PLACES = 4_096
@@ -111,8 +118,16 @@ export class Flusher {
   #passBytes = 0
   /** The same of the pass before: all subscribers have been offered those. */
   #offeredBytes = 0
-  /** Time at which no output was left, in monotonic ms; Infinity while some are. */
-  #restingSinceMs = Infinity
+  /** Bytes of the turn at the end of the last slice. */
+  #seenBytes = 0
+  /** Start of the last slice that found new messages, in monotonic ms. */
+  #publishedMs = 0
+  /** Time between that slice and the one before that found some, in ms. */
+  #lastSilenceMs = 0
+  /** End of the last slice, in monotonic ms. */
+  #sliceEndMs = 0
+  /** The last slice left no output. */
+  #isResting = true
 
   constructor(options: FlusherOptions) {
     this.#options = options
@@ -172,19 +187,28 @@ export class Flusher {
     if (this.#earlier.length > 0) this.#runEarlier()
     const startMs = this.#options.nowMs()
     this.#write(this.#first, true, startMs)
-    this.#write(this.#others, false, startMs, Math.max(this.#restedMs(startMs), SLICE_MS))
+    this.#write(this.#others, false, startMs, this.#sliceMs(startMs), LEAST_OUTPUTS.subscribers)
     this.#noteProgress()
+    this.#seenBytes = this.#options.turn.bytes
     this.#write(this.#cut, false, startMs)
-    const isLeft = !this.#first.isEmpty || !this.#others.isEmpty || !this.#cut.isEmpty
-    this.#restingSinceMs = isLeft ? Infinity : this.#options.nowMs()
-    if (isLeft && !this.#scheduled) this.#schedule()
+    this.#isResting = this.#first.isEmpty && this.#others.isEmpty && this.#cut.isEmpty
+    this.#sliceEndMs = this.#options.nowMs()
+    if (!this.#isResting && !this.#scheduled) this.#schedule()
   }
 
-  /** See {@link SMALL_FLUSH}. Not positive for any other. */
-  #restedMs(nowMs: number): number {
-    const { outputs, bytes, sliceMs } = SMALL_FLUSH
-    if (this.#others.length > outputs || this.#options.turn.bytes > bytes) return 0
-    return Math.min(nowMs - this.#restingSinceMs, sliceMs)
+  /** Length of the slice of subscribers that begins now, in ms. */
+  #sliceMs(nowMs: number): number {
+    const { bytes } = this.#options.turn
+    const breakMs = nowMs - this.#sliceEndMs
+    if (this.#isResting || bytes !== this.#seenBytes) {
+      this.#lastSilenceMs = nowMs - this.#publishedMs
+      this.#publishedMs = nowMs
+    }
+    const isSmall = this.#others.length <= SMALL_FLUSH.outputs && bytes <= SMALL_FLUSH.bytes
+    if (this.#isResting && isSmall) return Math.min(breakMs, SMALL_FLUSH.sliceMs)
+    const silenceMs = Math.max(nowMs - this.#publishedMs, this.#lastSilenceMs)
+    const byBreakMs = this.#isResting ? 0 : breakMs * BREAK_PART
+    return Math.min(Math.max(silenceMs * SILENCE.part, byBreakMs), SILENCE.mostMs)
   }
 
   #noteProgress(): void {
@@ -208,7 +232,13 @@ export class Flusher {
   }
 
   /** Writes outputs until the slice is over, at least some. */
-  #write(queue: WriteQueue, first: boolean, startMs: number, shortMs = SLICE_MS): void {
+  #write(
+    queue: WriteQueue,
+    first: boolean,
+    startMs: number,
+    shortMs = SLICE_MS,
+    least = LEAST_OUTPUTS.others,
+  ): void {
     if (queue.isEmpty) return
     const { counters, guard, eviction, check } = this.#options
     check()
@@ -216,7 +246,7 @@ export class Flusher {
     const waitingBytes = this.#options.turn.bytes - this.#offeredBytes
     const sliceMs = waitingBytes < MOST_BYTES_IN_FLIGHT ? shortMs : LONG_SLICE_MS
     for (let count = 1; !queue.isEmpty; count++) {
-      if (count > LEAST_OUTPUTS) {
+      if (count > least) {
         nowMs = this.#options.nowMs()
         if (nowMs - startMs > sliceMs) return
       }

@@ -33,7 +33,12 @@ function flusher(costMs: number, count: number, openBytes = 0) {
     }
     return { client: { id }, flush: write } as unknown as Output
   })
-  return { flush, turn, turns, log, outputs, rest: (ms: number) => (nowMs += ms) }
+  /** Runs the next slice. @returns The number of its writes. */
+  const slice = (): number => {
+    turns.shift()?.()
+    return writes(log.splice(0)).length
+  }
+  return { flush, turn, turns, log, outputs, slice, rest: (ms: number) => (nowMs += ms) }
 }
 
 describe('A flusher', () => {
@@ -65,7 +70,7 @@ describe('A flusher', () => {
     flush.beforeWrites(() => log.push('sent'))
     expect(turns).toHaveLength(1)
     turns.shift()?.()
-    expect(log.slice(0, 2)).toEqual(['sent', 'before 7'])
+    expect(log.slice(0, 2)).toEqual(['sent', 'before 1'])
   })
 
   test('calls back at the end of the turn if nothing is to be written, and once', () => {
@@ -84,39 +89,54 @@ describe('A flusher', () => {
     expect(turns).toEqual([])
   })
 
-  test('gives the loop its turn when a flush takes longer than a tenth of a millisecond', () => {
+  test('gives the loop its turn when a slice is over, and ends the turn after the last', () => {
     const { flush, turns, log, outputs } = flusher(1, 40)
     for (const output of outputs) flush.add(output, false)
-    const slices: number[] = []
-    while (turns.length > 0) {
-      const before = writes(log).length
-      turns.shift()?.()
-      slices.push(writes(log).length - before)
-    }
-    expect(slices).toEqual([7, 7, 7, 7, 7, 5])
+    let slices = 0
+    for (; turns.length > 0; slices++) turns.shift()?.()
+    expect(slices).toBe(40)
     expect(writes(log)).toEqual(outputs.map(({ client }) => `write ${client.id}`))
     expect(log.filter((line) => line === 'end of turn')).toHaveLength(1)
     expect(log.at(-1)).toBe('end of turn')
   })
 
   test.each([
-    ['a short slice without a rest', 0, 40, 100, 7],
+    ['one subscriber without a rest', 0, 40, 100, 1],
     ['a slice as long as its rest', 0.5, 40, 100, 9],
     ['a millisecond after any rest', 60_000, 40, 100, 17],
-    ['a short slice for many subscribers', 60_000, 129, 100, 7],
-    ['a short slice for a burst', 60_000, 40, 4_097, 7],
+    ['a 32nd of its rest for many subscribers', 4, 129, 100, 3],
+    ['a quarter of a millisecond at most for many subscribers', 60_000, 129, 100, 5],
+    ['a quarter of a millisecond at most for a burst', 60_000, 40, 4_097, 5],
   ])('begins with %s', (_what, restMs, count, bytes, size) => {
-    const { flush, turn, turns, log, outputs, rest } = flusher(1 / 16, count)
-    const slice = (): number => {
-      turns.shift()?.()
-      return writes(log.splice(0)).length
-    }
-    flush.add(outputs[0] as Output, false)
-    slice()
+    const { flush, turn, outputs, rest, slice } = flusher(1 / 16, count)
     rest(restMs)
     turn.bytes = bytes
     for (const output of outputs) flush.add(output, false)
-    expect([slice(), slice()]).toEqual([size, 7])
+    expect(slice()).toBe(size)
+  })
+
+  test('writes one subscriber a turn while messages come, more the longer none does, and one again when they are back', () => {
+    const { flush, turn, outputs, slice } = flusher(1 / 16, 400)
+    for (const output of outputs) flush.add(output, false)
+    const afterMessage = (): number => {
+      turn.bytes += 100
+      return slice()
+    }
+    expect(Array.from({ length: 50 }, afterMessage)).toEqual(Array(50).fill(1))
+    expect([...new Set(Array.from({ length: 90 }, slice))]).toEqual([1, 2, 3, 4, 5])
+    expect([afterMessage(), afterMessage()]).toEqual([5, 1])
+  })
+
+  test.each([
+    [0.5, 3],
+    [50, 5],
+  ])('after %d ms of other work writes %i subscribers, though messages came', (breakMs, size) => {
+    const { flush, turn, outputs, rest, slice } = flusher(1 / 16, 400)
+    for (const output of outputs) flush.add(output, false)
+    slice()
+    rest(breakMs)
+    turn.bytes += 100
+    expect(slice()).toBe(size)
   })
 
   test('takes up to ten milliseconds where so much waits that nothing is gained by letting more come', () => {
@@ -132,23 +152,26 @@ describe('A flusher', () => {
   })
 
   test.each([
-    ['short while subscribers keep up', 10_000, 7, 1],
-    ['long while more comes in a pass than a write holds', 100_000, 11, 11],
-  ])('under steady load keeps slices %s, and seals every 4 MB', (_what, bytes, size, ends) => {
-    const { flush, turn, turns, log, outputs } = flusher(1, 40)
-    for (const output of outputs) flush.add(output, false)
-    const slices: number[] = []
-    let sealed = 0
-    while (slices.length < 500) {
-      turn.bytes += bytes
-      turns.shift()?.()
-      if (log.includes('end of turn')) sealed++
-      const written = writes(log.splice(0))
-      slices.push(written.length)
-      for (const output of outputs.slice(0, written.length)) flush.add(output, false)
-    }
-    expect([[...new Set(slices.slice(3))], sealed]).toEqual([[size], ends])
-  })
+    ['short while subscribers keep up', 1_500, 1, 3_500, 1],
+    ['long while more comes in a pass than a write holds', 100_000, 11, 500, 11],
+  ])(
+    'under steady load keeps slices %s, and seals every 4 MB',
+    (_what, bytes, size, count, ends) => {
+      const { flush, turn, turns, log, outputs } = flusher(1, 40)
+      for (const output of outputs) flush.add(output, false)
+      const slices: number[] = []
+      let sealed = 0
+      while (slices.length < count) {
+        turn.bytes += bytes
+        turns.shift()?.()
+        if (log.includes('end of turn')) sealed++
+        const written = writes(log.splice(0))
+        slices.push(written.length)
+        for (const output of outputs.slice(0, written.length)) flush.add(output, false)
+      }
+      expect([[...new Set(slices.slice(3))], sealed]).toEqual([[size], ends])
+    },
+  )
 
   test('writes who waits before those who came later', () => {
     const { flush, turns, log, outputs } = flusher(1, 40)
