@@ -1,5 +1,5 @@
 import type { Settings } from '../config/settings.ts'
-import type { RequestLimits } from '../resp/request-parser.ts'
+import { ParserPool } from '../resp/request-parser.ts'
 
 /** Limits on the subscriptions of one transport's clients. Infinity is no limit. */
 export interface ClientLimits {
@@ -42,8 +42,9 @@ interface ConnectionLimits {
 export interface TransportLimits {
   /** Limits that hold for every transport. */
   readonly connections: ConnectionLimits
-  readonly tcpRequests: RequestLimits
-  readonly webSocketRequests: RequestLimits
+  /** Both with the limits on the requests of their transport. */
+  readonly tcpParsers: ParserPool
+  readonly webSocketParsers: ParserPool
   readonly tcpClients: ClientLimits
   readonly webSocketClients: ClientLimits
 }
@@ -72,16 +73,20 @@ export function transportLimits(settings: Settings): TransportLimits {
         queryBufferBytes: now.memory('client-query-buffer-limit'),
       }
     }),
-    tcpRequests: settings.cached((now) => ({
-      maxBulkBytes: now.memory('proto-max-bulk-len'),
-      maxArguments: MOST_ARGUMENTS,
-      maxCommandBytes: Number.POSITIVE_INFINITY,
-    })),
-    webSocketRequests: settings.cached((now) => ({
-      maxBulkBytes: now.memory('proto-max-bulk-len'),
-      maxArguments: now.integer('ws-max-arguments'),
-      maxCommandBytes: now.memory('ws-max-payload'),
-    })),
+    tcpParsers: new ParserPool(
+      settings.cached((now) => ({
+        maxBulkBytes: now.memory('proto-max-bulk-len'),
+        maxArguments: MOST_ARGUMENTS,
+        maxCommandBytes: Number.POSITIVE_INFINITY,
+      })),
+    ),
+    webSocketParsers: new ParserPool(
+      settings.cached((now) => ({
+        maxBulkBytes: now.memory('proto-max-bulk-len'),
+        maxArguments: now.integer('ws-max-arguments'),
+        maxCommandBytes: now.memory('ws-max-payload'),
+      })),
+    ),
     tcpClients: settings.cached((now) => {
       const limits = {
         maxSubscriptions: now.limit('tcp-max-subscriptions'),

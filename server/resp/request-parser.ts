@@ -162,6 +162,11 @@ export class RequestParser extends ArgumentPositions {
     return this.#state !== START && !this.hasRest
   }
 
+  /** It holds nothing of its peer: neither bytes nor a request. */
+  get isEmpty(): boolean {
+    return this.#chunk === EMPTY && this.#state === START && this.count === 0 && !this.hasRest
+  }
+
   /** Bytes that came before are not parsed yet. */
   get hasRest(): boolean {
     return (
@@ -212,7 +217,7 @@ export class RequestParser extends ArgumentPositions {
     if (lent === undefined) return
     this.#lent = undefined
     // All of it was executed, and let go of.
-    if (this.#chunk === EMPTY && this.#state === START && this.count === 0) return
+    if (this.isEmpty) return
     const restAt = this.#chunk === lent ? this.#at : lent.length
     const needsArguments = isExecuting || this.#state !== START
     const from = needsArguments ? this.firstPositionIn(lent, restAt) : restAt
@@ -491,6 +496,31 @@ export class RequestParser extends ArgumentPositions {
     const args = inlineArguments(line, this.#limits)
     for (const arg of args) this.add(arg, 0, arg.length)
     return args.length > 0
+  }
+}
+
+/**
+ * Parsers for the connections of one set of limits. Nearly every read ends with a whole request, so one parser serves them in turn:
+ * an idle connection holds none (176 bytes), and a read allocates no positions.
+ */
+export class ParserPool {
+  readonly limits: RequestLimits
+  #spare: RequestParser | undefined
+
+  constructor(limits: RequestLimits) {
+    this.limits = limits
+  }
+
+  /** An empty parser, for the caller alone. */
+  take(): RequestParser {
+    const parser = this.#spare ?? new RequestParser(this.limits)
+    this.#spare = undefined
+    return parser
+  }
+
+  /** Takes back a parser that {@link RequestParser.isEmpty}, and that the caller does not use any more. */
+  give(parser: RequestParser): void {
+    this.#spare = parser
   }
 }
 

@@ -70,10 +70,6 @@ const NAMES = new RecentNames()
 
 const NOTHING = Buffer.alloc(0)
 
-/** Shared by all that hold no request; never added to. */
-const NO_BUFFERS: Buffer[] = []
-const NO_PLACES: number[] = []
-
 /** Positions kept between requests; a request with more gives them back. */
 const KEPT_POSITIONS = 64
 
@@ -82,9 +78,10 @@ const KEPT_POSITIONS = 64
  * The next request takes its place.
  */
 export class ArgumentPositions implements Request {
-  #buffers = NO_BUFFERS
-  #starts = NO_PLACES
-  #ends = NO_PLACES
+  // Places for PUBLISH: an array that grows by itself begins with 17.
+  #buffers: Buffer[] = [NOTHING, NOTHING, NOTHING]
+  #starts = [0, 0, 0]
+  #ends = [0, 0, 0]
   #count = 0
   /** The argument that was last asked for by {@link name}, and the answer: the ACL and the command both ask. */
   #namedAt = -1
@@ -166,21 +163,16 @@ export class ArgumentPositions implements Request {
   protected clear(): void {
     this.#namedAt = -1
     this.#count = 0
-    if (this.#buffers.length > KEPT_POSITIONS || this.#buffers === NO_BUFFERS) {
-      // Places for PUBLISH: an array that grows by itself begins with 17.
-      this.#buffers = [NOTHING, NOTHING, NOTHING]
-      this.#starts = [0, 0, 0]
-      this.#ends = [0, 0, 0]
+    if (this.#buffers.length > KEPT_POSITIONS) {
+      this.#buffers.length = this.#starts.length = this.#ends.length = 0
     }
   }
 
   /** Releases the bytes; the request cannot be read any more. */
   protected release(): void {
+    this.clear()
     this.#name = ''
-    this.#count = 0
-    // Most connections are idle, and there may be very many.
-    this.#buffers = NO_BUFFERS
-    this.#starts = this.#ends = NO_PLACES
+    for (let i = 0; i < this.#buffers.length; i++) this.#buffers[i] = NOTHING
   }
 
   /** Reports whether argument `index` lies in `buffer`. */
@@ -222,7 +214,6 @@ export class ArgumentPositions implements Request {
 export class ArgumentList extends ArgumentPositions {
   constructor(args: readonly Buffer[]) {
     super()
-    this.clear()
     for (const arg of args) this.add(arg, 0, arg.length)
   }
 

@@ -9,7 +9,7 @@ import type { Settings } from '../config/settings.ts'
 import type { Flusher } from '../delivery/flusher.ts'
 import { shown, type Logger, type PeerLog } from '../log.ts'
 import { ProtocolError } from '../resp/protocol-error.ts'
-import { RequestParser, type RequestLimits } from '../resp/request-parser.ts'
+import type { ParserPool, RequestParser } from '../resp/request-parser.ts'
 import { ClientRates } from './rates.ts'
 import type { RoundRobin } from './round-robin.ts'
 
@@ -64,8 +64,9 @@ const LONGEST_THROTTLE_MS = 10_000
 export class Connection {
   readonly client: Client
   readonly #host: ConnectionHost
-  readonly #limits: RequestLimits
-  readonly #parser: RequestParser
+  readonly #parsers: ParserPool
+  /** Undefined while nothing of its input is left. */
+  #ownParser: RequestParser | undefined
   /** Its client waits for its next turn. */
   #hasYielded = false
   /** Its budget is renewed at the end of this turn. */
@@ -83,15 +84,27 @@ export class Connection {
   /** @param login Of the upgrade: nothing is executed before it settles. */
   constructor(
     client: Client,
-    limits: RequestLimits,
+    parsers: ParserPool,
     host: ConnectionHost,
     login: Promise<void> | undefined,
   ) {
     this.client = client
     this.#host = host
-    this.#limits = limits
-    this.#parser = new RequestParser(limits)
+    this.#parsers = parsers
     if (login) this.#holdFor(login)
+  }
+
+  /** No getter: V8 11 calls a private one through its runtime. */
+  #parser(): RequestParser {
+    return (this.#ownParser ??= this.#parsers.take())
+  }
+
+  /** Gives the parser back if it is done with. A command that waits may still read its request. */
+  #releaseParser(): void {
+    const parser = this.#ownParser
+    if (parser === undefined || this.client.isWaiting || !parser.isEmpty) return
+    this.#ownParser = undefined
+    this.#parsers.give(parser)
   }
 
   /** Executes nothing until `done` is settled. */
@@ -111,8 +124,8 @@ export class Connection {
   receive(chunk: Buffer, isText = false): void {
     if (!this.#admits(chunk)) return
     this.#saveIfLate()
-    if (isText) this.#parser.feedText(chunk)
-    else this.#parser.feed(chunk)
+    if (isText) this.#parser().feedText(chunk)
+    else this.#parser().feed(chunk)
     if (!this.client.isWaiting) this.#process()
     this.#afterInput()
   }
@@ -124,6 +137,7 @@ export class Connection {
     if (this.client.closed) return
     this.#settle()
     this.#watchUnfinished()
+    this.#releaseParser()
   }
 
   /**
@@ -138,9 +152,10 @@ export class Connection {
     const { flusher } = this.#host
     flusher.hold()
     try {
-      this.#parser.lend(chunk)
+      const parser = this.#parser()
+      parser.lend(chunk)
       if (!this.client.isWaiting) this.#process()
-      this.#parser.keep(this.client.isWaiting && !this.#hasYielded)
+      parser.keep(this.client.isWaiting && !this.#hasYielded)
       if (isLast && !this.client.isWaiting) this.client.work = 0
       this.#afterInput()
     } finally {
@@ -171,6 +186,7 @@ export class Connection {
     try {
       this.#release()
       if (!this.client.closed) this.#settle()
+      this.#releaseParser()
     } finally {
       flusher.answer(clock.monotonicMs())
     }
@@ -198,7 +214,7 @@ export class Connection {
       }
     }
     // An argument that is larger than the query buffer must not become a command by its last bytes.
-    const large = this.#parser.argumentBytesAfter(chunk.length)
+    const large = this.#parser().argumentBytesAfter(chunk.length)
     return large === 0 || this.#fits(large)
   }
 
@@ -223,8 +239,8 @@ export class Connection {
 
   #process(): void {
     const { client } = this
-    const { dispatcher, login } = this.#host
-    const parser = this.#parser
+    const { dispatcher } = this.#host
+    const parser = this.#parser()
     while (!client.closed) {
       const { turnBudget } = client.limits
       if (
@@ -235,7 +251,7 @@ export class Connection {
         return
       }
       if (client.authenticated) this.#bytesBeforeLogin = this.#commandsBeforeLogin = 0
-      parser.unauthenticated = !client.authenticated && login.isRequired(client)
+      parser.unauthenticated = this.#isStranger()
       let found: boolean
       try {
         found = parser.next()
@@ -262,6 +278,11 @@ export class Connection {
         return
       }
     }
+  }
+
+  /** It has to log in, and has not. */
+  #isStranger(): boolean {
+    return !this.client.authenticated && this.#host.login.isRequired(this.client)
   }
 
   #ratesAt(nowMs: number): ClientRates {
@@ -346,6 +367,7 @@ export class Connection {
     if (this.#hasEnded) this.#endInput()
     else this.client.output.sink.resume()
     this.#watchUnfinished()
+    this.#releaseParser()
   }
 
   /** Gives a WebSocket with an unfinished command ten seconds for the rest of it. What is held has all the time it needs. */
@@ -354,7 +376,7 @@ export class Connection {
       this.#unfinished.cancel()
       this.#unfinished = undefined
     }
-    if (!this.#parser.isUnfinished || this.client.isWaiting || !this.client.isWebSocket) return
+    if (!this.#parser().isUnfinished || this.client.isWaiting || !this.client.isWebSocket) return
     this.#unfinished = this.#host.clock.after(UNFINISHED_MS, () => {
       this.#unfinished = undefined
       if (this.client.closed) return
@@ -363,11 +385,11 @@ export class Connection {
   }
 
   #checkQueryBuffer(): void {
-    const pending = this.#parser.pendingBytes
+    const pending = this.#parser().pendingBytes
     this.client.queryBytes = pending
     if (pending === 0 && this.client.transaction === undefined) return
     // As in Redis, whose query buffer an argument leaves when it is whole. What a command has so far is limited apart.
-    const finished = this.#parser.finishedBytes
+    const finished = this.#parser().finishedBytes
     if (this.#fits(pending - finished)) this.#fits(finished, 0)
   }
 
@@ -378,11 +400,11 @@ export class Connection {
    */
   #fits(bytes: number, queued = this.client.transaction?.bytes ?? 0): boolean {
     const { client } = this
-    const limit = this.#parser.unauthenticated
+    const limit = this.#isStranger()
       ? UNAUTHENTICATED_QUERY_BYTES
       : this.#host.limits.connections.queryBufferBytes
     const most = client.isWebSocket
-      ? Math.min(limit, this.#limits.maxCommandBytes * WEBSOCKET_WAITING_COMMANDS)
+      ? Math.min(limit, this.#parsers.limits.maxCommandBytes * WEBSOCKET_WAITING_COMMANDS)
       : limit
     if (bytes + queued <= most) return true
     this.#host.counters.queryBufferDisconnections++

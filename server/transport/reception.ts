@@ -27,7 +27,7 @@ export function connectTcp(host: ReceptionHost, peer: RespPeer, sink: Sink): Con
   const { transport, address, localAddress } = peer
   const place = { listener: 'resp', address, localAddress, origin: undefined } as const
   const client = newClient(host, transport, place, sink, 2, limits.tcpClients)
-  return new Connection(client, limits.tcpRequests, host, login.start(client))
+  return new Connection(client, limits.tcpParsers, host, login.start(client))
 }
 
 /**
@@ -43,7 +43,7 @@ export function connectWebSocket(
 ): Connection {
   const { limits, login } = host
   const client = newClient(host, 'websocket', peer, sink, 3, limits.webSocketClients)
-  return new Connection(client, limits.webSocketRequests, host, login.start(client, token))
+  return new Connection(client, limits.webSocketParsers, host, login.start(client, token))
 }
 
 /** Makes a client of a peer that reads events. It has not logged in. */

@@ -8,8 +8,8 @@ import type { Directives } from '../../support/settings.ts'
 function open(options: ConnectOptions = {}, directives: Directives = {}, login?: Promise<void>) {
   const core = new TestCore(directives)
   const { client, sink } = core.connect(options)
-  const limits = client.isWebSocket ? core.limits.webSocketRequests : core.limits.tcpRequests
-  const connection = new Connection(client, limits, core, login)
+  const parsers = client.isWebSocket ? core.limits.webSocketParsers : core.limits.tcpParsers
+  const connection = new Connection(client, parsers, core, login)
   const read = (): string => {
     core.turn.end()
     return sink.framed ? sink.takeMessages().join('') : sink.take()
@@ -42,6 +42,21 @@ describe('A connection', () => {
     expect(sink.writes).toHaveLength(1)
     core.turn.end()
     expect(sink.writes).toHaveLength(2)
+  })
+
+  test('shares its parser with others, but for the time that it has an unfinished request', () => {
+    const core = new TestCore()
+    const [one, other] = [core.connect(), core.connect()]
+    const { tcpParsers } = core.limits
+    const parser = tcpParsers.take()
+    tcpParsers.give(parser)
+    const echo = command('ECHO', 'one')
+    one.write(echo.subarray(0, -4))
+    expect(parser.isUnfinished).toBe(true)
+    expect(other.send('ECHO', 'other')).toBe('$5\r\nother\r\n')
+    one.write(echo.subarray(-4))
+    expect(one.read()).toBe('$3\r\none\r\n')
+    expect(tcpParsers.take()).toBe(parser)
   })
 
   test('counts what it receives', () => {

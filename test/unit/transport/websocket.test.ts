@@ -92,7 +92,7 @@ describe('A sink on a WebSocket with compression', () => {
 function serve() {
   const core = new TestCore({ 'ws-ping-interval': '10', 'ws-pong-timeout': '5' })
   const { client, sink } = core.connect({ transport: 'websocket' })
-  const connection = new Connection(client, core.limits.webSocketRequests, core, undefined)
+  const connection = new Connection(client, core.limits.webSocketParsers, core, undefined)
   const webSocket = new FakeWebSocket()
   const keepAlive = new KeepAlive(core.clock, core.config, () => 0.5)
   serveWebSocket(webSocket.served, connection, {
