@@ -50,6 +50,8 @@ export interface CommandContext {
   readonly laterReply: ReplyWriter
   /** Set by commands whose reply is a push, which CLIENT REPLY does not silence. */
   repliedByPush: boolean
+  /** Set by a handler that has done little and constant work, so that the call need not be timed alone. */
+  isTrivial: boolean
   /** Executes the commands of a transaction, and writes their replies: later, where some wait for the disk. */
   readonly runTransaction: (queue: readonly QueuedCommand[]) => Promise<Completion> | undefined
 }

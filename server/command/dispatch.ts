@@ -23,6 +23,7 @@ import {
 } from './error-texts.ts'
 import { prepare, type PreparedTransaction } from './prepare.ts'
 import type { Completion } from './spec.ts'
+import { Stopwatch } from './stopwatch.ts'
 import type { Command } from './table.ts'
 import { enqueue, type QueuedCommand, type Transaction } from './transaction.ts'
 
@@ -38,6 +39,7 @@ class SharedContext implements CommandContext {
   readonly server: Services
   inTransaction = false
   repliedByPush = false
+  isTrivial = false
   prepared: PreparedTransaction | undefined = undefined
   readonly laterReply: ReplyWriter
   readonly runTransaction: CommandContext['runTransaction']
@@ -72,13 +74,12 @@ export class Dispatcher {
   readonly #services: Services
   readonly #reply: ReplyWriter
   readonly #context: SharedContext
+  readonly #stopwatch: Stopwatch
   readonly #isAlone: boolean
   /** Errors of the current reply that are no longer charged to a command, since one has ended. */
   #chargedErrors = 0
   /** The reply of EXEC has grown beyond what the client's output may hold. */
   #isOverLimit = false
-  /** Start of the time that is counted for the next command, in monotonic milliseconds. */
-  #markMs = 0
   /** A command runs: no other may before it is over. */
   #isRunning = false
   /** The place that was kept for the reply of the command that runs, if any. */
@@ -86,6 +87,7 @@ export class Dispatcher {
 
   constructor(services: Services) {
     this.#services = services
+    this.#stopwatch = new Stopwatch(services)
     this.#isAlone = services.backplane.isAlone
     const countError = (code: string): void => services.counters.countError(code)
     this.#reply = new ReplyWriter(countError)
@@ -108,7 +110,12 @@ export class Dispatcher {
 
   /** Starts to count time for the commands that follow, when bytes have come. */
   startBatch(nowMs: number): void {
-    this.#markMs = nowMs
+    this.#stopwatch.start(nowMs)
+  }
+
+  /** To be called after the last command that a client executes in one go. */
+  endBatch(client: Client): void {
+    this.#stopwatch.stop(client)
   }
 
   /** The completion of a {@link Deferred} runs within the event that brings it; its client goes on after that event. */
@@ -149,6 +156,7 @@ export class Dispatcher {
     } catch (error) {
       this.#answerFault(error, 0)
     }
+    this.endBatch(client)
     return this.#settle(client, waiting ?? undefined)
   }
 
@@ -351,10 +359,15 @@ export class Dispatcher {
     this.#chargedErrors = this.#reply.errorCount
     const mark = this.#reply.mark()
     let waiting: void | Later<Completion> = undefined
-    this.#context.command = command
+    const context = this.#context
+    const { monitors } = this.#services
+    context.command = command
+    this.#stopwatch.before(client, command)
     try {
-      waiting = command.handler?.(this.#context, request)
-      this.#note(client, command, request)
+      waiting = command.handler?.(context, request)
+      this.#stopwatch.after(client, command, request, context.isTrivial)
+      context.isTrivial = false
+      if (monitors.size > 0) monitors.show(client, command, request)
     } catch (error) {
       this.#answerFault(error, mark)
     }
@@ -395,19 +408,6 @@ export class Dispatcher {
     this.#reply.rollback(mark)
     this.#context.repliedByPush = false
     this.#reply.error('ERR internal error')
-  }
-
-  /** Counts the time of a command, and shows it to the monitors. */
-  #note(client: Client, command: Command, request: Request): void {
-    const { clock, slowLog, monitors, latency } = this.#services
-    const nowMs = clock.monotonicMs()
-    const microseconds = (nowMs - this.#markMs) * 1000
-    this.#markMs = nowMs
-    client.work += Math.trunc(microseconds)
-    command.addTime(microseconds, latency.settings.tracking)
-    latency.noteCommand(command, microseconds)
-    slowLog.note(client, command, request, microseconds)
-    if (monitors.size > 0) monitors.show(client, command, request)
   }
 
   /**

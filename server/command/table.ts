@@ -53,12 +53,12 @@ export class Command {
     this.slots = spec.shardChannels ?? spec.keys
   }
 
-  /** Counts the time of one call. @param tracked In the histogram too (`latency-tracking`). */
-  addTime(microseconds: number, tracked = true): void {
-    this.microseconds += microseconds
+  /** Counts calls that took so long each. @param tracked In the histogram too (`latency-tracking`). */
+  addTime(microseconds: number, tracked = true, calls = 1): void {
+    this.microseconds += microseconds * calls
     if (!tracked) return
     const slot = 32 - Math.clz32(microseconds)
-    this.histogram[slot] = (this.histogram[slot] as number) + 1
+    this.histogram[slot] = (this.histogram[slot] as number) + calls
   }
 
   /** CONFIG RESETSTAT. */

@@ -184,6 +184,13 @@ export class PatternIndex {
     return found
   }
 
+  /** Reports whether it is known without a search that no pattern matches a channel. */
+  isKnownMiss(channel: string): boolean {
+    if (this.#entries.size === 0) return true
+    const young = this.#young.get(channel)
+    return young?.changes === this.#changed.length && young.found.length === 0
+  }
+
   #cache(channel: string, found: readonly PatternEntry[]): void {
     if (found.length > CACHED_PATTERNS) {
       this.#young.delete(channel)

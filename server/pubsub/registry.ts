@@ -85,6 +85,11 @@ export class Registry {
     return this.#known(space, name)?.size ?? 0
   }
 
+  /** Reports whether a message on a channel (byte string) costs nothing: there is no subscriber to ask, and no pattern to try. */
+  isUnheard(space: PublishSpace, key: string): boolean {
+    return !this.#table(space).has(key) && (space === 'shard' || this.#patterns.isKnownMiss(key))
+  }
+
   /** The subscribers of a name; for a pattern those of the pattern itself. Subscribing meanwhile is not allowed. */
   subscribersOf(space: Space, name: string): Iterable<Subscriber> {
     return this.#known(space, name)?.subscribers() ?? []

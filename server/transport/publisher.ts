@@ -129,6 +129,7 @@ export class Publisher {
     } catch (error) {
       this.#failed(error)
     } finally {
+      dispatcher.endBatch(client)
       flusher.answer(clock.monotonicMs())
     }
   }

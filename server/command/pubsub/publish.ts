@@ -34,6 +34,9 @@ export class RequestPayload implements Payload {
 /** Bytes of messages to subscribers that are as much work as a command is at least. Subscribers share most of it. */
 const DELIVERED_BYTES_PER_WORK = 65_536
 
+/** A longer name takes noticeable time to be judged and looked up. */
+const TRIVIAL_NAME_BYTES = 256
+
 /** The reply of a PUBLISH that the upstream answers later, while its client goes on to publish. */
 class LaterAnswer {
   readonly #client: Client
@@ -97,9 +100,16 @@ export function publish(space: PublishSpace): Handler {
       reply.error(channelTooLong(maxChannelBytes))
       return
     }
-    const payload = new RequestPayload(request)
     const key = request.name(1)
-    const answer = server.backplane.isAlone
+    const { isAlone } = server.backplane
+    if (isAlone && key.length <= TRIVIAL_NAME_BYTES && server.registry.isUnheard(space, key)) {
+      context.isTrivial = true
+      countPublished(client, server, 0, 0)
+      reply.integer(0)
+      return
+    }
+    const payload = new RequestPayload(request)
+    const answer = isAlone
       ? server.registry.publish(space, key, payload)
       : publishUpstream(context, space, key, request, payload)
     if (typeof answer !== 'number') {
