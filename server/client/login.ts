@@ -264,7 +264,7 @@ export class Login {
     context: AclLogEvent['context'],
   ): FailedLogin | undefined {
     const { clients, counters, tokens, users } = this.#parts
-    if (this.#isCutOff && !this.#logsInAlways(client, name)) {
+    if (this.#isCutOff() && !this.#logsInAlways(client, name)) {
       return { error: REFUSALS.cutOff.reply, waitMs: 0, cause: undefined }
     }
     if (context === 'multi' && (client.closed || this.#failures.mustWait(client))) {
@@ -295,7 +295,7 @@ export class Login {
     return undefined
   }
 
-  get #isCutOff(): boolean {
+  #isCutOff(): boolean {
     return this.#parts.control.refusal !== undefined
   }
 
@@ -353,7 +353,7 @@ export class Login {
   #judge(client: Client, token: string): Eventually<Judgement> {
     const { authenticator } = this.#parts
     if (!authenticator.enabled) return { refusal: REFUSALS.token }
-    if (this.#isCutOff) return { refusal: REFUSALS.cutOff }
+    if (this.#isCutOff()) return { refusal: REFUSALS.cutOff }
     return andThen(authenticator.authenticate(token), (result) => this.#judgement(client, result))
   }
 
@@ -387,7 +387,7 @@ export class Login {
       return { error }
     }
     const { grant } = verdict
-    const refusal = this.#isCutOff
+    const refusal = this.#isCutOff()
       ? REFUSALS.cutOff
       : (this.#refusalOfRevoked(client, grant) ?? this.#refusalOfChange(client, grant))
     if (refusal) return { error: this.#refuse(client, refusal, object) }

@@ -45,7 +45,7 @@ export class WaitingSockets {
       socket.destroy()
       return
     }
-    while (this.#size >= this.#most()) this.#evict()
+    while (this.#size() >= this.#most()) this.#evict()
     const key = isSecure ? addressesOf(socket) : socket
     this.#idle.set(key, socket)
     if (isSecure) socket.once('close', () => this.#forget(key, socket))
@@ -73,12 +73,12 @@ export class WaitingSockets {
     if ((this.#idle.get(key) ?? this.#busy.get(key)) === socket) this.#remove(key)
   }
 
-  get #size(): number {
+  #size(): number {
     return this.#idle.size + this.#busy.size
   }
 
   #evict(): void {
-    for (const [key, socket] of this.#size > this.#busy.size ? this.#idle : this.#busy) {
+    for (const [key, socket] of this.#size() > this.#busy.size ? this.#idle : this.#busy) {
       this.#remove(key)
       this.#tally.evicted++
       socket.destroy()
@@ -93,7 +93,7 @@ export class WaitingSockets {
   }
 
   #count(): void {
-    this.#tally.open = this.#size
+    this.#tally.open = this.#size()
   }
 }
 
