@@ -7,8 +7,9 @@ const COMPILER_OPTIONS = {
   // V8 looks properties up by name once a place has seen more than four shapes of objects. The sockets of a server with TCP, HTTP
   // and WebSockets have more: 5 % at pipeline 16.
   'max-valid-polymorphic-map-count': 12,
-  // A command passes more small functions than the default budget of 920 inlines: 9 % at pipeline 256.
-  'max-inlined-bytecode-size-cumulative': 3_000,
+  // A command passes more small functions than the default budget of 920 inlines. With 3,000 the compiler's threads kept 5 MB more
+  // after 10,000 connections.
+  'max-inlined-bytecode-size-cumulative': 1_500,
 }
 
 /** Size at which each half of the young generation stops growing, in bytes. */
