@@ -221,7 +221,9 @@ async function measureSlices(scenario: Scenario, rounds: number): Promise<Figure
       messages: number
     }[] = []
     try {
-      for (const contender of contenders) {
+      // Rotated, so that no server always starts first.
+      const first = round % contenders.length
+      for (const contender of [...contenders.slice(first), ...contenders.slice(0, first)]) {
         const server = await startFor(contender)
         warmUp(contender, server)
         const args = loadOf(scenario, contender)
