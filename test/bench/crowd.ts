@@ -37,7 +37,7 @@ const load = paceLoad('respcast ws', server, [
 ])
 
 async function step(name: string, work: () => Promise<unknown>): Promise<void> {
-  console.log(`${name.padEnd(24)} ${await pingDuring(bystander, work)}`)
+  console.log(`${name.padEnd(24)} ${await pingDuring(bystander, work, server.pid)}`)
 }
 
 try {

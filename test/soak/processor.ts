@@ -3,9 +3,17 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 
 /** Time that the main thread of a process has been ready to run and has waited for a processor, in ms (Linux; else 0). */
 export function waitedMs(pid: number | undefined): number {
+  return scheduledMs(pid, 1)
+}
+
+/** Processor time of the main thread of a process, in ms (Linux; else 0). */
+export function ranMs(pid: number): number {
+  return scheduledMs(pid, 0)
+}
+
+function scheduledMs(pid: number | undefined, field: 0 | 1): number {
   try {
-    const [, waited] = readFileSync(`/proc/${pid}/schedstat`, 'latin1').split(' ')
-    return Number(waited) / 1e6
+    return Number(readFileSync(`/proc/${pid}/schedstat`, 'latin1').split(' ')[field]) / 1e6
   } catch {
     return 0
   }
