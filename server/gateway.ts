@@ -32,6 +32,8 @@ interface GatewayParts {
   readonly anyPort?: boolean
   /** The application opens the HTTP listeners. */
   readonly withoutHttp?: boolean
+  /** There is no administrators' listener, whatever its port. */
+  readonly withoutAdmin?: boolean
   /** Sockets that listen already, and take the place of those that directives name. */
   readonly sockets?: InheritedSockets | undefined
   /** The limit of open files; the default asks the system. */
@@ -93,6 +95,7 @@ export class Gateway {
   readonly #apps: { readonly listener: HttpListener; readonly app: FastifyInstance }[] = []
   readonly #anyPort: boolean
   readonly #withoutHttp: boolean
+  readonly #withoutAdmin: boolean
   readonly #sockets: InheritedSockets
   readonly #waiting: Readonly<Record<HttpListener, WaitingSockets>>
   #metricsToken: string | undefined
@@ -105,6 +108,7 @@ export class Gateway {
     this.#log = log
     this.#anyPort = parts.anyPort ?? false
     this.#withoutHttp = parts.withoutHttp ?? false
+    this.#withoutAdmin = parts.withoutAdmin ?? false
     this.#sockets = parts.sockets ?? NO_SOCKETS
     const openFiles = parts.openFiles ?? openFilesLimit()
     const lowered = openFiles === undefined ? undefined : fitOpenFiles(config, openFiles)
@@ -140,7 +144,7 @@ export class Gateway {
       this.#followMetricsToken()
       await this.#openResp()
       const http = await this.#openHttp('public')
-      const admin = await this.#openHttp('admin')
+      const admin = this.#withoutAdmin ? undefined : await this.#openHttp('admin')
       this.core.addresses = nodeAddresses(this.core.config, this.#bound)
       this.core.admission.open()
       return { resp: this.#listeners, http, admin }

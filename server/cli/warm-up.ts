@@ -81,7 +81,13 @@ async function rehearse(dir: string, messages: number): Promise<number> {
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   writeFileSync(join(dir, KEY_FILE), publicKey.export({ type: 'spki', format: 'pem' }))
   const password = randomUUID()
-  const gateway = new Gateway({ config: configOf(dir, password), log: silentLog(), anyPort: true })
+  // The metrics of an administrators' listener would wake this process every 10 ms for as long as it lives.
+  const gateway = new Gateway({
+    config: configOf(dir, password),
+    log: silentLog(),
+    anyPort: true,
+    withoutAdmin: true,
+  })
   try {
     const { resp, http = 0 } = await gateway.start()
     const token = await tokenMinter({ ...ISSUER, privateKey }).mint({

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { warmUp } from '../../../server/cli/warm-up.ts'
+import { Metrics } from '../../../server/metrics/metrics.ts'
 
 /** Folders of temporary files are made here until the test ends. */
 function temporaryFolder(): string {
@@ -25,6 +26,12 @@ test('A rehearsal executes commands of browsers and backends, and leaves nothing
   expect(await warmUp(log)).toBeGreaterThan(100)
   expect(readdirSync(folder)).toEqual([])
   await vi.waitFor(() => expect(listeners()).toBe(before))
+})
+
+test('A rehearsal starts no measurement of the process, which nobody could stop', async () => {
+  const watch = vi.spyOn(Metrics.prototype, 'watchProcess')
+  expect(await warmUp(log)).toBeGreaterThan(100)
+  expect(watch).not.toHaveBeenCalled()
 })
 
 test('Where nothing can be rehearsed, the log says why', async () => {
