@@ -1,4 +1,5 @@
 import type { ClientEviction } from '../client/eviction.ts'
+import type { Clock, Timer } from '../clock.ts'
 import type { Counters } from '../command/counters.ts'
 import { MOST_BYTES_IN_FLIGHT, type Output } from './output.ts'
 import type { OutputGuard } from '../client/output-limits.ts'
@@ -30,6 +31,13 @@ const LONG_SLICE_MS = 10
  * of their throughput that way.
  */
 const SMALL_FLUSH = { outputs: 128, bytes: 4_096, sliceMs: 1 }
+
+/**
+ * A publisher that was just answered, and whose messages come to so many `bytes` for all subscribers, has brought more than a
+ * millisecond of writing, and mostly has more. The flush lingers for `waitMs` after each such burst, until a write is full, and only in its
+ * first `mostMs`. Writes meanwhile would each have to be followed by another.
+ */
+const BURST = { bytes: 4_194_304, waitMs: 1, mostMs: 10 }
 
 /** Bytes of messages after which their segments are sealed even though outputs wait: under steady load some always do. */
 const LARGEST_TURN_BYTES = 4_194_304
@@ -85,8 +93,9 @@ interface FlusherOptions {
   readonly atEndOfTurn: (callback: () => void) => void
   /** Monotonic milliseconds. */
   readonly nowMs: () => number
+  readonly after: Clock['after']
   /** Ended when all outputs have been written. */
-  readonly turn: Pick<Turn, 'bytes' | 'end'>
+  readonly turn: Pick<Turn, 'bytes' | 'fannedOutBytes' | 'end'>
   /** Told of all that is written. */
   readonly counters: Pick<Counters, 'bytesOut' | 'writes'>
   /** Judges each output right before and right after its write. */
@@ -128,6 +137,14 @@ export class Flusher {
   #sliceEndMs = 0
   /** The last slice left no output. */
   #isResting = true
+  /** Start of the first slice after the last rest, in monotonic ms. */
+  #beganMs = 0
+  /** {@link Turn.fannedOutBytes} at the last slice. */
+  #seenFannedOutBytes = 0
+  /** A client was answered within its read since the last slice. */
+  #hasAnswered = false
+  /** Ends the wait for more of a {@link BURST}; undefined unless the flush lingers. */
+  #linger: Timer | undefined
 
   constructor(options: FlusherOptions) {
     this.#options = options
@@ -172,9 +189,11 @@ export class Flusher {
    */
   answer(nowMs: number): void {
     this.#holds = false
-    if (this.#first.isEmpty) return
-    this.#write(this.#first, true, nowMs)
-    if (!this.#first.isEmpty && !this.#scheduled) this.#schedule()
+    if (!this.#first.isEmpty) {
+      this.#hasAnswered = true
+      this.#write(this.#first, true, nowMs)
+    }
+    if ((!this.#first.isEmpty || this.#linger !== undefined) && !this.#scheduled) this.#schedule()
   }
 
   #schedule(): void {
@@ -187,13 +206,40 @@ export class Flusher {
     if (this.#earlier.length > 0) this.#runEarlier()
     const startMs = this.#options.nowMs()
     this.#write(this.#first, true, startMs)
-    this.#write(this.#others, false, startMs, this.#sliceMs(startMs), LEAST_OUTPUTS.subscribers)
+    const sliceMs = this.#sliceMs(startMs)
+    const lingers = this.#lingers(startMs)
+    if (!lingers) this.#write(this.#others, false, startMs, sliceMs, LEAST_OUTPUTS.subscribers)
     this.#noteProgress()
     this.#seenBytes = this.#options.turn.bytes
     this.#write(this.#cut, false, startMs)
-    this.#isResting = this.#first.isEmpty && this.#others.isEmpty && this.#cut.isEmpty
+    const isUrgent = !this.#first.isEmpty || !this.#cut.isEmpty
+    this.#isResting = !isUrgent && this.#others.isEmpty
     this.#sliceEndMs = this.#options.nowMs()
-    if (!this.#isResting && !this.#scheduled) this.#schedule()
+    if ((lingers ? isUrgent : !this.#isResting) && !this.#scheduled) this.#schedule()
+  }
+
+  /** Decides whether subscribers wait for more of a {@link BURST}. If so, a timer or the next read brings the next slice. */
+  #lingers(nowMs: number): boolean {
+    const { fannedOutBytes } = this.#options.turn
+    const isBurst = this.#hasAnswered && fannedOutBytes - this.#seenFannedOutBytes >= BURST.bytes
+    this.#seenFannedOutBytes = fannedOutBytes
+    this.#hasAnswered = false
+    if (this.#isResting) this.#beganMs = nowMs
+    const mayLinger = nowMs - this.#beganMs < BURST.mostMs && !this.#isBacklogged()
+    if (mayLinger && !isBurst) return this.#linger !== undefined
+    this.#linger?.cancel()
+    this.#linger = mayLinger ? this.#options.after(BURST.waitMs, this.#endLinger) : undefined
+    return mayLinger
+  }
+
+  readonly #endLinger = (): void => {
+    this.#linger = undefined
+    if (!this.#scheduled) this.#schedule()
+  }
+
+  /** More waits for subscribers than one write holds. */
+  #isBacklogged(): boolean {
+    return this.#options.turn.bytes - this.#offeredBytes >= MOST_BYTES_IN_FLIGHT
   }
 
   /** Length of the slice of subscribers that begins now, in ms. */
@@ -243,8 +289,7 @@ export class Flusher {
     const { counters, guard, eviction, check } = this.#options
     check()
     let nowMs = startMs
-    const waitingBytes = this.#options.turn.bytes - this.#offeredBytes
-    const sliceMs = waitingBytes < MOST_BYTES_IN_FLIGHT ? shortMs : LONG_SLICE_MS
+    const sliceMs = this.#isBacklogged() ? LONG_SLICE_MS : shortMs
     for (let count = 1; !queue.isEmpty; count++) {
       if (count > least) {
         nowMs = this.#options.nowMs()

@@ -6,9 +6,11 @@ import type { Output } from '../../../server/delivery/output.ts'
 function flusher(costMs: number, count: number, openBytes = 0) {
   const turns: (() => void)[] = []
   const log: string[] = []
+  const timers = new Set<() => void>()
   let nowMs = 0
   const turn = {
     bytes: openBytes,
+    fannedOutBytes: 0,
     end: () => {
       turn.bytes = 0
       log.push('end of turn')
@@ -17,6 +19,10 @@ function flusher(costMs: number, count: number, openBytes = 0) {
   const flush = new Flusher({
     atEndOfTurn: (callback) => turns.push(callback),
     nowMs: () => nowMs,
+    after: (_delayMs, callback) => {
+      timers.add(callback)
+      return { cancel: () => void timers.delete(callback) }
+    },
     turn,
     guard: {
       beforeWrite: ({ client }) => log.push(`before ${client.id}`),
@@ -38,7 +44,7 @@ function flusher(costMs: number, count: number, openBytes = 0) {
     turns.shift()?.()
     return writes(log.splice(0)).length
   }
-  return { flush, turn, turns, log, outputs, slice, rest: (ms: number) => (nowMs += ms) }
+  return { flush, turn, turns, timers, log, outputs, slice, rest: (ms: number) => (nowMs += ms) }
 }
 
 describe('A flusher', () => {
@@ -229,6 +235,67 @@ describe('A flusher', () => {
     expect(writes(log)).toHaveLength(7)
     while (turns.length > 0) turns.shift()?.()
     expect(writes(log)).toHaveLength(10)
+  })
+})
+
+describe('After a burst of a publisher', () => {
+  /** 200 subscribers that wait, and a publisher whose reads are answered at once. */
+  function bursting() {
+    const scene = flusher(0.001, 201)
+    const { flush, turn, log, slice } = scene
+    const [publisher, ...subscribers] = scene.outputs as [Output, ...Output[]]
+    for (const subscriber of subscribers) flush.add(subscriber, false)
+    /** @returns The subscribers that the next slice writes. */
+    const publish = (bytes: number, isAnswered = true): number => {
+      turn.bytes += bytes
+      turn.fannedOutBytes += bytes * subscribers.length
+      flush.hold()
+      if (isAnswered) flush.add(publisher, true)
+      flush.answer(0)
+      expect(writes(log.splice(0))).toEqual(isAnswered ? ['write 0'] : [])
+      return slice()
+    }
+    return { ...scene, publisher, publish }
+  }
+
+  test('subscribers wait for a timer, and the loop rests', () => {
+    const { publish, turns, timers, log } = bursting()
+    expect([publish(21_000), publish(21_000), publish(10)]).toEqual([0, 0, 0])
+    expect([turns.length, timers.size]).toEqual([0, 1])
+    for (const callback of timers) callback()
+    while (turns.length > 0) turns.shift()?.()
+    expect(writes(log)).toHaveLength(200)
+  })
+
+  test('they wait no longer once a write is full', () => {
+    const { publish, timers } = bursting()
+    expect([publish(200_000), publish(62_144), timers.size]).toEqual([0, 200, 0])
+  })
+
+  test('they wait for ten milliseconds at most, however many bursts follow', () => {
+    const { publish, rest, timers } = bursting()
+    publish(21_000)
+    rest(9)
+    expect(publish(21_000)).toBe(0)
+    rest(1)
+    expect(publish(21_000)).toBeGreaterThan(0)
+    expect(timers.size).toBe(0)
+  })
+
+  test('replies and closes do not wait', () => {
+    const { flush, publish, publisher, slice } = bursting()
+    publish(21_000)
+    flush.add(publisher, true)
+    expect(slice()).toBe(1)
+    flush.addCut(publisher)
+    expect(slice()).toBe(1)
+  })
+
+  test.each([
+    ['less than 4 MB in all', 20_000, true],
+    ['one that nobody was answered for', 21_000, false],
+  ])('nobody waits after %s', (_what, bytes, isAnswered) => {
+    expect(bursting().publish(bytes, isAnswered)).toBeGreaterThan(0)
   })
 })
 
