@@ -17,8 +17,12 @@ export interface DeliveryOptions extends PatternBudget {
   readonly counters?: { messagesDelivered: number }
 }
 
-/** Size in bytes at which a segment is left for a new one: under steady load none would ever be released. */
-const FULL_SEGMENT_BYTES = 524_288
+/**
+ * Size in bytes that a further payload does not take a segment beyond: under steady load none would ever be released. It leaves room
+ * for the rest of a frame in an arena of 512 KB. With arenas of twice that size the pool overflowed, and payloads of 16 KB had the
+ * garbage collector take a third of the CPU time.
+ */
+const FULL_SEGMENT_BYTES = 524_288 - 1_024
 
 /**
  * Subscribers of one name. Most names have one, and a set for one costs as much as the rest of its subscription, so a
@@ -148,7 +152,7 @@ export abstract class Entry {
       turn.bytes += apart.length
       return deliverLarge(group, key, payload.length, apart, options)
     }
-    if (group.open && group.open.length >= FULL_SEGMENT_BYTES) {
+    if (group.open && group.open.length + payload.length > FULL_SEGMENT_BYTES) {
       turn.filled(group.open)
       group.seal()
     }

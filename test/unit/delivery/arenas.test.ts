@@ -1,5 +1,6 @@
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { ArenaPool } from '../../../server/delivery/arenas.ts'
+import { command, TestCore } from '../../support/test-core.ts'
 
 describe('A pool of arenas', () => {
   test('gives out at least as much as was asked for, in powers of two', () => {
@@ -24,4 +25,17 @@ describe('A pool of arenas', () => {
     const again = arenas.map(() => pool.take(1_048_576))
     expect(again.filter((arena) => arenas.includes(arena))).toHaveLength(4)
   })
+})
+
+test('A long run of messages needs no arena of more than 512 KB', () => {
+  const take = vi.spyOn(ArenaPool.prototype, 'take')
+  const server = new TestCore({ 'tcp-turn-budget': '0' })
+  const subscriber = server.connect()
+  subscriber.send('SUBSCRIBE', 'news')
+  const message = command('PUBLISH', 'news', 'x'.repeat(16_384))
+  server.connect().write(Buffer.concat(Array<Buffer>(100).fill(message)))
+  expect(subscriber.read().split('message')).toHaveLength(101)
+  const largest = Math.max(...take.mock.calls.map(([bytes]) => bytes))
+  take.mockRestore()
+  expect(Math.ceil(largest / 262_144)).toBe(2)
 })
