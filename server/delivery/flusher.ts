@@ -34,8 +34,8 @@ const SMALL_FLUSH = { outputs: 128, bytes: 4_096, sliceMs: 1 }
 
 /**
  * A publisher that was just answered, and whose messages come to so many `bytes` for all subscribers, has brought more than a
- * millisecond of writing, and mostly has more. The flush lingers for `waitMs` after each such burst, until a write is full, and only in its
- * first `mostMs`. Writes meanwhile would each have to be followed by another.
+ * millisecond of writing, and after two such bursts it mostly has more. From the second on, a flush lingers for `waitMs` after each, until
+ * a write is full, and only in its first `mostMs`. Writes meanwhile would each have to be followed by another.
  */
 const BURST = { bytes: 4_194_304, waitMs: 1, mostMs: 10 }
 
@@ -139,6 +139,8 @@ export class Flusher {
   #isResting = true
   /** Start of the first slice after the last rest, in monotonic ms. */
   #beganMs = 0
+  /** Bursts since then. */
+  #bursts = 0
   /** {@link Turn.fannedOutBytes} at the last slice. */
   #seenFannedOutBytes = 0
   /** A client was answered within its read since the last slice. */
@@ -224,8 +226,13 @@ export class Flusher {
     const isBurst = this.#hasAnswered && fannedOutBytes - this.#seenFannedOutBytes >= BURST.bytes
     this.#seenFannedOutBytes = fannedOutBytes
     this.#hasAnswered = false
-    if (this.#isResting) this.#beganMs = nowMs
-    const mayLinger = nowMs - this.#beganMs < BURST.mostMs && !this.#isBacklogged()
+    if (this.#isResting) {
+      this.#beganMs = nowMs
+      this.#bursts = 0
+    }
+    if (isBurst) this.#bursts++
+    const mayLinger =
+      this.#bursts > 1 && nowMs - this.#beganMs < BURST.mostMs && !this.#isBacklogged()
     if (mayLinger && !isBurst) return this.#linger !== undefined
     this.#linger?.cancel()
     this.#linger = mayLinger ? this.#options.after(BURST.waitMs, this.#endLinger) : undefined

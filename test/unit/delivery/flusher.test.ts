@@ -238,8 +238,8 @@ describe('A flusher', () => {
   })
 })
 
-describe('After a burst of a publisher', () => {
-  /** 200 subscribers that wait, and a publisher whose reads are answered at once. */
+describe('After a second burst of a publisher', () => {
+  /** 200 subscribers, and a publisher whose reads are answered at once. Its first burst has made nobody wait. */
   function bursting() {
     const scene = flusher(0.001, 201)
     const { flush, turn, log, slice } = scene
@@ -255,6 +255,7 @@ describe('After a burst of a publisher', () => {
       expect(writes(log.splice(0))).toEqual(isAnswered ? ['write 0'] : [])
       return slice()
     }
+    expect(publish(21_000)).toBe(1)
     return { ...scene, publisher, publish }
   }
 
@@ -264,12 +265,12 @@ describe('After a burst of a publisher', () => {
     expect([turns.length, timers.size]).toEqual([0, 1])
     for (const callback of timers) callback()
     while (turns.length > 0) turns.shift()?.()
-    expect(writes(log)).toHaveLength(200)
+    expect(writes(log)).toHaveLength(199)
   })
 
   test('they wait no longer once a write is full', () => {
     const { publish, timers } = bursting()
-    expect([publish(200_000), publish(62_144), timers.size]).toEqual([0, 200, 0])
+    expect([publish(200_000), publish(41_144), timers.size]).toEqual([0, 199, 0])
   })
 
   test('they wait for ten milliseconds at most, however many bursts follow', () => {
