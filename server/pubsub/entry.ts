@@ -19,8 +19,8 @@ export interface DeliveryOptions extends PatternBudget {
 
 /**
  * Size in bytes that a further payload does not take a segment beyond: under steady load none would ever be released. It leaves room
- * for the rest of a frame in an arena of 512 KB. With arenas of twice that size the pool overflowed, and payloads of 16 KB had the
- * garbage collector take a third of the CPU time.
+ * for the rest of a frame in an arena of 512 KB. With arenas of twice that size the pool overflowed, and 150 MB of payloads
+ * of 16 KB allocated 210 MB of arenas.
  */
 const FULL_SEGMENT_BYTES = 524_288 - 1_024
 
