@@ -1,7 +1,9 @@
 import type { ClientEviction } from '../client/eviction.ts'
-import type { Clock, Timer } from '../clock.ts'
+import type { Clock } from '../clock.ts'
 import type { Counters } from '../command/counters.ts'
+import { Linger } from './linger.ts'
 import { MOST_BYTES_IN_FLIGHT, type Output } from './output.ts'
+import { Pace } from './pace.ts'
 import type { OutputGuard } from '../client/output-limits.ts'
 import type { Turn } from './turn.ts'
 
@@ -9,35 +11,10 @@ import type { Turn } from './turn.ts'
 const SLICE_MS = 0.1
 
 /**
- * A slice of subscribers lasts this part of the publishers' silence, the present one or the last if that was longer, up to `mostMs`.
- * While they send fast, the loop reads them after each write, and subscribers that were not written yet get the next messages in the
- * same write: against slices of 0.1 ms, 50 subscribers of a publisher that waits for each reply need a seventh of the writes. Where
- * they are slow or silent, a break only delays subscribers.
- */
-const SILENCE = { part: 1 / 32, mostMs: 0.25 }
-
-/** It also lasts this part of the break before it, up to the same bound: a loop that is busy reading must not starve subscribers. */
-const BREAK_PART = 1 / 4
-
-/**
  * Any slice once more waits than one write holds: then nothing is gained by letting more messages come, and
  * publishers must not get ahead of subscribers that read as fast as they are written.
  */
 const LONG_SLICE_MS = 10
-
-/**
- * A small flush after a rest has a slice as long as that rest, up to `sliceMs`. Publishers that left the server idle have nothing to
- * add, so a break only delays the last subscribers, by a turn of the loop and the timers that are due in it. Larger flushes lost 7 %
- * of their throughput that way.
- */
-const SMALL_FLUSH = { outputs: 128, bytes: 4_096, sliceMs: 1 }
-
-/**
- * A publisher that was just answered, and whose messages come to so many `bytes` for all subscribers, has brought more than a
- * millisecond of writing, and after two such bursts it mostly has more. From the second on, a flush lingers for `waitMs` after each, until
- * a write is full, and only in its first `mostMs`. Writes meanwhile would each have to be followed by another.
- */
-const BURST = { bytes: 4_194_304, waitMs: 1, mostMs: 10 }
 
 /** Bytes of messages after which their segments are sealed even though outputs wait: under steady load some always do. */
 const LARGEST_TURN_BYTES = 4_194_304
@@ -117,6 +94,8 @@ export class Flusher {
   readonly #first = new WriteQueue()
   readonly #others = new WriteQueue()
   readonly #cut = new WriteQueue()
+  readonly #pace = new Pace()
+  readonly #linger: Linger
   /** Runs before the writes of the next slice. */
   #earlier: (() => void)[] = []
   #scheduled = false
@@ -127,29 +106,14 @@ export class Flusher {
   #passBytes = 0
   /** The same of the pass before: all subscribers have been offered those. */
   #offeredBytes = 0
-  /** Bytes of the turn at the end of the last slice. */
-  #seenBytes = 0
-  /** Start of the last slice that found new messages, in monotonic ms. */
-  #publishedMs = 0
-  /** Time between that slice and the one before that found some, in ms. */
-  #lastSilenceMs = 0
-  /** End of the last slice, in monotonic ms. */
-  #sliceEndMs = 0
   /** The last slice left no output. */
   #isResting = true
-  /** Start of the first slice after the last rest, in monotonic ms. */
-  #beganMs = 0
-  /** Bursts since then. */
-  #bursts = 0
-  /** {@link Turn.fannedOutBytes} at the last slice. */
-  #seenFannedOutBytes = 0
-  /** A client was answered within its read since the last slice. */
-  #hasAnswered = false
-  /** Ends the wait for more of a {@link BURST}; undefined unless the flush lingers. */
-  #linger: Timer | undefined
 
   constructor(options: FlusherOptions) {
     this.#options = options
+    this.#linger = new Linger(options.after, () => {
+      if (!this.#scheduled) this.#schedule()
+    })
   }
 
   /**
@@ -192,10 +156,10 @@ export class Flusher {
   answer(nowMs: number): void {
     this.#holds = false
     if (!this.#first.isEmpty) {
-      this.#hasAnswered = true
+      this.#linger.answered()
       this.#write(this.#first, true, nowMs)
     }
-    if ((!this.#first.isEmpty || this.#linger !== undefined) && !this.#scheduled) this.#schedule()
+    if ((!this.#first.isEmpty || this.#linger.isWaiting) && !this.#scheduled) this.#schedule()
   }
 
   #schedule(): void {
@@ -208,60 +172,23 @@ export class Flusher {
     if (this.#earlier.length > 0) this.#runEarlier()
     const startMs = this.#options.nowMs()
     this.#write(this.#first, true, startMs)
-    const sliceMs = this.#sliceMs(startMs)
-    const lingers = this.#lingers(startMs)
+    const { turn } = this.#options
+    const isFirst = this.#isResting
+    const sliceMs = this.#pace.begin(startMs, isFirst, this.#others.length, turn.bytes)
+    const lingers = this.#linger.decide(startMs, isFirst, turn.fannedOutBytes, this.#isBacklogged())
     if (!lingers) this.#write(this.#others, false, startMs, sliceMs, LEAST_OUTPUTS.subscribers)
     this.#noteProgress()
-    this.#seenBytes = this.#options.turn.bytes
     this.#write(this.#cut, false, startMs)
     const isUrgent = !this.#first.isEmpty || !this.#cut.isEmpty
     this.#isResting = !isUrgent && this.#others.isEmpty
-    this.#sliceEndMs = this.#options.nowMs()
+    this.#pace.end(this.#options.nowMs(), turn.bytes)
+    // While it lingers, the timer or the next read brings the next slice.
     if ((lingers ? isUrgent : !this.#isResting) && !this.#scheduled) this.#schedule()
-  }
-
-  /** Decides whether subscribers wait for more of a {@link BURST}. If so, a timer or the next read brings the next slice. */
-  #lingers(nowMs: number): boolean {
-    const { fannedOutBytes } = this.#options.turn
-    const isBurst = this.#hasAnswered && fannedOutBytes - this.#seenFannedOutBytes >= BURST.bytes
-    this.#seenFannedOutBytes = fannedOutBytes
-    this.#hasAnswered = false
-    if (this.#isResting) {
-      this.#beganMs = nowMs
-      this.#bursts = 0
-    }
-    if (isBurst) this.#bursts++
-    const mayLinger =
-      this.#bursts > 1 && nowMs - this.#beganMs < BURST.mostMs && !this.#isBacklogged()
-    if (mayLinger && !isBurst) return this.#linger !== undefined
-    this.#linger?.cancel()
-    this.#linger = mayLinger ? this.#options.after(BURST.waitMs, this.#endLinger) : undefined
-    return mayLinger
-  }
-
-  readonly #endLinger = (): void => {
-    this.#linger = undefined
-    if (!this.#scheduled) this.#schedule()
   }
 
   /** More waits for subscribers than one write holds. */
   #isBacklogged(): boolean {
     return this.#options.turn.bytes - this.#offeredBytes >= MOST_BYTES_IN_FLIGHT
-  }
-
-  /** Length of the slice of subscribers that begins now, in ms. */
-  #sliceMs(nowMs: number): number {
-    const { bytes } = this.#options.turn
-    const breakMs = nowMs - this.#sliceEndMs
-    if (this.#isResting || bytes !== this.#seenBytes) {
-      this.#lastSilenceMs = nowMs - this.#publishedMs
-      this.#publishedMs = nowMs
-    }
-    const isSmall = this.#others.length <= SMALL_FLUSH.outputs && bytes <= SMALL_FLUSH.bytes
-    if (this.#isResting && isSmall) return Math.min(breakMs, SMALL_FLUSH.sliceMs)
-    const silenceMs = Math.max(nowMs - this.#publishedMs, this.#lastSilenceMs)
-    const byBreakMs = this.#isResting ? 0 : breakMs * BREAK_PART
-    return Math.min(Math.max(silenceMs * SILENCE.part, byBreakMs), SILENCE.mostMs)
   }
 
   #noteProgress(): void {
