@@ -175,7 +175,7 @@ export class PatternIndex {
     if (this.#entries.size === 0) return NO_PATTERNS
     if (channel.length > LONGEST_CACHED) return this.#find(channel)
     const young = this.#young.get(channel)
-    if (young && young.changes === this.#changed.length) return young.found
+    if (young && this.#isFresh(young)) return young.found
     const known = young ?? this.#old.get(channel)
     const found = known ? this.#renewed(known, channel) : this.#find(channel)
     // Patterns that were dropped meanwhile may have emptied the cache.
@@ -188,7 +188,12 @@ export class PatternIndex {
   isKnownMiss(channel: string): boolean {
     if (this.#entries.size === 0) return true
     const young = this.#young.get(channel)
-    return young?.changes === this.#changed.length && young.found.length === 0
+    return young !== undefined && this.#isFresh(young) && young.found.length === 0
+  }
+
+  /** No pattern has come or gone since it was found. */
+  #isFresh({ changes }: Cached): boolean {
+    return changes === this.#changed.length
   }
 
   #cache(channel: string, found: readonly PatternEntry[]): void {
@@ -205,8 +210,9 @@ export class PatternIndex {
   }
 
   /** What was found for a channel, with the changes since. */
-  #renewed({ found, changes }: Cached, channel: string): readonly PatternEntry[] {
-    if (changes === this.#changed.length) return found
+  #renewed(cached: Cached, channel: string): readonly PatternEntry[] {
+    const { found, changes } = cached
+    if (this.#isFresh(cached)) return found
     const changed = new Set(this.#changed.slice(changes))
     const renewed = found.filter((entry) => !changed.has(entry))
     const costly = new CostlyPatterns(this.#budget.maxPatternSteps, channel)
