@@ -4,7 +4,7 @@ import { CLOSES, closeWith } from './close.ts'
 import { clientForLog } from './describe.ts'
 import type { Timer } from '../clock.ts'
 import type { Services } from '../command/context.ts'
-import type { BufferLimit } from '../config/values.ts'
+import type { BufferLimit, BufferLimits } from '../config/values.ts'
 import type { Output } from '../delivery/output.ts'
 
 /** Bytes that may wait for a client that has not logged in and does not read (CVE-2025-21605). */
@@ -53,17 +53,26 @@ export class OutputLimiter {
   }
 }
 
+/** The lowest hard or soft bound, in bytes; Infinity if none is set. */
+function lowestBound(limits: BufferLimits): number {
+  const bounds = Object.values(limits).flatMap(({ hardBytes, softBytes }) => [hardBytes, softBytes])
+  return Math.min(...bounds.filter((bytes) => bytes > 0))
+}
+
 type GuardedServer = Pick<Services, 'clients' | 'clock' | 'config' | 'counters' | 'peerLog'>
 
 /** Closes clients that do not read their output, or that are silent for longer than `timeout`. */
 export class OutputGuard {
   readonly #server: GuardedServer
   readonly #sweep: Sweep
+  /** The lowest bound of any class, in bytes. Below it no client has to be asked for its own, which costs three cache misses. */
+  readonly #lowest: { readonly bytes: number }
   #timer: Timer | undefined
 
   constructor(server: GuardedServer) {
     this.#server = server
     this.#sweep = new Sweep(server.clock)
+    this.#lowest = server.config.cached((now) => ({ bytes: lowestBound(now.bufferLimits()) }))
   }
 
   /** Starts the checks of clients that nothing is sent to. */
@@ -78,7 +87,7 @@ export class OutputGuard {
   /** Judges a TCP client right before a write: Redis' classes count all that waits then. */
   beforeWrite(output: Output, nowMs: number): void {
     const held = output.heldBytes - UNCOUNTED_BYTES
-    if (held <= 0 && !output.limiter?.isCounting) return
+    if (held < this.#lowest.bytes && !output.limiter?.isCounting) return
     if (!output.isClosed && !output.client.isWeb) this.#judge(output, held, nowMs)
   }
 

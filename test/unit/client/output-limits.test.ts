@@ -96,6 +96,15 @@ describe('A subscriber over TCP', () => {
     expect(sink.writes).toHaveLength(1)
   })
 
+  test('is closed by a limit that was lowered below all others while it was connected', () => {
+    const { publish, server } = limited('tcp', { ...hard, hardBytes: 1_000_000 })
+    expect(publish(20_000)).toBe('open')
+    server
+      .connect()
+      .write(command('CONFIG', 'SET', 'client-output-buffer-limit', 'pubsub 1000 0 0'))
+    expect(publish(20_000)).toBe(HARD)
+  })
+
   test('is closed for what its socket has not taken', () => {
     const { publish, sink, server } = limited('tcp', hard)
     sink.blocks = true
