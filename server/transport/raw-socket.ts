@@ -23,9 +23,9 @@ interface Handled {
 /** The handle of a connected socket, as far as it is used. */
 interface Handle {
   useUserBuffer?: (buffer: Uint8Array) => void
-  /** Both return 0, or the number of a system error. */
-  writeBuffer(request: WriteRequest, buffer: Buffer): number
-  writev(request: WriteRequest, buffers: readonly Buffer[], areBuffers: true): number
+  /** Both return 0, or the number of a system error. A handle that is being closed returns an error, and after that undefined. */
+  writeBuffer(request: WriteRequest, buffer: Buffer): number | undefined
+  writev(request: WriteRequest, buffers: readonly Buffer[], areBuffers: true): number | undefined
 }
 
 /** The runtime's record of a write. A handle uses it only if the kernel does not take all bytes at once. */
@@ -371,7 +371,8 @@ export class SocketSink implements Sink {
   writer: Writer | undefined
   readonly #socket: Socket & Handled
   readonly #departures: Departures | undefined
-  readonly #isRaw: boolean
+  /** Undefined: it is written as a stream. Kept here, since the socket of one of thousands of subscribers is in no cache. */
+  readonly #handle: Handle | undefined
   #pendingBytes = 0
 
   /**
@@ -381,7 +382,7 @@ export class SocketSink implements Sink {
   constructor(socket: Socket, departures?: Departures, isRaw = IS_CAPABLE) {
     this.#socket = socket
     this.#departures = departures
-    this.#isRaw = isRaw && !(socket instanceof TLSSocket) && Boolean(this.#socket._handle)
+    if (isRaw && !(socket instanceof TLSSocket)) this.#handle = this.#socket._handle ?? undefined
   }
 
   /** Bytes of the write that is under way. */
@@ -390,7 +391,8 @@ export class SocketSink implements Sink {
   }
 
   write(buffers: readonly Buffer[]): boolean {
-    return this.#isRaw ? this.#writeRaw(buffers) : this.#writeStream(buffers)
+    const handle = this.#handle
+    return handle === undefined ? this.#writeStream(buffers) : this.#writeRaw(handle, buffers)
   }
 
   end(_close: WebSocketClose | undefined): void {
@@ -410,10 +412,7 @@ export class SocketSink implements Sink {
     this.#socket.resume()
   }
 
-  #writeRaw(buffers: readonly Buffer[]): boolean {
-    // A destroyed socket has none.
-    const handle = this.#socket._handle
-    if (!handle) return true
+  #writeRaw(handle: Handle, buffers: readonly Buffer[]): boolean {
     const request = spareRequest
     if (request === undefined) return this.#writeWithoutRequest(buffers)
     const status =
@@ -423,7 +422,7 @@ export class SocketSink implements Sink {
     if (status === 0 && request.getAsyncId?.() === UNUSED) return true
     spareRequest = new request.constructor()
     if (status === 0) this.#waitFor(request, buffers)
-    else this.#failed(status)
+    else if (status !== undefined) this.#failed(status)
     return status !== 0
   }
 
@@ -437,6 +436,7 @@ export class SocketSink implements Sink {
   }
 
   #failed(errno: number): void {
+    if (this.#socket.destroyed) return
     const code = getSystemErrorName(errno)
     this.#socket.destroy(Object.assign(new Error(`write ${code}`), { code, errno }))
   }
@@ -444,6 +444,7 @@ export class SocketSink implements Sink {
   /** By the functions that the stream would call. */
   #writeWithoutRequest(buffers: readonly Buffer[]): boolean {
     const socket = this.#socket
+    if (socket.destroyed) return true
     outcome.isTaken = false
     outcome.error = undefined
     if (buffers.length === 1) socket._write(buffers[0], ENCODING, noteOutcome)

@@ -215,13 +215,17 @@ describe.each([
     expect(sink.write([Buffer.from('late')])).toBe(true)
   })
 
-  test('takes writes to a destroyed socket, and drops them', async () => {
+  test('takes writes to a destroyed socket, before and after its close, and drops them', async () => {
     const { reader, sink, socket } = await pair(isRaw)
     sink.terminate()
     expect(socket.destroyed).toBe(true)
     expect(sink.write([Buffer.from('a')])).toBe(true)
     expect(sink.write([Buffer.from('a'), Buffer.from('b')])).toBe(true)
     await reader.until(() => reader.closed)
+    await new Promise((resolve) => setImmediate(resolve))
+    expect(sink.write([Buffer.from('a')])).toBe(true)
+    expect(sink.write([Buffer.from('a'), Buffer.from('b')])).toBe(true)
+    expect(socket.errored).toBeNull()
   })
 })
 
