@@ -1,5 +1,5 @@
 /** Settings of V8 for a process that only serves. A server that is embedded in an application leaves them alone. */
-import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
+import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { systemClock } from '../clock.ts'
 
 /** Options of the compiler. Gains are for PUBLISH without receivers (Node 20.20). */
@@ -18,6 +18,12 @@ const SEMI_SPACE_BYTES = 4 * 1_048_576
 /** Time between two looks at its size, in ms: while it may grow, less than logins take to fill it. */
 const LOOK_MS = { growing: 100, bound: 5_000 }
 
+/** Bytes by which a heap that is smaller than this may grow between two full collections, while buffers come and go. */
+const HEADROOM_BYTES = 64 * 1_048_576
+
+/** Buffers come and go if their sum has changed by so many `bytes` between two looks, and for so many `looks` after that. */
+const TURNOVER = { bytes: 4 * 1_048_576, lookMs: 1_000, looks: 30 }
+
 /** The newest V8 that is known to have these options, that of Node.js 24. They are no stable interface. */
 const NEWEST_ENGINE = 13
 
@@ -29,6 +35,28 @@ export function tuneEngine(): void {
     if (!given.includes(name)) setFlagsFromString(`--${name}=${value}`)
   }
   if (!given.includes('semi-space')) boundYoungGeneration()
+  if (!given.includes('heap-growing')) giveBuffersHeadroom()
+}
+
+/**
+ * V8 counts buffers as growth of the heap, but sizes the room for growth by the heap's own objects: 8 MB where few are made. Payloads
+ * of 1 MiB then had the whole heap marked after every dozen, for a fifth of the CPU time. Headroom at all times left 1 kB of garbage for
+ * each of 10,000 new connections.
+ */
+function giveBuffersHeadroom(): void {
+  let bufferBytes = getHeapStatistics().external_memory
+  let looksLeft = 0
+  let percent = 0
+  systemClock.every(TURNOVER.lookMs, () => {
+    const { external_memory: external, used_heap_size: used } = getHeapStatistics()
+    if (Math.abs(external - bufferBytes) >= TURNOVER.bytes) looksLeft = TURNOVER.looks
+    bufferBytes = external
+    // 0 leaves it to V8.
+    const wanted =
+      looksLeft-- > 0 && used < HEADROOM_BYTES ? Math.round((100 * HEADROOM_BYTES) / used) : 0
+    if (wanted !== percent) setFlagsFromString(`--heap-growing-percent=${wanted}`)
+    percent = wanted
+  })
 }
 
 /**

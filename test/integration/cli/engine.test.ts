@@ -2,12 +2,12 @@ import { spawnSync } from 'node:child_process'
 import { expect, test } from 'vitest'
 import { ROOT } from '../../support/process.ts'
 
-/** Keeps half a million objects, a few more every 5 ms, and prints the MB of one half of the young generation. */
+/** Keeps 8 MB of a buffer and half a million objects, a few more every 5 ms, and prints the MB of one half of the young generation. */
 const PROGRAM = `
   import { getHeapSpaceStatistics } from 'node:v8'
   import { tuneEngine } from './dist/server/cli/engine.js'
   tuneEngine()
-  const kept = []
+  const kept = [Buffer.alloc(2 ** 23)]
   let most = 0
   while (kept.length < 500) {
     kept.push(Array.from({ length: 1_000 }, (_, at) => ({ at, kept })))
