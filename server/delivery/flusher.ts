@@ -3,7 +3,7 @@ import type { Clock } from '../clock.ts'
 import type { Counters } from '../command/counters.ts'
 import { Linger } from './linger.ts'
 import { MOST_BYTES_IN_FLIGHT, type Output } from './output.ts'
-import { Pace } from './pace.ts'
+import { isSmall, Pace } from './pace.ts'
 import type { OutputGuard } from '../client/output-limits.ts'
 import type { Turn } from './turn.ts'
 
@@ -100,6 +100,8 @@ export class Flusher {
   #earlier: (() => void)[] = []
   #scheduled = false
   #holds = false
+  /** It holds, and began to after a rest: {@link answer} sees to subscribers too. */
+  #holdsAfterRest = false
   /** A pass writes all outputs that waited at its start. It is over when so many were taken. */
   #passEnd = 0
   /** Bytes of the turn at the start of this pass. */
@@ -124,7 +126,7 @@ export class Flusher {
   add(output: Output, first: boolean): void {
     if (first) this.#first.push(output)
     else this.#others.push(output)
-    if (!this.#scheduled && !(first && this.#holds)) this.#schedule()
+    if (!this.#scheduled && !(first ? this.#holds : this.#holdsAfterRest)) this.#schedule()
   }
 
   /** As {@link add}, for a client that was cut. Thousands may be at once, and neither replies nor messages are to wait for them. */
@@ -142,24 +144,33 @@ export class Flusher {
     if (!this.#scheduled) this.#schedule()
   }
 
-  /** Until {@link answer} no reply is written: all commands of one read are answered in one write. */
-  hold(): void {
+  /**
+   * Until {@link answer} no reply is written: all commands of one read are answered in one write.
+   *
+   * @param nowMs Monotonic milliseconds.
+   */
+  hold(nowMs: number): void {
     this.#holds = true
+    this.#holdsAfterRest = this.#isResting && this.#pace.hasRested(nowMs)
   }
 
   /**
    * Writes the outputs with a reply now, not at the end of the turn. A turn of the loop costs as much as several
-   * commands.
+   * commands. A few subscribers are written now as well, if nothing was for a while.
    *
    * @param nowMs Monotonic milliseconds.
    */
   answer(nowMs: number): void {
-    this.#holds = false
+    const isAfterRest = this.#holdsAfterRest
+    this.#holds = this.#holdsAfterRest = false
     if (!this.#first.isEmpty) {
       this.#linger.answered()
       this.#write(this.#first, true, nowMs)
     }
-    if ((!this.#first.isEmpty || this.#linger.isWaiting) && !this.#scheduled) this.#schedule()
+    if (this.#scheduled) return
+    const { length } = this.#others
+    if (isAfterRest && length > 0 && isSmall(length, this.#options.turn.bytes)) this.#run()
+    else if (!this.#first.isEmpty || length > 0 || this.#linger.isWaiting) this.#schedule()
   }
 
   #schedule(): void {

@@ -12,9 +12,10 @@ const BREAK_PART = 1 / 4
 /**
  * A small flush after a rest has a slice as long as that rest, up to `sliceMs`. Publishers that left the server idle have nothing to
  * add, so a break only delays the last subscribers, by a turn of the loop and the timers that are due in it. Larger flushes lost 7 %
- * of their throughput that way.
+ * of their throughput that way. After a rest of `restMs` it does not wait for the end of the turn either, which is 5 % of the latency
+ * of a message to 50 subscribers.
  */
-const SMALL_FLUSH = { outputs: 128, bytes: 4_096, sliceMs: 1 }
+const SMALL_FLUSH = { outputs: 128, bytes: 4_096, sliceMs: 1, restMs: 0.25 }
 
 /** Decides how long the flusher writes to subscribers before the loop reads again. Times are monotonic milliseconds. */
 export class Pace {
@@ -26,6 +27,11 @@ export class Pace {
   #lastSilenceMs = 0
   /** End of the last slice. */
   #sliceEndMs = 0
+
+  /** Reports whether the last slice is so long ago that a small flush need not wait for the end of the turn. */
+  hasRested(nowMs: number): boolean {
+    return nowMs - this.#sliceEndMs >= SMALL_FLUSH.restMs
+  }
 
   /**
    * Begins a slice.
@@ -41,8 +47,7 @@ export class Pace {
       this.#lastSilenceMs = nowMs - this.#publishedMs
       this.#publishedMs = nowMs
     }
-    const isSmall = outputs <= SMALL_FLUSH.outputs && bytes <= SMALL_FLUSH.bytes
-    if (isFirst && isSmall) return Math.min(breakMs, SMALL_FLUSH.sliceMs)
+    if (isFirst && isSmall(outputs, bytes)) return Math.min(breakMs, SMALL_FLUSH.sliceMs)
     const silenceMs = Math.max(nowMs - this.#publishedMs, this.#lastSilenceMs)
     const byBreakMs = isFirst ? 0 : breakMs * BREAK_PART
     return Math.min(Math.max(silenceMs * SILENCE.part, byBreakMs), SILENCE.mostMs)
@@ -53,4 +58,9 @@ export class Pace {
     this.#sliceEndMs = nowMs
     this.#seenBytes = bytes
   }
+}
+
+/** Reports whether a flush of so many subscribers and bytes of messages is small. */
+export function isSmall(outputs: number, bytes: number): boolean {
+  return outputs <= SMALL_FLUSH.outputs && bytes <= SMALL_FLUSH.bytes
 }

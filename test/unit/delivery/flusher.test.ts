@@ -121,6 +121,22 @@ describe('A flusher', () => {
     expect(slice()).toBe(size)
   })
 
+  test.each([
+    ['within the read after a rest', 0.25, 128, 4_096, 128],
+    ['at the end of the turn without a rest', 0.2, 40, 100, 0],
+    ['at the end of the turn to many subscribers', 1, 129, 100, 0],
+    ['at the end of the turn after a burst', 1, 40, 4_097, 0],
+  ])('writes the messages of a read %s', (_what, restMs, count, bytes, atOnce) => {
+    const { flush, turn, turns, log, outputs, rest, slice } = flusher(0, count)
+    const nowMs = rest(restMs)
+    flush.hold(nowMs)
+    turn.bytes = bytes
+    for (const output of outputs) flush.add(output, false)
+    flush.answer(nowMs)
+    expect([writes(log).length, turns.length]).toEqual([atOnce, atOnce === 0 ? 1 : 0])
+    expect(slice()).toBe(count)
+  })
+
   test('writes one subscriber a turn while messages come, more the longer none does, and one again when they are back', () => {
     const { flush, turn, outputs, slice } = flusher(1 / 16, 400)
     for (const output of outputs) flush.add(output, false)
@@ -206,7 +222,7 @@ describe('A flusher', () => {
   test('answers those who wait for a reply at once where all of a read was executed, the others at the end', () => {
     const { flush, turns, log, outputs } = flusher(0, 3)
     const [publisher, subscriber, other] = outputs as [Output, Output, Output]
-    flush.hold()
+    flush.hold(0)
     flush.add(publisher, true)
     expect(turns).toEqual([])
     flush.add(subscriber, false)
@@ -220,7 +236,7 @@ describe('A flusher', () => {
 
   test('answers nobody where nobody waits for a reply', () => {
     const { flush, turns, log, outputs } = flusher(0, 1)
-    flush.hold()
+    flush.hold(0)
     flush.answer(0)
     expect([log, turns]).toEqual([[], []])
     flush.add(outputs[0] as Output, true)
@@ -229,7 +245,7 @@ describe('A flusher', () => {
 
   test('puts off the answers that do not fit in a slice', () => {
     const { flush, turns, log, outputs } = flusher(1, 10)
-    flush.hold()
+    flush.hold(0)
     for (const output of outputs) flush.add(output, true)
     flush.answer(0)
     expect(writes(log)).toHaveLength(7)
@@ -249,7 +265,7 @@ describe('After a second burst of a publisher', () => {
     const publish = (bytes: number, isAnswered = true): number => {
       turn.bytes += bytes
       turn.fannedOutBytes += bytes * subscribers.length
-      flush.hold()
+      flush.hold(0)
       if (isAnswered) flush.add(publisher, true)
       flush.answer(0)
       expect(writes(log.splice(0))).toEqual(isAnswered ? ['write 0'] : [])
