@@ -53,9 +53,9 @@ export const systemClock: Clock = {
   },
 }
 
-/** Calls back once everything that is readable in this turn of the event loop has been handled. */
-export function atEndOfTurn(callback: () => void): void {
-  setImmediate(callback)
+/** Calls back once everything that is readable in this turn of the event loop has been handled. @returns The runtime's record of it. */
+export function atEndOfTurn(callback: () => void): object {
+  return setImmediate(callback)
 }
 
 /** Waits for so many milliseconds, and keeps the process alive, which the timers of a {@link Clock} do not. */

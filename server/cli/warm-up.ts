@@ -11,6 +11,7 @@ import { loadConfig } from '../config/load.ts'
 import { Config } from '../config/store.ts'
 import { Gateway } from '../gateway.ts'
 import { silentLog, type Logger } from '../log.ts'
+import { keepSpecimens } from '../specimens.ts'
 import { tokenMinter } from '../token/minter.ts'
 
 /** Time for which clients of one server come and go, in ms. */
@@ -97,7 +98,9 @@ async function rehearse(dir: string, messages: number): Promise<number> {
     const stage = { respPort: resp[0]?.port ?? 0, httpPort: http, token, password }
     const endMs = systemClock.monotonicMs() + SPAN_MS
     while (systemClock.monotonicMs() < endMs) await round(stage)
-    await fanOut(stage, messages)
+    await fanOut(stage, messages, () => {
+      if (messages === FAN_OUTS.at(-1)) keepSpecimens([...gateway.core.clients.all()])
+    })
     return gateway.core.counters.commandsProcessed
   } finally {
     await gateway.stop()
@@ -129,10 +132,15 @@ async function round({ respPort, httpPort, token }: Stage): Promise<void> {
   ])
 }
 
-/** One message at a time to subscribers that stay, for the code that runs once for each read and each write. */
+/**
+ * One message at a time to subscribers that stay, for the code that runs once for each read and each write.
+ *
+ * @param beforeLeaving Called while the subscribers are still there.
+ */
 async function fanOut(
   { respPort, httpPort, token, password }: Stage,
   messages: number,
+  beforeLeaving: () => void,
 ): Promise<void> {
   const hello = Buffer.from(`HELLO 3 AUTH backend ${password}\r\n`)
   const subscribe = encodeCommand(['SUBSCRIBE', 'r:1'])
@@ -152,6 +160,7 @@ async function fanOut(
   publisher.on('data', () => (left-- > 0 ? publisher.write(PUBLISH) : publisher.destroy()))
   publisher.write(hello)
   await closed(publisher, () => publisher.destroy())
+  beforeLeaving()
   for (const leave of leaves) leave()
 }
 
