@@ -65,7 +65,7 @@ type GuardedServer = Pick<Services, 'clients' | 'clock' | 'config' | 'counters' 
 export class OutputGuard {
   readonly #server: GuardedServer
   readonly #sweep: Sweep
-  /** The lowest bound of any class, in bytes. Below it no client has to be asked for its own, which costs three cache misses. */
+  /** The lowest bound of any class, in bytes. Below it a write need not look at its client. */
   readonly #lowest: { readonly bytes: number }
   #timer: Timer | undefined
 
