@@ -7,33 +7,16 @@
  * That is the size to which the command bounds the young generation.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Sink } from '../../server/delivery/sink.ts'
 import type { Connection } from '../../server/transport/connection.ts'
-import { connectWebSocket } from '../../server/transport/reception.ts'
-import { connectRaw, encodeCommand, type RawClient } from '../support/resp-client.ts'
+import { connectRaw } from '../support/resp-client.ts'
 import { startServer, type TestGateway } from '../support/server.ts'
 import { pingDuring } from './pinger.ts'
+import { connectSessions, nextTurn, reply } from './sessions.ts'
 
 const SESSIONS = Number(process.argv[2] ?? 100_000)
 /** Each role has so many sessions. */
 const PER_ROLE = 1_000
 const ROUNDS = 20
-/** Sessions that log in at the same time. */
-const BATCH = 200
-
-/** A socket that takes everything and keeps nothing. */
-const nowhere: Sink = {
-  writer: undefined,
-  framed: true,
-  pendingBytes: 0,
-  write: () => true,
-  end: () => {},
-  terminate: () => {},
-  pause: () => {},
-  resume: () => {},
-}
-
-const nextTurn = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve))
 
 function heapBytes(): number {
   if (!globalThis.gc) throw new Error('run with --expose-gc')
@@ -58,49 +41,19 @@ function show(what: string, milliseconds: readonly number[]): void {
   cpu = process.cpuUsage()
 }
 
-let connected = 0
 const connections: Connection[] = []
 
-async function connectSessions(
+function connectRoles(
   server: TestGateway,
   count: number,
   roleOf: (i: number) => number,
 ): Promise<void> {
-  const connect = async (): Promise<void> => {
-    const i = connected++
+  return connectSessions(server, connections, count, async (i) => {
     const role = roleOf(i)
-    const token = await server.mint(
-      `user-${i}`,
-      { roles: [`r${role}`], group: `g${i < SESSIONS ? i % 100 : ''}` },
-      { jti: `jti-${i}` },
-    )
-    const peer = {
-      listener: 'public',
-      address: `10.0.0.1:${i}`,
-      localAddress: '',
-      origin: undefined,
-    } as const
-    const connection = connectWebSocket(server.core, peer, nowhere, token)
-    connections.push(connection)
-    while (!connection.client.authenticated) await nextTurn()
-    connection.receive(encodeCommand('SUBSCRIBE', 'news', `room:${role}`))
-  }
-  for (let from = 0; from < count; from += BATCH) {
-    const size = Math.min(BATCH, count - from)
-    await Promise.all(Array.from({ length: size }, connect))
-  }
-  // Nobody waited for the confirmations, so most are still queued.
-  while (connections.at(-1)?.client.output.itemCount !== 0) await nextTurn()
-  await sleep(1_000)
-}
-
-/** Time from sending a command to reading its one-line reply. */
-async function reply(admin: RawClient, ...words: string[]): Promise<number> {
-  const startMs = performance.now()
-  admin.command(...words)
-  const line = await admin.takeUntil('\r\n')
-  if (line.startsWith('-')) throw new Error(line)
-  return performance.now() - startMs
+    const grants = { roles: [`r${role}`], group: `g${i < SESSIONS ? i % 100 : ''}` }
+    const token = await server.mint(`user-${i}`, grants, { jti: `jti-${i}` })
+    return { token, channels: ['news', `room:${role}`] }
+  })
 }
 
 async function main(): Promise<void> {
@@ -115,7 +68,7 @@ async function main(): Promise<void> {
   }
   const before = heapBytes()
   const startMs = performance.now()
-  await connectSessions(server, SESSIONS, (i) => Math.floor(i / PER_ROLE))
+  await connectRoles(server, SESSIONS, (i) => Math.floor(i / PER_ROLE))
   const perSession = (heapBytes() - before) / SESSIONS
   const { tokens } = server.core
   console.log(
@@ -184,7 +137,7 @@ async function main(): Promise<void> {
     await reply(admin, 'TOKEN', 'REVOKE', 'GROUP', 'g7'),
   ])
   // Others take the places of those that were cut, in the role that has kept its channels.
-  await connectSessions(server, SESSIONS - tokens.size, () => 0)
+  await connectRoles(server, SESSIONS - tokens.size, () => 0)
   const left = tokens.size
   // Sessions of one key are cut in the order of their logins.
   const lastCut = async (): Promise<void> => {
