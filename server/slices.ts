@@ -43,6 +43,10 @@ export class Sweep {
     this.#clock = clock
   }
 
+  get isUnderWay(): boolean {
+    return this.#isUnderWay
+  }
+
   /**
    * Begins a visit, unless the last one is still under way.
    *

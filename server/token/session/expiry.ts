@@ -1,4 +1,5 @@
 import type { Clock, Timer } from '../../clock.ts'
+import { Sweep } from '../../slices.ts'
 
 /** Receives the stages of the end of a token. None of the calls may throw. */
 export interface ExpiryListener {
@@ -57,17 +58,20 @@ class Entry implements ExpiryEntry {
  *
  * A session waits in slot `tick of its due time mod slots`; if it is due in a later turn of the wheel it stays there. Each
  * tick reads the wall clock, so a clock that is set forwards makes tokens expire at once, and one that is set backwards
- * makes them last. Calls are never early, and at most a quarter of a second late.
+ * makes them last. Calls are never early, and at most a quarter of a second late, unless very many are due at once: they are
+ * made in slices.
  */
 export class ExpiryWheel {
   readonly #clock: Clock
   readonly #slots: readonly Set<Entry>[] = Array.from({ length: SLOTS }, () => new Set<Entry>())
+  readonly #sweep: Sweep
   #size = 0
   #tick = 0
   #timer: Timer | undefined
 
   constructor(clock: Clock) {
     this.#clock = clock
+    this.#sweep = new Sweep(clock)
   }
 
   /** Sessions in the wheel. */
@@ -112,6 +116,7 @@ export class ExpiryWheel {
   }
 
   #turn(): void {
+    if (this.#sweep.isUnderWay) return
     const nowMs = this.#clock.wallMs()
     const tick = tickBefore(nowMs)
     const from = this.#tick
@@ -120,15 +125,14 @@ export class ExpiryWheel {
       this.#replaceAll()
       return
     }
-    const due: Entry[] = []
-    const visits = Math.min(tick - from, SLOTS)
-    for (let visit = 1; visit <= visits; visit++) {
-      for (const entry of this.#slots[(from + visit) % SLOTS] ?? []) {
-        if (entry.dueMs <= nowMs) due.push(entry)
-      }
-    }
-    due.sort((one, other) => one.dueMs - other.dueMs)
-    for (const entry of due) this.#fire(entry, nowMs)
+    this.#sweep.run(this.#waitingIn(from, Math.min(tick - from, SLOTS)), (entry) => {
+      if (entry.dueMs <= nowMs) this.#fire(entry, this.#clock.wallMs())
+    })
+  }
+
+  /** The sessions in so many slots after that of a tick. */
+  *#waitingIn(tick: number, slots: number): Iterable<Entry> {
+    for (let visit = 1; visit <= slots; visit++) yield* this.#slots[(tick + visit) % SLOTS] ?? []
   }
 
   /** Makes all calls that are due, and places the session where it is due next. */

@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { ExpiryWheel } from '../../../../server/token/session/expiry.ts'
 import type { ExpiryEntry, ExpiryListener } from '../../../../server/token/session/expiry.ts'
 import { FakeClock } from '../../../support/fake-clock.ts'
@@ -251,4 +251,18 @@ test('100,000 sessions need one timer, and all of them end', () => {
   clock.advance(160_000)
   expect(ended).toBe(100_000)
   expect(clock.pendingTimers).toBe(0)
+})
+
+test('sessions that are due together take turns, and no later one is missed meanwhile', async () => {
+  const { clock, wheel, add } = setUp()
+  for (let at = 0; at < 100; at++) add(0, 0)
+  const later = add(2 * TICK, 0)
+  let nowMs = 0
+  // Each look at the clock finds that a slice is over.
+  vi.spyOn(clock, 'monotonicMs').mockImplementation(() => (nowMs += 10))
+  clock.advance(4 * TICK)
+  expect(wheel.size).toBe(101 - 32)
+  await vi.waitFor(() => expect(wheel.size).toBe(1))
+  clock.advance(TICK)
+  expect(later.told.map(([what]) => what)).toEqual(['expired', 'end'])
 })
