@@ -15,6 +15,7 @@ export class ClientTable implements ClientHost {
   readonly #nodeNumber: () => number
   readonly #byId = new Map<number, Client>()
   readonly #byUser = new ClientIndex()
+  readonly #ofStoredUsers = new Set<Client>()
   readonly #closedListeners: ClosedListener[] = []
   /** Closed clients whose socket is still there. */
   readonly #leaving = new Set<Client>()
@@ -64,6 +65,7 @@ export class ClientTable implements ClientHost {
 
   add(client: Client): void {
     this.#byId.set(client.id, client)
+    if (!client.isWeb) this.#ofStoredUsers.add(client)
     this.#byUser.add(client.identity.user.name, client)
   }
 
@@ -80,9 +82,16 @@ export class ClientTable implements ClientHost {
     return this.#byUser.get(name)
   }
 
+  /** Clients that are a stored user (or would be), and no token session. A change of such a user need not visit the crowd of sessions. */
+  ofStoredUsers(): ReadonlySet<Client> {
+    return this.#ofStoredUsers
+  }
+
   /** Gives a client another identity. */
   setIdentity(client: Client, identity: Identity): void {
     if (client.closed) return
+    if (identity.token) this.#ofStoredUsers.delete(client)
+    else this.#ofStoredUsers.add(client)
     if (client.identity.user.name === identity.user.name) {
       // Its place in the index stays, so that a loop over a user's clients may do this to each.
       client.identity = identity
@@ -100,6 +109,7 @@ export class ClientTable implements ClientHost {
 
   closed(client: Client, cause: CloseCause): void {
     this.#byId.delete(client.id)
+    this.#ofStoredUsers.delete(client)
     this.#byUser.delete(client.identity.user.name, client)
     this.#leaving.add(client)
     this.#unauthenticated.delete(client)

@@ -32,7 +32,9 @@ const SPACES = ['channel', 'pattern', 'shard'] as const
 export function lostSubscriptions(client: Client, rule: SubscriptionRule): DeniedSubscription[] {
   const lost: DeniedSubscription[] = []
   for (const space of SPACES) {
-    for (const [name, owner] of client.subscriptions.names(space)) {
+    const names = client.subscriptions.names(space)
+    if (names.size === 0) continue
+    for (const [name, owner] of names) {
       const denial = rule(space, name, owner)
       if (denial) lost.push({ space, name, denial })
     }
@@ -85,8 +87,8 @@ export function applyUserChanges(clients: ClientTable, changes: readonly UserCha
     }
     if (after && !mayLoseSubscriptions(replaced, after)) continue
     const rule = ruleOfOwner(name, after)
-    for (const client of [...clients.all()]) {
-      if (client.identity.token || !client.subscriptions.any) continue
+    for (const client of [...clients.ofStoredUsers()]) {
+      if (!client.subscriptions.any) continue
       if (lostSubscriptions(client, rule).length > 0) client.close(CLOSES.permissionsChanged)
     }
   }

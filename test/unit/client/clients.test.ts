@@ -4,6 +4,7 @@ import { CLOSES } from '../../../server/client/close.ts'
 import { IDS_PER_NODE } from '../../../server/control/node.ts'
 import { FakeClock } from '../../support/fake-clock.ts'
 import { TestCore } from '../../support/test-core.ts'
+import { tokenFor } from '../../support/tokens.ts'
 
 describe('The table of clients', () => {
   test('knows them by id, in the order in which they connected', () => {
@@ -38,6 +39,16 @@ describe('The table of clients', () => {
     expect([...clients.ofUser('ann')]).toEqual([one.client])
     one.client.close(CLOSES.peerClosed)
     expect(clients.ofUser('ann').size).toBe(0)
+  })
+
+  test('knows those of stored users apart from token sessions', async () => {
+    const { clients, connect } = withTable()
+    const [stays, turns, leaves] = [connect(), connect(), connect()]
+    await turns.sendAndWait('AUTH', 'jwt', tokenFor({}))
+    leaves.client.close(CLOSES.peerClosed)
+    expect([...clients.ofStoredUsers()]).toEqual([stays.client])
+    turns.send('RESET')
+    expect([...clients.ofStoredUsers()]).toEqual([stays.client, turns.client])
   })
 
   test('lets a client get another identity while its user is looked through', () => {
