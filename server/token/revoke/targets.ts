@@ -118,15 +118,11 @@ export function findTargets(
     })
   }
   if (order.only === 'publish') return []
-  const reached = scope
-    ? reachedAmong(sessions.index.find(scope.kind, scope.name), target)
-    : reachedOf(registry, target)
-  const found = new Set<Client>()
-  for (const client of reached) {
-    const grant = sessions.grantOf(client)
-    if (grant && isInScope(order, grant)) found.add(client)
-  }
-  return [...found]
+  const counts = ({ session }: Client): boolean =>
+    session !== undefined && (order.issuer === undefined || isFrom(order, session.grant))
+  return scope
+    ? [...reachedAmong(sessions.index.find(scope.kind, scope.name), target)].filter(counts)
+    : reachedOf(registry, target, counts)
 }
 
 /** The live sessions to which the revocation of a channel applies, whatever they are subscribed to. */
@@ -169,22 +165,29 @@ function some(names: Iterable<string>, test: (name: string) => boolean): boolean
   return false
 }
 
-/** All clients that hold such a subscription; one may come several times. */
-function* reachedOf(registry: Registry, target: string): IterableIterator<Client> {
+/** All clients that hold such a subscription and count, each once. */
+function reachedOf(
+  registry: Registry,
+  target: string,
+  counts: (client: Client) => boolean,
+): Client[] {
   const glob = compileGlob(target)
   const matches = targetTest(target)
+  const found: Client[] = []
+  let names = 0
+  const add = (subscribers: Iterable<Subscriber>): void => {
+    const before = found.length
+    for (const one of subscribers) if (one instanceof Client && counts(one)) found.push(one)
+    if (found.length > before) names++
+  }
   for (const space of ['channel', 'shard'] as const) {
-    const names = glob.isLiteral ? [glob.literalHead] : registry.channelNames(space)
-    for (const name of names) {
-      if (matches(name)) yield* clientsAmong(registry.subscribersOf(space, name))
+    for (const name of glob.isLiteral ? [glob.literalHead] : registry.channelNames(space)) {
+      if (matches(name)) add(registry.subscribersOf(space, name))
     }
   }
   const meter = { steps: 0 }
   for (const entry of registry.patterns()) {
-    if (entry.glob.mayOverlap(glob, meter)) yield* clientsAmong(entry.subscribers())
+    if (entry.glob.mayOverlap(glob, meter)) add(entry.subscribers())
   }
-}
-
-function* clientsAmong(subscribers: Iterable<Subscriber>): IterableIterator<Client> {
-  for (const subscriber of subscribers) if (subscriber instanceof Client) yield subscriber
+  return names > 1 ? [...new Set(found)] : found
 }
