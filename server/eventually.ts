@@ -11,3 +11,8 @@ export function andThen<T, U>(
 ): Eventually<U> {
   return value instanceof Promise ? value.then(convert) : convert(value)
 }
+
+/** Adds numbers, within the call if all are there. */
+export function sum(counts: readonly Eventually<number>[]): Eventually<number> {
+  return counts.reduce((total, count) => andThen(total, (a) => andThen(count, (b) => a + b)), 0)
+}

@@ -2,6 +2,7 @@ import type { Settings } from '../config/settings.ts'
 import type { CommitRequest } from '../control/control.ts'
 import type { Change, SharedPart } from '../control/part.ts'
 import { splitKey, type Register } from '../control/register.ts'
+import type { Eventually } from '../eventually.ts'
 import type { Logger } from '../log.ts'
 import { describeUser } from './describe.ts'
 import type { AclFile } from './file.ts'
@@ -96,7 +97,7 @@ export class SharedUsers implements SharedPart {
     const wanted = new Map([['default', this.#users.builtInDefault]])
     for (const user of file) wanted.set(user.name, user)
     const local = this.#settings.list('upstream-local-users')
-    this.#users.replaceSome(new Map(local.map((name) => [name, wanted.get(name)])))
+    void this.#users.replaceSome(new Map(local.map((name) => [name, wanted.get(name)])))
   }
 
   *names(): IterableIterator<string> {
@@ -128,7 +129,7 @@ export class SharedUsers implements SharedPart {
       { users: dropped.slice(0, MOST_SHOWN).map(printable), count: dropped.length },
       'users of this gateway are not in its upstream-namespace, and are dropped; aclfile still has them until it is written',
     )
-    this.#users.replaceSome(new Map(dropped.map((name) => [name, undefined])))
+    void this.#users.replaceSome(new Map(dropped.map((name) => [name, undefined])))
     return []
   }
 
@@ -137,7 +138,7 @@ export class SharedUsers implements SharedPart {
   }
 
   /** @returns The number of sessions that were closed, or lost a subscription. */
-  apply(registers: readonly Register[], _change: Change): number {
+  apply(registers: readonly Register[], _change: Change): Eventually<number> {
     const users = new Map<string, User | undefined>()
     for (const { key, value } of registers) {
       const [, name] = splitKey(key)

@@ -1,4 +1,5 @@
 import type { Settings } from '../config/settings.ts'
+import { sum, type Eventually } from '../eventually.ts'
 import type { CommandCatalog } from './catalog.ts'
 import { describeUser } from './describe.ts'
 import { isTokenUserName, isValidUserName, type User } from './user.ts'
@@ -26,9 +27,9 @@ export interface UserChange {
 /**
  * Called with changes when they are in force, before the command is answered. It must not change users itself.
  *
- * @returns The number of sessions that were closed, or lost a subscription.
+ * @returns The number of sessions that were closed, or lost a subscription, once all have been judged. Never rejects.
  */
-type ChangeListener = (changes: readonly UserChange[]) => number
+type ChangeListener = (changes: readonly UserChange[]) => Eventually<number>
 
 /** The result of SETUSER, or the text after `-ERR `. */
 type SetUserResult =
@@ -112,7 +113,7 @@ export class UserTable {
     if ('error' in result) return result
     const { after } = result
     this.#users.set(name, after)
-    this.#tell([{ name, before, after }])
+    void this.#tell([{ name, before, after }])
     return { before, after }
   }
 
@@ -150,7 +151,7 @@ export class UserTable {
     }
     if (deleted.length > 0) {
       const changes = deleted.map((before) => ({ name: before.name, before, after: undefined }))
-      this.#tell(changes)
+      void this.#tell(changes)
     }
     return { deleted }
   }
@@ -176,7 +177,7 @@ export class UserTable {
       before: replaced.get(name),
       after: next.get(name),
     }))
-    this.#tell(changes)
+    void this.#tell(changes)
     return changes
   }
 
@@ -184,9 +185,9 @@ export class UserTable {
    * Replaces users, or deletes those without a new one, and tells of it once. An unchanged user keeps its object; `default` cannot be
    * deleted.
    *
-   * @returns The number of sessions that were closed, or lost a subscription.
+   * @returns The number of sessions that were closed, or lost a subscription, once all have been judged.
    */
-  replaceSome(users: ReadonlyMap<string, User | undefined>): number {
+  replaceSome(users: ReadonlyMap<string, User | undefined>): Eventually<number> {
     const changes: UserChange[] = []
     for (const [name, user] of users) {
       const before = this.#users.get(name)
@@ -238,11 +239,9 @@ export class UserTable {
       : newUser(this.#catalog, name, this.ruleOptions)
   }
 
-  #tell(changes: readonly UserChange[]): number {
+  #tell(changes: readonly UserChange[]): Eventually<number> {
     this.#version++
-    let hit = 0
-    for (const listener of this.#listeners) hit += listener(changes)
-    return hit
+    return sum([...this.#listeners].map((listener) => listener(changes)))
   }
 }
 

@@ -253,13 +253,11 @@ export class Client implements Subscriber {
    */
   close(cause: CloseCause, lastPush?: Buffer): void {
     this.cut(cause, lastPush)
-    if (this.#isForgotten) return
-    this.#isForgotten = true
-    this.#host.closed(this, this.#cause ?? cause)
+    this.forget()
   }
 
   /**
-   * The urgent part of {@link close}, which has to follow: until then the client is still listed and counted, though nothing is
+   * The urgent part of {@link close}. {@link forget} has to follow: until then the client is still listed and counted, though nothing is
    * executed for it or delivered to it. Removing it from all tables takes three to four times as long.
    */
   cut(cause: CloseCause, lastPush?: Buffer): void {
@@ -269,6 +267,13 @@ export class Client implements Subscriber {
     this.endTransaction()
     if (cause === CLOSES.peerClosed) this.output.terminate()
     else this.output.end(cause, lastPush)
+  }
+
+  /** Removes a client that was cut from all tables. Does nothing to any other. */
+  forget(): void {
+    if (this.#cause === undefined || this.#isForgotten) return
+    this.#isForgotten = true
+    this.#host.closed(this, this.#cause)
   }
 
   /** The socket is gone. */

@@ -6,6 +6,7 @@ import { RespcastError } from '../errors.ts'
 import { ReplyWriter, type ErrorLine } from '../resp/reply-writer.ts'
 import type { Gate } from '../delivery/gates.ts'
 import type { Request } from '../resp/request.ts'
+import type { Reviews } from '../token/session/reviews.ts'
 import { crossesSlots, CROSS_SLOT } from './cluster/slots.ts'
 import type { CommandContext, Services } from './context.ts'
 import { afterwards, Deferred, type Later } from './deferred.ts'
@@ -75,6 +76,7 @@ export class Dispatcher {
   readonly #reply: ReplyWriter
   readonly #context: SharedContext
   readonly #stopwatch: Stopwatch
+  readonly #reviews: Reviews
   readonly #isAlone: boolean
   /** Errors of the current reply that are no longer charged to a command, since one has ended. */
   #chargedErrors = 0
@@ -88,6 +90,7 @@ export class Dispatcher {
   constructor(services: Services) {
     this.#services = services
     this.#stopwatch = new Stopwatch(services)
+    this.#reviews = services.tokens.reviews
     this.#isAlone = services.backplane.isAlone
     const countError = (code: string): void => services.counters.countError(code)
     this.#reply = new ReplyWriter(countError)
@@ -103,9 +106,16 @@ export class Dispatcher {
    *   settled, and it never rejects.
    */
   execute(client: Client, request: Request): Promise<void> | undefined {
+    if (this.#reviews.isUnderWay && !this.#isOpenAfterReviews(client)) return undefined
     client.commands++
     this.#begin(client)
     return this.#settle(client, this.#dispatch(client, request))
+  }
+
+  /** No command is judged by permissions that were changed before it. @returns False if the change has closed the client. */
+  #isOpenAfterReviews(client: Client): boolean {
+    this.#reviews.catchUp(client)
+    return !client.closed
   }
 
   /** Starts to count time for the commands that follow, when bytes have come. */
@@ -147,6 +157,7 @@ export class Dispatcher {
     if (this.#isRunning) {
       throw new RespcastError('ERR_NESTED_COMMAND', 'a command was completed within another one')
     }
+    if (!this.#isOpenAfterReviews(client)) return undefined
     this.startBatch(this.#services.clock.monotonicMs())
     this.#begin(client)
     this.#chargedErrors = 0

@@ -1,4 +1,5 @@
 import type { Clock, Timer } from '../clock.ts'
+import { sum } from '../eventually.ts'
 import type { Logger } from '../log.ts'
 import { Slices } from '../slices.ts'
 import type { Journal, Position } from './journal.ts'
@@ -416,17 +417,4 @@ export class Follower {
 /** The register that says that a part has been shared. */
 function markOf(prefix: string): Register {
   return { key: `${MARKS}:${prefix}`, version: 1, uuid: '', value: 'shared' }
-}
-
-/** Adds numbers of sessions, in this turn if all are there. */
-function sum(counts: readonly (number | Promise<number>)[]): number | Promise<number> {
-  let total = 0
-  for (const count of counts) {
-    if (typeof count !== 'number') {
-      const all = Promise.all(counts.map((each) => Promise.resolve(each)))
-      return all.then((numbers) => numbers.reduce((sumSoFar, each) => sumSoFar + each, 0))
-    }
-    total += count
-  }
-  return total
 }

@@ -3,6 +3,7 @@ import { ISSUER_DIRECTIVES, issuersOf } from '../config/issuers.ts'
 import type { Settings } from '../config/settings.ts'
 import { DirectoryLock, foldersOf } from '../directory-lock.ts'
 import { RespcastError } from '../errors.ts'
+import { andThen } from '../eventually.ts'
 import { shown } from '../log.ts'
 import { TokenExplainer } from './explain/explain.ts'
 import { AuditLog } from './revoke/audit.ts'
@@ -200,12 +201,9 @@ function reloadIssuers(
     }
     sessions.revocations.followTerms()
     sessions.revocation.followKeys()
-    const before = sessions.size
-    sessions.issuersChanged(({ issuerAlias }) => aliases.has(issuerAlias))
-    log.info(
-      { issuers: [...aliases].map((alias) => alias ?? 'default'), cut: before - sessions.size },
-      'issuers changed',
-    )
+    const issuers = [...aliases].map((alias) => alias ?? 'default')
+    const closed = sessions.issuersChanged(({ issuerAlias }) => aliases.has(issuerAlias))
+    void andThen(closed, (cut) => log.info({ issuers, cut }, 'issuers changed'))
   })
 }
 

@@ -225,13 +225,13 @@ const BROKEN: readonly Breakage[] = [
       return () => ends.forEach((end) => end())
     },
   ],
-  ['live sessions are not cut', () => replace(Enforcement.prototype, 'end', () => () => {})],
+  ['live sessions are not cut', () => replace(Enforcement.prototype, 'cut', () => () => {})],
   [
     'live sessions are cut after the reply',
     () =>
       replace(
         Enforcement.prototype,
-        'end',
+        'cut',
         (cut) =>
           function (this: Enforcement, ...args) {
             setImmediate(() => setImmediate(() => cut.apply(this, args)))

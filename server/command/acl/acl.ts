@@ -19,6 +19,7 @@ import { ADMIN, CONTAINER, helpOf } from '../container.ts'
 import type { CommandContext } from '../context.ts'
 import { wrongArity, NOT_AN_INTEGER, subcommandArity } from '../error-texts.ts'
 import { writeBulks, writeField } from '../replies.ts'
+import { answerReviewed, untilReviewed } from '../reviewed.ts'
 import type { CommandData, Completion } from '../spec.ts'
 import {
   deleteSharedUsers,
@@ -73,17 +74,16 @@ function setUser(context: CommandContext, request: Request): void | Promise<Comp
  * @param changed Names of users.
  */
 function answerSaved(
-  { reply, server }: CommandContext,
+  context: CommandContext,
   changed: readonly string[],
   answer: (reply: ReplyWriter) => void,
 ): void | Promise<Completion> {
-  const finish = (current: ReplyWriter, error: string | undefined): void => {
-    if (error === undefined) answer(current)
-    else current.error(`MISCONF the change is in force but not saved: ${error}`)
-  }
-  const saved = changed.some(isKept) ? server.aclFile.autosave() : undefined
-  if (saved !== undefined) return saved.then((error) => (later) => finish(later.reply, error))
-  answer(reply)
+  const saved = changed.some(isKept) ? context.server.aclFile.autosave() : undefined
+  if (saved === undefined) return answerReviewed(context, answer)
+  return Promise.all([saved, untilReviewed(context)]).then(([error]) => ({ reply }) => {
+    if (error === undefined) answer(reply)
+    else reply.error(`MISCONF the change is in force but not saved: ${error}`)
+  })
 }
 
 function delUser(context: CommandContext, request: Request): void | Promise<Completion> {
@@ -213,9 +213,10 @@ function load(context: CommandContext): void | Promise<Completion> {
   const { aclFile, control } = context.server
   if (!aclFile.isBusy) {
     if (!control.isAlone) return loadSharedUsers(context)
-    answerFile(context.reply, aclFile.load())
-  } else if (context.inTransaction) return save(context)
-  else return aclFile.settled().then(() => load)
+    const error = aclFile.load()
+    return answerReviewed(context, (reply) => answerFile(reply, error))
+  }
+  return context.inTransaction ? save(context) : aclFile.settled().then(() => load)
 }
 
 const OPEN = {

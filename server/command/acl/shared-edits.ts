@@ -90,6 +90,7 @@ export async function loadSharedUsers(context: CommandContext): Promise<Completi
     return ({ reply }) => reply.error(`${error}${rest}`)
   }
   server.sharedUsers.loadLocal(file.users)
+  await server.tokens.reviews.settled()
   return ({ reply }) => {
     if (unconfirmed === undefined) reply.ok()
     else reply.error(unconfirmed)
@@ -131,13 +132,15 @@ async function commitUsers(
 
 /** Answers an edit: after the ACL file has it, where `acl-autosave` asks for that. */
 async function answer(
-  { sharedUsers }: Services,
+  { sharedUsers, tokens }: Services,
   result: EditResult,
   write: (reply: ReplyWriter) => void,
 ): Promise<Completion> {
   if ('error' in result) return ({ reply }) => reply.error(result.error)
   const { changes, outcome } = result
   const fileError = outcome?.isHere ? await sharedUsers.savedWith(changes) : undefined
+  // The commit has not waited for users of this gateway alone, nor for an equal edit that came first.
+  await tokens.reviews.settled()
   const error = outcome && unconfirmedError(outcome)
   return ({ reply }) => {
     if (error !== undefined) reply.error(error)

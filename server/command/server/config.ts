@@ -6,13 +6,15 @@ import { ADMIN, CONTAINER, helpOf } from '../container.ts'
 import type { CommandContext } from '../context.ts'
 import { SYNTAX_ERROR } from '../error-texts.ts'
 import { writeFields } from '../replies.ts'
+import { answerReviewed } from '../reviewed.ts'
 import type { CommandData, Completion } from '../spec.ts'
 
 function get({ reply, server }: CommandContext, request: Request): void {
   writeFields(reply, server.config.get(textsFrom(request, 2)))
 }
 
-function set({ reply, server }: CommandContext, request: Request): void {
+function set(context: CommandContext, request: Request): void | Promise<Completion> {
+  const { reply, server } = context
   if (request.count % 2 !== 0) {
     reply.error(SYNTAX_ERROR)
     return
@@ -20,8 +22,8 @@ function set({ reply, server }: CommandContext, request: Request): void {
   const pairs: [string, string][] = []
   for (let i = 2; i < request.count; i += 2) pairs.push([request.text(i), request.text(i + 1)])
   const error = server.config.set(pairs)
-  if (error === undefined) reply.ok()
-  else reply.error(`ERR ${error}`)
+  if (error === undefined) return answerReviewed(context, (later) => later.ok())
+  reply.error(`ERR ${error}`)
 }
 
 function resetStat({ reply, server }: CommandContext): void {

@@ -238,9 +238,9 @@ export class Enforcement {
     return { record, done: finish() }
   }
 
-  /** Closes a session. */
-  end(client: Client, cause: CodedCause, push?: Buffer): void {
-    client.close(this.#withReturn(client, cause), push)
+  /** Cuts a session, which the caller has to forget: see {@link Client.cut}. */
+  cut(client: Client, cause: CodedCause, push?: Buffer): void {
+    client.cut(this.#withReturn(client, cause), push)
   }
 
   /**
@@ -255,7 +255,7 @@ export class Enforcement {
 
   /**
    * Ends subscriptions that a session may not hold under the current rules. TCP is closed without a line, as Redis does; a
-   * WebSocket is told, and closed or unsubscribed.
+   * WebSocket is told, and closed or unsubscribed. The caller has to forget a session that was {@link cut}.
    *
    * @returns False if it had lost nothing.
    */
@@ -266,7 +266,7 @@ export class Enforcement {
     const [only] = lost
     const push = tokenPushes.revoked(lost.length === 1 && only ? only.name : '', message)
     if (!client.isWeb || config.choice('ws-revocation') === 'close') {
-      this.end(client, closeWith(CLOSES.permissionsChanged, { text: message }), push)
+      this.cut(client, closeWith(CLOSES.permissionsChanged, { text: message }), push)
       return true
     }
     const names = new Set(lost.map(({ space, name }) => `${space}\n${name}`))
@@ -312,27 +312,27 @@ export class Enforcement {
   async #enforce(record: Revocation, targets: readonly Client[]): Promise<void> {
     if (targets.length === 0) return
     const { id } = record
+    const act =
+      record.kind === 'channel'
+        ? (client: Client) => this.#restrict(client, record)
+        : this.#cutter(record)
+    // All are cut before any is forgotten, so that the last one does not receive messages during the slow part.
     const cut = new Promise<void>((resolve) => {
-      if (record.kind !== 'channel') this.#closeAll(record, targets, resolve)
-      else this.#sweep(targets, (client) => this.#restrict(client, record), resolve)
+      this.#sweep(targets, act, () => this.#sweep(targets, (client) => client.forget(), resolve))
     })
     this.#cutting.set(id, cut)
     await cut
     if (this.#cutting.get(id) === cut) this.#cutting.delete(id)
   }
 
-  /** Cuts all sessions before it forgets any, so that the last one does not receive messages during the slow part. */
-  #closeAll(record: Revocation, targets: readonly Client[], done: () => void): void {
+  /** The function that cuts a session which a record names. */
+  #cutter(record: Revocation): (client: Client, grant: CompiledGrant) => void {
     const cause = closeWith(CLOSES.sessionRevoked, { text: messageOf(record) })
     const push = tokenPushes.revoked('', cause.text)
-    const cut = (client: Client, grant: CompiledGrant): void => {
+    return (client, grant) => {
       if (client.closed || !isNamed(record, grant)) return
       client.cut(this.#withReturn(client, cause, this.#table.retryAfterMs(record)), push)
     }
-    const forget = (client: Client): void => {
-      if (client.closed) client.close(cause)
-    }
-    this.#sweep(targets, cut, () => this.#sweep(targets, forget, done))
   }
 
   /** Calls `act` for each client that has a session still; one may have logged in as another subject meanwhile. */
@@ -355,17 +355,20 @@ export class Enforcement {
   #restrict(client: Client, record: Revocation): void {
     const { overlay } = client
     const text = messageOf(record)
-    if (!overlay) return
+    if (!overlay || client.closed) return
+    const hasLost = this.dropLost(client, text)
+    if (client.closed) return
     // Also closes an open share, which would let a pattern's messages through in this turn.
     client.output.dropQueued((_kind, _name, channel) => !overlay.mayReceive(channel))
     this.#parts.registry.regroup(client, () => {})
-    if (!this.dropLost(client, text)) tell(client, tokenPushes.revoked(record.target, text))
+    if (!hasLost) tell(client, tokenPushes.revoked(record.target, text))
   }
 
   /** Lets patterns of sessions receive a channel again after its revocation has ended, and tells those that it concerned. */
   #relax(record: Revocation): void {
     if (record.kind !== 'channel') return
-    for (const client of this.targets(record)) this.#parts.registry.regroup(client, () => {})
+    // They receive it at once: until they are regrouped, their overlay is asked for each message.
+    this.#sweep(this.targets(record), (client) => this.#parts.registry.regroup(client, () => {}))
     const reaches = reachOf(record.target)
     this.#sweep(sessionsOfScope(record, this.#sessions), (client, { user }) => {
       if (reaches(user.selectors)) tell(client, tokenPushes.granted())

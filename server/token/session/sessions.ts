@@ -1,13 +1,14 @@
 import type { CommandCatalog } from '../../acl/catalog.ts'
 import { mayGain } from '../../acl/impact.ts'
 import type { UserChange } from '../../acl/users.ts'
-import type { User } from '../../acl/user.ts'
+import { isRoleName, isTokenUserName } from '../../acl/user.ts'
 import type { Client } from '../../client/client.ts'
 import { CLOSES, type CodedCause } from '../../client/close.ts'
 import { lostSubscriptions, ruleOfSession } from '../../client/lost-subscriptions.ts'
 import type { Services } from '../../command/context.ts'
 import type { CompiledGrant } from '../grant/grants.ts'
 import type { DirectoryLock } from '../../directory-lock.ts'
+import type { Eventually } from '../../eventually.ts'
 import type { AuditLog } from '../revoke/audit.ts'
 import { TokenOverlay } from '../revoke/channels.ts'
 import { Enforcement } from '../revoke/enforcement.ts'
@@ -16,6 +17,7 @@ import { SessionIndex } from '../revoke/targets.ts'
 import type { TokenAuthenticator } from './authenticator.ts'
 import { ExpiryWheel, type ExpiryEntry, type ExpiryListener } from './expiry.ts'
 import { tell, tokenPushes, unsubscribePush } from './pushes.ts'
+import { Reviews } from './reviews.ts'
 
 /** The parts of the server that token sessions work with. */
 export type SessionHost = Pick<
@@ -36,11 +38,14 @@ export type SessionHost = Pick<
 export class Session implements ExpiryListener {
   grant: CompiledGrant
   expiry: ExpiryEntry | undefined
+  /** Number of the last review that it has had, or that was begun before it. */
+  reviewed: number
   readonly #client: Client
 
-  constructor(client: Client, grant: CompiledGrant) {
+  constructor(client: Client, grant: CompiledGrant, reviewed: number) {
     this.#client = client
     this.grant = grant
+    this.reviewed = reviewed
   }
 
   expiring(remainingMs: number): void {
@@ -68,10 +73,13 @@ export class TokenSessions {
   readonly revocations: RevocationTable
   /** TOKEN REVOKE and TOKEN UNREVOKE. */
   readonly revocation: Enforcement
+  /** The changes of users and issuers that not all sessions have been judged by yet. */
+  readonly reviews: Reviews
 
   constructor(parts: SessionHost) {
     this.#parts = parts
     this.#wheel = new ExpiryWheel(parts.clock)
+    this.reviews = new Reviews(parts.clock)
     this.revocations = parts.revocations
     this.revocation = new Enforcement(parts, this.revocations, {
       index: this.#index,
@@ -104,10 +112,11 @@ export class TokenSessions {
     const grant = authenticator.recompile(verified)
     if (!authenticator.trusts(grant)) {
       this.#cut(client, CLOSES.issuerChanged)
+      client.forget()
       return []
     }
     this.#forget(client)
-    const session = new Session(client, grant)
+    const session = new Session(client, grant, this.reviews.begun)
     const graceMs = config.seconds('token-expiry-grace') * 1000
     session.expiry = this.#wheel.add({ expiresAtMs: grant.expiresAtMs, graceMs }, session, random())
     client.session = session
@@ -148,14 +157,34 @@ export class TokenSessions {
   }
 
   /** Re-evaluates the sessions that a change of stored users concerns. @returns Those that were closed, or lost a subscription. */
-  #usersChanged(changes: readonly UserChange[]): number {
-    const hit = new Set<Client>()
-    for (const { name, before, after } of changes) {
-      if (before === after) continue
-      if (name.startsWith('role:')) this.#roleChanged(name.slice('role:'.length), hit)
-      this.#ceilingChanged(name, before, after, hit)
+  #usersChanged(changes: readonly UserChange[]): Eventually<number> {
+    const changed = changes.filter(({ before, after }) => before !== after)
+    const names = new Set(changed.map(({ name }) => name))
+    const deleted = new Set(changed.filter(({ after }) => !after).map(({ name }) => name))
+    return this.reviews.begin(
+      () => this.#dependingOn(names),
+      (client, session) => {
+        if (!isBoundBy(session.grant, deleted)) {
+          return this.#reevaluate(client, session, isBoundBy(session.grant, names))
+        }
+        // As Redis closes the clients of a deleted user, regardless of their subscriptions.
+        this.revocation.cut(client, CLOSES.userDeleted)
+        return true
+      },
+    )
+  }
+
+  /** The sessions that may have one of these stored users as a role or a ceiling. */
+  *#dependingOn(names: ReadonlySet<string>): Iterable<Client> {
+    const { authenticator, clients } = this.#parts
+    if ([...names].some((name) => authenticator.issuers.isCeiling(name))) {
+      yield* this.#index.all()
+      return
     }
-    return hit.size
+    for (const name of names) {
+      if (isRoleName(name)) yield* this.#index.find('role', name.slice('role:'.length))
+      if (isTokenUserName(name)) yield* clients.ofUser(name)
+    }
   }
 
   /**
@@ -163,23 +192,30 @@ export class TokenSessions {
    * the others.
    *
    * @param concerns The sessions to look at.
+   * @returns The number of sessions that were closed.
    */
-  issuersChanged(concerns: (grant: CompiledGrant) => boolean): void {
+  issuersChanged(concerns: (grant: CompiledGrant) => boolean): Eventually<number> {
     const { authenticator } = this.#parts
-    for (const client of this.#index.all()) {
-      const grant = this.grantOf(client)
-      if (!grant || !concerns(grant)) continue
-      if (authenticator.trusts(grant)) this.#reevaluate(client, true)
-      else this.#cut(client, CLOSES.issuerChanged)
-    }
+    return this.reviews.begin(
+      () => this.#index.all(),
+      (client, session) => {
+        if (!concerns(session.grant)) return false
+        if (authenticator.trusts(session.grant)) this.#reevaluate(client, session, true)
+        else this.#cut(client, CLOSES.issuerChanged)
+        return client.closed
+      },
+    )
   }
 
   /** Cuts the sessions of keys that are no longer trusted. */
   keysRemoved(keyIds: readonly string[]): void {
-    for (const client of this.#index.all()) {
-      const grant = this.grantOf(client)
-      if (grant && keyIds.includes(grant.keyId)) this.#cut(client, CLOSES.keyRemoved)
-    }
+    void this.reviews.begin(
+      () => this.#index.all(),
+      (client, { grant }) => {
+        if (keyIds.includes(grant.keyId)) this.#cut(client, CLOSES.keyRemoved)
+        return client.closed
+      },
+    )
   }
 
   /** Stops all timers, closes the files of revocations after the writes that are under way, and lets their folders go. */
@@ -191,21 +227,13 @@ export class TokenSessions {
     for (const lock of locks) lock.release()
   }
 
-  #roleChanged(role: string, hit: Set<Client>): void {
-    for (const client of this.#index.find('role', role)) {
-      if (this.#reevaluate(client, false)) hit.add(client)
-    }
-  }
-
   /**
    * Recompiles the grant of a session and ends its lost subscriptions.
    *
    * @param always Even if the grant is the same: ceilings may differ.
    * @returns False if it has lost nothing.
    */
-  #reevaluate(client: Client, always: boolean): boolean {
-    const { session } = client
-    if (!session) return false
+  #reevaluate(client: Client, session: Session, always: boolean): boolean {
     const grant = this.#parts.authenticator.recompile(session.grant)
     if (grant === session.grant && !always) return false
     session.grant = grant
@@ -227,35 +255,16 @@ export class TokenSessions {
     return isHit
   }
 
-  #ceilingChanged(
-    name: string,
-    before: User | undefined,
-    after: User | undefined,
-    hit: Set<Client>,
-  ): void {
-    for (const client of this.#boundBy(name)) {
-      const { session } = client
-      if (!session) continue
-      if (before && !after) {
-        // As Redis closes the clients of a deleted user, regardless of their subscriptions.
-        this.revocation.end(client, CLOSES.userDeleted)
-        hit.add(client)
-      } else if (this.#judge(client, session.grant)) hit.add(client)
-    }
-  }
-
-  /** The sessions that a stored user bounds: those of its own name, and those of issuers whose ceiling it is. */
-  #boundBy(name: string): readonly Client[] {
-    const own = [...this.#parts.clients.ofUser(name)]
-    if (!this.#parts.authenticator.issuers.isCeiling(name)) return own
-    const sessions = this.#index
-      .all()
-      .filter(({ session }) => session?.grant.issuerCeiling === name)
-    return [...own, ...sessions]
-  }
-
-  /** Ends a session whose token could not log in again. */
+  /** Cuts a session whose token could not log in again. */
   #cut(client: Client, cause: CodedCause): void {
-    this.revocation.end(client, cause, tokenPushes.revoked('', cause.text))
+    this.revocation.cut(client, cause, tokenPushes.revoked('', cause.text))
   }
+}
+
+/** Reports whether one of these stored users is a ceiling of a grant: its own, or its issuer's. */
+function isBoundBy(
+  { userName, issuerCeiling }: CompiledGrant,
+  names: ReadonlySet<string>,
+): boolean {
+  return names.has(userName) || (issuerCeiling !== '' && names.has(issuerCeiling))
 }

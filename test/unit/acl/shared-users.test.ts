@@ -32,7 +32,7 @@ function gateway(directives: Directives = {}) {
     part.apply(
       Object.entries(users).map(([name, value]) => register(name, value)),
       CHANGE,
-    )
+    ) as number // So few sessions are judged within the call.
   const token = async (grants: object, claims: Record<string, unknown> = {}) => {
     const client = core.connect({ transport: 'websocket' })
     await client.sendAndWait('AUTH', 'jwt', tokenFor(grants, claims))

@@ -72,7 +72,7 @@ describe('The version of the users', () => {
     table.deleteUsers(['role:a', 'nobody'])
     table.replaceAll([])
     const [user] = table.list()
-    table.replaceSome(new Map([['b', user && { ...user, name: 'b' }]]))
+    void table.replaceSome(new Map([['b', user && { ...user, name: 'b' }]]))
     table.requirePassword('x')
     seen.push(table.version)
     expect(new Set(seen).size).toBe(6)
