@@ -99,9 +99,8 @@ export class Flusher {
   /** Runs before the writes of the next slice. */
   #earlier: (() => void)[] = []
   #scheduled = false
-  #holds = false
-  /** It holds, and began to after a rest: {@link answer} sees to subscribers too. */
-  #holdsAfterRest = false
+  /** The outputs that {@link answer} is going to see to. After a rest these are subscribers too. */
+  #held: 'none' | 'replies' | 'all' = 'none'
   /** A pass writes all outputs that waited at its start. It is over when so many were taken. */
   #passEnd = 0
   /** Bytes of the turn at the start of this pass. */
@@ -126,7 +125,8 @@ export class Flusher {
   add(output: Output, first: boolean): void {
     if (first) this.#first.push(output)
     else this.#others.push(output)
-    if (!this.#scheduled && !(first ? this.#holds : this.#holdsAfterRest)) this.#schedule()
+    if (this.#scheduled || this.#held === 'all' || (first && this.#held === 'replies')) return
+    this.#schedule()
   }
 
   /** As {@link add}, for a client that was cut. Thousands may be at once, and neither replies nor messages are to wait for them. */
@@ -150,8 +150,7 @@ export class Flusher {
    * @param nowMs Monotonic milliseconds.
    */
   hold(nowMs: number): void {
-    this.#holds = true
-    this.#holdsAfterRest = this.#isResting && this.#pace.hasRested(nowMs)
+    this.#held = this.#isResting && this.#pace.hasRested(nowMs) ? 'all' : 'replies'
   }
 
   /**
@@ -161,8 +160,8 @@ export class Flusher {
    * @param nowMs Monotonic milliseconds.
    */
   answer(nowMs: number): void {
-    const isAfterRest = this.#holdsAfterRest
-    this.#holds = this.#holdsAfterRest = false
+    const isAfterRest = this.#held === 'all'
+    this.#held = 'none'
     if (!this.#first.isEmpty) {
       this.#linger.answered()
       this.#write(this.#first, true, nowMs)
