@@ -85,21 +85,30 @@ export function killClients(
   errorMs = 0,
 ): number {
   let killed = 0
-  for (const client of [...clients.all()]) {
+  const isHit = testOf(order, orderedMs)
+  for (const client of candidatesOf(clients, order)) {
     if (client.origin.connectedMs > orderedMs + errorMs) continue
-    if (!isHit(order, client, orderedMs)) continue
+    if (!isHit(client)) continue
     client.close(CLOSES.killed)
     killed++
   }
   return killed
 }
 
-function isHit(order: KillOrder, client: Client, orderedMs: number): boolean {
-  for (const [name, value] of Object.entries(order)) {
+/** The clients that an order may hit. One that names an id or a user does not visit all. */
+function candidatesOf(clients: ClientTable, { id, user }: KillOrder): Client[] {
+  if (id === undefined) return [...(user === undefined ? clients.all() : clients.ofUser(user))]
+  const client = clients.get(id)
+  return client ? [client] : []
+}
+
+/** Returns a function that reports whether a client passes all filters of an order. */
+function testOf(order: KillOrder, orderedMs: number): (client: Client) => boolean {
+  const tests = Object.entries(order).map(([name, value]) => {
     const { passes } = FILTERS[name as keyof KillOrder] as Filter<typeof value>
-    if (!passes(client, value, orderedMs)) return false
-  }
-  return true
+    return (client: Client) => passes(client, value, orderedMs)
+  })
+  return (client) => tests.every((passes) => passes(client))
 }
 
 /**
