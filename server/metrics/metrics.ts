@@ -7,7 +7,7 @@ import {
   type SummaryConfiguration,
 } from 'prom-client'
 import type { Services } from '../command/context.ts'
-import { takeCensus, type Census } from './census.ts'
+import { emptyCensus, takeCensus, type Census } from './census.ts'
 import { FIGURES, type Figure, type Sample } from './figures.ts'
 
 /**
@@ -17,7 +17,7 @@ import { FIGURES, type Figure, type Sample } from './figures.ts'
 export class Metrics {
   readonly #server: Services
   readonly #registry = new Registry()
-  #census: Census = takeCensus([])
+  #census: Census = emptyCensus()
 
   constructor(server: Services) {
     this.#server = server
@@ -36,8 +36,8 @@ export class Metrics {
 
   /** All current figures, and those of the process. */
   async scrape(): Promise<string> {
-    // All figures are read before the first await, so that they are of one moment.
-    this.#census = takeCensus(this.#server.clients.all())
+    this.#census = await takeCensus(this.#server.clients.all(), this.#server.clock)
+    // All other figures are read before the next await, so that they are of one moment.
     const own = this.#registry.metrics()
     const ofProcess = processMetrics().metrics()
     return `${await own}\n${await ofProcess}`

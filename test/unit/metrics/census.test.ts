@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { clientMemory } from '../../../server/client/describe.ts'
 import { takeCensus } from '../../../server/metrics/census.ts'
 import { Metrics } from '../../../server/metrics/metrics.ts'
@@ -15,8 +15,8 @@ async function scraped(server: TestCore): Promise<string[]> {
   return (await metrics.scrape()).split('\n')
 }
 
-test('of nobody is all zeros', () => {
-  const census = takeCensus([])
+test('of nobody is all zeros', async () => {
+  const census = await takeCensus([], openServer().clock)
   expect(census.clients.size).toBe(0)
   expect(census).toMatchObject({
     notLoggedIn: 0,
@@ -99,4 +99,15 @@ describe('a census', () => {
     expect(lines).toContain(`respcast_client_memory_bytes ${memory}`)
     expect(lines).toContain('respcast_max_clients 10000')
   })
+})
+
+test('of many clients takes turns, and counts all who are there when it comes to them', async () => {
+  const server = openServer()
+  const clients = Array.from({ length: 100 }, () => server.connect().client)
+  let nowMs = 0
+  // Each look at the clock finds that a slice is over.
+  vi.spyOn(server.clock, 'monotonicMs').mockImplementation(() => (nowMs += 10))
+  const census = takeCensus(server.clients.all(), server.clock)
+  clients.at(-1)?.peerClosed()
+  expect([...(await census).clients]).toEqual([['tcp resp', 99]])
 })
