@@ -20,8 +20,10 @@ function clientsSection(server: Services): InfoFields {
   let watching = 0
   const watchedKeys = new Set<string>()
   for (const client of clients.all()) {
-    if (client.watched) watching++
-    for (const key of client.watched?.keys ?? []) watchedKeys.add(key)
+    if (client.watched) {
+      watching++
+      for (const key of client.watched.keys) watchedKeys.add(key)
+    }
     if (client.tracking) tracking++
     if (!client.authenticated) notLoggedIn++
   }
