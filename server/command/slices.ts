@@ -1,3 +1,4 @@
+import { Sweep } from '../slices.ts'
 import type { CommandContext } from './context.ts'
 import type { Later } from './deferred.ts'
 import type { Completion } from './spec.ts'
@@ -34,6 +35,27 @@ function handleFrom(
   const goesOn = handle(context, from, to)
   if (!goesOn || to === count) return
   return inNextTurn(context, (later) => handleFrom(later, to, count, handle))
+}
+
+/**
+ * Visits clients, many of them in slices, and then answers. In a transaction all are one slice.
+ *
+ * @param items May change meanwhile, see {@link Sweep.run}.
+ */
+export function visitThenAnswer<Item>(
+  context: CommandContext,
+  items: Iterable<Item>,
+  visit: (item: Item) => void,
+  answer: (context: CommandContext) => void,
+): void | Promise<Completion> {
+  if (context.inTransaction) {
+    for (const item of items) visit(item)
+    return answer(context)
+  }
+  const sweep = new Sweep(context.server.clock)
+  let resolve: ((completion: Completion) => void) | undefined
+  sweep.run(items, visit, () => resolve?.(answer))
+  return sweep.isUnderWay ? new Promise((settle) => (resolve = settle)) : answer(context)
 }
 
 /** Has the rest of a command done in the next turn of the event loop. */

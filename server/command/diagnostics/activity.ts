@@ -1,6 +1,7 @@
 import type { Client } from '../../client/client.ts'
 import type { Timer } from '../../clock.ts'
 import type { NameTraffic, TrafficMeter } from '../../pubsub/meter.ts'
+import { Sweep } from '../../slices.ts'
 import type { Services } from '../context.ts'
 
 /** Length of a window of measurement, in ms. */
@@ -40,6 +41,7 @@ type Parts = Pick<Services, 'clock' | 'clients' | 'registry'>
 export class Activity {
   readonly #parts: Parts
   readonly #random: () => number
+  readonly #sweep: Sweep
   /** Totals of each client at the start of the window. */
   #before = new WeakMap<Client, { bytesIn: number; bytesOut: number }>()
   #last: ActivityWindow | undefined
@@ -50,13 +52,14 @@ export class Activity {
   constructor(parts: Parts, random: () => number) {
     this.#parts = parts
     this.#random = random
+    this.#sweep = new Sweep(parts.clock)
   }
 
   /** Starts or prolongs measuring. @returns The last window; undefined until the first has ended. */
   watch(): ActivityWindow | undefined {
     this.#askedMs = this.#parts.clock.monotonicMs()
     if (!this.#timer) {
-      this.#rankClients()
+      this.#rankClients(() => {})
       this.#openWindow()
     }
     return this.#last
@@ -81,16 +84,18 @@ export class Activity {
       }
       const channels: NameTraffic[] = []
       for (const traffic of meter.all()) rank(channels, traffic, (each) => each.deliveries)
-      this.#last = { spanMs: Math.round(nowMs - startMs), meter, channels, ...this.#rankClients() }
       this.#openWindow()
+      this.#rankClients((ranked) => {
+        this.#last = { spanMs: Math.round(nowMs - startMs), meter, channels, ...ranked }
+      })
     })
   }
 
-  /** Ranks clients by their traffic since the last call. */
-  #rankClients(): Pick<ActivityWindow, 'clients' | 'slow'> {
+  /** Ranks clients by their traffic since the last call, in turns. */
+  #rankClients(done: (ranked: Pick<ActivityWindow, 'clients' | 'slow'>) => void): void {
     const clients: ClientTraffic[] = []
     const slow: ClientTraffic[] = []
-    for (const client of this.#parts.clients.all()) {
+    const visit = (client: Client): void => {
       const { id, identity, bytesIn, output } = client
       let before = this.#before.get(client)
       if (!before) this.#before.set(client, (before = { bytesIn: 0, bytesOut: 0 }))
@@ -106,7 +111,7 @@ export class Activity {
       rank(clients, traffic, (each) => each.bytesIn + each.bytesOut)
       if (output.isBlocked) rank(slow, traffic, (each) => each.queuedBytes)
     }
-    return { clients, slow }
+    this.#sweep.run(this.#parts.clients.all(), visit, () => done({ clients, slow }))
   }
 }
 

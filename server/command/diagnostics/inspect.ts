@@ -2,7 +2,8 @@ import { mayEverRun } from '../../acl/authorize.ts'
 import type { Client } from '../../client/client.ts'
 import { clientSummary, SUMMARY_FIELDS } from '../../client/describe.ts'
 import type { NameTraffic } from '../../pubsub/meter.ts'
-import type { ReplyWriter } from '../../resp/reply-writer.ts'
+import type { Subscriber } from '../../pubsub/subscriber.ts'
+import { ReplyWriter } from '../../resp/reply-writer.ts'
 import type { Request } from '../../resp/request.ts'
 import * as arg from '../argument.ts'
 import { parseInteger } from '../arguments.ts'
@@ -10,7 +11,8 @@ import { ADMIN } from '../container.ts'
 import type { CommandContext } from '../context.ts'
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../error-texts.ts'
 import { utf8Bytes, writeBulks, writeField, writeFields, writeValue } from '../replies.ts'
-import type { CommandData } from '../spec.ts'
+import { visitThenAnswer } from '../slices.ts'
+import type { CommandData, Completion } from '../spec.ts'
 import type { ClientTraffic } from './activity.ts'
 import { HISTORY_FIGURES } from './history.ts'
 
@@ -30,10 +32,13 @@ function history({ reply, server }: CommandContext, request: Request): void {
     return
   }
   const intervals = isAfter ? server.history.after(ms) : server.history.last(ms)
-  writeTable(reply, [...HISTORY_FIGURES, 'events'], intervals, (interval) => {
+  const fields = [...HISTORY_FIGURES, 'events']
+  writeTableHead(reply, fields, intervals.length)
+  for (const interval of intervals) {
+    reply.array(fields.length)
     for (const name of HISTORY_FIGURES) reply.integer(interval.figures[name])
     writeFields(reply, interval.events)
-  })
+  }
 }
 
 /** RESPCAST TOP: the rankings of the last window; `span-ms` is 0 until there is one. */
@@ -76,59 +81,69 @@ function trafficFields(traffic: NameTraffic | undefined): (readonly [string, num
 }
 
 /** RESPCAST CHANNEL <name> [PATTERN | SHARD]: its traffic in the last window, and its subscribers by user. */
-function channel({ reply, server }: CommandContext, request: Request): void {
+function channel(context: CommandContext, request: Request): void | Promise<Completion> {
+  const { server } = context
   const option = request.count === 4 ? request.text(3).toLowerCase() : ''
   const space = option === 'pattern' || option === 'shard' ? option : 'channel'
   if (request.count > 3 && space === 'channel') {
-    reply.error(SYNTAX_ERROR)
+    context.reply.error(SYNTAX_ERROR)
     return
   }
   const name = request.text(2)
+  const subscribers = [...server.registry.subscribersOf(space, name)]
   const users = new Map<string, number>()
-  for (const { output } of server.registry.subscribersOf(space, name)) {
-    addOne(users, output.client.identity.user.name)
-  }
   const window = server.activity.watch()
-  const fields: (readonly [string, number])[] = [
-    ['span-ms', window?.spanMs ?? 0],
-    ['sampled', window?.meter.isSampled ? 1 : 0],
-    ...trafficFields(window?.meter.of(space, name)),
-    ['subscribers', server.registry.countOf(space, name)],
-    ['user-count', users.size],
-  ]
-  reply.map(fields.length + 1)
-  for (const [field, value] of fields) writeField(reply, field, value)
-  reply.bulk('users')
-  writeFields(reply, [...users].sort((one, other) => other[1] - one[1]).slice(0, LISTED_USERS))
+  const count = ({ output }: Subscriber): void => addOne(users, output.client.identity.user.name)
+  return visitThenAnswer(context, subscribers, count, ({ reply }) => {
+    const fields: (readonly [string, number])[] = [
+      ['span-ms', window?.spanMs ?? 0],
+      ['sampled', window?.meter.isSampled ? 1 : 0],
+      ...trafficFields(window?.meter.of(space, name)),
+      ['subscribers', subscribers.length],
+      ['user-count', users.size],
+    ]
+    reply.map(fields.length + 1)
+    for (const [field, value] of fields) writeField(reply, field, value)
+    reply.bulk('users')
+    writeFields(reply, [...users].sort((one, other) => other[1] - one[1]).slice(0, LISTED_USERS))
+  })
 }
 
 /** RESPCAST CLIENTS [USER name]: a table of clients. */
-function listClients({ reply, server }: CommandContext, request: Request): void {
+function listClients(context: CommandContext, request: Request): void | Promise<Completion> {
   if (!hasAtMostOption(request, 'user')) {
-    reply.error(SYNTAX_ERROR)
+    context.reply.error(SYNTAX_ERROR)
     return
   }
-  const { clients, clock } = server
-  const chosen: Client[] = [
-    ...(request.count === 2 ? clients.all() : clients.ofUser(request.text(3))),
-  ]
-  const nowMs = clock.monotonicMs()
-  writeTable(reply, SUMMARY_FIELDS, chosen, (client) => {
-    const summary = clientSummary(client, nowMs)
-    for (const name of SUMMARY_FIELDS) writeValue(reply, summary[name])
+  const { clients, clock } = context.server
+  const chosen = [...(request.count === 2 ? clients.all() : clients.ofUser(request.text(3)))]
+  // Other commands use the shared writer between two slices.
+  const table = new ReplyWriter()
+  table.begin(context.client.protocol)
+  writeTableHead(table, SUMMARY_FIELDS, chosen.length)
+  const writeRow = (client: Client): void => {
+    const summary = clientSummary(client, clock.monotonicMs())
+    table.array(SUMMARY_FIELDS.length)
+    for (const name of SUMMARY_FIELDS) writeValue(table, summary[name])
+  }
+  return visitThenAnswer(context, chosen, writeRow, ({ reply }) => {
+    reply.raw(table.buffer.subarray(table.start, table.end))
   })
 }
 
 /** RESPCAST USAGE: the number of connections of each stored user, role and ceiling that has any. */
-function usage({ reply, server }: CommandContext): void {
+function usage(context: CommandContext): void | Promise<Completion> {
+  const { clients, users } = context.server
   const counts = new Map<string, number>()
-  for (const { authenticated, identity } of server.clients.all()) {
-    if (!authenticated) continue
+  const count = ({ authenticated, identity }: Client): void => {
+    if (!authenticated) return
     const names = new Set([identity.user, ...identity.ceilings].map(({ name }) => name))
     for (const role of identity.token?.roles ?? []) names.add(`role:${role}`)
-    for (const name of names) if (server.users.get(name)) addOne(counts, name)
+    for (const name of names) if (users.get(name)) addOne(counts, name)
   }
-  writeFields(reply, [...counts])
+  return visitThenAnswer(context, clients.all(), count, ({ reply }) =>
+    writeFields(reply, [...counts]),
+  )
 }
 
 /** RESPCAST DENIED [channel]: the commands that the caller may not run at all, or not on that channel. */
@@ -170,22 +185,13 @@ function addOne(counts: Map<string, number>, name: string): void {
   counts.set(name, (counts.get(name) ?? 0) + 1)
 }
 
-/** Writes `fields` once and `rows` as arrays, which is half the size of a map for each row. */
-function writeTable<Row>(
-  reply: ReplyWriter,
-  fields: readonly string[],
-  rows: readonly Row[],
-  writeCells: (row: Row) => void,
-): void {
+/** Begins a table: `fields` once, and then so many `rows` follow as arrays, which is half the size of a map for each. */
+function writeTableHead(reply: ReplyWriter, fields: readonly string[], rows: number): void {
   reply.map(2)
   reply.bulk('fields')
   writeBulks(reply, fields)
   reply.bulk('rows')
-  reply.array(rows.length)
-  for (const row of rows) {
-    reply.array(fields.length)
-    writeCells(row)
-  }
+  reply.array(rows)
 }
 
 const COMMON = { ...ADMIN, since: '0.1.0' } as const satisfies Partial<CommandData>

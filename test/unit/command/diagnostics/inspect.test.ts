@@ -114,6 +114,21 @@ describe('RESPCAST TOP', () => {
     expect(ask(admin, 'TOP')).toMatchObject({ channels: [], clients: [{ id: 1 }] })
   })
 
+  test('ranks many clients in turns', async () => {
+    const { core, admin } = started()
+    const last = Array.from({ length: 100 }, () => core.connect()).at(-1)
+    ask(admin, 'TOP')
+    last?.send('ECHO', 'busy'.repeat(1_000))
+    let nowMs = core.clock.monotonicMs()
+    // Each look at the clock finds that a slice is over.
+    vi.spyOn(core.clock, 'monotonicMs').mockImplementation(() => (nowMs += 3))
+    core.clock.advance(WINDOW_MS)
+    expect(ask(admin, 'TOP')).toMatchObject({ clients: [] })
+    await vi.waitFor(() => {
+      expect(ask(admin, 'TOP')).toMatchObject({ clients: [{ id: last?.client.id }, { id: 1 }] })
+    })
+  })
+
   test('counts no message unless somebody has asked lately', () => {
     const { core, admin } = started()
     const count = vi.spyOn(TrafficMeter.prototype, 'count')
@@ -207,4 +222,35 @@ test.each([
   expect(ask(started().admin, ...words.split(' '))).toMatch(
     /^-ERR (syntax error|value is not an integer)/,
   )
+})
+
+describe.each(['CLIENTS', 'USAGE', 'CHANNEL a'])('RESPCAST %s among many clients', (line) => {
+  const words = ['RESPCAST', ...line.split(' ')]
+
+  /** @returns Its answer where no time passes, and from then on each look at the clock finds that a slice is over. */
+  function crowded() {
+    const { core, admin } = started()
+    for (let at = 0; at < 100; at++) core.connect().send('SUBSCRIBE', 'a')
+    const other = core.connect()
+    other.send('PING')
+    const atOnce = admin.send(...words)
+    let nowMs = core.clock.monotonicMs()
+    vi.spyOn(core.clock, 'monotonicMs').mockImplementation(() => (nowMs += 3))
+    return { admin, other, atOnce }
+  }
+
+  test('lets others in between, and answers the same', async () => {
+    const { admin, other, atOnce } = crowded()
+    expect(admin.send(...words)).toBe('')
+    expect(other.send('PING')).toBe('+PONG\r\n')
+    await admin.settled()
+    expect(admin.read()).toBe(atOnce)
+  })
+
+  test('is one slice inside EXEC', () => {
+    const { admin } = crowded()
+    admin.send('MULTI')
+    admin.send(...words)
+    expect(admin.send('EXEC')).toMatch(/^\*1\r\n%/)
+  })
 })
