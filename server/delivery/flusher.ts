@@ -129,7 +129,7 @@ export class Flusher {
     this.#schedule()
   }
 
-  /** As {@link add}, for a client that was cut. Thousands may be at once, and neither replies nor messages are to wait for them. */
+  /** As {@link add}, for a client that was closed from outside. Thousands may be at once, and neither replies nor messages are to wait for them. */
   addCut(output: Output): void {
     this.#cut.push(output)
     if (!this.#scheduled) this.#schedule()

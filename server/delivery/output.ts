@@ -265,8 +265,9 @@ export class Output implements Writer {
     // A client that was waiting for a login is paused, and its half of the closing handshake has to be read.
     this.sink.resume()
     this.#isEndPending = true
-    if (drops) this.#flusher.addCut(this)
-    else this.#wantFlush(true)
+    // Only a reply goes first: thousands of tokens may expire at once.
+    if (this.#isExecuting) this.#wantFlush(true)
+    else this.#flusher.addCut(this)
   }
 
   /** Discards the queue, and ends the socket at once. */

@@ -456,3 +456,16 @@ describe('Keys that are trusted no longer', () => {
     ])
   })
 })
+
+test('A reply does not wait for the closes of sessions that have expired before it', async () => {
+  const server = new TestCore({ 'token-expiry-grace': '0' })
+  const exp = server.clock.wallMs() / 1000 + 10
+  const clients = await Promise.all(Array.from({ length: 20 }, () => login(server, {}, { exp })))
+  const other = server.connect()
+  server.clock.advance(11_000)
+  const ended = (): number => clients.filter(({ sink }) => sink.ends.length > 0).length
+  other.write('PING\r\n')
+  expect([other.sink.take(), ended()]).toEqual(['+PONG\r\n', 0])
+  server.turn.end()
+  expect(ended()).toBe(20)
+})
