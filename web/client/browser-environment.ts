@@ -5,7 +5,10 @@ import type { WebSocketConstructor } from './options.ts'
 
 /** Globals of pages, which workers and Node.js may lack. */
 const surroundings = globalThis as Partial<
-  Pick<typeof globalThis, 'document' | 'navigator' | 'addEventListener' | 'removeEventListener'> & {
+  Pick<
+    typeof globalThis,
+    'document' | 'location' | 'navigator' | 'addEventListener' | 'removeEventListener'
+  > & {
     WebSocket: WebSocketConstructor
   }
 >
@@ -46,7 +49,8 @@ export function environmentOf(WebSocketClass?: WebSocketConstructor): Environmen
 }
 
 /** @throws {SetupError} */
-function required(WebSocketClass = surroundings.WebSocket): WebSocketConstructor {
+function required(given: WebSocketConstructor | undefined): WebSocketConstructor {
+  const WebSocketClass = given ?? surroundings.WebSocket
   if (WebSocketClass) return WebSocketClass
   throw new SetupError(
     'ERR_SETUP',
@@ -57,9 +61,10 @@ function required(WebSocketClass = surroundings.WebSocket): WebSocketConstructor
 /** @throws {SetupError} */
 function checkAddress(url: string, WebSocketClass: WebSocketConstructor | undefined): void {
   required(WebSocketClass)
+  const base = surroundings.document?.baseURI ?? surroundings.location?.href
   try {
     // Not `protocol`: the URL of React Native may throw there.
-    if (/^(wss?|https?|ws\+unix):/.test(new URL(url, surroundings.document?.baseURI).href)) return
+    if (/^(wss?|https?|ws\+unix):/.test(new URL(url, base).href)) return
   } catch {
     // Not a URL at all: the same error.
   }

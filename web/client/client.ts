@@ -26,6 +26,7 @@ import type { Refresh } from './connection/refresh.ts'
 import type { SubscribeOptions } from './subscription/subscriber.ts'
 import { Subscriptions } from './subscription/subscriptions.ts'
 import type {
+  Binary,
   Bytes,
   ClientEvents,
   ConnectionState,
@@ -132,7 +133,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     ...args: CodedArguments<Choice>
   ): Subscription<DataOf<Choice>>
   subscribe<Name extends NameIn<Channels>>(
-    channel: Name | Uint8Array,
+    channel: Name | Binary,
     ...args: Arguments<DataIn<Channels, Name>>
   ): Subscription<DataIn<Channels, Name>>
   subscribe(channel: Bytes, ...args: Arguments<never>): unknown {
@@ -145,7 +146,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     ...args: CodedArguments<Choice>
   ): Subscription<DataOf<Choice>>
   psubscribe<Pattern extends string>(
-    pattern: Pattern | Uint8Array,
+    pattern: Pattern | Binary,
     ...args: Arguments<PatternDataIn<Channels, Pattern>>
   ): Subscription<PatternDataIn<Channels, Pattern>>
   psubscribe(pattern: Bytes, ...args: Arguments<never>): unknown {
@@ -158,7 +159,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     ...args: CodedArguments<Choice>
   ): Subscription<DataOf<Choice>>
   ssubscribe<Name extends NameIn<Channels>>(
-    channel: Name | Uint8Array,
+    channel: Name | Binary,
     ...args: Arguments<DataIn<Channels, Name>>
   ): Subscription<DataIn<Channels, Name>>
   ssubscribe(channel: Bytes, ...args: Arguments<never>): unknown {
@@ -173,7 +174,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
    * @throws {RespcastError} `ConnectionError`, `ReplyError` (`NOPERM`)
    */
   publish<Name extends NameIn<Channels>>(
-    channel: Name | Uint8Array,
+    channel: Name | Binary,
     data: Publishable<DataIn<Channels, Name>>,
     options?: CallOptions,
   ): Promise<number> {
@@ -182,7 +183,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
 
   /** Publishes to a shard channel, otherwise as {@link RespcastClient.publish}. Redis `SPUBLISH`. */
   spublish<Name extends NameIn<Channels>>(
-    channel: Name | Uint8Array,
+    channel: Name | Binary,
     data: Publishable<DataIn<Channels, Name>>,
     options?: CallOptions,
   ): Promise<number> {
@@ -274,14 +275,14 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
   }
 
   #add(kind: SubscriptionKind, name: Bytes, args: Arguments<never>): unknown {
-    const [handler, options = {}] =
+    const [handler, options] =
       typeof args[0] === 'function' ? [args[0], args[1]] : [undefined, args[0]]
     // The codec, or the channel map, determines the type of the handler.
     return this.#subscriptions.add(
       kind,
       name,
       handler as MessageHandler<unknown> | undefined,
-      options,
+      options ?? {},
     )
   }
 

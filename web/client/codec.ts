@@ -36,7 +36,7 @@ const CODECS: Record<CodecName, AnyCodec> = {
 }
 
 /** The codec that a name stands for; a codec stands for itself. */
-export function codecOf(choice: CodecName | AnyCodec = 'bytes'): Codec<unknown> {
+export function codecOf(choice?: CodecName | AnyCodec): Codec<unknown> {
   // The caller's types say which data a codec takes.
-  return typeof choice === 'string' ? CODECS[choice] : choice
+  return typeof choice === 'string' ? CODECS[choice] : (choice ?? CODECS.bytes)
 }

@@ -106,8 +106,22 @@ export interface CommonOptions {
   readonly replyTimeoutMs?: number
 }
 
-/** Options of `connect`: a token or a login, not both. */
-export type ConnectOptions = CommonOptions & (TokenOptions | LoginOptions)
+/**
+ * Options of `connect`: a token or a login, not both. `connect` checks that at run time, because applications extend this
+ * interface and a union cannot be extended.
+ */
+export interface ConnectOptions extends CommonOptions {
+  /** See {@link TokenOptions.token}. */
+  readonly token?: string | TokenProvider | undefined
+  /** See {@link TokenOptions.tokenInBand}. */
+  readonly tokenInBand?: boolean | undefined
+  /** See {@link TokenOptions.share}. */
+  readonly share?: 'tabs' | undefined
+  /** See {@link TokenOptions.tabsWorker}. */
+  readonly tabsWorker?: string | URL | undefined
+  /** See {@link LoginOptions.login}. */
+  readonly login?: Login | undefined
+}
 
 const DEFAULT_TIMES = {
   heartbeatMs: 25_000,
@@ -126,21 +140,27 @@ export type Settings = ConnectOptions & Readonly<typeof DEFAULT_TIMES>
  */
 export function settingsOf(options: ConnectOptions): Settings {
   if (options.login) checkLogin(options.login, options)
-  const settings = { ...options, ...DEFAULT_TIMES }
-  for (const name of Object.keys(DEFAULT_TIMES) as (keyof typeof DEFAULT_TIMES)[]) {
-    const value = options[name]
-    if (value === undefined) continue
-    if (typeof value !== 'number' || !(value > 0))
-      throw new TypeError(`${name} must be a positive number of milliseconds`)
-    settings[name] = value
-  }
+  // A spread alone skips inherited options, such as the getters of a class.
+  const { token, tokenInBand, codec, signal, share, reconnect } = options
+  const named = { token, tokenInBand, codec, signal, share, reconnect } as ConnectOptions
+  const settings = { ...options, ...named, ...DEFAULT_TIMES }
+  for (const name of Object.keys(DEFAULT_TIMES) as (keyof typeof DEFAULT_TIMES)[])
+    settings[name] = timeOf(name, options[name] ?? DEFAULT_TIMES[name])
   if (!((options.reconnect?.maxAttempts ?? 0) >= 0))
     throw new TypeError('maxAttempts must be a positive number or 0')
   return settings
 }
 
+/** Reads a time. JavaScript callers may pass a numeric string, or the NaN of an unset variable, which turns the heartbeat off. */
+function timeOf(name: keyof typeof DEFAULT_TIMES, value: number | string): number {
+  if (name === 'heartbeatMs' && Number.isNaN(value)) return Infinity
+  const ms = Number(value)
+  if (name === 'replyTimeoutMs' ? ms > 0 : !Number.isNaN(ms)) return ms
+  throw new TypeError(`${name} must be a positive number of milliseconds`)
+}
+
 /** Callers may be plain JavaScript. */
-function checkLogin(login: Partial<Login>, options: Partial<TokenOptions | LoginOptions>): void {
+function checkLogin(login: Partial<Login>, options: ConnectOptions): void {
   const { token, tokenInBand, share } = options
   if (token !== undefined || tokenInBand !== undefined || share !== undefined)
     throw new TypeError('login cannot be combined with token, tokenInBand or share')

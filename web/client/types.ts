@@ -6,8 +6,20 @@ export type SubscriptionKind = 'channel' | 'pattern' | 'shard'
 /** Bytes in memory, which are sent as they are. */
 export type Binary = ArrayBuffer | ArrayBufferView
 
-/** A name or payload: a string, which is sent as UTF-8, or bytes. */
-export type Bytes = string | Binary
+type OptionalLength = { readonly length?: number }
+
+/**
+ * A `length` that a value may lack, but that reads as `number`. The mapped half has `void` where an optional property has
+ * `undefined`, so the intersection keeps neither.
+ */
+type Length = OptionalLength & { [Key in keyof OptionalLength]: number | (void & OptionalLength) }
+
+/**
+ * A name or payload: a string, which is sent as UTF-8, or bytes.
+ *
+ * `length` is there for code that passes only strings and typed arrays. An `ArrayBuffer` or a `DataView` has `byteLength` instead.
+ */
+export type Bytes = string | Uint8Array | (Binary & Length)
 
 /** A delivered message. */
 export interface Message<Data = Uint8Array> {

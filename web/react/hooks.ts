@@ -76,6 +76,14 @@ type CodedOptions<Choice extends CodecName | AnyCodec, Value> = ChannelOptions<
 > & { readonly codec: Choice }
 
 /**
+ * `useChannel<string>(name)`: `string` is the type of the data. This overload comes first because `string` is also a valid type of a
+ * name. It matches no other call.
+ */
+export function useChannel<Data = never, Value = Message<Data> | undefined>(
+  name: string extends Data ? Bytes | null | undefined : never,
+  options?: ChannelOptions<NoInfer<Data>, Value>,
+): ChannelState<Value>
+/**
  * Hears a channel as long as the component is mounted, and renders it again when something comes.
  *
  * Components of one channel share one subscription of the server. The channel stays subscribed for a second after the last
@@ -102,6 +110,11 @@ export function useChannel<
 >(
   name: Name | Binary | null | undefined,
   options?: ChannelOptions<DataIn<RegisteredChannels, Name>, Value>,
+): ChannelState<Value>
+/** `useChannel<Data>(name)`: you state the type of the data. */
+export function useChannel<Data, Value = Message<Data> | undefined>(
+  name: NameIn<RegisteredChannels> | Binary | null | undefined,
+  options?: ChannelOptions<NoInfer<Data>, Value>,
 ): ChannelState<Value>
 export function useChannel(
   name: Bytes | null | undefined,

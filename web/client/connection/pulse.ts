@@ -29,7 +29,9 @@ export function startPulse(
   settings: PulseSettings,
 ): () => void {
   const { clock } = environment
-  const periodMs = Math.min(MAX_PERIOD_MS, settings.heartbeatMs / 2)
+  // A heartbeat of 0 probes at every check; it must not make the checks spin.
+  const periodMs =
+    settings.heartbeatMs > 0 ? Math.min(MAX_PERIOD_MS, settings.heartbeatMs / 2) : MAX_PERIOD_MS
   let timer: ClientTimer
   let probed: Link | undefined
 

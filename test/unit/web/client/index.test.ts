@@ -43,6 +43,18 @@ describe('Mistakes on this side', () => {
     expect(() => connect('ws://127.0.0.1:1/ws', {})).toThrow(/option.* ws$/)
   })
 
+  test('a worker may give a relative address, and null selects the global WebSocket', async () => {
+    vi.stubGlobal('location', { href: 'https://app.example.com/worker.js' })
+    vi.stubGlobal(
+      'WebSocket',
+      class extends EventTarget {
+        close(): void {}
+      },
+    )
+    const { connect } = await load()
+    expect(() => connect('/ws', { WebSocket: null }).close()).not.toThrow()
+  })
+
   test('a page may give a relative address', async () => {
     vi.stubGlobal('document', {
       baseURI: 'https://app.example.com/room',

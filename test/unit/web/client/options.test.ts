@@ -1,22 +1,86 @@
 import { describe, expect, test } from 'vitest'
 import { settingsOf } from '../../../../web/client/options.ts'
 import type { ConnectOptions } from '../../../../web/client/options.ts'
+import { FakeServer, settle } from './support/fake-server.ts'
 
 const LOGIN = { user: 'ops', password: 'a secret' }
 
+const TIMES = ['heartbeatMs', 'handshakeTimeoutMs', 'probeTimeoutMs', 'replyTimeoutMs'] as const
+
+/** Options as a JavaScript caller may pass them. */
+function untyped(options: object): ConnectOptions {
+  return options
+}
+
 describe('times', () => {
-  test.each(['heartbeatMs', 'handshakeTimeoutMs', 'probeTimeoutMs', 'replyTimeoutMs'])(
-    '%s is a positive number',
-    (name) => {
-      for (const value of [0, -1, Number.NaN, '5', null]) {
-        const options = { [name]: value } as unknown as ConnectOptions
-        expect(() => settingsOf(options)).toThrow(
-          new TypeError(`${name} must be a positive number of milliseconds`),
-        )
+  test.each(TIMES)('%s takes a number or a numeric string; null selects the default', (name) => {
+    expect(settingsOf({ [name]: Infinity })[name]).toBe(Infinity)
+    expect(settingsOf(untyped({ [name]: '5' }))[name]).toBe(5)
+    expect(settingsOf(untyped({ [name]: null }))[name]).toBe(settingsOf({})[name])
+  })
+
+  test.each(TIMES)('%s rejects a value that is not numeric', (name) => {
+    for (const value of ['soon', {}]) {
+      expect(() => settingsOf(untyped({ [name]: value }))).toThrow(
+        new TypeError(`${name} must be a positive number of milliseconds`),
+      )
+    }
+  })
+
+  test.each([0, -1, Number.NaN])('replyTimeoutMs rejects %d', (replyTimeoutMs) => {
+    expect(() => settingsOf({ replyTimeoutMs })).toThrow(
+      new TypeError('replyTimeoutMs must be a positive number of milliseconds'),
+    )
+  })
+
+  test.each(['handshakeTimeoutMs', 'probeTimeoutMs'] as const)('%s may be 0', (name) => {
+    expect(settingsOf({ [name]: 0 })[name]).toBe(0)
+  })
+
+  test.each([0, -1, '0'])('heartbeatMs %j probes every ten seconds', async (heartbeatMs) => {
+    const server = new FakeServer()
+    server.client(untyped({ token: 'a.b.c', heartbeatMs }))
+    await server.online()
+    for (let round = 0; round < 2; round++) {
+      await server.pass(9999)
+      expect(server.socket.commands()).toEqual([])
+      await server.pass(1)
+      expect(server.socket.commands()).toEqual([['PING']])
+      server.socket.receive('+PONG\r\n')
+      await settle()
+    }
+  })
+
+  test('heartbeatMs NaN never probes', async () => {
+    const server = new FakeServer()
+    server.client({ token: 'a.b.c', heartbeatMs: Number.NaN })
+    await server.online()
+    await server.pass(60_000)
+    expect(server.socket.commands()).toEqual([])
+  })
+})
+
+describe('options', () => {
+  test('may be inherited, as the getters of a class are', () => {
+    class Options {
+      readonly #token = 'a.b.c'
+      get token(): string {
+        return this.#token
       }
-      expect(settingsOf({ [name]: Infinity })).toMatchObject({ [name]: Infinity })
-    },
-  )
+    }
+    expect(settingsOf(new Options()).token).toBe('a.b.c')
+  })
+
+  test('that are null select the defaults', async () => {
+    const server = new FakeServer()
+    const client = server.client(untyped({ token: 'a.b.c', codec: null, reconnect: null }))
+    await server.online()
+    const seen: unknown[] = []
+    client.subscribe('news', ({ data }) => void seen.push(data), null as never)
+    server.socket.confirm('subscribe', 'news')
+    server.socket.push('message', 'news', 'a')
+    expect(seen).toEqual([Uint8Array.of(97)])
+  })
 })
 
 describe('the option login', () => {
@@ -43,8 +107,6 @@ describe('the option login', () => {
 
   test('either a token or a login compiles', () => {
     const check = (...options: ConnectOptions[]): number => options.length
-    // @ts-expect-error Not both.
-    expect(check({ token: 'a.b.c', login: LOGIN })).toBe(1)
     // @ts-expect-error No password.
     expect(check({ login: { user: 'ops' } })).toBe(1)
     expect(check({ token: 'a.b.c' }, { login: LOGIN }, {})).toBe(3)

@@ -7,7 +7,7 @@ const WRONG = '-WRONGPASS invalid username-password pair or user is disabled.\r\
 
 /** A client whose newest socket is open. */
 async function opened(server: FakeServer, options: Partial<ConnectOptions> = {}) {
-  const client = server.client({ ...options, login: LOGIN } as ConnectOptions)
+  const client = server.client({ ...options, login: LOGIN })
   await settle()
   server.socket.open()
   return client
