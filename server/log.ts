@@ -1,11 +1,14 @@
-import { destination, pino, stdTimeFunctions, type DestinationStream, type Logger } from 'pino'
+import { pino, stdTimeFunctions, type DestinationStream, type Logger as PinoLogger } from 'pino'
 import { utf8Length } from '../shared/bytes.ts'
 import { escapeInvisible } from '../shared/words.ts'
 import type { Clock } from './clock.ts'
-import { LogFile } from './log-file.ts'
+import { LogFile, LogWriter, standardStream } from './log-file.ts'
 
 /** The server's log: pino, JSON lines. */
-export type { Logger } from 'pino'
+export type Logger = PinoLogger & {
+  /** Lines dropped since the start. Absent from a logger that an embedding application supplies. */
+  readonly droppedLines?: () => number
+}
 
 /** Redis' `loglevel` in pino's words. */
 const LEVELS = {
@@ -20,10 +23,14 @@ const LEVELS = {
 type LogLevel = keyof typeof LEVELS
 
 /** A log that was opened by its name. */
-interface OpenLog {
+export interface OpenLog {
   readonly log: Logger
   /** Opens its file anew, as after a rotation; on standard output it does nothing. */
   readonly reopen: () => void
+  /** Writes text to standard output without blocking. */
+  readonly print: (text: string) => void
+  /** Writes what is still queued before the process exits; the wait for a slow reader is bounded. */
+  readonly flush: () => void
 }
 
 /**
@@ -33,19 +40,38 @@ interface OpenLog {
  * @throws The system's error if the file cannot be opened.
  */
 export function openLog(level: LogLevel, file: string, clock: Clock): OpenLog {
-  if (file === '') {
-    return { log: logTo(level, destination({ dest: 1, sync: true })), reopen: () => {} }
+  const logFile = file === '' ? undefined : new LogFile(file, clock)
+  const stderr = new LogWriter(standardStream('stderr'), clock)
+  const writer = new LogWriter(logFile ?? standardStream('stdout'), clock, {
+    failed: (error) =>
+      stderr.write(`${file || 'standard output'} cannot be written: ${String(error)}\n`),
+    recovered: (dropped) =>
+      log.warn({ dropped }, 'log lines were dropped: the log destination did not accept them'),
+  })
+  const log = Object.assign(logTo(level, writer), { droppedLines: () => writer.dropped })
+  let stdout = logFile ? undefined : writer
+  const print = (text: string): void => {
+    stdout ??= new LogWriter(standardStream('stdout'), clock)
+    stdout.write(text)
   }
-  const target = new LogFile(file, clock)
-  const log = logTo(level, target)
   const reopen = (): void => {
     try {
-      target.reopen()
+      logFile?.reopen()
     } catch (error) {
       log.error({ err: error }, 'logfile cannot be reopened; the file before it is still written')
     }
   }
-  return { log, reopen }
+  const flush = (): void => {
+    for (const each of new Set([writer, stdout, stderr])) each?.flush()
+  }
+  return { log, reopen, print, flush }
+}
+
+/** Writes text to standard error, with a bounded wait for a slow reader. */
+export function printBeforeExit(text: string, clock: Clock): void {
+  const stderr = new LogWriter(standardStream('stderr'), clock)
+  stderr.write(text)
+  stderr.flush()
 }
 
 /** A log that writes its lines to `stream`, with every text of a field {@link shown}. */

@@ -60,6 +60,7 @@ try {
   process.exit(await run(process.argv.slice(2)))
 } catch (error) {
   if (!(error instanceof RespcastError)) throw error
-  process.stderr.write(`respcast: ${error.message}\n`)
+  const { printFatal } = await import('./cli/fatal.ts')
+  printFatal(error.message)
   process.exit(1)
 }

@@ -4,7 +4,7 @@ import { Gateway, type GatewayAddresses } from '../gateway.ts'
 import { DEV_ISSUER, DEV_ROLE, type DevProfile } from './dev-profile.ts'
 import { RESPCAST_VERSION } from '../version.ts'
 import { takeInheritedSockets } from '../inherited-sockets.ts'
-import { openLog, type Logger } from '../log.ts'
+import { openLog, type Logger, type OpenLog } from '../log.ts'
 import { mintToken } from '../token/mint.ts'
 import { CLOSED_TO_BROWSERS, isClosedToBrowsers } from './browsers.ts'
 import { readConfig, reloadConfiguration } from './configuration.ts'
@@ -20,8 +20,24 @@ const DEV_TOKEN_SECONDS = 12 * 3600
  * @throws RespcastError It cannot start; the message is one line that names the directive and the remedy.
  */
 export async function serve(argv: readonly string[]): Promise<void> {
-  const { config, dev } = readConfig(argv)
-  const { log, reopen } = openLog(config.choice('loglevel'), config.path('logfile'), systemClock)
+  const configuration = readConfig(argv)
+  const { config } = configuration
+  const output = openLog(config.choice('loglevel'), config.path('logfile'), systemClock)
+  // A second signal and an uncaught exception end the process without unwinding this function.
+  process.once('exit', output.flush)
+  try {
+    await run(argv, configuration, output)
+  } finally {
+    process.off('exit', output.flush)
+    output.flush()
+  }
+}
+
+async function run(
+  argv: readonly string[],
+  { config, dev }: ReturnType<typeof readConfig>,
+  { log, reopen, print }: OpenLog,
+): Promise<void> {
   if (config.withoutEffect.length > 0) {
     log.warn({ directives: config.withoutEffect }, 'directives without effect in this server')
   }
@@ -38,7 +54,7 @@ export async function serve(argv: readonly string[]): Promise<void> {
     reopen()
     reloadConfiguration(config, log, { env: process.env, cwd: process.cwd(), argv })
   })
-  if (dev) await greet(dev, addresses, config.text('upstream'))
+  if (dev) print(await greeting(dev, addresses, config.text('upstream')))
   else announce(log, addresses)
   await ended
   await gateway.stop()
@@ -76,11 +92,11 @@ function announce(log: Logger, { resp, http, admin }: GatewayAddresses): void {
   )
 }
 
-async function greet(
+async function greeting(
   dev: DevProfile,
   { resp, http, admin }: GatewayAddresses,
   upstream: string,
-): Promise<void> {
+): Promise<string> {
   const token = await mintToken(
     dev.secret,
     {
@@ -93,24 +109,22 @@ async function greet(
   )
   const port = resp[0]?.port ?? 0
   const cli = `redis-cli -p ${port}`
-  process.stdout.write(
-    [
-      `Respcast ${RESPCAST_VERSION}, development profile: loopback only, users are not kept.`,
-      '',
-      `  RESP    ${resp.map(({ address }) => address).join(', ')}`,
-      `  page    http://127.0.0.1:${http}/#token=${token}`,
-      `  admin   http://127.0.0.1:${admin}/  (user admin, password ${dev.adminPassword})`,
-      ...(upstream === '' ? [] : [`  upstream  ${upstream}`]),
-      '',
-      'In another terminal (valkey-cli does as well):',
-      '',
-      `  publish  ${cli} PUBLISH news hello`,
-      `  mint     npx respcast token mint --sub 42 --role ${DEV_ROLE}`,
-      `  revoke   ${cli} ACL SETUSER role:${DEV_ROLE} resetchannels`,
-      `  restore  ${cli} ACL SETUSER role:${DEV_ROLE} allchannels`,
-      '',
-      'Ctrl-C ends it. For anything but development, write a configuration: see README.md.',
-      '',
-    ].join('\n'),
-  )
+  return [
+    `Respcast ${RESPCAST_VERSION}, development profile: loopback only, users are not kept.`,
+    '',
+    `  RESP    ${resp.map(({ address }) => address).join(', ')}`,
+    `  page    http://127.0.0.1:${http}/#token=${token}`,
+    `  admin   http://127.0.0.1:${admin}/  (user admin, password ${dev.adminPassword})`,
+    ...(upstream === '' ? [] : [`  upstream  ${upstream}`]),
+    '',
+    'In another terminal (valkey-cli does as well):',
+    '',
+    `  publish  ${cli} PUBLISH news hello`,
+    `  mint     npx respcast token mint --sub 42 --role ${DEV_ROLE}`,
+    `  revoke   ${cli} ACL SETUSER role:${DEV_ROLE} resetchannels`,
+    `  restore  ${cli} ACL SETUSER role:${DEV_ROLE} allchannels`,
+    '',
+    'Ctrl-C ends it. For anything but development, write a configuration: see README.md.',
+    '',
+  ].join('\n')
 }

@@ -177,6 +177,11 @@ const SERVER_FIGURES: readonly Figure[] = [
       durableLogProblems,
     ),
   ),
+  counter(
+    'respcast_log_lines_dropped_total',
+    'Log lines dropped because the reader of the log stalled or the log could not be written.',
+    ({ log }) => log.droppedLines?.() ?? 0,
+  ),
   gauge(
     'respcast_backplane_ready',
     '1 while messages can be handed to the upstream and come back; always 1 without one.',

@@ -173,7 +173,7 @@ function threadsSection({ clients, counters }: Services): InfoFields {
 }
 
 /** INFO stats: the fields of Redis, then those of this server alone. */
-function statsSection({ aclLog, counters, load, registry, table }: Services): InfoFields {
+function statsSection({ aclLog, counters, load, log, registry, table }: Services): InfoFields {
   const { denied } = aclLog
   const { bytesOut: bytes, writes } = counters
   let commandMicroseconds = 0
@@ -247,6 +247,7 @@ function statsSection({ aclLog, counters, load, registry, table }: Services): In
     ['pubsub_patterns_dropped', counters.patternsDropped],
     ['jwt_logins_accepted', counters.tokensAccepted],
     ['jwt_logins_refused', counters.tokensRefused],
+    ['log_lines_dropped', log.droppedLines?.() ?? 0],
   ]
 }
 
