@@ -32,6 +32,9 @@ export interface AuditEntry {
 /** The calls of the file system that the audit log makes; tests let them fail. */
 export type AuditFiles = Pick<typeof nodeFiles, 'open' | 'rename'>
 
+/** Format version. Each record carries it, so that the file stays plain JSON lines; a record without it is version 1. */
+const FORMAT_VERSION = 1
+
 /** Entries that are kept in memory. */
 const RECENT_ENTRIES = 1_000
 
@@ -51,6 +54,8 @@ export class AuditLog {
   readonly #confirm: () => Promise<void>
   readonly #clock: Clock
   #problem: string | undefined
+  /** Set if the files have an unknown format version. They are not written then, since rotation would delete them. */
+  #unsupported: RespcastError | undefined
   #retry: Timer | undefined
   #recent: AuditEntry[] = []
   #handle: FileHandle | undefined
@@ -86,21 +91,26 @@ export class AuditLog {
 
   /** The problem that `/readyz` reports; undefined if there is none. */
   get problem(): string | undefined {
-    return this.#problem
+    return this.#unsupported?.message ?? this.#problem
   }
 
   /**
    * Opens the file, and reads its last entries into memory.
    *
-   * @throws RespcastError `ERR_DATA_DIR`: it cannot be written.
+   * @throws RespcastError `ERR_DATA_DIR`: it cannot be written, or has an unknown format version.
    */
   async open(): Promise<void> {
     const path = this.#path
     if (path === '') return
     try {
       await this.#openHandle()
-      const text = await readTail(path, this.#bytes)
-      this.#recent = text.split('\n').flatMap(parseEntry).slice(-RECENT_ENTRIES)
+      const text = await readTail(path)
+      const records = recordsOf(text)
+      const rotated = `${path}.1`
+      // A rotated file that is missing or unreadable does not prevent the start.
+      const rotatedRecords = recordsOf(await readTail(rotated).catch(() => ''))
+      this.#unsupported = versionError(path, records) ?? versionError(rotated, rotatedRecords)
+      this.#recent = records.flatMap(entryOf).slice(-RECENT_ENTRIES)
       this.#isTorn = text !== '' && !text.endsWith('\n')
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException
@@ -110,6 +120,10 @@ export class AuditLog {
           'Let dir name a folder that this user may write.',
         { cause: error },
       )
+    }
+    if (this.#unsupported) {
+      await this.close()
+      throw this.#unsupported
     }
   }
 
@@ -122,6 +136,7 @@ export class AuditLog {
     this.#recent.push(entry)
     if (this.#recent.length > RECENT_ENTRIES) this.#recent.shift()
     if (this.#path === '') return Promise.resolve()
+    if (this.#unsupported) return Promise.reject(this.#unsupported)
     this.#waiting.push(`${JSON.stringify(lineOf(entry))}\n`)
     return this.#writeNext()
   }
@@ -205,20 +220,36 @@ export class AuditLog {
 
 /** The time as text comes first, for human readers. */
 function lineOf(entry: AuditEntry): object {
-  return { at: new Date(entry.atMs).toISOString(), ...entry }
+  return { at: new Date(entry.atMs).toISOString(), ...entry, version: FORMAT_VERSION }
 }
 
-/** @returns The entry, or none for a line that is not whole. */
-function parseEntry(line: string): AuditEntry[] {
-  try {
-    const value: unknown = JSON.parse(line)
-    if (!isJsonObject(value)) return []
-    const { at: _text, ...entry } = value
-    return isAuditEntry(entry) ? [entry] : []
-  } catch {
-    // The first line may be cut, and the last one unfinished.
-    return []
-  }
+type AuditRecord = Readonly<Record<string, unknown>>
+
+/** The complete JSON objects among the lines of a text. */
+function recordsOf(text: string): AuditRecord[] {
+  return text.split('\n').flatMap((line) => {
+    try {
+      const value: unknown = JSON.parse(line)
+      return isJsonObject(value) ? [value] : []
+    } catch {
+      // The first line may be cut, and the last one unfinished.
+      return []
+    }
+  })
+}
+
+function versionError(path: string, records: readonly AuditRecord[]): RespcastError | undefined {
+  const unknown = records.find(({ version = 1 }) => version !== FORMAT_VERSION)
+  if (unknown === undefined) return undefined
+  return new RespcastError(
+    'ERR_DATA_DIR',
+    `token-audit-file ${path} has records of format version ${JSON.stringify(unknown['version'])}, and this server supports ` +
+      `version ${FORMAT_VERSION}. Upgrade the server, or move the file away.`,
+  )
+}
+
+function entryOf({ at: _text, version: _version, ...entry }: AuditRecord): AuditEntry[] {
+  return isAuditEntry(entry) ? [entry] : []
 }
 
 const TEXTS = ['by', 'address', 'kind', 'target', 'options', 'reason', 'message'] as const
@@ -235,9 +266,10 @@ function isAuditEntry(value: object): value is AuditEntry {
   )
 }
 
-async function readTail(path: string, bytes: number): Promise<string> {
+async function readTail(path: string): Promise<string> {
   const file = await nodeFiles.open(path, 'r')
   try {
+    const { size: bytes } = await file.stat()
     const length = Math.min(bytes, RECENT_BYTES)
     const { buffer, bytesRead } = await file.read(
       Buffer.alloc(length),

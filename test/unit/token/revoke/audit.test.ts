@@ -80,7 +80,7 @@ describe('The audit log', () => {
     expect(readFileSync(path, 'utf8')).toBe(
       '{"at":"2023-11-14T22:13:20.001Z","atMs":1700000000001,"action":"revoke","by":"ops",' +
         '"address":"127.0.0.1:5","id":1,"kind":"sub","target":"42","options":"BEFORE 5 TTL 9",' +
-        '"reason":"a \\"stolen\\" phone","message":"","hit":2,"durable":true}\n',
+        '"reason":"a \\"stolen\\" phone","message":"","hit":2,"durable":true,"version":1}\n',
     )
   })
 
@@ -152,6 +152,40 @@ describe('The audit log', () => {
   test('that cannot be written refuses to start', async () => {
     path = join(folder, 'missing', 'audit.log')
     await expect(opened()).rejects.toMatchObject({ code: 'ERR_DATA_DIR' })
+  })
+})
+
+describe('The format version of the audit log', () => {
+  const NEWER = '{"version":2,"event":"something new"}\n'
+
+  test('is 1 for records without a mark, which stay as they are', async () => {
+    const unmarked = `${JSON.stringify({ at: '2023-11-14T22:13:20.001Z', ...entry(1) })}\n`
+    writeFileSync(path, unmarked)
+    await (await opened()).append(entry(2))
+    expect((await opened()).recent(9)).toEqual([entry(2), entry(1)])
+    expect(readFileSync(path, 'utf8').startsWith(unmarked)).toBe(true)
+  })
+
+  test.each(['', '.1'])('is rejected if audit.log%s has a newer one', async (suffix) => {
+    const text = `${JSON.stringify(entry(1))}\n${NEWER}`
+    writeFileSync(path + suffix, text)
+    await expect(opened()).rejects.toMatchObject({
+      code: 'ERR_DATA_DIR',
+      message:
+        `token-audit-file ${path}${suffix} has records of format version 2, and this server supports version 1. ` +
+        'Upgrade the server, or move the file away.',
+    })
+    expect(readFileSync(path + suffix, 'utf8')).toBe(text)
+  })
+
+  test('keeps a newer file from being appended to or rotated away', async () => {
+    writeFileSync(path, NEWER)
+    const log = new AuditLog({ path, clock, maxBytes: () => 10 })
+    logs.push(log)
+    await expect(log.open()).rejects.toThrow(/format version 2/)
+    for (const id of [1, 2]) await expect(log.append(entry(id))).rejects.toThrow(/format version 2/)
+    expect(log.problem).toMatch(/format version 2/)
+    expect(readFileSync(path, 'utf8')).toBe(NEWER)
   })
 })
 
