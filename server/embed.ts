@@ -1,8 +1,9 @@
-import type { FastifyPluginAsync } from 'fastify'
+import type { FastifyInstance, FastifyPluginAsync } from 'fastify'
 import { loadConfig } from './config/load.ts'
 import { Config } from './config/store.ts'
 import { RespcastError } from './errors.ts'
 import { Gateway } from './gateway.ts'
+import { publicAddressOf, rejectPublicListener } from './http/host-listener.ts'
 import { respcastPlugin } from './http/public.ts'
 import { silentLog, type Logger } from './log.ts'
 
@@ -13,10 +14,9 @@ export interface EmbedOptions {
   /** A configuration file, as on the command line. */
   readonly file?: string
   /**
-   * Directives by name; several values of one directive (`user`) as several lists of words. The listener for HTTP is the
-   * application's own, and `http-bind` says where it listens: anywhere, unless it is set. Beyond loopback the same is required
-   * as of a server of its own (origins, a password of the default user); on loopback other machines are refused. There is no
-   * administrators' listener.
+   * Directives by name; several values of one directive (`user`) as several lists of words. The HTTP listener is the
+   * application's own, and there is no admin listener. On a public interface the configuration must meet the same requirements
+   * as for a standalone process (allowed origins, a password for the default user); otherwise `app.listen()` fails.
    */
   readonly directives?: Readonly<Record<string, string | readonly (readonly string[])[]>>
   /** Nothing is logged without one. */
@@ -43,14 +43,9 @@ export const respcast: FastifyPluginAsync<EmbedOptions> = async (app, options) =
   }
   // What the administrators' listener would serve, the application does not.
   argv.push('--admin-port', '0')
-  const { config, isAssumed } = configOf(argv)
-  if (config.boolean('http-tls')) {
-    throw new RespcastError(
-      'ERR_CONFIG',
-      "http-tls: the listener is the application's own. Give Fastify the option https, and remove http-tls.",
-    )
-  }
-  const gateway = gatewayOf(config, isAssumed, options)
+  const config = configOf(argv)
+  checkHttpTls(config, app)
+  const gateway = gatewayFor(app, config, argv, options)
   await gateway.start()
   // Hooks of one kind run in the order in which they were added: clients are told before the WebSocket server ends.
   app.addHook('preClose', () => gateway.stop())
@@ -58,28 +53,64 @@ export const respcast: FastifyPluginAsync<EmbedOptions> = async (app, options) =
   await app.register(respcastPlugin, { core, keepAlive, tracing })
 }
 
-/** The configuration; unless it says where the application listens, that is assumed to be anywhere. */
-function configOf(argv: readonly string[]): { config: Config; isAssumed: boolean } {
-  const input = { env: process.env, cwd: process.cwd() }
-  const config = new Config(loadConfig({ ...input, argv }))
-  if (config.source('http-bind').kind !== 'default') return { config, isAssumed: false }
-  const assumed = [...argv, '--http-bind', '*']
-  return { config: new Config(loadConfig({ ...input, argv: assumed })), isAssumed: true }
+function configOf(argv: readonly string[]): Config {
+  const config = new Config(loadConfig({ argv, env: process.env, cwd: process.cwd() }))
+  // `http-port 0` turns off the checks for public listeners, but not the application's listener.
+  return config.integer('http-port') === 0 ? configOf([...argv, '--http-port', '8080']) : config
 }
 
-function gatewayOf(config: Config, isAssumed: boolean, options: EmbedOptions): Gateway {
-  try {
-    return new Gateway({
-      config,
-      log: options.log ?? silentLog(),
-      anyPort: options.anyPort ?? false,
-      withoutHttp: true,
-    })
-  } catch (error) {
-    if (!isAssumed || !(error instanceof RespcastError)) throw error
-    const hint = 'If the application listens on loopback only, say so: http-bind 127.0.0.1.'
-    throw new RespcastError(error.code, `${error.message} ${hint}`, { cause: error })
+/** Rejects TLS settings that the application's listener does not fulfill. */
+function checkHttpTls(config: Config, app: FastifyInstance): void {
+  if (!config.boolean('http-tls')) return
+  if (!app.initialConfig.https) {
+    throw new RespcastError(
+      'ERR_CONFIG',
+      "http-tls: the listener is the application's own. Give Fastify the option https, and remove http-tls.",
+    )
   }
+  if (config.choice('http-tls-auth-clients') !== 'no') {
+    throw new RespcastError(
+      'ERR_CONFIG',
+      "http-tls-auth-clients: the listener is the application's own. Set requestCert in Fastify's option https, and " +
+        'remove http-tls-auth-clients.',
+    )
+  }
+}
+
+/**
+ * Creates the gateway. Without `http-bind`, the application's address is unknown until it listens. A configuration that is safe
+ * on a public interface runs anywhere, with the public limits. Any other runs as a loopback configuration, and holds the
+ * application to loopback.
+ */
+function gatewayFor(
+  app: FastifyInstance,
+  config: Config,
+  argv: readonly string[],
+  { log = silentLog(), anyPort = false }: EmbedOptions,
+): Gateway {
+  const parts = { log, anyPort, withoutHttp: true }
+  if (config.source('http-bind').kind !== 'default') return new Gateway({ ...parts, config })
+  try {
+    return new Gateway({ ...parts, config: configOf([...argv, '--http-bind', '*']) })
+  } catch (unsafe) {
+    if (!(unsafe instanceof RespcastError)) throw unsafe
+    // This throws too if the error does not depend on the address.
+    const gateway = new Gateway({ ...parts, config })
+    const current = publicAddressOf(app.server)
+    if (current !== undefined) throw publicListenerError(current, unsafe)
+    rejectPublicListener(app.server, async (address) => {
+      const error = publicListenerError(address, unsafe)
+      log.error(error.message)
+      await gateway.stop()
+      return error
+    })
+    return gateway
+  }
+}
+
+function publicListenerError(address: string, cause: RespcastError): RespcastError {
+  const problem = `the application listens on ${address}, a public interface, and the configuration is only safe on loopback`
+  return new RespcastError(cause.code, `${problem}: ${cause.message}`, { cause })
 }
 
 Object.defineProperty(respcast, Symbol.for('skip-override'), { value: true })

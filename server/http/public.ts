@@ -3,8 +3,9 @@ import type { Core } from '../core.ts'
 import type { KeepAlive } from '../transport/keep-alive.ts'
 import type { ServerTls } from '../transport/tls.ts'
 import type { WaitingSockets } from '../transport/waiting-sockets.ts'
-import type { RespcastHandle } from './handle.ts'
+import { handleOf } from './create-handle.ts'
 import { openEventsRoute } from './events-route.ts'
+import { openUnlessTaken, type OpenRoutes, type PathRoutes } from './host-routes.ts'
 import { serveOpenApi } from './openapi.ts'
 import { openPublishRoute } from './publish/route.ts'
 import { createHttpServer, serveFolder } from './server.ts'
@@ -33,14 +34,21 @@ export const respcastPlugin: FastifyPluginAsync<RespcastPluginOptions> = async (
     waiting,
     isOwn,
   })
-  const eventsPath = core.config.text('http-events-path')
-  if (eventsPath !== '') {
-    openEventsRoute(app, { core, keepAlive, listener: 'public', waiting, tracing }, eventsPath)
+  const entrance = { core, keepAlive, listener: 'public', waiting, tracing } as const
+  const openAt = async (routes: PathRoutes, open: OpenRoutes): Promise<void> => {
+    const path = core.config.text(routes.directive)
+    if (path === '') return
+    const mayBeTaken = !isOwn && core.config.source(routes.directive).kind === 'default'
+    await (mayBeTaken ? openUnlessTaken(app, core.log, routes, path, open) : open(app, path))
   }
-  const publishPath = core.config.text('http-publish-path')
-  if (publishPath !== '') {
-    await openPublishRoute(app, { core, listener: 'public', waiting, tracing }, publishPath)
-  }
+  await openAt(
+    { directive: 'http-events-path', method: 'GET', hasSubpaths: false },
+    (scope, path) => openEventsRoute(scope, entrance, path),
+  )
+  await openAt(
+    { directive: 'http-publish-path', method: 'POST', hasSubpaths: true },
+    (scope, path, isHostRequest) => openPublishRoute(scope, entrance, path, isHostRequest),
+  )
 }
 
 // The decoration is for the whole application, not for a scope of its own (Fastify, "Encapsulation").
@@ -66,21 +74,4 @@ export async function createPublicApp(
   await serveFolder(app, 'page', '/')
   await serveFolder(app, 'client', '/client/', OPEN_TO_ALL)
   return app
-}
-
-/** `app.respcast` of a core. */
-function handleOf(core: Core, tracing: Tracing | undefined): RespcastHandle {
-  const method =
-    (name: keyof RespcastHandle, space: 'channel' | 'shard'): RespcastHandle['publish'] =>
-    (channel, payload) => {
-      const message = { channel: bytesOf(channel), payload: bytesOf(payload) }
-      const run = (): Promise<number> => core.publish(space, message.channel, message.payload)
-      return tracing ? tracing.publish(name, message, undefined, run) : run()
-    }
-  return { publish: method('publish', 'channel'), spublish: method('spublish', 'shard') }
-}
-
-/** A copy, since the core keeps the bytes and the caller may change them. */
-function bytesOf(value: string | Uint8Array): Buffer {
-  return typeof value === 'string' ? Buffer.from(value, 'utf8') : Buffer.from(value)
 }

@@ -1,53 +1,226 @@
-import { fastify } from 'fastify'
-import { describe, expect, test } from 'vitest'
+import { createServer } from 'node:http'
+import { connect, type AddressInfo } from 'node:net'
+import { once } from 'node:events'
+import { fastify, type FastifyInstance } from 'fastify'
+import { describe, expect, onTestFinished, test } from 'vitest'
 import { respcast } from '../../server/embed.ts'
+import { ask } from '../support/ask.ts'
 import { folderWith } from '../support/folder.ts'
+import { freePort } from '../support/free-port.ts'
+import { connectRaw } from '../support/resp-client.ts'
 import type { Directives } from '../support/settings.ts'
 
 const SECRET = '0123456789abcdef0123456789abcdef'
 
-/** Starts a server in an application without listeners, and ends it. */
-async function embed(directives: Directives): Promise<void> {
+/** Registers the plugin in an application that does not listen yet. */
+async function embed(
+  directives: Directives = {},
+  app: FastifyInstance = fastify(),
+): Promise<FastifyInstance> {
   const dir = folderWith({ secret: SECRET })
-  const app = fastify()
+  onTestFinished(() => app.close())
+  await app.register(respcast, {
+    directives: {
+      port: '0',
+      dir,
+      'jwt-issuer': 'i',
+      'jwt-audience': 'a',
+      'jwt-secret-file': 'secret',
+      ...directives,
+    },
+  })
+  return app
+}
+
+async function isListening(port: number): Promise<boolean> {
+  const socket = connect(port, '127.0.0.1')
   try {
-    await app.register(respcast, {
-      directives: {
-        port: '0',
-        dir,
-        'jwt-issuer': 'i',
-        'jwt-audience': 'a',
-        'jwt-secret-file': 'secret',
-        ...directives,
-      },
-    })
-    await app.ready()
+    await once(socket, 'connect')
+    return true
+  } catch {
+    return false
   } finally {
-    await app.close()
+    socket.destroy()
   }
+}
+
+/** Sends a request to the application on loopback. */
+async function request(app: FastifyInstance, method: string, path: string): Promise<string> {
+  if (!app.server.listening) await app.listen({ port: 0, host: '127.0.0.1' })
+  const { port } = app.server.address() as AddressInfo
+  const headers = { connection: 'close' }
+  const response = await fetch(`http://127.0.0.1:${port}${path}`, { method, headers })
+  return `${response.status} ${await response.text()}`
 }
 
 const PUBLIC = { 'ws-allowed-origins': 'https://app.example' }
 
-describe('A server in an application', () => {
-  test('is taken to listen beyond loopback, and needs what a server of its own needs there', async () => {
-    const hint = / If the application listens on loopback only, say so: http-bind 127\.0\.0\.1\.$/
-    await expect(embed({})).rejects.toThrow(/without ws-allowed-origins/)
-    await expect(embed({})).rejects.toThrow(hint)
-    await expect(embed({ ...PUBLIC, 'acl-pubsub-default': 'allchannels' })).rejects.toThrow(
-      /allow-public-allchannels/,
-    )
-    await expect(embed({ ...PUBLIC, port: '1' })).rejects.toThrow(/^requirepass: /)
-    await expect(embed(PUBLIC)).resolves.toBeUndefined()
+const ANY_ADDRESS = { port: 0, host: '0.0.0.0' }
+
+describe('An embedded server without http-bind', () => {
+  test.each([undefined, '127.0.0.1'])(
+    'needs no public configuration if the application listens on host %s',
+    async (host) => {
+      const port = await freePort()
+      const app = await embed({ port: String(port) })
+      await app.listen({ port: 0, ...(host && { host }) })
+      expect(await request(app, 'GET', '/ws')).toMatch(/^426 /)
+      expect(await isListening(port)).toBe(true)
+    },
+  )
+
+  test('treats a Unix socket like loopback', async () => {
+    const app = await embed()
+    await app.listen({ path: `${folderWith()}/http.sock` })
+    expect(app.server.listening).toBe(true)
   })
 
-  test('that says that it listens on loopback needs no more than another there', async () => {
-    await expect(embed({ 'http-bind': '127.0.0.1' })).resolves.toBeUndefined()
+  test.each([
+    ['no allowed origins', {}, /without ws-allowed-origins/],
+    ['no allowed origins and http-port 0', { 'http-port': '0' }, /without ws-allowed-origins/],
+    ['allchannels', { ...PUBLIC, 'acl-pubsub-default': 'allchannels' }, /allow-public-allchannels/],
+    ['an open default user', PUBLIC, /default needs no password/],
+  ])('with %s fails listen() on a public interface', async (_name, directives, reason) => {
+    const [respPort, port] = [await freePort(), await freePort()]
+    const app = await embed({ port: String(respPort), ...directives })
+    const events: string[] = []
+    app.server.on('listening', () => events.push('listening'))
+    app.addHook('onListen', () => void events.push('onListen'))
+    const listening = app.listen({ port, host: '0.0.0.0' })
+    await expect(listening).rejects.toThrow(reason)
+    await expect(listening).rejects.toThrow(`the application listens on 0.0.0.0:${port}`)
+    await expect(listening).rejects.toMatchObject({ code: 'ERR_CONFIG' })
+    expect(events).toEqual([])
+    expect([await isListening(port), await isListening(respPort)]).toEqual([false, false])
   })
 
-  test('refuses http-tls, which it could not fulfil', async () => {
+  test('reports an unsafe configuration once to the callback of listen()', async () => {
+    const app = await embed()
+    const errors: (Error | null)[] = []
+    await new Promise<void>((resolve) => {
+      app.listen(ANY_ADDRESS, (error) => {
+        errors.push(error)
+        resolve()
+      })
+    })
+    await app.close()
+    expect(errors).toMatchObject([{ code: 'ERR_CONFIG' }])
+  })
+
+  test('rejects a second listen() on a public interface too', async () => {
+    const app = await embed()
+    await expect(app.listen(ANY_ADDRESS)).rejects.toThrow(/without ws-allowed-origins/)
+    await expect(app.listen(ANY_ADDRESS)).rejects.toThrow(/without ws-allowed-origins/)
+  })
+
+  test('fails to register if the application already listens on a public interface', async () => {
+    const server = createServer().listen(ANY_ADDRESS)
+    onTestFinished(() => void server.close())
+    await once(server, 'listening')
+    const port = await freePort()
+    const app = fastify({ serverFactory: (handler) => server.on('request', handler) })
+    await expect(embed({ port: String(port) }, app)).rejects.toThrow(/without ws-allowed-origins/)
+    expect(await isListening(port)).toBe(false)
+  })
+
+  test('serves a public interface, with the public limits, if the configuration is safe', async () => {
+    const port = await freePort()
+    const user = [['default', 'on', '>secret', '+@all']]
+    const app = await embed({ ...PUBLIC, port: String(port), user })
+    await app.listen(ANY_ADDRESS)
+    expect(await request(app, 'GET', '/ws')).toMatch(/^426 /)
+    const client = await connectRaw(port)
+    onTestFinished(() => client.destroy())
+    await ask(client, 'AUTH', 'secret')
+    expect(await ask(client, 'CONFIG', 'GET', 'ws-publish-rate')).toEqual(['ws-publish-rate', '50'])
+  })
+
+  test('fails to register with an error that does not depend on the address', async () => {
+    await expect(embed({ 'ws-token-cookie': 'token' })).rejects.toThrow(/ws-token-cookie needs/)
+  })
+})
+
+describe('An embedded server with http-bind', () => {
+  test('on loopback needs no public configuration', async () => {
+    const app = await embed({ 'http-bind': '127.0.0.1' })
+    expect(await request(app, 'GET', '/ws')).toMatch(/^426 /)
+  })
+
+  test('on a public interface fails to register with an unsafe configuration', async () => {
+    await expect(embed({ 'http-bind': '0.0.0.0' })).rejects.toThrow(/without ws-allowed-origins/)
+  })
+})
+
+describe('http-tls in an embedded server', () => {
+  test('is rejected if the application serves plain HTTP', async () => {
     await expect(embed({ ...PUBLIC, 'http-tls': 'yes' })).rejects.toThrow(
       /^http-tls: the listener is the application's own\. Give Fastify the option https/,
     )
+  })
+
+  const TLS = { 'http-tls': 'yes', 'tls-cert-file': 'cert.pem', 'tls-key-file': 'key.pem' }
+  const httpsApp = (): FastifyInstance => fastify({ https: {} })
+
+  test('is accepted if the application serves HTTPS', async () => {
+    const app = await embed(TLS, httpsApp())
+    expect(await app.respcast.publish('news', 'hello')).toBe(0)
+  })
+
+  test('is rejected with client certificates, which only the application can require', async () => {
+    await expect(embed({ ...TLS, 'http-tls-auth-clients': 'yes' }, httpsApp())).rejects.toThrow(
+      /^http-tls-auth-clients: /,
+    )
+  })
+})
+
+describe("An application's own routes", () => {
+  const ROUTES = [
+    ['GET', '/events', '/events'],
+    ['POST', '/publish', '/publish'],
+    ['POST', '/publish/:topic', '/publish/news'],
+    ['POST', '/publish/news', '/publish/news'],
+    ['GET', '/publish/status', '/publish/status'],
+  ] as const
+
+  test.each(ROUTES)(
+    '%s %s is served if it is added after the plugin',
+    async (method, url, path) => {
+      const app = await embed()
+      app.route({ method, url, handler: (incoming) => `own ${incoming.url}` })
+      expect(await request(app, method, path)).toBe(`200 own ${path}`)
+    },
+  )
+
+  test.each(ROUTES)(
+    '%s %s is served if it is added before the plugin',
+    async (method, url, path) => {
+      const app = fastify()
+      app.route({ method, url, handler: (incoming) => `own ${incoming.url}` })
+      expect(await request(await embed({}, app), method, path)).toBe(`200 own ${path}`)
+    },
+  )
+
+  test('leave the other built-in routes in place', async () => {
+    const app = await embed()
+    app.get('/events', () => 'own')
+    expect(await request(app, 'POST', '/publish/%ff')).toMatch(/^401 /)
+  })
+
+  test('with a wildcard do not hide the built-in routes', async () => {
+    const app = await embed()
+    app.all('/*', () => 'own')
+    expect(await request(app, 'GET', '/events?channel=news')).toMatch(/^401 /)
+    expect(await request(app, 'POST', '/publish/%ff')).toMatch(/^401 /)
+    expect(await request(app, 'POST', '/publish/news')).toMatch(/^401 /)
+  })
+
+  test('conflict with a path that the configuration sets', async () => {
+    const app = await embed({ 'http-events-path': '/events' })
+    expect(() => app.get('/events', () => 'own')).toThrow(/already declared/)
+  })
+
+  test('can decorate requests with a publisher', async () => {
+    const app = fastify().decorateRequest('publisher', undefined)
+    expect(await request(await embed({}, app), 'POST', '/publish/news')).toMatch(/^401 /)
   })
 })

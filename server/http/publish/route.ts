@@ -20,7 +20,7 @@ import { PublishRates, TOO_FAST } from './rates.ts'
 declare module 'fastify' {
   interface FastifyRequest {
     /** Of a request that publishes. */
-    publisher: Publisher | undefined
+    respcastPublisher: Publisher | undefined
   }
 }
 
@@ -36,11 +36,14 @@ const LONGEST_KEY = 255
  * Publishing by requests: `POST <path>/<channel>`, whose body is the payload, and `POST <path>` with messages in JSON.
  *
  * A request logs in as a WebSocket does at its upgrade, and its message goes the way of PUBLISH.
+ *
+ * @param isHostRequest Reports whether a request below the path belongs to an embedding application.
  */
 export async function openPublishRoute(
   app: FastifyInstance,
   entrance: Entrance,
   path: string,
+  isHostRequest?: (request: IncomingMessage) => boolean,
 ): Promise<void> {
   const publishers = new Publishers(entrance)
   const rates = new PublishRates(entrance.core)
@@ -55,14 +58,14 @@ export async function openPublishRoute(
   // The router decodes paths as UTF-8, which channels need not be.
   app.server.prependListener('request', (request: IncomingMessage & Renamed) => {
     const { url = '' } = request
-    if (!url.startsWith(prefix)) return
+    if (!url.startsWith(prefix) || isHostRequest?.(request) === true) return
     request.originalUrl = url
     request.url = standIn
     shortcut?.attach(request.socket)
   })
   // What is registered here holds here alone, also in an application that embeds the server.
   await app.register(async (scope) => {
-    scope.decorateRequest('publisher', undefined)
+    scope.decorateRequest('respcastPublisher', undefined)
     scope.removeAllContentTypeParsers()
     scope.addContentTypeParser('*', (request, payload, done) => {
       collectBody(payload, entrance.core.config.memory('http-max-payload'), (body) =>
@@ -106,8 +109,8 @@ class PublishRoute {
       void fail(this.#core, reply, failure)
       return
     }
-    request.publisher = this.#publishers.known(request, ip)
-    if (request.publisher) {
+    request.respcastPublisher = this.#publishers.known(request, ip)
+    if (request.respcastPublisher) {
       done()
       return
     }
@@ -125,7 +128,7 @@ class PublishRoute {
       void fail(this.#core, reply, result)
       return
     }
-    request.publisher = result
+    request.respcastPublisher = result
     done()
   }
 
@@ -180,7 +183,7 @@ class PublishRoute {
     send: (answers: readonly PublishAnswer[]) => void,
   ): void {
     const { clock, config } = this.#core
-    const publisher = request.publisher as Publisher
+    const publisher = request.respcastPublisher as Publisher
     const { name: user } = publisher.client.identity.user
     if (!this.#rates.admitsMessages(user, messages.length)) {
       void fail(this.#core, reply, TOO_FAST, true)

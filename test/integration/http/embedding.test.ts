@@ -2,14 +2,17 @@ import { fastify, type FastifyInstance } from 'fastify'
 import { describe, expect, test } from 'vitest'
 import { respcastPlugin } from '../../../server/http/public.ts'
 import { connectWebSocket, type RawClient, push } from '../../support/resp-client.ts'
-import type { TestGateway } from '../../support/server.ts'
+import { freePort } from '../../support/free-port.ts'
+import type { ServerOptions, TestGateway } from '../../support/server.ts'
 import { opener } from '../../support/opened.ts'
 
 const open = opener()
 
 /** An application with a route of its own and the server as a plugin. */
-async function application(): Promise<{ server: TestGateway; app: FastifyInstance; port: number }> {
-  const server = await open.server()
+async function application(
+  options?: ServerOptions,
+): Promise<{ server: TestGateway; app: FastifyInstance; port: number }> {
+  const server = await open.server(options)
   const { core, keepAlive } = server.gateway
   const app = fastify()
   app.get('/hello', (_request, reply) => reply.send({ hello: 'world' }))
@@ -44,6 +47,27 @@ describe('a Fastify application with the plugin', () => {
       await client.takeExactly(push(3, 'message', 'news', Buffer.from('grüße')))
       await client.assertPong()
     }
+  })
+
+  test('can use the receiver count without awaiting it', async () => {
+    const { server, app, port } = await application()
+    await (await subscriber(server, port)).subscribe('news')
+    const receivers: number = app.respcast.publish('news', 'hello')
+    expect(JSON.stringify({ receivers })).toBe('{"receivers":1}')
+    expect([receivers + 1, receivers > 0, String(receivers)]).toEqual([2, true, '1'])
+    expect(receivers.toFixed(1)).toBe('1.0')
+    expect(JSON.stringify(app.respcast.spublish('news', 'hello'))).toBe('0')
+    expect(await app.respcast.publish('news', 'hello').then((count) => count === 1)).toBe(true)
+    expect(server.gateway.core.counters.messagesPublished).toBe(3)
+  })
+
+  test('must await the receiver count if there is an upstream', async () => {
+    const upstream = `redis://127.0.0.1:${await freePort()}`
+    const { app } = await application({ directives: { upstream, 'upstream-control': 'no' } })
+    const receivers = app.respcast.publish('news', 'hello')
+    expect(() => JSON.stringify({ receivers })).toThrow(/await the result/)
+    expect(() => Number(receivers)).toThrow(/await the result/)
+    await expect(receivers).rejects.toMatchObject({ code: 'ERR_NOT_PUBLISHED' })
   })
 
   test('publishes bytes as they were when it did, whatever becomes of its buffer', async () => {

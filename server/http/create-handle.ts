@@ -1,0 +1,63 @@
+import type { Core } from '../core.ts'
+import { RespcastError } from '../errors.ts'
+import type { RespcastHandle } from './handle.ts'
+import type { Tracing } from './tracing.ts'
+
+/** `app.respcast` of a core. */
+export function handleOf(core: Core, tracing: Tracing | undefined): RespcastHandle {
+  const method =
+    (name: keyof RespcastHandle, space: 'channel' | 'shard') =>
+    (channel: string | Uint8Array, payload: string | Uint8Array): Promise<number> => {
+      const message = { channel: bytesOf(channel), payload: bytesOf(payload) }
+      let count: number | undefined
+      const run = (): Promise<number> => {
+        if (!core.backplane.isAlone) return core.publish(space, message.channel, message.payload)
+        count = publishLocally(core, space, message.channel, message.payload)
+        return Promise.resolve(count)
+      }
+      const promise = tracing ? tracing.publish(name, message, undefined, run) : run()
+      return withCount(promise, count)
+    }
+  return { publish: method('publish', 'channel'), spublish: method('spublish', 'shard') }
+}
+
+/** Publishes on a standalone server, which counts the receivers within the call. */
+function publishLocally(
+  { registry, counters }: Core,
+  space: 'channel' | 'shard',
+  channel: Buffer,
+  bytes: Buffer,
+): number {
+  counters.messagesPublished++
+  return registry.publish(space, channel.toString('latin1'), {
+    length: bytes.length,
+    copy: (target, at) => void bytes.copy(target, at),
+    kept: () => bytes,
+  })
+}
+
+/** Gives a promise the conversions and methods of a number. @param count Undefined if the upstream has yet to answer. */
+function withCount(promise: Promise<number>, count: number | undefined): Promise<number> {
+  const valueOf = (): number => {
+    if (count !== undefined) return count
+    throw new RespcastError(
+      'ERR_NOT_AWAITED',
+      'the receiver count comes from the upstream: await the result of app.respcast.publish() or spublish()',
+    )
+  }
+  return Object.assign(promise, {
+    valueOf,
+    toJSON: valueOf,
+    toString: (radix?: number) => valueOf().toString(radix),
+    toFixed: (digits?: number) => valueOf().toFixed(digits),
+    toExponential: (digits?: number) => valueOf().toExponential(digits),
+    toPrecision: (digits?: number) => valueOf().toPrecision(digits),
+    toLocaleString: (locales?: Intl.LocalesArgument, options?: Intl.NumberFormatOptions) =>
+      valueOf().toLocaleString(locales, options),
+  })
+}
+
+/** A copy, since the core keeps the bytes and the caller may change them. */
+function bytesOf(value: string | Uint8Array): Buffer {
+  return typeof value === 'string' ? Buffer.from(value, 'utf8') : Buffer.from(value)
+}

@@ -1,0 +1,79 @@
+import type { IncomingMessage } from 'node:http'
+import type { FastifyInstance, HTTPMethods } from 'fastify'
+import type { Logger } from '../log.ts'
+
+/** Built-in routes at the path that a directive names. */
+export interface PathRoutes {
+  readonly directive: 'http-events-path' | 'http-publish-path'
+  readonly method: HTTPMethods
+  /** The routes also serve everything below the path. */
+  readonly hasSubpaths: boolean
+}
+
+/** Adds built-in routes. `isHostRequest` reports whether a request below the path belongs to the embedding application. */
+export type OpenRoutes = (
+  scope: FastifyInstance,
+  path: string,
+  isHostRequest?: (request: IncomingMessage) => boolean,
+) => void | Promise<void>
+
+/** Patterns below a path that overlap with a route for all of its subpaths. */
+const SUBPATH_PATTERNS = ['/*', '/:a', '/:a/:b', '/:a/*']
+
+/** A path that the router cannot read as a pattern. */
+const LITERAL_PATH = /^[\w./~-]+$/
+
+/**
+ * Registers built-in routes so that an embedding application's own routes at the same path take precedence.
+ *
+ * The application may add its routes after the plugin, and Fastify cannot remove a route. The built-in routes therefore carry a
+ * route constraint, which avoids the conflict and stops matching if the application uses the path.
+ */
+export async function openUnlessTaken(
+  app: FastifyInstance,
+  log: Logger,
+  { directive, method, hasSubpaths }: PathRoutes,
+  path: string,
+  open: OpenRoutes,
+): Promise<void> {
+  const base = app.prefix + path
+  const methods: readonly string[] = [method, 'OPTIONS']
+  const constraint = `respcast_${directive.replaceAll('-', '_')}`
+  let isTaken = false
+  addSwitch(app, constraint, () => !isTaken)
+  await app.register(async (scope) => {
+    scope.addHook('onRoute', (route) => {
+      route.constraints = { [constraint]: 'on' }
+    })
+    await open(scope, path, ({ method: used = '', url = '' }) => {
+      if (isTaken || !methods.includes(used)) return true
+      const [pathname = ''] = url.split('?', 1)
+      return LITERAL_PATH.test(pathname) && app.hasRoute({ method: used, url: pathname })
+    })
+  })
+  app.addHook('onRoute', (route) => {
+    const isPatternBelow = route.url.startsWith(`${base}/`) && !LITERAL_PATH.test(route.url)
+    if (hasSubpaths && isPatternBelow && [route.method].flat().includes(method)) isTaken = true
+  })
+  // `onRoute` misses routes that were added before the plugin or outside its scope.
+  app.addHook('onReady', (done) => {
+    const urls = [base, ...(hasSubpaths ? SUBPATH_PATTERNS.map((tail) => base + tail) : [])]
+    isTaken ||= urls.some((url) => methods.some((each) => app.hasRoute({ method: each, url })))
+    if (isTaken) {
+      log.warn(
+        { directive, path },
+        'the application has its own route at this path, so the built-in one is off; set the directive to another path',
+      )
+    }
+    done()
+  })
+}
+
+/** Adds a route constraint whose value `on` matches while `isOn` holds. */
+function addSwitch(app: FastifyInstance, name: string, isOn: () => boolean): void {
+  app.addConstraintStrategy({
+    name,
+    storage: () => new Map(),
+    deriveConstraint: () => (isOn() ? 'on' : 'off'),
+  })
+}
