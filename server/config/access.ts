@@ -1,10 +1,11 @@
 import { compileGlob } from '../../shared/glob.ts'
 import { quoteWord, splitWords } from '../../shared/words.ts'
+import { hasTrailingComment, unquotedHashes } from './comments.ts'
 import { directiveNames, findDirective, type Directive } from './directives.ts'
 import { settingOf, valueOf } from './settings.ts'
 import type { Setting, SettingMap, Settings } from './settings.ts'
 import { holdsSecret } from './tables/tokens.ts'
-import { parseValue, type Lines, type Parsed, type Refusal } from './values.ts'
+import { parseValue, TRAILING_COMMENT, type Lines, type Parsed, type Refusal } from './values.ts'
 
 /** Replaces a secret. */
 const REDACTED = '(redacted)'
@@ -131,6 +132,7 @@ function readLines(directive: Directive, value: string, current: Lines): Parsed 
   for (const line of value.split('\n').filter((each) => each.trim() !== '')) {
     let words: readonly string[] | undefined = splitWords(line)
     if (!words) return { reason: 'unbalanced quotes' }
+    if (hasTrailingComment(directive, words, unquotedHashes(line))) return TRAILING_COMMENT
     if (holdsSecret(words)) {
       const [alias, name, secret] = words
       words = current.findLast((known) => known[0] === alias && known[1] === name)

@@ -1,5 +1,6 @@
 import { resolve } from 'node:path'
 import { leavesLoopback } from '../addresses.ts'
+import { COMMENT_REMEDY, hasTrailingComment, loneHashes, unquotedHashes } from './comments.ts'
 import { findDirective, isForeignName, nearestName } from './directives.ts'
 import type { Directive } from './directives.ts'
 import { meetsStrangers } from './listeners.ts'
@@ -10,7 +11,7 @@ import { ConfigError, readConfigFile } from './parse.ts'
 import type { SourceKind, Statement } from './parse.ts'
 import { defaultSetting, defaultSettings, Settings, settingOf, valueOf } from './settings.ts'
 import type { Setting, SettingMap } from './settings.ts'
-import { parseValue, takesWords } from './values.ts'
+import { parseValue, takesWords, TRAILING_COMMENT } from './values.ts'
 import { quoteWord, splitWords } from '../../shared/words.ts'
 
 /** Prefix of the environment variables that count; clusters inject others that begin with `RESPCAST_`. */
@@ -114,6 +115,9 @@ function applyStatement(
       `Use ${file}.`,
     )
   }
+  if (hasTrailingComment(directive, statement.words, statement.hashes)) {
+    throw valueError(statement, directive, TRAILING_COMMENT.reason)
+  }
   const current = settingOf(settings, directive)
   const parsed = parseValue(directive, statement.words, addedTo(current, statement.kind))
   if ('reason' in parsed) throw valueError(statement, directive, parsed.reason)
@@ -163,27 +167,40 @@ function readEnvironment(env: LoadInput['env']): Statement[] {
     // A single value may hold anything; quoting matters only for directives of several words.
     const values =
       directive && isOneWord(directive)
-        ? [[text]]
+        ? [{ words: [text], hashes: [] }]
         : splitLines(text, where, name).filter(
-            ([first]) => directive?.type !== 'lines' || first !== '',
+            ({ words: [first] }) => directive?.type !== 'lines' || first !== '',
           )
     return values.map(
-      (words) =>
-        ({ name, words, text: [name, ...words].join(' '), kind: 'environment', where }) as const,
+      ({ words, hashes }) =>
+        ({
+          name,
+          words,
+          hashes,
+          text: [name, ...words].join(' '),
+          kind: 'environment',
+          where,
+        }) as const,
     )
   })
 }
 
-function splitLines(text: string, where: string, name: string): string[][] {
+function splitLines(
+  text: string,
+  where: string,
+  name: string,
+): Pick<Statement, 'words' | 'hashes'>[] {
   return text.split('\n').map((line) => {
     const words = splitWords(line)
-    if (words) return words.length === 0 ? [''] : words
+    if (words) return { words: words.length === 0 ? [''] : words, hashes: unquotedHashes(line) }
     throw new ConfigError(
       where,
       '',
       name,
       'unbalanced quotes',
-      'Close each quote; a space or the end must follow it.',
+      /\s#/.test(line)
+        ? `Close each quote. ${COMMENT_REMEDY}`
+        : 'Close each quote; a space or the end must follow it.',
     )
   })
 }
@@ -227,6 +244,7 @@ function splitArguments(argv: readonly string[]): {
     return {
       name,
       words,
+      hashes: loneHashes(words),
       text: [`--${name}`, ...words.map(quoteWord)].join(' '),
       kind: 'command-line',
       where,
@@ -248,8 +266,12 @@ function valueError(statement: Statement, spec: Spec, reason: string): ConfigErr
 }
 
 function remedyFor(spec: Spec, statement: Statement, reason: string): string {
-  if (statement.words.some((word) => word.startsWith('#')) && !spec.sensitive) {
-    return 'A comment needs a line of its own.'
+  if (reason.endsWith(TRAILING_COMMENT.reason)) {
+    return `${COMMENT_REMEDY} Put a value that starts with # in quotes.`
+  }
+  // The remedy must not reveal that a part of a secret starts with #.
+  if (statement.words.some((word) => (spec.sensitive ? word === '#' : word.startsWith('#')))) {
+    return COMMENT_REMEDY
   }
   if (reason === spec.closes?.why) return spec.closes.remedy
   switch (spec.type) {

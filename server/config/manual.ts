@@ -10,7 +10,10 @@ wins. \`CONFIG GET\` shows the value in force, \`CONFIG SET\` changes what is ma
 
 - *live*: \`CONFIG SET\` changes it at once. *start*: read once, at start. *kept*: \`CONFIG SET\` stores it. *fixed*: it does not.
 - Memory: bytes, or a number with \`k\`, \`m\`, \`g\` (powers of 1000) or \`kb\`, \`mb\`, \`gb\` (powers of 1024).
-- Words of a list are separated by spaces. \`""\` is an empty value. A comment needs a line of its own.
+- Words of a list are separated by spaces. \`""\` is an empty value.
+- A comment needs a line of its own: \`jwt-audience chat # production\` is rejected. In a file or an environment variable, quote a list value that
+  starts with \`#\` (\`jwt-audience chat "#ops"\`). Password hashes in \`user\` lines need no quotes. On the command line and in \`CONFIG SET\` of
+  a list, \`#ops\` is a value and only a lone \`#\` counts as a comment.
 - A *secret* is write-only: \`CONFIG GET\` answers \`(redacted)\`, \`CONFIG REWRITE\` leaves it where it stands, and the command
   line and \`CONFIG SET\` take its \`-file\` only.
 `

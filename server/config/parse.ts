@@ -3,6 +3,7 @@ import { join, resolve } from 'node:path'
 import { compileGlob } from '../../shared/glob.ts'
 import { splitWords } from '../../shared/words.ts'
 import { RespcastError } from '../errors.ts'
+import { COMMENT_REMEDY, unquotedHashes } from './comments.ts'
 
 /**
  * A configuration that cannot be used; `message` is one line: place, statement, error, remedy.
@@ -47,6 +48,8 @@ export interface Statement {
   readonly name: string
   /** The words after the name. */
   readonly words: readonly string[]
+  /** Positions of the words that may start a comment. */
+  readonly hashes: readonly number[]
   /** The whole statement, for messages. */
   readonly text: string
   readonly kind: SourceKind
@@ -100,12 +103,15 @@ export function parseConfig(text: string, name: string): Statement[] {
         `${shown} ...`,
         shown,
         'unbalanced quotes in configuration line',
-        'Close each quote; a space or the end of the line must follow it.',
+        /\s#/.test(line)
+          ? `Close each quote. ${COMMENT_REMEDY}`
+          : 'Close each quote; a space or the end of the line must follow it.',
       )
     }
     const [directive, ...rest] = words
     if (directive !== undefined) {
-      statements.push({ name: directive, words: rest, text: line, kind: 'file', where })
+      const hashes = unquotedHashes(line).map((at) => at - 1)
+      statements.push({ name: directive, words: rest, hashes, text: line, kind: 'file', where })
     }
   })
   return statements

@@ -5,6 +5,7 @@ import type { UserTable } from '../acl/users.ts'
 import { replaceFileLater, SharedWrites } from '../files.ts'
 import type { Logger } from '../log.ts'
 import type { Config } from './store.ts'
+import { hasTrailingComment } from './comments.ts'
 import { DIRECTIVES, findDirective } from './directives.ts'
 import type { Directive } from './directives.ts'
 import { holdsSecret } from './tables/tokens.ts'
@@ -178,7 +179,8 @@ function fateOf(
   if (!directive || directive.secret || UNTOUCHED.has(directive.name)) return 'keep'
   const setting = settingOf(settings, directive)
   if (directive.name === 'user') return userFate(statement, usersLeft)
-  if (directive.name === 'issuer') return issuerFate(statement, setting, written)
+  const hasComment = hasTrailingComment(directive, statement.words, statement.hashes)
+  if (directive.name === 'issuer') return issuerFate(statement, setting, written, hasComment)
   if (directive.name === 'save')
     return saveFate(statement, statements.slice(at + 1), setting, written)
   if (directive.type === 'buffer-limits')
@@ -188,7 +190,7 @@ function fateOf(
   // Of several lines the last one counts; those before it are kept.
   if ((lastLines.get(directive) ?? at) > at) return 'keep'
   const parsed = parseValue(directive, statement.words)
-  if (!('reason' in parsed) && parsed.text === setting.text) return 'keep'
+  if (!('reason' in parsed) && parsed.text === setting.text && !hasComment) return 'keep'
   return [lineOf(statement.name, setting)]
 }
 
@@ -201,13 +203,18 @@ function userFate(statement: Statement, left: IterableIterator<string>): Fate {
     : [`user ${rules}`]
 }
 
-function issuerFate(statement: Statement, setting: Setting, written: Set<string>): Fate {
+function issuerFate(
+  statement: Statement,
+  setting: Setting,
+  written: Set<string>,
+  hasComment: boolean,
+): Fate {
   if (holdsSecret(statement.words)) return 'keep'
   const key = issuerKey(statement.words)
   const now = valueOf(setting, 'lines').findLast((words) => issuerKey(words) === key)
   if (!now || written.has(key)) return 'drop'
   written.add(key)
-  return now.join('\0') === statement.words.join('\0') ? 'keep' : [issuerLine(now)]
+  return now.join('\0') === statement.words.join('\0') && !hasComment ? 'keep' : [issuerLine(now)]
 }
 
 /** Fate of a line of a directive whose lines add up: one copy is kept if it still holds. */

@@ -63,6 +63,10 @@ export interface Refusal {
 }
 
 const WRONG_COUNT: Refusal = { reason: 'wrong number of arguments' }
+
+/** The refusal of a comment after the values of a directive. */
+export const TRAILING_COMMENT: Refusal = { reason: 'a comment cannot follow a value' }
+
 const NO_LIMITS: BufferLimits = Object.freeze({
   normal: noLimit(),
   replica: noLimit(),
@@ -87,7 +91,9 @@ export function parseValue(
   if ('reason' in parsed) return parsed
   const reason =
     spec.check?.(takesWords(spec) && isEmpty(given) ? [] : given) ?? closedBy(spec, given)
-  return reason === undefined ? parsed : { reason }
+  if (reason !== undefined) return { reason }
+  // Words that share one argument cannot be quoted, so only a lone # before more words counts as a comment.
+  return given !== words && given.slice(0, -1).includes('#') ? TRAILING_COMMENT : parsed
 }
 
 /** Returns what a value without effect would leave open. */
