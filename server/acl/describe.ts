@@ -30,7 +30,7 @@ function describeInParentheses(selector: Selector): string {
 }
 
 /** A selector's keys, channels and commands in ACL text, with `resetchannels` before a list of channels. */
-function describeSelector(selector: Selector): string {
+export function describeSelector(selector: Selector): string {
   const parts: string[] = []
   if (selector.allKeys || selector.keys.length > 0) parts.push(describeKeys(selector))
   if (!selector.allChannels) parts.push('resetchannels')

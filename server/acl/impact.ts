@@ -1,5 +1,9 @@
 import type { Identity } from './authorize.ts'
-import type { ChannelRule, Selector, User } from './user.ts'
+import { describeSelector } from './describe.ts'
+import { hasCommand, type ChannelRule, type Selector, type Selectors, type User } from './user.ts'
+
+/** Maximum number of changed selectors that are compared with all previous ones. It keeps {@link mayGain} linear. */
+const MAX_COMPARED_SELECTORS = 64
 
 /**
  * Reports whether a change of a user (ACL SETUSER, ACL LOAD) takes a channel rule away, so that the user's clients have
@@ -31,7 +35,8 @@ export function coverageOf(user: User): Coverage {
 
 /**
  * Reports whether an identity may allow something that it did not allow before. It compares selectors by their commands and
- * by the texts of their channel rules, so a rule that is written in another way counts as new.
+ * by the texts of their channel rules, so a rule that is written in another way counts as new. So does a change of very many
+ * selectors at once.
  */
 export function mayGain(before: Identity, after: Identity): boolean {
   if (isWider(before.user, after.user)) return true
@@ -44,23 +49,63 @@ export function mayGain(before: Identity, after: Identity): boolean {
 function isWider(before: User, after: User): boolean {
   if (after.enabled && !before.enabled) return true
   if (after.selectors === before.selectors) return false
-  return !after.selectors.every((one) => before.selectors.some((other) => includes(other, one)))
+  const known = comparisons.get(before.selectors)
+  if (known?.after === after.selectors) return known.isWider
+  const result = hasWiderSelector(before, after)
+  comparisons.set(before.selectors, { after: after.selectors, isWider: result })
+  return result
 }
 
-/** Reports whether all that `part` allows is allowed by `whole`. Keys play no part: there are none. */
-function includes(whole: Selector, part: Selector): boolean {
-  if (whole === part) return true
-  if (part.allCommands && !whole.allCommands) return false
-  if (part.allowed.some((bits, i) => (bits & ~(whole.allowed[i] ?? 0)) !== 0)) return false
-  for (const [id, words] of part.firstArguments) {
-    const isWhole = ((whole.allowed[id >> 5] ?? 0) & (1 << (id & 31))) !== 0
-    const known = whole.firstArguments.get(id) ?? []
-    if (!isWhole && words.some((word) => !known.includes(word))) return false
+/** The last comparison of each list of selectors: all sessions with the same grants share their lists. */
+const comparisons = new WeakMap<
+  Selectors,
+  { readonly after: Selectors; readonly isWider: boolean }
+>()
+
+function hasWiderSelector(before: User, after: User): boolean {
+  const changed = changedSelectors(before, after)
+  if (changed.length > MAX_COMPARED_SELECTORS) return true
+  const previous = before.selectors.map((selector) => new SelectorIndex(selector))
+  return !changed.every((part) => previous.some((whole) => whole.includes(part)))
+}
+
+/** The selectors of `after` that may differ from all of `before`. Their texts are compared only if there are many. */
+function changedSelectors(before: User, after: User): Selector[] {
+  const same = new Set(before.selectors)
+  const changed = after.selectors.filter((selector) => !same.has(selector))
+  if (changed.length <= MAX_COMPARED_SELECTORS) return changed
+  const texts = new Set(before.selectors.map(describeSelector))
+  return changed.filter((selector) => !texts.has(describeSelector(selector)))
+}
+
+/** A selector with sets of its rules, built on first use. */
+class SelectorIndex {
+  readonly #whole: Selector
+  #patterns: ReadonlySet<string> | undefined
+  #firstArguments: ReadonlyMap<number, ReadonlySet<string>> | undefined
+
+  constructor(whole: Selector) {
+    this.#whole = whole
   }
-  if (whole.allChannels) return true
-  if (part.allChannels) return false
-  const patterns = new Set(whole.channels.map(({ pattern }) => pattern))
-  return part.channels.every(({ pattern }) => patterns.has(pattern))
+
+  /** Reports whether this selector allows all that `part` allows. Keys play no part: there are none. */
+  includes(part: Selector): boolean {
+    const whole = this.#whole
+    if (part.allCommands && !whole.allCommands) return false
+    if (part.allowed.some((bits, i) => (bits & ~(whole.allowed[i] ?? 0)) !== 0)) return false
+    for (const [id, words] of part.firstArguments) {
+      if (hasCommand(whole, id)) continue
+      this.#firstArguments ??= new Map(
+        Array.from(whole.firstArguments, ([key, own]) => [key, new Set(own)]),
+      )
+      const known = this.#firstArguments.get(id)
+      if (!known || words.some((word) => !known.has(word))) return false
+    }
+    if (whole.allChannels) return true
+    if (part.allChannels) return false
+    const patterns = (this.#patterns ??= new Set(whole.channels.map(({ pattern }) => pattern)))
+    return part.channels.every(({ pattern }) => patterns.has(pattern))
+  }
 }
 
 function hasAllChannels(user: User): boolean {

@@ -159,9 +159,9 @@ export class UserDraft {
   readonly #isRole: boolean
   #enabled: boolean
   #noPassword: boolean
-  #passwords: string[]
+  readonly #passwords: Set<string>
   readonly #root: SelectorDraft
-  #others: SelectorDraft[]
+  #others: Selector[]
 
   constructor(catalog: CommandCatalog, user: User, options: RuleOptions) {
     this.#catalog = catalog
@@ -170,12 +170,10 @@ export class UserDraft {
     this.#isRole = isRoleName(user.name)
     this.#enabled = user.enabled
     this.#noPassword = user.noPassword
-    this.#passwords = [...user.passwords]
-    const draftOf = (selector: Selector): SelectorDraft =>
-      new SelectorDraft(catalog, options, this.#isRole, selector)
+    this.#passwords = new Set(user.passwords)
     const [root, ...others] = user.selectors
-    this.#root = draftOf(root)
-    this.#others = others.map(draftOf)
+    this.#root = new SelectorDraft(catalog, options, this.#isRole, root)
+    this.#others = others
   }
 
   /**
@@ -198,7 +196,7 @@ export class UserDraft {
         return this.#setNoPassword()
       case 'resetpass':
         this.#noPassword = false
-        this.#passwords = []
+        this.#passwords.clear()
         return undefined
       case 'clearselectors':
         this.#others = []
@@ -219,15 +217,15 @@ export class UserDraft {
       name: this.#name,
       enabled: this.#enabled,
       noPassword: this.#noPassword,
-      passwords: this.#passwords,
-      selectors: [this.#root.finish(), ...this.#others.map((selector) => selector.finish())],
+      passwords: [...this.#passwords],
+      selectors: [this.#root.finish(), ...this.#others],
     }
   }
 
   #reset(): void {
     this.#enabled = false
     this.#noPassword = false
-    this.#passwords = []
+    this.#passwords.clear()
     this.#root.reset()
     this.#others = []
   }
@@ -241,7 +239,7 @@ export class UserDraft {
     const refused = this.#passwordError()
     if (refused !== undefined) return refused
     this.#noPassword = true
-    this.#passwords = []
+    this.#passwords.clear()
     return undefined
   }
 
@@ -253,16 +251,13 @@ export class UserDraft {
     const isHash = kind === '#' || kind === '!'
     if (isHash && !isPasswordHash(operand)) return RULE_ERRORS.badHash
     const hash = isHash ? operand : hashPassword(operand)
-    const isKnown = this.#passwords.includes(hash)
 
     if (kind === '>' || kind === '#') {
-      if (!isKnown) this.#passwords.push(hash)
+      this.#passwords.add(hash)
       this.#noPassword = false
       return undefined
     }
-    if (!isKnown) return RULE_ERRORS.noSuchPassword
-    this.#passwords = this.#passwords.filter((password) => password !== hash)
-    return undefined
+    return this.#passwords.delete(hash) ? undefined : RULE_ERRORS.noSuchPassword
   }
 
   /**
@@ -277,7 +272,7 @@ export class UserDraft {
       const error = rule === '' ? RULE_ERRORS.syntax : selector.apply(rule)
       if (error !== undefined) return error
     }
-    this.#others.push(selector)
+    this.#others.push(selector.finish())
     return undefined
   }
 }
@@ -288,9 +283,11 @@ class SelectorDraft {
   readonly #commands: CommandRules
   readonly #checkPattern: ((pattern: string) => string | undefined) | undefined
   #allKeys = false
-  #keys: KeyRule[] = []
+  /** By pattern, in the order given. */
+  readonly #keys = new Map<string, KeyRule>()
   #allChannels: boolean
-  #channels: ChannelRule[] = []
+  /** By pattern, in the order given. */
+  readonly #channels = new Map<string, ChannelRule>()
 
   /**
    * @param base The selector to start from; without one, a new selector with the channels of `acl-pubsub-default`.
@@ -303,9 +300,9 @@ class SelectorDraft {
     this.#commands = base ? CommandRules.of(catalog, base) : new CommandRules(catalog)
     if (!base) return
     this.#allKeys = base.allKeys
-    this.#keys = [...base.keys]
+    for (const key of base.keys) this.#keys.set(key.pattern, key)
     this.#allChannels = base.allChannels
-    this.#channels = [...base.channels]
+    for (const channel of base.channels) this.#channels.set(channel.pattern, channel)
   }
 
   /**
@@ -357,13 +354,15 @@ class SelectorDraft {
   finish(): Selector {
     return {
       allCommands: this.#commands.allCommands,
-      commandRules: this.#commands.rules,
+      commandRules: [...this.#commands.rules.values()],
       allowed: this.#commands.allowed,
-      firstArguments: this.#commands.firstArguments,
+      firstArguments: new Map(
+        Array.from(this.#commands.firstArguments, ([id, words]) => [id, [...words]]),
+      ),
       allKeys: this.#allKeys,
-      keys: this.#keys,
+      keys: [...this.#keys.values()],
       allChannels: this.#allChannels,
-      channels: this.#channels,
+      channels: [...this.#channels.values()],
     }
   }
 
@@ -387,12 +386,12 @@ class SelectorDraft {
 
   #resetKeys(allKeys: boolean): void {
     this.#allKeys = allKeys
-    this.#keys = []
+    this.#keys.clear()
   }
 
   #resetChannels(allChannels: boolean): void {
     this.#allChannels = allChannels
-    this.#channels = []
+    this.#channels.clear()
   }
 
   #addChannel(pattern: string): string | undefined {
@@ -400,8 +399,8 @@ class SelectorDraft {
     if (hasSpaceOrNul(pattern)) return RULE_ERRORS.syntax
     const problem = this.#checkPattern?.(pattern)
     if (problem !== undefined) return problem
-    if (!this.#channels.some((channel) => channel.pattern === pattern)) {
-      this.#channels.push({ pattern, glob: compileGlob(pattern) })
+    if (!this.#channels.has(pattern)) {
+      this.#channels.set(pattern, { pattern, glob: compileGlob(pattern) })
     }
     return undefined
   }
@@ -419,12 +418,11 @@ class SelectorDraft {
   #addKey(pattern: string, read: boolean, write: boolean): string | undefined {
     if (this.#allKeys) return RULE_ERRORS.keysExist
     if (hasSpaceOrNul(pattern)) return RULE_ERRORS.syntax
-    const index = this.#keys.findIndex((key) => key.pattern === pattern)
-    const known = this.#keys[index]
+    const known = this.#keys.get(pattern)
     if (known) {
-      this.#keys[index] = { ...known, read: known.read || read, write: known.write || write }
+      this.#keys.set(pattern, { ...known, read: known.read || read, write: known.write || write })
     } else {
-      this.#keys.push({ pattern, glob: compileGlob(pattern), read, write })
+      this.#keys.set(pattern, { pattern, glob: compileGlob(pattern), read, write })
     }
     return undefined
   }
@@ -434,9 +432,12 @@ class SelectorDraft {
 class CommandRules {
   readonly #catalog: CommandCatalog
   allCommands = false
-  rules: string[] = []
+  /** By the name after the sign, in the order given. */
+  readonly rules = new Map<string, string>()
+  /** The names `command|…` in {@link rules}, by command. */
+  readonly #namesBelow = new Map<string, Set<string>>()
   allowed: Uint32Array
-  firstArguments = new Map<number, readonly string[]>()
+  readonly firstArguments = new Map<number, Set<string>>()
 
   constructor(catalog: CommandCatalog) {
     this.#catalog = catalog
@@ -447,16 +448,17 @@ class CommandRules {
   static of(catalog: CommandCatalog, selector: Selector): CommandRules {
     const draft = new CommandRules(catalog)
     draft.allCommands = selector.allCommands
-    draft.rules = [...selector.commandRules]
+    for (const rule of selector.commandRules) draft.#remember(rule.slice(1), rule.startsWith('+'))
     draft.allowed = selector.allowed.slice()
-    draft.firstArguments = new Map(selector.firstArguments)
+    for (const [id, words] of selector.firstArguments) draft.firstArguments.set(id, new Set(words))
     return draft
   }
 
   /** `+@all` (true) or `-@all` (false): all rules before it are void. */
   reset(allCommands: boolean): void {
     this.allCommands = allCommands
-    this.rules = []
+    this.rules.clear()
+    this.#namesBelow.clear()
     this.allowed.fill(allCommands ? 0xffff_ffff : 0)
     this.firstArguments.clear()
   }
@@ -503,8 +505,7 @@ class CommandRules {
       if (!subcommand) return RULE_ERRORS.unknownCommand
       this.#set(subcommand, true)
     } else {
-      const known = this.firstArguments.get(entry.id) ?? []
-      if (!known.includes(argument)) this.firstArguments.set(entry.id, [...known, argument])
+      addTo(this.firstArguments, entry.id, argument)
     }
     this.#remember(name, true)
     return undefined
@@ -522,12 +523,17 @@ class CommandRules {
 
   /** Appends a rule and drops those that it makes void: the same rule, and rules for its subcommands. */
   #remember(name: string, allow: boolean): void {
-    this.rules = this.rules.filter((rule) => {
-      const other = rule.slice(1)
-      return other !== name && !other.startsWith(`${name}|`)
-    })
-    this.rules.push((allow ? '+' : '-') + name)
+    for (const below of this.#namesBelow.get(name) ?? []) this.rules.delete(below)
+    this.#namesBelow.delete(name)
+    this.rules.delete(name)
+    this.rules.set(name, (allow ? '+' : '-') + name)
+    const bar = name.indexOf('|')
+    if (bar >= 0) addTo(this.#namesBelow, name.slice(0, bar), name)
   }
+}
+
+function addTo<Key>(sets: Map<Key, Set<string>>, key: Key, member: string): void {
+  sets.set(key, (sets.get(key) ?? new Set<string>()).add(member))
 }
 
 /** Lower-cases ASCII letters only, as C's `tolower` in the C locale; other bytes stay. */

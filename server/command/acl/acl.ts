@@ -8,6 +8,7 @@ import {
   describeKeys,
   describeUser,
 } from '../../acl/describe.ts'
+import { oversizedRulesError } from '../../acl/shared-limit.ts'
 import { isKept } from '../../acl/shared-users.ts'
 import type { AclLogEntry } from '../../acl/log.ts'
 import type { Selector } from '../../acl/user.ts'
@@ -61,8 +62,14 @@ function isShared({ server }: CommandContext, names: readonly string[]): boolean
 
 function setUser(context: CommandContext, request: Request): void | Promise<Completion> {
   const name = request.text(2)
-  if (isShared(context, [name])) return setSharedUser(context, name, textsFrom(request, 3))
-  const result = context.server.users.setUser(name, textsFrom(request, 3))
+  const rules = textsFrom(request, 3)
+  if (isShared(context, [name])) {
+    const error = oversizedRulesError(rules)
+    if (error === undefined) return setSharedUser(context, name, rules)
+    context.reply.error(`ERR ${error}`)
+    return
+  }
+  const result = context.server.users.setUser(name, rules)
   if (!('error' in result)) return answerSaved(context, [name], (reply) => reply.ok())
   context.reply.error(`ERR ${result.error}`)
 }
