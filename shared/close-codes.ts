@@ -16,7 +16,7 @@ interface CloseCode {
   /** The first part of the close reason. */
   readonly name: string
   readonly action: CloseAction
-  /** All messages for this client were sent before the close, so no earlier message is missing. */
+  /** The server sends its queued output before the close. That says nothing about when it stopped queuing. */
   readonly complete: boolean
 }
 
@@ -49,7 +49,7 @@ export const CLOSE_CODES = [
   { code: 4503, name: 'draining', action: 'reconnect', complete: true },
   /** The server does not know what was revoked, and delivers nothing until it does. */
   { code: 4503, name: 'cut-off', action: 'reconnect', complete: false },
-  /** The server cannot judge the token now, since the keys of its issuer cannot be loaded. */
+  /** The server cannot serve the client now: for example, the keys of the token's issuer cannot be loaded. */
   { code: 4503, name: 'unavailable', action: 'reconnect', complete: true },
 ] as const satisfies readonly CloseCode[]
 

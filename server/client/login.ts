@@ -210,11 +210,11 @@ export class Login {
    * Logs in by a token that came with a request. One that is refused closes the client.
    *
    * @param object For ACL LOG.
-   * @returns The error line; undefined if the client is logged in.
+   * @returns The error line; undefined if the client is logged in, or was closed while its token was verified.
    */
   async byToken(client: Client, token: string, object: string): Promise<ErrorLine | undefined> {
     const verdict = await this.verify(client, token)
-    if (client.closed) return REFUSALS.superseded.reply
+    if (client.closed) return undefined
     const outcome = this.settle(client, verdict, object)
     return 'error' in outcome ? outcome.error : undefined
   }

@@ -9,6 +9,7 @@ import { connectEvents } from '../transport/reception.ts'
 import { authenticate } from './authenticate.ts'
 import { allowPage, answerPreflight } from './cors.ts'
 import { refusalOfRate, refusalOfRequest, rejectionRefusal, type Entrance } from './entrance.ts'
+import { retryEventOf } from './events-retry.ts'
 import { fail, failureOf, failureOfLine, type Failure } from './failure.ts'
 import { peerAddress } from './headers.ts'
 import { EVENTS } from './openapi.ts'
@@ -83,11 +84,11 @@ async function serve(
   reply: FastifyReply,
   route: EventsRoute,
 ): Promise<void> {
-  const { core, tracing } = route
+  const { tracing } = route
   tracing?.startRequest(request, reply)
   const stream = await begin(request, reply, route)
   if ('status' in stream) {
-    if (!reply.raw.destroyed) void fail(core, reply, stream)
+    if (!reply.raw.destroyed) reject(request, reply, route, stream)
     return
   }
   const { socket } = request.raw
@@ -110,6 +111,21 @@ async function serve(
   stream.open(route.keepAlive)
 }
 
+function reject(
+  request: FastifyRequest,
+  reply: FastifyReply,
+  { core }: EventsRoute,
+  failure: Failure,
+): void {
+  const event = retryEventOf(failure, request.headers.accept)
+  if (event === undefined) {
+    void fail(core, reply, failure)
+    return
+  }
+  core.counters.countHttpFailure(failure.code)
+  void reply.headers(HEADERS).send(event)
+}
+
 /** Makes a client of a request, logs it in, and subscribes it. */
 async function begin(
   request: FastifyRequest,
@@ -122,7 +138,8 @@ async function begin(
   const refusal = refusalOfRequest(request, route)
   if (refusal) return failureOf(refusal)
   allowPage(request, reply, core)
-  const names = readEventNames(request.originalUrl.split('?').slice(1).join('?'))
+  const query = request.originalUrl.split('?').slice(1).join('?')
+  const names = readEventNames(query)
   if (typeof names === 'string') return { status: 400, code: 'BADREQUEST', message: names }
   // Answers before it are still on their way, and events would mix with them.
   if (reply.raw.socket === null) {
@@ -143,6 +160,7 @@ async function begin(
     },
     sink,
   )
+  stream.reportsProgress = /(^|&)progress=?(&|$)/.test(query)
   core.admission.joined(stream.client, ip)
   socket.once('close', () => stream.peerClosed())
   const join = (): Promise<Failure | undefined> => subscribe(stream, names)

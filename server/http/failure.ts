@@ -1,4 +1,5 @@
 import type { FastifyReply } from 'fastify'
+import { isTemporaryError } from '../../shared/temporary-error.ts'
 import type { Core } from '../core.ts'
 import type { ErrorLine } from '../resp/reply-writer.ts'
 import type { Refusal } from './entrance.ts'
@@ -53,11 +54,10 @@ export function failureOfLine(line: ErrorLine): Failure {
       return { status: 401, code, message, headers: CHALLENGE }
     case 'NOPERM':
       return { status: 403, code, message }
-    case 'TRYAGAIN':
-      return { status: 503, code, message, headers: RETRY_AFTER }
     default:
       if (message.startsWith('too many'))
         return { status: 429, code, message, headers: RETRY_AFTER }
+      if (isTemporaryError(line)) return { status: 503, code, message, headers: RETRY_AFTER }
       return { status: message === 'internal error' ? 500 : 400, code, message }
   }
 }

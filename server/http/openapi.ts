@@ -123,12 +123,17 @@ export const EVENTS: FastifySchema = {
       type: 'string',
       maxLength: 0,
     },
+    progress: {
+      description: 'Asks for comments that say up to when all messages were sent.',
+      type: 'string',
+      maxLength: 0,
+    },
     token: { description: 'A token, with ws-token-query only.', type: 'string' },
   }),
   response: {
     200: {
       description:
-        'A message is an event without a name, whose data is a MessageEvent in JSON. Other events: subscribed, unsubscribed, token, gap, close.',
+        'A message is an event without a name, whose data is a MessageEvent in JSON. Other events: subscribed, unsubscribed, token, gap, close. With Accept: text/event-stream, a temporary rejection is a stream of one close event with a retry field.',
       content: { 'text/event-stream': { schema: { type: 'string' } } },
     },
     ...failuresOf(FAILURES),

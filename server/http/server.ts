@@ -50,6 +50,8 @@ export function createHttpServer(
     connectionTimeout: STALL_TIMEOUT_MS,
     keepAliveTimeout: KEEP_ALIVE_TIMEOUT_MS,
     forceCloseConnections: true,
+    // Routes reject new clients themselves. Fastify's own 503 would stop an EventSource for good.
+    return503OnClosing: listener === 'admin',
     frameworkErrors: refuseAddress,
   }
   const http = {

@@ -119,6 +119,7 @@ function eventOf([kind, ...rest]: readonly RespValue[]): string {
     const [event, field] = confirmation
     return eventText(event, [memberOf(field, rest[0])])
   }
+  if (word === 'progress') return `: progress ${Number(rest[0])}\n\n`
   if (word === 'gap') {
     const [name, fromMs, toMs] = rest
     const members = [`"fromMs":${Number(fromMs)}`, `"toMs":${Number(toMs)}`]
@@ -133,7 +134,8 @@ function eventOf([kind, ...rest]: readonly RespValue[]): string {
   ])
 }
 
-function closeEvent(close: WebSocketClose | undefined): string {
+/** The last event of a stream, with the retry hint of the close reason as its `retry:`. */
+export function closeEvent(close: WebSocketClose | undefined): string {
   const { code, reason } = close ?? { code: NORMAL_CLOSURE, reason: '' }
   const retryMs = parseCloseReason(reason)?.retryMs
   // The reconnection time of an EventSource.

@@ -1,5 +1,6 @@
 import type { Client } from '../client/client.ts'
 import { CLOSES } from '../client/close.ts'
+import { encodePush } from '../resp/push.ts'
 import { ArgumentList } from '../resp/request.ts'
 import type { ErrorLine } from '../resp/reply-writer.ts'
 import type { ConnectionHost } from './connection.ts'
@@ -11,6 +12,9 @@ export class EventStream implements Pingable {
   readonly client: Client
   dueMs = 0
   pingedMs = 0
+  /** The peer asked for `progress` comments, from which it derives the start of a gap. */
+  reportsProgress = false
+  readonly #startedMs: number
   readonly #host: ConnectionHost
   readonly #sink: EventSink
   #keepAlive: KeepAlive | undefined
@@ -19,6 +23,7 @@ export class EventStream implements Pingable {
     this.#host = host
     this.client = client
     this.#sink = sink
+    this.#startedMs = host.clock.monotonicMs()
     // The client table has to know of the end first.
     sink.onRefused = () => queueMicrotask(() => client.peerClosed())
   }
@@ -58,6 +63,10 @@ export class EventStream implements Pingable {
 
   ping(): void {
     this.#sink.ping()
+    if (!this.reportsProgress) return
+    // Unlike the ping, it goes through the output queue: its arrival shows that all earlier messages have arrived.
+    const elapsedMs = Math.floor(this.#host.clock.monotonicMs() - this.#startedMs)
+    this.client.output.push(encodePush(3, ['progress', elapsedMs]))
   }
 
   /** Nobody answers a comment, so that a peer is never silent for too long. */

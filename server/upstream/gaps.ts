@@ -6,7 +6,8 @@ import type { Source } from './link/source.ts'
 /** Sources that went out together, from that moment until the last of them is in force again. */
 interface OpenGap {
   readonly cause: string
-  readonly fromMs: number
+  /** Monotonic milliseconds: the wall clock may be set during a gap. */
+  readonly lastProofMs: number
   readonly missing: Set<Source>
   readonly holders: Iterable<Subscriber>
   readonly name: string | undefined
@@ -60,8 +61,7 @@ export class Gaps {
   ): void {
     if (sources.length === 0) return
     this.#counts.set(cause, (this.#counts.get(cause) ?? 0) + 1)
-    const fromMs = this.#clock.wallMs() - (this.#clock.monotonicMs() - lastProofMs)
-    this.#open.add({ cause, fromMs, missing: new Set(sources), holders, name })
+    this.#open.add({ cause, lastProofMs, missing: new Set(sources), holders, name })
   }
 
   /** A source is in force again, or nobody needs it any more, or the upstream refuses it. */
@@ -69,8 +69,9 @@ export class Gaps {
     for (const gap of this.#open) {
       if (!gap.missing.delete(source) || gap.missing.size > 0) continue
       this.#open.delete(gap)
-      const { fromMs, holders, name } = gap
+      const { lastProofMs, holders, name } = gap
       const toMs = this.#clock.wallMs()
+      const fromMs = toMs - (this.#clock.monotonicMs() - lastProofMs)
       this.#seconds += Math.max(toMs - fromMs, 0) / 1_000
       const told = { fromMs: Math.floor(fromMs), toMs: Math.ceil(toMs), holders, name }
       for (const listener of this.#listeners) listener(told)

@@ -69,3 +69,13 @@ describe('A gap', () => {
     expect(told[0]).toMatchObject({ fromMs: START + 400, toMs: START + 500 })
   })
 })
+
+test('a step of the wall clock does not shorten a gap', () => {
+  const { clock, gaps, told } = gapsOf()
+  const source = new Source('channel', 'a')
+  gaps.begin('closed', 1_000, [source], [], undefined)
+  clock.advance(5_000)
+  clock.stepWall(-4_000)
+  gaps.settled(source)
+  expect(told.map(({ fromMs, toMs }) => toMs - fromMs)).toEqual([5_000])
+})

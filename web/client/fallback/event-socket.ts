@@ -4,7 +4,9 @@ import { RespReader } from '../../../shared/resp/reader.ts'
 import type { RespValue } from '../../../shared/resp/types.ts'
 import { encodeValue } from '../../../shared/resp/writer.ts'
 import { readSubprotocols } from '../../../shared/subprotocol.ts'
+import { isTemporaryError } from '../../../shared/temporary-error.ts'
 import type { ClientClock, ClientSocket, OpenSocket, SocketListener } from '../environment.ts'
+import { blocksOf } from './event-blocks.ts'
 
 /** The code of a connection that broke (RFC 6455 section 7.4.1). */
 const LOST = 1006
@@ -77,6 +79,10 @@ class EventSocket implements ClientSocket {
   #isRunning = false
   #isOver = false
   #heardMs = 0
+  /** When the stream in use was requested, in milliseconds of the monotonic clock. `progress` comments count from here. */
+  #requestedMs = 0
+  /** Every message published before this time has arrived, on the same clock. */
+  #deliveredMs = 0
 
   constructor(
     clock: ClientClock,
@@ -144,7 +150,14 @@ class EventSocket implements ClientSocket {
 
   #ping(): void {
     if (this.#clock.monotonicMs() - this.#heardMs > LONGEST_SILENCE_MS) this.#closed(LOST, '')
-    else this.#reply('PONG')
+    // This reply did not pass through the stream, so it proves nothing about the stream's backlog.
+    this.#push('lag', this.#lagMs)
+    this.#reply('PONG')
+  }
+
+  /** The time for which messages may still be in flight. */
+  get #lagMs(): number {
+    return Math.ceil(this.#clock.monotonicMs() - this.#deliveredMs)
   }
 
   async #change(first: Command, space: Space, isWanted: boolean): Promise<void> {
@@ -168,7 +181,7 @@ class EventSocket implements ClientSocket {
     } else if (commands.length > 1 && isOfNames(refusal)) {
       // One by one, to know which of them it is.
       for (const command of commands) await this.#changeAlone(command)
-    } else await this.#denied(refusal)
+    } else await this.#denied(refusal, commands.length)
   }
 
   async #changeAlone(command: Command): Promise<void> {
@@ -178,13 +191,16 @@ class EventSocket implements ClientSocket {
     else for (const name of command.args) this.#confirm(command.name, byteString(name))
   }
 
-  /** Answers a command whose names were refused, and goes on with those before. */
-  async #denied(refusal: Refusal): Promise<void> {
-    if (!isOfNames(refusal)) {
+  /** Answers commands whose names were rejected, and goes on with the earlier names. */
+  async #denied(refusal: Refusal, commandCount = 1): Promise<void> {
+    const line = `${refusal.code} ${refusal.message}`
+    if (isOfNames(refusal) || isTemporaryError(line))
+      for (let count = 0; count < commandCount; count++) this.#error(line)
+    // A server that is full or rate-limited gets no further request before its hint.
+    if (!isOfNames(refusal) && refusal.code !== 'TRYAGAIN') {
       this.#refused(refusal)
       return
     }
-    this.#error(`${refusal.code} ${refusal.message}`)
     const again = await this.#open(this.#names)
     if (again) this.#refused(again)
   }
@@ -241,7 +257,7 @@ class EventSocket implements ClientSocket {
    * @returns The refusal, if there is one: then there is no stream.
    */
   async #open(names: Names): Promise<Refusal | undefined> {
-    const fromMs = this.#clock.wallMs()
+    const requestedMs = this.#clock.monotonicMs()
     const isAnother = this.#stream !== undefined
     this.#stream?.abort()
     const stream = new AbortController()
@@ -252,7 +268,7 @@ class EventSocket implements ClientSocket {
     ]
     let response: Response
     try {
-      response = await fetch(`${this.#at('events')}?${query.join('&') || 'login'}`, {
+      response = await fetch(`${this.#at('events')}?${query.join('&') || 'login'}&progress`, {
         headers: this.#headers,
         credentials: this.#credentials,
         signal: stream.signal,
@@ -262,35 +278,50 @@ class EventSocket implements ClientSocket {
       return undefined
     }
     if (!response.ok || !response.body) return refusalOf(response)
+    const blocks = blocksOf(response.body)
+    // The first block of a stream is its `retry:` line.
+    const { value: first } = await blocks.next()
+    // A temporary rejection may be a 200 that starts with its close event.
+    if (first === undefined || /^event: close$/m.test(first)) {
+      this.#event(first ?? '')
+      this.#lost(stream)
+      return undefined
+    }
     const isHeld = this.#names.channel.size + this.#names.pattern.size > 0
     this.#names = names
     this.#heardMs = this.#clock.monotonicMs()
     if (isAnother) {
-      if (isHeld) this.#push('gap', '', fromMs, this.#clock.wallMs())
+      // The backlog of the previous stream was lost with it.
+      if (isHeld) this.#gap('', 0)
     } else if (this.#authorization?.startsWith('Bearer') === true) this.#listener.opened()
-    void this.#read(response.body, stream)
+    this.#deliveredMs = this.#requestedMs = requestedMs
+    void this.#read(blocks, stream)
     return undefined
   }
 
-  async #read(body: ReadableStream<Uint8Array>, stream: AbortController): Promise<void> {
-    const reader = body.getReader()
-    const decoder = new TextDecoder()
-    let text = ''
+  async #read(blocks: AsyncIterable<string>, stream: AbortController): Promise<void> {
     try {
-      for (let part = await reader.read(); !part.done; part = await reader.read()) {
+      for await (const block of blocks) {
+        if (stream !== this.#stream) return
         this.#heardMs = this.#clock.monotonicMs()
-        text += decoder.decode(part.value, { stream: true })
-        const blocks = text.split('\n\n')
-        text = blocks.pop() ?? ''
-        for (const block of blocks) if (stream === this.#stream) this.#event(block)
+        this.#event(block)
       }
     } catch {
-      // It ends as one that was cut off.
+      // An event that cannot be read ends the stream as if it was cut off.
     }
     this.#lost(stream)
   }
 
+  /** @param elapsedMs The server's time since it got the request, up to which it has sent all messages. */
+  #progress(elapsedMs: number): void {
+    // Corrects for a server clock that runs faster than this one.
+    this.#requestedMs = Math.min(this.#requestedMs, this.#clock.monotonicMs() - elapsedMs)
+    this.#deliveredMs = this.#requestedMs + elapsedMs
+  }
+
   #event(block: string): void {
+    const progress = /^: progress (\d+)$/.exec(block)
+    if (progress) this.#progress(Number(progress[1]))
     const json = /^data: (.*)$/m.exec(block)?.[1]
     if (this.#isOver || json === undefined) return
     const data = JSON.parse(json) as EventData
@@ -302,7 +333,7 @@ class EventSocket implements ClientSocket {
         this.#token(data)
         break
       case 'gap':
-        this.#push('gap', field(data, 'channel'), Number(data['fromMs']), Number(data['toMs']))
+        this.#gap(field(data, 'channel'), Number(data['toMs']) - Number(data['fromMs']))
         break
       case 'unsubscribed': {
         const space = 'pattern' in data || 'b64pattern' in data ? 'pattern' : 'channel'
@@ -335,6 +366,11 @@ class EventSocket implements ClientSocket {
       .filter((name) => name in data)
       .map((name) => (typeof data[name] === 'number' ? data[name] : field(data, name)))
     this.#push('token', about, ...rest)
+  }
+
+  /** Reports a gap that ends now, extended by the time for which output may have been queued. */
+  #gap(name: string, spanMs: number): void {
+    this.#push('gap', name, 0, spanMs + this.#lagMs)
   }
 
   #confirm(command: string, name: string): void {
@@ -403,7 +439,9 @@ async function refusalOf(response: Response): Promise<Refusal> {
     const { error } = (await response.json()) as { error: { code: string; message: string } }
     return { status, code: error.code, message: error.message, retryMs }
   } catch {
-    return { status, code: 'ERR', message: `HTTP ${status}`, retryMs }
+    // The answer of a proxy.
+    const code = [429, 502, 503, 504].includes(status) ? 'TRYAGAIN' : 'ERR'
+    return { status, code, message: `HTTP ${status}`, retryMs }
   }
 }
 
