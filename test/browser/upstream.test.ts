@@ -89,4 +89,24 @@ describeInChromium('two pages at two gateways of one Valkey', (browser) => {
       }
     },
   )
+
+  test.skipIf(isMissing)(
+    'a page that subscribes while the Valkey is away is paused, then live with a gap',
+    async () => {
+      const gateway = gateways[0] as GatewayProcess
+      const page = await context.newPage()
+      const opened = { page, complaints: complaintsOf(page) }
+      await upstream.node.kill()
+      await page.goto(`http://${new URL(gateway.wsUrl).host}/#token=${await gateway.mint('ann')}`)
+      await see(opened, 'notice', 'Updates of channel news are paused')
+      const row = page.locator('[data-testid=subscription][data-name=news]')
+      expect(await row.getAttribute('data-state')).toBe('asked')
+
+      await upstream.node.start()
+      await see(opened, 'notice', 'Gap: messages of the last')
+      await upstream.node.ask('PUBLISH', 'news', 'back again')
+      await see(opened, 'message', 'back again')
+      expect(await row.getAttribute('data-state')).toBe('live')
+    },
+  )
 })

@@ -69,6 +69,8 @@ class History {
   told: number[] = []
   /** Names that may be subscribed to. */
   allowed: readonly string[] = NAMES
+  /** When each name was last confirmed: a later push may have been queued since then. */
+  readonly confirmedMs = new Map<string, number>()
 
   constructor() {
     this.client.on('gap', ({ spanMs }) => {
@@ -89,6 +91,7 @@ class History {
         if (isSubscribe && names.some((name) => !this.allowed.includes(name))) {
           this.server.socket.receive('-NOPERM No permissions to access a channel\r\n')
         } else if (isSubscribe || word === 'UNSUBSCRIBE') {
+          for (const name of names) this.confirmedMs.set(name, this.server.clock.monotonicMs())
           this.server.socket.confirm(word.toLowerCase(), ...names)
         } else {
           this.server.socket.receive('+OK\r\n')
@@ -125,13 +128,15 @@ class History {
     this.heard.push(heard)
   }
 
-  /** The server missed messages of some names, or of all: those that are live tell just that. */
+  /** The server missed messages of some names, or of all: those that are live tell that, plus the time the push may have been queued. */
   miss(names: readonly string[], ms: number): void {
     const expected: number[] = []
     for (const [at, name] of names.entries()) {
       for (const { subscription } of this.heard) {
         const isMeant = name === '' || name === subscription.name
-        if (isMeant && subscription.status === 'live') expected.push(ms + at)
+        const queuedMs =
+          this.server.clock.monotonicMs() - (this.confirmedMs.get(subscription.name) ?? 0)
+        if (isMeant && subscription.status === 'live') expected.push(ms + at + queuedMs)
       }
       this.server.socket.push('gap', name, 1_764_000_000_000, 1_764_000_000_000 + ms + at)
     }

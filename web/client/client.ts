@@ -80,18 +80,15 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
   constructor(url: string, settings: Settings, environment: Environment) {
     this.#environment = environment
     this.#settings = settings
-    this.#subscriptions = new Subscriptions(settings.codec, environment.clock, this.#events, () =>
+    this.#subscriptions = new Subscriptions(settings.codec, environment, this.#events, () =>
       this.#serve(),
     )
     this.#connection = new Connection(url, settings, environment, this.#events, {
       state: (state) => this.#enter(state),
       online: () => this.#online(),
-      offline: (link, complete) => {
+      offline: () => {
         this.#refresh.stop()
-        // After an orderly close nothing was missed until now, after any other since the last byte.
-        this.#subscriptions.offline(
-          complete ? environment.clock.monotonicMs() : link.lastReceivedMs,
-        )
+        this.#subscriptions.offline()
       },
       pushed: (kind, items) => {
         const [, name, first = null, second = null] = items

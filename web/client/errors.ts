@@ -1,3 +1,5 @@
+import { isTemporaryError } from '../../shared/temporary-error.ts'
+
 /**
  * - `ERR_NOT_ONLINE`: nothing was sent, since there is no connection; commands are never queued for a later one.
  * - `ERR_LOST`: the connection broke before the reply; whether the command was carried out is unknown.
@@ -51,6 +53,11 @@ export class SetupError extends RespcastError {
 /** The server answered a command with an error (`ERR_REPLY`). */
 export class ReplyError extends RespcastError {
   override readonly name = 'ReplyError'
+
+  /** True for an error such as `TRYAGAIN`: the same command may succeed later. */
+  get isTemporary(): boolean {
+    return isTemporaryError(this.message)
+  }
 }
 
 /** A subscription, or the client as a whole, was refused (`ERR_DENIED`). */

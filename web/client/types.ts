@@ -42,7 +42,7 @@ export interface Message<Data = Uint8Array> {
 export type MessageHandler<Data = Uint8Array> = (message: Message<Data>) => void
 
 /**
- * - `pending`: there is no connection, or the current one has not confirmed it yet.
+ * - `pending`: there is no connection, or the current one has not confirmed it yet. Temporary errors are retried.
  * - `live`: the current connection has confirmed it: messages arrive.
  * - `denied`: refused or taken away; retried with the next connection or token, or by `retry()`.
  * - `ended`: finished, or refused from the start.
@@ -57,6 +57,8 @@ export interface SubscriptionEvents<Data = Uint8Array> {
   /** It is live again, or the server has its upstream again, and messages of the given time span may have been missed. */
   readonly gap: Gap
   readonly denied: Denial
+  /** The server answered with a temporary error. The subscription stays `pending`, is retried, and reports a gap once it is live. */
+  readonly paused: Pause
   /** The buffer was full: total number of messages dropped by this subscription. */
   readonly drop: number
 }
@@ -73,7 +75,7 @@ export interface Subscription<Data = Uint8Array> extends AsyncIterable<Message<D
   readonly name: string
   readonly status: SubscriptionStatus
   /**
-   * Settles with the server's first answer: resolves once messages arrive, rejects with a `DeniedError` or `ClosedError` when
+   * Settles with the server's first definite answer: resolves once messages arrive, rejects with a `DeniedError` or `ClosedError` when
    * the name was refused, and the subscription is over. Need not be awaited.
    */
   readonly ready: Promise<void>
@@ -160,10 +162,10 @@ export interface Denial {
   readonly message: string
 }
 
-/**
- * A time span in which messages may have been missed. It ends when it is reported, or, where it was the server that missed
- * them, just before.
- */
+/** A subscription that waits for a retry after a temporary error. `code` is that of the error reply (`TRYAGAIN`). */
+export type Pause = Denial
+
+/** A time span in which messages may have been missed. It ends when it is reported, and may start earlier than the loss did. */
 export interface Gap {
   readonly spanMs: number
 }
@@ -187,6 +189,8 @@ export interface ClientEvents {
   /** Permission was taken away. The channel is undefined for several channels, or the whole token. */
   readonly revoked: { readonly channel: string | undefined; readonly message: string }
   readonly denied: Denial
+  /** A subscription got a temporary error, and is retried. */
+  readonly paused: Pause
   /**
    * At least one subscription was told of a gap: the longest of these. Comes once for all that were asked for together, or that the
    * server tells of together.

@@ -81,6 +81,9 @@ function logIn(token: string): void {
     subscriptions.denied(kind, name)
     feed.addNotice('denied', `Subscription to ${kind} ${name} denied: ${message}`)
   })
+  next.on('paused', ({ kind, name, message }) => {
+    feed.addNotice('gap', `Updates of ${kind} ${name} are paused: ${message}`)
+  })
   next.on('gap', ({ spanMs }) => {
     feed.addNotice('gap', `Gap: messages of the last ${showSpan(spanMs)} may be missing`)
   })

@@ -10,7 +10,6 @@ interface Row {
   readonly element: HTMLLIElement
   /** Undefined before the first client, and after one that ended without an answer. */
   subscription: Subscription | undefined
-  wasReady: boolean
 }
 
 /** The list of subscriptions. They move to the next client when another token is used. */
@@ -44,7 +43,7 @@ export class SubscriptionList {
       make('span', { className: 'name', text: name }),
       remove,
     )
-    const row: Row = { kind, name, element, subscription: undefined, wasReady: false }
+    const row: Row = { kind, name, element, subscription: undefined }
     remove.addEventListener('click', () => {
       void row.subscription?.unsubscribe()
       const neighbour = element.nextElementSibling ?? element.previousElementSibling
@@ -59,10 +58,10 @@ export class SubscriptionList {
     this.#subscribe(row)
   }
 
-  /** Without a connection no row is live. With one, rows that were live before are, unless they are denied right after. */
+  /** After a change of the connection, each row waits for the server's confirmation. */
   connection(isOnline: boolean): void {
     for (const row of this.#rows.values()) {
-      show(row, isOnline && row.wasReady ? 'live' : 'asked')
+      show(row, row.subscription?.status === 'live' ? 'live' : 'asked')
       if (isOnline && !row.subscription) this.#subscribe(row)
     }
   }
@@ -75,7 +74,6 @@ export class SubscriptionList {
 
   #subscribe(row: Row): void {
     row.subscription = undefined
-    row.wasReady = false
     show(row, 'asked')
     const client = this.#client
     if (!client) return
@@ -89,6 +87,9 @@ export class SubscriptionList {
       shard: () => client.ssubscribe(row.name, handler),
     }[row.kind]()
     row.subscription = subscription
+    subscription.addEventListener('status', ({ detail }) => {
+      if (detail === 'live') show(row, 'live')
+    })
     void this.#follow(row, subscription)
   }
 
@@ -96,7 +97,6 @@ export class SubscriptionList {
     try {
       await subscription.ready
       if (row.subscription !== subscription) return
-      row.wasReady = true
       show(row, 'live')
     } catch (error) {
       if (row.subscription !== subscription) return

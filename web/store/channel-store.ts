@@ -1,14 +1,14 @@
 import type { RespcastClient } from '../client/client.ts'
 import { codecOf } from '../client/codec.ts'
 import type { AnyCodec, CodecName } from '../client/codec.ts'
-import type { SubscribeOptions } from '../client/subscription/subscriber.ts'
+import type { SubscribeOptions, Subscriber } from '../client/subscription/subscriber.ts'
 import type {
   Bytes,
   Denial,
   Gap,
   Message,
   MessageHandler,
-  Subscription,
+  Pause,
   SubscriptionKind,
   SubscriptionStatus,
 } from '../client/types.ts'
@@ -40,6 +40,8 @@ export interface ChannelState<Value> {
   readonly value: Value
   /** The last refusal, until the channel is live again. */
   readonly denial: Denial | undefined
+  /** The temporary error that keeps the channel `pending`. Updates are paused while it is set. */
+  readonly paused?: Pause | undefined
   /** The last gap; a new one is a new object. */
   readonly gap: Gap | undefined
   /** Asks again for a channel that is `denied`. The outcome shows in `status`. */
@@ -86,7 +88,7 @@ export function channelStore<Data, Value>(
 /** The subscribing methods of a client, without the types of its channels. */
 type Hearing = Record<
   'subscribe' | 'psubscribe' | 'ssubscribe',
-  (name: Bytes, handler: MessageHandler<never>, options: SubscribeOptions) => Subscription<unknown>
+  (name: Bytes, handler: MessageHandler<never>, options: SubscribeOptions) => Subscriber
 >
 
 const METHODS = { channel: 'subscribe', pattern: 'psubscribe', shard: 'ssubscribe' } as const
@@ -106,10 +108,10 @@ export class ChannelStore<Data, Value> {
   readonly #source: ChannelSource
   readonly #listeners = new Set<() => void>()
   #state: ChannelState<Value>
-  #subscription: Subscription<unknown> | undefined
+  #subscription: Subscriber | undefined
   #endRetries: () => void = () => undefined
   #linger: ReturnType<typeof setTimeout> | undefined
-  /** When nobody had looked for a while, by `performance.now()`. */
+  /** Start of the gap since the last component left, by `performance.now()`. */
   #stoppedMs: number | undefined
   #isScheduled = false
 
@@ -154,6 +156,7 @@ export class ChannelStore<Data, Value> {
         on: {
           status: (status) => this.#status(status),
           denied: (denial) => this.#change({ denial }),
+          paused: (paused) => this.#change({ paused }),
           gap: (gap) => this.#gap(gap),
         },
       },
@@ -184,7 +187,7 @@ export class ChannelStore<Data, Value> {
     const subscription = this.#subscription
     this.#subscription = undefined
     this.#endRetries()
-    this.#stoppedMs = performance.now()
+    this.#stoppedMs ??= performance.now() - (subscription?.uncertainMs ?? 0)
     void subscription?.unsubscribe()
   }
 
@@ -198,11 +201,12 @@ export class ChannelStore<Data, Value> {
   }
 
   #status(status: SubscriptionStatus): void {
+    if (status !== 'pending' && this.#state.paused) this.#change({ paused: undefined })
     if (status === 'live') {
       this.#change({ status, denial: undefined })
       // A component that is shown again still has its old value, followed by a gap.
       if (this.#stoppedMs !== undefined)
-        this.#gap({ spanMs: Math.round(performance.now() - this.#stoppedMs) })
+        this.#gap({ spanMs: Math.ceil(performance.now() - this.#stoppedMs) })
       this.#stoppedMs = undefined
     } else if (status !== 'ended' || this.#state.status !== 'denied') this.#change({ status })
   }

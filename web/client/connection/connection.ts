@@ -25,12 +25,8 @@ interface ConnectionListener {
   state(state: ConnectionState): void
   /** A login was accepted: the first of the link, or one with another token. */
   online(): Promise<void>
-  /**
-   * The link that was online has ended.
-   *
-   * @param complete Everything the server had to send was received.
-   */
-  offline(link: Link, complete: boolean): void
+  /** The link that was online has ended. */
+  offline(): void
   pushed(kind: string, items: readonly RespValue[]): void
 }
 
@@ -134,14 +130,14 @@ export class Connection {
   /** Drops a link that does not answer, and reconnects. */
   abandon(cause: Cause): void {
     this.#link?.drop()
-    this.#lost(false)
+    this.#lost()
     this.#wait(cause)
   }
 
   /** Ends the connection and all attempts. @param state `idle`, or `closed` for good. */
   stop(state: ConnectionState): void {
     this.#link?.drop(1000, '')
-    this.#lost(true)
+    this.#lost()
     this.tokens.close()
     this.#enter(state)
   }
@@ -229,10 +225,11 @@ export class Connection {
     }
   }
 
-  /** User and password were refused: they would be again. */
-  #refused({ message, prefix }: ReplyError): void {
+  /** User and password were rejected. Unless the error is temporary, they would be again. */
+  #refused({ message, prefix, isTemporary }: ReplyError): void {
     this.#link?.drop(1000, '')
-    this.#lost(false)
+    this.#lost()
+    if (isTemporary) return this.#wait({ ...ownCause('unavailable', message), prefix })
     const name = prefix === 'WRONGPASS' ? 'wrong-password' : 'login-refused'
     this.#deny({ ...ownCause(name, message), prefix })
   }
@@ -245,7 +242,7 @@ export class Connection {
     const text = parsed?.text ?? (reason || (status === 'connecting' ? NO_CONNECTION : ''))
     const cause: Cause = { code, name: close.name, text }
     const token = this.#token
-    this.#lost(close.complete)
+    this.#lost()
 
     let mayRetry = close.action === 'reconnect'
     if (close.action === 'new-token') {
@@ -261,12 +258,12 @@ export class Connection {
   }
 
   /** Ends the epoch: its link, timers and promises have no further effect. */
-  #lost(complete: boolean): void {
+  #lost(): void {
     const link = this.online
     this.#epoch++
     this.#timer?.cancel()
     this.#link = undefined
-    if (link) this.#listener.offline(link, complete)
+    if (link) this.#listener.offline()
   }
 
   /**

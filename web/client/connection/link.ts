@@ -53,6 +53,12 @@ export class Link {
   #limits: readonly RespValue[] = []
   /** When the last byte arrived, in milliseconds of the monotonic clock. */
   lastReceivedMs: number
+  /** When the last answered `PING` was sent, on the same clock. All output that the server had queued by then has arrived. */
+  checkpointMs: number
+  /** Every message published before this time has arrived, or was reported as a gap: the checkpoint minus the gateway's lag. */
+  deliveredMs = -Infinity
+  /** The push `lag`, which precedes a `PONG`: for this long, the gateway cannot vouch for messages of its upstream. */
+  #lagMs = 0
 
   /** @throws {Error} If the address is not one that a WebSocket can be opened to. */
   constructor(
@@ -64,7 +70,7 @@ export class Link {
   ) {
     this.#clock = clock
     this.#listener = listener
-    this.lastReceivedMs = this.#clock.monotonicMs()
+    this.checkpointMs = this.lastReceivedMs = this.#clock.monotonicMs()
     this.#socket = openSocket(url, protocols, {
       opened: () => {
         if (!this.#ended) listener.opened()
@@ -134,6 +140,23 @@ export class Link {
     })
   }
 
+  /**
+   * Sends a `PING`, whose reply queues behind all earlier messages, and moves the checkpoint.
+   *
+   * @returns Resolves on any answer, or when the link ends.
+   */
+  async ping(): Promise<void> {
+    const sentMs = this.#clock.monotonicMs()
+    try {
+      await this.call(['PING'])
+      this.deliveredMs = sentMs - this.#lagMs
+    } catch (error) {
+      // An error reply keeps its place in the queue too, but comes without the lag.
+      if (!(error instanceof ReplyError)) return
+    }
+    this.checkpointMs = sentMs
+  }
+
   /** Closes the socket and ignores its further events. */
   drop(code?: number, reason?: string): void {
     if (this.#ended) return
@@ -171,6 +194,7 @@ export class Link {
     const kindText = kind instanceof Uint8Array ? byteString(kind) : ''
     const key = name instanceof Uint8Array ? byteString(name) : ''
     if (kindText === 'token' && key === 'limits') this.#limits = value.items
+    if (kindText === 'lag') this.#lagMs = Number(name)
     const oldest = this.#sent[0]
     if (oldest?.kind !== kindText || !oldest.names?.delete(key)) {
       this.#listener.pushed(kindText, value.items)

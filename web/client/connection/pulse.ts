@@ -20,6 +20,7 @@ interface PulseSettings {
  *
  * A lost network closes no connection, and a sleeping device misses a close. So a link is probed by `PING` when nothing was
  * received for long, when the page wakes up, and when a timer shows that time has jumped. A link that does not answer is replaced.
+ * A busy link gets a `PING` at the same interval, to keep the start of a possible gap recent.
  *
  * @returns A function that stops the checks.
  */
@@ -34,6 +35,8 @@ export function startPulse(
     settings.heartbeatMs > 0 ? Math.min(MAX_PERIOD_MS, settings.heartbeatMs / 2) : MAX_PERIOD_MS
   let timer: ClientTimer
   let probed: Link | undefined
+  /** The link whose checkpoint `PING` is in flight. */
+  let checked: Link | undefined
 
   function beat(): void {
     const wallMs = clock.wallMs()
@@ -41,6 +44,7 @@ export function startPulse(
       beat()
       if (clock.wallMs() - wallMs - periodMs > DRIFT_MS) wake()
       else void probe(settings.heartbeatMs)
+      void checkpoint()
     })
   }
 
@@ -59,9 +63,19 @@ export function startPulse(
       if (link === connection.online) connection.abandon(ownCause('lost', 'no answer to a probe'))
     })
     // An error is an answer as well.
-    await link.call(['PING']).catch(() => undefined)
+    await link.ping()
     deadline.cancel()
     if (link === probed) probed = undefined
+  }
+
+  /** Has no deadline: on a slow link, the reply waits behind a backlog. */
+  async function checkpoint(): Promise<void> {
+    const link = connection.online
+    if (!link || link === probed || link === checked) return
+    if (clock.monotonicMs() - link.checkpointMs < settings.heartbeatMs) return
+    checked = link
+    await link.ping()
+    if (link === checked) checked = undefined
   }
 
   const endWake = environment.onWake(wake)

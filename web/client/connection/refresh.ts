@@ -46,7 +46,7 @@ export function tokenRefresh(
       // A listener may have ended the link.
       if (link !== connection.online || error instanceof SignedOutError) return
       // The server could not judge the token: it may be good.
-      const wasRefused = error instanceof ReplyError && error.prefix !== 'TRYAGAIN'
+      const wasRefused = error instanceof ReplyError && !error.isTemporary
       if (wasRefused) tokens.refuse(token, 'refused')
       const waitMs = fullJitter(attempt, RETRY, () => environment.random())
       timer = environment.clock.after(waitMs, () => {

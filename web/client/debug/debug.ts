@@ -31,6 +31,9 @@ export function debug(
   log(describeState(connection.state))
   events.on('state', (state) => log(describeState(state)))
   events.on('gap', ({ spanMs }) => log(`gap of ${spanMs} ms`))
+  events.on('paused', ({ kind, nameBytes, code }) =>
+    log(`paused ${kind} ${shown(nameBytes)}: ${code}`),
+  )
   events.on('denied', ({ kind, nameBytes, code }) =>
     log(`denied ${kind} ${shown(nameBytes)}: ${code}`),
   )

@@ -44,6 +44,8 @@ interface SubscriberParts {
   leave(error: RespcastError): Promise<void>
   /** Adds it to the registry, which asks the server for its name. */
   join(): void
+  /** See {@link Subscriber.uncertainMs}. */
+  uncertainMs(): number
   /** Takes errors of handlers and codecs. */
   readonly events: Emitter
 }
@@ -64,6 +66,8 @@ export class Subscriber extends Target implements Untyped {
   reject!: (error: RespcastError) => void
   /** `ready` was resolved once: a later refusal is reported, and does not end the subscription. */
   wasReady = false
+  /** It got a temporary error, and has not been live or denied since. */
+  isPaused = false
   readonly #parts: SubscriberParts
   readonly #codec: Codec<unknown>
   #buffer: MessageBuffer<unknown>
@@ -93,6 +97,11 @@ export class Subscriber extends Target implements Untyped {
 
   get dropped(): number {
     return this.#dropped
+  }
+
+  /** The span of the gap that would be reported if delivery stopped now, in milliseconds. */
+  get uncertainMs(): number {
+    return this.#parts.uncertainMs()
   }
 
   unsubscribe(): Promise<void> {
@@ -164,6 +173,7 @@ export class Subscriber extends Target implements Untyped {
   enter(status: SubscriptionStatus): void {
     if (this.#status === status || (this.#error && status !== 'ended')) return
     this.#status = status
+    if (status !== 'pending') this.isPaused = false
     if (status === 'live') {
       this.wasReady = true
       this.#resolve()

@@ -1,19 +1,23 @@
+import { fullJitter } from '../../../shared/backoff.ts'
 import { byteString, utf8Text } from '../../../shared/bytes.ts'
 import type { RespValue } from '../../../shared/resp/types.ts'
 import type { Emitter } from '../emitter.ts'
-import type { ClientClock } from '../environment.ts'
+import type { ClientTimer, Environment } from '../environment.ts'
 import { bytesOf } from '../arguments.ts'
-import { ClosedError, DeniedError, RespcastError } from '../errors.ts'
+import { ClosedError, DeniedError, ReplyError, RespcastError } from '../errors.ts'
 import type { Link } from '../connection/link.ts'
 import type { AnyCodec, CodecName } from '../codec.ts'
 import { Subscriber } from './subscriber.ts'
 import type { SubscribeOptions } from './subscriber.ts'
 import { COMMANDS, KINDS, messageOf } from './pushes.ts'
-import type { Bytes, MessageHandler, SubscriptionKind } from '../types.ts'
+import type { Bytes, Denial, MessageHandler, SubscriptionKind } from '../types.ts'
 
 /** A server accepts 128 arguments and 64 KiB in one command of a browser; batches use half of that. */
 const MAX_BATCH_NAMES = 64
 const MAX_BATCH_BYTES = 32 * 1024
+
+/** Waits before the retry of names that got a temporary error. */
+const RETRY = { baseMs: 500, maxMs: 5000 }
 
 /** One name with all its subscribers. */
 interface Entry {
@@ -22,8 +26,10 @@ interface Entry {
   /** Byte string. */
   readonly key: string
   readonly subscribers: Set<Subscriber>
-  /** `idle`: no connection. `asked`: sent, not confirmed. Messages are handed on in `live` only. */
+  /** `idle`: no connection, or waiting for a retry. `asked`: sent, not confirmed. Messages are handed on in `live` only. */
   state: 'idle' | 'asked' | 'live' | 'denied'
+  /** When the name was last sent to the server, in milliseconds of the monotonic clock. */
+  askedMs: number
   /** Start of the gap in which messages may have been missed, in milliseconds of the monotonic clock. */
   gapSinceMs?: number | undefined
 }
@@ -37,23 +43,26 @@ export class Subscriptions {
   /** By kind and key, concatenated: no kind is a prefix of another. */
   readonly #entries = new Map<string, Entry>()
   readonly #codec: CodecName | AnyCodec | undefined
-  readonly #clock: ClientClock
+  readonly #environment: Environment
   readonly #events: Emitter
   readonly #joined: () => void
   #link: Link | undefined
   /** The longest gap that subscriptions were told of since the last `gap` event, in milliseconds. */
   #gapMs: number | undefined
+  #retry: ClientTimer | undefined
+  /** Retries in a row that left a name waiting. */
+  #attempt = 0
 
   /** @param joined Called after a subscription was added or retried. */
   constructor(
     codec: CodecName | AnyCodec | undefined,
-    clock: ClientClock,
+    environment: Environment,
     events: Emitter,
     joined: () => void,
   ) {
     this.#joined = joined
     this.#codec = codec
-    this.#clock = clock
+    this.#environment = environment
     this.#events = events
   }
 
@@ -80,12 +89,18 @@ export class Subscriptions {
           key,
           subscribers: new Set(),
           state: 'idle',
+          askedMs: 0,
         }
         this.#entries.set(kind + key, entry)
         entry.subscribers.add(subscriber)
         if (!isHeld(entry)) void this.#askAll([entry])
         subscriber.enter(entry.state === 'live' ? 'live' : 'pending')
         this.#joined()
+      },
+      uncertainMs: () => {
+        const entry = this.#entries.get(kind + key)
+        const sinceMs = entry?.state === 'live' ? this.#deliveredMs(entry) : entry?.gapSinceMs
+        return this.#nowMs - (sinceMs ?? this.#nowMs)
       },
       leave: (error) => this.#remove(this.#entries.get(kind + key), subscriber, error),
     })
@@ -103,15 +118,14 @@ export class Subscriptions {
     return this.#askAll(this.#all())
   }
 
-  /**
-   * The connection ended: no name is live.
-   *
-   * @param sinceMs Time up to which everything was received, in milliseconds of the monotonic clock.
-   */
-  offline(sinceMs: number): void {
+  /** The connection ended: no name is live. */
+  offline(): void {
+    for (const entry of this.#all())
+      if (entry.state === 'live') entry.gapSinceMs = this.#deliveredMs(entry)
     this.#link = undefined
+    this.#retry?.cancel()
+    this.#retry = undefined
     for (const entry of this.#all()) {
-      if (entry.state === 'live') entry.gapSinceMs ??= sinceMs
       entry.state = 'idle'
       for (const subscriber of entry.subscribers) subscriber.enter('pending')
     }
@@ -129,7 +143,7 @@ export class Subscriptions {
 
   /**
    * Takes a push that confirms no command: a message, the end of a subscription, or a gap (name, or empty for all; its begin and end
-   * in Unix ms). Unknown kinds are ignored.
+   * in Unix ms, or 0 and a span that ends now). Unknown kinds are ignored.
    *
    * @param items The kind first.
    * @param key The second item, as a byte string.
@@ -138,8 +152,12 @@ export class Subscriptions {
     if (word === 'gap') {
       for (const entry of this.#all()) {
         if (entry.state !== 'live' || (key !== '' && key !== entry.key)) continue
+        const fromMs = Number(items[2])
+        // The clocks of server and client differ, and the push may have been queued ever since the last checkpoint.
+        const queuedMs =
+          fromMs && this.#nowMs - Math.max(entry.askedMs, this.#link?.checkpointMs ?? 0)
         for (const subscriber of entry.subscribers)
-          this.#missed(subscriber, Number(items[3]) - Number(items[2]))
+          this.#missed(subscriber, Number(items[3]) - fromMs + queuedMs)
       }
       // The server tells of several names one by one; the client emits one event.
       void this.#askAll([])
@@ -153,7 +171,7 @@ export class Subscriptions {
         return
       }
       if (word === COMMANDS[kind].unsubscribe.toLowerCase()) {
-        entry.gapSinceMs = this.#clock.monotonicMs()
+        entry.gapSinceMs = this.#deliveredMs(entry)
         this.#deny(entry, 'LOST', 'the server ended the subscription')
       }
     }
@@ -168,6 +186,7 @@ export class Subscriptions {
         ),
       ),
     )
+    if (!this.#retry) this.#attempt = 0
     const spanMs = this.#gapMs
     this.#gapMs = undefined
     if (spanMs !== undefined) this.#events.emit('gap', { spanMs })
@@ -176,7 +195,10 @@ export class Subscriptions {
   async #ask(kind: SubscriptionKind, entries: readonly Entry[]): Promise<void> {
     const link = this.#link
     if (!link) return
-    for (const entry of entries) entry.state = 'asked'
+    for (const entry of entries) {
+      entry.state = 'asked'
+      entry.askedMs = this.#nowMs
+    }
     try {
       await link.call(
         [COMMANDS[kind].subscribe, ...entries.map((entry) => entry.bytes)],
@@ -185,13 +207,41 @@ export class Subscriptions {
       )
     } catch (error) {
       if (link !== this.#link || !(error instanceof RespcastError)) return
-      const wanted = entries.filter(
-        (entry) => entry.subscribers.size > 0 && entry.state === 'asked',
-      )
-      // An error names no channel: the names of a batch are retried one by one.
-      if (entries.length > 1) await Promise.all(wanted.map((entry) => this.#ask(kind, [entry])))
-      else for (const entry of wanted) this.#deny(entry, error.prefix ?? 'ERR', error.message)
+      const wanted = entries.filter(isAwaited)
+      if (error instanceof ReplyError && error.isTemporary) {
+        for (const entry of wanted) this.#pause(entry, error)
+        // One shard may be down while others work. In sequence, since the server takes seconds to give up on each.
+        if (kind === 'shard' && entries.length > 1) {
+          for (const entry of wanted)
+            if (link === this.#link && isAwaited(entry)) await this.#ask(kind, [entry])
+        } else if (link === this.#link) this.#retryLater(wanted)
+      } else if (entries.length > 1) {
+        // An error names no channel: the names of a batch are retried one by one.
+        await Promise.all(wanted.map((entry) => this.#ask(kind, [entry])))
+      } else for (const entry of wanted) this.#deny(entry, error.prefix ?? 'ERR', error.message)
     }
+  }
+
+  /** Starts a gap after a temporary error, and notifies each subscriber once. */
+  #pause(entry: Entry, { prefix = 'ERR', message }: ReplyError): void {
+    entry.gapSinceMs ??= entry.askedMs
+    const pause = denialOf(entry, prefix, message)
+    const unaware = [...entry.subscribers].filter(({ isPaused }) => !isPaused)
+    for (const subscriber of unaware) {
+      subscriber.isPaused = true
+      subscriber.emit('paused', pause)
+    }
+    if (unaware.length > 0) this.#events.emit('paused', pause)
+  }
+
+  #retryLater(entries: readonly Entry[]): void {
+    for (const entry of entries) entry.state = 'idle'
+    const waitMs = fullJitter(this.#attempt, RETRY, () => this.#environment.random())
+    this.#retry ??= this.#environment.clock.after(waitMs, () => {
+      this.#retry = undefined
+      this.#attempt++
+      void this.#askAll(this.#all().filter(({ state }) => state === 'idle'))
+    })
   }
 
   #confirm(entry: Entry | undefined): void {
@@ -201,13 +251,14 @@ export class Subscriptions {
     entry.gapSinceMs = undefined
     for (const subscriber of entry.subscribers) {
       // A subscriber added in between has missed nothing.
-      const missed = gapSinceMs !== undefined && subscriber.wasReady
+      const missed = gapSinceMs !== undefined && (subscriber.wasReady || subscriber.isPaused)
       subscriber.enter('live')
-      if (missed) this.#missed(subscriber, Math.round(this.#clock.monotonicMs() - gapSinceMs))
+      if (missed) this.#missed(subscriber, this.#nowMs - gapSinceMs)
     }
   }
 
-  #missed(subscriber: Subscriber, spanMs: number): void {
+  #missed(subscriber: Subscriber, exactMs: number): void {
+    const spanMs = Math.ceil(exactMs)
     this.#gapMs = Math.max(this.#gapMs ?? 0, spanMs)
     subscriber.emit('gap', { spanMs })
   }
@@ -215,8 +266,7 @@ export class Subscriptions {
   /** Reports a refusal. Subscriptions that were never ready end; the others are retried later. */
   #deny(entry: Entry, code: string, message: string): void {
     entry.state = 'denied'
-    const { kind, bytes } = entry
-    const denial = { kind, name: utf8Text(bytes), nameBytes: bytes, code, message }
+    const denial = denialOf(entry, code, message)
     const error = new DeniedError('ERR_DENIED', `${denial.name}: ${message}`, code)
     // A listener may retry, which adds its subscription again.
     for (const subscriber of Array.from(entry.subscribers)) {
@@ -250,6 +300,15 @@ export class Subscriptions {
     subscriber.end(error)
   }
 
+  /** The time up to which no message of a live name is missing. The last arrival proves nothing: it may have been queued for long. */
+  #deliveredMs({ askedMs }: Entry): number {
+    return Math.max(askedMs, this.#link?.deliveredMs ?? 0)
+  }
+
+  get #nowMs(): number {
+    return this.#environment.clock.monotonicMs()
+  }
+
   #all(): Entry[] {
     return [...this.#entries.values()]
   }
@@ -258,6 +317,15 @@ export class Subscriptions {
 /** Reports whether the server holds the name, or has been asked to. */
 function isHeld(entry: Entry): boolean {
   return entry.state === 'live' || entry.state === 'asked'
+}
+
+/** Reports whether a subscriber still waits for the server's answer. */
+function isAwaited(entry: Entry): boolean {
+  return entry.subscribers.size > 0 && entry.state === 'asked'
+}
+
+function denialOf({ kind, bytes }: Entry, code: string, message: string): Denial {
+  return { kind, name: utf8Text(bytes), nameBytes: bytes, code, message }
 }
 
 /** Splits names into lists that fit into one command each. */

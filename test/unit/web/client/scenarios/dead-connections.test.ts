@@ -44,14 +44,15 @@ describe('dead connections', () => {
     },
   )
 
-  test('busy connection: nothing is probed while messages come', async () => {
+  test('busy connection: it is kept while messages come, however long the answer to a PING takes', async () => {
     const { server, client } = await online({ token: 'a.b.c', heartbeatMs: 25_000 })
     await hearing(server, client)
     for (let at = 0; at < 10; at++) {
       await server.pass(10_000)
       server.socket.push('message', 'news', 'x')
     }
-    expect(server.socket.commands()).toEqual([])
+    expect(server.socket.commands()).toEqual([['PING']])
+    expect([client.state.status, server.sockets.length]).toEqual(['online', 1])
   })
 
   test('network changed: an event of the device probes at once', async () => {

@@ -291,7 +291,7 @@ describe('after a loss of connection', () => {
     expect(server.socket.commands().map((command) => command.length - 1)).toEqual([2, 2, 1])
   })
 
-  test('the gap is told once all is subscribed again: from the last byte heard', async () => {
+  test('the gap is told once all is subscribed again: from the last time known to be complete', async () => {
     const { server, client } = await online()
     const gaps = record(client, 'gap')
     client.subscribe('a', ignore)
@@ -309,10 +309,10 @@ describe('after a loss of connection', () => {
     expect(gaps).toEqual([])
     server.socket.confirm('subscribe', 'b')
     await settle()
-    expect(gaps).toEqual([{ spanMs: 2310 }])
+    expect(gaps).toEqual([{ spanMs: 3010 }])
   })
 
-  test('the gap begins with the close where the server had sent everything', async () => {
+  test('the gap begins before an orderly close too, which may have waited behind a backlog', async () => {
     const { server, client } = await online()
     const gaps = record(client, 'gap')
     client.subscribe('a', ignore)
@@ -323,7 +323,7 @@ describe('after a loss of connection', () => {
     await server.online()
     server.socket.confirm('subscribe', 'a')
     await settle()
-    expect(gaps).toEqual([{ spanMs: 1000 }])
+    expect(gaps).toEqual([{ spanMs: 61_000 }])
   })
 
   test('a gap spans all the attempts that it took', async () => {
