@@ -181,6 +181,10 @@ export const PEER_LINES = {
   outputLimit: { level: 'warn', text: 'client closed for overcoming of output buffer limits' },
   evicted: { level: 'info', text: 'evicting client' },
   upstreamRefusesPublish: { level: 'warn', text: 'the upstream refuses a publish' },
+  largePublishLost: {
+    level: 'warn',
+    text: 'the upstream connection ended during a large publish: check proto-max-bulk-len and client-query-buffer-limit there',
+  },
   upstreamRefusesSubscription: { level: 'warn', text: 'the upstream refuses a subscription' },
   patternsWidened: {
     level: 'warn',

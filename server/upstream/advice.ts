@@ -13,7 +13,7 @@ const ENOUGH_BYTES = 134_217_728
  */
 export function adviceOnOutputLimit(reply: RespValue): string | undefined {
   if (!isTagged(reply) || reply.type !== 'map') return undefined
-  const [pair] = reply.entries
+  const pair = reply.entries.find(([name]) => textOf(name) === 'client-output-buffer-limit')
   const limit = /\bpubsub (\d+) (\d+) (\d+)/.exec(textOf(pair?.[1]))
   if (limit === null) return undefined
   const [hard = 0, soft = 0] = limit.slice(1).map(Number)

@@ -91,7 +91,7 @@ export interface Backplane {
     payload: Payload,
     done: (answer: PublishAnswer) => void,
   ): PublishAnswer | undefined
-  /** Publishes the messages of one transaction with nothing between them (in a cluster: on each node). See {@link publish}. */
+  /** Publishes the messages of one transaction with nothing between them (in a cluster: within each slot at least). See {@link publish}. */
   publishAll(
     messages: readonly OutgoingMessage[],
     done: (answers: readonly PublishAnswer[]) => void,

@@ -8,6 +8,7 @@ import { textOf } from './link/link.ts'
 import { Cover, type Source } from './link/source.ts'
 import { RESERVED_PREFIX, type NodeLinks } from './node-links.ts'
 import { nodeText } from './node.ts'
+import { causeOf, isTransient } from './rejections.ts'
 
 /** Names in one command. */
 const NAMES_AT_ONCE = 10_000
@@ -120,10 +121,10 @@ export class NativeSubscriptions implements UpstreamSubscriptions {
 
   #judge(value: RespValue): void {
     if (!isError(value)) return
-    if (this.#isRefused || !value.message.startsWith('NOPERM')) return
+    if (this.#isRefused || isTransient(value.message)) return
     this.#isRefused = true
     this.#log.warn(
-      { reply: shown(value.message) },
+      { reply: shown(causeOf(value.message)) },
       'upstream-user: PUBSUB counts the clients of gateways alone, and no others: give this user +pubsub, as docs/scaling.md lists',
     )
   }

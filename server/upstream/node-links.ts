@@ -11,9 +11,11 @@ import { Flight, type FlightOwner } from './flight.ts'
 import { Flights } from './flights.ts'
 import type { Interest } from './interest.ts'
 import type { ReadPayload } from './link/link-reader.ts'
-import { textOf, type DownCause, type LinkHost, type NodeFacts } from './link/link.ts'
+import { textOf, type DownCause, type LinkHost } from './link/link.ts'
 import { nodeText, type Node } from './node.ts'
+import { ABORTED, answerToRejection, causeOf, isTransient, NOT_PUBLISHED } from './rejections.ts'
 import { MARK, Rinse } from './rinse.ts'
+import { LOWEST_SIZE_LIMIT, readSizeLimit, SIZE_SETTINGS, type SizeLimit } from './size-limit.ts'
 import { Cover, Source } from './link/source.ts'
 import { SubscriberLink } from './link/subscriber-link.ts'
 import { PROBE, type BusWatch } from './topology/bus-watch.ts'
@@ -22,10 +24,9 @@ import type { UpstreamLine } from './upstream-line.ts'
 /** Names that only gateways use begin so. */
 export const RESERVED_PREFIX = '{respcast:'
 
-/** The answers where no number can be given. */
-export const NOT_PUBLISHED = 'TRYAGAIN not published'
+/** The answer to a publish whose connection ended before its reply. */
 export const UNKNOWN = 'TRYAGAIN unknown whether published'
-const REFUSED = 'ERR the upstream does not allow this gateway to publish there'
+export { NOT_PUBLISHED }
 
 /** A beacon is sent so often, in ms; without one for {@link SILENT_MS} a link is cut. */
 const BEACON_MS = 1_000
@@ -127,6 +128,8 @@ export class NodeLinks {
   #rinses = 0
   /** The advice that the log has. */
   #advice: string | undefined
+  /** Undefined unless the node allows CONFIG GET. */
+  #sizeLimit: SizeLimit | undefined
   /** Refusals that keep this from working, by what was refused, each until that is granted: sentences. */
   readonly #refusals = new Map<string, string>()
   /** Sources that are needed, and that the node refuses. */
@@ -142,7 +145,7 @@ export class NodeLinks {
   /** Takes the replies to publishes outside of transactions. */
   readonly #single: FlightOwner = {
     answered: (flight, value) => this.#count(flight, value),
-    lost: (flight, wasSent) => flight.fail(wasSent ? UNKNOWN : NOT_PUBLISHED),
+    lost: (flight, wasSent) => flight.fail(this.#lost(flight.bytes, wasSent)),
     ended: (flight, answer) => this.#ended(flight, answer),
   }
 
@@ -193,7 +196,7 @@ export class NodeLinks {
       },
     })
     this.command = new CommandLink(host.links, {
-      up: (facts) => this.#commandUp(facts),
+      up: () => this.#commandUp(),
       down: () => this.#commandDown(),
     })
     this.#timer = host.clock.every(BEACON_MS, () => this.#tick())
@@ -324,6 +327,8 @@ export class NodeLinks {
     done: (answer: PublishAnswer) => void,
   ): PublishAnswer | undefined {
     if (!this.command.link.isUp) return NOT_PUBLISHED
+    const tooLarge = this.#tooLarge(payload)
+    if (tooLarge !== undefined) return tooLarge
     this.#send(space, key, payload, this.#single, done)
     return undefined
   }
@@ -334,15 +339,19 @@ export class NodeLinks {
     done: (answers: readonly PublishAnswer[]) => void,
   ): readonly PublishAnswer[] | undefined {
     if (!this.command.link.isUp) return messages.map(() => NOT_PUBLISHED)
+    const tooLarge = messages.map(({ payload }) => this.#tooLarge(payload))
+    if (tooLarge.some((answer) => answer !== undefined)) {
+      return tooLarge.map((answer) => answer ?? ABORTED)
+    }
     const answers: PublishAnswer[] = []
     const flights: Flight[] = []
-    const refusals = new Map<Flight, string>()
+    const refusals = new Map<Flight, PublishAnswer>()
     const counts = new Map<Flight, number>()
     let missing = messages.length
     // To each message the node replies QUEUED, or why it does not take it.
     const queued: FlightOwner = {
       answered: (flight, value) => {
-        if (isError(value)) refusals.set(flight, value.message)
+        if (isError(value)) refusals.set(flight, this.#refusalOf(value.message))
         // MULTI was refused, and the message has been published by itself.
         else if (typeof value === 'number') counts.set(flight, value)
       },
@@ -363,14 +372,22 @@ export class NodeLinks {
     const all: Reply = {
       answered: (value) => {
         const results = Array.isArray(value) ? (value as readonly RespValue[]) : []
+        const answered = flights.map((flight, index) => results[index] ?? counts.get(flight))
+        const aborted = answered.includes(undefined)
+          ? this.#abortOf(value, refusals)
+          : NOT_PUBLISHED
         for (const [index, flight] of flights.entries()) {
-          const refusal = refusals.get(flight)
-          if (refusal !== undefined) flight.fail(this.#refusalOf(refusal))
-          else this.#count(flight, results[index] ?? counts.get(flight))
+          const result = answered[index]
+          if (result === undefined) flight.fail(refusals.get(flight) ?? aborted)
+          else this.#count(flight, result)
         }
       },
       lost: (wasSent) => {
-        for (const flight of flights) flight.fail(wasSent ? UNKNOWN : NOT_PUBLISHED)
+        const answer = this.#lost(
+          flights.reduce((sum, { bytes }) => sum + bytes, 0),
+          wasSent,
+        )
+        for (const flight of flights) flight.fail(refusals.get(flight) ?? answer)
       },
     }
     this.command.ask(all, 'EXEC')
@@ -440,10 +457,10 @@ export class NodeLinks {
   }
 
   /** Takes the number that the node has answered. */
-  #count(flight: Flight, value: RespValue | undefined): void {
+  #count(flight: Flight, value: RespValue): void {
     if (typeof value === 'number') {
       flight.counted(value)
-    } else if (value === undefined || !isError(value)) {
+    } else if (!isError(value)) {
       flight.fail(NOT_PUBLISHED)
     } else if (
       !value.message.startsWith('MOVED ') ||
@@ -467,9 +484,39 @@ export class NodeLinks {
   }
 
   #refusalOf(line: string): PublishAnswer {
-    if (!line.startsWith('NOPERM')) return NOT_PUBLISHED
-    this.#host.peerLog.write('upstreamRefusesPublish', () => ({ reply: line }))
-    return REFUSED
+    const reply = causeOf(line)
+    if (!isTransient(reply)) this.#host.peerLog.write('upstreamRefusesPublish', () => ({ reply }))
+    return answerToRejection(reply)
+  }
+
+  /** The answer to the queued messages of a transaction that did not run, given the reply of EXEC and the rejected messages. */
+  #abortOf(exec: RespValue, refusals: ReadonlyMap<Flight, PublishAnswer>): PublishAnswer {
+    if (refusals.size === 0) return isError(exec) ? this.#refusalOf(exec.message) : NOT_PUBLISHED
+    return [...refusals.values()].every((answer) => answer === NOT_PUBLISHED)
+      ? NOT_PUBLISHED
+      : ABORTED
+  }
+
+  /** The answer to a message above the size limit of the node. Sending it would end the connection for all publishers. */
+  #tooLarge({ length }: Payload): PublishAnswer | undefined {
+    const limit = this.#sizeLimit
+    if (limit === undefined || length <= limit.bytes) return undefined
+    const { setting, bytes } = limit
+    this.#host.peerLog.write('upstreamRefusesPublish', () => ({
+      bytes: length,
+      setting,
+      limit: bytes,
+    }))
+    // The limit may have been raised since it was read.
+    this.#readSettings()
+    return `ERR not published: the upstream accepts messages of up to ${bytes} bytes`
+  }
+
+  /** The answer to publishes of so many bytes whose connection has ended. */
+  #lost(bytes: number, wasSent: boolean): PublishAnswer {
+    if (!wasSent) return NOT_PUBLISHED
+    if (bytes > LOWEST_SIZE_LIMIT) this.#host.peerLog.write('largePublishLost', () => ({ bytes }))
+    return UNKNOWN
   }
 
   /** Sources are about to be subscribed to, or left: publishes that are on their way may meet them or not. */
@@ -545,7 +592,7 @@ export class NodeLinks {
     this.#host.subscriberDown(this, cause, provenMs, lost)
   }
 
-  #commandUp(facts: NodeFacts): void {
+  #commandUp(): void {
     this.#askedMs = undefined
     // Beacons that went out on the link before may have been lost with it.
     this.#lastBeacon = undefined
@@ -555,18 +602,25 @@ export class NodeLinks {
     this.#masterMs = this.#upMs
     this.subscriber.link.hurry()
     this.#beaconSoon()
-    this.#adviseOnce(facts)
+    this.#readSettings()
   }
 
-  /** Reads the setting that costs gateways their links. Whoever may not read it is not told. */
-  #adviseOnce({ node }: NodeFacts): void {
-    const advise = (value: RespValue): void => {
+  /** Reads the settings that cost gateways their links. The user of the gateway need not be allowed to. */
+  #readSettings(): void {
+    const take = (value: RespValue): void => {
+      this.#sizeLimit = readSizeLimit(value)
       const advice = adviceOnOutputLimit(value)
       if (advice === undefined || advice === this.#advice) return
       this.#advice = advice
-      this.#host.links.log.warn({ node: nodeText(node) }, advice)
+      this.#host.links.log.warn({ node: this.#text() }, advice)
     }
-    this.command.ask(onAnswer(advise), 'CONFIG', 'GET', 'client-output-buffer-limit')
+    this.command.ask(
+      onAnswer(take),
+      'CONFIG',
+      'GET',
+      'client-output-buffer-limit',
+      ...SIZE_SETTINGS,
+    )
   }
 
   #commandDown(): void {
@@ -578,10 +632,10 @@ export class NodeLinks {
     const { control } = this.#host
     const isBeacon = source === this.#beaconSource
     const isControl = control?.has(source) === true
-    const isTransient = !isBeacon && TRANSIENT.test(line)
-    if (isControl) control.refused(line, isTransient, this)
-    else if (isTransient) this.#host.misplaced(source, line, this)
-    if (isTransient) return
+    const passes = !isBeacon && isTransient(line)
+    if (isControl) control.refused(line, passes, this)
+    else if (passes) this.#host.misplaced(source, line, this)
+    if (passes) return
     this.#host.peerLog.write('upstreamRefusesSubscription', () => ({ reply: line }))
     if (!isBeacon && !isControl) this.#host.refused(source)
     if (!source.isNeeded) return
@@ -735,9 +789,6 @@ export class NodeLinks {
     this.#leave(`upstream: ${this.#text()} is a replica now`)
   }
 }
-
-/** Refusals that end by themselves, or at another node. */
-const TRANSIENT = /^(MOVED|ASK|CLUSTERDOWN|TRYAGAIN|LOADING|MASTERDOWN|BUSY)\b/
 
 const UNHEARD = onAnswer(() => {})
 

@@ -8,12 +8,14 @@ import type { LinkState, OutgoingMessage, PublishAnswer } from '../backplane.ts'
 import { CommandLink, onAnswer } from '../link/command-link.ts'
 import type { Flight } from '../flight.ts'
 import { textOf, type DownCause, type NodeFacts } from '../link/link.ts'
-import { NodeLinks, NOT_PUBLISHED } from '../node-links.ts'
+import { NodeLinks } from '../node-links.ts'
+import { NOT_PUBLISHED } from '../rejections.ts'
 import { isSameNode, nodeText, type Node } from '../node.ts'
 import { BusWatch } from './bus-watch.ts'
 import { SharedUpstream, type UpstreamParts } from './shared-upstream.ts'
 import { readRedirection } from '../link/redirection.ts'
 import { readSlots, SlotMap } from './slot-map.ts'
+import { splitTransaction } from './transactions.ts'
 import type { Source } from '../link/source.ts'
 import type { SubscriberLink } from '../link/subscriber-link.ts'
 
@@ -125,16 +127,8 @@ export class ClusterUpstream extends SharedUpstream {
     done: (answers: readonly PublishAnswer[]) => void,
   ): readonly PublishAnswer[] | undefined {
     const answers: PublishAnswer[] = messages.map(() => NOT_PUBLISHED)
-    const groups = new Map<NodeLinks, number[]>()
-    for (const [index, { key }] of messages.entries()) {
-      const owner = this.#ownerOf(keySlot(key))
-      if (owner === undefined) continue
-      const group = groups.get(owner)
-      if (group) group.push(index)
-      else groups.set(owner, [index])
-    }
     let missing = 0
-    for (const [owner, indexes] of groups) {
+    for (const { owner, indexes } of splitTransaction(messages, (slot) => this.#ownerOf(slot))) {
       const take = (results: readonly PublishAnswer[]): void => {
         for (const [at, index] of indexes.entries()) answers[index] = results[at] ?? NOT_PUBLISHED
       }

@@ -121,6 +121,34 @@ describe.skipIf(isMissing && process.env['CI'] !== 'true')('a cluster as upstrea
     await heard(subscriber, ...names.map((name) => push(3, 'smessage', name, 'in EXEC').toString()))
   })
 
+  test('a transaction is published to several slots of one node, in order within each slot', async () => {
+    const owner = await cluster.ownerOf(keySlot('first'))
+    let second = 'second'
+    while ((await cluster.ownerOf(keySlot(second))) !== owner) second += '+'
+    expect(keySlot(second)).not.toBe(keySlot('first'))
+    const subscriber = await connect(there)
+    subscriber.command('SSUBSCRIBE', 'first', second)
+    subscriber.command('SUBSCRIBE', 'first')
+    await heard(subscriber, push(3, 'subscribe', 'first', 1).toString())
+    const publisher = await connect(here)
+    publisher.command('MULTI')
+    publisher.command('SPUBLISH', 'first', '1')
+    publisher.command('SPUBLISH', second, '2')
+    publisher.command('SPUBLISH', '{first}unheard', '3')
+    publisher.command('SPUBLISH', 'first', '4')
+    publisher.command('PUBLISH', 'first', '5')
+    publisher.command('EXEC')
+    while ((await publisher.takeLine()) !== '*5');
+    for (const count of [/^:1$/, /^:1$/, /^:0$/, /^:1$/, /^:[01]$/]) {
+      expect(await publisher.takeLine()).toMatch(count)
+    }
+    const shard = (name: string, text: string): string => push(3, 'smessage', name, text).toString()
+    const [one, four] = [shard('first', '1'), shard('first', '4')]
+    const global = push(3, 'message', 'first', '5').toString()
+    const all = await heard(subscriber, one, shard(second, '2'), four, global)
+    expect(all.indexOf(one)).toBeLessThan(all.indexOf(four))
+  })
+
   test('a shard channel whose slot moves goes on, and its holder is told of the gap', async () => {
     const slot = keySlot('moving')
     const holder = await webSocketTo(there)

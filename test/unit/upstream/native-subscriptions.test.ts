@@ -96,24 +96,26 @@ describe('What is subscribed to at an upstream', () => {
     expect(asked.covers()).toEqual(['127.0.0.1:6379 a:*'])
   })
 
-  test('is not known where the user may not ask, which is said once', async () => {
-    const { gateway, node, lines, asked } = serving()
-    node.refuse = ([word]) =>
-      word === 'PUBSUB' ? 'NOPERM this user has no permissions' : undefined
-    const all = async (one: UpstreamSubscriptions): Promise<unknown[]> => [
-      await answered(gateway, one.counts('channel', ['a'])),
-      await answered(gateway, one.names('channel', undefined)),
-      await answered(gateway, one.patterns()),
-    ]
-    const nothing = [
-      { value: [0], isWhole: false },
-      { value: [], isWhole: false },
-      { value: 0, isWhole: false },
-    ]
-    expect(await all(asked)).toEqual(nothing)
-    expect(await all(asked)).toEqual(nothing)
-    expect(lines.filter(({ msg }) => msg.includes('+pubsub'))).toHaveLength(1)
-  })
+  test.each(['NOPERM this user has no permissions', "ERR unknown command 'PUBSUB'"])(
+    'is not known after %s, which is said once',
+    async (error) => {
+      const { gateway, node, lines, asked } = serving()
+      node.refuse = ([word]) => (word === 'PUBSUB' ? error : undefined)
+      const all = async (one: UpstreamSubscriptions): Promise<unknown[]> => [
+        await answered(gateway, one.counts('channel', ['a'])),
+        await answered(gateway, one.names('channel', undefined)),
+        await answered(gateway, one.patterns()),
+      ]
+      const nothing = [
+        { value: [0], isWhole: false },
+        { value: [], isWhole: false },
+        { value: 0, isWhole: false },
+      ]
+      expect(await all(asked)).toEqual(nothing)
+      expect(await all(asked)).toEqual(nothing)
+      expect(lines.filter(({ msg }) => msg.includes('+pubsub'))).toHaveLength(1)
+    },
+  )
 
   test('is not known while there is no connection', async () => {
     const { gateway, node, asked } = serving()

@@ -303,7 +303,7 @@ describe('EXEC', () => {
     gateway.settle()
     expect(answers.is).toEqual([
       'ERR the upstream does not allow this gateway to publish there',
-      'TRYAGAIN not published',
+      'ERR not published: the upstream rejected another command of the transaction',
     ])
   })
 
