@@ -1,8 +1,10 @@
 import type { CommandArgument } from '../../../shared/resp/command.ts'
 import { isError, type RespError, type RespValue } from '../../../shared/resp/types.ts'
 import type { Timer } from '../../clock.ts'
+import { shown } from '../../log.ts'
 import type { LinkState } from '../backplane.ts'
 import { isSameNode, nodeText, type Node } from '../node.ts'
+import { isTransient } from '../rejections.ts'
 import { CommandLink, onAnswer, type Reply } from './command-link.ts'
 import type { LinkHost } from './link.ts'
 import { readRedirection } from './redirection.ts'
@@ -61,6 +63,8 @@ export class ControlLink {
   /** When the oldest command was sent whose reply is missing; in their order. */
   readonly #missingMs: number[] = []
   #lastNode: Node | undefined
+  /** Why commands do not reach the node of their keys; undefined once one has. */
+  #routingProblem: string | undefined
 
   constructor(host: LinkHost, user: ControlLinkUser) {
     this.#host = host
@@ -88,7 +92,7 @@ export class ControlLink {
   }
 
   get problem(): string | undefined {
-    return this.#link.link.problem
+    return this.#link.link.problem ?? this.#routingProblem
   }
 
   get states(): LinkState[] {
@@ -149,11 +153,12 @@ export class ControlLink {
     const { misplaced } = this.#user
     const isElsewhere = isError(value) && ELSEWHERE.test(value.message)
     if (!isElsewhere || misplaced === undefined || from === undefined) {
+      this.#routingProblem = undefined
       order.reply.answered(value)
       return
     }
     if (this.#isLate(order)) {
-      order.reply.answered(value)
+      this.#giveUp(order, value)
       return
     }
     order.refusal = value
@@ -166,6 +171,20 @@ export class ControlLink {
     this.#againSoon()
     // It ends the connection: what else has been answered by now is not to be lost with it.
     this.#host.atEndOfTurn(() => misplaced(value.message, from))
+  }
+
+  #giveUp({ reply }: Order, refusal: RespError): void {
+    if (refusal.message.startsWith('TRYAGAIN')) {
+      this.#report(
+        'upstream: the keys of upstream-namespace are split between two nodes by a slot migration: finish the migration',
+      )
+    }
+    reply.answered(refusal)
+  }
+
+  #report(problem: string): void {
+    if (problem !== this.#routingProblem) this.#host.log.error({ role: 'control' }, problem)
+    this.#routingProblem = problem
   }
 
   #isLate({ askedMs }: Order): boolean {
@@ -181,7 +200,7 @@ export class ControlLink {
 
   #sendAgain(): void {
     for (const order of this.#again.splice(0)) {
-      if (this.#isLate(order)) order.reply.answered(order.refusal as RespError)
+      if (this.#isLate(order)) this.#giveUp(order, order.refusal as RespError)
       else if (this.isUp) this.#send(order)
       else this.#again.push(order)
     }
@@ -201,15 +220,20 @@ export class ControlLink {
       return
     }
     const end = (): void => void aside.left--
+    let denial: RespError | undefined
     aside.link.ask(
-      onAnswer(() => {}),
+      onAnswer((value) => {
+        if (isError(value) && !isTransient(value.message)) denial = value
+      }),
       'ASKING',
     )
     aside.link.ask(
       {
         answered: (value) => {
           end()
-          this.#answered(order, value, node)
+          // Without ASKING the node answers MOVED, which hides the cause.
+          if (denial !== undefined && isError(value)) this.#askingDenied(order, denial, node)
+          else this.#answered(order, value, node)
         },
         lost: (wasSent) => {
           end()
@@ -218,6 +242,13 @@ export class ControlLink {
       },
       ...order.args,
     )
+  }
+
+  #askingDenied({ reply }: Order, denial: RespError, node: Node): void {
+    this.#report(
+      `${this.#host.login.user}: ${nodeText(node)} rejects ASKING during a slot migration (${shown(denial.message)}): give this user +asking`,
+    )
+    reply.answered(denial)
   }
 
   #openAside(node: Node): Aside {

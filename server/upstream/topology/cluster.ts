@@ -3,13 +3,14 @@ import { keySlot } from '../../../shared/key-slot.ts'
 import { isError, type RespValue } from '../../../shared/resp/types.ts'
 import type { Timer } from '../../clock.ts'
 import { payloadOf, type Payload } from '../../delivery/segment.ts'
+import { shown } from '../../log.ts'
 import type { PublishSpace } from '../../pubsub/registry.ts'
 import type { LinkState, OutgoingMessage, PublishAnswer } from '../backplane.ts'
 import { CommandLink, onAnswer } from '../link/command-link.ts'
 import type { Flight } from '../flight.ts'
 import { textOf, type DownCause, type NodeFacts } from '../link/link.ts'
 import { NodeLinks } from '../node-links.ts'
-import { NOT_PUBLISHED } from '../rejections.ts'
+import { isTransient, NOT_PUBLISHED } from '../rejections.ts'
 import { isSameNode, nodeText, type Node } from '../node.ts'
 import { BusWatch } from './bus-watch.ts'
 import { SharedUpstream, type UpstreamParts } from './shared-upstream.ts'
@@ -247,9 +248,9 @@ export class ClusterUpstream extends SharedUpstream {
     const { node } = link
     if (!link.isUp || node === undefined || this.#askedMs !== undefined) return
     this.#askedMs = this.parts.clock.monotonicMs()
-    let info = ''
+    let info: RespValue = ''
     this.#scout.ask(
-      onAnswer((value) => void (info = textOf(value))),
+      onAnswer((value) => void (info = value)),
       'CLUSTER',
       'INFO',
     )
@@ -260,14 +261,19 @@ export class ClusterUpstream extends SharedUpstream {
     )
   }
 
-  #refreshed(asked: Node, info: string, value: RespValue): void {
+  #refreshed(asked: Node, info: RespValue, value: RespValue): void {
     this.#askedMs = undefined
     this.#refreshedMs = this.parts.clock.monotonicMs()
     if (isError(value)) {
-      this.#problem = `upstream-user: ${nodeText(asked)} refuses CLUSTER SLOTS (${value.message}): give this user +cluster|slots and +cluster|info`
+      this.#rejected(asked, 'slots', value.message)
       return
     }
-    const fields = new Map(info.split('\r\n').map((line) => line.split(':', 2) as [string, string]))
+    if (isError(info) && !isTransient(info.message)) {
+      this.#rejected(asked, 'info', info.message)
+      return
+    }
+    const lines = textOf(info).split('\r\n')
+    const fields = new Map(lines.map((line) => line.split(':', 2) as [string, string]))
     const epoch = Number(fields.get('cluster_current_epoch') ?? 0)
     const isOk = fields.get('cluster_state') === 'ok'
     // A node that was cut off knows an older map. If all do, the cluster has been made anew.
@@ -288,6 +294,16 @@ export class ClusterUpstream extends SharedUpstream {
     this.#older = 0
     this.#problem = undefined
     this.#adopt(map)
+  }
+
+  /** Reports an error of CLUSTER SLOTS or CLUSTER INFO in `/readyz`, and once in the log. */
+  #rejected(asked: Node, subcommand: 'slots' | 'info', line: string): void {
+    const what = `${nodeText(asked)} refuses CLUSTER ${subcommand.toUpperCase()} (${shown(line)})`
+    const problem = isTransient(line)
+      ? `upstream: ${what}`
+      : `upstream-user: ${what}: give this user +cluster|slots and +cluster|info`
+    if (problem !== this.#problem) this.parts.log.error(problem)
+    this.#problem = problem
   }
 
   /** Puts a map in force: links to new masters are made, links to others end. */

@@ -1,6 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { keySlot } from '../../../shared/key-slot.ts'
 import type { RespValue } from '../../../shared/resp/types.ts'
 import { folderWith } from '../../support/folder.ts'
 import { ROOT } from '../../support/process.ts'
@@ -8,7 +9,7 @@ import { findProgram } from '../../support/redis-servers.ts'
 import { connectRaw, type RawClient } from '../../support/resp-client.ts'
 import { textOf, waitUntil } from '../../support/topologies/ask-node.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'
-import { startCluster } from '../../support/topologies/cluster.ts'
+import { startCluster, type Cluster } from '../../support/topologies/cluster.ts'
 import { Node, type Program } from '../../support/topologies/node.ts'
 import { startSentinelTrio } from '../../support/topologies/sentinel.ts'
 
@@ -19,6 +20,32 @@ const [, PASSWORD = '', RULES = ''] = /^ACL SETUSER gateways on >(\S+) (.*)$/m.e
 const MORE: Readonly<Record<Program, readonly string[]>> = {
   'redis-server': ['+config|get'],
   'valkey-server': ['+config|get', '+client|setinfo'],
+}
+
+/** The rules that the page gives for a Cluster. */
+const CLUSTER_RULES = [
+  ...RULES.split(' '),
+  ...MORE['valkey-server'],
+  ...(/^- In a Cluster add (.*), on every node/m.exec(PAGE)?.[1]?.match(/\+[a-z|]+/g) ?? []),
+]
+
+/** Moves the keys of a namespace to another master, and leaves the migration of their slot unfinished. @returns That master. */
+async function migrateHalfway(cluster: Cluster, namespace: string): Promise<Node> {
+  const slot = keySlot(`{respcast:${namespace}}`)
+  const from = await cluster.ownerOf(slot)
+  const to = (await cluster.masters()).find((master) => master !== from) as Node
+  const idOf = async (node: Node): Promise<string> => textOf(await node.ask('CLUSTER', 'MYID'))
+  await to.ask('CLUSTER', 'SETSLOT', `${slot}`, 'IMPORTING', await idOf(from))
+  await from.ask('CLUSTER', 'SETSLOT', `${slot}`, 'MIGRATING', await idOf(to))
+  const keys = (await from.ask(
+    'CLUSTER',
+    'GETKEYSINSLOT',
+    `${slot}`,
+    '100',
+  )) as readonly RespValue[]
+  expect(keys).not.toEqual([])
+  await from.ask('MIGRATE', to.host, `${to.port}`, '', '0', '5000', 'KEYS', ...keys.map(textOf))
+  return to
 }
 
 /** `pubsub` of `pubsub|numsub`; a command without subcommands as it is. */
@@ -131,14 +158,7 @@ describe.skipIf(isMissing && process.env['CI'] !== 'true')(
     test('of a cluster may do what gateways do', async () => {
       const cluster = await startCluster()
       onTestFinished(() => cluster.stop())
-      expect(PAGE).toContain('In a Cluster add `+cluster|slots` and `+cluster|info`')
-      const rules = [
-        ...RULES.split(' '),
-        ...MORE['valkey-server'],
-        '+cluster|slots',
-        '+cluster|info',
-      ]
-      const directives = await userOn(cluster.nodes, rules)
+      const directives = await userOn(cluster.nodes, CLUSTER_RULES)
       const gateway = await GatewayProcess.start({ upstream: cluster.url, directives })
       onTestFinished(() => gateway.stop())
       await useAll(gateway)
@@ -146,6 +166,52 @@ describe.skipIf(isMissing && process.env['CI'] !== 'true')(
         expect(refusals(await node.ask('ACL', 'LOG'))).toEqual([])
       }
     })
+
+    test('of a cluster works during an unfinished slot migration, and denied commands are named', async () => {
+      const cluster = await startCluster()
+      onTestFinished(() => cluster.stop())
+      const directives = [
+        ...(await userOn(cluster.nodes, CLUSTER_RULES)),
+        '--upstream-namespace',
+        'moving',
+      ]
+      const gateway = await GatewayProcess.start({ upstream: cluster.url, directives })
+      onTestFinished(() => gateway.stop())
+      const admin = await client(gateway)
+      await admin.assertReply(['ACL', 'SETUSER', 'role:before', '&a'], '+OK\r\n')
+      const target = await migrateHalfway(cluster, 'moving')
+
+      // The importing node has no subscribers yet, so the change may arrive after the wait for confirmations.
+      admin.command('ACL', 'SETUSER', 'role:during', '&a')
+      expect(await admin.takeLine()).toMatch(/^\+OK|^-NOREPLICAS .*in the log/)
+      await waitUntil('the role is applied', async () => {
+        admin.command('ACL', 'DRYRUN', 'role:during', 'AUTH', 'x')
+        return (await admin.takeLine()) === '+OK'
+      })
+      await waitUntil('the lease was renewed at the importing node', async () => {
+        const stats = textOf(await target.ask('INFO', 'commandstats'))
+        return Number(/cmdstat_evalsha:calls=(\d+)/.exec(stats)?.[1]) >= 6
+      })
+      admin.command('INFO', 'control')
+      expect(await admin.takeBulk()).toContain('control_fences:0\r\n')
+      await useAll(gateway)
+      expect((await gateway.readiness()).isReady).toBe(true)
+      for (const node of cluster.nodes) expect(refusals(await node.ask('ACL', 'LOG'))).toEqual([])
+
+      for (const [command, nodes] of [
+        ['asking', [target]],
+        ['cluster|info', cluster.nodes],
+        ['cluster|slots', cluster.nodes],
+      ] as const) {
+        for (const node of nodes) await node.ask('ACL', 'SETUSER', 'gateways', `-${command}`)
+        await waitUntil(`the log and /readyz name ${command}`, async () => {
+          const { body } = await gateway.readiness()
+          return [body, gateway.log].every((text) => text.includes(`'${command}' command`))
+        })
+        for (const node of nodes) await node.ask('ACL', 'SETUSER', 'gateways', `+${command}`)
+        await waitUntil('the gateway is ready', async () => (await gateway.readiness()).isReady)
+      }
+    }, 90_000)
 
     test('of sentinels may ask for the master, and hear of another', async () => {
       const trio = await startSentinelTrio()

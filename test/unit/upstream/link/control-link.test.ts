@@ -145,6 +145,32 @@ describe('In a cluster a control link', () => {
     expect([aside.isDestroyed, network.last, link.states.length]).toEqual([true, aside, 1])
   })
 
+  test('answers with the denial of ASKING instead of MOVED, and names it until a command succeeds', () => {
+    const { link, ask, told, pass, accept, first } = controlLink()
+    ask('a')
+    pass(0)
+    first.receive('-ASK 1 10.0.0.2:7002\r\n')
+    pass(0)
+    accept().receive('-NOPERM no asking\r\n-MOVED 1 127.0.0.1:6379\r\n')
+    pass(0)
+    expect(told).toEqual(['a: NOPERM no asking'])
+    expect(link.problem).toMatch(/10\.0\.0\.2:7002 rejects ASKING .*give this user \+asking/)
+    ask('b')
+    pass(0)
+    first.receive('+1\r\n')
+    expect(link.problem).toBeUndefined()
+  })
+
+  test('names a slot migration that keeps its keys on two nodes', () => {
+    const { link, ask, pass, first } = controlLink()
+    ask('a')
+    for (let ms = 0; ms < 5_200; ms += 50) {
+      pass(50)
+      if (first.take().length > 0) first.receive('-TRYAGAIN Multiple keys request\r\n')
+    }
+    expect(link.problem).toMatch(/finish the migration/)
+  })
+
   test('loses what was sent aside with that connection, and says whether it was sent', () => {
     const { ask, told, pass, accept, first } = controlLink()
     ask('a')
