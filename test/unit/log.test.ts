@@ -216,6 +216,8 @@ test('parts that serve peers write no line that is not sampled, but for their ow
     'client/drain.ts',
     // Once a minute at most, with the number of deliveries.
     'delivery/options.ts',
+    // Once, at start.
+    'http/host-routes.ts',
     // Of the servers upstream, which are not strangers: each problem once, and each connection that is lost.
     'upstream/link/link.ts',
     'upstream/link/sentinel-link.ts',
