@@ -98,7 +98,7 @@ const CLEARERS = ['clearTimeout', 'clearInterval', 'clearImmediate']
 export default {
   plugins: ['typescript', 'unicorn', 'import', 'promise', 'vitest'],
   categories: { correctness: 'error', suspicious: 'error' },
-  ignorePatterns: ['dist', 'coverage'],
+  ignorePatterns: ['dist', 'coverage', 'test/compatibility/releases'],
   rules: {
     'typescript/no-floating-promises': 'error',
     'typescript/no-misused-promises': 'error',

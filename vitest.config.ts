@@ -37,6 +37,16 @@ export default defineConfig({
         },
       },
       {
+        test: {
+          ...parallel,
+          name: 'compatibility',
+          globalSetup: 'test/support/build.ts',
+          include: ['test/compatibility/*.test.ts'],
+          testTimeout: 60_000,
+          hookTimeout: 60_000,
+        },
+      },
+      {
         // Chromium wants the machine for itself. All files share one, and one module graph.
         test: {
           name: 'browser',

@@ -19,6 +19,11 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
+        with:
+          # The compatibility tests build earlier releases from the history.
+          fetch-depth: 0
+      # In a container the checkout belongs to another user, and git rejects it.
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: node scripts/check-release.mjs "$GITHUB_REF_NAME"
       - run: bash .ci/run
         env:

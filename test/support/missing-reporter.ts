@@ -9,6 +9,7 @@ const PROGRAMS: readonly (readonly [names: readonly string[], debian: string])[]
   [['redis-server'], 'redis-server'],
   [['redis-cli', 'valkey-cli'], 'redis-tools'],
   [['chromium', 'chromium-browser', 'google-chrome'], 'chromium'],
+  [['git'], 'git'],
   [['openssl'], 'openssl'],
   [['python3'], 'python3 python3-redis python3-jwt python3-django python3-yaml'],
   [['cc'], 'gcc libc6-dev libhiredis-dev'],

@@ -1,0 +1,84 @@
+import { cpSync, mkdirSync, readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import type { PlainMap } from '../../support/ask.ts'
+import { createDataDirectory, type DirectoryOptions } from '../support/data-directory.ts'
+import { dumpKeys } from '../support/dump.ts'
+import { ServerProcess } from '../support/server.ts'
+import { runProbes, stateOf, type Expected } from '../support/state.ts'
+import { startUpstream } from '../support/upstream.ts'
+import { newFolder, writeJson, type Recording } from './recording.ts'
+import { playScenario, PROBES, SETTINGS } from './scenario.ts'
+
+/** Records data directories, and for gateways the keys of their upstream. */
+export async function recordData(recording: Recording): Promise<void> {
+  await recordStandalone(recording, 'acl-file', {})
+  await recordStandalone(recording, 'user-lines', { userLines: true })
+  if (!recording.hasGateways) return
+  await recordGateways(recording, 'unsigned', {})
+  await recordGateways(recording, 'signed', { signed: true })
+}
+
+async function recordStandalone(
+  recording: Recording,
+  name: string,
+  options: DirectoryOptions,
+): Promise<void> {
+  const dir = newFolder(recording)
+  createDataDirectory(dir, options)
+  const server = await ServerProcess.start({ root: recording.root, dir, skipWarmUp: false })
+  await playScenario([server])
+  await server.run('CONFIG', 'SET', ...Object.entries(SETTINGS).flat())
+  await server.run('CONFIG', 'REWRITE')
+  if (!options.userLines) await server.run('ACL', 'SAVE')
+  await server.stop()
+  await saveDirectory(recording, dir, join(recording.target, 'standalone', name))
+}
+
+async function recordGateways(
+  recording: Recording,
+  name: string,
+  options: DirectoryOptions,
+): Promise<void> {
+  const upstream = await startUpstream()
+  try {
+    const dirs = [newFolder(recording), newFolder(recording)] as const
+    const servers: ServerProcess[] = []
+    for (const [at, dir] of dirs.entries()) {
+      createDataDirectory(dir, options)
+      const { root } = recording
+      servers.push(
+        await ServerProcess.start({ root, dir, upstreamPort: upstream.port, name: `gw-${at + 1}` }),
+      )
+    }
+    await playScenario(servers)
+    for (const server of servers) await server.run('CLIENT', 'KILL', 'USER', 'publisher')
+    for (const server of servers) await server.stop()
+    const target = join(recording.target, 'gateway', name)
+    writeJson(join(target, 'upstream.json'), await dumpKeys(upstream))
+    await saveDirectory(recording, dirs[0], target, upstream.port)
+  } finally {
+    await upstream.stop()
+  }
+}
+
+/** Copies the files, then restarts the release on the originals and records its answers. */
+async function saveDirectory(
+  { root }: Recording,
+  dir: string,
+  target: string,
+  upstreamPort?: number,
+): Promise<void> {
+  mkdirSync(join(target, 'dir'), { recursive: true })
+  for (const file of readdirSync(dir).filter((name) => /\.(conf|acl|key|log)$/.test(name))) {
+    cpSync(join(dir, file), join(target, 'dir', file))
+  }
+  const server = await ServerProcess.start({ root, dir, upstreamPort, skipWarmUp: false })
+  const expected: Expected = {
+    settings: (await server.run('CONFIG', 'GET', ...Object.keys(SETTINGS))) as PlainMap,
+    ...(await stateOf(server)),
+    probes: await runProbes(server, PROBES),
+  }
+  await server.stop()
+  // Only rewritten settings are stored data; defaults may change.
+  writeJson(join(target, 'expected.json'), upstreamPort ? { ...expected, settings: {} } : expected)
+}

@@ -1,0 +1,33 @@
+import { existsSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { writeText, type Recording } from './recording.ts'
+
+/** Programs by name: the page, and a text that identifies the first code block to take. */
+const PROGRAMS = {
+  embed: ['README.md', "from 'respcast'"],
+  browser: ['README.md', '/client/client.js'],
+  'mint-jose': ['README.md', 'SignJWT'],
+  'mint-python': ['README.md', 'hmac'],
+  'node-redis': ['README.md', "from 'redis'"],
+  ioredis: ['README.md', "from 'ioredis'"],
+  react: ['docs/client.md', "from 'respcast/react'"],
+  'test-server': ['docs/client.md', "from 'respcast/testing'"],
+  'mint-library': ['docs/minting.md', "from 'respcast/token'"],
+} as const
+
+const EXTENSIONS: Readonly<Record<string, string>> = { python: 'py', html: 'js' }
+
+/** Copies the programs of a release's documentation, unchanged. Of an HTML block it takes the script. */
+export function recordPrograms({ root, target }: Recording): void {
+  for (const [name, [page, marker]] of Object.entries(PROGRAMS)) {
+    const text = existsSync(join(root, page)) ? readFileSync(join(root, page), 'utf8') : ''
+    const blocks = [...text.matchAll(/^```(\w+).*\n([^]*?)^```$/gm)]
+    const [, language, code] = blocks.find(([block]) => block.includes(marker)) ?? []
+    if (language === undefined || code === undefined) {
+      console.log(`this release has no program '${name}' in ${page}`)
+      continue
+    }
+    const program = /<script type="module">\n([^]*)<\/script>/.exec(code)?.[1] ?? code
+    writeText(join(target, 'programs', `${name}.${EXTENSIONS[language] ?? language}`), program)
+  }
+}

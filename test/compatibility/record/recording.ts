@@ -1,0 +1,29 @@
+import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+
+/** A release that is being recorded. */
+export interface Recording {
+  /** Its sources and its build. */
+  readonly root: string
+  /** The folder of its fixtures. */
+  readonly target: string
+  /** A temporary folder. */
+  readonly scratch: string
+  readonly hasGateways: boolean
+}
+
+/** Creates an empty temporary folder. */
+export function newFolder({ scratch }: Pick<Recording, 'scratch'>): string {
+  return mkdtempSync(join(scratch, 'folder-'))
+}
+
+/** Writes a fixture, and creates its folder. */
+export function writeText(path: string, text: string): void {
+  mkdirSync(dirname(path), { recursive: true })
+  writeFileSync(path, text)
+}
+
+/** Writes a fixture as indented JSON. */
+export function writeJson(path: string, value: unknown): void {
+  writeText(path, `${JSON.stringify(value, undefined, 2)}\n`)
+}

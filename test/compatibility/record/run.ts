@@ -1,0 +1,41 @@
+// Records the fixtures of a release: npm run record-release -- <commit>
+import { existsSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { run } from '../../support/packaged.ts'
+import { ROOT } from '../../support/process.ts'
+import { extractCommit, RELEASES_DIR, type Release } from '../support/releases.ts'
+import { recordData } from './data.ts'
+import { recordPrograms } from './programs.ts'
+import { newFolder, writeJson } from './recording.ts'
+import { recordSurface } from './surface.ts'
+
+const [revision, ...rest] = process.argv.slice(2)
+if (revision === undefined || rest.length > 0) {
+  console.error('usage: npm run record-release -- <commit>')
+  process.exit(2)
+}
+const commit = (
+  await run(ROOT, 'git', ['rev-parse', '--verify', `${revision}^{commit}`])
+).stdout.trim()
+const name = commit.slice(0, 7)
+const scratch = mkdtempSync(join(tmpdir(), 'respcast-record-'))
+try {
+  const root = newFolder({ scratch })
+  extractCommit(commit, root)
+  console.log(`building ${name}`)
+  await run(root, 'npm', ['ci', '--prefer-offline', '--no-audit', '--no-fund', '--ignore-scripts'])
+  await run(root, 'npm', ['run', 'build'])
+  const hasGateways = existsSync(join(root, 'server/control'))
+  const recording = { root, scratch, hasGateways, target: join(RELEASES_DIR, name) }
+  for (const part of ['standalone', 'gateway', 'programs']) {
+    rmSync(join(recording.target, part), { recursive: true, force: true })
+  }
+  writeJson(join(recording.target, 'release.json'), { name, commit, hasGateways } satisfies Release)
+  recordPrograms(recording)
+  await recordSurface(recording)
+  await recordData(recording)
+  console.log(`recorded test/compatibility/releases/${name}`)
+} finally {
+  rmSync(scratch, { recursive: true, force: true })
+}

@@ -1,0 +1,126 @@
+import { createHash } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { PlainMap } from '../../support/ask.ts'
+import type { ServerProcess } from '../support/server.ts'
+import { issuerSecret, stateOf, type Probe } from '../support/state.ts'
+
+const msOf = (year: number): string => String(Date.UTC(year, 0))
+const secondsOf = (year: number): number => Date.UTC(year, 0) / 1000
+
+/** Values for CONFIG SET, one of each type. */
+export const SETTINGS = {
+  maxclients: '512',
+  'maxmemory-clients': '64mb',
+  'ws-revocation': 'unsubscribe',
+  'ws-token-query': 'yes',
+  'ws-allowed-origins': 'https://app.example https://admin.example',
+  'jwt-leeway': '7',
+  'client-output-buffer-limit': 'pubsub 16mb 4mb 30',
+}
+
+const USER_EDITS = [
+  'SETUSER publisher on >first >second resetchannels &news:* &caf\xc3\xa9 +publish +client|setname',
+  'SETUSER monitor on nopass resetchannels -@all +info (+subscribe &status:*)',
+  'SETUSER role:member &user:{sub}:*',
+  'SETUSER role:member +psubscribe',
+  'SETUSER role:guest off resetchannels +subscribe &lobby',
+  'SETUSER role:removed off allchannels +subscribe',
+  'DELUSER role:removed',
+].map((line) => line.split(' '))
+
+/** About 66 years: more than the longest lifetime of a token. */
+const LONG_TTL = ['TTL', '2100000000']
+
+const REVOCATIONS = [
+  ['ALL', 'BEFORE', msOf(2021), 'PERSIST'],
+  ['ISSUER', 'partner', 'BEFORE', msOf(2022), 'PERSIST'],
+  ['SUB', 'logged-out', 'BEFORE', msOf(2023), 'PERSIST'],
+  ['SUB', 'banned', 'HARD', 'PERSIST', 'REASON', 'a "quoted" caf\xc3\xa9\n', 'MESSAGE', 'banned'],
+  ['SUB', 'suspended', 'HARD', ...LONG_TTL],
+  ['SUB', 'banned-at-partner', 'FROM', 'partner', 'HARD', 'PERSIST'],
+  ['JTI', 'stolen', 'PERSIST'],
+  ['GROUP', 'tenant:gone', 'HARD', 'PERSIST'],
+  ['ROLE', 'guest', 'HARD', 'PERSIST'],
+  ['KID', 'leaked', 'FROM', 'by-kid'],
+  ['CHANNEL', 'room:closed*', 'PERSIST', 'MESSAGE', 'closed'],
+  ['CHANNEL', 'room:muted', 'FOR', 'SUB', 'muted', 'ONLY', 'PUBLISH', ...LONG_TTL],
+  ['CHANNEL', 'room:staff', 'FOR', 'ROLE', 'member', 'ONLY', 'SUBSCRIBE', 'PERSIST'],
+  ['CHANNEL', 'room:paid', 'FOR', 'GROUP', 'tenant:free', 'FROM', 'default', 'PERSIST'],
+  ['CHANNEL', 'room:expired', 'TTL', '1'],
+  ['SUB', 'lifted', 'HARD', 'PERSIST'],
+  ['CHANNEL', 'room:lifted', 'PERSIST'],
+]
+
+const KEY_DIGEST = createHash('sha256').update(issuerSecret('by-key')).digest('hex')
+
+/** Makes every kind of stored change, at each of the servers in turn. */
+export async function playScenario(servers: readonly ServerProcess[]): Promise<void> {
+  let turn = 0
+  const next = (): ServerProcess => servers[turn++ % servers.length] as ServerProcess
+  for (const edit of USER_EDITS) await next().run('ACL', ...edit)
+  for (const revocation of REVOCATIONS) await next().run('TOKEN', 'REVOKE', ...revocation)
+  const help = JSON.stringify(await next().run('TOKEN', 'HELP'))
+  if (help.includes('KEY <')) await next().run('TOKEN', 'REVOKE', 'KEY', KEY_DIGEST)
+  const isLifted = ({ target }: PlainMap): boolean =>
+    target === 'lifted' || target === 'room:lifted'
+  for (const { id } of (await stateOf(next())).revocations.filter(isLifted)) {
+    await next().run('TOKEN', 'UNREVOKE', String(Number(id)))
+  }
+  // The revocation with a TTL of one second expires.
+  await sleep(1500)
+}
+
+const member = { roles: ['member'] }
+const everything = { channels: ['*'] }
+
+function login(name: string, claims: Probe['claims'], more: Partial<Probe> = {}): Probe {
+  return { name, claims: { sub: '42', ...claims }, ...more }
+}
+
+function command(line: string, sub: string, respcast: object): Probe {
+  const name = `${line} by ${sub} with ${JSON.stringify(respcast)}`
+  return { name, claims: { sub, respcast }, command: line.split(' ') }
+}
+
+/** A token that each revocation rejects, and a similar one that it does not. */
+export const PROBES: readonly Probe[] = [
+  login('a fresh token', {}),
+  login('issued before ALL', { iat: secondsOf(2020) }),
+  login('issued after ALL', { iat: secondsOf(2021) + 1 }),
+  login('issued before ISSUER', { iat: secondsOf(2021) + 1 }, { issuer: 'partner' }),
+  login('issued after ISSUER', {}, { issuer: 'partner' }),
+  login('issued before SUB', { sub: 'logged-out', iat: secondsOf(2022) }),
+  login('issued after SUB', { sub: 'logged-out' }),
+  login('SUB HARD PERSIST', { sub: 'banned' }),
+  login('SUB HARD TTL', { sub: 'suspended' }),
+  login('SUB FROM its issuer', { sub: 'banned-at-partner' }, { issuer: 'partner' }),
+  login('SUB FROM another issuer', { sub: 'banned-at-partner' }),
+  login('SUB that was lifted', { sub: 'lifted' }),
+  login('JTI', { jti: 'stolen' }),
+  login('another JTI', { jti: 'kept' }),
+  login('GROUP', { respcast: { group: 'tenant:gone' } }),
+  login('another GROUP', { respcast: { group: 'tenant:free' } }),
+  login('ROLE', { respcast: { roles: ['guest'] } }),
+  login('another KID', {}, { issuer: 'by-kid', kid: 'current' }),
+  login('KID', {}, { issuer: 'by-kid', kid: 'leaked' }),
+  login(
+    'another KID, after a login with the revoked one',
+    {},
+    { issuer: 'by-kid', kid: 'current' },
+  ),
+  login('KEY', {}, { issuer: 'by-key' }),
+  command('SUBSCRIBE user:42:inbox', '42', member),
+  command('SUBSCRIBE user:43:inbox', '42', member),
+  command('SUBSCRIBE news', '42', { roles: ['removed'] }),
+  command('SUBSCRIBE room:closed:1', '42', member),
+  command('PUBLISH room:muted hello', 'muted', member),
+  command('SUBSCRIBE room:muted', 'muted', member),
+  command('PUBLISH room:muted hello', '42', member),
+  command('SUBSCRIBE room:staff', '42', member),
+  command('PUBLISH room:staff hello', '42', member),
+  command('SUBSCRIBE room:staff', '42', everything),
+  command('SUBSCRIBE room:paid', '42', { ...everything, group: 'tenant:free' }),
+  command('SUBSCRIBE room:paid', '42', everything),
+  command('SUBSCRIBE room:expired', '42', member),
+  command('SUBSCRIBE room:lifted', '42', member),
+]

@@ -1,0 +1,17 @@
+import fastify from 'fastify'
+import { respcast } from 'respcast'
+
+const app = fastify()
+await app.register(respcast, {
+  directives: {
+    port: '6380',
+    'http-bind': '127.0.0.1',
+    'jwt-issuer': 'https://accounts.example.com',
+    'jwt-audience': 'chat',
+    'jwt-secret-file': 'jwt-secret',
+  },
+})
+app.post('/news', async (request) => ({
+  receivers: await app.respcast.publish('news', JSON.stringify(request.body)),
+}))
+await app.listen({ port: 3000 })

@@ -1,0 +1,198 @@
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { ask, type PlainMap } from '../support/ask.ts'
+import { folderWith } from '../support/folder.ts'
+import { push, type RawClient } from '../support/resp-client.ts'
+import { askNode } from '../support/topologies/ask-node.ts'
+import { buildServer, hasCommit, releases } from './support/releases.ts'
+import { ADMIN, type ServerProcess } from './support/server.ts'
+import { mint, outcomeOf, stateOf, type StoredState } from './support/state.ts'
+import { newDirectory, serverForTest, upstreamForTest } from './support/test-servers.ts'
+import { HAS_UPSTREAM, IS_CI } from './support/upstream.ts'
+
+const REVOKED = '-WRONGPASS token revoked'
+const WAIT_ALL = ['WAIT', 'ALL', '20000']
+const PATIENCE = { timeout: 30_000, interval: 50 }
+
+interface Gateway {
+  readonly name: string
+  readonly server: ServerProcess
+}
+
+/** Logs a token in and subscribes it to a channel. */
+async function session({ server }: Gateway, sub: string, channel: string): Promise<RawClient> {
+  const client = await server.connect()
+  const token = await mint({ claims: { sub, respcast: { roles: ['member'] } } })
+  expect(await ask(client, 'AUTH', 'jwt', token)).toBe('OK')
+  expect(await ask(client, 'SUBSCRIBE', channel)).toEqual(['subscribe', channel, 1])
+  return client
+}
+
+/** Runs a change that waits for the other gateway. On a busy machine its confirmation may be late; the change still holds. */
+async function change({ server }: Gateway, ...command: readonly string[]): Promise<void> {
+  const reply = await server.ask(...command)
+  if (typeof reply === 'string') expect(reply).toMatch(/^OK$|^-NOREPLICAS .*not confirmed by/)
+}
+
+async function rulesOf({ server }: Gateway, role: string): Promise<string | undefined> {
+  return (await stateOf(server)).users.find((line) => line.startsWith(`user role:${role} `))
+}
+
+/** Users, and the fields of revocations that all gateways share. */
+async function sharedState({ server }: Gateway): Promise<Omit<StoredState, 'audit'>> {
+  const { users, revocations } = await stateOf(server)
+  const fields = ['id', 'kind', 'target', 'before', 'hard', 'expires', 'by', 'at', 'reason']
+  const pick = (record: PlainMap): PlainMap =>
+    Object.fromEntries(fields.map((field) => [field, record[field] ?? null]))
+  return { users, revocations: revocations.map(pick) }
+}
+
+async function expectMembers(gateways: readonly Gateway[]): Promise<void> {
+  const names = gateways.map(({ name }) => name).toSorted()
+  for (const { server } of gateways) {
+    const serving = async (): Promise<unknown[]> => {
+      const nodes = (await server.run('RESPCAST', 'NODES')) as readonly PlainMap[]
+      return nodes
+        .filter(({ fenced }) => fenced === 0)
+        .map(({ name }) => name as string)
+        .toSorted()
+    }
+    await expect.poll(serving, PATIENCE).toEqual(names)
+    await expect.poll(() => server.isReady(), PATIENCE).toBe(true)
+  }
+}
+
+async function expectMessage(from: Gateway, to: Gateway): Promise<void> {
+  const subscriber = await session(to, 'reader', 'room:news')
+  await from.server.run('PUBLISH', 'room:news', `from ${from.name}`)
+  await subscriber.takeExactly(push(2, 'message', 'room:news', `from ${from.name}`))
+  subscriber.destroy()
+}
+
+async function expectRoleDeletion(from: Gateway, to: Gateway, role: string): Promise<void> {
+  const probe = { claims: { sub: '42', respcast: { roles: [role] } }, command: ['SUBSCRIBE', role] }
+  await change(to, 'ACL', 'SETUSER', `role:${role}`, 'off', '+subscribe', `&${role}`)
+  await expect.poll(() => outcomeOf(from.server, probe), PATIENCE).toBe('allowed')
+  await change(from, 'ACL', 'DELUSER', `role:${role}`)
+  await expect.poll(() => rulesOf(to, role), PATIENCE).toBeUndefined()
+  expect(await outcomeOf(to.server, probe)).toBe('-NOPERM')
+}
+
+/** Revokes two subjects at one gateway, and lifts one of them at the other. */
+async function expectRevocations(from: Gateway, to: Gateway, tag: string): Promise<void> {
+  const [banned, lifted] = [`banned-${tag}`, `lifted-${tag}`]
+  for (const sub of [banned, lifted]) {
+    const client = await session(to, sub, 'room:news')
+    const reply = await from.server.run(
+      'TOKEN',
+      'REVOKE',
+      'SUB',
+      sub,
+      'HARD',
+      'PERSIST',
+      ...WAIT_ALL,
+    )
+    expect(reply).toMatchObject({ sessions: 1, confirmed: [to.name], missing: [], durable: 1 })
+    await client.closed
+    expect(await outcomeOf(to.server, { claims: { sub } })).toBe(REVOKED)
+  }
+  const record = (await stateOf(to.server)).revocations.find(({ target }) => target === lifted)
+  const reply = await to.server.run(
+    'TOKEN',
+    'UNREVOKE',
+    String(Number(record?.['id'])),
+    ...WAIT_ALL,
+  )
+  expect(reply).toMatchObject({ confirmed: [from.name], missing: [] })
+  expect(await outcomeOf(from.server, { claims: { sub: lifted } })).toBe('accepted')
+  expect(await outcomeOf(from.server, { claims: { sub: banned } })).toBe(REVOKED)
+}
+
+async function expectKill(from: Gateway, to: Gateway, tag: string): Promise<void> {
+  const client = await session(to, `killed-${tag}`, 'room:news')
+  await change(from, 'CLIENT', 'KILL', 'USER', `jwt:killed-${tag}`)
+  await client.closed
+}
+
+/** Edits one role at each gateway in turn. Every edit must build on the one before it. */
+async function expectAlternatingEdits(a: Gateway, b: Gateway, tag: string): Promise<void> {
+  for (const [at, [from, to]] of (
+    [
+      [a, b],
+      [b, a],
+      [a, b],
+      [b, a],
+      [b, a],
+      [a, b],
+    ] as const
+  ).entries()) {
+    const before = (await rulesOf(from, 'member'))?.split(' ') ?? []
+    await change(from, 'ACL', 'SETUSER', 'role:member', `&${tag}:${at}`)
+    const words = async (): Promise<unknown> => (await rulesOf(to, 'member'))?.split(' ').toSorted()
+    await expect.poll(words, PATIENCE).toEqual([...before, `&${tag}:${at}`].toSorted())
+  }
+}
+
+/** Exercises everything that gateways share, in both directions. */
+async function expectCooperation(a: Gateway, b: Gateway, phase: string): Promise<void> {
+  await expectMembers([a, b])
+  for (const [from, to] of [
+    [a, b],
+    [b, a],
+  ] as const) {
+    const tag = `${phase}-${from.name}`
+    await expectMessage(from, to)
+    await expectRoleDeletion(from, to, tag)
+    await expectRevocations(from, to, tag)
+    await expectKill(from, to, tag)
+  }
+  await expectAlternatingEdits(a, b, phase)
+  expect(await sharedState(a)).toEqual(await sharedState(b))
+}
+
+for (const { name, commit } of releases().filter(({ hasGateways }) => hasGateways)) {
+  describe.runIf(HAS_UPSTREAM && (IS_CI || hasCommit(commit)))(`an upgrade from ${name}`, () => {
+    const oldRoot = folderWith({}, afterAll)
+    beforeAll(() => buildServer(commit, oldRoot))
+
+    test.each([
+      ['unsigned', false],
+      ['signed', true],
+    ])(
+      'with %s entries serves from both versions, and loses nothing',
+      async (_title, signed) => {
+        const upstream = await upstreamForTest()
+        const start = async (node: string, dir: string, root?: string): Promise<Gateway> => {
+          const options = { dir, name: node, upstreamPort: upstream.port, ...(root && { root }) }
+          return { name: node, server: await serverForTest(options) }
+        }
+        const oldDisk = newDirectory({ signed })
+        const old = await start('old', oldDisk, oldRoot)
+        const current = await start('current', newDirectory({ signed }))
+        await expectCooperation(old, current, 'mixed')
+
+        const beforeFlush = await sharedState(old)
+        await askNode(upstream, 'FLUSHALL')
+        const stateKey = '{respcast:default}:state'
+        await expect
+          .poll(() => askNode(upstream, 'HEXISTS', stateKey, `u:${ADMIN[0]}`), PATIENCE)
+          .toBe(1)
+        await expectMembers([old, current])
+        for (const gateway of [old, current])
+          expect(await sharedState(gateway)).toEqual(beforeFlush)
+        await expectCooperation(current, old, 'flushed')
+
+        const beforeUpgrade = await sharedState(old)
+        const { audit } = await stateOf(old.server)
+        expect(beforeUpgrade.revocations).toHaveLength(4)
+        await old.server.stop()
+        const upgraded = await start('upgraded', oldDisk)
+        for (const gateway of [upgraded, current]) {
+          expect(await sharedState(gateway)).toEqual(beforeUpgrade)
+        }
+        expect((await stateOf(upgraded.server)).audit).toMatchObject(audit)
+        await expectCooperation(upgraded, current, 'upgraded')
+      },
+      180_000,
+    )
+  })
+}

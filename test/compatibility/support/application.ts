@@ -1,0 +1,46 @@
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { run } from '../../support/packaged.ts'
+import { ROOT } from '../../support/process.ts'
+
+/** Packages that the programs import, besides `respcast`. */
+const PACKAGES = ['@types', 'fastify', 'ioredis', 'jose', 'pino', 'react', 'react-dom', 'vue', 'ws']
+
+/** Turns an empty folder into an application that has a build of `respcast` installed. */
+export function createApplication(folder: string, root = ROOT): void {
+  const link = (name: string, target: string): void =>
+    symlinkSync(target, join(folder, 'node_modules', name))
+  mkdirSync(join(folder, 'node_modules'))
+  link('respcast', root)
+  link('redis', join(ROOT, 'node_modules/@redis/client'))
+  for (const name of PACKAGES) link(name, join(ROOT, 'node_modules', name))
+  writeFileSync(join(folder, 'package.json'), '{ "type": "module" }')
+}
+
+/**
+ * Type-checks files of an application against the installed declarations, and compiles them into `out/`.
+ *
+ * @param strict False for JavaScript, which has no annotations.
+ * @throws Error With the compiler's messages.
+ */
+export async function compile(
+  folder: string,
+  files: readonly string[],
+  strict = true,
+): Promise<void> {
+  const compilerOptions = {
+    strict,
+    checkJs: true,
+    skipLibCheck: true,
+    target: 'ES2023',
+    module: 'NodeNext',
+    moduleDetection: 'force',
+    jsx: 'react-jsx',
+    lib: ['ES2023', 'DOM', 'ESNext.Disposable'],
+    types: ['node'],
+    rootDir: '.',
+    outDir: 'out',
+  }
+  writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions, files }))
+  await run(folder, join(ROOT, 'node_modules/.bin/tsc'), ['-p', '.'])
+}
