@@ -71,8 +71,8 @@ function collect(source: Readable | number): () => string {
 }
 
 async function start(cwd: string, script: string, more: readonly string[] = []) {
-  const [port, admin] = await Promise.all([freePort(), freePort()])
-  const args = `--bind 127.0.0.1 --port ${port} --http-port 0 --admin-port ${admin} --warm-up no
+  const admin = await freePort()
+  const args = `--port 0 --unixsocket resp.sock --http-port 0 --admin-port ${admin} --warm-up no
     --aclfile ${ACL_FILE} --acl-autosave no --drain-grace-seconds 0 --drain-seconds 0`.split(/\s+/)
   const child = spawn('/bin/sh', ['-c', script, 'sh', ...SERVER, ...args, ...more], {
     cwd,
@@ -85,7 +85,7 @@ async function start(cwd: string, script: string, more: readonly string[] = []) 
     child.stdout.destroy()
   })
   const connect = async (): Promise<RawClient> => {
-    const client = await vi.waitFor(() => connectRaw(port), PATIENCE)
+    const client = await vi.waitFor(() => connectRaw(join(cwd, 'resp.sock')), PATIENCE)
     open.onEnd(() => client.destroy())
     return client
   }
