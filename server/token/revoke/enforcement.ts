@@ -114,11 +114,12 @@ export class Enforcement {
    * The revocation that refuses a token.
    *
    * A key of a secret or a PEM file has no `kid` but what tokens call it. Where a token is refused by its header, the
-   * revocation holds against its key from now on: whoever stole that key leaves the `kid` out.
+   * revocation holds against its key from now on: whoever stole that key leaves the `kid` out. A record without `issuedByMs`
+   * was written when KID matched only the header, and keeps that meaning: it must not lock out every token of a shared secret.
    */
   refusing(grant: CompiledGrant): Revocation | undefined {
     const record = this.#table.refusing(grant)
-    if (record?.kind === 'kid' && grant.key.kid === undefined) {
+    if (record?.kind === 'kid' && record.issuedByMs !== undefined && grant.key.kid === undefined) {
       this.#addKeys(record, [grant.key.thumbprint])
     }
     return record

@@ -609,6 +609,23 @@ test('A log of a version that did not keep keys holds against those of now', asy
   await server.stop()
 })
 
+test('A KID record from before keys were tracked rejects only tokens with that header, not the whole secret', async () => {
+  const order = revocationOrder({ kind: 'kid', target: 'k1' })
+  const entry = encodeEntry({
+    op: 'revoke',
+    record: { ...order, id: 1, by: 'ops', atMs: 1, hit: 0 },
+  })
+  const folder = folderWith({ 'token.log': `respcast-token-log 1\n${entry.toString('latin1')}` })
+  const { server } = revocable({ dir: folder, 'token-log-file': 'token.log' })
+  await server.start()
+  const answerTo = (header: { kid?: string }) =>
+    login(server.connect(), tokenWith(payload(), header))
+  expect(await answerTo({ kid: 'k1' })).toBe('-WRONGPASS token revoked\r\n')
+  expect(await answerTo({ kid: 'k2' })).toBe('+OK\r\n')
+  expect(await answerTo({})).toBe('+OK\r\n')
+  await server.stop()
+})
+
 test('CLIENT LIST and TOKEN EXPLAIN name the key', async () => {
   const { admin, enter, start } = withKeys(k1)
   await start()
