@@ -37,6 +37,8 @@ import type { Config } from './config/store.ts'
 import { addValidators } from './config/validators.ts'
 import type { Control } from './control/control.ts'
 import { createControl } from './control/create.ts'
+import { idOffset } from './control/node.ts'
+import { SharedClock } from './control/shared-clock.ts'
 import { ArenaPool, type Arenas } from './delivery/arenas.ts'
 import { Flusher } from './delivery/flusher.ts'
 import { deliveryOptions } from './delivery/options.ts'
@@ -101,6 +103,8 @@ type TokenInspection =
 export class Core implements Services {
   readonly config: Config
   readonly clock: Clock
+  /** For the times of tokens and revocations. */
+  readonly sharedClock: SharedClock
   readonly log: Logger
   readonly peerLog: PeerLog
   readonly counters = new Counters()
@@ -175,7 +179,8 @@ export class Core implements Services {
     )
 
     const nodeNumber = parts.nodeNumber ?? ((): number => this.control.number)
-    this.clients = new ClientTable(clock, nodeNumber)
+    const ids = { nodeNumber, idOffset: idOffset(parts.random()) }
+    this.clients = new ClientTable(clock, nodeNumber, ids.idOffset)
     this.backplane =
       parts.backplane?.(this.registry) ??
       createBackplane({
@@ -188,6 +193,7 @@ export class Core implements Services {
         atEndOfTurn: (callback) => this.flusher.beforeWrites(callback),
         subscribers: () => this.clients.all(),
       })
+    this.sharedClock = new SharedClock(clock, this.backplane.control !== undefined)
     this.limits = transportLimits(config)
     this.guard = new OutputGuard(this)
     this.eviction = new ClientEviction(this)
@@ -214,7 +220,7 @@ export class Core implements Services {
 
     this.users.onChange((changes) => applyUserChanges(this.clients, changes))
     const { fetch, random } = parts
-    const tokens = createTokens(this, fetch, random, nodeNumber)
+    const tokens = createTokens(this, fetch, random, ids)
     this.authenticator = tokens.authenticator
     this.tokens = tokens.sessions
     this.explainer = tokens.explainer
@@ -227,6 +233,7 @@ export class Core implements Services {
       parts.control ??
       createControl({
         clock,
+        sharedClock: this.sharedClock,
         log,
         settings: config,
         line: this.backplane.control,

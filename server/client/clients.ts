@@ -1,6 +1,6 @@
 import type { Identity } from '../acl/authorize.ts'
 import type { Clock } from '../clock.ts'
-import { IDS_PER_NODE } from '../control/node.ts'
+import { idBase } from '../control/node.ts'
 import type { Client, ClientHost } from './client.ts'
 import { ClientIndex } from './client-index.ts'
 import { CLOSES, type CloseCause } from './close.ts'
@@ -13,6 +13,7 @@ type ClosedListener = (client: Client, cause: CloseCause) => void
 /** All clients, in the order in which they connected, and by the name of their user. */
 export class ClientTable implements ClientHost {
   readonly #nodeNumber: () => number
+  readonly #idOffset: number
   readonly #byId = new Map<number, Client>()
   readonly #byUser = new ClientIndex()
   readonly #ofStoredUsers = new Set<Client>()
@@ -25,10 +26,14 @@ export class ClientTable implements ClientHost {
   #whenDrained: (() => void)[] = []
   #nextId = 1
 
-  /** @param nodeNumber The number of this gateway, as it is now; 0 alone. */
-  constructor(clock: Clock, nodeNumber: () => number = () => 0) {
+  /**
+   * @param nodeNumber The number of this gateway, as it is now; 0 alone.
+   * @param idOffset Where a gateway's id counter starts.
+   */
+  constructor(clock: Clock, nodeNumber: () => number = () => 0, idOffset = 0) {
     this.#lingering = new LingeringClients(clock)
     this.#nodeNumber = nodeNumber
+    this.#idOffset = idOffset
   }
 
   /** Clients that are connected and not being closed. */
@@ -60,7 +65,7 @@ export class ClientTable implements ClientHost {
 
   /** The id for the next connection; never given twice, by no gateway of one namespace. */
   takeId(): number {
-    return this.#nodeNumber() * IDS_PER_NODE + this.#nextId++
+    return idBase(this.#nodeNumber(), this.#idOffset) + this.#nextId++
   }
 
   add(client: Client): void {

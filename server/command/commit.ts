@@ -6,6 +6,10 @@ import { utf8Bytes } from './replies.ts'
 /** Every live gateway is to confirm, and is waited for so long, unless a command says it otherwise. */
 export const ALL_SOON: CommitRequest['wait'] = { count: 'all', ms: 1_000 }
 
+/** The reply where `Control.sync` fails. */
+export const NOT_SYNCED: ErrorLine =
+  'TRYAGAIN this gateway cannot confirm that its shared state is current'
+
 /** Names of gateways that an error lists. */
 const MOST_NAMED = 10
 
@@ -21,9 +25,25 @@ export function fencedWithinMs(missing: readonly MissingNode[]): number {
 
 /** `not confirmed by b, c, fenced within 8123 ms` */
 export function notConfirmedText(missing: readonly MissingNode[]): string {
-  const names = missing.slice(0, MOST_NAMED).map(({ name }) => utf8Bytes(name))
-  if (missing.length > MOST_NAMED) names.push(`and ${missing.length - MOST_NAMED} others`)
-  return `not confirmed by ${names.join(', ')}, fenced within ${fencedWithinMs(missing)} ms`
+  const names = listOf(missing.map(({ name }) => name))
+  return `not confirmed by ${names}, fenced within ${fencedWithinMs(missing)} ms`
+}
+
+/** Names the gateways that have not confirmed a change, or could not store it; empty if there are none. */
+export function shortfallText({
+  missing,
+  unstored,
+}: Extract<CommitOutcome, { readonly state: 'committed' }>): string {
+  const parts: string[] = []
+  if (missing.length > 0) parts.push(notConfirmedText(missing))
+  if (unstored.length > 0) parts.push(`enforced but not stored by ${listOf(unstored)}`)
+  return parts.join(', ')
+}
+
+function listOf(gateways: readonly string[]): string {
+  const names = gateways.slice(0, MOST_NAMED).map(utf8Bytes)
+  if (gateways.length > MOST_NAMED) names.push(`and ${gateways.length - MOST_NAMED} others`)
+  return names.join(', ')
 }
 
 /**
@@ -42,8 +62,10 @@ export function localFirstError(outcome: CommitOutcome, isDurable: boolean): Err
     case 'conflict':
       // It has no version that another edit could have replaced.
       return undefined
-    case 'committed':
-      if (outcome.missing.length === 0) return undefined
-      return `NOREPLICAS ${isDurable ? 'durable' : 'not durable'}, ${notConfirmedText(outcome.missing)}`
+    case 'committed': {
+      const shortfall = shortfallText(outcome)
+      if (shortfall === '') return undefined
+      return `NOREPLICAS ${isDurable ? 'durable' : 'not durable'}, ${shortfall}`
+    }
   }
 }

@@ -10,9 +10,14 @@ interface Acknowledgement {
   readonly uuid: string
   /** Sessions that it has hit there. */
   readonly sessions: number
+  /** False if the gateway enforces the entry but could not write it to its disk. */
+  readonly isStored: boolean
 }
 
 const LINE = /^([0-9a-f]{16}) (\d+-\d+) ([0-9a-f]{16}) (\d{1,10})$/
+
+/** Precedes the line of an entry that was not stored. It is a line of its own so that older gateways skip it and still read the confirmation. */
+const UNSTORED = 'unstored'
 
 /**
  * Tells other gateways which of their entries are in force here. Those that one write to the disk has settled go in one message to each
@@ -37,9 +42,9 @@ export class Acknowledgements {
   }
 
   /** Has a gateway told, together with what is said to it in the same microtasks. */
-  send(origin: string, { id, uuid, sessions }: Omit<Acknowledgement, 'node'>): void {
+  send(origin: string, { id, uuid, sessions, isStored }: Omit<Acknowledgement, 'node'>): void {
     if (this.#waiting.size === 0) queueMicrotask(() => this.#flush())
-    const text = `${this.#id} ${id} ${uuid} ${sessions}`
+    const text = `${isStored ? '' : `${UNSTORED}\n`}${this.#id} ${id} ${uuid} ${sessions}`
     const known = this.#waiting.get(origin)
     if (known) known.push(text)
     else this.#waiting.set(origin, [text])
@@ -48,10 +53,17 @@ export class Acknowledgements {
   /** The confirmations of a message; lines that are none are left out. */
   read(payload: Buffer): Acknowledgement[] {
     const found: Acknowledgement[] = []
-    for (const line of payload.toString('latin1').split('\n')) {
+    const lines = payload.toString('latin1').split('\n')
+    for (const [at, line] of lines.entries()) {
       const [, node, id, uuid, sessions] = LINE.exec(line) ?? []
       if (node === undefined || id === undefined || uuid === undefined) continue
-      found.push({ node, id, uuid, sessions: Number(sessions) })
+      found.push({
+        node,
+        id,
+        uuid,
+        sessions: Number(sessions),
+        isStored: lines[at - 1] !== UNSTORED,
+      })
     }
     return found
   }

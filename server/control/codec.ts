@@ -9,13 +9,16 @@ import type { LoggedEntry } from './store.ts'
 export const MOST_REGISTERS = 1_000
 
 /** Most UTF-16 units of a register's key, of its value, and of the other texts of an entry. */
-const KEY_UNITS = 1_024
-const VALUE_UNITS = 262_144
+export const KEY_UNITS = 1_024
+export const VALUE_UNITS = 262_144
 const TEXT_UNITS = 1_024
 
 /** Most bytes of an entry, and of a gateway's record, as they are written. */
 const BODY_BYTES = 2_097_152
 const NODE_BYTES = 16_384
+
+/** The part of a gateway's record that user names may take up. */
+const NODE_NAMES_BYTES = NODE_BYTES / 2
 
 /** Why something that was read is not taken. */
 export type Rejection = 'unsigned' | 'forged' | 'broken'
@@ -222,10 +225,13 @@ function detached(text: string): string {
 /** A gateway's record as the registry has it. Its id and its number stand beside it. */
 export function encodeNode(record: NodeRecord): string {
   const { name, version, addresses, startedAtMs, clients, sessions, subscriptions } = record
-  const { applied, isDraining, digests, parts } = record
+  const { applied, isDraining, digests, parts, clockSkewMs, differingUsers: users } = record
+  let bytes = 0
+  const fits = (user: string): boolean => (bytes += asciiJson(user).length + 1) <= NODE_NAMES_BYTES
+  const differingUsers = users && { names: users.names.filter(fits), count: users.count }
   return asciiJson({
     ...{ name, version, addresses, startedAtMs, clients, sessions, subscriptions },
-    ...{ applied, isDraining, digests, parts },
+    ...{ applied, isDraining, digests, parts, clockSkewMs, differingUsers },
   })
 }
 
@@ -239,6 +245,7 @@ export function decodeNode(id: string, number: number, text: string): NodeRecord
   const addresses = isObject(fields['addresses']) ? fields['addresses'] : {}
   const digests = isObject(fields['digests']) ? fields['digests'] : {}
   const parts = Array.isArray(fields['parts']) ? (fields['parts'] as readonly unknown[]) : []
+  const skewMs = fields['clockSkewMs']
   const textOf = (value: unknown): string => (isText(value, TEXT_UNITS) ? value : '')
   const countOf = (value: unknown): number => (isCount(value, 0) ? value : 0)
   return {
@@ -259,7 +266,16 @@ export function decodeNode(id: string, number: number, text: string): NodeRecord
     isDraining: fields['isDraining'] === true,
     digests: { issuers: textOf(digests['issuers']), acl: textOf(digests['acl']) },
     parts: parts.filter((part) => isText(part, TEXT_UNITS, PART)),
+    clockSkewMs: isCount(skewMs, Number.MIN_SAFE_INTEGER) ? skewMs : undefined,
+    differingUsers: differingUsersOf(fields['differingUsers']),
   }
+}
+
+function differingUsersOf(value: unknown): NodeRecord['differingUsers'] {
+  if (!isObject(value)) return undefined
+  const { names, count } = value
+  if (!Array.isArray(names) || !isCount(count, 0)) return undefined
+  return { names: (names as readonly unknown[]).filter((name) => isText(name, TEXT_UNITS)), count }
 }
 
 /** An unsigned row: for those who have no key. */

@@ -14,6 +14,7 @@ export interface Confirmed {
   /** Sessions that the others have cut or restricted. */
   readonly sessions: number
   readonly confirmed: readonly string[]
+  readonly unstored: readonly string[]
   readonly fenced: readonly string[]
   readonly missing: readonly MissingNode[]
 }
@@ -23,6 +24,7 @@ export class Confirmations {
   readonly #clock: Clock
   /** Sessions by id of the gateway. */
   readonly #came = new Map<string, number>()
+  readonly #unstored = new Set<string>()
   #isEnough: () => boolean = () => false
   #finish: () => void = () => {}
 
@@ -31,8 +33,9 @@ export class Confirmations {
   }
 
   /** A gateway has applied the entry. */
-  came(node: string, sessions: number): void {
+  came(node: string, sessions: number, isStored: boolean): void {
     this.#came.set(node, sessions)
+    if (!isStored) this.#unstored.add(node)
     if (this.#isEnough()) this.#finish()
   }
 
@@ -83,6 +86,7 @@ export class Confirmations {
     }
     let sessions = 0
     for (const hit of this.#came.values()) sessions += hit
-    return { sessions, confirmed, fenced, missing }
+    const unstored = awaited.filter(({ id }) => this.#unstored.has(id)).map(({ name }) => name)
+    return { sessions, confirmed, unstored, fenced, missing }
   }
 }

@@ -1,11 +1,11 @@
 import type { KnownNode, NodeRecord } from './node.ts'
-import type { SharedPart } from './part.ts'
+import type { Edit, SharedPart } from './part.ts'
 import type { Questions } from './questions.ts'
 
 /** What somebody wants to change at all gateways. */
 export interface CommitRequest {
   /** Keys of registers (see {@link SharedPart}) with their new values; undefined deletes. They change together. */
-  readonly changes: readonly { readonly key: string; readonly value: string | undefined }[]
+  readonly changes: readonly Edit[]
   /** Name of the ACL user, a byte string, and where it comes from. */
   readonly actor: { readonly user: string; readonly address: string }
   /**
@@ -33,6 +33,8 @@ export type CommitOutcome =
       readonly sessions: number
       /** Names of the others who have applied it, and whose sessions have lost what it takes; lapsed ones are not among them. */
       readonly confirmed: readonly string[]
+      /** Those of `confirmed` that could not write it to their disk. */
+      readonly unstored: readonly string[]
       readonly missing: readonly MissingNode[]
       /** Names of gateways whose lease has lapsed: they deliver nothing before they have applied it. */
       readonly fenced: readonly string[]
@@ -74,6 +76,10 @@ export interface ControlFigures {
   readonly fencedSeconds: number
   /** Changes that are in force here and not yet in the log. */
   readonly pending: number
+  /** Times that this gateway created the namespace without any stored state. */
+  readonly namespacesCreated: number
+  /** How far the local clock is ahead of the upstream's; NaN before the first heartbeat. */
+  readonly clockSkewSeconds: number
   /** Questions by what became of them: see `Questions.outcomes`. */
   readonly questions: ReadonlyMap<string, number>
 }
@@ -93,6 +99,12 @@ export interface Control {
   start(): void
   /** Commits a change, and waits for the others. Never rejects. */
   commit(request: CommitRequest): Promise<CommitOutcome>
+  /**
+   * Waits until everything that was committed before the call is applied here. A reply that rests on something being absent needs this.
+   *
+   * @returns False if the upstream does not answer, or this gateway is still behind after a second.
+   */
+  sync(): Promise<boolean>
   /** The error line that answers what this gateway may not do now; undefined while its lease lasts, and alone. */
   readonly refusal: `TRYAGAIN ${string}` | undefined
   /** Is told when this gateway is fenced, and when it serves again (once all that was committed meanwhile is in force). */

@@ -8,6 +8,7 @@ import type { Journal } from './journal.ts'
 import { controlNames } from './names.ts'
 import type { LocalSubscriptions } from './questions.ts'
 import { RedisStore } from './redis-store.ts'
+import type { SharedClock } from './shared-clock.ts'
 import { newId, SharedControl, type NodeFacts } from './shared-control.ts'
 import { readSignature } from './signature.ts'
 
@@ -19,6 +20,7 @@ import { readSignature } from './signature.ts'
  */
 export function createControl(parts: {
   readonly clock: Clock
+  readonly sharedClock: SharedClock
   readonly log: Logger
   readonly settings: Settings
   readonly line: ControlLine | undefined
@@ -36,6 +38,9 @@ export function createControl(parts: {
     namespace,
     signature: readSignature(settings),
     user: settings.text('upstream-user') || 'default',
+    mayCreate: () => control.mayCreateNamespace,
   })
-  return new SharedControl({ ...parts, line, store, names: controlNames(namespace), id: newId() })
+  const names = controlNames(namespace)
+  const control: SharedControl = new SharedControl({ ...parts, line, store, names, id: newId() })
+  return control
 }

@@ -2,14 +2,12 @@ import type { Clock, Timer } from '../clock.ts'
 import { sum } from '../eventually.ts'
 import type { Logger } from '../log.ts'
 import { Slices } from '../slices.ts'
+import { Conflicts } from './conflicts.ts'
 import type { Journal, Position } from './journal.ts'
 import type { Ledger } from './ledger.ts'
 import type { Change, SharedPart } from './part.ts'
 import { isNewer, splitKey, type Register } from './register.ts'
 import type { ControlStore, Heartbeat, LoggedEntry } from './store.ts'
-
-/** Prefix of the registers that say which parts have been shared: by the first gateway of a namespace. */
-export const MARKS = 's'
 
 /** Everything that a follower works with. */
 export interface FollowerHost {
@@ -34,6 +32,8 @@ export interface FollowerHost {
   readonly caughtUp: () => void
   /** Commits what the upstream lacks, or a first gateway brings. @returns False where it has to be tried again. */
   readonly supply: (registers: readonly Register[], mode: 'edit' | 'merge') => Promise<boolean>
+  /** Commits what this gateway has brought along, once. @returns False where it has to be tried again. */
+  readonly join: () => Promise<boolean>
 }
 
 /** Entries of which it is remembered that they were applied. */
@@ -41,9 +41,6 @@ const MOST_RECENT = 4_096
 
 /** The wait after a failure, in ms. */
 const RETRY_MS = 500
-
-/** Registers of one entry where many are committed anew. */
-const SUPPLY_BATCH = 250
 
 /** Rounds of one catching up: the log may be trimmed meanwhile. */
 const MOST_ROUNDS = 5
@@ -73,8 +70,6 @@ export class Follower {
    * upstream was away is on the disk, and not in the log.
    */
   #needsState = true
-  /** What this gateway has brought along has been settled. */
-  #isSettled = false
   /** One for each time of listening: what was begun in another is given up. */
   #era = 0
   #retry: Timer | undefined
@@ -82,6 +77,9 @@ export class Follower {
   #isHeld = false
   /** An entry that this version cannot apply: a sentence. Nothing is followed any more. */
   #problem: string | undefined
+
+  readonly #valueOf = (prefix: string, name: string): string | undefined =>
+    this.#host.parts.get(prefix)?.valueOf(name)
 
   /** Entries that were not applied, by reason. */
   readonly rejected = new Map<'replayed' | 'unknown', number>()
@@ -193,7 +191,7 @@ export class Follower {
       if (beat === undefined || era !== this.#era) return false
       if (this.#needsState || this.position.epoch !== beat.epoch) {
         this.#needsState = true
-        if (!(await this.#readState(era))) return false
+        if (!(await this.#readState(era, beat.epoch))) return false
         // The log was empty a moment ago: its first entry comes on the channel.
         if (this.position.id === '') {
           this.#finish()
@@ -241,11 +239,11 @@ export class Follower {
    * Takes over all registers of the upstream that are newer, and brings it those that it lacks. There may be very many: they are put in
    * force a page at a time, those that take something first, and all that may give something together.
    */
-  async #readState(era: number): Promise<boolean> {
-    const { store, ledger, journal, clock } = this.#host
+  async #readState(era: number, epoch: string): Promise<boolean> {
+    const { store, ledger, journal, clock, parts, log } = this.#host
     /** Keys of registers that are not newer here. */
     const there = new Set<string>()
-    const marks = new Set<string>()
+    const conflicts = this.position.epoch === epoch ? undefined : new Conflicts()
     let together: Register[] = []
     const change = { ...LATE, atMs: clock.wallMs() }
     const state = await store.readState(async (page) => {
@@ -254,8 +252,11 @@ export class Follower {
       for (const register of page) {
         const { key } = register
         const known = ledger.stampOf(key)
+        if (known !== undefined && known.uuid !== register.uuid) {
+          conflicts?.compare(register, ledger.registerOf(key, this.#valueOf))
+        }
         if (known === undefined || !isNewer(known, register)) there.add(key)
-        if (key.startsWith(`${MARKS}:`)) marks.add(key)
+        else parts.get(splitKey(key)[0])?.overwriting?.(register)
         if (isNewer(register, known)) newer.push(register)
       }
       if (!this.#isUsable(newer, 'the registers')) return
@@ -269,14 +270,14 @@ export class Follower {
       journal.note(taking)
     })
     if (era !== this.#era || state.state === 'failed' || this.#problem !== undefined) return false
+    conflicts?.report(log)
     together = ledger.newer(together)
     await this.#putInForce(together, change)
     const position = { id: state.last, uuid: state.lastUuid, epoch: state.epoch }
     void journal.append(together, position)
     if (!(await this.#supplyLacking(era, there))) return false
-    if (!this.#isSettled && !(await this.#settle(era, marks))) return false
+    if (!(await this.#host.join())) return false
     if (era !== this.#era) return false
-    this.#isSettled = true
     this.#needsState = false
     this.#position = position
     this.#host.moved(position.id)
@@ -293,14 +294,12 @@ export class Follower {
 
   /** Commits anew what the upstream lacks. @param there Keys of what it has. */
   async #supplyLacking(era: number, there: ReadonlySet<string>): Promise<boolean> {
-    const { ledger, parts, clock, log } = this.#host
+    const { ledger, clock, log, supply } = this.#host
     // Everything that is there is known here by now.
     if (ledger.size === there.size) return true
     const slices = new Slices(clock)
     const lacking: Register[] = []
-    const valueOf = (prefix: string, name: string): string | undefined =>
-      parts.get(prefix)?.valueOf(name)
-    for (const register of ledger.lacking(there, valueOf)) {
+    for (const register of ledger.lacking(there, this.#valueOf)) {
       if (register !== undefined) lacking.push(register)
       if (slices.isOver) await slices.next()
     }
@@ -310,42 +309,7 @@ export class Follower {
         'the upstream lacks users or revocations that this gateway knows: they are committed anew',
       )
     }
-    return this.#supplyAll(era, lacking, 'merge')
-  }
-
-  async #supplyAll(
-    era: number,
-    registers: readonly Register[],
-    mode: 'edit' | 'merge',
-  ): Promise<boolean> {
-    for (let from = 0; from < registers.length; from += SUPPLY_BATCH) {
-      if (era !== this.#era) return false
-      if (!(await this.#host.supply(registers.slice(from, from + SUPPLY_BATCH), mode))) return false
-    }
-    return era === this.#era
-  }
-
-  /** Commits what this gateway has and nobody has shared. @param marks Keys of the marks that the upstream has. */
-  async #settle(era: number, marks: ReadonlySet<string>): Promise<boolean> {
-    const { parts, clock, ledger } = this.#host
-    const slices = new Slices(clock)
-    for (const [prefix, part] of parts) {
-      if (prefix === MARKS) continue
-      const mark = markOf(prefix)
-      const isNew = !marks.has(mark.key)
-      const isKnown = (name: string): boolean => ledger.stampOf(`${prefix}:${name}`) !== undefined
-      // Of several first gateways one alone sets the mark, and brings its users.
-      const strays: Register[] = isNew ? [mark] : []
-      for (const stray of part.strays(isKnown, isNew)) {
-        if (stray !== undefined) {
-          const { name, value } = stray
-          strays.push({ key: `${prefix}:${name}`, version: 1, uuid: '', value })
-        }
-        if (slices.isOver) await slices.next()
-      }
-      if (!(await this.#supplyAll(era, strays, 'edit'))) return false
-    }
-    return true
+    return (await supply(lacking, 'merge')) && era === this.#era
   }
 
   /** Puts an entry in force, but for those of its registers that are older than what is. */
@@ -412,9 +376,4 @@ export class Follower {
     moved(id)
     applied(logged, sessions, isDurable)
   }
-}
-
-/** The register that says that a part has been shared. */
-function markOf(prefix: string): Register {
-  return { key: `${MARKS}:${prefix}`, version: 1, uuid: '', value: 'shared' }
 }

@@ -18,6 +18,14 @@ export interface KeptRegister extends Stamp {
   readonly value: string | undefined
 }
 
+/** Small values that a gateway keeps across restarts and shares with no other. */
+export interface LocalState {
+  get(key: string): string | undefined
+  keys(): Iterable<string>
+  /** Sets values, or deletes those that are undefined. Resolves after the fsync, with false if they could not be stored. */
+  set(changes: ReadonlyMap<string, string | undefined>): Promise<boolean>
+}
+
 /** Where a gateway keeps what it has applied, so that nothing acknowledged is lost with the upstream. */
 export interface Journal {
   /** What was kept when the process started: registers, tombstones included, and the last position. */
@@ -25,6 +33,7 @@ export interface Journal {
     readonly registers: readonly KeptRegister[]
     readonly position: Position | undefined
   }
+  readonly local: LocalState
   /** Settles after the fsync. Never rejects. @returns False where it could not be written. */
   append(registers: readonly Register[], position: Position): Promise<boolean>
   /**

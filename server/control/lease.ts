@@ -25,6 +25,11 @@ export class Lease {
     return this.#endsMs - MARGIN_MS
   }
 
+  /** Reports whether a heartbeat sent at or after this time has renewed the lease. All entries from before that time are applied then. */
+  isRenewedSince(sentMs: number): boolean {
+    return this.#endsMs >= sentMs + this.#leaseMs
+  }
+
   /** Entries are missing that an accepted heartbeat told of. */
   get isWaiting(): boolean {
     return this.#waiting.length > 0

@@ -1,6 +1,21 @@
 /** Ids of clients and revocations are the number of their gateway times this, and a counter. */
 export const IDS_PER_NODE = 2 ** 40
 
+/**
+ * Picks where the id counters of a process start. Gateway numbers are reused, and handed out again after the upstream has lost its state,
+ * so a counter that started at 1 would repeat ids. Half of the range is left to count up into.
+ *
+ * @param random 0 to 1.
+ */
+export function idOffset(random: number): number {
+  return Math.floor((random * IDS_PER_NODE) / 2)
+}
+
+/** The number that ids count up from. A standalone server has the number 0, and its ids start at 1. */
+export function idBase(nodeNumber: number, offset: number): number {
+  return nodeNumber === 0 ? 0 : nodeNumber * IDS_PER_NODE + offset
+}
+
 /** A gateway in the registry of its namespace. */
 export interface NodeRecord {
   /** 16 hexadecimal digits, random, anew at each start. */
@@ -23,6 +38,12 @@ export interface NodeRecord {
   readonly digests: { readonly issuers: string; readonly acl: string }
   /** Kinds of entries that it can apply: prefixes of parts. */
   readonly parts: readonly string[]
+  /** How far its clock is ahead of the upstream's, in ms; undefined if it has not reported that. */
+  readonly clockSkewMs?: number | undefined
+  /** Users whose shared definition overrides its local configuration. The registry holds as many names as fit, and the full count. */
+  readonly differingUsers?:
+    | { readonly names: readonly string[]; readonly count: number }
+    | undefined
 }
 
 /** A gateway as another one knows it. */

@@ -1,4 +1,5 @@
 import type { Origin } from './entry.ts'
+import type { LocalState } from './journal.ts'
 import type { Register } from './register.ts'
 
 /** Where a change came from, as its owner notes it. */
@@ -9,6 +10,14 @@ export interface Change {
   readonly atMs: number
   /** It was committed before this gateway came, or while it was cut off. */
   readonly isLate: boolean
+  /** It comes from this gateway's own journal, at the start. */
+  readonly isRestored?: boolean
+}
+
+/** A new value for a register; undefined deletes it. */
+export interface Edit {
+  readonly key: string
+  readonly value: string | undefined
 }
 
 /**
@@ -27,6 +36,14 @@ export interface SharedPart {
    * before what may give something.
    */
   readonly onlyTakes?: boolean
+  /** Called at the start, before the journal is applied. */
+  start?(state: LocalState): void
+  /** Changes that were made while this gateway was down. They are committed after {@link strays}, before it serves. */
+  offlineEdits?(): readonly Edit[]
+  /** Called once, when the strays and offline edits of all parts are committed. @param nowMs By the upstream's clock. */
+  joined?(nowMs: number): void
+  /** Called with a register of the upstream that this gateway is about to overwrite with a newer one. */
+  overwriting?(register: Register): void
   /** The names that have a value now. */
   names(): Iterable<string>
   /** The value of a name now; undefined if it has none. */

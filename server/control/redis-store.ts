@@ -59,6 +59,8 @@ export interface RedisStoreOptions {
   readonly signature: Signature
   /** The user of the line, for advice. */
   readonly user: string
+  /** Reports whether a namespace that does not exist may be created. By default it may. */
+  readonly mayCreate?: () => boolean
 }
 
 /** The keys of a namespace at a Redis or Valkey. */
@@ -97,7 +99,7 @@ export class RedisStore implements ControlStore {
     return answer
   }
 
-  async #commit({ entry, mode }: CommitOrder, body: string): Promise<CommitAnswer> {
+  async #commit({ entry, mode, replaces }: CommitOrder, body: string): Promise<CommitAnswer> {
     const { namespace, signature, line } = this.#options
     const written = entry.registers.map((register) => ({
       register,
@@ -114,6 +116,7 @@ export class RedisStore implements ControlStore {
     for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
       const registers = written.flatMap(({ register: { key, version, uuid }, content }) => [
         ...[key, `${version}`, uuid, content, known.get(key) ?? ''],
+        `${replaces?.get(key) ?? version - 1}`,
       ])
       const reply = await this.#run(COMMIT, [...head, ...registers])
       if (!Array.isArray(reply)) {
@@ -130,6 +133,8 @@ export class RedisStore implements ControlStore {
           return { state: 'conflict', keys: textsOf(second) }
         case 'format':
           return { state: 'refused', problem: this.#formatProblem(textOf(second)) }
+        case 'missing':
+          return { state: 'refused', problem: this.#missingProblem() }
         default:
           this.#verify(textsOf(second), known)
       }
@@ -166,6 +171,8 @@ export class RedisStore implements ControlStore {
         }
       case 'format':
         return { state: 'failed', problem: this.#formatProblem(textOf(second)) }
+      case 'missing':
+        return { state: 'failed', problem: this.#missingProblem() }
       default: {
         const problem = `upstream-namespace: '${this.#options.namespace}' has as many gateways as there are numbers: name another namespace`
         return { state: 'failed', problem }
@@ -365,7 +372,7 @@ export class RedisStore implements ControlStore {
 
   /** Runs a script, whose arguments are byte strings. */
   async #run(script: Script, args: readonly string[]): Promise<RespValue | undefined> {
-    const epoch = randomBytes(8).toString('hex')
+    const epoch = this.#options.mayCreate?.() === false ? '' : randomBytes(8).toString('hex')
     const bytes = [FORMAT, epoch, ...args].map((arg) => Buffer.from(arg, 'latin1'))
     const rest: CommandArgument[] = [`${this.#keys.length}`, ...this.#keys, ...bytes]
     const reply = await this.#ask('EVALSHA', script.sha, ...rest)
@@ -396,7 +403,8 @@ export class RedisStore implements ControlStore {
     const { user, namespace } = this.#options
     const tag = `{respcast:${namespace}}:*`
     // A server that does not know a command cannot grant it.
-    const grants = message.includes('waitaof') ? `${GRANTS} +waitaof` : GRANTS
+    const needed = this.#options.line.publishCommand === 'SPUBLISH' ? `${GRANTS} +asking` : GRANTS
+    const grants = message.includes('waitaof') ? `${needed} +waitaof` : needed
     return `upstream-user: '${user}' may not do what the control plane needs (${message}). At the upstream: ACL SETUSER ${user} ~${tag} &${tag} ${grants}`
   }
 
@@ -407,6 +415,13 @@ export class RedisStore implements ControlStore {
     return (
       `upstream-durability: the upstream cannot say what is in its append-only file (${message}): ` +
       "set 'appendonly yes' there, of Redis 7.2, Valkey or newer, or choose 'replicas <n>'"
+    )
+  }
+
+  #missingProblem(): string {
+    return (
+      `upstream-create-namespace: the namespace '${this.#options.namespace}' does not exist at the upstream, and this gateway has no stored ` +
+      "state to restore it from. Start a gateway that has, or set 'upstream-create-namespace yes' to begin without earlier revocations"
     )
   }
 

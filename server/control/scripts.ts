@@ -27,7 +27,10 @@ const FORGOTTEN_MS = 3_600_000
  */
 const HEAD = '#!lua flags=allow-oom\n'
 
-/** KEYS and the first arguments of all scripts, and what they begin with. An unknown layout is left alone. */
+/**
+ * KEYS and the first arguments of all scripts, and what they begin with. An unknown layout is left alone. Without an epoch, a namespace that
+ * does not exist is not created, and the reply is `missing`.
+ */
 const OPENING = `
 local log, state, nodes = KEYS[1], KEYS[2], KEYS[3]
 local format = redis.call('HGET', state, 'format')
@@ -35,6 +38,7 @@ if format and format ~= ARGV[1] then
   return {'format', format}
 end
 if not format then
+  if ARGV[2] == '' then return {'missing'} end
   redis.call('HSET', state, 'format', ARGV[1], 'epoch', ARGV[2])
 end
 local time = redis.call('TIME')
@@ -55,8 +59,8 @@ end
  * that fails halfway has written stays.
  *
  * ARGV: 1 format, 2 epoch for a new namespace, 3 mode, 4 command to publish with, 5 channel, 6 uuid, 7 mac, 8 body, 9 `retry` or empty,
- * 10 `verify` or empty, then for each register its key, version, uuid, content, and what is known of the line that
- * is stored: empty, or `+` (it is valid) or `-` (it is not, and stands for none) and its SHA-1.
+ * 10 `verify` or empty, then for each register its key, version, uuid, content, what is known of the line that
+ * is stored (empty, or `+` if it is valid or `-` if it is not and stands for none, and its SHA-1), and the version that an edit replaces.
  *
  * @returns `committed`, id or empty, gateways (id, number, ms left, record, …); or `stale`, keys and lines that the caller has to verify
  *   first; or `conflict`, keys; or `format`, the other format.
@@ -95,8 +99,9 @@ if isRetry then
 end
 
 local writes, stale, conflicts, count, same, sameId = {}, {}, {}, 0, 0, ''
-for at = 11, #ARGV, 5 do
+for at = 11, #ARGV, 6 do
   local key, version, own, known = ARGV[at], tonumber(ARGV[at + 1]), ARGV[at + 2], ARGV[at + 4]
+  local replaces = tonumber(ARGV[at + 5])
   local line = redis.call('HGET', state, key)
   local storedVersion, storedUuid, storedId
   local isVerified, isVoid = not verifies, false
@@ -111,11 +116,11 @@ for at = 11, #ARGV, 5 do
   end
   local isWritten
   if not storedVersion then
-    isWritten = mode == 'merge' or version == 1 or isVoid
+    isWritten = mode == 'merge' or replaces == 0 or isVoid
   elseif mode == 'merge' then
     isWritten = storedVersion < version or storedVersion == version and storedUuid < own
   else
-    isWritten = storedVersion == version - 1
+    isWritten = storedVersion == replaces
   end
   count = count + 1
   if storedVersion == version and storedUuid == own then

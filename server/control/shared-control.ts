@@ -4,10 +4,12 @@ import type { Settings } from '../config/settings.ts'
 import type { Logger } from '../log.ts'
 import type { ControlLine, ControlUser } from '../upstream/control-line.ts'
 import { Acknowledgements } from './acknowledgements.ts'
+import { batchesOf } from './batches.ts'
 import { Confirmations, type Awaited, type Confirmed } from './confirmations.ts'
 import type { CommitOutcome, CommitRequest, Control, ControlFigures } from './control.ts'
 import type { Entry } from './entry.ts'
-import { Follower, MARKS } from './follower.ts'
+import { Follower } from './follower.ts'
+import { Joining, marksPart } from './joining.ts'
 import type { Journal } from './journal.ts'
 import { Lease } from './lease.ts'
 import { Ledger } from './ledger.ts'
@@ -15,15 +17,19 @@ import type { ControlNames } from './names.ts'
 import type { KnownNode, NodeRecord } from './node.ts'
 import type { SharedPart } from './part.ts'
 import { Questions, type LocalSubscriptions } from './questions.ts'
-import { splitKey, type Register } from './register.ts'
+import { nextVersion, seedUuid, splitKey, type Register } from './register.ts'
+import { Rejoin } from './rejoin.ts'
+import type { SharedClock } from './shared-clock.ts'
+import { SkewWatch } from './skew-watch.ts'
 import type { CommitAnswer, ControlStore, Heartbeat, LoggedEntry, SeenNode } from './store.ts'
 
 /** What a gateway says of itself in the registry, but for what the control plane knows. */
-export type NodeFacts = Omit<NodeRecord, 'id' | 'number' | 'applied' | 'parts'>
+export type NodeFacts = Omit<NodeRecord, 'id' | 'number' | 'applied' | 'parts' | 'clockSkewMs'>
 
 /** Everything that the control plane of a gateway with an upstream works with. */
 interface SharedControlParts {
   readonly clock: Clock
+  readonly sharedClock: SharedClock
   readonly log: Logger
   readonly settings: Settings
   readonly line: ControlLine
@@ -52,8 +58,8 @@ const OWN_NUMBERS = 2_048
 /** Registers that are looked at for each heartbeat. */
 const SWEPT_REGISTERS = 200
 
-/** Longest wait until an edit that came first is in force here, in ms. */
-const CONFLICT_MS = 1_000
+/** Longest wait for entries that are known to be on their way, in ms. */
+const CATCH_UP_MS = 1_000
 
 /** The upstream is asked to wait for replicas, or for its disk, for so long at once, in ms. */
 const DURABILITY_MS = 500
@@ -86,6 +92,9 @@ export class SharedControl implements Control, ControlUser {
   readonly #ledger = new Ledger()
   readonly #follower: Follower
   readonly #lease: Lease
+  readonly #joining: Joining
+  readonly #rejoin: Rejoin
+  readonly #skew: SkewWatch
   /** Asked at each publish and each read. */
   readonly #loss: { readonly isClosed: boolean }
   readonly #acknowledgements: Acknowledgements
@@ -108,8 +117,6 @@ export class SharedControl implements Control, ControlUser {
   #fencedSeconds = 0
   /** What the store says is wrong: a sentence. */
   #problem: string | undefined
-  /** Time of the upstream minus the monotonic time. */
-  #offsetMs: number | undefined
   #lag = 0
   #acks = 0
   #ackSeconds = Number.NaN
@@ -140,6 +147,17 @@ export class SharedControl implements Control, ControlUser {
       },
     })
     this.#acknowledgements = new Acknowledgements({ line, names, id })
+    this.#rejoin = new Rejoin({ clock, log, settings, state: journal.local, id })
+    this.#skew = new SkewWatch(parts.sharedClock, journal.local, log)
+    this.#joining = new Joining({
+      clock: parts.sharedClock,
+      log,
+      settings,
+      parts: this.#shared,
+      ledger: this.#ledger,
+      seedUuid: () => seedUuid(this.upstreamMs, newId()),
+      supply: (registers, mode) => this.#supply(registers, mode),
+    })
     this.#follower = new Follower({
       clock,
       log,
@@ -153,18 +171,24 @@ export class SharedControl implements Control, ControlUser {
       begun: (uuid) => this.#works.get(uuid)?.enforced,
       applied: (logged, sessions, isDurable) => void this.#applied(logged, sessions, isDurable),
       moved: (position) => {
+        this.#rejoin.moved(position)
         this.#lease.applied(position)
         this.#judge()
       },
       caughtUp: () => this.#caughtUp(),
       supply: (registers, mode) => this.#supply(registers, mode),
+      join: () => this.#joining.run(),
     })
-    this.share(marks())
+    this.share(marksPart())
     line.attach(this)
   }
 
   get number(): number {
     return this.#number
+  }
+
+  get mayCreateNamespace(): boolean {
+    return this.#joining.mayCreate
   }
 
   share(part: SharedPart): void {
@@ -174,6 +198,8 @@ export class SharedControl implements Control, ControlUser {
   /** Puts in force what the journal has, and begins to send heartbeats. The upstream is started after it. */
   start(): void {
     const { clock, journal } = this.#parts
+    this.#skew.start()
+    for (const part of this.#shared.values()) part.start?.(journal.local)
     const byPart = new Map<SharedPart, Register[]>()
     for (const kept of journal.kept.registers) {
       if (!this.#ledger.take(kept)) continue
@@ -186,7 +212,7 @@ export class SharedControl implements Control, ControlUser {
       if (group) group.push({ key, version, uuid, value })
       else byPart.set(part, [{ key, version, uuid, value }])
     }
-    const change = { origin: undefined, atMs: clock.wallMs(), isLate: true }
+    const change = { origin: undefined, atMs: clock.wallMs(), isLate: true, isRestored: true }
     for (const [part, registers] of byPart) void part.apply(newestOf(registers), change)
     this.#isStarted = true
     this.#beatTimer = clock.every(BEAT_MS, () => void this.#tick())
@@ -207,6 +233,7 @@ export class SharedControl implements Control, ControlUser {
       number: this.#number,
       applied: this.#follower.position.id,
       parts: [...this.#shared.keys()],
+      clockSkewMs: this.#parts.sharedClock.skewMs,
     }
   }
 
@@ -215,8 +242,7 @@ export class SharedControl implements Control, ControlUser {
   }
 
   get upstreamMs(): number {
-    const { clock } = this.#parts
-    return this.#offsetMs === undefined ? clock.wallMs() : clock.monotonicMs() + this.#offsetMs
+    return this.#parts.sharedClock.wallMs()
   }
 
   get refusal(): typeof CUT_OFF | undefined {
@@ -226,7 +252,7 @@ export class SharedControl implements Control, ControlUser {
 
   get problems(): readonly string[] {
     const problems = [this.#problem, this.#follower.problem].filter((one) => one !== undefined)
-    if (problems.length === 0 && this.#isFenced) problems.push(NOT_YET)
+    if (problems.length === 0 && this.#isFenced) problems.push(this.#rejoin.problem ?? NOT_YET)
     return problems
   }
 
@@ -247,6 +273,8 @@ export class SharedControl implements Control, ControlUser {
       fences: this.#fences,
       fencedSeconds: this.#fencedSeconds + fencedNowMs / 1_000,
       pending: this.#pending.size,
+      namespacesCreated: Number(this.#joining.hasCreated),
+      clockSkewSeconds: (this.#parts.sharedClock.skewMs ?? Number.NaN) / 1_000,
       questions: this.questions.outcomes,
     }
   }
@@ -264,13 +292,15 @@ export class SharedControl implements Control, ControlUser {
     const { clock, journal, line } = this.#parts
     const { changes, actor, enforced, wait } = request
     const uuid = newId()
+    const atMs = this.upstreamMs
+    const replaces = new Map(changes.map(({ key }) => [key, this.#versionOf(key)]))
     const registers = changes.map(({ key, value }) => {
-      return { key, value, uuid, version: (this.#ledger.stampOf(key)?.version ?? 0) + 1 }
+      return { key, value, uuid, version: nextVersion(this.#ledger.stampOf(key), atMs) }
     })
     const entry: Entry = {
       uuid,
       origin: { node: this.#id, user: actor.user, address: actor.address },
-      atMs: Math.floor(this.upstreamMs),
+      atMs,
       registers,
     }
     const isLocalFirst = enforced !== undefined
@@ -284,18 +314,22 @@ export class SharedControl implements Control, ControlUser {
     const { applied, confirmations } = this.#begin(uuid, enforced)
     try {
       const mode = isLocalFirst ? 'merge' : 'edit'
-      const isSent = line.isUp
+      // Until the first heartbeat a version is local time. One from a fast clock would beat later edits after a loss of the upstream.
+      const isSent = line.isUp && (isLocalFirst || this.#parts.sharedClock.isSet)
       const answer: CommitAnswer = isSent
-        ? await this.#parts.store.commit({ entry, mode })
+        ? await this.#parts.store.commit({ entry, mode, replaces })
         : { state: 'unknown' }
       switch (answer.state) {
         case 'unknown':
           return { state: 'unreachable', isDurable: await isKept, isSent }
         case 'refused':
-          this.#problem = answer.problem
+          this.#noteProblem(answer.problem)
           return { state: 'refused', problem: answer.problem }
         case 'conflict':
-          await this.#overtaken(registers, answer.keys)
+          // The edit can be made again once the one that came first is applied here.
+          await this.#until(() =>
+            answer.keys.every((key) => this.#versionOf(key) !== replaces.get(key)),
+          )
           return { state: 'conflict' }
         case 'committed':
       }
@@ -318,8 +352,15 @@ export class SharedControl implements Control, ControlUser {
     }
   }
 
+  async sync(): Promise<boolean> {
+    const sinceMs = this.#parts.clock.monotonicMs()
+    if ((await this.#beat()) === undefined) return false
+    return this.#until(() => this.#lease.isRenewedSince(sinceMs))
+  }
+
   up(isOther: boolean): void {
     if (isOther) {
+      this.#rejoin.nodeChanged()
       this.#lease.dropWaiting()
       this.#follower.suspect()
     } else this.#follower.hurry()
@@ -335,6 +376,7 @@ export class SharedControl implements Control, ControlUser {
   }
 
   deaf(): void {
+    this.#rejoin.disconnected()
     this.#lease.dropWaiting()
     this.#follower.deaf()
   }
@@ -351,8 +393,8 @@ export class SharedControl implements Control, ControlUser {
       return
     }
     if (this.questions.answered(payload)) return
-    for (const { node, uuid, sessions } of this.#acknowledgements.read(payload)) {
-      this.#works.get(uuid)?.confirmations.came(node, sessions)
+    for (const { node, uuid, sessions, isStored } of this.#acknowledgements.read(payload)) {
+      this.#works.get(uuid)?.confirmations.came(node, sessions, isStored)
     }
   }
 
@@ -383,8 +425,7 @@ export class SharedControl implements Control, ControlUser {
       this.#works.get(uuid)?.finish(sessions)
       return
     }
-    await isDurable
-    this.#acknowledgements.send(origin.node, { id, uuid, sessions })
+    this.#acknowledgements.send(origin.node, { id, uuid, sessions, isStored: await isDurable })
   }
 
   /** The gateways that may serve without the entry: those that the upstream knows, and those that the one before knew. */
@@ -455,41 +496,51 @@ export class SharedControl implements Control, ControlUser {
     this.#ackSecondsTotal += this.#ackSeconds
   }
 
-  /** Waits until what came first is in force here, so that the edit can be made again on top of it. */
-  async #overtaken(registers: readonly Register[], keys: readonly string[]): Promise<void> {
-    const { clock } = this.#parts
-    const endMs = clock.monotonicMs() + CONFLICT_MS
-    const isThere = (): boolean =>
-      registers
-        .filter(({ key }) => keys.includes(key))
-        .every(({ key, version }) => (this.#ledger.stampOf(key)?.version ?? 0) >= version)
-    while (!isThere() && clock.monotonicMs() < endMs) {
-      await new Promise<void>((resolve) => void clock.after(2, resolve))
-    }
+  #versionOf(key: string): number {
+    return this.#ledger.stampOf(key)?.version ?? 0
   }
 
-  /** Commits registers that the upstream lacks. Those without a uuid are new. */
-  async #supply(registers: readonly Register[], mode: 'edit' | 'merge'): Promise<boolean> {
-    const uuid = newId()
-    const complete = registers.map((each) => (each.uuid === '' ? { ...each, uuid } : each))
-    const entry: Entry = {
-      uuid,
-      origin: { node: this.#id, user: '', address: '' },
-      atMs: Math.floor(this.upstreamMs),
-      registers: complete,
+  /** Waits for log entries to make a condition true. @returns False after {@link CATCH_UP_MS}. */
+  async #until(isTrue: () => boolean): Promise<boolean> {
+    const { clock } = this.#parts
+    const endMs = clock.monotonicMs() + CATCH_UP_MS
+    while (!isTrue() && clock.monotonicMs() < endMs) {
+      await new Promise<void>((resolve) => void clock.after(2, resolve))
     }
-    const answer = await this.#parts.store.commit({ entry, mode })
-    if (answer.state === 'refused') this.#problem = answer.problem
-    if (answer.state !== 'committed') return false
-    for (const register of complete) {
-      const [prefix] = splitKey(register.key)
-      if (this.#ledger.take(register) && prefix === MARKS) {
-        void this.#shared
-          .get(prefix)
-          ?.apply([register], { origin: undefined, atMs: 0, isLate: true })
+    return isTrue()
+  }
+
+  #noteProblem(problem: string | undefined): void {
+    if (problem !== undefined && problem !== this.#problem) this.#parts.log.error(problem)
+    this.#problem = problem
+  }
+
+  /** Commits registers that the upstream lacks, in as many entries as they need. Those without a uuid are new. */
+  async #supply(registers: readonly Register[], mode: 'edit' | 'merge'): Promise<boolean> {
+    for (const batch of batchesOf(registers)) {
+      const uuid = newId()
+      const entry: Entry = {
+        uuid,
+        origin: { node: this.#id, user: '', address: '' },
+        atMs: this.upstreamMs,
+        registers: batch.map((each) => (each.uuid === '' ? { ...each, uuid } : each)),
       }
+      const answer = await this.#parts.store.commit({ entry, mode })
+      if (answer.state === 'refused') this.#noteProblem(answer.problem)
+      if (answer.state !== 'committed') return false
+      this.#takeSupplied(entry)
     }
     return true
+  }
+
+  /** The parts learn of new registers here, because the ledger already knows them when their entry comes back. */
+  #takeSupplied({ registers, atMs }: Entry): void {
+    const taken = registers.filter((register) => this.#ledger.take(register))
+    for (const [prefix, part] of this.#shared) {
+      const own = taken.filter(({ key }) => splitKey(key)[0] === prefix)
+      if (own.length === 0 || part.restoresItself === true) continue
+      void part.apply(own, { origin: undefined, atMs, isLate: true })
+    }
   }
 
   async #tick(): Promise<void> {
@@ -545,15 +596,21 @@ export class SharedControl implements Control, ControlUser {
     const answer = await store.heartbeat(this.self, leaseMs)
     this.#isBeating = false
     if ('state' in answer) {
-      this.#problem = answer.problem
+      this.#noteProblem(answer.problem)
       return undefined
     }
     const nowMs = clock.monotonicMs()
     this.#problem = undefined
     this.#number = answer.number
-    this.#offsetMs = answer.timeMs - (sentMs + nowMs) / 2
+    this.#parts.sharedClock.observe(answer.timeMs, sentMs, nowMs)
+    this.#skew.check()
     this.#noteNodes(answer.nodes)
-    this.#lease.accepted(sentMs, answer.last, this.#follower.position.id)
+    this.checkLease()
+    if (
+      this.#rejoin.allows(answer, { isFenced: this.#isFenced, isCurrent: this.#follower.isCurrent })
+    ) {
+      this.#lease.accepted(sentMs, answer.last, this.#follower.position.id)
+    }
     this.#lag = answer.last === this.#follower.position.id ? 0 : 1
     this.#judge()
     return answer
@@ -616,22 +673,6 @@ export class SharedControl implements Control, ControlUser {
 /** The last of each key: what came later in a journal is newer. */
 function newestOf(registers: readonly Register[]): Register[] {
   return [...new Map(registers.map((register) => [register.key, register])).values()]
-}
-
-/** The parts that have been shared once: see {@link MARKS}. */
-function marks(): SharedPart {
-  const marked = new Map<string, string>()
-  return {
-    prefix: MARKS,
-    names: () => marked.keys(),
-    valueOf: (name) => marked.get(name),
-    strays: () => [],
-    accepts: () => true,
-    apply: (registers) => {
-      for (const { key, value = '' } of registers) marked.set(splitKey(key)[1], value)
-      return 0
-    },
-  }
 }
 
 /** 16 hexadecimal digits, random: the id of a gateway or of an entry. */

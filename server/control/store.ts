@@ -15,10 +15,12 @@ export interface LoggedEntry {
 export interface CommitOrder {
   readonly entry: Entry
   /**
-   * `edit`: each register follows the version before its own, else nothing is written. `merge`: registers that are newer than
+   * `edit`: each register replaces the version in `replaces`, else nothing is written. `merge`: registers that are newer than
    * those at the upstream are written, the others left out.
    */
   readonly mode: 'edit' | 'merge'
+  /** The version that each register of an edit expects to find, by key; 0 for none. The default is its own version minus one. */
+  readonly replaces?: ReadonlyMap<string, number>
 }
 
 /** Answer to a commit. */

@@ -369,6 +369,24 @@ const CONTROL_FIGURES: readonly Figure[] = [
   ),
   ofControl(
     gauge,
+    'respcast_control_clock_skew_seconds',
+    "How far the local clock is ahead of the upstream's, which tokens and revocations use.",
+    ({ clockSkewSeconds }) => (Number.isNaN(clockSkewSeconds) ? [] : clockSkewSeconds),
+  ),
+  ofControl(
+    counter,
+    'respcast_control_namespaces_created_total',
+    'Times this gateway created the namespace without stored state. After the first start, that means revocations were lost.',
+    ({ namespacesCreated }) => namespacesCreated,
+  ),
+  ofControl(
+    gauge,
+    'respcast_control_differing_users',
+    "Users whose shared definition overrides this gateway's configuration.",
+    (_figures, { control }) => control.self.differingUsers?.count ?? 0,
+  ),
+  ofControl(
+    gauge,
     'respcast_cluster_nodes',
     'Gateways whose lease lasts, as this one knows them, itself included.',
     ({ leaseSeconds }, { clock, control }) => {

@@ -1,6 +1,7 @@
 import type { Services } from '../command/context.ts'
 import { ISSUER_DIRECTIVES, issuersOf } from '../config/issuers.ts'
 import type { Settings } from '../config/settings.ts'
+import type { SharedClock } from '../control/shared-clock.ts'
 import { DirectoryLock, foldersOf } from '../directory-lock.ts'
 import { RespcastError } from '../errors.ts'
 import { andThen } from '../eventually.ts'
@@ -20,19 +21,19 @@ import type { PreparedIssuers } from './verify/trusted-issuers.ts'
 type TokenHost = Pick<
   Services,
   'clients' | 'clock' | 'config' | 'log' | 'registry' | 'table' | 'users'
->
+> & { readonly sharedClock: SharedClock }
 
 /**
  * Builds the parts that log tokens in and keep their sessions.
  *
- * @param nodeNumber The number of this gateway, as it is now; 0 alone.
+ * @param ids `nodeNumber`: of this gateway, as it is now; 0 alone. `idOffset`: where its id counter starts.
  * @throws RespcastError `ERR_CONFIG`: an issuer cannot be used as it is configured.
  */
 export function createTokens(
   server: TokenHost,
   fetch: Fetch,
   random: () => number,
-  nodeNumber: () => number,
+  ids: { readonly nodeNumber: () => number; readonly idOffset: number },
 ): {
   authenticator: TokenAuthenticator
   sessions: TokenSessions
@@ -48,7 +49,7 @@ export function createTokens(
    */
   open: (readOnly: boolean) => Promise<void>
 } {
-  const { config, clock, log, users, clients, registry } = server
+  const { config, sharedClock: clock, log, users, clients, registry } = server
   const { catalog } = server.table
   const authenticator = new TokenAuthenticator({
     issuers: configuredIssuers(config),
@@ -79,7 +80,7 @@ export function createTokens(
     const onWait = (holder: string): void => {
       log.warn({ folder, holder }, 'waiting for a sign of life of the server that used dir last')
     }
-    return new DirectoryLock({ folder, clock, onWait })
+    return new DirectoryLock({ folder, clock: server.clock, onWait })
   })
   const confirm = async (): Promise<void> => {
     for (const lock of locks) await lock.confirm()
@@ -90,7 +91,8 @@ export function createTokens(
     terms: () => terms.issuers,
     path,
     confirm,
-    nodeNumber,
+    ...ids,
+    isClockSet: () => clock.isSet,
     onDurable: (isDurable, error) => {
       if (isDurable) log.info({ path }, 'revocations are durable again')
       else log.error({ err: error, path }, 'revocations are in force but not durable')
@@ -102,6 +104,7 @@ export function createTokens(
       )
     },
   })
+  clock.onSet(() => revocations.followClock())
   const audit = new AuditLog({
     path: auditPath,
     clock,

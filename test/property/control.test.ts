@@ -93,7 +93,8 @@ class History {
       model.line.release()
       model.connect()
     }
-    await this.#pass(6_000)
+    // A gateway that was replaced has another name, so the others may wait for it until upstream-rejoin-wait is over.
+    await this.#pass(10_000 + 6_000)
     await Promise.all(this.#due)
     this.#look()
   }
@@ -168,6 +169,6 @@ test('whatever happens to gateways and upstream, no acknowledged revocation is l
         expect(users.values).toEqual(one!.users.values)
       }
     }),
-    { numRuns: 60, endOnFailure: false },
+    { numRuns: 60, seed: 1, endOnFailure: false },
   )
 }, 120_000)

@@ -3,8 +3,10 @@ import type { Journal, Position } from '../../server/control/journal.ts'
 import { controlNames } from '../../server/control/names.ts'
 import type { Change, SharedPart } from '../../server/control/part.ts'
 import type { Register } from '../../server/control/register.ts'
+import { SharedClock } from '../../server/control/shared-clock.ts'
 import { SharedControl } from '../../server/control/shared-control.ts'
 import { splitKey } from '../../server/control/register.ts'
+import { LoggedLocalState } from '../../server/token/revoke/local-state.ts'
 import { FakeClock } from './fake-clock.ts'
 import { FakeSubscriptions } from './fake-subscriptions.ts'
 import { ModelServer, type ModelGateway } from './model-store.ts'
@@ -80,6 +82,7 @@ export class FakeDisk implements Journal {
   readonly registers: Register[] = []
   position: Position | undefined
   isBroken = false
+  readonly local = new LoggedLocalState(() => Promise.resolve(!this.isBroken))
 
   get kept(): Journal['kept'] {
     const registers = this.registers.map((each) => ({
@@ -139,6 +142,7 @@ export class Fleet {
     const local = new FakeSubscriptions()
     const control = new SharedControl({
       clock: this.clock,
+      sharedClock: new SharedClock(this.clock, true),
       log,
       settings,
       line: model.line,

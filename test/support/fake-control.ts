@@ -51,6 +51,8 @@ export class FakeControl implements Control {
     fences: 0,
     fencedSeconds: 0,
     pending: 0,
+    namespacesCreated: 0,
+    clockSkewSeconds: 0,
     questions: new Map(),
   }
   readonly upstreamMs = 0
@@ -72,6 +74,10 @@ export class FakeControl implements Control {
     return new Promise((resolve) => this.#answers.push(resolve))
   }
 
+  sync(): Promise<boolean> {
+    return Promise.resolve(this.refusal === undefined)
+  }
+
   /** Answers the commit that has waited longest. */
   answer(outcome: CommitOutcome): void {
     this.#answers.shift()?.(outcome)
@@ -88,7 +94,7 @@ export class FakeControl implements Control {
   putInForce(changes: CommitRequest['changes']): void {
     const change = { origin: undefined, atMs: 0, isLate: false }
     for (const { key, value } of changes) {
-      const register = { key, value, version: 1, uuid: '0'.repeat(16) }
+      const register = { key, value, version: 2, uuid: '0'.repeat(16) }
       void this.#parts.get(splitKey(key)[0])?.apply([register], change)
     }
   }
@@ -113,6 +119,7 @@ export const COMMITTED: Extract<CommitOutcome, { state: 'committed' }> = {
   state: 'committed',
   sessions: 0,
   confirmed: ['two'],
+  unstored: [],
   missing: [],
   fenced: [],
   isDurable: true,

@@ -200,7 +200,7 @@ export class ModelServer {
   }
 
   /** The script of commits. @param isRetry An attempt to commit this entry has not been answered. */
-  commit({ entry, mode }: CommitOrder, isRetry: boolean): CommitAnswer {
+  commit({ entry, mode, replaces }: CommitOrder, isRetry: boolean): CommitAnswer {
     const body = encodeEntry(entry)
     const problem = problemOfEntry(entry, body)
     if (problem !== undefined) return { state: 'refused', problem }
@@ -219,7 +219,9 @@ export class ModelServer {
         return { state: 'committed', id, nodes }
       }
       const conflicts = registers.filter(
-        (register) => (stored(register)?.version ?? 0) !== register.version - 1,
+        (register) =>
+          (stored(register)?.version ?? 0) !==
+          (replaces?.get(register.key) ?? register.version - 1),
       )
       if (conflicts.length > 0) {
         return { state: 'conflict', keys: conflicts.map(({ key }) => key) }

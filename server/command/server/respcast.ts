@@ -162,7 +162,7 @@ function leaseOf({ leaseEndsMs }: KnownNode, nowMs: number): NodeState {
 
 function writeNode(reply: ReplyWriter, node: NodeRecord, state: NodeState): void {
   const { resp, http, admin } = node.addresses
-  reply.map(15)
+  reply.map(18)
   writeField(reply, 'id', node.id)
   writeField(reply, 'number', node.number)
   reply.bulk('name')
@@ -188,6 +188,10 @@ function writeNode(reply: ReplyWriter, node: NodeRecord, state: NodeState): void
     ['issuers', node.digests.issuers],
     ['acl', node.digests.acl],
   ])
+  writeField(reply, 'clock-skew', node.clockSkewMs)
+  reply.bulk('differing-users')
+  writeBulks(reply, node.differingUsers?.names ?? [])
+  writeField(reply, 'differing-users-count', node.differingUsers?.count ?? 0)
 }
 
 /** RESPCAST DRAIN [NOW]: takes the server out of service; the answer is how long that takes at most, in milliseconds. */

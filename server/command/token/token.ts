@@ -11,7 +11,7 @@ import {
 } from '../../token/revoke/revocation.ts'
 import { BAD_WAIT, readWait, type Wait } from '../../token/revoke/wait.ts'
 import { parseInteger, textsFrom } from '../arguments.ts'
-import { actorOf, ALL_SOON, fencedWithinMs, localFirstError } from '../commit.ts'
+import { actorOf, ALL_SOON, fencedWithinMs, localFirstError, NOT_SYNCED } from '../commit.ts'
 import { ADMIN, CONTAINER, helpOf } from '../container.ts'
 import type { CommandContext } from '../context.ts'
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../error-texts.ts'
@@ -99,10 +99,10 @@ function writeResult(
   reply: ReplyWriter,
   sessions: number,
   isDurable: boolean,
-  gateways: Pick<Committed, 'confirmed' | 'missing'> = { confirmed: [], missing: [] },
+  outcome: Committed | undefined,
 ): void {
-  const { confirmed, missing } = gateways
-  reply.map(5)
+  const { confirmed = [], missing = [], unstored = [] } = outcome ?? {}
+  reply.map(unstored.length > 0 ? 6 : 5)
   writeField(reply, 'sessions', sessions)
   reply.bulk('confirmed')
   writeBulks(reply, confirmed.map(utf8Bytes))
@@ -113,6 +113,9 @@ function writeResult(
   )
   writeField(reply, 'fenced-by', fencedWithinMs(missing))
   writeField(reply, 'durable', isDurable ? 1 : 0)
+  if (unstored.length === 0) return
+  reply.bulk('unstored')
+  writeBulks(reply, unstored.map(utf8Bytes))
 }
 
 function writeDryRun({ reply, server }: CommandContext, order: RevocationOrder): void {
@@ -146,6 +149,20 @@ function unrevoke(context: CommandContext, request: Request): void | Promise<Com
       return
     }
   }
+  if (server.control.isAlone || server.tokens.revocations.get(id)) return lift(context, id, wait)
+  // Another gateway may have made it a moment ago, or while this one was cut off.
+  return server.control.sync().then((isSynced) => (later) => {
+    if (isSynced) return lift(later, id, wait)
+    later.reply.error(NOT_SYNCED)
+  })
+}
+
+function lift(
+  context: CommandContext,
+  id: number,
+  wait: Wait | undefined,
+): void | Promise<Completion> {
+  const { reply, server } = context
   const lifted = server.tokens.revocation.unrevoke(id, revokerOf(context))
   if (!lifted) {
     reply.error(`ERR No revocation with id ${id} is in force`)

@@ -1,5 +1,7 @@
 import { AT_START, boolean, choice, list, seconds, string } from '../spec.ts'
 
+export const MAX_NAMESPACE_LENGTH = 64
+
 /** What gateways of one upstream agree on: users, revocations, kills. */
 export const CONTROL = {
   'upstream-control': boolean(
@@ -13,9 +15,9 @@ export const CONTROL = {
     {
       ...AT_START,
       check: ([name = '']) =>
-        /^[A-Za-z0-9._-]{1,64}$/.test(name)
+        /^[A-Za-z0-9._-]+$/.test(name) && name.length <= MAX_NAMESPACE_LENGTH
           ? undefined
-          : 'argument must be 1 to 64 letters, digits, dots, underscores or hyphens',
+          : `argument must be 1 to ${MAX_NAMESPACE_LENGTH} letters, digits, dots, underscores or hyphens`,
     },
   ),
   'node-name': string(
@@ -32,6 +34,14 @@ export const CONTROL = {
     'closed',
     ['closed', 'open'],
     'What a gateway does when its lease has lapsed: it delivers nothing (`closed`), or goes on with what it knows (`open`).',
+  ),
+  'upstream-rejoin-wait': seconds(
+    10,
+    'After the upstream has lost its state, how long a gateway that was disconnected waits for the gateways it knew to restore it; 0 is no wait.',
+  ),
+  'upstream-create-namespace': boolean(
+    'yes',
+    'Whether a gateway without stored state may create the namespace; `no`: it stays unready until another gateway has restored it.',
   ),
   'upstream-durability': string(
     '',

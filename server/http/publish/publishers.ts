@@ -109,7 +109,9 @@ export class Publishers {
     const { identity } = client
     // Whatever has changed about it, a login decides with which grants it goes on, if it does.
     if (identity !== lasting.identity) return false
-    return identity.token === undefined || identity.token.expiresAtMs > this.#core.clock.wallMs()
+    return (
+      identity.token === undefined || identity.token.expiresAtMs > this.#core.sharedClock.wallMs()
+    )
   }
 
   #refusal(request: FastifyRequest, ip: string): Failure | undefined {

@@ -1,4 +1,3 @@
-import { asciiJson } from '../../ascii-json.ts'
 import type { Client } from '../../client/client.ts'
 import { CLOSES, closeWith, type CodedCause } from '../../client/close.ts'
 import {
@@ -18,6 +17,7 @@ import type { SessionHost } from '../session/sessions.ts'
 import { fromByteString } from '../text.ts'
 import type { AuditEntry } from './audit.ts'
 import { reachOf } from './channels.ts'
+import { isSameOrder, withDerivedId } from './collision.ts'
 import { optionsOf, readOrder, type ReadOrder } from './order.ts'
 import { isFrom, isNamed, isOfKey, messageOf, namesKey } from './revocation.ts'
 import type { Revocation, RevocationOrder } from './revocation.ts'
@@ -174,7 +174,7 @@ export class Enforcement {
     change: Change,
   ): Promise<number> {
     const cuts: Promise<void>[] = []
-    const adopted = records.map((record) => this.#adoptOne(record, change))
+    const adopted = records.map((record) => this.#adoptOne(record))
     for (const id of lifted) this.#drop(id, change)
     // All are in force before the first session is cut: cutting leaves time to others.
     const hit = new Set<Client>()
@@ -188,13 +188,31 @@ export class Enforcement {
     return hit.size
   }
 
+  /** Keeps a record of other gateways that is about to be overwritten, if a different record has its id here. */
+  keepIfColliding(record: Revocation): void {
+    const known = this.#table.get(record.id)
+    if (known && !isSameOrder(known, record)) this.#keepUnderDerivedId(record)
+  }
+
+  #keepUnderDerivedId(record: Revocation): void {
+    const moved = withDerivedId(record)
+    if (this.#table.get(moved.id) !== undefined || this.#table.isShared(moved.id)) return
+    this.#parts.log.warn(
+      { revocation: record.id, movedTo: moved.id },
+      'two different revocations have the same id: both are kept, one under a new id',
+    )
+    this.#table.adopt(moved, false)
+    void this.#enforce(moved, this.targets(moved))
+    this.onUncommitted(moved)
+  }
+
   /** The cut of the sessions of a revocation, if it is under way. */
   cutOf(id: number): Promise<void> | undefined {
     return this.#cutting.get(id)
   }
 
   /** @returns The record as it is in force now. */
-  #adoptOne(record: Revocation, change: Change): Revocation {
+  #adoptOne(record: Revocation): Revocation {
     const known = this.#table.get(record.id)
     if (known && isSameOrder(known, record)) {
       // Keys that each of two gateways has found are revoked at both.
@@ -205,16 +223,12 @@ export class Enforcement {
       if (grown) this.onUncommitted(joined)
       return joined
     }
-    if (known && !this.#table.isShared(known.id)) {
-      // Two gateways had the same number one after the other, and this one was cut off when it used it.
-      for (const moved of this.#table.renumber([known.id]).records) this.onUncommitted(moved)
-    } else if (known) this.#drop(known.id, { ...change, origin: undefined })
-    this.#table.adopt(record, false)
+    if (known) this.#keepUnderDerivedId(known)
+    this.#table.adopt(record, known !== undefined)
     return record
   }
 
   #drop(id: number, change: Change): void {
-    this.#table.passed(id)
     const record = this.#table.lift(id)
     if (!record) return
     this.#relax(record)
@@ -416,9 +430,4 @@ export class Enforcement {
       log.error({ err: error }, 'token-audit-file cannot be written')
     }
   }
-}
-
-/** Reports whether two records are one order; either may know of keys that the other does not. */
-function isSameOrder(one: Revocation, other: Revocation): boolean {
-  return asciiJson({ ...one, keys: undefined }) === asciiJson({ ...other, keys: undefined })
 }

@@ -1,6 +1,7 @@
 import { asciiJson } from '../../ascii-json.ts'
 import type { Journal, KeptRegister, Position } from '../../control/journal.ts'
 import type { Register } from '../../control/register.ts'
+import { LoggedLocalState } from './local-state.ts'
 import { lineOfEntry, lineOfRegister, type LogEntry, type RegisterEntry } from './log.ts'
 import type { RecordTexts } from './record-text.ts'
 import { idOf, keyOf, type Revocation } from './revocation.ts'
@@ -13,6 +14,7 @@ const NOTED_AT_ONCE = 500
 
 /** The registers and the position in the log of gateways, as entries of `token-log-file`. */
 export class RegisterJournal implements Journal {
+  readonly local: LoggedLocalState
   /** Those of revocations have the record that the table has as well: 250,000 of them as text would be 100 MB. */
   readonly #registers = new Map<string, RegisterEntry>()
   /** Keys of deletions, oldest first. */
@@ -37,6 +39,7 @@ export class RegisterJournal implements Journal {
     this.#find = find
     this.#texts = texts
     this.#write = write
+    this.local = new LoggedLocalState(write)
   }
 
   /** The number of registers. */
@@ -119,7 +122,7 @@ export class RegisterJournal implements Journal {
       this.#registers.set(key, entry)
       this.#deletions.delete(key)
       if (value === null) this.#noteDeletion(key)
-    }
+    } else if (entry.op === 'local') this.local.take(entry)
   }
 
   /** Reports whether gateways have a register of this revocation. */
@@ -155,6 +158,7 @@ export class RegisterJournal implements Journal {
       }
       yield entry
     }
+    yield* this.local.entries()
     if (position) yield { op: 'at', ...position }
   }
 

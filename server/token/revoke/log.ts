@@ -24,6 +24,13 @@ export interface RegisterEntry {
   readonly value: string | Revocation | null
 }
 
+/** A value of the gateway's local state; null deletes it. Since format version 2. */
+export interface LocalEntry {
+  readonly op: 'local'
+  readonly key: string
+  readonly value: string | null
+}
+
 /** One entry of the log. */
 export type LogEntry =
   | { readonly op: 'revoke'; readonly record: Revocation }
@@ -32,6 +39,7 @@ export type LogEntry =
   /** Ids below this are taken; of ids that begin with the number of a gateway, the counter after it. */
   | { readonly op: 'next'; readonly id: number }
   | RegisterEntry
+  | LocalEntry
   /** The last entry of the log of gateways that has been applied. */
   | { readonly op: 'at'; readonly id: string; readonly uuid: string; readonly epoch: string }
 
@@ -147,11 +155,12 @@ export class RevocationLog {
       return []
     }
     const { entries, goodBytes } = decodeLog(bytes, path)
+    const isCurrentFormat = bytes.toString('latin1', 0, LOG_HEADER.length) === LOG_HEADER
     this.#bytes = goodBytes
     this.#entries = entries.length
     // An unfinished entry must not precede the next one.
     const droppedBytes = bytes.length - goodBytes
-    this.#mustRewrite = droppedBytes > 0 || goodBytes === 0
+    this.#mustRewrite = droppedBytes > 0 || !isCurrentFormat
     if (droppedBytes > 0) this.#hooks.onUnfinished({ offset: goodBytes, bytes: droppedBytes })
     return entries
   }
@@ -301,8 +310,13 @@ export class RevocationLog {
   }
 }
 
-/** The first line, by which the file is recognised. */
-export const LOG_HEADER = 'respcast-token-log 1\n'
+const FORMAT_VERSION = 2
+
+/** The first line, which identifies the file and its format version. A file of an older version is rewritten before the first append. */
+export const LOG_HEADER = `respcast-token-log ${FORMAT_VERSION}\n`
+
+const HEADER = /^respcast-token-log ([1-9]\d{0,8})\n/
+const MAX_HEADER_BYTES = 32
 
 /** Eight hexadecimal digits each: bytes of the JSON text, its CRC-32. */
 const FRAME = /^([0-9a-f]{8}) ([0-9a-f]{8}) $/
@@ -347,13 +361,15 @@ export function decodeLog(
   bytes: Buffer,
   path: string,
 ): { readonly entries: readonly LogEntry[]; readonly goodBytes: number } {
-  if (bytes.length < LOG_HEADER.length) {
-    if (!LOG_HEADER.startsWith(bytes.toString('latin1'))) throw notALog(path)
+  const start = bytes.toString('latin1', 0, MAX_HEADER_BYTES)
+  const [header, version] = HEADER.exec(start) ?? []
+  if (header === undefined || version === undefined) {
+    if (!LOG_HEADER.startsWith(start)) throw notALog(path)
     return { entries: [], goodBytes: 0 }
   }
-  if (bytes.toString('latin1', 0, LOG_HEADER.length) !== LOG_HEADER) throw notALog(path)
+  if (Number(version) > FORMAT_VERSION) throw tooNew(path, version)
   const entries: LogEntry[] = []
-  let at = LOG_HEADER.length
+  let at = header.length
   while (at < bytes.length) {
     const read = readEntry(bytes, at)
     if (!read || bytes[read.end] !== LF) {
@@ -419,6 +435,10 @@ function parseEntry(json: string): LogEntry | undefined {
   const { op, id, record } = value
   if (op === 'lift' || op === 'next') return isId(id) ? { op, id } : undefined
   if (op === 'register') return readRegister(value)
+  if (op === 'local') {
+    const { key, value: text } = value
+    return isText(key) && (text === null || isText(text)) ? { op, key, value: text } : undefined
+  }
   if (op === 'at') {
     const { uuid, epoch } = value
     return isText(id) && isText(uuid) && isText(epoch) ? { op, id, uuid, epoch } : undefined
@@ -476,6 +496,13 @@ function notALog(path: string): RespcastError {
   return new RespcastError(
     'ERR_DATA_DIR',
     `token-log-file ${path} is something else than a log of revocations. Name another file, or move this one away.`,
+  )
+}
+
+function tooNew(path: string, version: string): RespcastError {
+  return new RespcastError(
+    'ERR_DATA_DIR',
+    `token-log-file ${path} has format version ${version}, and this release reads versions up to ${FORMAT_VERSION}. Upgrade Respcast.`,
   )
 }
 

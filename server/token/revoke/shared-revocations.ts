@@ -2,7 +2,7 @@ import { asciiJson } from '../../ascii-json.ts'
 import type { CommitRequest } from '../../control/control.ts'
 import { IDS_PER_NODE } from '../../control/node.ts'
 import type { Change, SharedPart } from '../../control/part.ts'
-import type { Register } from '../../control/register.ts'
+import { splitKey, type Register } from '../../control/register.ts'
 import type { Enforcement } from './enforcement.ts'
 import { idOf, keyOf, REVOCATION_PREFIX, type Revocation } from './revocation.ts'
 import type { RevocationTable } from './table.ts'
@@ -68,6 +68,11 @@ export class SharedRevocations implements SharedPart {
       }
     }
     for (const record of this.#table.renumber(ofOneAlone).records) yield strayOf(record)
+  }
+
+  overwriting({ key, value }: Register): void {
+    if (value === undefined || !this.accepts(splitKey(key)[1], value)) return
+    this.#enforcement.keepIfColliding(this.#table.texts.read(value) as Revocation)
   }
 
   accepts(name: string, value: string): boolean {

@@ -1,6 +1,6 @@
 import type { Clock, Timer } from '../../clock.ts'
 import type { Journal } from '../../control/journal.ts'
-import { IDS_PER_NODE } from '../../control/node.ts'
+import { idBase, IDS_PER_NODE } from '../../control/node.ts'
 import type { CompiledGrant } from '../grant/grants.ts'
 import { RevokedChannels } from './channels.ts'
 import { RegisterJournal } from './journal.ts'
@@ -56,6 +56,8 @@ export class RevocationTable {
     (lines, count) => this.#write(lines, count),
   )
   readonly #nodeNumber: () => number
+  readonly #idOffset: number
+  readonly #isClockSet: () => boolean
   readonly #clock: Clock
   readonly #terms: () => readonly IssuerTerms[]
   readonly #log: RevocationLog | undefined
@@ -70,14 +72,15 @@ export class RevocationTable {
   readonly #ends = new Map<number, number[]>()
   #nextEnd = Number.POSITIVE_INFINITY
   #timer: Timer | undefined
-  /** The counter of ids: beyond that of every id that was seen, whoever gave it. */
+  /** The counter of ids: beyond every id that was given standalone. A gateway adds its number and offset. */
   #nextId = 1
   #isReadOnly = false
 
   /**
    * @param options `terms`: of the issuers as they are now. `path`: the log, an absolute path; without it records live as long as
    *   the process. `onDurable`, `onUnfinished`: see {@link LogHooks}. `confirm`: rejects where another process has taken the
-   *   log over. `nodeNumber`: of this gateway as it is now, 0 alone.
+   *   log over. `nodeNumber`: of this gateway as it is now, 0 alone. `idOffset`: where a gateway's id counter starts.
+   *   `isClockSet`: false while `clock` may be wrong; no record ends until then, see {@link followClock}.
    */
   constructor(options: {
     readonly clock: Clock
@@ -88,12 +91,16 @@ export class RevocationTable {
     readonly onUnfinished?: LogHooks['onUnfinished']
     readonly confirm?: () => Promise<void>
     readonly nodeNumber?: () => number
+    readonly idOffset?: number
+    readonly isClockSet?: () => boolean
   }) {
     const { clock, terms = () => [], path = '', files, confirm, nodeNumber = () => 0 } = options
     const { onDurable = () => {}, onUnfinished = () => {} } = options
     this.#clock = clock
     this.#terms = terms
     this.#nodeNumber = nodeNumber
+    this.#idOffset = options.idOffset ?? 0
+    this.#isClockSet = options.isClockSet ?? (() => true)
     if (path !== '') {
       const hooks = { onDurable, onUnfinished }
       const live = { entries: () => this.#live(), count: () => this.#liveCountNearly() }
@@ -209,6 +216,16 @@ export class RevocationTable {
     }
   }
 
+  /** Recomputes when records end after the clock has been set, and ends those that are over. */
+  followClock(): void {
+    for (const [id, kept] of this.#byId) {
+      if (kept.endsAtMs === undefined) continue
+      this.#byId.set(id, { ...kept, untilMs: this.#untilMs(kept.endsAtMs) })
+    }
+    this.followTerms()
+    this.#look()
+  }
+
   /**
    * The time until a token that a record does not refuse can be issued, in ms: past BEFORE, in the whole seconds of `iat`.
    * Undefined if waiting does not help.
@@ -243,10 +260,12 @@ export class RevocationTable {
       this.#nextId = Math.max(this.#nextId, nextIdOf(entry))
     }
     const nowMs = this.#clock.wallMs()
+    const isClockSet = readOnly || this.#isClockSet()
     for (const record of inForce.values()) {
       if (this.#byId.has(record.id)) continue
       const endsAtMs = this.endOf(record)
-      if ((endsAtMs ?? Infinity) > nowMs) {
+      // An ended channel revocation is not remembered, so a fast clock would lose it for good.
+      if ((endsAtMs ?? Infinity) > nowMs || (record.kind === 'channel' && !isClockSet)) {
         this.#insert(record, endsAtMs)
         if (!this.#journal.knows(record.id)) this.#own.add(record.id)
       } else this.#ended.add(record)
@@ -285,15 +304,9 @@ export class RevocationTable {
    */
   adopt(record: Revocation, isKnown = this.get(record.id) !== undefined): void {
     if (isKnown) this.lift(record.id)
-    this.passed(record.id)
     const endsAtMs = this.endOf(record)
     if ((endsAtMs ?? Infinity) > this.#clock.wallMs()) this.#insert(record, endsAtMs)
     else this.#ended.add(record)
-  }
-
-  /** An id was given by another gateway, which may have had the number that this one has now: it is not given again. */
-  passed(id: number): void {
-    this.#nextId = Math.max(this.#nextId, counterOf(id) + 1)
   }
 
   /**
@@ -384,13 +397,19 @@ export class RevocationTable {
   }
 
   #takeId(): number {
-    return this.#nodeNumber() * IDS_PER_NODE + this.#nextId++
+    const base = idBase(this.#nodeNumber(), this.#idOffset)
+    let id = base + this.#nextId++
+    while (this.get(id) !== undefined || this.#journal.knows(id)) id = base + this.#nextId++
+    return id
   }
 
   #insert(record: Revocation, endsAtMs = this.endOf(record)): void {
-    const leftMs = endsAtMs === undefined ? Infinity : endsAtMs - this.#clock.wallMs()
-    this.#file({ record, endsAtMs, untilMs: this.#clock.monotonicMs() + leftMs })
+    this.#file({ record, endsAtMs, untilMs: this.#untilMs(endsAtMs ?? Infinity) })
     if (endsAtMs !== undefined) this.#endAt(record.id, Math.ceil(endsAtMs / 1000))
+  }
+
+  #untilMs(endsAtMs: number): number {
+    return this.#clock.monotonicMs() + endsAtMs - this.#clock.wallMs()
   }
 
   #file(kept: Kept): void {
@@ -421,7 +440,7 @@ export class RevocationTable {
 
   #look(): void {
     const nowSecond = this.#clock.wallMs() / 1000
-    if (nowSecond < this.#nextEnd) return
+    if (nowSecond < this.#nextEnd || !this.#isClockSet()) return
     const nowMs = this.#clock.monotonicMs()
     const ended: Revocation[] = []
     this.#nextEnd = Number.POSITIVE_INFINITY
@@ -462,7 +481,7 @@ export class RevocationTable {
 
   /** A record that gateways share is counted once, if it is in force here. */
   #liveCountNearly(): number {
-    return 2 + Math.max(this.#journal.size, this.size + this.#ended.size)
+    return 2 + this.#journal.local.size + Math.max(this.#journal.size, this.size + this.#ended.size)
   }
 
   #liveCount(): number {
@@ -484,22 +503,9 @@ export class RevocationTable {
   }
 }
 
-/** The part of an id that its gateway counts up. */
-function counterOf(id: number): number {
-  return id % IDS_PER_NODE
-}
-
+/** The lowest value of the counter that an entry allows. Ids of gateways do not count: their counters start at random offsets. */
 function nextIdOf(entry: LogEntry): number {
-  switch (entry.op) {
-    case 'next':
-      return entry.id
-    case 'revoke':
-      return counterOf(entry.record.id) + 1
-    case 'lift':
-      return counterOf(entry.id) + 1
-    case 'register':
-      return counterOf(idOf(entry.key) ?? 0) + 1
-    case 'at':
-      return 1
-  }
+  if (entry.op === 'next') return entry.id < IDS_PER_NODE / 2 ? entry.id : 1
+  const id = entry.op === 'revoke' ? entry.record.id : entry.op === 'lift' ? entry.id : 0
+  return id < IDS_PER_NODE ? id + 1 : 1
 }

@@ -42,6 +42,7 @@ function recordOf(id: string, number = 3_000): NodeRecord {
     ...{ id, number, name: id, version: '1', startedAtMs: 5, clients: 1, sessions: 2 },
     ...{ addresses: { resp: 'a:1', http: 'a:2', admin: '' }, subscriptions: 3, applied: '1-0' },
     ...{ isDraining: true, digests: { issuers: 'i', acl: 'a' }, parts: ['u', 'r'] },
+    ...{ clockSkewMs: -7, differingUsers: { names: ['ops'], count: 1 } },
   }
 }
 

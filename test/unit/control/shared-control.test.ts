@@ -11,6 +11,7 @@ test('a change at one gateway is in force at the others, and is answered when th
     state: 'committed',
     sessions: 3,
     confirmed: ['gateway-2', 'gateway-3'],
+    unstored: [],
     missing: [],
     fenced: [],
     isDurable: true,
@@ -48,6 +49,14 @@ test('of two edits of one user that meet, one is told that another came first, a
   expect((await fleet.outcome(first)).state).toBe('committed')
   expect((await fleet.outcome(second)).state).toBe('conflict')
   expect(two!.users.values.get('a')).toBe('first')
+})
+
+test('an edit is not sent before the time of the upstream is known', async () => {
+  const fleet = new Fleet()
+  fleet.server.stop()
+  const one = await fleet.add()
+  const outcome = await fleet.commit(one, [{ key: 'u:a', value: 'on' }])
+  expect(outcome).toMatchObject({ state: 'unreachable', isSent: false })
 })
 
 test('names who has not confirmed, and when it is fenced at the latest', async () => {

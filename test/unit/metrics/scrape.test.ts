@@ -228,6 +228,9 @@ describe('what gateways agree on', () => {
       'respcast_control_rejected_total{reason="unknown"} 0',
       'respcast_control_questions_total{outcome="partial"} 3',
       'respcast_control_lease_seconds 9.5',
+      'respcast_control_clock_skew_seconds 0',
+      'respcast_control_namespaces_created_total 0',
+      'respcast_control_differing_users 0',
       'respcast_cluster_nodes 2',
       'respcast_fenced 1',
     ])

@@ -73,7 +73,7 @@ describe('RESPCAST NODES', () => {
 
   test('is this gateway alone where nothing is shared, without a lease', () => {
     const reply = ask('NODES')
-    expect(reply.startsWith('*1\r\n%15\r\n$2\r\nid\r\n$0\r\n\r\n')).toBe(true)
+    expect(reply.startsWith('*1\r\n%18\r\n$2\r\nid\r\n$0\r\n\r\n')).toBe(true)
     expect(reply).toContain('$5\r\nlease\r\n_\r\n')
   })
 })

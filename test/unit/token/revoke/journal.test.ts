@@ -192,7 +192,7 @@ describe('A file with registers', () => {
     await closed(table)
     const alone = await opened(0)
     expect(targets(alone)).toEqual(['two'])
-    expect(alone.add(revocationOrder(), 'admin', 0).id).toBe(3)
+    expect(alone.add(revocationOrder(), 'admin', 0).id).toBe(1)
   })
 
   test('has the records that no gateway has been told of beside them', async () => {
@@ -285,13 +285,17 @@ describe('A file with registers', () => {
 })
 
 describe('Ids', () => {
-  test('begin with the number of the gateway, and go on after those of others', async () => {
-    const table = await opened(7)
-    expect(table.add(revocationOrder(), 'admin', 0).id).toBe(7 * IDS_PER_NODE + 1)
-    table.adopt(foreign(41))
-    expect(table.add(revocationOrder(), 'admin', 0).id).toBe(7 * IDS_PER_NODE + 42)
-    table.passed(3 * IDS_PER_NODE + 99)
-    expect(table.add(revocationOrder(), 'admin', 0).id).toBe(7 * IDS_PER_NODE + 100)
+  test('count up from the number and offset of the gateway, and skip those in use or lifted', async () => {
+    const table = new RevocationTable({
+      clock: new FakeClock(0),
+      nodeNumber: () => 7,
+      idOffset: 500,
+    })
+    const base = 7 * IDS_PER_NODE + 500
+    expect(table.add(revocationOrder(), 'admin', 0).id).toBe(base + 1)
+    table.adopt({ ...foreign(1), id: base + 2 })
+    await table.journal.append([register(keyOf(base + 3), undefined, 2)], POSITION)
+    expect(table.add(revocationOrder(), 'admin', 0).id).toBe(base + 4)
   })
 
   test('of one that ran alone are exchanged for such, and stay so after a restart', async () => {

@@ -180,8 +180,24 @@ describe('A log that was cut off or damaged', () => {
     for (let at = 0; at < lastAt; at++) {
       const bytes = Buffer.from(whole)
       bytes[at] = (bytes[at] as number) ^ 1
-      expect(() => read(bytes)).toThrow(/token-log-file .* is (damaged at byte|something else)/)
+      expect(() => read(bytes)).toThrow(
+        /token-log-file .* (is damaged at byte|is something else|has format version 3)/,
+      )
     }
+  })
+
+  test('of format version 1 is read whole, and marked as version 2 at the start', async () => {
+    writeFileSync(path, Buffer.concat([Buffer.from('respcast-token-log 1\n'), first]))
+    await (await opened()).close()
+    expect(readFileSync(path, 'latin1')).toMatch(/^respcast-token-log 2\n/)
+    expect(await recovered()).toEqual(['first'])
+  })
+
+  test('of a newer format version is rejected by name, and left as it is', async () => {
+    const bytes = Buffer.concat([Buffer.from('respcast-token-log 12\n'), first])
+    writeFileSync(path, bytes)
+    await expect(opened()).rejects.toThrow(/has format version 12, .* up to 2\. Upgrade/)
+    expect(readFileSync(path)).toEqual(bytes)
   })
 
   test('is written anew at start, so that the next record follows a whole one', async () => {

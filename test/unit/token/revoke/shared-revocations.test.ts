@@ -1,5 +1,6 @@
 import { asciiJson } from '../../../../server/ascii-json.ts'
 import { describe, expect, test } from 'vitest'
+import { withDerivedId } from '../../../../server/token/revoke/collision.ts'
 import { IDS_PER_NODE } from '../../../../server/control/node.ts'
 import type { Change } from '../../../../server/control/part.ts'
 import type { Register } from '../../../../server/control/register.ts'
@@ -191,13 +192,13 @@ describe('A revocation that was ordered here', () => {
     })
     await adopt({ ...record, target: 'theirs' })
     expect([...tokens.revocations.list()].map(({ id, target }) => [id, target])).toEqual([
-      [7 * IDS_PER_NODE + 2, 'mine'],
+      [withDerivedId(record).id, 'mine'],
       [7 * IDS_PER_NODE + 1, 'theirs'],
     ])
-    expect(uncommitted).toEqual([String(7 * IDS_PER_NODE + 2)])
+    expect(uncommitted).toEqual([String(withDerivedId(record).id)])
   })
 
-  test('gives way where gateways share another of its id', async () => {
+  test('is kept too if it was already shared under that id', async () => {
     const { tokens, adopt, part, uncommitted } = gateway()
     await adopt(foreign(1, { target: 'old' }))
     await tokens.revocations.journal.append(
@@ -209,8 +210,9 @@ describe('A revocation that was ordered here', () => {
       },
     )
     await adopt(foreign(1, { target: 'new' }))
-    expect([...tokens.revocations.list()].map(({ target }) => target)).toEqual(['new'])
-    expect([[...part.names()], uncommitted]).toEqual([[String(foreign(1).id)], []])
+    expect([...tokens.revocations.list()].map(({ target }) => target)).toEqual(['old', 'new'])
+    const moved = String(withDerivedId(foreign(1, { target: 'old' })).id)
+    expect([[...part.names()], uncommitted]).toEqual([[moved, String(foreign(1).id)], [moved]])
   })
 })
 
@@ -250,7 +252,7 @@ describe('What a gateway has and its namespace does not know', () => {
     )
     const isKnown = (name: string): boolean => name === String(known?.id)
     const strays = [...part.strays(isKnown)].filter((stray) => stray !== undefined)
-    const exchanged = { ...alone, id: 7 * IDS_PER_NODE + 5 }
+    const exchanged = { ...alone, id: 7 * IDS_PER_NODE + 4 }
     expect(strays).toEqual([
       { name: String(unknown?.id), value: asciiJson(unknown as Revocation) },
       { name: String(exchanged.id), value: asciiJson(exchanged) },

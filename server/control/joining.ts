@@ -1,0 +1,120 @@
+import type { Clock } from '../clock.ts'
+import type { Settings } from '../config/settings.ts'
+import type { Logger } from '../log.ts'
+import { Slices } from '../slices.ts'
+import type { Ledger } from './ledger.ts'
+import type { SharedPart } from './part.ts'
+import { nextVersion, splitKey, type Register } from './register.ts'
+
+/** Prefix of the registers that record which parts have been seeded. */
+const MARKS = 's'
+
+interface JoiningHost {
+  /** The upstream's clock. */
+  readonly clock: Clock
+  readonly log: Logger
+  readonly settings: Settings
+  readonly parts: ReadonlyMap<string, SharedPart>
+  readonly ledger: Ledger
+  readonly seedUuid: () => string
+  /** Commits registers. @returns False if it has to be tried again. */
+  readonly supply: (registers: readonly Register[], mode: 'edit' | 'merge') => Promise<boolean>
+}
+
+/** Commits what a starting gateway brings to its namespace: the seed of a new namespace, and changes made while the gateway was down. */
+export class Joining {
+  readonly #host: JoiningHost
+  /** Fixed for all attempts, so that a retry recognizes its own marks and finishes the seed. */
+  #uuid: string | undefined
+  #hasCreated = false
+  #isDone = false
+
+  constructor(host: JoiningHost) {
+    this.#host = host
+  }
+
+  /** This gateway seeded the namespace from its own configuration. */
+  get hasCreated(): boolean {
+    return this.#hasCreated
+  }
+
+  /** A gateway that has the namespace's state may always restore it. */
+  get mayCreate(): boolean {
+    const { settings, ledger } = this.#host
+    return (
+      settings.boolean('upstream-create-namespace') ||
+      this.#parts.some((part) => ledger.stampOf(markOf(part)) !== undefined)
+    )
+  }
+
+  /** Call after the namespace's state has been read. @returns False if it has to be read and tried again. */
+  async run(): Promise<boolean> {
+    const { clock, ledger, log, settings } = this.#host
+    if (this.#isDone) return true
+    if (!this.mayCreate) return false
+    const uuid = (this.#uuid ??= this.#host.seedUuid())
+    for (const part of this.#parts) {
+      if (!(await this.#seed(part, uuid)) || !(await this.#commitOfflineEdits(part))) return false
+    }
+    this.#isDone = true
+    const [first] = this.#parts
+    if (first !== undefined && ledger.stampOf(markOf(first))?.uuid === uuid) {
+      this.#hasCreated = true
+      log.warn(
+        { namespace: settings.text('upstream-namespace') },
+        'created the namespace at the upstream from the local configuration. Unless this is its first start, earlier revocations and ' +
+          "user changes are missing; 'upstream-create-namespace no' prevents this",
+      )
+    }
+    for (const part of this.#parts) part.joined?.(clock.wallMs())
+    return true
+  }
+
+  get #parts(): SharedPart[] {
+    return [...this.#host.parts.values()].filter(({ prefix }) => prefix !== MARKS)
+  }
+
+  /** The mark is in the first batch, so only one of several first gateways seeds a part. */
+  async #seed(part: SharedPart, uuid: string): Promise<boolean> {
+    const { clock, ledger, supply } = this.#host
+    const slices = new Slices(clock)
+    const keyOf = (name: string): string => `${part.prefix}:${name}`
+    const isKnown = (name: string): boolean => ledger.stampOf(keyOf(name)) !== undefined
+    const mark = ledger.stampOf(markOf(part))
+    const registers: Register[] = []
+    if (mark === undefined) registers.push({ key: markOf(part), version: 1, uuid, value: 'shared' })
+    for (const stray of part.strays(isKnown, mark === undefined || mark.uuid === uuid)) {
+      if (stray) registers.push({ key: keyOf(stray.name), version: 1, uuid, value: stray.value })
+      if (slices.isOver) await slices.next()
+    }
+    return supply(registers, 'edit')
+  }
+
+  #commitOfflineEdits(part: SharedPart): Promise<boolean> {
+    const { clock, ledger, supply } = this.#host
+    const registers = (part.offlineEdits?.() ?? []).map(({ key, value }) => {
+      return { key, value, uuid: '', version: nextVersion(ledger.stampOf(key), clock.wallMs()) }
+    })
+    return supply(registers, 'merge')
+  }
+}
+
+/** The part that holds the marks. */
+export function marksPart(): SharedPart {
+  const marked = new Map<string, string>()
+  return {
+    prefix: MARKS,
+    names: () => marked.keys(),
+    valueOf: (name) => marked.get(name),
+    strays: () => [],
+    accepts: () => true,
+    apply: (registers) => {
+      for (const { key, value = '' } of registers) marked.set(splitKey(key)[1], value)
+      return 0
+    },
+  }
+}
+
+function markOf({ prefix }: SharedPart): string {
+  return `${MARKS}:${prefix}`
+}

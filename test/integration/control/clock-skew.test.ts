@@ -1,0 +1,56 @@
+import { beforeEach, expect, test } from 'vitest'
+import { fieldsOf, eventually, NO_UPSTREAM, RealFleet, tokenOf } from '../../support/real-fleet.ts'
+
+beforeEach(({ skip }) => skip(NO_UPSTREAM))
+
+const SKEW_MS = 120_000
+const DENIED = expect.stringMatching(/^-NOPERM/)
+
+async function skewedFleet() {
+  const fleet = await RealFleet.start()
+  const slow = await fleet.add('slow', { skewMs: -SKEW_MS })
+  const fast = await fleet.add('fast', { skewMs: SKEW_MS })
+  const exact = await fleet.add('exact')
+  return { slow, fast, exact, all: [slow, fast, exact] }
+}
+
+test('a channel revocation with a TTL holds at every gateway, also after a restart', async () => {
+  const { slow, fast, all } = await skewedFleet()
+  const auth = `AUTH jwt ${await tokenOf('ann', SKEW_MS)}`
+  const reply = await slow.ask('TOKEN REVOKE CHANNEL room:2 TTL 60 WAIT ALL 5000')
+  expect(fieldsOf(reply)['confirmed']).toHaveLength(2)
+  for (const gateway of all) expect(await gateway.ask(auth, 'SUBSCRIBE room:2')).toEqual(DENIED)
+  await fast.restart()
+  expect(await fast.ask(auth, 'SUBSCRIBE room:2')).toEqual(DENIED)
+})
+
+test('a revocation at a slow gateway covers the tokens that exist', async () => {
+  const { slow, exact, all } = await skewedFleet()
+  const auth = `AUTH jwt ${await tokenOf('ann')}`
+  expect(await exact.ask(auth)).toBe('OK')
+  await slow.ask('TOKEN REVOKE SUB ann WAIT ALL 5000')
+  for (const gateway of all) expect(await gateway.ask(auth)).toBe('-WRONGPASS token revoked')
+})
+
+test('a revocation at a slow gateway that restarted without its upstream covers them too', async () => {
+  const { slow, exact } = await skewedFleet()
+  const auth = `AUTH jwt ${await tokenOf('ann')}`
+  await slow.link.stop()
+  await slow.restart({ isUnready: true })
+  expect(await slow.ask('TOKEN REVOKE SUB ann')).toMatch(/^-NOREPLICAS/)
+  await slow.link.accept()
+  await eventually(() => exact.ask(auth)).toBe('-WRONGPASS token revoked')
+})
+
+test('skew is reported in the log, the metrics and RESPCAST NODES', async () => {
+  const { slow, fast, exact } = await skewedFleet()
+  const minutes = (seconds: unknown) => Math.round(Number(seconds) / 60) + 0
+  const skews = [slow, fast, exact].map((one) => one.metric('respcast_control_clock_skew_seconds'))
+  expect((await Promise.all(skews)).map(minutes)).toEqual([-2, 2, 0])
+  expect([slow, fast, exact].map((one) => one.warnings(/clock/).length)).toEqual([1, 1, 0])
+  const reported = async () => {
+    const nodes = await exact.nodes()
+    return ['slow', 'fast'].map((name) => minutes(Number(nodes[name]?.['clock-skew']) / 1_000))
+  }
+  await eventually(reported).toEqual([-2, 2])
+})
