@@ -5,7 +5,7 @@ import { Core } from '../core.ts'
 import { RespcastError } from '../errors.ts'
 import { silentLog, type Logger } from '../log.ts'
 import type { Fetch } from '../token/verify/key-fetch.ts'
-import { prepareDevProfile, type DevProfile } from './dev-profile.ts'
+import { devIsolation, prepareDevProfile, type DevProfile } from './dev-profile.ts'
 
 /**
  * Reads the configuration of file, environment and command line; without one, or with nothing but an upstream, that of the
@@ -20,9 +20,14 @@ export function readConfig(argv: readonly string[]): {
 } {
   const input = { env: process.env, cwd: process.cwd() }
   const loaded = loadConfig({ ...input, argv })
-  if (loaded.isConfigured) return { config: new Config(loaded), dev: undefined }
+  const given = new Config(loaded)
+  if (loaded.isConfigured) return { config: given, dev: undefined }
+  const isolation = given.text('upstream') === '' ? [] : devIsolation(given)
   const dev = prepareDevProfile(input.cwd)
-  return { config: new Config(loadConfig({ ...input, argv: [...dev.argv, ...argv] })), dev }
+  return {
+    config: new Config(loadConfig({ ...input, argv: [...dev.argv, ...argv, ...isolation] })),
+    dev,
+  }
 }
 
 /**

@@ -1,6 +1,8 @@
 import { randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import type { Settings } from '../config/settings.ts'
+import { MAX_NAMESPACE_LENGTH } from '../config/tables/control.ts'
 import { RespcastError } from '../errors.ts'
 
 /** The folder of the development profile, in the folder where the server is started. */
@@ -57,6 +59,18 @@ export function prepareDevProfile(cwd: string): DevProfile {
       ),
     ],
   }
+}
+
+/**
+ * The directives that keep a development gateway apart from configured ones at the same upstream: its open `default` user must not become
+ * theirs. Development gateways share users among themselves, except `admin`, whose password is new at every start.
+ */
+export function devIsolation(settings: Settings): string[] {
+  const namespace = `dev.${settings.text('upstream-namespace')}`.slice(0, MAX_NAMESPACE_LENGTH)
+  return [
+    ...directive('upstream-namespace', namespace),
+    ...directive('upstream-local-users', 'admin', ...settings.list('upstream-local-users')),
+  ]
 }
 
 /**
