@@ -1,4 +1,5 @@
-import { statSync } from 'node:fs'
+import { accessSync, constants, realpathSync, statSync } from 'node:fs'
+import { dirname } from 'node:path'
 import { isLoopback, leavesLoopback } from '../addresses.ts'
 import { DIRECTIVES } from '../config/directives.ts'
 import { issuersOf, type IssuerSettings } from '../config/issuers.ts'
@@ -27,11 +28,13 @@ const TRUSTED = 0o022
 export interface Machine {
   /** Limit of open files; undefined where it is not known. */
   readonly openFiles: number | undefined
+  /** The error code for writing to a path; undefined if it is writable. */
+  readonly writeError: (path: string) => string | undefined
 }
 
 /** The machine that this process runs on. */
 export function thisMachine(): Machine {
-  return { openFiles: openFilesLimit() }
+  return { openFiles: openFilesLimit(), writeError }
 }
 
 /**
@@ -43,6 +46,7 @@ export function openingsOf(core: Core, machine: Machine): Opening[] {
   const { config } = core
   return [
     ...fileOpenings(config),
+    ...autosaveOpenings(config, machine),
     ...inertOpenings(config),
     ...openFilesOpenings(config, machine),
     ...adminOpenings(config),
@@ -117,6 +121,27 @@ function holdsSecrets(config: Config): boolean {
   return DIRECTIVES.some(
     ({ name, sensitive }) => sensitive === true && config.isWritten(name, 'file'),
   )
+}
+
+function autosaveOpenings(config: Config, machine: Machine): Opening[] {
+  const path = config.path('aclfile')
+  if (path === '' || !config.boolean('acl-autosave')) return []
+  const target = realpathSync(path)
+  const ofFile = machine.writeError(target)
+  // The file is replaced by a rename, so its own mode does not matter. A read-only mount of the file itself does.
+  const code = machine.writeError(dirname(target)) ?? (ofFile === 'EACCES' ? undefined : ofFile)
+  if (code === undefined) return []
+  const text = `${path} cannot be replaced (${code}), so changes of roles cannot be saved to it. Set acl-autosave no, or make its folder writable.`
+  return [{ directive: 'acl-autosave', text }]
+}
+
+function writeError(path: string): string | undefined {
+  try {
+    accessSync(path, constants.W_OK)
+    return undefined
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code
+  }
 }
 
 function inertOpenings({ withoutEffect }: Config): Opening[] {

@@ -16,12 +16,29 @@ const CLOSED: Directives = {
 }
 
 const openings = (directives: Directives, openFiles = 100_000) =>
-  openingsOf(new TestCore({ ...CLOSED, ...directives }), { openFiles }).map(
+  openingsOf(new TestCore({ ...CLOSED, ...directives }), { ...thisMachine(), openFiles }).map(
     ({ directive, text }) => `${directive}: ${text}`,
   )
 
 const PUBLIC = { 'http-bind': '0.0.0.0', 'ws-allowed-origins': 'https://app.example' }
 const TLS = { 'http-tls': 'yes', 'tls-cert-file': '/none', 'tls-key-file': '/none' }
+
+test.each([
+  ['a read-only mount', 'EROFS', 'EROFS', 'yes', 1],
+  ['a read-only mount of the file alone', undefined, 'EROFS', 'yes', 1],
+  ['a folder of another user', 'EACCES', undefined, 'yes', 1],
+  ['a read-only file in a writable folder', undefined, 'EACCES', 'yes', 0],
+  ['a read-only mount without acl-autosave', 'EROFS', 'EROFS', 'no', 0],
+])(
+  'An aclfile on %s (%s, %s, %s) has %i warnings about acl-autosave',
+  (_, ofFolder, ofFile, autosave, count) => {
+    const aclfile = join(folderWith({ 'users.acl': '' }), 'users.acl')
+    const writeError = (path: string) => (path.endsWith('.acl') ? ofFile : ofFolder)
+    const core = new TestCore({ aclfile, 'acl-autosave': autosave })
+    const found = openingsOf(core, { openFiles: undefined, writeError })
+    expect(found.filter(({ text }) => text.includes('acl-autosave no'))).toHaveLength(count)
+  },
+)
 
 test('A configuration may leave nothing open, on loopback and beyond', () => {
   expect(openings({})).toEqual([])
