@@ -29,10 +29,15 @@ export function plural(count: number, noun: string): string {
 /** Gateways that share users number their clients and revocations from their own number times this. */
 const IDS_PER_GATEWAY = 2 ** 40
 
-/** Id of a client or a revocation for people: `27`, or `3:27` for the twenty-seventh of gateway 3. */
+/** A gateway's counter starts at a random number, of which only the last digits are shown. */
+const SHOWN_DIGITS = 5
+
+/** Id of a client or a revocation for people: `27`, or `3:…40127` for one of gateway 3. */
 export function showId(id: number): string {
   if (id < IDS_PER_GATEWAY) return String(id)
-  return `${Math.floor(id / IDS_PER_GATEWAY)}:${id % IDS_PER_GATEWAY}`
+  const counter = String(id % IDS_PER_GATEWAY)
+  const shown = counter.length > SHOWN_DIGITS ? `…${counter.slice(-SHOWN_DIGITS)}` : counter
+  return `${Math.floor(id / IDS_PER_GATEWAY)}:${shown}`
 }
 
 /** A span for people: `8 s`, `1:05 min`, `2:30 h`, `3 d`. */

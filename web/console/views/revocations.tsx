@@ -100,9 +100,10 @@ function columnsOf(onUndo: (row: RevocationRow) => void): readonly Column<Revoca
     {
       key: 'id',
       title: 'Id',
-      width: '3.5rem',
+      width: '5.5rem',
       align: 'end',
-      value: (row) => row.id,
+      // The ids of several gateways are in no useful order.
+      value: (row) => row.atMs ?? 0,
       cell: (row) => <span title={String(row.id)}>{showId(row.id)}</span>,
     },
     {

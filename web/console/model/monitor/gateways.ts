@@ -27,6 +27,11 @@ export interface Gateway {
   /** It is the gateway that this console is connected to. */
   readonly isSelf: boolean
   readonly digests: { readonly issuers: string; readonly acl: string }
+  /** How far its clock is ahead of the upstream's. */
+  readonly clockSkewMs: number
+  /** Users whose shared definition overrides its configuration. The count includes names that did not fit. */
+  readonly differingUsers: readonly string[]
+  readonly differingCount: number
 }
 
 /** A gateway, and how far it is behind the others. */
@@ -61,6 +66,9 @@ export function readGateways(reply: RespValue): readonly Gateway[] {
       leaseMs: numberOf(fields.get('lease')),
       isSelf: number('self') === 1,
       digests: { issuers: textOf(digests.get('issuers')), acl: textOf(digests.get('acl')) },
+      clockSkewMs: number('clock-skew'),
+      differingUsers: listOf(fields.get('differing-users') ?? []).map(textOf),
+      differingCount: number('differing-users-count'),
     }
   })
 }
@@ -147,7 +155,28 @@ export function warningsOf(gateways: readonly WatchedGateway[]): readonly string
       )
     }
   }
-  return [...fenced, ...late, ...different]
+  const overridden = gateways.flatMap(differingUsersWarning)
+  return [...fenced, ...late, ...overridden, ...different, ...gateways.flatMap(clockWarning)]
+}
+
+function differingUsersWarning({ name, differingUsers, differingCount }: Gateway): string[] {
+  if (differingCount === 0) return []
+  const more = differingCount - differingUsers.length
+  const users = differingUsers.join(', ') + (more > 0 ? ` and ${more} more` : '')
+  return [
+    `The configuration of ${name} differs from the shared users: ${users}. Run ACL LOAD there to apply its file to the fleet, or ACL SAVE to accept the shared users.`,
+  ]
+}
+
+/** The skew above which a gateway logs a warning, in ms. */
+const SKEW_MS = 2_000
+
+function clockWarning({ name, clockSkewMs }: Gateway): string[] {
+  if (Math.abs(clockSkewMs) <= SKEW_MS) return []
+  const span = showSeconds(Math.abs(clockSkewMs) / 1000)
+  return [
+    `The clock of ${name} is ${span} ${clockSkewMs > 0 ? 'ahead of' : 'behind'} the upstream's.`,
+  ]
 }
 
 /** State of a gateway in words, and whether it is good. */

@@ -6,6 +6,7 @@ const bytes = (text: string): Uint8Array => Buffer.from(text, 'latin1')
 test('an id is the number of its gateway and a counter, if gateways share what has ids', () => {
   expect([27, 2 ** 40 - 1].map(showId)).toEqual(['27', '1099511627775'])
   expect([3 * 2 ** 40 + 27, 4_095 * 2 ** 40].map(showId)).toEqual(['3:27', '4095:0'])
+  expect(showId(3 * 2 ** 40 + 412_345_640_127)).toBe('3:…40127')
 })
 
 describe('payloads', () => {

@@ -31,6 +31,9 @@ const ONE: Gateway = {
   leaseMs: 9_000,
   isSelf: true,
   digests: { issuers: 'i', acl: 'a' },
+  clockSkewMs: 0,
+  differingUsers: [],
+  differingCount: 0,
 }
 
 const TWO: Gateway = { ...ONE, id: 'b2', number: 2, name: 'two', clients: 1, isSelf: false }
@@ -62,7 +65,8 @@ describe('RESPCAST NODES in the console', () => {
     const leaseEndsMs = server.clock.monotonicMs() + 7_000
     const addresses = { resp: 'a:1', http: 'b:2', admin: 'c:3' }
     const two = nodeRecord({ id: 'b2', number: 2, name: 'zw\u00f6lf', addresses, isDraining: true })
-    control.nodes = [{ ...two, leaseEndsMs }]
+    const differingUsers = { names: ['default'], count: 3 }
+    control.nodes = [{ ...two, leaseEndsMs, clockSkewMs: -5, differingUsers }]
     expect(askAndRead(server)).toEqual([
       expect.objectContaining({ name: 'one', isSelf: true, leaseMs: 9_500, isDraining: false }),
       {
@@ -71,6 +75,7 @@ describe('RESPCAST NODES in the console', () => {
         ...{ clients: 3, sessions: 2, subscriptions: 5, applied: '7-1' },
         ...{ isDraining: true, isFenced: false, leaseMs: 7_000, isSelf: false },
         digests: { issuers: 'i', acl: 'a' },
+        ...{ clockSkewMs: -5, differingUsers: ['default'], differingCount: 3 },
       },
     ])
     server.clock.advance(7_000)
@@ -131,6 +136,14 @@ describe('Gateways need a look', () => {
       'two has not confirmed the last changes for 12 s.',
       'three has other settings about issuers of tokens and the ACL than this gateway: the same token may be another user there.',
       'four has other settings about the ACL than this gateway: the same token may be another user there.',
+    ])
+  })
+
+  test('if shared users override its configuration, or its clock is skewed', () => {
+    const two = { differingUsers: ['default', 'ops'], differingCount: 3, clockSkewMs: -120_000 }
+    expect(warningsOf([watched(ONE, { clockSkewMs: 1_500 }), watched(TWO, two)])).toEqual([
+      expect.stringMatching(/^The configuration of two .*: default, ops and 1 more\. Run ACL LOAD/),
+      "The clock of two is 2:00 min behind the upstream's.",
     ])
   })
 
