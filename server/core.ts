@@ -1,5 +1,6 @@
 import { describeUser } from './acl/describe.ts'
 import { AclFile, usersOfConfig } from './acl/file.ts'
+import { LocalConfig } from './acl/local-config.ts'
 import { AclLog } from './acl/log.ts'
 import { SharedUsers } from './acl/shared-users.ts'
 import { UserTable } from './acl/users.ts'
@@ -167,9 +168,10 @@ export class Core implements Services {
     this.table = new CommandTable(ALL_COMMANDS, config.lines('rename-command'))
     this.users = new UserTable(this.table.catalog, config, validateRolePattern)
     this.aclLog = new AclLog(config)
-    this.configFile = new ConfigFile(config, this.users, log, atEndOfTurn)
-    this.aclFile = new AclFile(this.table.catalog, this.users, config, log, clock)
-    this.sharedUsers = new SharedUsers(this.users, config, log, this.aclFile)
+    const localConfig = new LocalConfig(config)
+    this.configFile = new ConfigFile(config, this.users, log, atEndOfTurn, localConfig)
+    this.aclFile = new AclFile(this.table.catalog, this.users, config, log, clock, localConfig)
+    this.sharedUsers = new SharedUsers(this.users, config, log, this.aclFile, localConfig)
 
     const turn = new Turn(parts.arenas ?? new ArenaPool())
     const drops = new PatternDrops(this, atEndOfTurn)
@@ -391,6 +393,8 @@ export class Core implements Services {
     }
     const password = config.text('requirepass')
     if (password !== '') users.requirePassword(password)
+    const tooLarge = this.control.isAlone ? undefined : this.sharedUsers.sizeProblem
+    if (tooLarge !== undefined) throw new RespcastError('ERR_CONFIG', `upstream: ${tooLarge}`)
     if (users.defaultIsOpen && servesTheWorld(config) && listensOnTcp(config)) {
       throw new RespcastError(
         'ERR_CONFIG',

@@ -43,7 +43,10 @@ function shown(bound: readonly Bound[], everywhere: string): string {
 }
 
 /** The parts of a server that its entry in the registry of gateways is about. */
-type Described = Pick<Services, 'clients' | 'clock' | 'config' | 'drain' | 'registry' | 'tokens'>
+type Described = Pick<
+  Services,
+  'clients' | 'clock' | 'config' | 'drain' | 'registry' | 'sharedUsers' | 'tokens'
+>
 
 /** The digests of the settings that gateways have to share: they change with the configuration alone. */
 export function nodeDigests(config: Settings): NodeFacts['digests'] {
@@ -57,7 +60,7 @@ export function nodeDigests(config: Settings): NodeFacts['digests'] {
  * @param digests See {@link nodeDigests}.
  */
 export function nodeFacts(
-  { clients, config, drain, registry, tokens }: Described,
+  { clients, config, drain, registry, sharedUsers, tokens }: Described,
   addresses: NodeAddresses,
   startedAtMs: number,
   digests: NodeFacts['digests'],
@@ -73,6 +76,7 @@ export function nodeFacts(
       registry.channelCount('channel') + registry.channelCount('shard') + registry.patternCount,
     isDraining: drain.isDraining,
     digests,
+    differingUsers: { names: sharedUsers.differing, count: sharedUsers.differing.length },
   }
 }
 

@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
 import type { Settings } from '../config/settings.ts'
 import { atEndOfTurn, type Clock, type Timer } from '../clock.ts'
 import { replaceFileLater, SharedWrites } from '../files.ts'
@@ -6,6 +7,7 @@ import type { Logger } from '../log.ts'
 import type { UserTable } from './users.ts'
 import type { CommandCatalog } from './catalog.ts'
 import { describeUser } from './describe.ts'
+import { digestOf, type LocalConfig } from './local-config.ts'
 import { isRoleName, isValidUserName, type User } from './user.ts'
 import {
   BAD_USER_NAME,
@@ -25,11 +27,20 @@ const NOT_CONFIGURED =
 const CANNOT_SAVE =
   'There was an error trying to save the ACLs. Please check the server logs for more information'
 
+const NOT_MIRRORED =
+  'aclfile was edited, so acl-autosave leaves it alone. Restart to apply the edits, or run ACL LOAD or ACL SAVE'
+
 /** Users that are described in one turn of the event loop: about a millisecond of work. */
 const USERS_PER_SLICE = 500
 
 /** Time after an autosave that failed until the next one, in ms. */
 const RETRY_MS = 5_000
+
+/** The users of the file, and the digest of its bytes. */
+interface FileContent {
+  readonly users: readonly User[]
+  readonly digest: string
+}
 
 /** The ACL file of `aclfile`, which is written off the event loop. All methods return the error's text without its code, if any. */
 export class AclFile {
@@ -40,10 +51,18 @@ export class AclFile {
   readonly #settings: Settings
   readonly #log: Logger
   readonly #clock: Clock
+  readonly #config: LocalConfig
   readonly #writes = new SharedWrites(() => this.#write())
   #retry: Timer | undefined
   #problem: string | undefined
   #isClosed = false
+  /** Digests of the file as this process last loaded or wrote it. Any other content has edits that are not applied. */
+  #loaded: string | undefined
+  #written: string | undefined
+  /** The digest of the last edited file that the operator is aware of. */
+  #reported: string | undefined
+  /** The next write is the only durable copy of a change, or was asked for, so it replaces an edited file too. */
+  #mustWrite = false
 
   constructor(
     catalog: CommandCatalog,
@@ -51,6 +70,7 @@ export class AclFile {
     settings: Settings,
     log: Logger,
     clock: Clock,
+    config: LocalConfig,
   ) {
     this.#path = settings.path('aclfile')
     this.#catalog = catalog
@@ -58,11 +78,13 @@ export class AclFile {
     this.#settings = settings
     this.#log = log
     this.#clock = clock
+    this.#config = config
   }
 
   /** The problem that `/readyz` reports; undefined if there is none. It is tried again until it works. */
   get problem(): string | undefined {
-    return this.#problem
+    // A gateway's users are durable at the upstream and in its token log.
+    return this.#config.isTracked ? undefined : this.#problem
   }
 
   /** A write is under way or waits. */
@@ -73,12 +95,18 @@ export class AclFile {
   /** ACL SAVE: replaces the file as a whole or not at all. Never rejects. */
   save(): Promise<string | undefined> {
     if (this.#path === '') return Promise.resolve(NOT_CONFIGURED)
+    this.#mustWrite = true
     return this.#writes.request()
   }
 
   /** Saves after a change of a role or ceiling, if `acl-autosave` asks for it. Undefined if it does not. */
   autosave(): Promise<string | undefined> | undefined {
     return this.#isAutosaved ? this.save() : undefined
+  }
+
+  /** As {@link autosave}, after a change of a shared user. An edited file is left alone, so that a restart or ACL LOAD can apply it. */
+  mirror(): Promise<string | undefined> | undefined {
+    return this.#isAutosaved ? this.#writes.request() : undefined
   }
 
   /** Settles when no write is under way or waits. */
@@ -98,17 +126,46 @@ export class AclFile {
   }
 
   async #write(): Promise<string | undefined> {
+    const mustWrite = this.#mustWrite
+    this.#mustWrite = false
     try {
-      await replaceFileLater(this.#path, await this.#content())
+      await this.#replace(mustWrite)
       return this.#noteResult()
     } catch (error) {
-      return this.#noteResult(error)
+      return this.#noteResult(error, mustWrite)
     }
   }
 
-  /** The users as they are now. Users are never changed but replaced, so that slices see one state. */
-  async #content(): Promise<Buffer> {
+  async #replace(mustWrite: boolean): Promise<void> {
+    const path = this.#path
     const users = this.#users.list()
+    const content = await this.#content(users)
+    const digest = digestOf(content)
+    const old = await readIfExists(path)
+    const oldDigest = old === undefined ? digest : digestOf(old)
+    const isOwn = [digest, this.#written, this.#config.savedFile].includes(oldDigest)
+    const isEdited = !isOwn && oldDigest !== this.#loaded
+    if (isEdited && !mustWrite) {
+      if (this.#reported !== oldDigest) this.#log.warn({ path }, NOT_MIRRORED)
+      this.#reported = oldDigest
+      return
+    }
+    // What a gateway writes comes from the fleet, and may lack what the operator's file says.
+    if (old !== undefined && (isEdited || (!isOwn && this.#config.isTracked))) {
+      const copy = `${path}.${oldDigest.slice(0, 8)}.bak`
+      await replaceFileLater(copy, old)
+      this.#log.warn(
+        { path, copy },
+        'overwriting aclfile with the users in effect; a copy of it is kept',
+      )
+    }
+    await this.#config.saving(users, () => replaceFileLater(path, content), digest)
+    this.#written = digest
+    this.#loaded = undefined
+  }
+
+  /** Users are never changed but replaced, so that slices see one state. */
+  async #content(users: readonly User[]): Promise<Buffer> {
     const parts: Buffer[] = []
     for (let at = 0; at < users.length; at += USERS_PER_SLICE) {
       if (at > 0) await new Promise<void>(atEndOfTurn)
@@ -122,7 +179,7 @@ export class AclFile {
   }
 
   /** Keeps the problem until a write succeeds, and tries again. @returns The text of the reply. */
-  #noteResult(error?: unknown): string | undefined {
+  #noteResult(error?: unknown, mustWrite = false): string | undefined {
     this.#retry?.cancel()
     this.#retry = undefined
     if (error === undefined) {
@@ -133,12 +190,20 @@ export class AclFile {
       return undefined
     }
     const { code } = error as NodeJS.ErrnoException
-    this.#log.error({ err: error, path: this.#path }, 'the ACL file cannot be written')
+    if (this.#problem === undefined) {
+      const remedy = this.#isAutosaved ? "; if it is read-only, set 'acl-autosave no'" : ''
+      this.#log.error({ err: error, path: this.#path }, `the ACL file cannot be written${remedy}`)
+    }
     this.#problem = `aclfile cannot be written (${code ?? 'failed'}): changes of users are in force but not saved`
     if (this.#isAutosaved && !this.#isClosed) {
-      this.#retry = this.#clock.after(RETRY_MS, () => void this.save())
+      this.#retry = this.#clock.after(RETRY_MS, () => this.#tryAgain(mustWrite))
     } else if (!this.#isAutosaved) this.#problem = undefined
     return CANNOT_SAVE
+  }
+
+  #tryAgain(mustWrite: boolean): void {
+    if (!this.#isAutosaved) this.#problem = undefined
+    else void (mustWrite ? this.save() : this.mirror())
   }
 
   /** ACL LOAD. */
@@ -146,11 +211,17 @@ export class AclFile {
     const result = this.read()
     if ('error' in result) return result.error
     this.#users.replaceAll(result.users)
+    this.loaded(result)
     return undefined
   }
 
+  /** Records that the users which {@link read} returned are in effect. */
+  loaded({ digest }: FileContent): void {
+    this.#loaded = digest
+  }
+
   /** The users that the file has now. */
-  read(): ReturnType<typeof parseAclFile> {
+  read(): FileContent | { readonly error: string } {
     const path = this.#path
     if (path === '') return { error: NOT_CONFIGURED }
     let text: string
@@ -161,8 +232,18 @@ export class AclFile {
       const reason = code === 'ENOENT' ? 'No such file or directory' : (code ?? 'unreadable')
       return { error: `Error loading ACLs, opening file '${path}': ${reason}` }
     }
-    return parseAclFile(this.#catalog, text, path, this.#users.ruleOptions)
+    const parsed = parseAclFile(this.#catalog, text, path, this.#users.ruleOptions)
+    if ('error' in parsed) return parsed
+    this.#reported = digestOf(text)
+    return { ...parsed, digest: this.#reported }
   }
+}
+
+function readIfExists(path: string): Promise<Buffer | undefined> {
+  return readFile(path).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'ENOENT') return undefined
+    throw error
+  })
 }
 
 /** Ends the errors of {@link parseAclFile}. */

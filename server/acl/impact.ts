@@ -46,7 +46,8 @@ export function mayGain(before: Identity, after: Identity): boolean {
   })
 }
 
-function isWider(before: User, after: User): boolean {
+/** Reports whether `after` may allow something that `before` does not. */
+export function isWider(before: User, after: User): boolean {
   if (after.enabled && !before.enabled) return true
   if (after.selectors === before.selectors) return false
   const known = comparisons.get(before.selectors)

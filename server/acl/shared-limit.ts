@@ -1,5 +1,7 @@
+import { VALUE_UNITS } from '../control/codec.ts'
+
 /** Maximum size of the rules of a user that gateways share: the limit of a value in the shared log. */
-export const MAX_SHARED_RULE_BYTES = 262_144
+export const MAX_SHARED_RULE_BYTES = VALUE_UNITS
 
 /**
  * Checks the size of rules for a shared user without applying them. Repeated rules count once. The commit checks the size of the

@@ -1,47 +1,77 @@
 import type { Settings } from '../config/settings.ts'
-import type { CommitRequest } from '../control/control.ts'
-import type { Change, SharedPart } from '../control/part.ts'
+import { KEY_UNITS, VALUE_UNITS } from '../control/codec.ts'
+import type { LocalState } from '../control/journal.ts'
+import type { Change, Edit, SharedPart } from '../control/part.ts'
 import { splitKey, type Register } from '../control/register.ts'
 import type { Eventually } from '../eventually.ts'
 import type { Logger } from '../log.ts'
+import { limitDefault, withRequiredPassword } from './default-limit.ts'
 import { describeUser } from './describe.ts'
 import type { AclFile } from './file.ts'
-import { hashPassword } from './password.ts'
+import type { LocalConfig } from './local-config.ts'
+import { Overrides, warnAboutUsers } from './overrides.ts'
 import { printable } from './rules.ts'
-import { isRoleName, isTokenUserName, type User } from './user.ts'
+import { isRoleName, isTokenUserName, isValidUserName, type User } from './user.ts'
 import type { UserTable } from './users.ts'
 
 /** Values of registers to be committed; undefined deletes. */
-type UserValues = CommitRequest['changes']
+type UserValues = readonly Edit[]
 
 /** Users, and UTF-16 units of their names and rules, of one entry of an ACL LOAD: it has to stay within the limits of entries. */
 const MOST_AT_ONCE = 1_000
 const MOST_UNITS = 300_000
 
-/** Names of users in a line of the log. */
-const MOST_SHOWN = 100
-
 /**
  * The users that gateways share, `default` among them: the name of a register is that of a user, and its value the rules as a line of
  * an ACL file has them. The users of `upstream-local-users` are left out.
+ *
+ * A user that the operator edited in the local configuration replaces the shared one. For all others the shared definition applies. If
+ * that differs from the configuration, and is not a change made after this gateway first synced, it is reported, and it cannot open `default`.
  */
 export class SharedUsers implements SharedPart {
   readonly prefix = 'u'
   readonly #users: UserTable
   readonly #settings: Settings
   readonly #log: Logger
-  readonly #file: Pick<AclFile, 'autosave'>
-  /** What gateways share as the rules of `default`, where `requirepass` adds a password to it here. */
-  #defaultRules: string | undefined
+  readonly #file: Pick<AclFile, 'mirror'>
+  readonly #config: LocalConfig
+  readonly #overrides: Overrides
+  /** The shared definitions. The user table deviates from them for `default` and for edits that are not committed yet. */
+  readonly #shared = new Map<string, Pick<Register, 'value' | 'version'>>()
   /** The users here are those of the namespace, and no longer those of this gateway's file. */
   #isJoined = false
   #saved: Promise<string | undefined> | undefined
 
-  constructor(users: UserTable, settings: Settings, log: Logger, file: Pick<AclFile, 'autosave'>) {
+  constructor(
+    users: UserTable,
+    settings: Settings,
+    log: Logger,
+    file: Pick<AclFile, 'mirror'>,
+    config: LocalConfig,
+  ) {
     this.#users = users
     this.#settings = settings
     this.#log = log
     this.#file = file
+    this.#config = config
+    this.#overrides = new Overrides(log)
+  }
+
+  /** The users whose shared definition overrides this gateway's configuration, sorted. */
+  get differing(): readonly string[] {
+    return this.#overrides.names
+  }
+
+  /** Why a configured user cannot be shared; undefined if all can. */
+  get sizeProblem(): string | undefined {
+    const name = [...this.names()].find(
+      (each) => !this.#isShareable(each) || (this.valueOf(each)?.length ?? 0) > VALUE_UNITS,
+    )
+    if (name === undefined) return undefined
+    return (
+      `the user '${printable(name.slice(0, 100))}' cannot be shared between gateways: its rules may have ${VALUE_UNITS} bytes ` +
+      `and its name 1 to ${KEY_UNITS - 2}. Use fewer rules, or list it in upstream-local-users.`
+    )
   }
 
   /** The write of the ACL file that changes in force have asked for (`acl-autosave`), if there is one; settles with the text of its error. */
@@ -67,24 +97,24 @@ export class SharedUsers implements SharedPart {
     return { changes: [{ key: this.#keyOf(name), value: rulesOf(result.after) }] }
   }
 
-  /** The changes that ACL DELUSER asks for: of those that exist. */
+  /** The changes that ACL DELUSER asks for. Unknown users get a tombstone too: a gateway that is down may still have them. */
   deletion(names: readonly string[]): UserValues {
     return [...new Set(names)]
-      .filter((name) => this.#users.get(name) !== undefined)
+      .filter((name) => this.#isShareable(name))
       .map((name) => ({ key: this.#keyOf(name), value: undefined }))
   }
 
   /** The next changes by which all users become those of a file, as many as one entry may have; none: they are. */
   differences(file: readonly User[]): UserValues {
-    const wanted = new Map([['default', this.#users.builtInDefault]])
-    for (const user of file) wanted.set(user.name, user)
+    const wanted = this.#byName(file)
     const changes: UserValues[number][] = []
     let units = 0
     for (const name of new Set([...wanted.keys(), ...this.names()])) {
       if (this.isLocal(name)) continue
       const user = wanted.get(name)
       const value = user && rulesOf(user)
-      if (value === this.valueOf(name)) continue
+      // A seed is committed again as a change, so that older state cannot return and replace it.
+      if (value === this.valueOf(name) && this.#shared.get(name)?.version !== 1) continue
       units += name.length + (value?.length ?? 0)
       if (changes.length === MOST_AT_ONCE || (units > MOST_UNITS && changes.length > 0)) break
       changes.push({ key: this.#keyOf(name), value })
@@ -92,12 +122,20 @@ export class SharedUsers implements SharedPart {
     return changes
   }
 
-  /** Makes the users of this gateway alone those of a file. */
-  loadLocal(file: readonly User[]): void {
-    const wanted = new Map([['default', this.#users.builtInDefault]])
-    for (const user of file) wanted.set(user.name, user)
+  /** Completes an ACL LOAD whose changes are committed: applies the file's local users, and records the file as synced. */
+  loaded(file: readonly User[]): void {
+    const wanted = this.#byName(file)
+    this.#config.loaded([...wanted.values()])
+    this.#overrides.clear()
     const local = this.#settings.list('upstream-local-users')
-    void this.#users.replaceSome(new Map(local.map((name) => [name, wanted.get(name)])))
+    const users = new Map(local.map((name) => [name, wanted.get(name)]))
+    if (!this.isLocal('default')) users.set('default', this.#effective('default'))
+    void this.#users.replaceSome(users)
+  }
+
+  /** The operator has written the users to the configuration (ACL SAVE, CONFIG REWRITE). */
+  saved(): void {
+    for (const name of this.#overrides.names) this.#overrides.set(name, this.#differs(name))
   }
 
   *names(): IterableIterator<string> {
@@ -105,14 +143,16 @@ export class SharedUsers implements SharedPart {
   }
 
   valueOf(name: string): string | undefined {
-    const user = this.isLocal(name) ? undefined : this.#users.get(name)
-    if (!user) return undefined
-    if (name === 'default' && this.#defaultRules !== undefined) {
-      const closed = this.#read(name, this.#defaultRules)
-      if (closed && describeUser(this.#guarded(closed)) === describeUser(user))
-        return this.#defaultRules
-    }
-    return rulesOf(user)
+    if (this.isLocal(name)) return undefined
+    const shared = this.#shared.get(name)
+    if (shared !== undefined) return shared.value
+    const user = this.#users.get(name)
+    return user && rulesOf(user)
+  }
+
+  start(state: LocalState): void {
+    this.#config.start(state, this.#users.list())
+    this.#overrides.start(state)
   }
 
   /** The first gateway brings its users along. Later ones take those of the namespace: what they have beside them is dropped. */
@@ -120,17 +160,35 @@ export class SharedUsers implements SharedPart {
     isKnown: (name: string) => boolean,
     isNew: boolean,
   ): readonly { readonly name: string; readonly value: string }[] {
-    this.#isJoined = true
-    const unknown = [...this.names()].filter((name) => !isKnown(name))
+    const { edited } = this.#config
+    const unknown = [...this.names()].filter((name) => !isKnown(name) && !edited.has(name))
     if (isNew) return unknown.map((name) => ({ name, value: this.valueOf(name) as string }))
     const dropped = unknown.filter((name) => name !== 'default')
-    if (dropped.length === 0) return []
-    this.#log.warn(
-      { users: dropped.slice(0, MOST_SHOWN).map(printable), count: dropped.length },
-      'users of this gateway are not in its upstream-namespace, and are dropped; aclfile still has them until it is written',
-    )
+    for (const name of dropped) this.#overrides.set(name, true)
     void this.#users.replaceSome(new Map(dropped.map((name) => [name, undefined])))
     return []
+  }
+
+  offlineEdits(): UserValues {
+    return [...this.#config.edited].map((name) => {
+      const user = this.#config.get(name)
+      return { key: this.#keyOf(name), value: user && rulesOf(user) }
+    })
+  }
+
+  joined(nowMs: number): void {
+    const edited = [...this.#config.edited]
+    this.#config.joined(nowMs)
+    this.#isJoined = true
+    warnAboutUsers(
+      this.#log,
+      edited,
+      "users were edited in this gateway's configuration, and replace the shared ones at all gateways",
+    )
+    // Another gateway may have changed one of them since its commit.
+    void this.#users.replaceSome(new Map(edited.map((name) => [name, this.#effective(name)])))
+    this.saved()
+    this.#overrides.report(this.#overrides.names)
   }
 
   accepts(name: string, value: string): boolean {
@@ -138,19 +196,65 @@ export class SharedUsers implements SharedPart {
   }
 
   /** @returns The number of sessions that were closed, or lost a subscription. */
-  apply(registers: readonly Register[], _change: Change): Eventually<number> {
+  apply(registers: readonly Register[], change: Change): Eventually<number> {
     const users = new Map<string, User | undefined>()
-    for (const { key, value } of registers) {
+    const overridden: string[] = []
+    for (const { key, value, version } of registers) {
       const [, name] = splitKey(key)
       if (this.isLocal(name) || (name === 'default' && value === undefined)) continue
-      const user = value === undefined ? undefined : this.#read(name, value)
-      if (name === 'default') this.#defaultRules = value
-      users.set(name, user && name === 'default' ? this.#guarded(user) : user)
+      this.#shared.set(name, { value, version })
+      // An edit stays in effect here until it is committed.
+      if (this.#config.edited.has(name)) continue
+      const isExpected = this.#isExpected(version, change)
+      if (!isExpected && name === 'default') this.#overrides.isDefaultLimited = true
+      users.set(name, this.#effective(name))
+      if (isExpected && !this.#overrides.has(name)) continue
+      const differs = this.#differs(name)
+      if (differs && !this.#overrides.has(name)) overridden.push(name)
+      this.#overrides.set(name, differs)
     }
     const hit = this.#users.replaceSome(users)
     // The file keeps the users that a gateway came with until it has joined.
-    if (this.#isJoined && [...users.keys()].some(isKept)) this.#saved = this.#file.autosave()
+    if (!this.#isJoined) return hit
+    this.#overrides.report(overridden.toSorted())
+    if ([...users.keys()].some(isKept)) this.#saved = this.#file.mirror()
     return hit
+  }
+
+  /** Reports whether a shared value is a change made after this gateway first synced, or one that it has already checked. */
+  #isExpected(version: number, { origin, isRestored = false }: Change): boolean {
+    const { isTracked, sinceMs } = this.#config
+    if (!isTracked) return true
+    // Older gateways count versions from 1, so their commands are recognized by the user who sent them.
+    const isCommand = origin !== undefined && origin.user !== ''
+    return sinceMs !== undefined && (version > sinceMs || isCommand || isRestored)
+  }
+
+  /** The user that a shared definition amounts to here. Lifts the limit on `default` once it has no effect. */
+  #effective(name: string): User | undefined {
+    const rules = this.valueOf(name)
+    const user = rules === undefined ? undefined : this.#read(name, rules)
+    if (user === undefined || name !== 'default') return user
+    const password = this.#settings.text('requirepass')
+    const guarded = user.noPassword ? withRequiredPassword(user, password) : user
+    const local = this.#config.get(name)
+    if (!this.#overrides.isDefaultLimited || local === undefined) return guarded
+    const limited = limitDefault(guarded, withRequiredPassword(local, password))
+    if (limited === guarded) this.#overrides.isDefaultLimited = false
+    return limited
+  }
+
+  #differs(name: string): boolean {
+    const local = this.#config.get(name)
+    return !this.isLocal(name) && (local && rulesOf(local)) !== this.valueOf(name)
+  }
+
+  #isShareable(name: string): boolean {
+    return name !== '' && isValidUserName(name) && this.#keyOf(name).length <= KEY_UNITS
+  }
+
+  #byName(file: readonly User[]): Map<string, User> {
+    return new Map([this.#users.builtInDefault, ...file].map((user) => [user.name, user]))
   }
 
   #keyOf(name: string): string {
@@ -159,13 +263,6 @@ export class SharedUsers implements SharedPart {
 
   #read(name: string, rules: string): User | undefined {
     return this.#users.read(name, rules.split(' '))
-  }
-
-  /** What gateways share does not open this one to everybody while its `requirepass` is set. */
-  #guarded(user: User): User {
-    const password = this.#settings.text('requirepass')
-    if (!user.noPassword || password === '') return user
-    return { ...user, noPassword: false, passwords: [hashPassword(password)] }
   }
 }
 

@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { describeUser } from '../acl/describe.ts'
+import type { LocalConfig } from '../acl/local-config.ts'
 import type { User } from '../acl/user.ts'
 import type { UserTable } from '../acl/users.ts'
 import { replaceFileLater, SharedWrites } from '../files.ts'
@@ -26,6 +27,7 @@ export class ConfigFile {
   readonly #users: UserTable
   readonly #log: Logger
   readonly #atEndOfTurn: (callback: () => void) => void
+  readonly #localConfig: LocalConfig
   readonly #writes = new SharedWrites(() => this.#write())
 
   /** @param atEndOfTurn Calls back once everything readable in this turn of the event loop has been handled. */
@@ -34,7 +36,9 @@ export class ConfigFile {
     users: UserTable,
     log: Logger,
     atEndOfTurn: (callback: () => void) => void,
+    localConfig: LocalConfig,
   ) {
+    this.#localConfig = localConfig
     this.#config = config
     this.#users = users
     this.#log = log
@@ -66,7 +70,9 @@ export class ConfigFile {
         await new Promise<void>(this.#atEndOfTurn)
         step = steps.next()
       }
-      await replaceFileLater(path, Buffer.from(step.value, 'latin1'), undefined, 'kept')
+      const content = Buffer.from(step.value, 'latin1')
+      const write = (): Promise<void> => replaceFileLater(path, content, undefined, 'kept')
+      await (users.length === 0 ? write() : this.#localConfig.saving(users, write))
       return undefined
     } catch (error) {
       this.#log.error({ err: error }, 'CONFIG REWRITE failed')

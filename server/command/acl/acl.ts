@@ -209,7 +209,10 @@ function answerFile(reply: ReplyWriter, error: string | undefined): void {
 }
 
 function save({ server }: CommandContext): Promise<Completion> {
-  return server.aclFile.save().then((error) => (later) => answerFile(later.reply, error))
+  return server.aclFile.save().then((error) => {
+    server.sharedUsers.saved()
+    return (later) => answerFile(later.reply, error)
+  })
 }
 
 /**

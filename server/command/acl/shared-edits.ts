@@ -3,7 +3,7 @@ import type { CommitOutcome, CommitRequest } from '../../control/control.ts'
 import type { ErrorLine, ReplyWriter } from '../../resp/reply-writer.ts'
 import type { Request } from '../../resp/request.ts'
 import { textsFrom } from '../arguments.ts'
-import { actorOf, ALL_SOON, notConfirmedText } from '../commit.ts'
+import { actorOf, ALL_SOON, NOT_SYNCED, shortfallText } from '../commit.ts'
 import type { CommandContext, Services } from '../context.ts'
 import type { Refusal } from '../error-texts.ts'
 import { utf8Bytes } from '../replies.ts'
@@ -54,12 +54,15 @@ export async function deleteSharedUsers(
   const { server } = context
   const { sharedUsers, users } = server
   const shared = names.filter((name) => !sharedUsers.isLocal(name))
-  const result = await commitUsers(server, actorOf(context), () =>
-    names.includes('default') ? { error: NO_DEFAULT } : { changes: sharedUsers.deletion(shared) },
-  )
+  let existing = 0
+  const result = await commitUsers(server, actorOf(context), () => {
+    if (names.includes('default')) return { error: NO_DEFAULT }
+    existing = new Set(shared.filter((name) => sharedUsers.valueOf(name) !== undefined)).size
+    return { changes: sharedUsers.deletion(shared) }
+  })
   if ('error' in result) return ({ reply }) => reply.error(result.error)
   const local = users.deleteUsers(names.filter((name) => sharedUsers.isLocal(name)))
-  const count = result.changes.length + ('deleted' in local ? local.deleted.length : 0)
+  const count = existing + ('deleted' in local ? local.deleted.length : 0)
   return answer(server, result, (reply) => reply.integer(count))
 }
 
@@ -72,6 +75,8 @@ export async function loadSharedUsers(context: CommandContext): Promise<Completi
   const actor = actorOf(context)
   const file = server.aclFile.read()
   if ('error' in file) return ({ reply }) => reply.error(`ERR ${file.error}`)
+  // The differences are only right against the current state.
+  if (!(await server.control.sync())) return ({ reply }) => reply.error(NOT_SYNCED)
   const difference = (): { readonly changes: Changes } => ({
     changes: server.sharedUsers.differences(file.users),
   })
@@ -89,7 +94,8 @@ export async function loadSharedUsers(context: CommandContext): Promise<Completi
     const rest = count === 0 ? '' : ` (${count} changes were committed: load it again)`
     return ({ reply }) => reply.error(`${error}${rest}`)
   }
-  server.sharedUsers.loadLocal(file.users)
+  server.aclFile.loaded(file)
+  server.sharedUsers.loaded(file.users)
   await server.tokens.reviews.settled()
   return ({ reply }) => {
     if (unconfirmed === undefined) reply.ok()
@@ -150,9 +156,11 @@ async function answer(
 }
 
 /** The error line about an edit that is in the log; undefined where all gateways have confirmed it. */
-function unconfirmedError({ isHere, isDurable, missing }: Committed): ErrorLine | undefined {
+function unconfirmedError(outcome: Committed): ErrorLine | undefined {
+  const { isHere, isDurable } = outcome
+  const shortfall = shortfallText(outcome)
   const place = isHere ? 'in force in the log and here' : 'in the log, and not in force here yet'
-  if (missing.length > 0) return `NOREPLICAS ${place}, ${notConfirmedText(missing)}`
+  if (shortfall !== '') return `NOREPLICAS ${place}, ${shortfall}`
   if (!isHere) return `NOREPLICAS ${place}`
   return isDurable ? undefined : 'MISCONF the change is in force but not durable'
 }

@@ -36,6 +36,7 @@ function resetStat({ reply, server }: CommandContext): void {
 
 function rewrite({ server }: CommandContext): Promise<Completion> {
   return server.configFile.rewrite().then((error) => ({ reply }) => {
+    server.sharedUsers.saved()
     if (error === undefined) reply.ok()
     else reply.error(`ERR ${error}`)
   })

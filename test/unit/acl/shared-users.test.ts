@@ -5,6 +5,7 @@ import type { Change } from '../../../server/control/part.ts'
 import type { Register } from '../../../server/control/register.ts'
 import { describeUser } from '../../../server/acl/describe.ts'
 import { passwordLogsIn } from '../../../server/acl/password.ts'
+import { FakeDisk } from '../../support/control-fleet.ts'
 import { folderWith } from '../../support/folder.ts'
 import { recordedLog } from '../../support/recorded-log.ts'
 import type { Directives } from '../../support/settings.ts'
@@ -176,7 +177,7 @@ describe('The user default', () => {
     expect(passwordLogsIn(core.users.default, 'mine')).toBe(true)
     expect(part.valueOf('default')).toBe('on nopass ~* &* +@all')
     core.setUser('default', '>other')
-    expect(part.valueOf('default')).toContain('#')
+    expect(part.valueOf('default')).toBe('on nopass ~* &* +@all')
   })
 })
 
@@ -195,9 +196,11 @@ describe('A gateway that joins', () => {
   test('later drops those that the namespace does not know, and says so in one line', () => {
     const { core, part, lines } = gateway()
     for (const name of ['ann', 'b\xe9', 'known']) core.setUser(name, 'on nopass +@all')
+    part.start(new FakeDisk().local)
     const client = core.connect()
     client.send('AUTH', 'ann', 'x')
     expect(part.strays((name) => name === 'known', false)).toEqual([])
+    part.joined(1)
     expect(core.users.names()).toEqual(['default', 'known'])
     expect(client.client.closed).toBe(true)
     const warnings = lines.filter(({ level }) => level === 'warn')
@@ -223,6 +226,7 @@ describe('The ACL file', () => {
     apply({ 'role:m': MEMBER })
     await core.aclFile.settled()
     part.strays((name) => name === 'role:m', false)
+    part.joined(1)
     await core.aclFile.settled()
     expect(saved()).toBe(before)
     apply({ ann: 'on' })
@@ -236,7 +240,7 @@ describe('The ACL file', () => {
 
   test('is left alone without acl-autosave', async () => {
     const { core, apply, part, saved } = withFile('no')
-    part.strays(() => true, false)
+    part.joined(1)
     apply({ 'role:m': MEMBER })
     await core.aclFile.settled()
     expect(saved()).not.toContain('role:m')

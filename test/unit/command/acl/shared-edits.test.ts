@@ -14,8 +14,8 @@ function gateway(directives: Directives = {}) {
   const ask = async (words: readonly string[], ...answers: (() => void)[]): Promise<string> => {
     admin.write(command(...words))
     for (const answer of answers) {
-      answer()
       await new Promise((resolve) => void setImmediate(resolve))
+      answer()
     }
     await admin.settled()
     return admin.read()
@@ -143,8 +143,8 @@ describe('ACL SETUSER where gateways share users', () => {
       aclfile: join(folder, 'users.acl'),
       'acl-autosave': 'yes',
     })
-    server.sharedUsers.strays(() => true, false)
-    server.aclFile.save = () => Promise.resolve('no room')
+    server.sharedUsers.joined(1)
+    server.aclFile.mirror = () => Promise.resolve('no room')
     expect(await ask(SET, () => control.commitNext())).toBe(
       '-MISCONF the change is in force but not saved: no room\r\n',
     )
@@ -164,6 +164,7 @@ describe('ACL DELUSER where gateways share users', () => {
     expect(reply).toBe(':3\r\n')
     expect(control.requests[0]?.changes).toEqual([
       { key: 'u:a', value: undefined },
+      { key: 'u:nobody', value: undefined },
       { key: 'u:b', value: undefined },
     ])
     expect(server.users.names()).toEqual(['default'])
@@ -182,10 +183,11 @@ describe('ACL DELUSER where gateways share users', () => {
     expect(server.users.names()).toEqual(['a', 'default', 'ops'])
   })
 
-  test('of nobody is answered at once', async () => {
+  test('of an unknown user answers 0 and leaves a tombstone, unless no user can have the name', async () => {
     const { control, ask } = gateway()
-    expect(await ask(['ACL', 'DELUSER', 'a'])).toBe(':0\r\n')
-    expect(control.requests).toEqual([])
+    expect(await ask(['ACL', 'DELUSER', 'a'], () => control.commitNext())).toBe(':0\r\n')
+    expect(await ask(['ACL', 'DELUSER', '', 'a b', 'x'.repeat(2_000)])).toBe(':0\r\n')
+    expect(control.requests.map(({ changes }) => changes)).toEqual([[{ key: 'u:a' }]])
   })
 })
 
