@@ -1,11 +1,15 @@
 import type { Client } from '../client/client.ts'
 import { CLOSES } from '../client/close.ts'
+import type { Services } from '../command/context.ts'
 import { encodePush } from '../resp/push.ts'
 import { ArgumentList } from '../resp/request.ts'
 import type { ErrorLine } from '../resp/reply-writer.ts'
 import type { ConnectionHost } from './connection.ts'
 import type { EventSink } from './event-sink.ts'
 import type { KeepAlive, Pingable } from './keep-alive.ts'
+
+/** The parts of the server that a stream uses. */
+export type EventStreamHost = ConnectionHost & Pick<Services, 'backplane'>
 
 /** A peer that reads events: a client that subscribes once, and is then written to only. */
 export class EventStream implements Pingable {
@@ -15,11 +19,11 @@ export class EventStream implements Pingable {
   /** The peer asked for `progress` comments, from which it derives the start of a gap. */
   reportsProgress = false
   readonly #startedMs: number
-  readonly #host: ConnectionHost
+  readonly #host: EventStreamHost
   readonly #sink: EventSink
   #keepAlive: KeepAlive | undefined
 
-  constructor(host: ConnectionHost, client: Client, sink: EventSink) {
+  constructor(host: EventStreamHost, client: Client, sink: EventSink) {
     this.#host = host
     this.client = client
     this.#sink = sink
@@ -65,7 +69,11 @@ export class EventStream implements Pingable {
     this.#sink.ping()
     if (!this.reportsProgress) return
     // Unlike the ping, it goes through the output queue: its arrival shows that all earlier messages have arrived.
-    const elapsedMs = Math.floor(this.#host.clock.monotonicMs() - this.#startedMs)
+    const { backplane, clock } = this.#host
+    const elapsedMs = Math.max(
+      0,
+      Math.floor(clock.monotonicMs() - backplane.lagMs - this.#startedMs),
+    )
     this.client.output.push(encodePush(3, ['progress', elapsedMs]))
   }
 

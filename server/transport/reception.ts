@@ -6,7 +6,7 @@ import type { Sink } from '../delivery/sink.ts'
 import type { Protocol } from '../resp/reply-writer.ts'
 import { Connection, type ConnectionHost } from './connection.ts'
 import type { EventSink } from './event-sink.ts'
-import { EventStream } from './event-stream.ts'
+import { EventStream, type EventStreamHost } from './event-stream.ts'
 import { Publisher, ReplySink } from './publisher.ts'
 
 /** The parts of the core that new connections concern. */
@@ -47,7 +47,11 @@ export function connectWebSocket(
 }
 
 /** Makes a client of a peer that reads events. It has not logged in. */
-export function connectEvents(host: ReceptionHost, peer: HttpPeer, sink: EventSink): EventStream {
+export function connectEvents(
+  host: ReceptionHost & EventStreamHost,
+  peer: HttpPeer,
+  sink: EventSink,
+): EventStream {
   const { limits, login } = host
   const client = newClient(host, 'sse', peer, sink, 3, limits.webSocketClients)
   void login.start(client)

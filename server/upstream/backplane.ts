@@ -117,6 +117,8 @@ export interface Backplane {
   refuses(name: string): ErrorLine | undefined
   /** Is told of each gap, once it is over. */
   onGap(listener: (gap: Gap) => void): void
+  /** Messages published in the last so many milliseconds may be missing without a reported gap. 0 without an upstream. */
+  readonly lagMs: number
   /** One sentence for each reason why messages cannot be handed on now: `/readyz`. */
   readonly problems: readonly string[]
   readonly links: readonly LinkState[]
@@ -142,6 +144,7 @@ export function alone(registry: Registry): Backplane {
     want: () => undefined,
     refuses: () => undefined,
     onGap: () => {},
+    lagMs: 0,
     problems: [],
     links: [],
     control: undefined,

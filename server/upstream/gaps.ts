@@ -42,6 +42,13 @@ export class Gaps {
     return count
   }
 
+  /** The start of the oldest gap that has not been reported yet, in monotonic milliseconds; `Infinity` without one. */
+  get oldestProofMs(): number {
+    let oldestMs = Infinity
+    for (const { lastProofMs } of this.#open) oldestMs = Math.min(oldestMs, lastProofMs)
+    return oldestMs
+  }
+
   onGap(listener: (gap: Gap) => void): void {
     this.#listeners.push(listener)
   }

@@ -212,6 +212,11 @@ export class NodeLinks {
     return this.#provenMs
   }
 
+  /** The earliest start of a gap that the loss of this node would open; `Infinity` if it is lost already. */
+  get certainMs(): number {
+    return this.subscriber.link.isUp ? Math.min(this.#provenMs, this.#masterMs) : Infinity
+  }
+
   /** One sentence for each reason why messages do not come and go. */
   get problems(): string[] {
     const problems = [this.command.link.problem, this.subscriber.link.problem]

@@ -48,8 +48,8 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'a gap begins at the last proof, and not when the end of the link is noticed',
     file: 'server/upstream/gaps.js',
-    search: 'const fromMs = this.#clock.wallMs() - (this.#clock.monotonicMs() - lastProofMs);',
-    replace: 'const fromMs = this.#clock.wallMs();',
+    search: 'const fromMs = toMs - (this.#clock.monotonicMs() - lastProofMs);',
+    replace: 'const fromMs = toMs;',
     topology: 'standalone',
     faults: ['one-way-down'],
     isLong: true,

@@ -3,12 +3,16 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
 import { describe, expect, test } from 'vitest'
 import type { RespcastClient } from '../../web/client/client.ts'
 import { requireInCi } from '../interop/endpoint.ts'
+import { connectBrowser } from '../support/browser-client.ts'
 import { CLIENTS } from '../support/fallback-client.ts'
 import { eventually, opener } from '../support/opened.ts'
 import { findProgram } from '../support/redis-servers.ts'
 import type { TestGateway } from '../support/server.ts'
 import { waitUntil } from '../support/topologies/ask-node.ts'
+import { startCluster } from '../support/topologies/cluster.ts'
+import { startSentinelTrio } from '../support/topologies/sentinel.ts'
 import { startStandalone } from '../support/topologies/standalone.ts'
+import type { Topology } from '../support/topologies/topology.ts'
 
 const open = opener()
 const hasValkey = requireInCi(findProgram('valkey-server') !== undefined, 'valkey-server')
@@ -55,8 +59,7 @@ function gapStartsOf(client: RespcastClient): number[] {
   return starts
 }
 
-async function gatewayWithUpstream() {
-  const upstream = await startStandalone({ program: 'valkey-server' })
+async function gatewayOf<Upstream extends Topology>(upstream: Upstream) {
   open.onEnd(() => upstream.stop())
   const server = await open.server({
     directives: { upstream: upstream.url, 'ws-ping-interval': '1' },
@@ -111,7 +114,9 @@ describe.each(CLIENTS)('The client library over %s', (_transport, connectClient)
   test.runIf(hasValkey)(
     'subscribes while the upstream is away, and recovers with a gap',
     async () => {
-      const { upstream, server, token } = await gatewayWithUpstream()
+      const { upstream, server, token } = await gatewayOf(
+        await startStandalone({ program: 'valkey-server' }),
+      )
       const client = connectClient(server.wsUrl, { token, reconnect })
       open.onEnd(() => client.close())
       await client.connect()
@@ -133,4 +138,45 @@ describe.each(CLIENTS)('The client library over %s', (_transport, connectClient)
       expect([...new Set(events)]).toEqual(['TRYAGAIN', 'gap', 'hello'])
     },
   )
+
+  test.runIf(hasValkey)(
+    'covers an upstream outage when it is killed during the outage',
+    async () => {
+      const { upstream, server, token } = await gatewayOf(
+        await startStandalone({ program: 'valkey-server' }),
+      )
+      const client = connectClient(server.wsUrl, { token, reconnect, heartbeatMs: 100 })
+      open.onEnd(() => client.close())
+      await client.subscribe('news', () => undefined).ready
+      const gapStarts = gapStartsOf(client)
+      await upstream.node.kill()
+      const lostMs = performance.now()
+      // The gateway keeps answering heartbeats, and never gets to send its own gap.
+      await sleep(2000)
+      const admin = await open.tcp(server)
+      admin.command('CLIENT', 'KILL', 'USER', 'jwt:42')
+      await eventually('the client is killed', () => client.state.status !== 'online')
+      await upstream.node.start()
+      await eventually('a gap', () => gapStarts.length > 0)
+      expect(gapStarts[0]).toBeLessThanOrEqual(lostMs)
+    },
+  )
+})
+
+describe.runIf(hasValkey)('The lag that a gateway reports', () => {
+  test.each([
+    ['one server', startStandalone],
+    ['Sentinel', startSentinelTrio],
+    ['Cluster', startCluster],
+  ])('keeps advancing while %s is healthy', { timeout: 60_000 }, async (_name, start) => {
+    const { server, token } = await gatewayOf(await start())
+    const client = connectBrowser(server.wsUrl, { token })
+    open.onEnd(() => client.close())
+    await client.subscribe('news', () => undefined).ready
+    await client.ssubscribe('shard', () => undefined).ready
+    const { backplane, clock } = server.core
+    const subscribedMs = clock.monotonicMs()
+    await eventually('a later proof', () => clock.monotonicMs() - backplane.lagMs > subscribedMs)
+    expect(backplane.lagMs).toBeGreaterThan(0)
+  })
 })

@@ -38,6 +38,7 @@ const RESERVED = '{respcast:'
 export class FakeBackplane implements Backplane {
   readonly isAlone = false
   isFull = false
+  lagMs = 0
   readonly problems: readonly string[] = []
   readonly links = []
   readonly control = undefined

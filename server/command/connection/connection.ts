@@ -1,3 +1,4 @@
+import { LAG_PING } from '../../../shared/lag-ping.ts'
 import * as arg from '../argument.ts'
 import type { AclLogEvent } from '../../acl/log.ts'
 import { CLOSES } from '../../client/close.ts'
@@ -189,7 +190,18 @@ function setProtocol({ client, reply, server }: CommandContext, protocol: Protoc
   reply.protocol = protocol
 }
 
-function ping({ client, reply }: CommandContext, request: Request): void {
+/** A browser takes the reply to PING as proof that all earlier messages have arrived. This push says how far that holds upstream. */
+function pushLag({ client, inTransaction, reply, server }: CommandContext): void {
+  if (server.backplane.isAlone || inTransaction) return
+  if (client.protocol !== 3 || !client.subscriptions.any) return
+  reply.push(2)
+  reply.bulk('lag')
+  reply.integer(Math.ceil(server.backplane.lagMs))
+}
+
+function ping(context: CommandContext, request: Request): void {
+  const { client, reply } = context
+  if (request.count === 2 && request.text(1) === LAG_PING) pushLag(context)
   if (request.count > 2) {
     reply.error(`ERR ${wrongArity('ping')}`)
   } else if (client.protocol === 2 && client.subscriptions.any) {

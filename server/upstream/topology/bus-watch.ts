@@ -34,6 +34,11 @@ export class BusWatch<Master> {
     this.#onLoss = onLoss
   }
 
+  /** Monotonic milliseconds until which nothing was lost from any master. */
+  get provenMs(): number {
+    return Math.min(...Array.from(this.#routes.values(), ({ provenMs }) => provenMs))
+  }
+
   add(master: Master): void {
     this.#routes.set(master, { provenMs: this.#clock.monotonicMs(), isBroken: false, awaited: [] })
   }

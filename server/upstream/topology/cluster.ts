@@ -91,6 +91,10 @@ export class ClusterUpstream extends SharedUpstream {
     return this.#ownerOf(keySlot(key))
   }
 
+  protected get topologyCertainMs(): number {
+    return this.#bus.provenMs
+  }
+
   protected get nodes(): Iterable<NodeLinks> {
     return this.#nodes.values()
   }

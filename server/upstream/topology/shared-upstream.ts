@@ -246,6 +246,15 @@ export abstract class SharedUpstream implements Backplane {
     this.gaps.onGap(listener)
   }
 
+  get lagMs(): number {
+    let certainMs = Math.min(this.gaps.oldestProofMs, this.topologyCertainMs)
+    for (const node of this.nodes) certainMs = Math.min(certainMs, node.certainMs)
+    return Math.max(0, this.parts.clock.monotonicMs() - certainMs)
+  }
+
+  /** The earliest start of a gap that the topology itself may still open, in monotonic milliseconds. */
+  protected abstract get topologyCertainMs(): number
+
   /** Problems of nodes, and of names that are not back yet. */
   protected problemsOf(nodes: Iterable<NodeLinks>): string[] {
     const problems: string[] = []

@@ -48,6 +48,10 @@ export class SingleUpstream extends SharedUpstream {
     return [this.#node]
   }
 
+  protected get topologyCertainMs(): number {
+    return this.#authority.certainMs
+  }
+
   protected misplaced(): void {}
 
   protected send(

@@ -1,3 +1,4 @@
+import { LAG_PING } from '../../../shared/lag-ping.ts'
 import { byteString } from '../../../shared/bytes.ts'
 import { errorPrefix } from '../../../shared/error-prefix.ts'
 import { encodeCommand } from '../../../shared/resp/command.ts'
@@ -148,7 +149,7 @@ export class Link {
   async ping(): Promise<void> {
     const sentMs = this.#clock.monotonicMs()
     try {
-      await this.call(['PING'])
+      await this.call(['PING', LAG_PING])
       this.deliveredMs = sentMs - this.#lagMs
     } catch (error) {
       // An error reply keeps its place in the queue too, but comes without the lag.

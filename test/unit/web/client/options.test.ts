@@ -45,7 +45,7 @@ describe('times', () => {
       await server.pass(9999)
       expect(server.socket.commands()).toEqual([])
       await server.pass(1)
-      expect(server.socket.commands()).toEqual([['PING']])
+      expect(server.socket.commands()).toEqual([['PING', 'respcast-lag']])
       server.socket.receive('+PONG\r\n')
       await settle()
     }

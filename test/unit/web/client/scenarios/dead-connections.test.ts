@@ -9,7 +9,7 @@ describe('dead connections', () => {
     await server.pass(29_999)
     expect(server.socket.commands()).toEqual([])
     await server.pass(1)
-    expect(server.socket.commands()).toEqual([['PING']])
+    expect(server.socket.commands()).toEqual([['PING', 'respcast-lag']])
     server.randomValue = JITTER
     await server.pass(3000)
     expect(client.state).toMatchObject({ status: 'waiting', cause: { name: 'lost' } })
@@ -24,7 +24,7 @@ describe('dead connections', () => {
     for (let minute = 0; minute < 10; minute++) {
       await server.pass(30_000)
       for (const command of server.socket.commands()) {
-        expect(command).toEqual(['PING'])
+        expect(command).toEqual(['PING', 'respcast-lag'])
         server.socket.receive('+PONG\r\n')
       }
       await settle()
@@ -40,7 +40,7 @@ describe('dead connections', () => {
       await server.pass(heartbeatMs - 1)
       expect(server.socket.commands()).toEqual([])
       await server.pass(heartbeatMs / 2 + 1)
-      expect(server.socket.commands()).toEqual([['PING']])
+      expect(server.socket.commands()).toEqual([['PING', 'respcast-lag']])
     },
   )
 
@@ -51,7 +51,7 @@ describe('dead connections', () => {
       await server.pass(10_000)
       server.socket.push('message', 'news', 'x')
     }
-    expect(server.socket.commands()).toEqual([['PING']])
+    expect(server.socket.commands()).toEqual([['PING', 'respcast-lag']])
     expect([client.state.status, server.sockets.length]).toEqual(['online', 1])
   })
 
@@ -59,7 +59,7 @@ describe('dead connections', () => {
     const { server, client } = await online()
     server.isOffline = true
     server.wake()
-    expect(server.socket.commands()).toEqual([['PING']])
+    expect(server.socket.commands()).toEqual([['PING', 'respcast-lag']])
     // A device may be wrong about its network: a connection that answers stays.
     server.socket.receive('+PONG\r\n')
     await settle()
@@ -72,7 +72,7 @@ describe('dead connections', () => {
     server.randomValue = JITTER
     server.clock.stepWall(60_000)
     await server.pass(10_000)
-    expect(server.socket.commands()).toEqual([['PING']])
+    expect(server.socket.commands()).toEqual([['PING', 'respcast-lag']])
     await server.pass(3000)
     expect(client.state).toMatchObject({ status: 'waiting', cause: { name: 'lost' } })
   })

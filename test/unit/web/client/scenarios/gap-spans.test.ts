@@ -49,13 +49,13 @@ describe.each<[string, ConnectOptions]>([
 
   test('starts when the last answered PING was sent, however late the answer was', async () => {
     const { server, client, gaps, receive, reconnect } = await receiving(10)
-    expect(server.socket.commands()).toEqual([['PING']])
+    expect(server.socket.commands()).toEqual([['PING', 'respcast-lag']])
     await receive(18)
     expect([client.state.status, server.socket.commands()]).toEqual(['online', []])
     server.socket.receive('+PONG\r\n')
     await settle()
     await receive(3)
-    expect(server.socket.commands()).toEqual([['PING']])
+    expect(server.socket.commands()).toEqual([['PING', 'respcast-lag']])
     await reconnect()
     expect(gaps).toEqual([{ spanMs: 21_000 }])
   })
