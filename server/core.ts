@@ -332,21 +332,33 @@ export class Core implements Services {
   /**
    * Publishes from within the process, after those before it if the upstream has no room.
    *
-   * @returns Receivers, as PUBLISH counts them.
-   * @throws RespcastError `ERR_NOT_PUBLISHED`, with the answer of PUBLISH.
+   * @returns Receivers, as PUBLISH counts them; within the call on a standalone server. The promise rejects with
+   *   `ERR_NOT_PUBLISHED` and the answer of PUBLISH.
    */
-  async publish(space: PublishSpace, channel: Buffer, payload: Buffer): Promise<number> {
+  publish(space: PublishSpace, channel: Buffer, payload: Buffer): number | Promise<number> {
     const { backplane, counters } = this
     const key = channel.toString('latin1')
+    const count = (answer: PublishAnswer): number => {
+      if (typeof answer === 'string') throw new RespcastError('ERR_NOT_PUBLISHED', answer)
+      counters.messagesPublished++
+      return answer
+    }
+    if (backplane.isAlone) return count(this.registry.publish(space, key, payloadOf(payload)))
+    return this.#publishUpstream(space, key, payload).then(count)
+  }
+
+  async #publishUpstream(
+    space: PublishSpace,
+    key: string,
+    payload: Buffer,
+  ): Promise<PublishAnswer> {
+    const { backplane } = this
     while (backplane.isFull) await new Promise<void>((resolve) => backplane.whenRoom(resolve))
-    const answer = await new Promise<PublishAnswer>((resolve) => {
+    return new Promise<PublishAnswer>((resolve) => {
       const atOnce =
         backplane.refuses(key) ?? backplane.publish(space, key, payloadOf(payload), resolve)
       if (atOnce !== undefined) resolve(atOnce)
     })
-    if (typeof answer === 'string') throw new RespcastError('ERR_NOT_PUBLISHED', answer)
-    counters.messagesPublished++
-    return answer
   }
 
   /** Reports whether a token would log in now, and its grants in ACL text. No client is logged in. */

@@ -11,29 +11,14 @@ export function handleOf(core: Core, tracing: Tracing | undefined): RespcastHand
       const message = { channel: bytesOf(channel), payload: bytesOf(payload) }
       let count: number | undefined
       const run = (): Promise<number> => {
-        if (!core.backplane.isAlone) return core.publish(space, message.channel, message.payload)
-        count = publishLocally(core, space, message.channel, message.payload)
-        return Promise.resolve(count)
+        const receivers = core.publish(space, message.channel, message.payload)
+        if (typeof receivers === 'number') count = receivers
+        return Promise.resolve(receivers)
       }
       const promise = tracing ? tracing.publish(name, message, undefined, run) : run()
       return withCount(promise, count)
     }
   return { publish: method('publish', 'channel'), spublish: method('spublish', 'shard') }
-}
-
-/** Publishes on a standalone server, which counts the receivers within the call. */
-function publishLocally(
-  { registry, counters }: Core,
-  space: 'channel' | 'shard',
-  channel: Buffer,
-  bytes: Buffer,
-): number {
-  counters.messagesPublished++
-  return registry.publish(space, channel.toString('latin1'), {
-    length: bytes.length,
-    copy: (target, at) => void bytes.copy(target, at),
-    kept: () => bytes,
-  })
 }
 
 /** Gives a promise the conversions and methods of a number. @param count Undefined if the upstream has yet to answer. */
