@@ -203,7 +203,6 @@ export class Core implements Services {
     this.flusher = new Flusher({
       atEndOfTurn,
       nowMs: () => clock.monotonicMs(),
-      after: (delayMs, callback) => clock.after(delayMs, callback),
       turn,
       counters: this.counters,
       guard: this.guard,

@@ -1,10 +1,5 @@
-import type { ClientEviction } from '../client/eviction.ts'
-import type { Clock } from '../clock.ts'
-import type { Counters } from '../command/counters.ts'
-import { Linger } from './linger.ts'
 import { MOST_BYTES_IN_FLIGHT, type Output } from './output.ts'
-import { isSmall, Pace } from './pace.ts'
-import type { OutputGuard } from '../client/output-limits.ts'
+import { Pace } from './pace.ts'
 import type { Turn } from './turn.ts'
 
 /** Longest slice of replies, or of clients that were cut, before the event loop gets its turn, in ms. */
@@ -64,21 +59,37 @@ export class WriteQueue {
   }
 }
 
+/** Totals of all writes. */
+interface WriteCounters {
+  bytesOut: number
+  writes: number
+}
+
+/** Enforces output limits. Times are monotonic milliseconds. */
+interface WriteGuard {
+  beforeWrite(output: Output, nowMs: number): void
+  afterWrite(output: Output, nowMs: number): void
+}
+
+/** Tracks the memory that each client holds. */
+interface MemoryTracker {
+  note(client: Output['client']): void
+}
+
 /** Environment of a {@link Flusher}. */
 interface FlusherOptions {
   /** Calls back once everything readable in this turn of the event loop has been handled. */
   readonly atEndOfTurn: (callback: () => void) => void
   /** Monotonic milliseconds. */
   readonly nowMs: () => number
-  readonly after: Clock['after']
   /** Ended when all outputs have been written. */
-  readonly turn: Pick<Turn, 'bytes' | 'fannedOutBytes' | 'end'>
+  readonly turn: Pick<Turn, 'bytes' | 'end'>
   /** Told of all that is written. */
-  readonly counters: Pick<Counters, 'bytesOut' | 'writes'>
+  readonly counters: WriteCounters
   /** Judges each output right before and right after its write. */
-  readonly guard: Pick<OutputGuard, 'beforeWrite' | 'afterWrite'>
+  readonly guard: WriteGuard
   /** Measures each client right after its write. */
-  readonly eviction: Pick<ClientEviction, 'note'>
+  readonly eviction: MemoryTracker
   /** Called before outputs are written: the process may have been stopped for long, and may withhold some. */
   readonly check: () => void
 }
@@ -95,12 +106,11 @@ export class Flusher {
   readonly #others = new WriteQueue()
   readonly #cut = new WriteQueue()
   readonly #pace = new Pace()
-  readonly #linger: Linger
   /** Runs before the writes of the next slice. */
   #earlier: (() => void)[] = []
   #scheduled = false
-  /** The outputs that {@link answer} is going to see to. After a rest these are subscribers too. */
-  #held: 'none' | 'replies' | 'all' = 'none'
+  /** Replies wait for {@link answer}. */
+  #isHolding = false
   /** A pass writes all outputs that waited at its start. It is over when so many were taken. */
   #passEnd = 0
   /** Bytes of the turn at the start of this pass. */
@@ -112,9 +122,6 @@ export class Flusher {
 
   constructor(options: FlusherOptions) {
     this.#options = options
-    this.#linger = new Linger(options.after, () => {
-      if (!this.#scheduled) this.#schedule()
-    })
   }
 
   /**
@@ -125,7 +132,7 @@ export class Flusher {
   add(output: Output, first: boolean): void {
     if (first) this.#first.push(output)
     else this.#others.push(output)
-    if (this.#scheduled || this.#held === 'all' || (first && this.#held === 'replies')) return
+    if (this.#scheduled || (first && this.#isHolding)) return
     this.#schedule()
   }
 
@@ -144,32 +151,20 @@ export class Flusher {
     if (!this.#scheduled) this.#schedule()
   }
 
-  /**
-   * Until {@link answer} no reply is written: all commands of one read are answered in one write.
-   *
-   * @param nowMs Monotonic milliseconds.
-   */
-  hold(nowMs: number): void {
-    this.#held = this.#isResting && this.#pace.hasRested(nowMs) ? 'all' : 'replies'
+  /** Holds replies back until {@link answer}, so that all commands of one read are answered in one write. */
+  hold(): void {
+    this.#isHolding = true
   }
 
   /**
-   * Writes the outputs with a reply now, not at the end of the turn. A turn of the loop costs as much as several
-   * commands. A few subscribers are written now as well, if nothing was for a while.
+   * Writes the outputs that hold a reply immediately. Waiting for the end of the iteration costs as much as several commands.
    *
    * @param nowMs Monotonic milliseconds.
    */
   answer(nowMs: number): void {
-    const isAfterRest = this.#held === 'all'
-    this.#held = 'none'
-    if (!this.#first.isEmpty) {
-      this.#linger.answered()
-      this.#write(this.#first, true, nowMs)
-    }
-    if (this.#scheduled) return
-    const { length } = this.#others
-    if (isAfterRest && length > 0 && isSmall(length, this.#options.turn.bytes)) this.#run()
-    else if (!this.#first.isEmpty || length > 0 || this.#linger.isWaiting) this.#schedule()
+    this.#isHolding = false
+    this.#write(this.#first, true, nowMs)
+    if (!this.#scheduled && !this.#first.isEmpty) this.#schedule()
   }
 
   #schedule(): void {
@@ -183,17 +178,13 @@ export class Flusher {
     const startMs = this.#options.nowMs()
     this.#write(this.#first, true, startMs)
     const { turn } = this.#options
-    const isFirst = this.#isResting
-    const sliceMs = this.#pace.begin(startMs, isFirst, this.#others.length, turn.bytes)
-    const lingers = this.#linger.decide(startMs, isFirst, turn.fannedOutBytes, this.#isBacklogged())
-    if (!lingers) this.#write(this.#others, false, startMs, sliceMs, LEAST_OUTPUTS.subscribers)
+    const sliceMs = this.#pace.begin(startMs, this.#isResting, turn.bytes)
+    this.#write(this.#others, false, startMs, sliceMs, LEAST_OUTPUTS.subscribers)
     this.#noteProgress()
     this.#write(this.#cut, false, startMs)
-    const isUrgent = !this.#first.isEmpty || !this.#cut.isEmpty
-    this.#isResting = !isUrgent && this.#others.isEmpty
+    this.#isResting = this.#first.isEmpty && this.#cut.isEmpty && this.#others.isEmpty
     this.#pace.end(this.#options.nowMs(), turn.bytes)
-    // While it lingers, the timer or the next read brings the next slice.
-    if ((lingers ? isUrgent : !this.#isResting) && !this.#scheduled) this.#schedule()
+    if (!this.#isResting && !this.#scheduled) this.#schedule()
   }
 
   /** More waits for subscribers than one write holds. */

@@ -9,14 +9,6 @@ const SILENCE = { part: 1 / 32, mostMs: 0.25 }
 /** It also lasts this part of the break before it, up to the same bound: a loop that is busy reading must not starve subscribers. */
 const BREAK_PART = 1 / 4
 
-/**
- * A small flush after a rest has a slice as long as that rest, up to `sliceMs`. Publishers that left the server idle have nothing to
- * add, so a break only delays the last subscribers, by a turn of the loop and the timers that are due in it. Larger flushes lost 7 %
- * of their throughput that way. After a rest of `restMs` it does not wait for the end of the turn either, which is 5 % of the latency
- * of a message to 50 subscribers.
- */
-const SMALL_FLUSH = { outputs: 128, bytes: 4_096, sliceMs: 1, restMs: 0.25 }
-
 /** Decides how long the flusher writes to subscribers before the loop reads again. Times are monotonic milliseconds. */
 export class Pace {
   /** Bytes of the turn at the end of the last slice. */
@@ -28,26 +20,19 @@ export class Pace {
   /** End of the last slice. */
   #sliceEndMs = 0
 
-  /** Reports whether the last slice is so long ago that a small flush need not wait for the end of the turn. */
-  hasRested(nowMs: number): boolean {
-    return nowMs - this.#sliceEndMs >= SMALL_FLUSH.restMs
-  }
-
   /**
    * Begins a slice.
    *
    * @param isFirst The last slice left no output.
-   * @param outputs Number of subscribers that wait.
    * @param bytes Of the messages of this turn.
    * @returns Its length.
    */
-  begin(nowMs: number, isFirst: boolean, outputs: number, bytes: number): number {
+  begin(nowMs: number, isFirst: boolean, bytes: number): number {
     const breakMs = nowMs - this.#sliceEndMs
     if (isFirst || bytes !== this.#seenBytes) {
       this.#lastSilenceMs = nowMs - this.#publishedMs
       this.#publishedMs = nowMs
     }
-    if (isFirst && isSmall(outputs, bytes)) return Math.min(breakMs, SMALL_FLUSH.sliceMs)
     const silenceMs = Math.max(nowMs - this.#publishedMs, this.#lastSilenceMs)
     const byBreakMs = isFirst ? 0 : breakMs * BREAK_PART
     return Math.min(Math.max(silenceMs * SILENCE.part, byBreakMs), SILENCE.mostMs)
@@ -58,9 +43,4 @@ export class Pace {
     this.#sliceEndMs = nowMs
     this.#seenBytes = bytes
   }
-}
-
-/** Reports whether a flush of so many subscribers and bytes of messages is small. */
-export function isSmall(outputs: number, bytes: number): boolean {
-  return outputs <= SMALL_FLUSH.outputs && bytes <= SMALL_FLUSH.bytes
 }

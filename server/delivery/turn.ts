@@ -19,8 +19,6 @@ export class Turn {
   readonly arenas: Arenas
   /** Of all messages of this turn, each counted once. */
   bytes = 0
-  /** Bytes of all messages since the server's start, each counted for each subscriber that shares it. */
-  fannedOutBytes = 0
   /** Counts messages by name while an operator watches. */
   meter: TrafficMeter | undefined
   #sharing: (Sharing | undefined)[] = []

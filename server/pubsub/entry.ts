@@ -171,7 +171,6 @@ export abstract class Entry {
     }
     turn.bytes += segment.length - start
     const plain = memberCount(group.plain)
-    turn.fannedOutBytes += (segment.length - start) * plain
     if (group.filtered === undefined) return plain
     return plain + deliverFiltered(group, key, segment, start)
   }

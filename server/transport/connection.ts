@@ -150,7 +150,7 @@ export class Connection {
     if (!this.#admits(chunk)) return
     if (this.client.isWebSocket) this.#saveIfLate()
     const { flusher } = this.#host
-    flusher.hold(this.client.lastHeardMs)
+    flusher.hold()
     try {
       const parser = this.#parser()
       parser.lend(chunk)
@@ -182,7 +182,7 @@ export class Connection {
     this.client.work = 0
     this.#hasYielded = false
     const { clock, flusher } = this.#host
-    flusher.hold(clock.monotonicMs())
+    flusher.hold()
     try {
       this.#release()
       if (!this.client.closed) this.#settle()

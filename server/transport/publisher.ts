@@ -115,7 +115,7 @@ export class Publisher {
     const { clock, dispatcher, flusher } = this.#host
     client.lastHeardMs = clock.monotonicMs()
     dispatcher.startBatch(client.lastHeardMs)
-    flusher.hold(client.lastHeardMs)
+    flusher.hold()
     try {
       while (this.#waiting.length > 0 && !client.closed) {
         const waiting = dispatcher.execute(client, this.#waiting.shift() as ArgumentList)

@@ -6,11 +6,9 @@ import type { Output } from '../../../server/delivery/output.ts'
 function flusher(costMs: number, count: number, openBytes = 0) {
   const turns: (() => void)[] = []
   const log: string[] = []
-  const timers = new Set<() => void>()
   let nowMs = 0
   const turn = {
     bytes: openBytes,
-    fannedOutBytes: 0,
     end: () => {
       turn.bytes = 0
       log.push('end of turn')
@@ -19,10 +17,6 @@ function flusher(costMs: number, count: number, openBytes = 0) {
   const flush = new Flusher({
     atEndOfTurn: (callback) => turns.push(callback),
     nowMs: () => nowMs,
-    after: (_delayMs, callback) => {
-      timers.add(callback)
-      return { cancel: () => void timers.delete(callback) }
-    },
     turn,
     guard: {
       beforeWrite: ({ client }) => log.push(`before ${client.id}`),
@@ -44,7 +38,7 @@ function flusher(costMs: number, count: number, openBytes = 0) {
     turns.shift()?.()
     return writes(log.splice(0)).length
   }
-  return { flush, turn, turns, timers, log, outputs, slice, rest: (ms: number) => (nowMs += ms) }
+  return { flush, turn, turns, log, outputs, slice, rest: (ms: number) => (nowMs += ms) }
 }
 
 describe('A flusher', () => {
@@ -108,11 +102,8 @@ describe('A flusher', () => {
 
   test.each([
     ['one subscriber without a rest', 0, 40, 100, 1],
-    ['a slice as long as its rest', 0.5, 40, 100, 9],
-    ['a millisecond after any rest', 60_000, 40, 100, 17],
-    ['a 32nd of its rest for many subscribers', 4, 129, 100, 3],
-    ['a quarter of a millisecond at most for many subscribers', 60_000, 129, 100, 5],
-    ['a quarter of a millisecond at most for a burst', 60_000, 40, 4_097, 5],
+    ['a 32nd of its rest', 4, 40, 100, 3],
+    ['a quarter of a millisecond at most', 60_000, 40, 100, 5],
   ])('begins with %s', (_what, restMs, count, bytes, size) => {
     const { flush, turn, outputs, rest, slice } = flusher(1 / 16, count)
     rest(restMs)
@@ -121,20 +112,15 @@ describe('A flusher', () => {
     expect(slice()).toBe(size)
   })
 
-  test.each([
-    ['within the read after a rest', 0.25, 128, 4_096, 128],
-    ['at the end of the turn without a rest', 0.2, 40, 100, 0],
-    ['at the end of the turn to many subscribers', 1, 129, 100, 0],
-    ['at the end of the turn after a burst', 1, 40, 4_097, 0],
-  ])('writes the messages of a read %s', (_what, restMs, count, bytes, atOnce) => {
-    const { flush, turn, turns, log, outputs, rest, slice } = flusher(0, count)
-    const nowMs = rest(restMs)
-    flush.hold(nowMs)
-    turn.bytes = bytes
+  test('writes the messages of a read at the end of the iteration, even after a rest', () => {
+    const { flush, turn, turns, log, outputs, rest, slice } = flusher(0, 40)
+    const nowMs = rest(60_000)
+    flush.hold()
+    turn.bytes = 100
     for (const output of outputs) flush.add(output, false)
     flush.answer(nowMs)
-    expect([writes(log).length, turns.length]).toEqual([atOnce, atOnce === 0 ? 1 : 0])
-    expect(slice()).toBe(count)
+    expect([writes(log).length, turns.length]).toEqual([0, 1])
+    expect(slice()).toBe(40)
   })
 
   test('writes one subscriber a turn while messages come, more the longer none does, and one again when they are back', () => {
@@ -222,7 +208,7 @@ describe('A flusher', () => {
   test('answers those who wait for a reply at once where all of a read was executed, the others at the end', () => {
     const { flush, turns, log, outputs } = flusher(0, 3)
     const [publisher, subscriber, other] = outputs as [Output, Output, Output]
-    flush.hold(0)
+    flush.hold()
     flush.add(publisher, true)
     expect(turns).toEqual([])
     flush.add(subscriber, false)
@@ -236,7 +222,7 @@ describe('A flusher', () => {
 
   test('answers nobody where nobody waits for a reply', () => {
     const { flush, turns, log, outputs } = flusher(0, 1)
-    flush.hold(0)
+    flush.hold()
     flush.answer(0)
     expect([log, turns]).toEqual([[], []])
     flush.add(outputs[0] as Output, true)
@@ -245,74 +231,12 @@ describe('A flusher', () => {
 
   test('puts off the answers that do not fit in a slice', () => {
     const { flush, turns, log, outputs } = flusher(1, 10)
-    flush.hold(0)
+    flush.hold()
     for (const output of outputs) flush.add(output, true)
     flush.answer(0)
     expect(writes(log)).toHaveLength(7)
     while (turns.length > 0) turns.shift()?.()
     expect(writes(log)).toHaveLength(10)
-  })
-})
-
-describe('After a second burst of a publisher', () => {
-  /** 200 subscribers, and a publisher whose reads are answered at once. Its first burst has made nobody wait. */
-  function bursting() {
-    const scene = flusher(0.001, 201)
-    const { flush, turn, log, slice } = scene
-    const [publisher, ...subscribers] = scene.outputs as [Output, ...Output[]]
-    for (const subscriber of subscribers) flush.add(subscriber, false)
-    /** @returns The subscribers that the next slice writes. */
-    const publish = (bytes: number, isAnswered = true): number => {
-      turn.bytes += bytes
-      turn.fannedOutBytes += bytes * subscribers.length
-      flush.hold(0)
-      if (isAnswered) flush.add(publisher, true)
-      flush.answer(0)
-      expect(writes(log.splice(0))).toEqual(isAnswered ? ['write 0'] : [])
-      return slice()
-    }
-    expect(publish(21_000)).toBe(1)
-    return { ...scene, publisher, publish }
-  }
-
-  test('subscribers wait for a timer, and the loop rests', () => {
-    const { publish, turns, timers, log } = bursting()
-    expect([publish(21_000), publish(21_000), publish(10)]).toEqual([0, 0, 0])
-    expect([turns.length, timers.size]).toEqual([0, 1])
-    for (const callback of timers) callback()
-    while (turns.length > 0) turns.shift()?.()
-    expect(writes(log)).toHaveLength(199)
-  })
-
-  test('they wait no longer once a write is full', () => {
-    const { publish, timers } = bursting()
-    expect([publish(200_000), publish(41_144), timers.size]).toEqual([0, 199, 0])
-  })
-
-  test('they wait for ten milliseconds at most, however many bursts follow', () => {
-    const { publish, rest, timers } = bursting()
-    publish(21_000)
-    rest(9)
-    expect(publish(21_000)).toBe(0)
-    rest(1)
-    expect(publish(21_000)).toBeGreaterThan(0)
-    expect(timers.size).toBe(0)
-  })
-
-  test('replies and closes do not wait', () => {
-    const { flush, publish, publisher, slice } = bursting()
-    publish(21_000)
-    flush.add(publisher, true)
-    expect(slice()).toBe(1)
-    flush.addCut(publisher)
-    expect(slice()).toBe(1)
-  })
-
-  test.each([
-    ['less than 4 MB in all', 20_000, true],
-    ['one that nobody was answered for', 21_000, false],
-  ])('nobody waits after %s', (_what, bytes, isAnswered) => {
-    expect(bursting().publish(bytes, isAnswered)).toBeGreaterThan(0)
   })
 })
 
