@@ -8,7 +8,6 @@ import { openLog, type Logger, type OpenLog } from '../log.ts'
 import { mintToken } from '../token/mint.ts'
 import { CLOSED_TO_BROWSERS, isClosedToBrowsers } from './browsers.ts'
 import { readConfig, reloadConfiguration } from './configuration.ts'
-import { warmUp } from './warm-up.ts'
 
 /** Life of the token that the development profile prints. */
 const DEV_TOKEN_SECONDS = 12 * 3600
@@ -43,7 +42,6 @@ async function run(
   }
   let end: () => void = () => {}
   const ended = new Promise<void>((resolve) => (end = resolve))
-  if (config.boolean('warm-up')) await warmUp(log)
   const sockets = takeInheritedSockets(process.env, process.pid)
   const gateway = new Gateway({ config, log, sockets, onShutdown: () => end() })
   const addresses = await gateway.start()

@@ -10,7 +10,6 @@ import fastify, {
 } from 'fastify'
 import { trustOf } from '../addresses.ts'
 import type { Core } from '../core.ts'
-import { keepSocketsCheap } from '../transport/raw-socket.ts'
 import { guardPeers, type ServerTls } from '../transport/tls.ts'
 import type { WaitingSockets } from '../transport/waiting-sockets.ts'
 import { headerProblem, MAX_HEADERS, SECURITY_HEADERS } from './headers.ts'
@@ -125,7 +124,6 @@ function watchConnections(
 ): void {
   const { server } = app
   server.on('connection', (socket: IncomingMessage['socket']) => {
-    keepSocketsCheap()
     if (isTooFast(socket)) socket.destroy()
     else waiting.add(socket, isSecure)
   })

@@ -5,7 +5,7 @@ import type { WebSocket } from 'ws'
 import { RESP3_SUBPROTOCOL } from '../../shared/subprotocol.ts'
 import { hostAndPort, LocalAddress, trustOf } from '../addresses.ts'
 import type { KeepAlive } from '../transport/keep-alive.ts'
-import { forgetAddresses, forgetIdleTimer, SharedReadBuffer } from '../transport/raw-socket.ts'
+import { SharedReadBuffer } from '../transport/raw-socket.ts'
 import { connectWebSocket } from '../transport/reception.ts'
 import {
   CompressingSink,
@@ -311,7 +311,5 @@ function accept(
     tokenOf(request, core),
   )
   core.admission.joined(connection.client, ip)
-  forgetAddresses(socket)
-  forgetIdleTimer(socket)
   serveWebSocket(webSocket, connection, host)
 }

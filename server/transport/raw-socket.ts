@@ -1,17 +1,21 @@
 /**
- * Reads and writes of plain sockets that bypass the streams of Node.js.
+ * Socket I/O that bypasses Node.js streams. This is the only file that uses private Node.js APIs.
  *
- * All reaching into the runtime's internals is in this file: the handle of an accepted socket, the fields behind the option
- * `onread` (which is for outgoing connections only), the requests that a handle takes to write, and `_write` and `_writev`. Where
- * they are missing, and for TLS, sockets are read and written as streams: slower, with the same outcome. So is the parser of a
- * socket of an HTTP server; where it is missing, what {@link ignoreRequests} and {@link interceptRequests} save is not saved. And so are the addresses that a
- * socket remembers.
+ * Each use has a capability check and a fallback with the same behaviour. Gains were measured on Node.js 20.20.
+ *
+ * - {@link SharedReadBuffer} uses `_handle.useUserBuffer` and the fields behind the `onread` option.
+ *   Gain: 33 µs of CPU instead of 44 µs to read and answer 1 kB. Check: {@link CAN_READ_RAW}, then each handle.
+ *   Fallback: {@link readAsStream}.
+ * - {@link SocketSink} calls `_write` and `_writev`.
+ *   Gain: 1.5 µs of the 12 µs that a 100-byte write takes. Check: {@link canWriteRaw}. Fallback: `socket.write`.
+ * - {@link ignoreRequests} replaces a callback of the socket's HTTP parser.
+ *   Gain: 10 ms instead of 160 ms to discard 2,000 pipelined requests. Check: the callback exists.
+ *   Fallback: Node.js parses the requests and the caller drops them.
  */
 import type { IncomingMessage } from 'node:http'
 import { Socket } from 'node:net'
 import { Readable } from 'node:stream'
 import { TLSSocket } from 'node:tls'
-import { getSystemErrorName } from 'node:util'
 import type { Sink, WebSocketClose, Writer } from '../delivery/sink.ts'
 import type { Departures } from './departures.ts'
 
@@ -23,22 +27,7 @@ interface Handled {
 /** The handle of a connected socket, as far as it is used. */
 interface Handle {
   useUserBuffer?: (buffer: Uint8Array) => void
-  /** Both return 0, or the number of a system error. A handle that is being closed returns an error, and after that undefined. */
-  writeBuffer(request: WriteRequest, buffer: Buffer): number | undefined
-  writev(request: WriteRequest, buffers: readonly Buffer[], areBuffers: true): number | undefined
 }
-
-/** The runtime's record of a write. A handle uses it only if the kernel does not take all bytes at once. */
-interface WriteRequest {
-  readonly constructor: new () => WriteRequest
-  /** {@link UNUSED} until a handle uses it. */
-  getAsyncId?(): number
-  oncomplete?: (status: number) => void
-  /** Keeps the bytes alive: the runtime holds only their addresses. */
-  buffers?: readonly Buffer[]
-}
-
-const UNUSED = -1
 
 /** A socket that reads into a buffer that it is given. Its constructor makes the fields, empty. */
 type RawSocket = Socket & { reader?: LentReader } & Record<symbol, Uint8Array | OnRead | null>
@@ -55,9 +44,6 @@ const ENCODING = 'buffer' as BufferEncoding
 /** The fields behind the option `onread`: the buffer, and the function. */
 const ON_READ = onReadFields()
 
-/** The field of a socket that holds its idle timer. */
-const IDLE_TIMER = fieldOf('timeout')
-
 function onReadFields(): { readonly buffer: symbol; readonly callback: symbol } | undefined {
   const [buffer, callback] = [fieldOf('kBuffer'), fieldOf('kBufferCb')]
   return buffer && callback && { buffer, callback }
@@ -67,77 +53,17 @@ function fieldOf(name: string): symbol | undefined {
   return Object.getOwnPropertySymbols(new Socket()).find(({ description }) => description === name)
 }
 
-/** The request for the next raw write; undefined if this runtime makes them only where they are needed, as Node.js 24 does. */
-let spareRequest = firstRequest()
+/** True if sockets have the fields behind the `onread` option. */
+const CAN_READ_RAW = ON_READ !== undefined
 
-/** The runtime does not export the class of requests, so a socket is made to hand one over. */
-function firstRequest(): WriteRequest | undefined {
-  let request: WriteRequest | undefined
-  const take = (made: WriteRequest | null): number => {
-    if (made) request = new made.constructor()
-    return 0
-  }
-  const socket: Socket & Handled = new Socket()
-  if (socket._handle !== null) return undefined
-  socket._handle = { writeBuffer: take, writev: take }
-  try {
-    socket._write(NOTHING, ENCODING, () => {})
-  } catch {
-    // It wants more of a handle.
-    return undefined
-  }
-  return request?.getAsyncId?.() === UNUSED ? request : undefined
-}
-
-/** True if this runtime supports raw reads and writes. Checked once, when the server is loaded. */
-const IS_CAPABLE = isCapable()
-
-function isCapable(): boolean {
-  const socket: Socket & Handled = new Socket()
+/** Reports whether a socket can be written without its stream. TLS accepts only one write at a time, so it needs the stream's queue. */
+function canWriteRaw(socket: Socket & Handled): boolean {
   return (
-    ON_READ !== undefined &&
-    socket._handle === null &&
+    !(socket instanceof TLSSocket) &&
+    Boolean(socket._handle) &&
     typeof socket._write === 'function' &&
     typeof socket._writev === 'function'
   )
-}
-
-/** The addresses that the runtime keeps with a socket once they were asked for. */
-interface Named {
-  _peername?: unknown
-  _sockname?: unknown
-}
-
-/**
- * Lets a plain socket forget its addresses, 180 bytes that the owner of its connection has in another form. Asked again it finds them
- * out.
- */
-export function forgetAddresses(socket: Socket & Named): void {
-  if (socket instanceof TLSSocket) return
-  if (socket._peername !== undefined) socket._peername = undefined
-  if (socket._sockname !== undefined) socket._sockname = undefined
-}
-
-/** Lets an upgraded socket forget the idle timer that ws has stopped: 170 bytes, and a call at each read and write. */
-export function forgetIdleTimer(socket: Socket): void {
-  if (IDLE_TIMER !== undefined && socket.timeout === 0) (socket as RawSocket)[IDLE_TIMER] = null
-}
-
-/** Accepted sockets between two repairs of {@link keepSocketsCheap}. */
-const SOCKETS_PER_REPAIR = 128
-
-let acceptedSockets = 0
-
-/**
- * Works around a slow case of V8 11 (Node.js 20); to be called for each accepted socket.
- *
- * The constructor of a socket copies its options by a spread and adds to the copy. While V8 has a fast path for that spread, each copy
- * gets hidden classes of its own, and some 35 property accesses miss their caches: an eighth of the CPU time of a login. Options without
- * a prototype turn that path off, until V8 discards what it has learnt about a function that rests.
- */
-export function keepSocketsCheap(): void {
-  if (++acceptedSockets % SOCKETS_PER_REPAIR === 0)
-    new Socket(Object.create(null) as object).destroy()
 }
 
 /** The runtime's parser of requests: a function for each kind of event, by number. */
@@ -260,7 +186,7 @@ export class SharedReadBuffer {
    *
    * @param isRaw False: read it as a stream in any case.
    */
-  readInto(accepted: Socket, isRaw = IS_CAPABLE): ReadableSocket {
+  readInto(accepted: Socket, isRaw = CAN_READ_RAW): ReadableSocket {
     if (!isRaw || !this.#lendTo(accepted)) return readAsStream(accepted)
     const socket = accepted as RawSocket
     return {
@@ -281,7 +207,7 @@ export class SharedReadBuffer {
    * @returns False if it stays a stream: it has TLS, or its stream holds bytes already.
    */
   divert(upgraded: Socket, reader: LentReader): boolean {
-    if (!IS_CAPABLE || upgraded instanceof TLSSocket || upgraded.readableLength > 0) return false
+    if (upgraded instanceof TLSSocket || upgraded.readableLength > 0) return false
     if (!this.#lendTo(upgraded)) return false
     ;(upgraded as RawSocket).reader = reader
     return true
@@ -362,27 +288,25 @@ export function readHead(socket: Socket): ReadableHead {
  * Hands a client's bytes to a TCP, TLS or Unix socket, each write in one system call. One write at a time is under way; the
  * next is given to it once the kernel has taken the last.
  *
- * A plain socket is written by its handle, and one request serves all writes that the kernel takes at once: a fan-out allocates nothing
- * for a subscriber. The stream would keep a queue and a tick for each write (1.5 µs of 12 µs for 100 bytes, Node 20.20), and make a request.
- * Writes of others to the stream stay whole, before or after. TLS takes one write at a time and is written by its stream.
+ * A plain socket bypasses its stream, which would add a queue and a tick to each write. Writes that other code makes through
+ * the stream stay whole, before or after ours.
  */
 export class SocketSink implements Sink {
   readonly framed: boolean = false
   writer: Writer | undefined
-  readonly #socket: Socket & Handled
+  readonly #socket: Socket
   readonly #departures: Departures | undefined
-  /** Undefined: it is written as a stream. Kept here, since the socket of one of thousands of subscribers is in no cache. */
-  readonly #handle: Handle | undefined
+  readonly #isRaw: boolean
   #pendingBytes = 0
 
   /**
    * @param departures Closes it where it is to be closed at once; undefined: in that very call.
    * @param isRaw False: write it as a stream in any case.
    */
-  constructor(socket: Socket, departures?: Departures, isRaw = IS_CAPABLE) {
+  constructor(socket: Socket, departures?: Departures, isRaw = true) {
     this.#socket = socket
     this.#departures = departures
-    if (isRaw && !(socket instanceof TLSSocket)) this.#handle = this.#socket._handle ?? undefined
+    this.#isRaw = isRaw && canWriteRaw(socket)
   }
 
   /** Bytes of the write that is under way. */
@@ -391,8 +315,7 @@ export class SocketSink implements Sink {
   }
 
   write(buffers: readonly Buffer[]): boolean {
-    const handle = this.#handle
-    return handle === undefined ? this.#writeStream(buffers) : this.#writeRaw(handle, buffers)
+    return this.#isRaw ? this.#writeRaw(buffers) : this.#writeStream(buffers)
   }
 
   end(_close: WebSocketClose | undefined): void {
@@ -412,37 +335,8 @@ export class SocketSink implements Sink {
     this.#socket.resume()
   }
 
-  #writeRaw(handle: Handle, buffers: readonly Buffer[]): boolean {
-    const request = spareRequest
-    if (request === undefined) return this.#writeWithoutRequest(buffers)
-    const status =
-      buffers.length === 1
-        ? handle.writeBuffer(request, buffers[0] as Buffer)
-        : handle.writev(request, buffers, true)
-    if (status === 0 && request.getAsyncId?.() === UNUSED) return true
-    spareRequest = new request.constructor()
-    if (status === 0) this.#waitFor(request, buffers)
-    else if (status !== undefined) this.#failed(status)
-    return status !== 0
-  }
-
-  #waitFor(request: WriteRequest, buffers: readonly Buffer[]): void {
-    this.#pendingBytes = lengthOf(buffers)
-    request.buffers = buffers
-    request.oncomplete = (status) => {
-      if (status < 0) this.#failed(status)
-      this.#taken()
-    }
-  }
-
-  #failed(errno: number): void {
-    if (this.#socket.destroyed) return
-    const code = getSystemErrorName(errno)
-    this.#socket.destroy(Object.assign(new Error(`write ${code}`), { code, errno }))
-  }
-
-  /** By the functions that the stream would call. */
-  #writeWithoutRequest(buffers: readonly Buffer[]): boolean {
+  /** Calls the functions that the stream would call. */
+  #writeRaw(buffers: readonly Buffer[]): boolean {
     const socket = this.#socket
     if (socket.destroyed) return true
     outcome.isTaken = false

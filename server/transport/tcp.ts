@@ -10,8 +10,6 @@ import { FULL, TOO_FAST, type Admission } from './admission.ts'
 import { ProxyHeaders } from './proxy-headers.ts'
 import type { ProxiedClient } from './proxy-protocol.ts'
 import {
-  forgetAddresses,
-  keepSocketsCheap,
   readAsStream,
   readHead,
   SharedReadBuffer,
@@ -137,7 +135,6 @@ export async function listenTcp(endpoint: TcpEndpoint, host: TcpHost): Promise<L
     endpoint.kind === 'tls'
       ? secureServer(listening, endpoint.tls)
       : { server: plainServer(listening), secure: undefined }
-  server.on('connection', keepSocketsCheap)
   await listen(server, endpoint)
   const { host: at, port } = placeOf(server, endpoint)
   return {
@@ -299,7 +296,6 @@ function admit(
   const keepAliveSeconds = host.config.seconds('tcp-keepalive')
   if (keepAliveSeconds > 0) accepted.setKeepAlive(true, keepAliveSeconds * 1000)
   const { socket, start } = read()
-  forgetAddresses(socket)
   const sink = new SocketSink(socket, host.admission.departures)
   const connection = connectTcp(host, peer, sink)
   host.admission.joined(connection.client, peer.ip)

@@ -69,11 +69,8 @@ export const PROCESS = {
     'Numbers that SELECT accepts; there are no keys in any.',
     AT_START,
   ),
-  'warm-up': boolean(
-    'yes',
-    'Rehearse before the listeners open, for a second or two, so that the first clients do not wait for code to be compiled.',
-    AT_START,
-  ),
+  // Not in the table of Redis directives without effect: those cause a warning, which fails `--check --strict`.
+  'warm-up': boolean('yes', 'Has no effect. Accepted for existing configurations.', AT_START),
   'drain-grace-seconds': seconds(
     5,
     'Time that a server which drains still takes new connections, so that a load balancer notices that `/readyz` is 503.',

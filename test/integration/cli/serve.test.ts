@@ -317,16 +317,4 @@ describe('the development profile', () => {
     run.child.kill('SIGTERM')
     expect((await run.ended).code).toBe(0)
   })
-
-  test('rehearses first, unless it is told not to', async () => {
-    const ports = ['--port', '0', '--http-port', '0', '--admin-port', '0', '--loglevel', 'debug']
-    const spans = []
-    for (const answer of ['yes', 'no']) {
-      const run = respcast(open, [...ports, '--unixsocket', 's', '--warm-up', answer])
-      await run.says('Ctrl-C ends it.')
-      spans.push(run.output().includes('"rehearsed"'))
-      run.child.kill('SIGKILL')
-    }
-    expect(spans).toEqual([true, false])
-  })
 })

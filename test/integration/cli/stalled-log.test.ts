@@ -72,7 +72,7 @@ function collect(source: Readable | number): () => string {
 
 async function start(cwd: string, script: string, more: readonly string[] = []) {
   const admin = await freePort()
-  const args = `--port 0 --unixsocket resp.sock --http-port 0 --admin-port ${admin} --warm-up no
+  const args = `--port 0 --unixsocket resp.sock --http-port 0 --admin-port ${admin}
     --aclfile ${ACL_FILE} --acl-autosave no --drain-grace-seconds 0 --drain-seconds 0`.split(/\s+/)
   const child = spawn('/bin/sh', ['-c', script, 'sh', ...SERVER, ...args, ...more], {
     cwd,

@@ -63,6 +63,14 @@ test.each([[['--strict', 'a.conf']], [['a.conf', '--strict', '--timeout', '5']]]
   },
 )
 
+test.each(['yes', 'no'])('--strict accepts warm-up %s without a warning', async (value) => {
+  const cwd = configured(`${CLOSED}warm-up ${value}\n`)
+  expect(await runHere(cwd, () => check(['--strict', 'a.conf']))).toMatchObject({
+    code: 0,
+    errors: '',
+  })
+})
+
 test('with --strict a configuration that leaves nothing open is good', async () => {
   const outcome = await runHere(configured(CLOSED), () => check(['--strict', 'a.conf']))
   expect(outcome).toEqual({ code: 0, output: 'The configuration is good.\n', errors: '' })

@@ -4,7 +4,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net'
 import { afterEach, describe, expect, test } from 'vitest'
 import {
-  forgetAddresses,
+  ignoreRequests,
   readAsStream,
   readHead,
   SharedReadBuffer,
@@ -270,16 +270,45 @@ describe('An accepted socket', () => {
     expect([reader.bytes, reader.lent]).toEqual(['', 0])
   })
 
-  test('that forgets its addresses finds them out again, and holds none once it is destroyed', async () => {
-    const { socket, peer } = await pair(true)
-    const before = [socket.remoteAddress, socket.remotePort, socket.localPort]
-    forgetAddresses(socket)
-    expect([socket.remoteAddress, socket.remotePort, socket.localPort]).toEqual(before)
-    expect(socket.remotePort).toBe(peer.localPort)
-    forgetAddresses(socket)
-    socket.destroy()
-    expect([socket.remoteAddress, socket.localPort]).toEqual([undefined, undefined])
+  test('is read as a stream if its handle cannot use a shared buffer', async () => {
+    const server = createServer({ pauseOnConnect: true }).listen(0, '127.0.0.1')
+    await once(server, 'listening')
+    const peer = connect((server.address() as AddressInfo).port, '127.0.0.1').end('bytes')
+    const [socket] = (await once(server, 'connection')) as [Socket]
+    opened.push(server, peer, socket)
+    Object.defineProperty(Reflect.get(socket, '_handle'), 'useUserBuffer', { value: undefined })
+    const reader = new Recorder()
+    const reads = new SharedReadBuffer()
+    expect(reads.divert(socket, reader)).toBe(false)
+    reads.readInto(socket).start(reader)
+    await reader.until(() => reader.ended)
+    expect([reader.bytes, reader.lent]).toEqual(['bytes', 0])
   })
+
+  test('is written as a stream if it has no _writev', async () => {
+    const { socket, peer } = await pair(true)
+    Object.defineProperty(socket, '_writev', { value: undefined })
+    new SocketSink(socket).write([Buffer.from('one'), Buffer.from('two')])
+    expect((await read(peer, 6)).toString()).toBe('onetwo')
+  })
+})
+
+test.each([
+  ['are not parsed', false, 1],
+  ['are still emitted if the parser is not exposed', true, 3],
+])('Ignored pipelined requests %s', async (_what, hidesParser, expected) => {
+  let requests = 0
+  const server = createHttpServer(({ socket }) => {
+    if (++requests > 1) return
+    socket.destroy()
+    ignoreRequests(hidesParser ? (Object.create(socket, { parser: {} }) as Socket) : socket)
+  }).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const peer = connect((server.address() as AddressInfo).port, '127.0.0.1').on('error', () => {})
+  opened.push(server, peer)
+  peer.resume().write('GET / HTTP/1.1\r\nHost: a\r\n\r\n'.repeat(3))
+  await new Promise((resolve) => peer.once('close', resolve))
+  expect(requests).toBe(expected)
 })
 
 describe('An upgraded socket', () => {
