@@ -19,6 +19,8 @@ export interface StageOptions {
   readonly dist?: string
   /** More of the command line of each gateway. */
   readonly directives?: readonly string[]
+  /** The initial ACL file of each gateway. */
+  readonly acl?: string
 }
 
 /** An upstream of one kind. */
@@ -66,10 +68,11 @@ export async function startStage(options: StageOptions): Promise<Stage> {
       urls.push(`redis://127.0.0.1:${proxy.port}`)
     }
     const dist = options.dist === undefined ? {} : { dist: options.dist }
+    const acl = options.acl === undefined ? {} : { acl: options.acl }
     const starts = await Promise.allSettled(
       urls.map((url, at) => {
         const directives = ['--node-name', `g${at}`, ...(options.directives ?? [])]
-        return GatewayProcess.start({ upstream: url, directives, ...dist })
+        return GatewayProcess.start({ upstream: url, directives, ...dist, ...acl })
       }),
     )
     for (const start of starts) if (start.status === 'fulfilled') gateways.push(start.value)

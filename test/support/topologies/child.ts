@@ -40,11 +40,13 @@ export class Child {
     return this.#child.pid
   }
 
-  spawn(): void {
+  /** @param moreEnv Additional environment variables for this process only. */
+  spawn(moreEnv: NodeJS.ProcessEnv = {}): void {
     if (this.#child) throw new Error(`${this.#command[0]} runs already`)
     const [program = '', ...args] = this.#command
     const log = openSync(this.#logFile, 'a')
-    const child = spawn(program, args, { ...this.#options, stdio: ['ignore', log, log] })
+    const env = { ...this.#options.env, ...moreEnv }
+    const child = spawn(program, args, { ...this.#options, env, stdio: ['ignore', log, log] })
     closeSync(log)
     living.add(child)
     this.#child = child

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { get } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -9,9 +9,13 @@ import { ROOT } from '../process.ts'
 import { TEST_AUDIENCE, TEST_ISSUER, TEST_SECRET } from '../server.ts'
 import { waitUntil } from './ask-node.ts'
 import { Child } from './child.ts'
+import { skewedClockEnv } from './clock-skew.ts'
 
 /** Longest start, on a busy machine. */
 const PATIENCE_MS = 60_000
+
+const ACL_FILE = 'users.acl'
+const LOG_FILE = 'log'
 
 /** How a gateway is started. */
 export interface GatewayOptions {
@@ -21,6 +25,8 @@ export interface GatewayOptions {
   readonly directives?: readonly string[]
   /** The folder of the built program, `dist` by default. */
   readonly dist?: string
+  /** The initial content of its `aclfile`; it has none by default. */
+  readonly acl?: string
   /** Starts without waiting for `/readyz`. */
   readonly isUnready?: boolean
 }
@@ -38,11 +44,19 @@ export class GatewayProcess {
   readonly port: number
   readonly wsUrl: string
   readonly adminPort: number
+  /** The offset of its wall clock from the next start on, in ms. */
+  clockSkewMs = 0
+  readonly #acl: string | undefined
   readonly #readyUrl: string
   readonly #child: Child
   readonly #dir: string
 
-  private constructor(ports: readonly [number, number, number], dir: string, child: Child) {
+  private constructor(
+    ports: readonly [number, number, number],
+    dir: string,
+    child: Child,
+    acl: string | undefined,
+  ) {
     const [resp, http, admin] = ports
     this.port = resp
     this.wsUrl = `ws://127.0.0.1:${http}/ws`
@@ -50,6 +64,7 @@ export class GatewayProcess {
     this.#readyUrl = `http://127.0.0.1:${admin}/readyz`
     this.#dir = dir
     this.#child = child
+    this.#acl = acl
   }
 
   /** Needs a build. @throws Error It ended, or is not ready within a minute. */
@@ -57,7 +72,7 @@ export class GatewayProcess {
     const ports = [await freePort(), await freePort(), await freePort()] as const
     const [resp, http, admin] = ports
     const dir = mkdtempSync(join(tmpdir(), 'respcast-gateway-'))
-    const { upstream, directives = [], dist = join(ROOT, 'dist') } = options
+    const { upstream, directives = [], acl, dist = join(ROOT, 'dist') } = options
     const child = new Child(
       [
         process.execPath,
@@ -67,6 +82,7 @@ export class GatewayProcess {
         ...['--port', `${resp}`, '--http-port', `${http}`, '--admin-port', `${admin}`],
         ...['--dir', dir],
         ...(upstream === undefined ? [] : ['--upstream', upstream]),
+        ...(acl === undefined ? [] : ['--aclfile', join(dir, ACL_FILE)]),
         ...directives,
       ],
       {
@@ -80,10 +96,16 @@ export class GatewayProcess {
           RESPCAST_CONF_JWT_SECRET: TEST_SECRET.toString(),
         },
       },
-      join(dir, 'log'),
+      join(dir, LOG_FILE),
     )
-    const gateway = new GatewayProcess(ports, dir, child)
-    await gateway.start(options.isUnready)
+    const gateway = new GatewayProcess(ports, dir, child, acl)
+    gateway.wipeDisk()
+    try {
+      await gateway.start(options.isUnready)
+    } catch (error) {
+      await gateway.stop()
+      throw error
+    }
     return gateway
   }
 
@@ -99,9 +121,21 @@ export class GatewayProcess {
     return this.#child.pid
   }
 
+  get aclPath(): string {
+    return join(this.#dir, ACL_FILE)
+  }
+
+  /** Gives a stopped gateway a new disk that has only the initial ACL file. Its output is kept. */
+  wipeDisk(): void {
+    if (this.isAlive) throw new Error('cannot wipe the disk of a running gateway')
+    for (const name of readdirSync(this.#dir))
+      if (name !== LOG_FILE) rmSync(join(this.#dir, name), { recursive: true })
+    if (this.#acl !== undefined) writeFileSync(this.aclPath, this.#acl)
+  }
+
   /** Starts it, also again on its ports. @param isUnready Does not wait for `/readyz`, only for an answer of it. */
   async start(isUnready = false): Promise<void> {
-    this.#child.spawn()
+    this.#child.spawn(skewedClockEnv(this.clockSkewMs))
     try {
       await waitUntil(
         `${this.#readyUrl} is ready`,
@@ -113,7 +147,7 @@ export class GatewayProcess {
         PATIENCE_MS,
       )
     } catch (error) {
-      await this.stop()
+      await this.kill()
       throw error
     }
   }
@@ -133,7 +167,11 @@ export class GatewayProcess {
   }
 
   /** A token that may do everything on channels, unless it is given other grants. */
-  mint(sub: string, grants: TokenRequest['grants'] = { channels: ['*'] }): Promise<string> {
+  mint(
+    sub: string,
+    grants: TokenRequest['grants'] = { channels: ['*'] },
+    issuedMs = Date.now(),
+  ): Promise<string> {
     const request = {
       iss: TEST_ISSUER,
       aud: TEST_AUDIENCE,
@@ -142,7 +180,7 @@ export class GatewayProcess {
       lifetimeSeconds: 3600,
       grants,
     }
-    return mintToken(TEST_SECRET, request, systemClock)
+    return mintToken(TEST_SECRET, request, { ...systemClock, wallMs: () => issuedMs })
   }
 
   kill(signal?: NodeJS.Signals): Promise<void> {

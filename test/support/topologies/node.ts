@@ -112,6 +112,14 @@ export class Node {
     return textOf(reply[0])
   }
 
+  /** The product and its version, such as `Valkey 9.1.0`. */
+  async version(): Promise<string> {
+    const info = textOf(await this.ask('INFO', 'server'))
+    const [, valkey] = /^valkey_version:(\S+)/m.exec(info) ?? []
+    const [, redis] = /^redis_version:(\S+)/m.exec(info) ?? []
+    return valkey === undefined ? `Redis ${redis}` : `Valkey ${valkey}`
+  }
+
   /** Closes all clients that are subscribed to something: `CLIENT KILL TYPE pubsub`. */
   async killSubscribers(): Promise<void> {
     await this.ask('CLIENT', 'KILL', 'TYPE', 'pubsub')
