@@ -1,29 +1,30 @@
+import { isNewer } from '../../server/control/register.ts'
+import {
+  add,
+  isBinding,
+  isLifted,
+  isReplaced,
+  LATE_MS,
+  liftsOf,
+  mayHaveExpired,
+  told,
+} from './binding.ts'
 import type { Violation } from './checker.ts'
+import { mayBeUnknown } from './cold-start.ts'
 import type {
+  Commit,
   ControlHistory,
   ControlOrder,
   RegisterValue,
   TokenIdentity,
 } from './control-history.ts'
-import {
-  NATIVE,
-  type Message,
-  type Moment,
-  type Session,
-  type SessionEvent,
-  type Span,
-} from './history.ts'
+import { NATIVE, type Message, type Session, type SessionEvent, type Span } from './history.ts'
 import { denies, InForce } from './in-force.ts'
 import { idOf, shown } from './intervals.ts'
-
-/** After the end of its lease a gateway may have given bytes to the kernel that are still on their way. */
-const LATE_MS = 1_000
+import { checkProbes } from './probe-checker.ts'
 
 /** Clocks of processes on one machine, and a recorder that had other work when it wrote down an answer. */
 const SLACK_MS = 50
-
-/** An edit without an answer is in the log after so long, or never. */
-const LOST_MS = 10_000
 
 /** Deliveries after which revocations that are lifted by then are dropped: a long history has thousands. */
 const PRUNE_EVERY = 1_000
@@ -53,6 +54,8 @@ export interface ControlVerdict {
     readonly beyondLease: number
     /** Edits of users of which it is known what they follow. */
     readonly edits: number
+    /** Probes for which only one result was correct. */
+    readonly probes: number
     readonly finals: number
   }
 }
@@ -86,6 +89,7 @@ type Reporter = (promise: string, text: string) => void
  * - C4: in the end gateways agree
  * - C6: a kill closes what was there when it was ordered, and an entry that is published again nothing
  * - C7: each edit of a user follows the one before it, and none that was acknowledged is overwritten by one that did not know it
+ * - C8: logins and subscriptions are allowed and denied as the acknowledged changes require
  */
 export function checkControl(control: ControlHistory): ControlVerdict {
   const violations: Violation[] = []
@@ -98,6 +102,7 @@ export function checkControl(control: ControlHistory): ControlVerdict {
   checkKills(control, report)
   const edits = checkEdits(control, report)
   checkGrown(control, report)
+  const probes = checkProbes(control, report)
   const count = (state: string): number =>
     control.orders.filter(({ outcome }) => outcome.state === state).length
   return {
@@ -113,6 +118,7 @@ export function checkControl(control: ControlHistory): ControlVerdict {
       deliveries: deliveries.length,
       beyondLease,
       edits,
+      probes,
       finals: control.finals.length,
     },
   }
@@ -141,9 +147,14 @@ function checkPlaces(
   deliveries: readonly Delivery[],
   report: Reporter,
 ): Pick<ControlVerdict['figures'], 'commits' | 'untaken' | 'placed' | 'withheld'> {
-  const { history, identities, forgetful } = control
+  const { history, identities, forgetful, coldStarts } = control
   const figures = { commits: 0, untaken: 0, placed: 0, withheld: 0 }
   const lifts = liftsOf(control.orders)
+  const byLabel = new Map(control.orders.map((order) => [order.label, order]))
+  const mayHaveEnded = (label: string, { tick, ms }: MessageEvent): boolean => {
+    const order = byLabel.get(label)
+    return isLifted(lifts, label, tick) || (order !== undefined && mayHaveExpired(order, ms))
+  }
   const byMessage = new Map<Message, Delivery[]>()
   for (const delivery of deliveries) {
     const list = byMessage.get(delivery.message)
@@ -157,7 +168,12 @@ function checkPlaces(
     let inForce = new InForce()
     const looked = new Set<Message>()
     let denied: Denied[] = []
+    let lastMs = 0
     for (const event of events) {
+      // A connection survives FLUSHALL. The log that gateways follow after a cold start does not have the earlier entries.
+      for (const { emptiedMs } of coldStarts)
+        if (lastMs < emptiedMs && emptiedMs <= event.ms) inForce = new InForce()
+      lastMs = event.ms
       // Two masters have two orders: only one of them lasts.
       if (history.topology === 'sentinel' && isWithin(event.ms, history.disturbed)) {
         inForce = new InForce()
@@ -187,7 +203,7 @@ function checkPlaces(
         // A lift is in force where it was ordered before it is committed.
         const deny = (): string | undefined =>
           inForce.denial(delivery.identity, { kind, name, channel }, (label) =>
-            isLifted(lifts, label, delivery.event.tick),
+            mayHaveEnded(label, delivery.event),
           )
         const reason = deny()
         if (reason !== undefined) denied.push({ delivery, reason, deny })
@@ -230,24 +246,6 @@ function holdersOf(
   return new Map([...bySub].map(([channel, known]) => [channel, [...known.values()]]))
 }
 
-/** Orders that may have lifted something, by the label of what they lift. */
-function liftsOf(orders: readonly ControlOrder[]): Map<string, ControlOrder[]> {
-  const lifts = new Map<string, ControlOrder[]>()
-  for (const order of orders) {
-    if (order.kind.type === 'lift' && order.outcome.state !== 'none')
-      add(lifts, order.kind.label, order)
-  }
-  return lifts
-}
-
-function isLifted(
-  lifts: ReadonlyMap<string, readonly ControlOrder[]>,
-  label: string,
-  tick: number,
-): boolean {
-  return lifts.get(label)?.some(({ sent }) => sent.tick < tick) === true
-}
-
 function isWithin(ms: number, spans: readonly Span[]): boolean {
   return spans.some(({ fromMs, toMs }) => fromMs <= ms && ms <= toMs)
 }
@@ -260,6 +258,8 @@ function checkAcknowledged(
 ): void {
   const { orders } = control
   const lifts = liftsOf(orders)
+  // Only in a cluster can a message overtake an entry that was committed before it.
+  const inFlightMs = control.history.topology === 'cluster' ? LATE_MS : 0
   const edits = new Map<string, ControlOrder[]>()
   for (const order of orders.toSorted((a, b) => a.sent.tick - b.sent.tick)) {
     const { kind, outcome } = order
@@ -286,73 +286,27 @@ function checkAcknowledged(
         )
     }
     const wanted = { kind: event.kind, name: event.name, channel: message.channel }
+    const applies = (order: ControlOrder): boolean =>
+      isBinding(order, session.place, message.sent) &&
+      !mayBeUnknown(control, order, session.place, message.sent.ms, inFlightMs)
     const lasting = (revoked.get(identity.sub) ?? []).concat(revoked.get(OF_CHANNELS) ?? [])
     for (const order of lasting) {
-      if (!isBinding(order, session.place, message)) continue
+      if (!applies(order) || mayHaveExpired(order, event.ms)) continue
       if (!denies(order.kind as RegisterValue, identity, wanted)) continue
       if (!isLifted(lifts, order.label, event.tick))
         report('C1', `${describe(delivery)}, sent after ${told(order)}`)
     }
     for (const order of kills.get(identity.sub) ?? []) {
       if (identity.openedMs > order.sent.ms - 10 * SLACK_MS) continue
-      if (isBinding(order, session.place, message))
-        report('C1', `${describe(delivery)}, sent after ${told(order)}`)
+      if (applies(order)) report('C1', `${describe(delivery)}, sent after ${told(order)}`)
     }
     const possible = edits.get(identity.role) ?? []
-    const last = possible.findLast((order) => isBinding(order, session.place, message))
+    const last = possible.findLast(applies)
     if (last === undefined) continue
     const current = possible.filter((order) => !isReplaced(order, last.sent, event))
     if (current.every(({ kind }) => denies(kind as RegisterValue, identity, wanted)))
       report('C1', `${describe(delivery)}, sent after ${told(last)}`)
   }
-}
-
-function add(map: Map<string, ControlOrder[]>, key: string, order: ControlOrder): void {
-  const list = map.get(key)
-  if (list) list.push(order)
-  else map.set(key, [order])
-}
-
-/** Reports whether an order was in force for certain at a gateway when a message was sent. */
-function isBinding(
-  { answered, outcome, place: origin }: ControlOrder,
-  place: string,
-  { sent }: Message,
-): boolean {
-  if (!answered || sent.tick < answered.tick) return false
-  switch (outcome.state) {
-    case 'everywhere':
-      return true
-    case 'here':
-      return place === origin
-    case 'partly':
-      return (
-        !outcome.missing.includes(place) || sent.ms > answered.ms + outcome.fencedInMs + LATE_MS
-      )
-    case 'open':
-    case 'none':
-      return false
-  }
-}
-
-/**
- * Reports whether an edit is not what a gateway could have gone by: another came after it, or it came later.
- *
- * @param newest When the newest edits were sent that were in force there for certain.
- */
-function isReplaced(
-  { sent, answered, outcome }: ControlOrder,
-  newest: Moment,
-  event: MessageEvent,
-): boolean {
-  if (sent.tick > event.tick) return true
-  return answered && outcome.state !== 'open'
-    ? newest.tick > answered.tick
-    : newest.ms > sent.ms + LOST_MS
-}
-
-function told({ label, place, kind, answered, outcome }: ControlOrder): string {
-  return `${label} (${JSON.stringify(kind)} at ${place}) was answered ${outcome.state} at ${answered?.ms}`
 }
 
 /** C2. @returns Messages that were published while a gateway was beyond its lease. */
@@ -423,8 +377,11 @@ function checkEdits(control: ControlHistory, report: Reporter): number {
   const seen = new Set<string>()
   const contents = new Map<string, string>()
   let last: string | undefined
-  /** The newest version of each user after the last entry. */
-  let versions = new Map<string, number>()
+  /** The newest state of each user after the last entry. */
+  let newest = new Map<string, Commit['registers'][number]>()
+  const growing = new Set(
+    control.orders.flatMap(({ kind }) => (kind.type === 'grow' ? [`u:role:${kind.role}`] : [])),
+  )
   let edits = 0
   for (const { events } of nativesOf(control.history.sessions)) {
     for (const event of events) {
@@ -432,25 +389,39 @@ function checkEdits(control: ControlHistory, report: Reporter): number {
       if (!commit || seen.has(commit.uuid)) continue
       seen.add(commit.uuid)
       // An entry is missing, or the upstream has forgotten some: nobody knows what was there.
-      if (commit.previous !== last) versions = new Map()
+      if (commit.previous !== last) newest = new Map()
       last = commit.id
-      for (const { key, version, uuid, value } of commit.registers) {
+      for (const register of commit.registers) {
+        const { key, version, uuid, value } = register
         const stamp = `${key} ${version} ${uuid}`
         const content = JSON.stringify(value ?? null)
         if ((contents.get(stamp) ?? content) !== content) report('C7', `${stamp} has two contents`)
         contents.set(stamp, content)
         if (!key.startsWith('u:')) continue
-        const before = versions.get(key)
-        versions.set(key, Math.max(version, before ?? 0))
+        const before = newest.get(key)
+        if (isNewer(register, before)) newest.set(key, register)
         // What is committed anew keeps the uuid of its edit.
         if (before === undefined || uuid !== commit.uuid) continue
         edits++
-        if (version !== before + 1)
-          report('C7', `entry ${commit.id} makes version ${version} of ${key} after ${before}`)
+        if (version <= before.version)
+          report(
+            'C7',
+            `entry ${commit.id} makes version ${version} of ${key} after ${before.version}`,
+          )
+        // Versions are timestamps, so only the content shows which state an edit was based on.
+        if (!growing.has(key)) continue
+        const kept = new Set(channelsOf(value))
+        const dropped = channelsOf(before.value).filter((channel) => !kept.has(channel))
+        if (dropped.length > 0)
+          report('C7', `entry ${commit.id} drops ${dropped.join(', ')} from ${key}`)
       }
     }
   }
   return edits
+}
+
+function channelsOf(value: RegisterValue | undefined): readonly string[] {
+  return value?.type === 'role' ? value.channels : []
 }
 
 /** C7, by what roles have in the end that only ever grew. */
@@ -477,7 +448,9 @@ function checkEnd({ orders, finals }: ControlHistory, report: Reporter): void {
   const lifts = liftsOf(orders)
   for (const order of orders) {
     const { kind, label, outcome } = order
-    if (kind.type !== 'revoke-sub' && kind.type !== 'revoke-channel') continue
+    if (!kind.type.startsWith('revoke')) continue
+    // Probes check revocations with a TTL.
+    if (kind.type === 'revoke-channel' && kind.ttlMs !== undefined) continue
     if (!settled.has(outcome.state)) continue
     const lifted = lifts.get(label) ?? []
     const isGone = lifted.some((lift) => settled.has(lift.outcome.state))

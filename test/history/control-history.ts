@@ -8,17 +8,27 @@ export interface TokenIdentity {
   readonly openedMs: number
 }
 
-/** What an operator orders. Revocations hold until they are lifted, whatever the token. */
+/** An admin command, or an edit of an ACL file. Revocations hold until they are lifted or their TTL ends. */
 export type OrderKind =
   | { readonly type: 'revoke-sub'; readonly sub: string }
+  /** `TOKEN REVOKE SUB` without `HARD`: it applies to the tokens issued so far. */
+  | { readonly type: 'revoke-tokens'; readonly sub: string }
   /** A glob; of the sessions with a role, or of all. */
-  | { readonly type: 'revoke-channel'; readonly channel: string; readonly role: string | undefined }
+  | {
+      readonly type: 'revoke-channel'
+      readonly channel: string
+      readonly role: string | undefined
+      readonly ttlMs?: number
+    }
   /** Names the order whose revocation ends. */
   | { readonly type: 'lift'; readonly label: string }
   /** All that a role may subscribe to: channels and patterns. */
   | { readonly type: 'role'; readonly role: string; readonly channels: readonly string[] }
   /** A role gets one channel more: it is named as the order. */
   | { readonly type: 'grow'; readonly role: string }
+  | { readonly type: 'delete-role'; readonly role: string }
+  /** Replaces all passwords of an ACL user. */
+  | { readonly type: 'password'; readonly user: string; readonly password: string }
   | { readonly type: 'kill'; readonly sub: string }
 
 /**
@@ -100,6 +110,43 @@ export interface CutOff extends Span {
   readonly slow?: string
 }
 
+/** A gateway that starts during a {@link ColdStart}. Times are Unix milliseconds. */
+export interface Start {
+  readonly place: string
+  readonly startedMs: number
+  /** The time at which `/readyz` first answered 200; infinite if it never did. */
+  readyMs: number
+  /** Its disk has all changes that were acknowledged in this span. Undefined for a new disk. */
+  readonly stored: Span | undefined
+  /** Its disk names other gateways, so it must wait for them before it serves. */
+  readonly knowsPeers: boolean
+}
+
+/** The upstream was emptied while all gateways were down, so the shared state exists only on their disks. */
+export interface ColdStart {
+  readonly emptiedMs: number
+  readonly starts: Start[]
+}
+
+/** An access that a {@link Probe} attempts. */
+export type Access =
+  /** A login with a token whose `iat` is this time. */
+  | { readonly type: 'token'; readonly sub: string; readonly issuedMs: number }
+  | { readonly type: 'password'; readonly user: string; readonly password: string }
+  /** A subscription with a token that has only this role. */
+  | { readonly type: 'role'; readonly role: string; readonly channel: string }
+  /** A subscription with a token that has no role and grants the channel itself. */
+  | { readonly type: 'channel'; readonly channel: string }
+
+/** An attempted access on a new connection, and the gateway's decision. */
+export interface Probe {
+  readonly place: string
+  readonly access: Access
+  readonly sent: Moment
+  readonly answered: Moment
+  readonly isAllowed: boolean
+}
+
 /** All that clients and operators of an upstream and its gateways did and saw. */
 export interface ControlHistory {
   readonly history: History
@@ -110,6 +157,13 @@ export interface ControlHistory {
   readonly leaseMs: number
   /** When the log or the state at the upstream was lost in part. */
   readonly forgetful: readonly Span[]
+  /** Oldest first. */
+  readonly coldStarts: readonly ColdStart[]
+  /** `upstream-rejoin-wait` */
+  readonly rejoinWaitMs: number
+  /** `jwt-leeway` */
+  readonly leewayMs: number
+  readonly probes: readonly Probe[]
   readonly finals: readonly FinalState[]
   /** Reads what a native client got among the messages. @returns Undefined if gateways are not to take it. */
   read(payload: string): Commit | undefined

@@ -146,8 +146,11 @@ class Model {
           'u:role:grown',
           { type: 'role', role: 'grown', channels: grownBy(this.told.history) },
         ]
-      default:
+      case 'revoke-sub':
+      case 'revoke-channel':
         return [`r:${label}`, kind]
+      default:
+        throw new Error(`the model has no '${kind.type}' orders`)
     }
   }
 }

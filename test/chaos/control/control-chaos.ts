@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
+import { inspect } from 'node:util'
 import { Dice } from '../../fuzz/dice.ts'
 import { check, type Violation } from '../../history/checker.ts'
 import { checkControl, type ControlVerdict } from '../../history/control-checker.ts'
@@ -26,11 +27,15 @@ import { publisher, startActor, subscriber, type Actor, type Names } from '../ac
 import { Pressure } from '../pressure.ts'
 import { ReadinessWatch } from '../readiness.ts'
 import { startStage, type Stage, type StageOptions } from '../stage.ts'
+import { INITIAL_ACL } from './acl-file.ts'
 import { CONTROL_FAULTS, type Clogged } from './faults.ts'
-import { KEYS, NAMESPACE } from './keys.ts'
+import { Fleet } from './fleet.ts'
+import { CHANNELS, PATTERNS, ROLES } from './names.ts'
+import { keeper, KEYS, NAMESPACE } from './keys.ts'
 import { KEY, revokeUnheard, signatureOf, upstreamState, type Address } from './namespace.ts'
 import { Operator } from './operator.ts'
 import { ALL_KINDS, Orders, roleWords, startOperator, type Realm } from './orders.ts'
+import { Prober } from './prober.ts'
 
 /** Longest time until `/readyz` says that the upstream is gone, and that all is well again, in ms. */
 const UNREADY_MS = 3_000
@@ -57,9 +62,9 @@ const AT_ONCE = 25
 /** Sessions of one subject at a gateway, whose end takes several turns of its event loop; and messages to them meanwhile. */
 const CROWD = { channel: 'square', sessions: 1_500, messages: 150, restMs: 2 } as const
 
-const CHANNELS = ['news', 'room:1', 'room:2', 'sport']
-const PATTERNS = ['room:*']
-const ROLES = ['r1', 'r2']
+/** The defaults of `upstream-rejoin-wait` and `jwt-leeway`, in ms. */
+const REJOIN_WAIT_MS = 10_000
+const LEEWAY_MS = 5_000
 
 export interface ControlChaosOptions extends Pick<
   StageOptions,
@@ -87,6 +92,12 @@ export interface ControlChaosOptions extends Pick<
 /** Outcome of a run. */
 export interface ControlReport extends ControlVerdict {
   readonly rounds: number
+  /** How often each fault struck. */
+  readonly struck: ReadonlyMap<string, number>
+  /** Product and version of the upstream. */
+  readonly server: string
+  /** The output of each gateway. */
+  readonly logs: readonly string[]
   readonly history: ControlHistory
   readonly readiness: {
     readonly slowestUnready: number
@@ -113,16 +124,23 @@ export async function controlChaos(options: ControlChaosOptions): Promise<Contro
   const stage = await startStage({
     ...options,
     outputLimitKb: OUTPUT_LIMIT_KB,
+    acl: INITIAL_ACL,
     directives: [
       ...['--upstream-control', 'yes', '--upstream-lease', `${leaseSeconds}`],
-      ...['--auth-failure-delay', '0'],
+      ...['--auth-failure-delay', '0', '--warm-up', 'no'],
+      ...['--drain-grace-seconds', '0', '--drain-seconds', '0'],
       ...(options.hasKey ? ['--upstream-control-key-file', keyFile] : []),
     ],
   })
   const run = new Run(stage, options)
+  let logs: string[]
   try {
     await run.play(tell)
+  } catch (error) {
+    // The history so far usually shows the cause.
+    run.violations.push({ promise: 'life', text: `the run cannot continue: ${inspect(error)}` })
   } finally {
+    logs = stage.gateways.map((gateway) => gateway.log)
     await run.stop()
     await stage.stop()
     rmSync(dir, { recursive: true, force: true })
@@ -136,6 +154,10 @@ export async function controlChaos(options: ControlChaosOptions): Promise<Contro
     cutOffs: run.cutOffs,
     leaseMs: leaseSeconds * 1_000,
     forgetful: run.forgetful,
+    coldStarts: run.fleet.coldStarts,
+    rejoinWaitMs: REJOIN_WAIT_MS,
+    leewayMs: LEEWAY_MS,
+    probes: run.prober.all,
     finals: run.finals,
     read: (payload) => readCommit(NAMESPACE, signature, payload),
   }
@@ -149,6 +171,9 @@ export async function controlChaos(options: ControlChaosOptions): Promise<Contro
     violations: [...violations, ...verdict.violations, ...others],
     figures: verdict.figures,
     rounds: run.rounds,
+    struck: run.struck,
+    server: run.server,
+    logs,
     history,
     readiness,
     replies: orders.replies,
@@ -162,6 +187,9 @@ export async function controlChaos(options: ControlChaosOptions): Promise<Contro
 class Run {
   readonly recorder = new Recorder()
   readonly orders: Orders
+  readonly prober: Prober
+  readonly fleet: Fleet
+  readonly struck = new Map<string, number>()
   readonly identities = new Map<string, TokenIdentity>()
   readonly cutOffs: CutOff[] = []
   readonly forgetful: Span[] = []
@@ -175,6 +203,7 @@ class Run {
     lateOfBusy: [] as string[],
   }
   rounds = 0
+  server = ''
   readonly #stage: Stage
   readonly #options: ControlChaosOptions
   readonly #dice: Dice
@@ -197,6 +226,9 @@ class Run {
       kinds: options.kinds ?? ALL_KINDS,
     }
     this.orders = new Orders(this.recorder, this.#dice, this.#realm)
+    this.prober = new Prober(this.recorder, stage.gateways)
+    // Clients draw from the other dice at a rate that depends on timing. With its own, the seed determines each script.
+    this.fleet = new Fleet(stage, this.recorder, this.orders, this.prober, new Dice(options.seed))
     this.#watches = stage.gateways.map((gateway) => new ReadinessWatch(gateway))
   }
 
@@ -205,6 +237,7 @@ class Run {
     const dice = this.#dice
     await this.#becomesReady(performance.now())
     this.readiness.slowestReady = 0
+    this.server = await (await keeper(this.#stage)).version()
     await this.#begin()
     await wait(1_500)
     const endMs = performance.now() + seconds * 1_000
@@ -217,12 +250,14 @@ class Run {
       this.rounds++
       await this.#strike(name, this.rounds % longEvery === 0, tell)
       await wait(500 + dice.below(1_000))
+      await this.prober.probeRecent()
     }
     tell('the end: waiting for what is on its way')
     for (const actor of this.#actors) actor.rest()
     await Promise.all(this.#actors.map((actor) => actor.idle()))
     await wait(leaseSeconds * 1_000)
     await this.#agree()
+    await this.prober.probeAll()
     for (const [at, gateway] of this.#stage.gateways.entries()) {
       const fault = gateway.log
         .split('\n')
@@ -246,9 +281,13 @@ class Run {
     const duringFault = new Pressure()
     tell(`${name}${isLong ? ', long' : ''}`)
     const entries = (): string[] => this.#entries()
+    const serial = this.struck.get(name) ?? 0
+    this.struck.set(name, serial + 1)
     await fault.run({
       ...{
         stage: this.#stage,
+        fleet: this.fleet,
+        serial,
         dice: this.#dice,
         leaseMs: leaseSeconds * 1_000,
         isLong,
@@ -338,7 +377,7 @@ class Run {
     const publishing = await this.#nativeClient('crier')
     const other = this.#places[(at + 1) % this.#places.length] as Place
     const operator = await Operator.connect(other.port)
-    let revoked = Promise.resolve()
+    let revoked: Promise<unknown> = Promise.resolve()
     for (let count = 0; count < messages; count++) {
       publishing.publish('channel', channel, 0)
       if (count === 20)

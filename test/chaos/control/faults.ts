@@ -5,14 +5,21 @@ import type { Span } from '../../history/history.ts'
 import type { Direction } from '../../support/topologies/tcp-proxy.ts'
 import { FAULTS, mainNode, type Fault } from '../faults.ts'
 import type { Stage } from '../stage.ts'
+import { editAcl } from './edit-acl.ts'
+import type { Fleet } from './fleet.ts'
 import { forge, replay } from './forger.ts'
-import { KEYS } from './keys.ts'
+import { keeper, KEYS } from './keys.ts'
 import { killLate } from './namespace.ts'
+import { skewClocks } from './skew-clocks.ts'
+import { wipeDisk } from './wipe-disk.ts'
 
 /** Where and how a fault of the control plane strikes. */
 export interface ControlScene {
   readonly stage: Stage
+  readonly fleet: Fleet
   readonly dice: Dice
+  /** How often this fault has struck before. */
+  readonly serial: number
   readonly leaseMs: number
   /** Longer than a lease; otherwise short. */
   readonly isLong: boolean
@@ -49,14 +56,6 @@ export interface ControlFault {
 const EVERYWHERE = ['standalone', 'sentinel', 'cluster'] as const
 const ALONE = ['standalone'] as const
 
-/** The node with the keys of the namespace. */
-async function keeper({ upstream }: Stage) {
-  const port = await upstream.servers.portFor(KEYS.log)
-  const node = upstream.servers.nodes.find((one) => one.port === port)
-  if (!node) throw new Error('nobody has the keys')
-  return node
-}
-
 /** A fault of the upstream alone, during which it may forget. */
 function ofUpstream(name: string, isForgetful: boolean): ControlFault {
   const fault = FAULTS[name] as Fault
@@ -84,6 +83,20 @@ function losing(lose: (scene: ControlScene) => Promise<void>): ControlFault {
       const fromMs = Date.now()
       await lose(scene)
       scene.forgetful.push({ fromMs, toMs: Date.now() + 10_000 })
+    },
+  }
+}
+
+/** A scripted sequence of restarts and changes, after which every gateway is probed. */
+function scripted(
+  script: (fleet: Fleet, isEmptied: boolean, serial: number) => Promise<void>,
+  isEmptied: boolean,
+): ControlFault {
+  return {
+    topologies: EVERYWHERE,
+    run: async ({ fleet, serial }) => {
+      await script(fleet, isEmptied, serial)
+      await fleet.verify()
     },
   }
 }
@@ -169,6 +182,12 @@ export const CONTROL_FAULTS: Readonly<Record<string, ControlFault>> = {
       forgetful.push({ fromMs, toMs: Date.now() + 10_000 })
     },
   },
+  'wipe-disk': scripted(wipeDisk, false),
+  'wipe-disk-emptied': scripted(wipeDisk, true),
+  'edit-acl': scripted(editAcl, false),
+  'edit-acl-emptied': scripted(editAcl, true),
+  'skew-clocks': scripted(skewClocks, false),
+  'skew-clocks-emptied': scripted(skewClocks, true),
   flush: losing(async ({ stage }) => {
     await (await keeper(stage)).ask('FLUSHALL')
   }),

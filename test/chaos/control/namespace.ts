@@ -4,6 +4,7 @@ import { RedisStore } from '../../../server/control/redis-store.ts'
 import { NO_SIGNATURE, signatureBy, type Signature } from '../../../server/control/signature.ts'
 import { IDS_PER_NODE } from '../../../server/control/node.ts'
 import { newId } from '../../../server/control/shared-control.ts'
+import type { Revocation } from '../../../server/token/revoke/revocation.ts'
 import type { CommandArgument } from '../../../shared/resp/command.ts'
 import type { FinalState } from '../../history/control-history.ts'
 import { NATIVE } from '../../history/history.ts'
@@ -104,12 +105,11 @@ export async function upstreamState(
     const [part, name] = splitKey(key)
     if (part === 'u') users.push(`user ${name} ${value}`)
     if (part !== 'r') continue
-    const { kind, target, reason } = JSON.parse(value) as Record<
-      'kind' | 'target' | 'reason',
-      string
-    >
+    const { kind, target, reason, hard, expiresAtMs } = JSON.parse(value) as Revocation
+    // The upstream keeps an expired record until a gateway removes it.
+    if (expiresAtMs !== undefined && expiresAtMs <= Date.now()) continue
     revocations.push(reason)
-    if (kind === 'sub') refused.push(target)
+    if (kind === 'sub' && hard) refused.push(target)
   }
   return { place: NATIVE, users, revocations, nodes, refused }
 }

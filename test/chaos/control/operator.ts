@@ -34,9 +34,9 @@ export class Operator {
   }
 
   /** @throws Error The gateway cannot be reached. */
-  static async connect(port: number): Promise<Operator> {
+  static async connect(port: number, protocol: 2 | 3 = 3): Promise<Operator> {
     const operator = new Operator(await connectTcp(port))
-    await operator.ask('HELLO', '3')
+    await operator.ask('HELLO', `${protocol}`)
     return operator
   }
 

@@ -1,6 +1,6 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import type { Dice } from '../../fuzz/dice.ts'
-import type { ControlOrder, OrderKind } from '../../history/control-history.ts'
+import type { ControlOrder, OrderKind, OrderOutcome } from '../../history/control-history.ts'
 import type { Place, Recorder } from '../../history/recorder.ts'
 import type { Actor } from '../actors.ts'
 import { Operator, outcomeOf } from './operator.ts'
@@ -25,7 +25,7 @@ export const ALL_KINDS: Realm['kinds'] = [
   'kill',
 ]
 
-/** A role that nobody has, and that only ever grows. */
+/** Prefix of the roles that no session has, and that only ever grow. */
 const GROWN = 'grown'
 
 /** Rules of a role beside its channels. */
@@ -43,6 +43,10 @@ export class Orders {
   readonly #recorder: Recorder
   readonly #dice: Dice
   readonly #realm: Realm
+  #grownSerial = 0
+  #isPaused = false
+  /** Random orders that are in flight. */
+  #inFlight = 0
 
   constructor(recorder: Recorder, dice: Dice, realm: Realm) {
     this.#recorder = recorder
@@ -53,17 +57,31 @@ export class Orders {
   /** Gives one order, and waits for its answer. @throws Error The connection ended before. */
   async give(operator: Operator, place: string): Promise<void> {
     const kind = this.#choose()
-    if (this.#realm.kinds.includes(kind.type)) await this.order(operator, place, kind)
+    if (this.#isPaused || !this.#realm.kinds.includes(kind.type)) return
+    this.#inFlight++
+    await this.order(operator, place, kind).finally(() => this.#inFlight--)
   }
 
-  /** @throws Error The connection ended before the answer. */
-  async order(operator: Operator, place: string, kind: OrderKind): Promise<void> {
-    let words: readonly string[]
-    if (kind.type === 'lift') {
-      const id = (await operator.revocations()).get(kind.label)
-      if (id === undefined) return
-      words = ['TOKEN', 'UNREVOKE', `${id}`]
-    } else words = this.#wordsOf(kind, `o${this.all.length}`)
+  /** Stops the random orders of {@link give}, and waits for those in flight. */
+  async pause(): Promise<void> {
+    this.#isPaused = true
+    while (this.#inFlight > 0) await wait(10)
+  }
+
+  resume(): void {
+    this.#isPaused = false
+  }
+
+  /**
+   * Makes `grow` use a new role. A user is replicated as a whole, so an edit at a gateway that cannot know the old role would
+   * replace it, and no earlier addition could be checked.
+   */
+  growNewRole(): void {
+    this.#grownSerial++
+  }
+
+  /** Records an order that is not a command, such as a restart with an edited ACL file. The caller sets its answer. */
+  record(place: string, kind: OrderKind): ControlOrder {
     const order: ControlOrder = {
       label: `o${this.all.length}`,
       place,
@@ -73,28 +91,48 @@ export class Orders {
       outcome: { state: 'open' },
     }
     this.all.push(order)
+    return order
+  }
+
+  /** @throws Error The connection ended before the answer. */
+  async order(operator: Operator, place: string, kind: OrderKind): Promise<OrderOutcome> {
+    let words: readonly string[]
+    if (kind.type === 'lift') {
+      const id = (await operator.revocations()).get(kind.label)
+      if (id === undefined) return { state: 'none' }
+      words = ['TOKEN', 'UNREVOKE', `${id}`]
+    } else words = this.#wordsOf(kind, `o${this.all.length}`)
+    const order = this.record(place, kind)
     if (kind.type === 'lift') this.#standing.delete(kind.label)
-    else if (kind.type.startsWith('revoke') && !isGhost(kind)) this.#standing.set(order.label, kind)
+    else if (isLiftable(kind)) this.#standing.set(order.label, kind)
     const reply = await operator.ask(...words)
     order.answered = this.#recorder.moment()
     order.outcome = outcomeOf(reply)
     const text = typeof reply === 'string' ? reply.replaceAll(/\d+/g, 'N') : order.outcome.state
     const what = `${kind.type}: ${text}`
     this.replies.set(what, (this.replies.get(what) ?? 0) + 1)
+    return order.outcome
   }
 
   #wordsOf(kind: Exclude<OrderKind, { readonly type: 'lift' }>, label: string): string[] {
-    const end = ['PERSIST', 'REASON', label]
+    const end = ['REASON', label]
     if (this.#dice.oneIn(3)) end.push('WAIT', 'ALL', '1000')
     switch (kind.type) {
       case 'revoke-sub':
-        return ['TOKEN', 'REVOKE', 'SUB', kind.sub, 'HARD', ...end]
+        return ['TOKEN', 'REVOKE', 'SUB', kind.sub, 'HARD', 'PERSIST', ...end]
+      case 'revoke-tokens':
+        return ['TOKEN', 'REVOKE', 'SUB', kind.sub, ...end]
       case 'revoke-channel': {
         const scope = kind.role === undefined ? [] : ['FOR', 'ROLE', kind.role]
-        return ['TOKEN', 'REVOKE', 'CHANNEL', kind.channel, ...scope, ...end]
+        const life = kind.ttlMs === undefined ? ['PERSIST'] : ['TTL', `${kind.ttlMs / 1_000}`]
+        return ['TOKEN', 'REVOKE', 'CHANNEL', kind.channel, ...scope, ...life, ...end]
       }
       case 'role':
         return roleWords(kind.role, kind.channels)
+      case 'delete-role':
+        return ['ACL', 'DELUSER', `role:${kind.role}`]
+      case 'password':
+        return ['ACL', 'SETUSER', kind.user, ...passwordRules(kind.password)]
       case 'grow':
         return ['ACL', 'SETUSER', `role:${kind.role}`, `&${label}`]
       case 'kill':
@@ -121,20 +159,33 @@ export class Orders {
       const kept = [...channels, ...patterns].filter(() => !dice.oneIn(4))
       return { type: 'role', role: dice.pick(roles), channels: kept }
     }
-    return choice === 18 ? { type: 'kill', sub: dice.pick(subs) } : { type: 'grow', role: GROWN }
+    return choice === 18
+      ? { type: 'kill', sub: dice.pick(subs) }
+      : { type: 'grow', role: `${GROWN}${this.#grownSerial}` }
   }
 }
 
-/** Subjects that never log in but at the end. */
-const GHOST = 'ghost-'
+/** Prefix of subjects that have no session, and whose revocation is never lifted. */
+export const GHOST = 'ghost-'
 
-function isGhost(kind: OrderKind): boolean {
-  return kind.type === 'revoke-sub' && kind.sub.startsWith(GHOST)
+function isLiftable(kind: OrderKind): boolean {
+  if (kind.type === 'revoke-channel') return kind.ttlMs === undefined
+  return kind.type === 'revoke-sub' && !kind.sub.startsWith(GHOST)
+}
+
+/** The ACL rules of a role that has exactly these channels and patterns. */
+export function roleRules(channels: readonly string[]): string[] {
+  return [...ROLE, ...channels.map((name) => `&${name}`)]
+}
+
+/** The ACL rules of a user that has exactly this password. */
+export function passwordRules(password: string): string[] {
+  return ['on', 'resetpass', `>${password}`, '+ping']
 }
 
 /** The command that lets a role have these channels and patterns, and no others. */
 export function roleWords(role: string, channels: readonly string[]): string[] {
-  return ['ACL', 'SETUSER', `role:${role}`, ...ROLE, ...channels.map((name) => `&${name}`)]
+  return ['ACL', 'SETUSER', `role:${role}`, ...roleRules(channels)]
 }
 
 /** Gives orders at a gateway until it is told to stop. */

@@ -4,13 +4,14 @@
  *
  * `npm run chaos:control [-- --topology standalone|sentinel|cluster --fault kill,flush --rounds N --seconds N --rate N --rest MS
  * --seed N --gateways N --program redis-server|valkey-server --long N --lease SECONDS --no-key --network --dump FILE
- * --orders revoke-sub,revoke-channel,lift,role,kill]`; `kill*50,pause*20`
- * strikes so often, well mixed, and then ends. Exits with 1 if a promise was broken.
+ * --dist FOLDER --orders revoke-sub,revoke-channel,lift,role,kill]`; `kill*50,pause*20`
+ * strikes so often, well mixed, and then ends. The program is looked up in `PATH`. Exits with 1 if a promise was broken.
  *
  * `npm run chaos:control -- --mutants [--only TEXT]` takes the guards of the control plane out, one after another, and exits with 1 if
  * that stays unnoticed.
  */
 import { writeFileSync } from 'node:fs'
+import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { describeHistory } from '../../history/describe.ts'
 import type { Program } from '../../support/topologies/node.ts'
@@ -39,12 +40,13 @@ const { values } = parseArgs({
     key: { type: 'boolean', default: true },
     network: { type: 'boolean', default: false },
     dump: { type: 'string' },
+    dist: { type: 'string' },
     mutants: { type: 'boolean', default: false },
     only: { type: 'string', default: '' },
   },
 })
 
-/** Most violations that are printed. */
+/** Most violations of one promise that are printed. */
 const MOST_SHOWN = 20
 
 const tell = (text: string): void =>
@@ -103,6 +105,7 @@ async function run(): Promise<number> {
     hasNetwork: values.network,
     leaseSeconds: Number(values.lease),
     ...(values.orders === undefined ? {} : { kinds: values.orders.split(',') as Realm['kinds'] }),
+    ...(values.dist === undefined ? {} : { dist: resolve(values.dist) }),
     tell,
   })
   print(report)
@@ -110,8 +113,10 @@ async function run(): Promise<number> {
   return report.violations.length + report.readiness.late.length > 0 ? 1 : 0
 }
 
-function dump({ history: { history, orders } }: ControlReport): string {
-  const lines = orders.map((order) => `${order.sent.tick} ${JSON.stringify(order)}\n`)
+function dump({ history: { history, orders, probes, coldStarts }, logs }: ControlReport): string {
+  const lines = [...orders, ...probes].map((one) => `${one.sent.tick} ${JSON.stringify(one)}\n`)
+  for (const coldStart of coldStarts) lines.push(`${JSON.stringify(coldStart)}\n`)
+  for (const [at, log] of logs.entries()) lines.push(`output of g${at}\n${log}`)
   return describeHistory(history) + lines.join('')
 }
 
@@ -120,14 +125,17 @@ function print({
   figures,
   readiness,
   rounds,
+  struck,
+  server,
   replies,
   errors,
   rejected,
   seconds,
 }: ControlReport): void {
   console.log(
-    `${values.topology}, seed ${values.seed}: ${rounds} faults in ${seconds.toFixed(0)} s`,
+    `${values.topology}, ${server}, seed ${values.seed}: ${rounds} faults in ${seconds.toFixed(0)} s`,
   )
+  console.log([...struck].map(([name, count]) => `${name} ${count}`).join(', '))
   for (const [name, figure] of Object.entries(figures))
     console.log(`${String(figure).padStart(9)} ${name}`)
   for (const counts of [replies, errors, rejected])
@@ -137,7 +145,10 @@ function print({
   )
   for (const text of readiness.late) console.log(`late: ${text}`)
   for (const text of readiness.lateOfBusy) console.log(`late on a busy machine: ${text}`)
-  for (const { promise, text } of violations.slice(0, MOST_SHOWN))
-    console.log(`VIOLATION ${promise}: ${text}`)
+  for (const promise of new Set(violations.map((violation) => violation.promise))) {
+    const texts = violations.filter((violation) => violation.promise === promise)
+    for (const { text } of texts.slice(0, MOST_SHOWN)) console.log(`VIOLATION ${promise}: ${text}`)
+    console.log(`${texts.length} violations of ${promise}`)
+  }
   console.log(`${violations.length} violations`)
 }

@@ -41,4 +41,33 @@ describe('Operators at two gateways', () => {
     },
     150_000,
   )
+
+  test.each(
+    (['wipe-disk-emptied', 'edit-acl-emptied', 'skew-clocks-emptied'] as const)
+      .map((fault) => ({ fault, program: 'redis-server' as const }))
+      .filter(isInstalled),
+  )(
+    'keep every acknowledged change across restarts on an emptied upstream: $fault',
+    async ({ fault, program }) => {
+      const { violations, figures, history } = await controlChaos({
+        topology: 'standalone',
+        program,
+        faults: [fault],
+        gateways: 2,
+        rate: 40,
+        restMs: 150,
+        seed: 7,
+        rounds: 1,
+        seconds: 60,
+        longEvery: 1_000,
+        hasKey: true,
+        leaseSeconds: 3,
+      })
+      expect(violations).toEqual([])
+      expect(history.coldStarts).toHaveLength(1)
+      expect(figures.probes).toBeGreaterThan(20)
+      expect(figures.finals).toBe(3)
+    },
+    150_000,
+  )
 })

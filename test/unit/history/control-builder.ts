@@ -1,4 +1,6 @@
 import type {
+  Access,
+  ColdStart,
   Commit,
   ControlHistory,
   ControlOrder,
@@ -6,7 +8,9 @@ import type {
   FinalState,
   OrderKind,
   OrderOutcome,
+  Probe,
   RegisterValue,
+  Start,
   TokenIdentity,
 } from '../../history/control-history.ts'
 import { NATIVE, type History, type Session, type Span } from '../../history/history.ts'
@@ -30,6 +34,8 @@ export class ControlStory {
   readonly #cutOffs: CutOff[] = []
   readonly #finals: FinalState[] = []
   readonly #forgetful: Span[] = []
+  readonly #coldStarts: ColdStart[] = []
+  readonly #probes: Probe[] = []
 
   constructor(topology: History['topology'] = 'standalone') {
     this.story = new Story(topology)
@@ -101,6 +107,30 @@ export class ControlStory {
     this.#forgetful.push({ fromMs, toMs })
   }
 
+  /** Empties the upstream while all gateways are down. @returns The time. */
+  emptyUpstream(): number {
+    const emptiedMs = this.story.moment().ms
+    this.#coldStarts.push({ emptiedMs, starts: [] })
+    return emptiedMs
+  }
+
+  /** Starts a gateway after {@link emptyUpstream}. It is not ready until {@link ready}. */
+  start(place: string, disk: Pick<Start, 'stored' | 'knowsPeers'>): Start {
+    const startedMs = this.story.moment().ms
+    const start = { place, startedMs, readyMs: Number.POSITIVE_INFINITY, ...disk }
+    this.#coldStarts.at(-1)?.starts.push(start)
+    return start
+  }
+
+  ready(start: Start): void {
+    start.readyMs = this.story.moment().ms
+  }
+
+  probe(place: string, access: Access, isAllowed: boolean): void {
+    const [sent, answered] = [this.story.moment(), this.story.moment()]
+    this.#probes.push({ place, access, sent, answered, isAllowed })
+  }
+
   final(place: string, state: Partial<FinalState> = {}): void {
     this.#finals.push({ place, users: [], revocations: [], nodes: [], refused: [], ...state })
   }
@@ -119,6 +149,10 @@ export class ControlStory {
       cutOffs: this.#cutOffs,
       leaseMs: 3_000,
       forgetful: this.#forgetful,
+      coldStarts: this.#coldStarts,
+      rejoinWaitMs: 10_000,
+      leewayMs: 5_000,
+      probes: this.#probes,
       finals: this.#finals,
       commits: this.#commits,
       read: (payload) => this.#commits.get(payload),

@@ -303,6 +303,44 @@ test('C6: a kill closes nothing that came after it', () => {
   expect(broken(told)).toEqual(['C6'])
 })
 
+describe('A channel revocation with a TTL', () => {
+  const TIMED = { ...CLOSED, ttlMs: 5_000 } as const
+
+  test.each([
+    [3_000, ['C1']],
+    [5_000, []],
+  ])('a delivery %i ms after the reply gives %j', (ms, expected) => {
+    const told = new ControlStory()
+    told.ordered(TIMED)
+    told.story.wait(ms)
+    told.session('eve').join('room:1').get(told.story.publish('room:1', 1))
+    expect(broken(told)).toEqual(expected)
+  })
+
+  test.each([
+    [3_000, ['C1']],
+    [5_000, []],
+  ])('a delivery %i ms after the commit gives %j', (ms, expected) => {
+    const told = new ControlStory()
+    const native = told.native('room:1')
+    const { label } = told.order(TIMED)
+    native.control(told.entry('r:1', 1, { ...CLOSED, label }))
+    const message = told.story.wait(ms).publish('room:1', 2)
+    native.get(message)
+    told.session('eve').join('room:1').get(message)
+    expect(broken(told)).toEqual(expected)
+  })
+
+  test('may be gone at the end, unlike a revocation of issued tokens', () => {
+    const told = new ControlStory()
+    told.ordered(TIMED)
+    told.final('g1')
+    expect(broken(told)).toEqual([])
+    told.ordered({ type: 'revoke-tokens', sub: 'eve' })
+    expect(broken(told)).toEqual(['C3'])
+  })
+})
+
 describe('C7', () => {
   const edited = (told: ControlStory, version: number, of?: string): string =>
     told.entry('u:role:r', version, roleOf(`${version}`), of)
@@ -316,19 +354,32 @@ describe('C7', () => {
     expect(broken(told)).toEqual(['C7'])
   })
 
-  test('an edit may not leave a version out', () => {
+  test('versions may have gaps, but never decrease', () => {
     const told = new ControlStory()
     const native = told.native()
-    for (const version of [1, 3]) native.control(edited(told, version))
+    for (const version of [1, 1_700_000_000_000]) native.control(edited(told, version))
+    expect(broken(told)).toEqual([])
+    native.control(edited(told, 2))
+    expect(broken(told)).toEqual(['C7'])
+  })
+
+  test('an edit that adds a channel keeps the channels of the previous version', () => {
+    const told = new ControlStory()
+    const native = told.native()
+    told.order({ type: 'grow', role: 'r' })
+    native.control(told.entry('u:role:r', 10, roleOf('a')))
+    native.control(told.entry('u:role:r', 20, roleOf('a', 'b')))
+    expect(broken(told)).toEqual([])
+    native.control(told.entry('u:role:r', 30, roleOf('a', 'c')))
     expect(broken(told)).toEqual(['C7'])
   })
 
   test('nobody knows what an edit follows where the entry before it was not seen', () => {
     const told = new ControlStory()
     const native = told.native()
-    native.control(edited(told, 1))
-    told.entry('r:1', 1, GONE)
     native.control(edited(told, 3))
+    told.entry('r:1', 1, GONE)
+    native.control(edited(told, 1))
     expect(broken(told)).toEqual([])
   })
 
