@@ -75,7 +75,7 @@ export const CONTROL_MUTANTS: readonly ControlMutant[] = [
   {
     name: 'an edit follows the version before it',
     file: 'server/control/scripts.js',
-    search: 'isWritten = storedVersion == version - 1',
+    search: 'isWritten = storedVersion == replaces',
     replace: 'isWritten = true',
     faults: [],
     kinds: ['role', 'grow'],
