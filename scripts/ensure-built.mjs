@@ -5,6 +5,7 @@ import { join } from 'node:path'
 /** What the build makes, in its order, and the folders that each is built from. */
 const OUTPUTS = [
   { files: ['dist/server/main.js'], script: 'build:server', sources: ['server', 'shared'] },
+  { files: ['dist/man/respcast.1'], script: 'build:man', sources: ['server', 'shared'] },
   {
     files: ['dist/client/client.js', 'dist/client/types/web/client/index.d.ts'],
     script: 'build:client',

@@ -23,7 +23,7 @@ container() {
 }
 
 package=$(npm pack --silent --ignore-scripts --pack-destination "$root/root")
-blocks 'sh install' | sed "/^npm install/s# respcast\$# /root/$package#" >"$root/root/install.sh"
+blocks 'sh install' | sed "/^npm install/s# [^ ]*\.tgz\$# /root/$package#" >"$root/root/install.sh"
 { blocks 'sh ' 'install|restart'; echo 'echo "steps 2 to 5: $SECONDS s"; SECONDS=0'; blocks 'sh restart'; echo 'echo "step 6: $SECONDS s"'; } >"$root/root/steps.sh"
 
 trust=()

@@ -5,12 +5,12 @@ apt-get() { :; }
 useradd() { :; }
 chown() { :; }
 
-# npm install --prefix <folder> respcast
+# npm install --prefix <folder> <tarball>
 npm() {
   mkdir -p "$3/node_modules/.bin"
-  ln -s "$CHECKOUT" "$3/node_modules/$4"
-  printf '#!/bin/sh\nexec node "%s/dist/server/main.js" "$@"\n' "$CHECKOUT" >"$3/node_modules/.bin/$4"
-  chmod +x "$3/node_modules/.bin/$4"
+  ln -s "$CHECKOUT" "$3/node_modules/respcast"
+  printf '#!/bin/sh\nexec node "%s/dist/server/main.js" "$@"\n' "$CHECKOUT" >"$3/node_modules/.bin/respcast"
+  chmod +x "$3/node_modules/.bin/respcast"
 }
 
 declare -A pids
