@@ -25,7 +25,7 @@ export default defineConfig({
           ...parallel,
           name: 'integration',
           globalSetup: 'test/support/build.ts',
-          include: ['test/integration/**/*.test.ts', 'test/interop/**/*.test.ts'],
+          include: ['test/integration/**/*.test.ts'],
         },
       },
       {

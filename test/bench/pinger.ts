@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { ranMs } from '../soak/processor.ts'
+import { ranMs } from '../chaos/soak/processor.ts'
 import type { RawClient } from '../support/resp-client.ts'
 
 /**

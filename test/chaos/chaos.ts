@@ -1,16 +1,16 @@
 import { setTimeout as wait } from 'node:timers/promises'
-import { Dice } from '../fuzz/dice.ts'
-import { rateOf, type Rate } from '../history/rate.ts'
-import { check, type Verdict, type Violation } from '../history/checker.ts'
-import { NATIVE, type History, type Span } from '../history/history.ts'
+import { Dice } from '../support/dice.ts'
+import { rateOf, type Rate } from './checker/rate.ts'
+import { check, type Verdict, type Violation } from './checker/checker.ts'
+import { NATIVE, type History, type Span } from './checker/history.ts'
 import {
   nativePlace,
   RecordedClient,
   Recorder,
   type Place,
   type Transport,
-} from '../history/recorder.ts'
-import type { Tape } from '../history/tape.ts'
+} from './checker/recorder.ts'
+import type { Tape } from './checker/tape.ts'
 import { cpuSeconds } from '../support/topologies/cpu-time.ts'
 import type { Program } from '../support/topologies/node.ts'
 import {

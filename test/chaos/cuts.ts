@@ -1,15 +1,15 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import { systemClock, type Clock } from '../../server/clock.ts'
-import { Dice } from '../fuzz/dice.ts'
-import { check, type Verdict } from '../history/checker.ts'
+import { Dice } from '../support/dice.ts'
+import { check, type Verdict } from './checker/checker.ts'
 import {
   nativePlace,
   RecordedClient,
   Recorder,
   type Place,
   type Transport,
-} from '../history/recorder.ts'
-import { connectTcp } from '../history/wire.ts'
+} from './checker/recorder.ts'
+import { connectTcp } from './checker/wire.ts'
 import { encodeCommand } from '../support/resp-client.ts'
 import { startServer } from '../support/server.ts'
 import { waitUntil } from '../support/topologies/ask-node.ts'

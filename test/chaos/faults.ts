@@ -1,6 +1,6 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import { keySlot } from '../../shared/key-slot.ts'
-import type { Dice } from '../fuzz/dice.ts'
+import type { Dice } from '../support/dice.ts'
 import type { Node } from '../support/topologies/node.ts'
 import type { Direction } from '../support/topologies/tcp-proxy.ts'
 import type { Stage } from './stage.ts'

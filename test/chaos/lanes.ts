@@ -1,7 +1,7 @@
-import type { Dice } from '../fuzz/dice.ts'
-import { NATIVE } from '../history/history.ts'
-import type { Place, Recorder, Transport } from '../history/recorder.ts'
-import { Tape, TapedClient, type Lane } from '../history/tape.ts'
+import type { Dice } from '../support/dice.ts'
+import { NATIVE } from './checker/history.ts'
+import type { Place, Recorder, Transport } from './checker/recorder.ts'
+import { Tape, TapedClient, type Lane } from './checker/tape.ts'
 import { startActor, subscribeAll, type Actor, type Names, type Play } from './actors.ts'
 
 /** A load of many channels with few subscribers each, which publishers send in batches. */

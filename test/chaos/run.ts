@@ -13,8 +13,8 @@
  */
 import { writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
-import type { Verdict } from '../history/checker.ts'
-import { describeHistory } from '../history/describe.ts'
+import type { Verdict } from './checker/checker.ts'
+import { describeHistory } from './checker/describe.ts'
 import type { Program } from '../support/topologies/node.ts'
 import { chaos, LATE_UNREADY_MS, type ChaosOptions, type ChaosReport } from './chaos.ts'
 import { cutEverywhere } from './cuts.ts'

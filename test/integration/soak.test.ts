@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { ATTACKS } from '../soak/attacks.ts'
-import { soak } from '../soak/soak.ts'
+import { ATTACKS } from '../chaos/soak/attacks.ts'
+import { soak } from '../chaos/soak/soak.ts'
 
 /** `npm run soak` takes a minute. */
 const SECONDS = 5

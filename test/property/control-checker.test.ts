@@ -1,17 +1,17 @@
 import { describe, expect, test } from 'vitest'
-import { Dice } from '../fuzz/dice.ts'
-import { checkControl } from '../history/control-checker.ts'
+import { Dice } from '../support/dice.ts'
+import { checkControl } from '../chaos/checker/control-checker.ts'
 import type {
   Commit,
   ControlOrder,
   OrderKind,
   RegisterValue,
   TokenIdentity,
-} from '../history/control-history.ts'
-import { InForce } from '../history/in-force.ts'
-import type { Message } from '../history/history.ts'
-import type { Teller } from '../unit/history/builder.ts'
-import { ControlStory, type ControlDraft } from '../unit/history/control-builder.ts'
+} from '../chaos/checker/control-history.ts'
+import { InForce } from '../chaos/checker/in-force.ts'
+import type { Message } from '../chaos/checker/history.ts'
+import type { Teller } from '../unit/chaos/checker/builder.ts'
+import { ControlStory, type ControlDraft } from '../unit/chaos/checker/control-builder.ts'
 
 const RUNS = 60
 const SUBS = ['ann', 'bob', 'eve']

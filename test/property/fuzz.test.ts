@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { fuzz, FUZZ_TARGETS } from '../fuzz/targets.ts'
+import { fuzz, FUZZ_TARGETS } from './fuzz/targets.ts'
 
 /** `npm run fuzz` gives a million. */
 const INPUTS = 1_000

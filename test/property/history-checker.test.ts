@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest'
-import { Dice } from '../fuzz/dice.ts'
-import { check } from '../history/checker.ts'
+import { Dice } from '../support/dice.ts'
+import { check } from '../chaos/checker/checker.ts'
 import {
   NATIVE,
   type History,
   type Message,
   type Session,
   type SessionEvent,
-} from '../history/history.ts'
-import { Story, type Teller } from '../unit/history/builder.ts'
+} from '../chaos/checker/history.ts'
+import { Story, type Teller } from '../unit/chaos/checker/builder.ts'
 
 const RUNS = 60
 const CHANNELS = ['a', 'b', 'ab']

@@ -137,7 +137,7 @@ describe('docs/versioning.md', () => {
 })
 
 test('docs/testing.md names tests that exist', () => {
-  const folders = 'unit|property|integration|conformance|interop|browser'
+  const folders = 'unit|property|integration|conformance|browser|packages'
   const named = read('docs/testing.md').matchAll(new RegExp(`\`((?:${folders})/[\\w/-]+)\``, 'g'))
   const missing = [...named]
     .map(([, name = '']) => join(ROOT, 'test', name))

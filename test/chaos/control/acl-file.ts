@@ -1,5 +1,5 @@
 import { readFileSync, renameSync, writeFileSync } from 'node:fs'
-import type { OrderKind } from '../../history/control-history.ts'
+import type { OrderKind } from '../checker/control-history.ts'
 import { CHANNELS, PATTERNS, PROBED_CHANNELS, PROBED_ROLES, ROLES, SERVICE } from './names.ts'
 import { passwordRules, roleRules } from './orders.ts'
 

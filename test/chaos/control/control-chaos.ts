@@ -3,24 +3,24 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { inspect } from 'node:util'
-import { Dice } from '../../fuzz/dice.ts'
-import { check, type Violation } from '../../history/checker.ts'
-import { checkControl, type ControlVerdict } from '../../history/control-checker.ts'
-import { readCommit } from '../../history/control-commit.ts'
+import { Dice } from '../../support/dice.ts'
+import { check, type Violation } from '../checker/checker.ts'
+import { checkControl, type ControlVerdict } from '../checker/control-checker.ts'
+import { readCommit } from '../checker/control-commit.ts'
 import type {
   ControlHistory,
   CutOff,
   FinalState,
   TokenIdentity,
-} from '../../history/control-history.ts'
-import { NATIVE, type Span } from '../../history/history.ts'
+} from '../checker/control-history.ts'
+import { NATIVE, type Span } from '../checker/history.ts'
 import {
   nativePlace,
   RecordedClient,
   Recorder,
   type Place,
   type Transport,
-} from '../../history/recorder.ts'
+} from '../checker/recorder.ts'
 import { shownPlain, type PlainMap } from '../../support/ask.ts'
 import type { GatewayProcess } from '../../support/topologies/gateway.ts'
 import { publisher, startActor, subscriber, type Actor, type Names } from '../actors.ts'

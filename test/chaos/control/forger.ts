@@ -1,7 +1,7 @@
 import { encodeEntry, encodeMessage, unsignedRow } from '../../../server/control/codec.ts'
 import type { Entry } from '../../../server/control/entry.ts'
 import type { Register } from '../../../server/control/register.ts'
-import type { Dice } from '../../fuzz/dice.ts'
+import type { Dice } from '../../support/dice.ts'
 import { textOf } from '../../support/topologies/ask-node.ts'
 import type { Node } from '../../support/topologies/node.ts'
 import type { RespValue } from '../../../shared/resp/types.ts'

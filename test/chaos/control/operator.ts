@@ -1,7 +1,7 @@
 import { isPush, type RespValue } from '../../../shared/resp/types.ts'
 import { RespReader } from '../../../shared/resp/reader.ts'
-import type { OrderOutcome } from '../../history/control-history.ts'
-import { connectTcp, type Wire } from '../../history/wire.ts'
+import type { OrderOutcome } from '../checker/control-history.ts'
+import { connectTcp, type Wire } from '../checker/wire.ts'
 import { plain, shownPlain, type Plain, type PlainMap } from '../../support/ask.ts'
 import { encodeCommand } from '../../support/resp-client.ts'
 

@@ -1,7 +1,7 @@
 import { setTimeout as wait } from 'node:timers/promises'
-import type { Dice } from '../../fuzz/dice.ts'
-import type { ControlOrder, OrderKind, OrderOutcome } from '../../history/control-history.ts'
-import type { Place, Recorder } from '../../history/recorder.ts'
+import type { Dice } from '../../support/dice.ts'
+import type { ControlOrder, OrderKind, OrderOutcome } from '../checker/control-history.ts'
+import type { Place, Recorder } from '../checker/recorder.ts'
 import type { Actor } from '../actors.ts'
 import { Operator, outcomeOf } from './operator.ts'
 

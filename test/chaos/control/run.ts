@@ -13,7 +13,7 @@
 import { writeFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { describeHistory } from '../../history/describe.ts'
+import { describeHistory } from '../checker/describe.ts'
 import type { Program } from '../../support/topologies/node.ts'
 import { planOf } from '../plan.ts'
 import { buildMutant, removeMutants } from '../mutants.ts'

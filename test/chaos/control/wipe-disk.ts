@@ -1,4 +1,4 @@
-import type { OrderKind } from '../../history/control-history.ts'
+import type { OrderKind } from '../checker/control-history.ts'
 import type { Fleet } from './fleet.ts'
 import { PROBED_CHANNELS, PROBED_ROLES, SERVICE } from './names.ts'
 import { GHOST } from './orders.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { requireInCi } from '../../interop/endpoint.ts'
+import { requireInCi } from '../interop/endpoint.ts'
 import { openEvents } from '../../support/event-source.ts'
 import { HttpClient } from '../../support/http-client.ts'
 import { eventually, opener } from '../../support/opened.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { faultsOf, rollingRestart } from '../../restart/rolling-restart.ts'
+import { faultsOf, rollingRestart } from '../../chaos/restart/rolling-restart.ts'
 import { findProgram } from '../../support/redis-servers.ts'
 
 /** `npm run rolling-restart` has 5,000 WebSockets and 2,000 messages a second. */

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { check } from '../../history/checker.ts'
-import { RecordedClient, Recorder, type Place } from '../../history/recorder.ts'
+import { check } from '../../chaos/checker/checker.ts'
+import { RecordedClient, Recorder, type Place } from '../../chaos/checker/recorder.ts'
 import { findProgram } from '../../support/redis-servers.ts'
 import { opener } from '../../support/opened.ts'
 import { textOf, waitUntil } from '../../support/topologies/ask-node.ts'
