@@ -51,7 +51,7 @@ describe('the packed packages', () => {
     writeFileSync(join(folder, 'program.mjs'), PROGRAM)
   })
 
-  test.each(['20', '22', '24'])('serve and connect on Node.js %s', async (version) => {
+  test.each(['20', '22', '24', '26'])('serve and connect on Node.js %s', async (version) => {
     const name = BINARIES[process.arch]
     if (name === undefined) throw new Error(`no Node.js binaries on npm for ${process.arch}`)
     const prefix = join(folder, `node-${version}`)

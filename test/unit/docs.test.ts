@@ -129,9 +129,9 @@ describe('docs/versioning.md', () => {
 
   test('names the versions of Node.js that the package asks for, and that the build tests', () => {
     const least = manifest.engines.node.replace('>=', '')
-    const tested = /set -- (\d+) (\d+)/.exec(read('.ci/node-versions')) ?? []
+    const tested = /set -- (\d+) (\d+) (\d+)/.exec(read('.ci/node-versions')) ?? []
     expect(page).toContain(
-      `on ${least} or newer, ${tested[1]} and ${tested[2]}, which the build tests`,
+      `on ${least} or newer, ${tested[1]}, ${tested[2]} and ${tested[3]}, which the build tests`,
     )
   })
 })
