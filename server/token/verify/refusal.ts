@@ -76,11 +76,7 @@ export class TokenFault extends Error {
 
   /** @param detail A clause for the log. */
   constructor(code: FaultCode, detail: string) {
-    // Nobody reads its stack, and taking one is a third of the time in which sessions of a changed issuer are cut.
-    const { stackTraceLimit } = Error
-    Reflect.set(Error, 'stackTraceLimit', 0)
     super(detail)
-    Reflect.set(Error, 'stackTraceLimit', stackTraceLimit)
     this.name = 'TokenFault'
     this.code = code
   }
