@@ -1,8 +1,6 @@
-import { createHmac, timingSafeEqual, verify, type KeyObject } from 'node:crypto'
-import { promisify } from 'node:util'
+import { createHmac, timingSafeEqual } from 'node:crypto'
 import { compactVerify } from 'jose'
-import { atEndOfTurn } from '../../clock.ts'
-import { andThen, type Eventually } from '../../eventually.ts'
+import type { Eventually } from '../../eventually.ts'
 import type { VerificationKey } from './keys.ts'
 import { digestOf } from './proven.ts'
 
@@ -13,13 +11,11 @@ const HMAC_HASHES = new Map([
   ['HS512', 'sha512'],
 ])
 
-const verifyInPool = promisify(verify)
-
 /**
  * Reports whether a key has signed a token. Never throws or rejects.
  *
- * HMAC and ES256, the commonest, go to `node:crypto`, and all others to jose. jose decodes the token again and goes through Web Crypto,
- * which sends even an HMAC to the thread pool: 51 µs of CPU against 3 for HS256, 154 against 113 for ES256 (Node 20.20).
+ * jose verifies all key pairs. HMAC uses `node:crypto`, because jose goes through Web Crypto and the thread pool: 51 µs of CPU
+ * instead of 3 µs for HS256 (Node.js 20.20).
  *
  * @param token The compact form, with three parts.
  * @param signature The last of them, decoded.
@@ -32,7 +28,7 @@ export function isSignedBy(
 ): Eventually<boolean> {
   if (!key.algorithms.includes(alg)) return false
   const hash = HMAC_HASHES.get(alg)
-  if (hash === undefined) return isSignedByPair(key, alg, token, signature)
+  if (hash === undefined) return isSignedByPair(key, alg, token)
   const expected = createHmac(hash, key.material).update(signingInput(token), 'latin1').digest()
   return expected.length === signature.length && timingSafeEqual(expected, signature)
 }
@@ -41,43 +37,16 @@ function isSignedByPair(
   { material, proven }: VerificationKey,
   alg: string,
   token: string,
-  signature: Buffer,
 ): Eventually<boolean> {
   const digest = digestOf(token)
   if (proven.has(digest)) return true
-  const verdict =
-    alg === 'ES256' ? verifyEs256(material, token, signature) : verifyByJose(material, alg, token)
-  return andThen(verdict, (isGood) => {
-    if (isGood) proven.add(digest)
-    return isGood
-  })
-}
-
-function verifyByJose(key: KeyObject, alg: string, token: string): Promise<boolean> {
-  return compactVerify(token, key, { algorithms: [alg] }).then(
-    () => true,
+  return compactVerify(token, material, { algorithms: [alg] }).then(
+    () => {
+      proven.add(digest)
+      return true
+    },
     () => false,
   )
-}
-
-/** This turn of the event loop has verified an ES256 signature. All servers of a process share that loop. */
-let isTurnSpent = false
-
-/**
- * RFC 7518 section 3.4. The first signature of a turn is verified in place: the way to the thread pool and back costs a seventh of a
- * single login. Further ones go to the pool, so that a crowd uses other cores, and forged tokens cannot hold the loop.
- */
-function verifyEs256(material: KeyObject, token: string, signature: Buffer): Eventually<boolean> {
-  const input = Buffer.from(signingInput(token), 'latin1')
-  const key = { key: material, dsaEncoding: 'ieee-p1363' } as const
-  if (isTurnSpent) return verifyInPool('sha256', input, key, signature).catch(() => false)
-  isTurnSpent = true
-  atEndOfTurn(() => (isTurnSpent = false))
-  try {
-    return verify('sha256', input, key, signature)
-  } catch {
-    return false
-  }
 }
 
 /** RFC 7515 section 5.2, step 8. */
