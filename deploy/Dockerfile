@@ -23,5 +23,6 @@ VOLUME /var/lib/respcast
 EXPOSE 6380 8080 8081
 HEALTHCHECK --interval=10s --timeout=4s --start-period=10s --retries=2 \
   CMD ["node", "dist/server/main.js", "healthcheck", "/etc/respcast/respcast.conf"]
-ENTRYPOINT ["node", "dist/server/main.js"]
+# Caps the young generation of V8, which otherwise grows during a burst of connections.
+ENTRYPOINT ["node", "--max-semi-space-size=8", "dist/server/main.js"]
 CMD ["/etc/respcast/respcast.conf"]

@@ -1,5 +1,4 @@
 #!/usr/bin/env node
-import { tuneEngine } from './cli/engine.ts'
 import { RespcastError } from './errors.ts'
 import { RESPCAST_VERSION } from './version.ts'
 
@@ -46,8 +45,6 @@ async function run(args: readonly string[]): Promise<number> {
     case 'healthcheck':
       return (await import('./cli/healthcheck.ts')).healthcheck(rest)
     default:
-      // Before the server is loaded, which would grow the heap.
-      tuneEngine()
       // In steps: the loader opens all modules of one depth at once, more than a low `ulimit -n` allows.
       await import('./command/commands.ts')
       await import('./core.ts')

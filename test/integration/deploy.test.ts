@@ -124,7 +124,7 @@ describe('deploy/Dockerfile', () => {
     const inImage = (parts: string[]): string[] =>
       parts.map((part) => (part === '/etc/respcast/respcast.conf' ? file : part))
     const start = [...words('ENTRYPOINT'), ...inImage(words('CMD'))]
-    expect(start).toEqual(['node', 'dist/server/main.js', file])
+    expect(start).toEqual(['node', '--max-semi-space-size=8', 'dist/server/main.js', file])
     const server = runProgram('/bin/sh', ['-c', `cd ${image} && exec ${start.join(' ')}`])
     onTestFinished(() => endProgram(server))
     await eventually('it is ready', () => server.output().includes('ready to accept connections'))
