@@ -4,7 +4,7 @@ import { isLoopback, leavesLoopback } from '../addresses.ts'
 import { DIRECTIVES } from '../config/directives.ts'
 import { issuersOf, type IssuerSettings } from '../config/issuers.ts'
 import { isAdminExposed, listensOnTcp, meetsStrangers } from '../config/listeners.ts'
-import { openFilesLimit } from '../config/open-files.ts'
+import { filesNeeded, maxClientsFor, openFilesLimit } from '../config/open-files.ts'
 import type { Config } from '../config/store.ts'
 import type { Core } from '../core.ts'
 import { upstreamOf } from '../upstream/settings.ts'
@@ -15,9 +15,6 @@ export interface Opening {
   readonly directive: string
   readonly text: string
 }
-
-/** Descriptors that are no clients: listeners, files, connections over HTTP. */
-const OTHER_FILES = 64
 
 /** Others may neither read nor write it, the group may read it. */
 const SECRET = 0o027
@@ -156,10 +153,10 @@ function inertOpenings({ withoutEffect }: Config): Opening[] {
 }
 
 function openFilesOpenings(config: Config, { openFiles }: Machine): Opening[] {
-  const needed = config.integer('maxclients') + OTHER_FILES
-  if (openFiles === undefined || openFiles >= needed) return []
+  const wanted = config.integer('maxclients')
+  if (openFiles === undefined || maxClientsFor(config, openFiles) >= wanted) return []
   const text =
-    `maxclients ${config.integer('maxclients')} needs about ${needed} open files, and the limit here is ${openFiles}. ` +
+    `maxclients ${wanted} needs ${filesNeeded(config)} open files, and the limit here is ${openFiles}. ` +
     "Raise LimitNOFILE or 'ulimit -n', or lower maxclients."
   return [{ directive: 'maxclients', text }]
 }

@@ -60,6 +60,19 @@ export function filesBudget(files: number, wanted: Wanted): FilesBudget {
   return { maxClients: Math.max(1, free - others), httpConnections, adminConnections }
 }
 
+function budgetOf(config: Config, files: number): FilesBudget {
+  return filesBudget(files, {
+    httpConnections: config.integer('http-max-connections'),
+    adminConnections: config.integer('admin-max-connections'),
+    usesTls: config.integer('tls-port') > 0,
+  })
+}
+
+/** The highest `maxclients` that {@link fitOpenFiles} allows; 0 if the server would not start. */
+export function maxClientsFor(config: Config, files: number): number {
+  return files < LEAST_FILES ? 0 : budgetOf(config, files).maxClients
+}
+
 /** Limit of open files of this process; undefined where it is not known or there is none. The runtime has raised it as far as it may. */
 export function openFilesLimit(): number | undefined {
   return parseLimit(readLimits())
@@ -99,11 +112,7 @@ export function fitOpenFiles(config: Config, files: number): string | undefined 
   }
   const wanted = config.integer('maxclients')
   const needed = filesNeeded(config)
-  const { maxClients, httpConnections, adminConnections } = filesBudget(files, {
-    httpConnections: config.integer('http-max-connections'),
-    adminConnections: config.integer('admin-max-connections'),
-    usesTls: config.integer('tls-port') > 0,
-  })
+  const { maxClients, httpConnections, adminConnections } = budgetOf(config, files)
   config.bound(
     'http-max-connections',
     httpConnections,

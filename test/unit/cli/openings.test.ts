@@ -2,8 +2,9 @@ import { chmodSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { openingsOf, thisMachine } from '../../../server/cli/openings.ts'
+import { fitOpenFiles } from '../../../server/config/open-files.ts'
 import { folderWith } from '../../support/folder.ts'
-import type { Directives } from '../../support/settings.ts'
+import { settingsOf, type Directives } from '../../support/settings.ts'
 import { TestCore } from '../../support/test-core.ts'
 
 /** A configuration that leaves nothing open. */
@@ -101,10 +102,7 @@ test.each<[Directives, string]>([
     { upstream: 'redis+cluster://127.0.0.1,redis.example' },
     'upstream: passwords and messages go to the upstream in plain TCP, beyond loopback. Write rediss in place of redis.',
   ],
-  [
-    { maxclients: '99999' },
-    'maxclients: maxclients 99999 needs about 100063 open files, and the limit',
-  ],
+  [{ maxclients: '99999' }, 'maxclients: maxclients 99999 needs 102255 open files, and the limit'],
 ])('With %j there is a warning', (directives, line) => {
   expect(openings(directives).filter((each) => each.startsWith(line))).toHaveLength(1)
 })
@@ -182,3 +180,13 @@ describe.skipIf(process.getuid === undefined)('Permissions of files', () => {
 test.runIf(process.platform === 'linux')('The limit of open files is that of this process', () => {
   expect(thisMachine().openFiles).toBeGreaterThan(0)
 })
+
+test.each([100, 10_064, 11_000, 12_255, 12_256, 100_000])(
+  'With %d open files, --check warns exactly if the server would lower maxclients',
+  (files) => {
+    const warnings = openings({}, files).filter((line) => line.startsWith('maxclients:'))
+    const isLowered = files < 128 || fitOpenFiles(settingsOf({}), files) !== undefined
+    expect(warnings).toHaveLength(isLowered ? 1 : 0)
+    if (isLowered) expect(warnings[0]).toContain('needs 12256 open files')
+  },
+)
