@@ -4,10 +4,12 @@ import { Config } from './config/store.ts'
 import { RespcastError } from './errors.ts'
 import { Gateway } from './gateway.ts'
 import { publicAddressOf, rejectPublicListener } from './http/host-listener.ts'
-import { respcastPlugin } from './http/public.ts'
+import { respcastPlugin } from './http/plugin.ts'
+import { ROUTE_NAMES, type RespcastRoute } from './http/route-names.ts'
 import { silentLog, type Logger } from './log.ts'
 
 export type { RespcastHandle } from './http/handle.ts'
+export type { RespcastRoute }
 
 /** Options of an application that embeds the server. */
 export interface EmbedOptions {
@@ -23,6 +25,10 @@ export interface EmbedOptions {
   readonly log?: Logger
   /** With `port 0`: any free port instead of none. */
   readonly anyPort?: boolean
+  /** A path prefix for the routes, after that of the enclosing scope. */
+  readonly prefix?: string
+  /** The routes to mount; all by default. */
+  readonly routes?: readonly RespcastRoute[]
 }
 
 /**
@@ -36,6 +42,8 @@ export interface EmbedOptions {
  * @throws RespcastError The configuration cannot be used, or a listener cannot be opened.
  */
 export const respcast: FastifyPluginAsync<EmbedOptions> = async (app, options) => {
+  const { prefix, routes } = options
+  if (routes !== undefined) checkRoutes(routes)
   const argv = options.file === undefined ? [] : [options.file]
   for (const [name, value] of Object.entries(options.directives ?? {})) {
     const lines = typeof value === 'string' ? [value.split(' ')] : value
@@ -47,10 +55,31 @@ export const respcast: FastifyPluginAsync<EmbedOptions> = async (app, options) =
   checkHttpTls(config, app)
   const gateway = gatewayFor(app, config, argv, options)
   await gateway.start()
-  // Hooks of one kind run in the order in which they were added: clients are told before the WebSocket server ends.
+  // Before Fastify closes the server, which waits for open WebSockets and streams.
   app.addHook('preClose', () => gateway.stop())
   const { core, keepAlive, tracing } = gateway
-  await app.register(respcastPlugin, { core, keepAlive, tracing })
+  try {
+    await app.register(respcastPlugin, {
+      core,
+      keepAlive,
+      tracing,
+      routes,
+      ...(prefix && { prefix }),
+    })
+  } catch (error) {
+    await gateway.stop()
+    throw error
+  }
+}
+
+function checkRoutes(routes: unknown): void {
+  const names: readonly unknown[] = ROUTE_NAMES
+  if (Array.isArray(routes) && routes.every((name) => names.includes(name))) return
+  const expected = ROUTE_NAMES.map((name) => `"${name}"`).join(', ')
+  throw new RespcastError(
+    'ERR_CONFIG',
+    `routes: expected an array of ${expected}, got ${JSON.stringify(routes)}`,
+  )
 }
 
 function configOf(argv: readonly string[]): Config {
@@ -98,12 +127,13 @@ function gatewayFor(
     const gateway = new Gateway({ ...parts, config })
     const current = publicAddressOf(app.server)
     if (current !== undefined) throw publicListenerError(current, unsafe)
-    rejectPublicListener(app.server, async (address) => {
+    const endCheck = rejectPublicListener(app.server, async (address) => {
       const error = publicListenerError(address, unsafe)
       log.error(error.message)
       await gateway.stop()
       return error
     })
+    app.addHook('onClose', async () => endCheck())
     return gateway
   }
 }

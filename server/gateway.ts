@@ -15,6 +15,7 @@ import { createPublicApp } from './http/public.ts'
 import { loadTracing, type Tracing } from './http/tracing.ts'
 import type { InheritedSockets, ListenerName } from './inherited-sockets.ts'
 import type { Logger } from './log.ts'
+import { Metrics } from './metrics/metrics.ts'
 import { nodeAddresses, type Bound, type NodeAddresses } from './node-facts.ts'
 import { KeepAlive } from './transport/keep-alive.ts'
 import { fitOpenFiles, openFilesLimit } from './config/open-files.ts'
@@ -281,9 +282,10 @@ export class Gateway {
       ? tlsOptions(core.config, HTTP_AUTH[listener])
       : undefined
     const waiting = this.#waiting[listener]
-    return listener === 'public'
-      ? createPublicApp(core, keepAlive, waiting, tls, this.tracing)
-      : createAdminApp(core, keepAlive, waiting, tls, () => this.#metricsToken)
+    if (listener === 'public') return createPublicApp(core, keepAlive, waiting, tls, this.tracing)
+    const metrics = new Metrics(core)
+    metrics.watchProcess()
+    return createAdminApp(core, keepAlive, waiting, tls, metrics, () => this.#metricsToken)
   }
 
   /** Serves HTTP on sockets that listen already. @returns The port of the first. */

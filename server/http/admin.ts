@@ -1,20 +1,41 @@
 import type { FastifyInstance } from 'fastify'
 import { bindAddress, isLoopback } from '../addresses.ts'
-import type { Core } from '../core.ts'
-import { Metrics } from '../metrics/metrics.ts'
 import type { KeepAlive } from '../transport/keep-alive.ts'
+import type { ReceptionHost } from '../transport/reception.ts'
 import type { ServerTls } from '../transport/tls.ts'
 import type { WaitingSockets } from '../transport/waiting-sockets.ts'
+import type { HttpHost } from './http-host.ts'
 import { refusalOfMetrics } from './metrics-access.ts'
 import { createHttpServer, serveConsole } from './server.ts'
 import { openWebSocketRoute } from './websocket-route.ts'
 
+/** A part that can keep the server from being ready. */
+interface Reporter {
+  readonly problems: readonly string[]
+}
+
+/** The parts of the server that `/readyz` reads. */
+interface ReadinessHost extends Pick<HttpHost, 'admission'> {
+  readonly drain: { readonly isDraining: boolean; readonly restMs: number }
+  readonly backplane: Reporter
+  readonly tokens: { readonly revocation: Reporter }
+  readonly authenticator: { readonly issuers: Reporter }
+  readonly aclFile: { readonly problem: string | undefined }
+}
+
+/** The source of `/metrics`. */
+interface MetricsSource {
+  readonly contentType: string
+  scrape(): Promise<string>
+}
+
 /** The administrators' listener: the console, health for orchestrators, metrics, and a WebSocket on which ACL users log in by password. */
 export async function createAdminApp(
-  core: Core,
+  core: ReceptionHost & ReadinessHost & Pick<HttpHost, 'config'>,
   keepAlive: KeepAlive,
   waiting: WaitingSockets,
   tls: ServerTls | undefined,
+  metrics: MetricsSource,
   metricsToken: () => string | undefined,
 ): Promise<FastifyInstance> {
   const app = createHttpServer(core, 'admin', waiting, tls)
@@ -35,8 +56,6 @@ export async function createAdminApp(
       .code(problems.length === 0 ? 200 : 503)
       .send({ status: problems.length === 0 ? 'ready' : 'not ready', problems })
   })
-  const metrics = new Metrics(core)
-  metrics.watchProcess()
   app.get('/metrics', async (request, reply) => {
     const { config } = core
     const refusal = refusalOfMetrics(
@@ -66,18 +85,12 @@ export async function createAdminApp(
   app.get('/console.json', (_request, reply) =>
     reply.header('cache-control', 'no-store').send({ webSocketPath, problems: notReady(core) }),
   )
-  await openWebSocketRoute(app, {
-    core,
-    keepAlive,
-    listener: 'admin',
-    path: webSocketPath,
-    waiting,
-  })
+  await openWebSocketRoute(app, { core, keepAlive, listener: 'admin', waiting }, webSocketPath)
   await serveConsole(app)
   return app
 }
 
-function notReady(core: Core): string[] {
+function notReady(core: ReadinessHost): string[] {
   const problems: string[] = []
   if (core.admission.closing) problems.push('shutting down')
   else if (core.drain.isDraining) problems.push(draining(core.drain))
@@ -88,7 +101,7 @@ function notReady(core: Core): string[] {
   return problems
 }
 
-function draining({ restMs }: Core['drain']): string {
+function draining({ restMs }: ReadinessHost['drain']): string {
   return `draining, and ends within ${Math.ceil(restMs / 1000)} s`
 }
 

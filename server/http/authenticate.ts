@@ -1,6 +1,6 @@
 import type { FastifyRequest } from 'fastify'
 import type { Client } from '../client/client.ts'
-import type { Core } from '../core.ts'
+import type { HttpHost } from './http-host.ts'
 import type { ErrorLine } from '../resp/reply-writer.ts'
 import { basicOf } from './credentials.ts'
 import { rejectionRefusal, tokenOf, type Entrance } from './entrance.ts'
@@ -19,7 +19,7 @@ const OBJECT = 'http'
  * @returns The failure, if it is not logged in.
  */
 export function authenticate(
-  { core, tracing }: Entrance,
+  { core, tracing }: Entrance<Pick<HttpHost, 'login'>>,
   request: FastifyRequest,
   client: Client,
   options: { readonly query: boolean },
@@ -29,7 +29,7 @@ export function authenticate(
 }
 
 async function logIn(
-  core: Core,
+  core: Pick<HttpHost, 'config' | 'login'>,
   request: FastifyRequest,
   client: Client,
   options: { readonly query: boolean },

@@ -1,5 +1,5 @@
 import type { FastifyReply, FastifyRequest } from 'fastify'
-import type { Core } from '../core.ts'
+import type { HttpHost } from './http-host.ts'
 import { refusalOfPlace, type Entrance } from './entrance.ts'
 import { fail, failureOf } from './failure.ts'
 
@@ -12,7 +12,7 @@ const HEADERS = 'authorization, content-type, idempotency-key'
 export function allowPage(
   { headers: { origin } }: FastifyRequest,
   reply: FastifyReply,
-  { config }: Core,
+  { config }: Pick<HttpHost, 'config'>,
 ): void {
   if (origin === undefined) return
   void reply.headers({ 'access-control-allow-origin': origin, vary: 'origin' })

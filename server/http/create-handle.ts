@@ -1,10 +1,13 @@
-import type { Core } from '../core.ts'
+import type { HttpHost } from './http-host.ts'
 import { RespcastError } from '../errors.ts'
 import type { RespcastHandle } from './handle.ts'
 import type { Tracing } from './tracing.ts'
 
 /** `app.respcast` of a core. */
-export function handleOf(core: Core, tracing: Tracing | undefined): RespcastHandle {
+export function handleOf(
+  core: Pick<HttpHost, 'publish'>,
+  tracing: Tracing | undefined,
+): RespcastHandle {
   const method =
     (name: keyof RespcastHandle, space: 'channel' | 'shard') =>
     (channel: string | Uint8Array, payload: string | Uint8Array): Promise<number> => {

@@ -1,16 +1,19 @@
 import type { IncomingMessage } from 'node:http'
 import { isLoopback, leavesLoopback, plainAddress } from '../addresses.ts'
 import type { Rejection } from '../command/counters.ts'
-import type { Core } from '../core.ts'
+import type { HttpHost } from './http-host.ts'
 import type { WaitingSockets } from '../transport/waiting-sockets.ts'
 import { tokenOfUpgrade } from './credentials.ts'
 import { headerProblem, peerAddress } from './headers.ts'
 import { isOriginAllowed } from './origin.ts'
 import type { Tracing } from './tracing.ts'
 
+/** The parts of the server that the checks of every route use. */
+type EntranceHost = Pick<HttpHost, 'admission' | 'config' | 'counters' | 'peerLog'>
+
 /** A way in for clients: a listener, and what judges those who come by it. */
-export interface Entrance {
-  readonly core: Core
+export interface Entrance<Host = unknown> {
+  readonly core: EntranceHost & Host
   readonly listener: 'public' | 'admin'
   /** The connections of the listener that are no clients; an embedding application counts its own. */
   readonly waiting?: WaitingSockets | undefined
@@ -18,7 +21,12 @@ export interface Entrance {
   readonly tracing?: Tracing | undefined
 }
 
-/** A request as it is judged: one of the framework, or one that does without it. */
+/** Reports whether the listener is the server's own, and not that of an embedding application. */
+export function isOwnListener({ waiting }: Entrance): boolean {
+  return waiting !== undefined
+}
+
+/** The parts of a request that the checks read. */
 export interface EntranceRequest {
   readonly raw: Pick<IncomingMessage, 'rawHeaders' | 'socket'>
   readonly headers: IncomingMessage['headers']
@@ -90,7 +98,10 @@ export function refusalOfPlace(
  * A browser sends cookies with the requests of any page: one counts as a token only where the page is known. A request for a stream
  * of the own origin has no Origin, but says so (Fetch Metadata).
  */
-export function refusalOfCookie(request: EntranceRequest, core: Core): Refusal | undefined {
+export function refusalOfCookie(
+  request: EntranceRequest,
+  core: Pick<HttpHost, 'config'>,
+): Refusal | undefined {
   const isAmbient =
     core.config.text('ws-token-cookie') !== '' &&
     request.headers.origin === undefined &&
@@ -124,7 +135,7 @@ export function rejectionRefusal(rejection: Rejection): Refusal {
 /** The token of a request, from wherever the directives allow one. */
 export function tokenOf(
   request: EntranceRequest,
-  { config }: Core,
+  { config }: Pick<HttpHost, 'config'>,
   { cookie = true, query = true } = {},
 ): string | undefined {
   const { headers } = request

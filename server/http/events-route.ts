@@ -1,16 +1,23 @@
+import { Socket } from 'node:net'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { hostAndPort, LocalAddress } from '../addresses.ts'
 import { CLOSES } from '../client/close.ts'
 import type { ErrorLine } from '../resp/reply-writer.ts'
 import { EventSink } from '../transport/event-sink.ts'
-import type { EventStream } from '../transport/event-stream.ts'
+import type { EventStream, EventStreamHost } from '../transport/event-stream.ts'
 import type { KeepAlive } from '../transport/keep-alive.ts'
-import { connectEvents } from '../transport/reception.ts'
+import { connectEvents, type ReceptionHost } from '../transport/reception.ts'
 import { authenticate } from './authenticate.ts'
 import { allowPage, answerPreflight } from './cors.ts'
-import { refusalOfRate, refusalOfRequest, rejectionRefusal, type Entrance } from './entrance.ts'
+import {
+  isOwnListener,
+  refusalOfRate,
+  refusalOfRequest,
+  rejectionRefusal,
+  type Entrance,
+} from './entrance.ts'
 import { retryEventOf } from './events-retry.ts'
-import { fail, failureOf, failureOfLine, type Failure } from './failure.ts'
+import { DISCONNECTED, fail, failureOf, failureOfLine, type Failure } from './failure.ts'
 import { peerAddress } from './headers.ts'
 import { EVENTS } from './openapi.ts'
 import { percentDecoded } from './percent.ts'
@@ -55,17 +62,16 @@ export function readEventNames(query: string): EventNames | string {
     : 'a channel or a pattern is needed'
 }
 
-interface EventsRoute extends Entrance {
+interface EventsEntrance extends Entrance<ReceptionHost & EventStreamHost> {
   readonly keepAlive: KeepAlive
+}
+
+interface EventsRoute extends EventsEntrance {
   readonly local: LocalAddress
 }
 
 /** Opens `GET <path>?channel=…&pattern=…`: the messages of these as server-sent events. */
-export function openEventsRoute(
-  app: FastifyInstance,
-  options: Entrance & { readonly keepAlive: KeepAlive },
-  path: string,
-): void {
+export function openEventsRoute(app: FastifyInstance, options: EventsEntrance, path: string): void {
   const route: EventsRoute = { ...options, local: new LocalAddress() }
   app.options(path, (request, reply) => answerPreflight(request, reply, route, 'GET'))
   app.route({
@@ -74,7 +80,7 @@ export function openEventsRoute(
     exposeHeadRoute: false,
     config: { respcastOperation: EVENTS },
     handler: (request, reply) => {
-      void serve(request, reply, route)
+      serve(request, reply, route).catch((error: unknown) => reply.send(error))
     },
   })
 }
@@ -135,10 +141,11 @@ async function begin(
   const { core } = route
   const ip = peerAddress(request)
   const { socket } = request.raw
+  if (socket.destroyed) return DISCONNECTED
   const refusal = refusalOfRequest(request, route)
   if (refusal) return failureOf(refusal)
   allowPage(request, reply, core)
-  const query = request.originalUrl.split('?').slice(1).join('?')
+  const query = request.url.split('?').slice(1).join('?')
   const names = readEventNames(query)
   if (typeof names === 'string') return { status: 400, code: 'BADREQUEST', message: names }
   // Answers before it are still on their way, and events would mix with them.
@@ -149,7 +156,7 @@ async function begin(
   if (tooFast) return failureOf(tooFast)
   const rejection = core.admission.admit({ transport: 'sse', ip, listener: 'public' })
   if (rejection) return failureOf(rejectionRefusal(rejection))
-  const sink = new EventSink(socket)
+  const sink = new EventSink(socket, isOwnListener(route))
   const stream = connectEvents(
     core,
     {
@@ -166,12 +173,19 @@ async function begin(
   const join = (): Promise<Failure | undefined> => subscribe(stream, names)
   const failure =
     (await authenticate(route, request, stream.client, { query: true })) ??
+    connectionFailure(request) ??
     (await (route.tracing?.step('subscribe', request, join) ?? join()))
   if (failure) {
     stream.client.close(CLOSES.quit)
     return failure
   }
   return stream
+}
+
+/** Events are written to the socket. Under `inject` and HTTP/2 a request has none of its own. */
+function connectionFailure({ raw }: FastifyRequest): Failure | undefined {
+  if (raw.socket instanceof Socket && raw.httpVersionMajor === 1) return undefined
+  return { status: 400, code: 'BADREQUEST', message: 'a stream needs an HTTP/1.1 connection' }
 }
 
 async function subscribe(

@@ -1,6 +1,6 @@
 import type { FastifyReply } from 'fastify'
 import { isTemporaryError } from '../../shared/temporary-error.ts'
-import type { Core } from '../core.ts'
+import type { HttpHost } from './http-host.ts'
 import type { ErrorLine } from '../resp/reply-writer.ts'
 import type { Refusal } from './entrance.ts'
 
@@ -32,6 +32,13 @@ const RETRY_AFTER = { 'retry-after': '1' }
 
 /** A browser that is asked for Basic would ask its user, and send the password with the requests of any page from then on. */
 const CHALLENGE = { 'www-authenticate': 'Bearer' }
+
+/** The client left while a hook of an embedding application ran. Its socket reports no further `close`. */
+export const DISCONNECTED: Failure = {
+  status: 400,
+  code: 'BADREQUEST',
+  message: 'the connection was closed',
+}
 
 /** The failure that a refusal at the entrance is. */
 export function failureOf({ status, error, headers }: Refusal): Failure {
@@ -68,7 +75,7 @@ export function failureOfLine(line: ErrorLine): Failure {
  * @param isBodyRead False: what the peer still sends is not read, and the connection ends.
  */
 export function fail(
-  { counters }: Pick<Core, 'counters'>,
+  { counters }: Pick<HttpHost, 'counters'>,
   reply: FastifyReply,
   { status, code, message, headers }: Failure,
   isBodyRead = false,

@@ -1,5 +1,9 @@
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import type { Server } from 'node:http'
 import { hostAndPort, isLoopback } from '../addresses.ts'
+
+/** Published when a server has bound its address, one tick before it emits `listening`. */
+const BOUND = 'tracing:net.server.listen:asyncEnd'
 
 /** Returns `host:port` if the server listens on a public interface; undefined for loopback, a Unix socket, or no listener. */
 export function publicAddressOf(server: Server): string | undefined {
@@ -15,19 +19,23 @@ export function publicAddressOf(server: Server): string | undefined {
  * connection, and the server emits `error` instead of `listening`, as it does for a port that is in use.
  *
  * @param onPublic Releases whatever else is open, and returns the error.
+ * @returns A function that ends the check.
  */
 export function rejectPublicListener(
   server: Server,
   onPublic: (address: string) => Promise<Error>,
-): void {
-  // An event listener cannot cancel `listening` for the listeners after it, and Fastify only logs errors of `onListen` hooks.
-  const emit: (event: string, ...args: unknown[]) => boolean = server.emit.bind(server)
-  server.emit = (event: string, ...args: unknown[]): boolean => {
-    const address = event === 'listening' ? publicAddressOf(server) : undefined
-    if (address === undefined) return emit(event, ...args)
-    server.close()
-    const fail = (error: unknown): boolean => emit('error', error)
-    void onPublic(address).then(fail, fail)
-    return false
+): () => void {
+  // A `listening` listener cannot cancel the listeners after it, and Fastify only logs errors of `onListen` hooks.
+  const onBound = (message: unknown): void => {
+    const isOurs = (message as { server: unknown }).server === server
+    const address = isOurs ? publicAddressOf(server) : undefined
+    if (address === undefined) return
+    process.nextTick(() => {
+      server.close()
+      const fail = (error: unknown): boolean => server.emit('error', error)
+      void onPublic(address).then(fail, fail)
+    })
   }
+  subscribe(BOUND, onBound)
+  return () => void unsubscribe(BOUND, onBound)
 }

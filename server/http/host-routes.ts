@@ -1,21 +1,19 @@
-import type { IncomingMessage } from 'node:http'
 import type { FastifyInstance, HTTPMethods } from 'fastify'
 import type { Logger } from '../log.ts'
 
 /** Built-in routes at the path that a directive names. */
 export interface PathRoutes {
   readonly directive: 'http-events-path' | 'http-publish-path'
+  readonly path: string
+  /** The `prefix` option of the plugin. */
+  readonly prefix: string
   readonly method: HTTPMethods
   /** The routes also serve everything below the path. */
   readonly hasSubpaths: boolean
 }
 
-/** Adds built-in routes. `isHostRequest` reports whether a request below the path belongs to the embedding application. */
-export type OpenRoutes = (
-  scope: FastifyInstance,
-  path: string,
-  isHostRequest?: (request: IncomingMessage) => boolean,
-) => void | Promise<void>
+/** Adds built-in routes. */
+export type OpenRoutes = (scope: FastifyInstance, path: string) => void | Promise<void>
 
 /** Patterns below a path that overlap with a route for all of its subpaths. */
 const SUBPATH_PATTERNS = ['/*', '/:a', '/:a/:b', '/:a/*']
@@ -32,25 +30,23 @@ const LITERAL_PATH = /^[\w./~-]+$/
 export async function openUnlessTaken(
   app: FastifyInstance,
   log: Logger,
-  { directive, method, hasSubpaths }: PathRoutes,
-  path: string,
+  { directive, path, prefix, method, hasSubpaths }: PathRoutes,
   open: OpenRoutes,
 ): Promise<void> {
-  const base = app.prefix + path
+  let base = path
   const methods: readonly string[] = [method, 'OPTIONS']
-  const constraint = `respcast_${directive.replaceAll('-', '_')}`
   let isTaken = false
-  addSwitch(app, constraint, () => !isTaken)
-  await app.register(async (scope) => {
-    scope.addHook('onRoute', (route) => {
-      route.constraints = { [constraint]: 'on' }
-    })
-    await open(scope, path, ({ method: used = '', url = '' }) => {
-      if (isTaken || !methods.includes(used)) return true
-      const [pathname = ''] = url.split('?', 1)
-      return LITERAL_PATH.test(pathname) && app.hasRoute({ method: used, url: pathname })
-    })
-  })
+  const constraint = addSwitch(app, () => !isTaken)
+  await app.register(
+    async (scope) => {
+      base = scope.prefix.replace(/\/$/, '') + path
+      scope.addHook('onRoute', (route) => {
+        route.constraints = { ...route.constraints, [constraint]: 'on' }
+      })
+      await open(scope, path)
+    },
+    { prefix },
+  )
   app.addHook('onRoute', (route) => {
     const isPatternBelow = route.url.startsWith(`${base}/`) && !LITERAL_PATH.test(route.url)
     if (hasSubpaths && isPatternBelow && [route.method].flat().includes(method)) isTaken = true
@@ -69,11 +65,15 @@ export async function openUnlessTaken(
   })
 }
 
-/** Adds a route constraint whose value `on` matches while `isOn` holds. */
-function addSwitch(app: FastifyInstance, name: string, isOn: () => boolean): void {
+/** Adds a route constraint whose value `on` matches while `isOn` holds. @returns Its name. */
+function addSwitch(app: FastifyInstance, isOn: () => boolean): string {
+  let number = 1
+  while (app.hasConstraintStrategy(`respcast${number}`)) number++
+  const name = `respcast${number}`
   app.addConstraintStrategy({
     name,
     storage: () => new Map(),
     deriveConstraint: () => (isOn() ? 'on' : 'off'),
   })
+  return name
 }

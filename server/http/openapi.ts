@@ -68,13 +68,18 @@ export async function serveOpenApi(app: FastifyInstance): Promise<void> {
     },
     refResolver: { buildLocalReference: ({ $id }) => $id as string },
     transform: ({ url, route }) => ({
-      url,
+      url: documentedUrl(url),
       schema: route.config?.respcastOperation ?? { hide: true },
     }),
   })
   app.get('/openapi.json', (_request, reply) =>
     reply.header('access-control-allow-origin', '*').send(app.swagger()),
   )
+}
+
+/** Names the wildcard of the publish route, which the router needs for channels with slashes. */
+export function documentedUrl(url: string): string {
+  return url.replace(/\*$/, ':channel')
 }
 
 /** `POST /publish/<channel>`. */

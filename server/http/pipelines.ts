@@ -1,24 +1,10 @@
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http'
-import { ignoreRequests } from '../transport/raw-socket.ts'
+import { ignoreRequests, responseOn } from '../transport/raw-socket.ts'
 
 /** Requests of one connection that may wait for their answers. */
 const MOST_PIPELINED = 8
 
 const unanswered = new WeakMap<IncomingMessage['socket'], number>()
-const takers = new WeakMap<IncomingMessage, (response: ServerResponse) => void>()
-
-/** Reports whether a connection of a server of {@link limitPipelines} waits for a response. */
-export function hasUnanswered(socket: IncomingMessage['socket']): boolean {
-  return (unanswered.get(socket) ?? 0) > 0
-}
-
-/** Has the response of a request that the server is about to see go to `take`, and not to the framework. */
-export function takeResponse(
-  request: IncomingMessage,
-  take: (response: ServerResponse) => void,
-): void {
-  takers.set(request, take)
-}
 
 /**
  * Closes connections that send request after request without waiting for answers. The runtime reads all that has come, and keeps each
@@ -43,8 +29,18 @@ export function limitPipelines(server: Server): void {
     response.on('close', () => {
       unanswered.set(socket, (unanswered.get(socket) ?? 1) - 1)
     })
-    const take = takers.get(request)
-    if (take) take(response)
-    else for (const listener of listeners) listener.call(server, request, response)
+    for (const listener of listeners) listener.call(server, request, response)
   })
+}
+
+/**
+ * Rejects an upgrade that arrived before the previous request was answered: the connection closes after that response. The
+ * handshake would otherwise overtake it.
+ *
+ * @returns False if no response is pending.
+ */
+export function rejectIfPipelined(socket: IncomingMessage['socket']): boolean {
+  const pending = responseOn(socket)
+  pending?.once('finish', () => socket.destroySoon())
+  return pending !== undefined
 }

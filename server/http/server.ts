@@ -9,11 +9,11 @@ import fastify, {
   type FastifyRequest,
 } from 'fastify'
 import { trustOf } from '../addresses.ts'
-import type { Core } from '../core.ts'
+import type { HttpHost } from './http-host.ts'
 import { guardPeers, type ServerTls } from '../transport/tls.ts'
 import type { WaitingSockets } from '../transport/waiting-sockets.ts'
 import { headerProblem, MAX_HEADERS, SECURITY_HEADERS } from './headers.ts'
-import { limitPipelines } from './pipelines.ts'
+import { limitPipelines, rejectIfPipelined } from './pipelines.ts'
 import { endInTime, REQUEST_TIMEOUT_MS } from './stalled.ts'
 
 /** Limits on requests: slow or endless ones must not hold sockets and memory. */
@@ -34,10 +34,11 @@ const MAX_BODY_BYTES = 65_536
  * @param tls Undefined is plain HTTP.
  */
 export function createHttpServer(
-  core: Core,
+  core: Pick<HttpHost, 'admission' | 'config' | 'log'>,
   listener: 'public' | 'admin',
   waiting: WaitingSockets,
   tls: ServerTls | undefined,
+  rewriteUrl?: (request: IncomingMessage) => string,
 ): FastifyInstance {
   const trustProxy = trustOf(core.config.list('trusted-proxies'))
   const options = {
@@ -52,6 +53,7 @@ export function createHttpServer(
     // Routes reject new clients themselves. Fastify's own 503 would stop an EventSource for good.
     return503OnClosing: listener === 'admin',
     frameworkErrors: refuseAddress,
+    ...(rewriteUrl && { rewriteUrl }),
   }
   const http = {
     headersTimeout: HEADERS_TIMEOUT_MS,
@@ -158,6 +160,7 @@ function endRefusedUpgrades(app: FastifyInstance): void {
   app.server.on('upgrade', (request: IncomingMessage) => {
     upgrades.add(request)
     endInTime(request.socket)
+    rejectIfPipelined(request.socket)
   })
   app.addHook('onResponse', (request, _reply, done) => {
     if (upgrades.has(request.raw)) request.raw.socket.destroySoon()

@@ -5,6 +5,7 @@ import type { PublishAnswer } from '../upstream/backplane.ts'
 import { RESPCAST_VERSION } from '../version.ts'
 import { failureOfLine, type Failure } from './failure.ts'
 import { peerAddress } from './headers.ts'
+import { documentedUrl } from './openapi.ts'
 import type { Message } from './publish/messages.ts'
 
 /** Bytes of a channel's name that a span keeps. */
@@ -54,7 +55,7 @@ export class Tracing {
   /** Starts the span of a request, in the trace that its headers name. It ends with the response. */
   startRequest(request: FastifyRequest, reply: FastifyReply): void {
     const { propagation, ROOT_CONTEXT, SpanKind } = this.#api
-    const route = request.routeOptions.url ?? ''
+    const route = documentedUrl(request.routeOptions.url ?? '')
     const attributes = {
       'http.request.method': request.method,
       'http.route': route,

@@ -44,9 +44,12 @@ export class EventSink extends SocketSink {
   /** Called at the end of a client whose stream was never opened. */
   onRefused: () => void = () => {}
 
-  /** @param socket Carries the response, which has no end but the connection's. */
-  constructor(socket: Socket) {
-    super(socket)
+  /**
+   * @param socket Carries the response, which has no end but the connection's.
+   * @param isRaw False: write through the socket's stream.
+   */
+  constructor(socket: Socket, isRaw = true) {
+    super(socket, undefined, isRaw)
     this.#socket = socket
   }
 

@@ -1,6 +1,5 @@
 import type { Client } from '../client/client.ts'
 import { CLOSES } from '../client/close.ts'
-import type { Services } from '../command/context.ts'
 import { encodePush } from '../resp/push.ts'
 import { ArgumentList } from '../resp/request.ts'
 import type { ErrorLine } from '../resp/reply-writer.ts'
@@ -9,7 +8,9 @@ import type { EventSink } from './event-sink.ts'
 import type { KeepAlive, Pingable } from './keep-alive.ts'
 
 /** The parts of the server that a stream uses. */
-export type EventStreamHost = ConnectionHost & Pick<Services, 'backplane'>
+export interface EventStreamHost extends ConnectionHost {
+  readonly backplane: { readonly lagMs: number }
+}
 
 /** A peer that reads events: a client that subscribes once, and is then written to only. */
 export class EventStream implements Pingable {

@@ -84,11 +84,10 @@ export class Publisher {
    * @param payload Never changed afterwards.
    */
   publish(channel: Buffer, payload: Buffer): Promise<PublishAnswer> {
-    return new Promise((resolve) => this.send(channel, payload, resolve))
+    return new Promise((resolve) => this.#send(channel, payload, resolve))
   }
 
-  /** As {@link publish}. @param done Called once; within this call unless the answer has to wait. */
-  send(channel: Buffer, payload: Buffer, done: (answer: PublishAnswer) => void): void {
+  #send(channel: Buffer, payload: Buffer, done: (answer: PublishAnswer) => void): void {
     if (this.client.closed) {
       done(NOT_PUBLISHED)
       return

@@ -1,5 +1,5 @@
 /**
- * Socket I/O that bypasses Node.js streams. This is the only file that uses private Node.js APIs.
+ * Socket I/O that bypasses Node.js streams. This is the only file that uses private APIs of Node.js or ws.
  *
  * Each use has a capability check and a fallback with the same behaviour. Gains were measured on Node.js 20.20.
  *
@@ -11,11 +11,20 @@
  * - {@link ignoreRequests} replaces a callback of the socket's HTTP parser.
  *   Gain: 10 ms instead of 160 ms to discard 2,000 pipelined requests. Check: the callback exists.
  *   Fallback: Node.js parses the requests and the caller drops them.
+ * - {@link hasSoundParser} reads `_receiver` of a WebSocket, so that the frame reader can bypass ws.
+ *   Gain: without it, pipelined publishing reaches 0.30 of the throughput. Check: the field exists. Fallback: ws reads every frame.
+ * - {@link responseOn} and {@link detachResponse} read `_httpMessage`; the latter calls `detachSocket`.
+ *   Gain: 6 kB per WebSocket. Check: the field exists. Fallback: the response stays in memory, and {@link attachResponse} finds out
+ *   that the socket is in use.
+ *
+ * Two uses are not optimizations and have no documented alternative: {@link attachResponse} calls `assignSocket`, as
+ * @fastify/websocket does, and {@link changeServerOptions} writes `options` of a ws server. Both are in the published types.
  */
-import type { IncomingMessage } from 'node:http'
+import { ServerResponse, type IncomingMessage } from 'node:http'
 import { Socket } from 'node:net'
-import { Readable } from 'node:stream'
+import type { Writable } from 'node:stream'
 import { TLSSocket } from 'node:tls'
+import type { ServerOptions, WebSocket, WebSocketServer } from 'ws'
 import type { Sink, WebSocketClose, Writer } from '../delivery/sink.ts'
 import type { Departures } from './departures.ts'
 
@@ -70,13 +79,12 @@ function canWriteRaw(socket: Socket & Handled): boolean {
 interface HttpParser {
   readonly constructor: { readonly kOnHeadersComplete?: number }
   [event: number]: () => number
-  /** Makes the response of a request whose head was parsed, and emits both. Reset when the parser leaves its socket. */
-  onIncoming?: ((request: IncomingMessage, keepsAlive: boolean) => number) | null
 }
 
 /** A socket of an HTTP server. */
 interface HttpSocket {
   readonly parser?: HttpParser | null
+  readonly _httpMessage?: ServerResponse | null
 }
 
 /**
@@ -96,46 +104,39 @@ export function ignoreRequests(socket: Socket & HttpSocket): void {
   })
 }
 
-/** A whole request that its server has not seen. */
-export interface InterceptedRequest {
-  readonly body: Buffer
-  /** Lets the server see it after all, without its body. To be called at once, before the next request is parsed. */
-  readonly giveBack: () => void
+/** Returns the response that is being written to a socket of an HTTP server. */
+export function responseOn(socket: Socket & HttpSocket): ServerResponse | undefined {
+  return socket._httpMessage ?? undefined
 }
 
-/**
- * Offers the further requests of a socket of an HTTP server to `choose`, before the server makes a response for them; but not one
- * that ends the connection.
- *
- * @param choose Returns the function that takes the request once it is whole; undefined leaves it to the server.
- */
-export function interceptRequests(
-  { parser }: Socket & HttpSocket,
-  choose: (request: IncomingMessage) => ((whole: InterceptedRequest) => void) | undefined,
-): void {
-  const serve = parser?.onIncoming
-  if (!parser || typeof serve !== 'function') return
-  parser.onIncoming = (request, keepsAlive) => {
-    const take = keepsAlive ? choose(request) : undefined
-    if (take === undefined) return serve(request, keepsAlive)
-    const chunks: Buffer[] = []
-    const giveBack = (): void => {
-      serve(request, keepsAlive)
-      Readable.prototype.push.call(request, null)
-    }
-    // The parser pushes the body into the request, and then null.
-    request.push = (chunk: Buffer | null) => {
-      if (chunk !== null) {
-        chunks.push(chunk)
-        return true
-      }
-      // Taken out: the parser keeps its last request.
-      const body = chunks.length === 1 ? (chunks.pop() as Buffer) : Buffer.concat(chunks.splice(0))
-      take({ body, giveBack })
-      return true
-    }
-    return 0
+/** Creates the response to an upgrade request, for which Node.js makes none. @returns Undefined if the socket already has one. */
+export function attachResponse(
+  request: IncomingMessage,
+  socket: Socket,
+): ServerResponse | undefined {
+  const response = new ServerResponse(request)
+  try {
+    response.assignSocket(socket)
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ERR_HTTP_SOCKET_ASSIGNED') return undefined
+    throw error
   }
+  return response
+}
+
+/** Releases the unsent response of an upgraded socket, and with it the request. */
+export function detachResponse(socket: Socket): void {
+  responseOn(socket)?.detachSocket(socket)
+}
+
+/** Reports whether ws has seen no bad frame. Its parser knows a tick before the WebSocket does. */
+export function hasSoundParser(webSocket: WebSocket & { readonly _receiver?: Writable }): boolean {
+  return webSocket._receiver?.errored === null
+}
+
+/** Changes the options that a ws server applies to new connections. */
+export function changeServerOptions(server: WebSocketServer, options: ServerOptions): void {
+  Object.assign(server.options, options)
 }
 
 /** Receiver of the bytes of a socket. */

@@ -1,12 +1,11 @@
 import type { Socket } from 'node:net'
-import type { Writable } from 'node:stream'
 import { WebSocket, type RawData } from 'ws'
 import { CLOSES } from '../client/close.ts'
 import type { WebSocketClose } from '../delivery/sink.ts'
 import type { Connection } from './connection.ts'
 import { FrameReader, type FrameReceiver } from './frame-reader.ts'
 import type { KeepAlive, Pingable } from './keep-alive.ts'
-import { SocketSink } from './raw-socket.ts'
+import { hasSoundParser, SocketSink } from './raw-socket.ts'
 
 /** RFC 6455 section 7.4.1. */
 const NORMAL_CLOSURE = 1000
@@ -33,9 +32,12 @@ export class WebSocketSink extends SocketSink {
   readonly maxPayload: number
   protected readonly webSocket: WebSocket
 
-  /** @param socket The socket that was upgraded. */
-  constructor(webSocket: WebSocket, socket: Socket, maxPayload: number) {
-    super(socket)
+  /**
+   * @param socket The socket that was upgraded.
+   * @param isRaw False: write through the socket's stream.
+   */
+  constructor(webSocket: WebSocket, socket: Socket, maxPayload: number, isRaw = true) {
+    super(socket, undefined, isRaw)
     this.maxPayload = maxPayload
     this.webSocket = webSocket
   }
@@ -96,8 +98,6 @@ interface Linked {
 /** A WebSocket with its link, so that listeners need not be made for each. */
 export class ServedWebSocket extends WebSocket implements Linked {
   link: WebSocketLink | undefined
-  /** The parser of ws. It knows of a bad frame a tick before the WebSocket does. */
-  declare readonly _receiver: Writable | undefined
 }
 
 /**
@@ -137,8 +137,8 @@ export class DirectInput implements FrameReceiver {
   }
 
   get directBytes(): number {
-    const { readyState, link, _receiver: parser } = this.#webSocket
-    const isSound = readyState === WebSocket.OPEN && parser?.errored === null
+    const { readyState, link } = this.#webSocket
+    const isSound = readyState === WebSocket.OPEN && hasSoundParser(this.#webSocket)
     return isSound && link?.isLoggedIn === true ? this.#maxPayload : -1
   }
 

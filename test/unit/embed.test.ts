@@ -203,14 +203,14 @@ describe("An application's own routes", () => {
   test('leave the other built-in routes in place', async () => {
     const app = await embed()
     app.get('/events', () => 'own')
-    expect(await request(app, 'POST', '/publish/%ff')).toMatch(/^401 /)
+    expect(await request(app, 'POST', '/publish/a/b')).toMatch(/^401 /)
   })
 
   test('with a wildcard do not hide the built-in routes', async () => {
     const app = await embed()
     app.all('/*', () => 'own')
     expect(await request(app, 'GET', '/events?channel=news')).toMatch(/^401 /)
-    expect(await request(app, 'POST', '/publish/%ff')).toMatch(/^401 /)
+    expect(await request(app, 'POST', '/publish/a/b')).toMatch(/^401 /)
     expect(await request(app, 'POST', '/publish/news')).toMatch(/^401 /)
   })
 

@@ -9,16 +9,24 @@ export interface Message {
 /** Most messages of one request. */
 export const MOST_MESSAGES = 128
 
+/** The start of a request target in absolute form (RFC 9112 section 3.2.2). */
+const ORIGIN = /^https?:\/\/[^/]*/i
+
+/** With all leading slashes, for applications that set `ignoreDuplicateSlashes`. */
+const SEGMENT = /^\/+[^/]*/
+
 const BASE64 = /^[\w+/-]*={0,2}$/
 
 /**
  * Reads the channel of `<path>/<channel>?<query>`.
  *
+ * @param path The route's path with its prefix. Only its segments are counted, because a prefix may have parameters.
  * @returns The reason why it is none, as a sentence for the peer.
  */
 export function channelOfUrl(url: string, path: string): Buffer | string {
-  const query = url.indexOf('?')
-  const name = percentDecoded(url.slice(path.length + 1, query < 0 ? url.length : query))
+  let rest = url.replace(ORIGIN, '').replace(/\?.*/s, '')
+  for (const segment of path.split('/')) if (segment !== '') rest = rest.replace(SEGMENT, '')
+  const name = percentDecoded(rest.slice(1))
   if (name === undefined) return 'the channel has a bad percent-encoding'
   return name === '' ? 'a channel is needed' : Buffer.from(name, 'latin1')
 }

@@ -1,15 +1,19 @@
 import type { IncomingMessage } from 'node:http'
-import type { FastifyRequest } from 'fastify'
+import { Socket } from 'node:net'
+import type { FastifyReply, FastifyRequest } from 'fastify'
 import type { Identity } from '../../acl/authorize.ts'
 import { hostAndPort, LocalAddress } from '../../addresses.ts'
 import { CLOSES } from '../../client/close.ts'
-import type { Core } from '../../core.ts'
 import type { Publisher } from '../../transport/publisher.ts'
-import { connectPublisher } from '../../transport/reception.ts'
+import { connectPublisher, type ReceptionHost } from '../../transport/reception.ts'
 import { authenticate, NO_AUTH } from '../authenticate.ts'
 import { basicOf } from '../credentials.ts'
 import { refusalOfRate, rejectionRefusal, tokenOf, type Entrance } from '../entrance.ts'
-import { failureOf, failureOfLine, type Failure } from '../failure.ts'
+import { DISCONNECTED, failureOf, failureOfLine, type Failure } from '../failure.ts'
+import type { HttpHost } from '../http-host.ts'
+
+/** A listener that accepts messages by HTTP. */
+export type PublishEntrance = Entrance<ReceptionHost & Pick<HttpHost, 'sharedClock'>>
 
 /** The publisher of a connection, as long as its requests bring the same credentials. */
 interface Lasting {
@@ -17,8 +21,6 @@ interface Lasting {
   readonly credentials: string
   /** The peer, behind a trusted proxy too. */
   readonly ip: string
-  /** The X-Forwarded-For of its login. On one connection, the same header means the same peer. */
-  readonly forwardedFor: IncomingMessage['headers'][string]
   readonly publisher: Publisher
   /** Undefined until it has logged in. */
   identity: Identity | undefined
@@ -31,12 +33,12 @@ interface Lasting {
  * its grants change: then the next request logs in anew, and learns why it cannot.
  */
 export class Publishers {
-  readonly #entrance: Entrance
-  readonly #core: Core
+  readonly #entrance: PublishEntrance
+  readonly #core: PublishEntrance['core']
   readonly #local = new LocalAddress()
   readonly #bySocket = new WeakMap<object, Lasting>()
 
-  constructor(entrance: Entrance) {
+  constructor(entrance: PublishEntrance) {
     this.#entrance = entrance
     this.#core = entrance.core
   }
@@ -48,17 +50,14 @@ export class Publishers {
     return this.#serves(lasting, request, ip) ? lasting.publisher : undefined
   }
 
-  /** As {@link known}, for a request that the framework has not seen; with the address of the peer. */
-  knownOf(request: IncomingMessage): Pick<Lasting, 'publisher' | 'ip'> | undefined {
-    const lasting = this.#bySocket.get(request.socket)
-    if (lasting?.identity === undefined) return undefined
-    const isSamePeer = lasting.forwardedFor === request.headers['x-forwarded-for']
-    return isSamePeer && this.#serves(lasting, request, lasting.ip) ? lasting : undefined
-  }
-
   /** Logs a request in. */
-  async login(request: FastifyRequest, ip: string): Promise<Publisher | Failure> {
+  async login(
+    request: FastifyRequest,
+    reply: FastifyReply,
+    ip: string,
+  ): Promise<Publisher | Failure> {
     const { socket } = request.raw
+    if (socket.destroyed) return DISCONNECTED
     const before = this.#bySocket.get(socket)
     if (before !== undefined && this.#serves(before, request, ip)) {
       return (await before.login) ?? before.publisher
@@ -78,17 +77,12 @@ export class Publishers {
       origin: request.headers.origin,
     })
     const login = authenticate(this.#entrance, request, publisher.client, { query: false })
-    const forwardedFor = request.headers['x-forwarded-for']
-    const lasting: Lasting = {
-      credentials,
-      ip,
-      forwardedFor,
-      publisher,
-      identity: undefined,
-      login,
-    }
+    const lasting: Lasting = { credentials, ip, publisher, identity: undefined, login }
     if (before === undefined) {
-      socket.once('close', () => this.#bySocket.get(socket)?.publisher.peerClosed())
+      const release = (): void => this.#bySocket.get(socket)?.publisher.peerClosed()
+      if (socket instanceof Socket) socket.once('close', release)
+      // The mock socket of `inject` never closes.
+      else reply.raw.once('finish', release)
     }
     this.#bySocket.set(socket, lasting)
     const failure = await login

@@ -1,4 +1,4 @@
-import type { Core } from '../../core.ts'
+import type { HttpHost } from '../http-host.ts'
 import { AddressRates, PeerRates } from '../../transport/peer-rates.ts'
 import type { Failure } from '../failure.ts'
 
@@ -12,12 +12,12 @@ export const TOO_FAST = {
 
 /** Enforces `http-publish-rate-per-ip` and `http-publish-rate-per-user`. A refused request is not counted. */
 export class PublishRates {
-  readonly #clock: Core['clock']
+  readonly #clock: HttpHost['clock']
   readonly #limits: { readonly perAddress: number; readonly perUser: number }
   readonly #byAddress = new AddressRates()
   readonly #byUser = new PeerRates()
 
-  constructor({ clock, config }: Pick<Core, 'clock' | 'config'>) {
+  constructor({ clock, config }: Pick<HttpHost, 'clock' | 'config'>) {
     this.#clock = clock
     this.#limits = config.cached((settings) => ({
       perAddress: settings.integer('http-publish-rate-per-ip'),

@@ -1,20 +1,17 @@
 import { createHash } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import type { Core } from '../../core.ts'
 import { mayBePublished, type Publisher } from '../../transport/publisher.ts'
 import type { PublishAnswer } from '../../upstream/backplane.ts'
 import { allowPage, answerPreflight } from '../cors.ts'
-import { refusalOfRequest, type Entrance } from '../entrance.ts'
+import { isOwnListener, refusalOfRequest } from '../entrance.ts'
 import { fail, failureOf, failureOfLine, type Failure } from '../failure.ts'
 import { JSON_TYPE, peerAddress } from '../headers.ts'
 import { PUBLISH_LIST, PUBLISH_ONE } from '../openapi.ts'
-import { Shortcut } from '../shortcut.ts'
-import { collectBody } from './body.ts'
-import { DirectPublishing } from './direct.ts'
+import { readBodiesAsBytes } from './body.ts'
 import { IdempotentAnswers } from './idempotency.ts'
 import { channelOfUrl, readMessages, type Message } from './messages.ts'
-import { Publishers } from './publishers.ts'
+import { Publishers, type PublishEntrance } from './publishers.ts'
 import { PublishRates, TOO_FAST } from './rates.ts'
 
 declare module 'fastify' {
@@ -24,11 +21,6 @@ declare module 'fastify' {
   }
 }
 
-/** A request whose path was replaced. */
-interface Renamed {
-  originalUrl?: string
-}
-
 /** Longest idempotency key. */
 const LONGEST_KEY = 255
 
@@ -36,44 +28,19 @@ const LONGEST_KEY = 255
  * Publishing by requests: `POST <path>/<channel>`, whose body is the payload, and `POST <path>` with messages in JSON.
  *
  * A request logs in as a WebSocket does at its upgrade, and its message goes the way of PUBLISH.
- *
- * @param isHostRequest Reports whether a request below the path belongs to an embedding application.
  */
 export async function openPublishRoute(
   app: FastifyInstance,
-  entrance: Entrance,
+  entrance: PublishEntrance,
   path: string,
-  isHostRequest?: (request: IncomingMessage) => boolean,
 ): Promise<void> {
-  const publishers = new Publishers(entrance)
-  const rates = new PublishRates(entrance.core)
-  const route = new PublishRoute(entrance, publishers, rates, path)
-  const direct = new DirectPublishing(entrance.core, publishers, rates, path)
-  // The connections of an embedding application are its own affair, and spans belong to requests of the framework.
-  const shortcut =
-    entrance.waiting && entrance.tracing === undefined
-      ? new Shortcut(app.server, entrance.waiting, entrance.core.clock, direct.choose)
-      : undefined
-  const [prefix, standIn] = [`${path}/`, `${path}/-`]
-  // The router decodes paths as UTF-8, which channels need not be.
-  app.server.prependListener('request', (request: IncomingMessage & Renamed) => {
-    const { url = '' } = request
-    if (!url.startsWith(prefix) || isHostRequest?.(request) === true) return
-    request.originalUrl = url
-    request.url = standIn
-    shortcut?.attach(request.socket)
-  })
+  const route = new PublishRoute(entrance)
   // What is registered here holds here alone, also in an application that embeds the server.
   await app.register(async (scope) => {
     scope.decorateRequest('respcastPublisher', undefined)
-    scope.removeAllContentTypeParsers()
-    scope.addContentTypeParser('*', (request, payload, done) => {
-      collectBody(payload, entrance.core.config.memory('http-max-payload'), (body) =>
-        done(null, body ?? null),
-      )
-    })
+    readBodiesAsBytes(scope, () => entrance.core.config.memory('http-max-payload'))
     for (const [url, handler, respcastOperation] of [
-      [`${path}/:channel`, route.publishOne, PUBLISH_ONE],
+      [`${path}/*`, route.publishOne, PUBLISH_ONE],
       [path, route.publishList, PUBLISH_LIST],
     ] as const) {
       scope.options(url, (request, reply) => answerPreflight(request, reply, entrance, 'POST'))
@@ -82,22 +49,30 @@ export async function openPublishRoute(
   })
 }
 
+/**
+ * Returns a `rewriteUrl` function for the server's own listener. Fastify's router rejects paths that are not UTF-8, and channels may
+ * be any bytes. The route reads the channel from `request.originalUrl`.
+ */
+export function hideChannelFromRouter(path: string): (request: IncomingMessage) => string {
+  const prefix = `${path}/`
+  return ({ method, url = '' }) =>
+    (method === 'POST' || method === 'OPTIONS') && url.startsWith(prefix) ? `${prefix}-` : url
+}
+
 class PublishRoute {
-  readonly #entrance: Entrance
-  readonly #core: Core
-  readonly #path: string
+  readonly #entrance: PublishEntrance
+  readonly #core: PublishEntrance['core']
   readonly #publishers: Publishers
   readonly #rates: PublishRates
   readonly #answers = new IdempotentAnswers<readonly PublishAnswer[]>((answers) =>
     answers.some(mayBePublished),
   )
 
-  constructor(entrance: Entrance, publishers: Publishers, rates: PublishRates, path: string) {
+  constructor(entrance: PublishEntrance) {
     this.#entrance = entrance
     this.#core = entrance.core
-    this.#path = path
-    this.#publishers = publishers
-    this.#rates = rates
+    this.#publishers = new Publishers(entrance)
+    this.#rates = new PublishRates(entrance.core)
   }
 
   /** Lets a request in, before its body is read. */
@@ -114,7 +89,7 @@ class PublishRoute {
       done()
       return
     }
-    void this.#login(request, reply, ip, done)
+    this.#login(request, reply, ip, done).catch((error: unknown) => reply.send(error))
   }
 
   async #login(
@@ -123,7 +98,7 @@ class PublishRoute {
     ip: string,
     done: () => void,
   ): Promise<void> {
-    const result = await this.#publishers.login(request, ip)
+    const result = await this.#publishers.login(request, reply, ip)
     if ('status' in result) {
       void fail(this.#core, reply, result)
       return
@@ -143,7 +118,8 @@ class PublishRoute {
   }
 
   readonly publishOne = (request: FastifyRequest, reply: FastifyReply): void => {
-    const channel = channelOfUrl(request.originalUrl, this.#path)
+    const url = isOwnListener(this.#entrance) ? request.originalUrl : request.url
+    const channel = channelOfUrl(url, request.routeOptions.url?.slice(0, -'/*'.length) ?? '')
     if (typeof channel === 'string') {
       void fail(this.#core, reply, badRequest(channel), true)
       return

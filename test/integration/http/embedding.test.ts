@@ -1,6 +1,6 @@
 import { fastify, type FastifyInstance } from 'fastify'
 import { describe, expect, test } from 'vitest'
-import { respcastPlugin } from '../../../server/http/public.ts'
+import { respcastPlugin } from '../../../server/http/plugin.ts'
 import { connectWebSocket, type RawClient, push } from '../../support/resp-client.ts'
 import { freePort } from '../../support/free-port.ts'
 import type { ServerOptions, TestGateway } from '../../support/server.ts'
@@ -94,7 +94,7 @@ describe('a Fastify application with the plugin', () => {
     const { port } = await application()
     const response = await fetch(`http://127.0.0.1:${port}/hello`)
     expect(await response.json()).toEqual({ hello: 'world' })
-    expect((await open.upgrade(port, { path: '/hello' })).status).toBe(404)
+    expect((await open.upgrade(port, { path: '/hello' })).status).toBe(200)
     expect((await open.upgrade(port, { path: '/ws' })).status).toBe(101)
   })
 

@@ -1,4 +1,3 @@
-import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { describe, expect, test } from 'vitest'
 import { FakeClock } from '../../support/fake-clock.ts'
 import { HttpClient, type HttpAnswer } from '../../support/http-client.ts'
@@ -365,17 +364,6 @@ describe('A connection', () => {
 })
 
 describe('A connection that is logged in', () => {
-  test('publishes without the framework', async () => {
-    const [, http] = await withToken()
-    const channel = 'tracing:fastify.request.handler:start'
-    let handled = 0
-    const count = (): void => void handled++
-    subscribe(channel, count)
-    open.onEnd(() => void unsubscribe(channel, count))
-    for (let i = 0; i < 3; i++) expect((await http.post('/publish/a', 'x')).status).toBe(200)
-    expect(handled).toBe(1)
-  })
-
   const MANY = Object.fromEntries(Array.from({ length: 70 }, (_, at) => [`x-${at}`, '']))
 
   test.each<[string, number, string, Parameters<HttpClient['send']>[1]]>([

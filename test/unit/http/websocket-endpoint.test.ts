@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { messageLimits } from '../../../server/http/websocket-route.ts'
+import { messageLimits } from '../../../server/http/websocket-endpoint.ts'
 
 test.each([
   [1_024, 1_024],

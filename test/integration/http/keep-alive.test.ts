@@ -1,4 +1,5 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
+import { setTimeout } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { eventually, nextTurn, opener } from '../../support/opened.ts'
 import { connectRaw, push } from '../../support/resp-client.ts'
@@ -6,7 +7,7 @@ import { connectRaw, push } from '../../support/resp-client.ts'
 const open = opener()
 
 /** A connection that has logged in by a first message, and a subscriber of `a`. */
-async function kept() {
+async function kept(firstHeaders?: string) {
   const server = await open.server()
   const token = await server.mint('42', { channels: ['a*'] })
   const subscriber = await open.tcp(server, 3)
@@ -24,7 +25,7 @@ async function kept() {
     }
     return `${status} ${(await wire.take(length)).toString()}`
   }
-  wire.send(post('ab'))
+  wire.send(post('ab', 'x', firstHeaders))
   expect(await answer()).toBe(NOBODY)
   return { server, subscriber, wire, post, answer }
 }
@@ -32,16 +33,51 @@ async function kept() {
 const NOBODY = '200 {"receivers":0}'
 const ONE = '200 {"receivers":1}'
 
-test('A success that is there at once needs no response of the runtime', async () => {
+test('diagnostics_channel reports every request of a connection', async () => {
   const { wire, post, answer } = await kept()
-  let responses = 0
-  const count = (): void => void responses++
+  let requests = 0
+  const count = (): void => void requests++
   subscribe('http.server.request.start', count)
   open.onEnd(() => void unsubscribe('http.server.request.start', count))
-  wire.send(post('a'))
-  expect([await answer(), responses]).toEqual([ONE, 0])
-  wire.send(post('b'))
-  expect([await answer(), responses]).toEqual([expect.stringMatching(/^403/), 1])
+  for (let sent = 0; sent < 10; sent++) {
+    wire.send(post('a'))
+    expect(await answer()).toBe(ONE)
+  }
+  expect(requests).toBe(10)
+})
+
+test.each(['text', '', 'a/b/c', 'text/plain; charset', 'application/json'])(
+  'Content-Type "%s" is accepted on the first request of a connection and on later ones',
+  async (type) => {
+    const headers = `Host: a\r\nContent-Type: ${type}\r\n`
+    const { subscriber, wire, post, answer } = await kept(headers)
+    wire.send(post('a', '{', headers))
+    expect(await answer()).toBe(ONE)
+    await subscriber.takeExactly(push(3, 'message', 'a', '{'))
+  },
+)
+
+test('A body may arrive after the keep-alive timeout', { timeout: 30_000 }, async () => {
+  const { wire, post, answer } = await kept()
+  wire.send(post('a').slice(0, -1))
+  // Node.js times sockets by the real clock.
+  await setTimeout(7_500)
+  wire.send('x')
+  expect(await answer()).toBe(ONE)
+})
+
+test('An upgrade behind an unanswered request is rejected after the response', async () => {
+  const { server, wire, answer } = await kept()
+  wire.send(
+    'GET /client/none.js HTTP/1.1\r\nHost: a\r\n\r\n' +
+      'GET /ws HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n' +
+      'Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n',
+  )
+  expect(await answer()).toBe('404 {"error":"not found"}')
+  await wire.closed
+  expect([...server.core.clients.all()].map(({ origin }) => origin.transport)).not.toContain(
+    'websocket',
+  )
 })
 
 test('A request may come byte by byte, and its body may look like another', async () => {
@@ -55,7 +91,7 @@ test('A request may come byte by byte, and its body may look like another', asyn
   expect(server.core.counters.messagesPublished).toBe(2)
 })
 
-test('Answers keep the order of their requests, whoever writes them', async () => {
+test('Answers keep the order of their requests', async () => {
   const { wire, post, answer } = await kept()
   wire.send(
     [post('a'), post('b'), post('ab'), 'GET /nowhere HTTP/1.1\r\nHost: a\r\n\r\n', post('a')].join(

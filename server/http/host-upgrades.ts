@@ -1,0 +1,103 @@
+import type { IncomingMessage, Server } from 'node:http'
+import type { Socket } from 'node:net'
+import { TLSSocket } from 'node:tls'
+import type { FastifyInstance } from 'fastify'
+import { attachResponse, responseOn } from '../transport/raw-socket.ts'
+import { rejectIfPipelined } from './pipelines.ts'
+import { isUpgrade } from './websocket-endpoint.ts'
+
+/** The arguments of an `upgrade` event. */
+export interface Upgrade {
+  readonly socket: Socket
+  readonly head: Buffer
+}
+
+const upgrades = new WeakMap<IncomingMessage, Upgrade>()
+const routers = new WeakMap<Server, UpgradeRouter>()
+
+/** Returns the socket and first bytes of an upgrade request; undefined for any other request. */
+export function upgradeOf(request: IncomingMessage): Upgrade | undefined {
+  return upgrades.get(request)
+}
+
+/** Makes upgrades of an embedding application reach the WebSocket route at `url`, until the application closes. */
+export function routeUpgrades(app: FastifyInstance, url: string): void {
+  const router = routers.get(app.server) ?? new UpgradeRouter(app)
+  routers.set(app.server, router)
+  router.add(url)
+}
+
+/**
+ * The plugin's only listener on the application's server. Node.js delivers upgrades to `upgrade` listeners and not to Fastify, so
+ * this passes them to Fastify's router, unless another listener is responsible. All instances of the plugin share it.
+ */
+class UpgradeRouter {
+  readonly #app: FastifyInstance
+  readonly #urls: string[] = []
+
+  constructor(app: FastifyInstance) {
+    this.#app = app
+    // First, because the listener of @fastify/websocket may run the route synchronously.
+    app.server.prependListener('upgrade', this.#onUpgrade)
+    app.addHook('onClose', (_app, done) => {
+      app.server.off('upgrade', this.#onUpgrade)
+      routers.delete(app.server)
+      done()
+    })
+  }
+
+  add(url: string): void {
+    this.#urls.push(url)
+  }
+
+  readonly #onUpgrade = (request: IncomingMessage, socket: Socket, head: Buffer): void => {
+    upgrades.set(request, { socket, head })
+    const isOnlyListener = this.#app.server.listenerCount('upgrade') === 1
+    const isWebSocket = request.method === 'GET' && isUpgrade(request)
+    if (!isOnlyListener && !(isWebSocket && this.#hasRoute(request.url ?? ''))) return
+    // Node.js has removed its own error listener.
+    socket.on('error', () => socket.destroy())
+    if (rejectIfPipelined(socket)) return
+    process.nextTick(() => {
+      const isHandled = !socket.writable || responseOn(socket) !== undefined
+      if (isHandled) return
+      if (isWebSocket) this.#route(request, socket)
+      else this.#serveWithoutUpgrade(request, socket, head)
+    })
+  }
+
+  #hasRoute(url: string): boolean {
+    const [path = ''] = url.split('?', 1)
+    const segments = path.split('/')
+    return this.#urls.some((each) => {
+      const pattern = each.split('/')
+      return (
+        pattern.length === segments.length &&
+        pattern.every((part, at) => part.startsWith(':') || part === segments[at])
+      )
+    })
+  }
+
+  #route(request: IncomingMessage, socket: Socket): void {
+    const response = attachResponse(request, socket)
+    if (response === undefined) return
+    response.setHeader('connection', 'close')
+    response.once('finish', () => socket.end(() => socket.destroy()))
+    this.#app.routing(request, response)
+  }
+
+  /**
+   * Without an `upgrade` listener Node.js serves a request that offers another protocol, such as h2c, like any other. With one it
+   * does not parse the body. So the request goes back to the server, as the last one of its connection and without the offer.
+   */
+  #serveWithoutUpgrade(request: IncomingMessage, socket: Socket, head: Buffer): void {
+    const { method, url, httpVersion, rawHeaders } = request
+    const lines = [`${method} ${url} HTTP/${httpVersion}`, 'Connection: close']
+    for (let at = 0; at < rawHeaders.length; at += 2) {
+      const name = rawHeaders[at] ?? ''
+      if (!/^(proxy-)?connection$/i.test(name)) lines.push(`${name}: ${rawHeaders[at + 1]}`)
+    }
+    socket.unshift(Buffer.concat([Buffer.from(`${lines.join('\r\n')}\r\n\r\n`, 'latin1'), head]))
+    this.#app.server.emit(socket instanceof TLSSocket ? 'secureConnection' : 'connection', socket)
+  }
+}

@@ -1,0 +1,17 @@
+import type { Clock } from '../clock.ts'
+import type { Config } from '../config/store.ts'
+import type { PublishSpace } from '../pubsub/registry.ts'
+import type { Admission } from '../transport/admission.ts'
+import type { EventStreamHost } from '../transport/event-stream.ts'
+import type { ReceptionHost } from '../transport/reception.ts'
+
+/** The parts of the server that the HTTP routes use. Each module picks the members that it needs. */
+export interface HttpHost extends ReceptionHost, EventStreamHost {
+  readonly flusher: ReceptionHost['flusher']
+  readonly config: Config
+  readonly admission: Pick<Admission, 'admit' | 'closing' | 'isTooFast' | 'joined' | 'whenDue'>
+  /** The clock of token expiry. */
+  readonly sharedClock: Pick<Clock, 'wallMs'>
+  /** Publishes from within the process, and returns the receiver count. */
+  publish(space: PublishSpace, channel: Buffer, payload: Buffer): number | Promise<number>
+}

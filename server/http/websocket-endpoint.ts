@@ -1,0 +1,175 @@
+import type { IncomingMessage } from 'node:http'
+import type { FastifyReply } from 'fastify'
+import type { ServerOptions, WebSocket, WebSocketServer } from 'ws'
+import { RESP3_SUBPROTOCOL } from '../../shared/subprotocol.ts'
+import { hostAndPort, LocalAddress } from '../addresses.ts'
+import type { KeepAlive } from '../transport/keep-alive.ts'
+import { changeServerOptions, SharedReadBuffer } from '../transport/raw-socket.ts'
+import { connectWebSocket, type ReceptionHost } from '../transport/reception.ts'
+import {
+  CompressingSink,
+  DirectInput,
+  ServedWebSocket,
+  serveWebSocket,
+  WebSocketSink,
+  type WebSocketHost,
+} from '../transport/websocket.ts'
+import { subprotocolProblem } from './credentials.ts'
+import {
+  isOwnListener,
+  refusalOfCookie,
+  refusalOfPlace,
+  refusalOfRate,
+  rejectionRefusal,
+  tokenOf,
+  type Entrance,
+  type EntranceRequest,
+  type Refusal,
+} from './entrance.ts'
+import { headerProblem, peerAddress } from './headers.ts'
+
+/** A listener that accepts WebSockets. */
+export interface WebSocketEntrance extends Entrance<ReceptionHost> {
+  readonly keepAlive: KeepAlive
+}
+
+/** Most fragments of one message, and most chunks in which it arrives: many small ones would cost memory (CVE-2026-48779). */
+const MAX_FRAGMENTS = 64
+const MAX_BUFFERED_CHUNKS = 1_024
+
+/** Larger messages may arrive in as many chunks as the smallest TCP segments would make of them (RFC 9293: 536 bytes). */
+const SEGMENT_BYTES = 536
+
+/** Compression with bounded memory for each connection; small messages are sent as they are. */
+const DEFLATE = {
+  serverNoContextTakeover: true,
+  clientNoContextTakeover: true,
+  serverMaxWindowBits: 10,
+  threshold: 1_024,
+  zlibDeflateOptions: { memLevel: 5 },
+}
+
+/** Time for the closing handshake, in ms: a peer that never logs in is gone 7 s after it connected, `auth-timeout` included. */
+const CLOSE_TIMEOUT_MS = 1_500
+
+/** Validates the upgrades of one listener, and turns accepted WebSockets into clients. */
+export class WebSocketEndpoint {
+  readonly #entrance: WebSocketEntrance
+  readonly #host: WebSocketHost
+  readonly #local = new LocalAddress()
+  /** Undefined in an embedding application, whose sockets are read as streams. */
+  readonly #input: SharedReadBuffer | undefined
+
+  constructor(entrance: WebSocketEntrance) {
+    const { core, keepAlive } = entrance
+    this.#entrance = entrance
+    this.#host = { keepAlive, nowMs: () => core.clock.monotonicMs() }
+    this.#input = isOwnListener(entrance) ? new SharedReadBuffer() : undefined
+  }
+
+  /** Options for the ws server. */
+  serverOptions(): Omit<ServerOptions, 'WebSocket'> {
+    const { config } = this.#entrance.core
+    return withUntyped({
+      // The core keeps all clients; ws would add a listener to each.
+      clientTracking: false,
+      ...messageLimits(config.memory('ws-max-payload')),
+      maxFragments: MAX_FRAGMENTS,
+      perMessageDeflate: config.boolean('ws-permessage-deflate') && DEFLATE,
+      // Without a handler the first name offered would be echoed, even a token.
+      handleProtocols: (protocols: Set<string>) =>
+        protocols.has(RESP3_SUBPROTOCOL) ? RESP3_SUBPROTOCOL : false,
+    })
+  }
+
+  /** Applies changes of `ws-max-payload` to new connections. */
+  followLimits(server: WebSocketServer): void {
+    this.#entrance.core.config.onChange(['ws-max-payload'], (settings) => {
+      changeServerOptions(server, messageLimits(settings.memory('ws-max-payload')))
+    })
+  }
+
+  /** Validates and admits an upgrade. @returns Undefined if it may proceed. */
+  refusalOf(request: EntranceRequest): Refusal | undefined {
+    const entrance = this.#entrance
+    const { core, listener } = entrance
+    // Of an embedding application's server too, which may keep more headers, or drop some.
+    const badHeaders = headerProblem(request.raw.rawHeaders)
+    if (badHeaders) return badHeaders
+    const ip = peerAddress(request)
+    const tooFast = refusalOfRate(request, ip, entrance)
+    if (tooFast) return tooFast
+    // Node asks for a Host on requests, and not on upgrades (RFC 9112 section 3.2, RFC 6455 section 4.2.1).
+    if (request.headers.host === undefined) return { status: 400, error: 'a Host header is needed' }
+    const problem = subprotocolProblem(request.headers['sec-websocket-protocol'])
+    if (problem !== undefined) return { status: 400, error: problem }
+    const refusal = refusalOfPlace(request, entrance) ?? refusalOfCookie(request, core)
+    if (refusal) return refusal
+    const rejection = core.admission.admit({ transport: 'websocket', ip, listener })
+    return rejection && rejectionRefusal(rejection)
+  }
+
+  /** Makes a client of a WebSocket that a server with {@link serverOptions} has just accepted. */
+  accept(accepted: WebSocket, request: EntranceRequest): void {
+    const webSocket = accepted as ServedWebSocket
+    const { core, listener, waiting } = this.#entrance
+    const { socket } = request.raw
+    const ip = peerAddress(request)
+    waiting?.release(socket)
+    const compresses = core.config.boolean('ws-permessage-deflate')
+    const Transport = compresses ? CompressingSink : WebSocketSink
+    const maxPayload = core.config.memory('ws-max-payload')
+    const sink = new Transport(webSocket, socket, maxPayload, isOwnListener(this.#entrance))
+    // Before the login pauses it: a stream that is paused goes on reading.
+    if (!compresses) this.#input?.divert(socket, new DirectInput(webSocket, socket, maxPayload))
+    const connection = connectWebSocket(
+      core,
+      {
+        listener,
+        address: hostAndPort(ip, socket.remotePort ?? 0),
+        localAddress: this.#local.of(socket),
+        origin: request.headers.origin,
+      },
+      sink,
+      tokenOf(request, core),
+    )
+    core.admission.joined(connection.client, ip)
+    serveWebSocket(webSocket, connection, this.#host)
+  }
+}
+
+/** Limits of ws on the messages of a peer. */
+export function messageLimits(maxPayload: number): {
+  maxPayload: number
+  maxBufferedChunks: number
+} {
+  return {
+    maxPayload,
+    maxBufferedChunks: Math.max(MAX_BUFFERED_CHUNKS, Math.ceil(maxPayload / SEGMENT_BYTES)),
+  }
+}
+
+/** Options that ws's types lack (8.23), or whose class they want to be ws's own. */
+function withUntyped<Options extends object>(options: Options): Options {
+  return { ...options, closeTimeout: CLOSE_TIMEOUT_MS, WebSocket: ServedWebSocket }
+}
+
+/** The response to a plain request at the WebSocket path. */
+export const NOT_AN_UPGRADE: Refusal = {
+  status: 426,
+  error: 'this path speaks WebSocket only',
+  headers: { upgrade: 'websocket' },
+}
+
+/** Sends a refusal and closes the connection. */
+export function refuse(reply: FastifyReply, { status, error, headers }: Refusal): void {
+  void reply
+    .code(status)
+    .headers({ ...headers, connection: 'close' })
+    .send({ error })
+}
+
+/** Reports whether a request asks for a WebSocket. */
+export function isUpgrade(request: Pick<IncomingMessage, 'headers'>): boolean {
+  return request.headers.upgrade?.toLowerCase() === 'websocket'
+}
