@@ -13,6 +13,7 @@ import { comesByHttp, type Client } from './client.ts'
 import { CLOSES, closeWith, type CodedCause } from './close.ts'
 import { describeClient } from './describe.ts'
 import { LoginFailures, type LoginFailure } from './login-failures.ts'
+import { KNOWN_ERRORS } from '../resp/known-errors.ts'
 import { errorLine, type ErrorLine } from '../resp/reply-writer.ts'
 
 /** Credentials as AUTH and HELLO AUTH carry them. */
@@ -65,7 +66,7 @@ const REFUSALS = {
   },
   /** `ws-max-connections-per-user`. */
   crowded: {
-    reply: 'ERR too many connections of this user',
+    reply: KNOWN_ERRORS.tooManyConnections,
     cause: CLOSES.tooManyConnections,
     reason: 'too-many-connections',
   },

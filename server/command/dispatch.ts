@@ -3,6 +3,7 @@ import type { Client } from '../client/client.ts'
 import { describeClient } from '../client/describe.ts'
 import type { PublishesInFlight } from '../client/in-flight.ts'
 import { RespcastError } from '../errors.ts'
+import { KNOWN_ERRORS } from '../resp/known-errors.ts'
 import { ReplyWriter, type ErrorLine } from '../resp/reply-writer.ts'
 import type { Gate } from '../delivery/gates.ts'
 import type { Request } from '../resp/request.ts'
@@ -418,7 +419,7 @@ export class Dispatcher {
     log.error({ err: error, id: client.id, command: client.lastCommand }, 'a command failed')
     this.#reply.rollback(mark)
     this.#context.repliedByPush = false
-    this.#reply.error('ERR internal error')
+    this.#reply.error(KNOWN_ERRORS.internal)
   }
 
   /**

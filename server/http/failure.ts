@@ -1,6 +1,7 @@
 import type { FastifyReply } from 'fastify'
 import { isTemporaryError } from '../../shared/temporary-error.ts'
 import type { HttpHost } from './http-host.ts'
+import { KNOWN_ERRORS } from '../resp/known-errors.ts'
 import type { ErrorLine } from '../resp/reply-writer.ts'
 import type { Refusal } from './entrance.ts'
 
@@ -33,6 +34,21 @@ const RETRY_AFTER = { 'retry-after': '1' }
 /** A browser that is asked for Basic would ask its user, and send the password with the requests of any page from then on. */
 const CHALLENGE = { 'www-authenticate': 'Bearer' }
 
+type Status = Pick<Failure, 'status' | 'headers'>
+
+/** HTTP statuses by the code of a reply. */
+const BY_CODE: ReadonlyMap<string, Status> = new Map([
+  ['NOAUTH', { status: 401, headers: CHALLENGE }],
+  ['WRONGPASS', { status: 401, headers: CHALLENGE }],
+  ['NOPERM', { status: 403 }],
+])
+
+/** HTTP statuses of replies whose code is only `ERR`. */
+const BY_ERROR: ReadonlyMap<string, Status> = new Map([
+  [KNOWN_ERRORS.tooManyConnections, { status: 429, headers: RETRY_AFTER }],
+  [KNOWN_ERRORS.internal, { status: 500 }],
+])
+
 /** The client left while a hook of an embedding application ran. Its socket reports no further `close`. */
 export const DISCONNECTED: Failure = {
   status: 400,
@@ -55,18 +71,8 @@ export function failureOfLine(line: ErrorLine): Failure {
   const space = line.indexOf(' ')
   const code = line.slice(0, space)
   const message = Buffer.from(line.slice(space + 1), 'latin1').toString('utf8')
-  switch (code) {
-    case 'NOAUTH':
-    case 'WRONGPASS':
-      return { status: 401, code, message, headers: CHALLENGE }
-    case 'NOPERM':
-      return { status: 403, code, message }
-    default:
-      if (message.startsWith('too many'))
-        return { status: 429, code, message, headers: RETRY_AFTER }
-      if (isTemporaryError(line)) return { status: 503, code, message, headers: RETRY_AFTER }
-      return { status: message === 'internal error' ? 500 : 400, code, message }
-  }
+  const other = isTemporaryError(line) ? { status: 503, headers: RETRY_AFTER } : { status: 400 }
+  return { code, message, ...(BY_CODE.get(code) ?? BY_ERROR.get(line) ?? other) }
 }
 
 /**
