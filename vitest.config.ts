@@ -2,16 +2,18 @@ import { availableParallelism } from 'node:os'
 import { defineConfig } from 'vitest/config'
 
 // Tests keep no state in modules, so that files share one module graph (`isolate: false`): most of a short file's time is
-// its imports. Many wait for sockets and processes, so that a second worker pays even on two cores.
+// its imports. The slowest files mostly wait for timers of other processes, so three workers pay off even on two cores.
 const parallel = {
   isolate: false,
-  maxWorkers: Math.max(2, availableParallelism() - 1),
+  maxWorkers: Math.max(3, availableParallelism() - 1),
   testTimeout: 30_000,
 }
 
 export default defineConfig({
   test: {
-    reporters: ['default', './test/support/missing-reporter.ts'],
+    // Console output, such as errors that the client logs by design, is shown for failed tests only.
+    silent: 'passed-only',
+    reporters: [process.stdout.isTTY ? 'dot' : 'minimal', './test/support/missing-reporter.ts'],
     projects: [
       {
         test: {
@@ -47,14 +49,14 @@ export default defineConfig({
         },
       },
       {
-        // Chromium wants the machine for itself. All files share one, and one module graph.
+        // Runs last, because Chromium needs the CPU. All files share one browser, each with its own contexts.
         test: {
           name: 'browser',
           isolate: false,
           globalSetup: 'test/browser/shared-chromium.ts',
           include: ['test/browser/**/*.test.ts'],
           testTimeout: 60_000,
-          fileParallelism: false,
+          maxWorkers: 2,
           sequence: { groupOrder: 1 },
         },
       },

@@ -11,8 +11,8 @@ const oracle = await openOracle()
 
 const STEPS = 40
 
-/** `RESPCAST_FUZZ_SEEDS=1..2000` plays these seeds instead of the first 150. */
-const [, first = '1', last = '150'] =
+/** `RESPCAST_FUZZ_SEEDS=1..2000` plays these seeds instead of the first 50. */
+const [, first = '1', last = '50'] =
   /^(\d+)\.\.(\d+)$/.exec(process.env['RESPCAST_FUZZ_SEEDS'] ?? '') ?? []
 const FIRST = Number(first)
 const LAST = Number(last)

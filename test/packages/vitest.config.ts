@@ -6,6 +6,7 @@ export default defineConfig({
     root: `${import.meta.dirname}/../..`,
     globalSetup: 'test/support/build.ts',
     include: ['test/packages/*.test.ts'],
+    silent: 'passed-only',
     fileParallelism: false,
     testTimeout: 240_000,
     hookTimeout: 240_000,

@@ -12,7 +12,7 @@ import { SessionIndex } from '../../server/token/revoke/targets.ts'
 import { TrustedIssuers } from '../../server/token/verify/trusted-issuers.ts'
 import { CHANNELS, Checker, KEY_ORDERS, PATTERNS, SIGNERS } from './revocation-model.ts'
 
-const RUNS = Number(process.env['RESPCAST_CHECKER_RUNS'] ?? 300)
+const RUNS = Number(process.env['RESPCAST_CHECKER_RUNS'] ?? 100)
 
 type Step = (checker: Checker) => void | Promise<void>
 

@@ -24,7 +24,7 @@ async function startFleet(program: Program): Promise<Fleet> {
       upstream: `redis://${node.host}:${node.port}`,
       directives: ['--node-name', name, '--upstream-lease', `${LEASE_SECONDS}`],
     })
-  return { node, gateways: [await start('a'), await start('b'), await start('c')] }
+  return { node, gateways: await Promise.all([start('a'), start('b'), start('c')]) }
 }
 
 /** A WebSocket that is logged in and subscribed; what it is sent is collected. */
