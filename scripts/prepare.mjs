@@ -26,9 +26,9 @@ if (existsSync(join(root, 'node_modules/typescript'))) {
 if (!existsSync(join(root, 'dist/server/main.js'))) {
   // With --global, npm does not install the development dependencies of a git dependency.
   process.stderr.write(`Cannot build respcast: its development dependencies are not installed.
-Pack it first, then install the tarball:
+Run this in a clone of the repository, then install the tarball:
 
-  ${isGlobal ? 'npm pack <git URL>' : `(cd ${root} && npm ci) && npm pack ${root}`}
+  npm ci && npm pack
   npm install ${isGlobal ? '--global ' : ''}./respcast-<version>.tgz
 `)
   process.exit(1)
