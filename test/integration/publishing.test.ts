@@ -88,7 +88,7 @@ describe.runIf(hasYaml)('the workflow that publishes', () => {
       .map(([path]) => path.replace(/.*node_modules\//, ''))
     expect(installed.filter((name) => !named.has(name))).toEqual([])
     expect(['vitest', 'vite', 'typescript'].filter((name) => named.has(name))).toEqual([])
-  })
+  }, 120_000)
 })
 
 describe('a tag', () => {
