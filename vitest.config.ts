@@ -7,6 +7,7 @@ const parallel = {
   isolate: false,
   maxWorkers: Math.max(3, availableParallelism() - 1),
   testTimeout: 30_000,
+  hookTimeout: 60_000,
 }
 
 export default defineConfig({
@@ -45,7 +46,6 @@ export default defineConfig({
           globalSetup: 'test/support/build.ts',
           include: ['test/compatibility/*.test.ts'],
           testTimeout: 60_000,
-          hookTimeout: 60_000,
         },
       },
       {
@@ -56,6 +56,7 @@ export default defineConfig({
           globalSetup: 'test/browser/shared-chromium.ts',
           include: ['test/browser/**/*.test.ts'],
           testTimeout: 60_000,
+          hookTimeout: 60_000,
           maxWorkers: 2,
           sequence: { groupOrder: 1 },
         },
