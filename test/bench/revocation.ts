@@ -2,9 +2,9 @@
  * Measures revocation among 100,000 live token sessions, in one process on the real code paths: connections without a socket,
  * tokens that are verified, a log that is on disk.
  *
- *     node --expose-gc --max-semi-space-size=4 --import tsx test/bench/revocation.ts [sessions]
+ *     node --expose-gc --max-semi-space-size=8 --import tsx test/bench/revocation.ts [sessions]
  *
- * That is the size to which the command bounds the young generation.
+ * The deploy files cap the young generation at the same size.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Connection } from '../../server/transport/connection.ts'

@@ -64,7 +64,14 @@ export function startRespcast(
     ].join('\n'),
   )
   const main = join(root, 'dist/server/main.js')
-  return start('respcast', process.execPath, [main, file], port, httpPort, '--version')
+  return start(
+    'respcast',
+    process.execPath,
+    ['--max-semi-space-size=8', main, file],
+    port,
+    httpPort,
+    '--version',
+  )
 }
 
 /** Starts a gateway before a Valkey, both on the server's core: on the other one the Valkey would wait for the load. */
