@@ -4,6 +4,8 @@ import { LocalConfig } from './acl/local-config.ts'
 import { AclLog } from './acl/log.ts'
 import { SharedUsers } from './acl/shared-users.ts'
 import { UserTable } from './acl/users.ts'
+import { createBroker, type BrokerSetup } from './broker/create.ts'
+import type { BrokerStatus } from './broker/status.ts'
 import { ClientTable } from './client/clients.ts'
 import { Drain } from './client/drain.ts'
 import { ClientEviction } from './client/eviction.ts'
@@ -61,8 +63,7 @@ import { createTokens } from './token/tokens.ts'
 import type { Fetch } from './token/verify/key-fetch.ts'
 import { Admission } from './transport/admission.ts'
 import { RoundRobin } from './transport/round-robin.ts'
-import type { Backplane, PublishAnswer } from './upstream/backplane.ts'
-import { createBackplane } from './upstream/upstream.ts'
+import type { Broker, PublishAnswer } from './broker/broker.ts'
 import { addUpstreamValidators, checkUpstreamFiles } from './upstream/settings.ts'
 
 /** The environment of a core, which tests replace. */
@@ -81,7 +82,7 @@ interface CoreParts {
   /** Memory of messages that are under way. */
   readonly arenas?: Arenas
   /** The way to other gateways; by default that of the directive `upstream`. */
-  readonly backplane?: (registry: Registry) => Backplane
+  readonly broker?: ((registry: Registry) => BrokerSetup) | undefined
   /** What gateways agree on; by default that of the directive `upstream-control`. */
   readonly control?: Control
   /** The number of this gateway among those that share revocations, as it is now; 0 alone. */
@@ -117,7 +118,8 @@ export class Core implements Services {
   readonly sharedUsers: SharedUsers
   readonly configFile: ConfigFile
   readonly registry: Registry
-  readonly backplane: Backplane
+  readonly broker: Broker
+  readonly brokerStatus: BrokerStatus
   readonly control: Control
   readonly clients: ClientTable
   readonly limits: TransportLimits
@@ -183,9 +185,9 @@ export class Core implements Services {
     const nodeNumber = parts.nodeNumber ?? ((): number => this.control.number)
     const ids = { nodeNumber, idOffset: idOffset(parts.random()) }
     this.clients = new ClientTable(clock, nodeNumber, ids.idOffset)
-    this.backplane =
-      parts.backplane?.(this.registry) ??
-      createBackplane({
+    const { broker, status, controlLine } =
+      parts.broker?.(this.registry) ??
+      createBroker({
         settings: config,
         clock,
         log,
@@ -195,11 +197,13 @@ export class Core implements Services {
         atEndOfTurn: (callback) => this.flusher.beforeWrites(callback),
         subscribers: () => this.clients.all(),
       })
-    this.sharedClock = new SharedClock(clock, this.backplane.control !== undefined)
+    this.broker = broker
+    this.brokerStatus = status
+    this.sharedClock = new SharedClock(clock, controlLine !== undefined)
     this.limits = transportLimits(config)
     this.guard = new OutputGuard(this)
     this.eviction = new ClientEviction(this)
-    this.gapNotices = new GapNotices(clock, config, this.backplane)
+    this.gapNotices = new GapNotices(clock, config, this.broker)
     this.flusher = new Flusher({
       atEndOfTurn,
       nowMs: () => clock.monotonicMs(),
@@ -237,7 +241,7 @@ export class Core implements Services {
         sharedClock: this.sharedClock,
         log,
         settings: config,
-        line: this.backplane.control,
+        line: controlLine,
         journal: tokens.sessions.revocations.journal,
         describe: () => nodeFacts(this, this.addresses, startedAtMs, digests),
         local: this.registry,
@@ -306,7 +310,7 @@ export class Core implements Services {
     this.history.start()
     if (readOnly) return
     this.control.start()
-    this.backplane.start()
+    this.broker.start()
   }
 
   /** Ends all background work, after the writes that are under way. Clients are the caller's. */
@@ -324,7 +328,7 @@ export class Core implements Services {
       this.tokens.stop(),
       this.aclFile.close(),
       this.configFile.settled(),
-      this.backplane.stop(),
+      this.broker.stop(),
     ])
   }
 
@@ -335,29 +339,25 @@ export class Core implements Services {
    *   `ERR_NOT_PUBLISHED` and the answer of PUBLISH.
    */
   publish(space: PublishSpace, channel: Buffer, payload: Buffer): number | Promise<number> {
-    const { backplane, counters } = this
-    const key = channel.toString('latin1')
+    const { broker, counters } = this
+    if (broker.isFull) {
+      const room = new Promise<void>((resolve) => broker.whenRoom(resolve))
+      return room.then(() => this.publish(space, channel, payload))
+    }
     const count = (answer: PublishAnswer): number => {
       if (typeof answer === 'string') throw new RespcastError('ERR_NOT_PUBLISHED', answer)
       counters.messagesPublished++
       return answer
     }
-    if (backplane.isAlone) return count(this.registry.publish(space, key, payloadOf(payload)))
-    return this.#publishUpstream(space, key, payload).then(count)
-  }
-
-  async #publishUpstream(
-    space: PublishSpace,
-    key: string,
-    payload: Buffer,
-  ): Promise<PublishAnswer> {
-    const { backplane } = this
-    while (backplane.isFull) await new Promise<void>((resolve) => backplane.whenRoom(resolve))
+    const message = { space, key: channel.toString('latin1'), payload: payloadOf(payload) }
+    let settle: (answer: PublishAnswer) => void = () => {}
+    const answer =
+      broker.reservedError(space, message.key) ?? broker.publish(message, (later) => settle(later))
+    if (typeof answer === 'number') return count(answer)
     return new Promise<PublishAnswer>((resolve) => {
-      const atOnce =
-        backplane.refuses(key) ?? backplane.publish(space, key, payloadOf(payload), resolve)
-      if (atOnce !== undefined) resolve(atOnce)
-    })
+      if (answer === undefined) settle = resolve
+      else resolve(answer)
+    }).then(count)
   }
 
   /** Reports whether a token would log in now, and its grants in ACL text. No client is logged in. */

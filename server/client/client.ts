@@ -17,7 +17,7 @@ import type { Flusher } from '../delivery/flusher.ts'
 import { Output } from '../delivery/output.ts'
 import type { Sink } from '../delivery/sink.ts'
 import type { Session } from '../token/session/sessions.ts'
-import type { PendingNames } from '../upstream/backplane.ts'
+import type { PendingNames } from '../broker/broker.ts'
 
 /** Transport of a client: `sse` is a stream of events, `http` a publisher whose messages come in requests. */
 export type TransportName = 'tcp' | 'tls' | 'unix' | 'websocket' | 'sse' | 'http'

@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../clock.ts'
 import type { Settings } from '../config/settings.ts'
 import { encodePush } from '../resp/push.ts'
-import type { Backplane, Gap } from '../upstream/backplane.ts'
+import type { Broker, Gap } from '../broker/broker.ts'
 import type { Client } from './client.ts'
 import { CLOSES } from './close.ts'
 
@@ -25,10 +25,10 @@ export class GapNotices {
   #untilMs = 0
   #timer: Timer | undefined
 
-  constructor(clock: Clock, config: Settings, backplane: Backplane) {
+  constructor(clock: Clock, config: Settings, broker: Broker) {
     this.#clock = clock
     this.#config = config
-    backplane.onGap((gap) => this.#announce(gap))
+    broker.onGap((gap) => this.#announce(gap))
   }
 
   /** Closes nobody any more. */

@@ -2,6 +2,7 @@ import type { AclFile } from '../acl/file.ts'
 import type { AclLog } from '../acl/log.ts'
 import type { SharedUsers } from '../acl/shared-users.ts'
 import type { UserTable } from '../acl/users.ts'
+import type { BrokerStatus } from '../broker/status.ts'
 import type { Client } from '../client/client.ts'
 import type { ClientTable } from '../client/clients.ts'
 import type { Drain } from '../client/drain.ts'
@@ -19,7 +20,7 @@ import type { SharedKills } from '../client/shared-kills.ts'
 import type { SharedRevocations } from '../token/revoke/shared-revocations.ts'
 import type { TokenExplainer } from '../token/explain/explain.ts'
 import type { TokenSessions } from '../token/session/sessions.ts'
-import type { Backplane } from '../upstream/backplane.ts'
+import type { Broker } from '../broker/broker.ts'
 import type { ClusterView } from './cluster/view.ts'
 import type { Counters } from './counters.ts'
 import type { PreparedTransaction } from './prepare.ts'
@@ -50,8 +51,6 @@ export interface CommandContext {
   readonly laterReply: ReplyWriter
   /** Set by commands whose reply is a push, which CLIENT REPLY does not silence. */
   repliedByPush: boolean
-  /** Set by a handler that has done little and constant work, so that the call need not be timed alone. */
-  isTrivial: boolean
   /** Executes the commands of a transaction, and writes their replies: later, where some wait for the disk. */
   readonly runTransaction: (queue: readonly QueuedCommand[]) => Promise<Completion> | undefined
 }
@@ -66,7 +65,8 @@ export interface Services {
   readonly clients: ClientTable
   readonly guard: OutputGuard
   readonly registry: Registry
-  readonly backplane: Backplane
+  readonly broker: Broker
+  readonly brokerStatus: BrokerStatus
   /** What gateways agree on. */
   readonly control: Control
   readonly users: UserTable

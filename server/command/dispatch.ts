@@ -41,7 +41,6 @@ class SharedContext implements CommandContext {
   readonly server: Services
   inTransaction = false
   repliedByPush = false
-  isTrivial = false
   prepared: PreparedTransaction | undefined = undefined
   readonly laterReply: ReplyWriter
   readonly runTransaction: CommandContext['runTransaction']
@@ -78,7 +77,6 @@ export class Dispatcher {
   readonly #context: SharedContext
   readonly #stopwatch: Stopwatch
   readonly #reviews: Reviews
-  readonly #isAlone: boolean
   /** Errors of the current reply that are no longer charged to a command, since one has ended. */
   #chargedErrors = 0
   /** The reply of EXEC has grown beyond what the client's output may hold. */
@@ -92,7 +90,6 @@ export class Dispatcher {
     this.#services = services
     this.#stopwatch = new Stopwatch(services)
     this.#reviews = services.tokens.reviews
-    this.#isAlone = services.backplane.isAlone
     const countError = (code: string): void => services.counters.countError(code)
     this.#reply = new ReplyWriter(countError)
     this.#context = new SharedContext(this.#reply, new ReplyWriter(countError), services, (queue) =>
@@ -122,11 +119,6 @@ export class Dispatcher {
   /** Starts to count time for the commands that follow, when bytes have come. */
   startBatch(nowMs: number): void {
     this.#stopwatch.start(nowMs)
-  }
-
-  /** To be called after the last command that a client executes in one go. */
-  endBatch(client: Client): void {
-    this.#stopwatch.stop(client)
   }
 
   /** The completion of a {@link Deferred} runs within the event that brings it; its client goes on after that event. */
@@ -168,7 +160,6 @@ export class Dispatcher {
     } catch (error) {
       this.#answerFault(error, 0)
     }
-    this.endBatch(client)
     return this.#settle(client, waiting ?? undefined)
   }
 
@@ -232,9 +223,7 @@ export class Dispatcher {
     }
     if (transaction && !command.spec.notQueued)
       return this.#queue(client, command, request, transaction)
-    return this.#isAlone
-      ? this.#run(client, command, request)
-      : this.#runUpstream(client, command, request)
+    return this.#runWhenReady(client, command, request)
   }
 
   #rejectUnknown(client: Client, request: Request): undefined {
@@ -256,12 +245,12 @@ export class Dispatcher {
     return undefined
   }
 
-  /** Runs a command that may need the upstream: PUBLISH once there is room, EXEC once it is prepared. */
-  #runUpstream(client: Client, command: Command, request: Request): Later<Completion> | undefined {
-    const { backplane } = this.#services
+  /** Runs a command: PUBLISH once the broker has room, EXEC once it is prepared, any other at once. */
+  #runWhenReady(client: Client, command: Command, request: Request): Later<Completion> | undefined {
+    const { broker } = this.#services
     const { transaction } = client
-    if (backplane.isFull && publishes(command, transaction)) {
-      const room = new Promise<void>((resolve) => backplane.whenRoom(resolve))
+    if (broker.isFull && publishes(command, transaction)) {
+      const room = new Promise<void>((resolve) => broker.whenRoom(resolve))
       return this.#hold(client, request, room)
     }
     return transaction && isExec(command) && !transaction.dirty
@@ -374,11 +363,9 @@ export class Dispatcher {
     const context = this.#context
     const { monitors } = this.#services
     context.command = command
-    this.#stopwatch.before(client, command)
     try {
       waiting = command.handler?.(context, request)
-      this.#stopwatch.after(client, command, request, context.isTrivial)
-      context.isTrivial = false
+      this.#stopwatch.lap(client, command, request)
       if (monitors.size > 0) monitors.show(client, command, request)
     } catch (error) {
       this.#answerFault(error, mark)

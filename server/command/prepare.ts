@@ -3,7 +3,8 @@ import type { Client } from '../client/client.ts'
 import type { Space } from '../pubsub/subscriber.ts'
 import type { ErrorLine } from '../resp/reply-writer.ts'
 import type { Request } from '../resp/request.ts'
-import type { OutgoingMessage, PublishAnswer } from '../upstream/backplane.ts'
+import type { Message } from '../pubsub/registry.ts'
+import type { PublishAnswer } from '../broker/broker.ts'
 import type { Services } from './context.ts'
 import { Deferred } from './deferred.ts'
 import { countPublished, RequestPayload } from './pubsub/publish.ts'
@@ -12,6 +13,8 @@ import type { QueuedCommand } from './transaction.ts'
 
 /** Spaces that EXEC subscribes in: SSUBSCRIBE is refused there. */
 const SPACES = ['channel', 'pattern'] as const
+
+const NOT_CONFIRMED = 'TRYAGAIN the upstream does not confirm the subscription'
 
 /** What the upstream has answered before a transaction runs. */
 export class PreparedTransaction {
@@ -23,6 +26,15 @@ export class PreparedTransaction {
     channel: new Set(),
     pattern: new Set(),
     shard: new Set(),
+  }
+
+  answerTo(request: Request): PublishAnswer {
+    return this.answers.get(request) ?? 'TRYAGAIN not published'
+  }
+
+  /** The error line of a subscribing command; undefined if its names can be subscribed to. */
+  failureOf(request: Request): ErrorLine | undefined {
+    return this.wanted.has(request) ? this.wanted.get(request) : NOT_CONFIRMED
   }
 
   /** Number of early subscriptions, see {@link isEarly}. */
@@ -48,11 +60,11 @@ export class PreparedTransaction {
   }
 
   /** Ends the early subscriptions whose command has not confirmed them, and drops what they received. */
-  endEarly(client: Client, { registry }: Pick<Services, 'registry'>): void {
+  endEarly(client: Client, { broker }: Pick<Services, 'broker'>): void {
     if (this.earlyCount === 0) return
     const { channel, pattern } = this.#early
     for (const space of SPACES) {
-      for (const name of this.#early[space]) registry.unsubscribe(space, client, name)
+      for (const name of this.#early[space]) broker.unsubscribe(space, client, name)
     }
     client.output.dropQueued((kind, name) => {
       if (kind === 'pmessage') return pattern.has(name)
@@ -65,7 +77,7 @@ export class PreparedTransaction {
  * Asks the upstream for what the commands of a transaction need: first for the names that they subscribe to, then for the
  * publishing of their messages. Nothing is asked for that would be refused now.
  *
- * @returns Undefined where no command needs it.
+ * @returns Undefined where no command needs it, or the broker answers at once.
  */
 export function prepare(
   client: Client,
@@ -75,7 +87,7 @@ export function prepare(
   const isNeeded = queue.some(
     ({ command: { spec } }) => spec.publishes !== undefined || spec.subscribes !== undefined,
   )
-  if (!isNeeded) return undefined
+  if (!isNeeded || server.broker.publishAll === undefined) return undefined
   const preparation = new Preparation(client, server, queue)
   preparation.start()
   return preparation.done
@@ -126,7 +138,7 @@ class Preparation {
       if (failure === undefined) this.#subscribe(space, requests)
       this.#want(at + 1)
     }
-    const pending = this.#server.backplane.want(space, [...names], answered)
+    const pending = this.#server.broker.want(space, [...names], answered)
     if (pending === undefined || typeof pending === 'string') {
       answered(pending)
       return
@@ -153,7 +165,7 @@ class Preparation {
       }
       for (let i = 1; i < queued.request.count; i++) {
         const name = queued.request.text(i)
-        if (this.#server.registry.subscribe(space, client, name, owner)) {
+        if (this.#server.broker.subscribe(space, client, name, owner)) {
           this.#prepared.addEarly(space, name)
         }
       }
@@ -166,9 +178,9 @@ class Preparation {
       ({ command, request }) =>
         command.spec.publishes !== undefined &&
         request.length(1) <= client.limits.maxChannelBytes &&
-        this.#server.backplane.refuses(request.name(1)) === undefined,
+        this.#server.broker.reservedError(command.spec.publishes, request.name(1)) === undefined,
     )
-    const messages = requests.map(({ command, request }): OutgoingMessage => ({
+    const messages = requests.map(({ command, request }): Message => ({
       space: command.spec.publishes ?? 'channel',
       key: request.name(1),
       payload: new RequestPayload(request),
@@ -188,7 +200,7 @@ class Preparation {
       answered([])
       return
     }
-    const answers = this.#server.backplane.publishAll(messages, answered)
+    const answers = this.#server.broker.publishAll?.(messages, answered)
     if (answers) answered(answers)
   }
 

@@ -54,11 +54,11 @@ export class Command {
   }
 
   /** Counts calls that took so long each. @param tracked In the histogram too (`latency-tracking`). */
-  addTime(microseconds: number, tracked = true, calls = 1): void {
-    this.microseconds += microseconds * calls
+  addTime(microseconds: number, tracked = true): void {
+    this.microseconds += microseconds
     if (!tracked) return
     const slot = 32 - Math.clz32(microseconds)
-    this.histogram[slot] = (this.histogram[slot] as number) + calls
+    this.histogram[slot] = (this.histogram[slot] as number) + 1
   }
 
   /** CONFIG RESETSTAT. */

@@ -17,7 +17,7 @@ interface Reporter {
 /** The parts of the server that `/readyz` reads. */
 interface ReadinessHost extends Pick<HttpHost, 'admission'> {
   readonly drain: { readonly isDraining: boolean; readonly restMs: number }
-  readonly backplane: Reporter
+  readonly brokerStatus: Reporter
   readonly tokens: { readonly revocation: Reporter }
   readonly authenticator: { readonly issuers: Reporter }
   readonly aclFile: { readonly problem: string | undefined }
@@ -94,7 +94,7 @@ function notReady(core: ReadinessHost): string[] {
   const problems: string[] = []
   if (core.admission.closing) problems.push('shutting down')
   else if (core.drain.isDraining) problems.push(draining(core.drain))
-  problems.push(...core.backplane.problems)
+  problems.push(...core.brokerStatus.problems)
   problems.push(...core.tokens.revocation.problems)
   problems.push(...core.authenticator.issuers.problems)
   if (core.aclFile.problem !== undefined) problems.push(core.aclFile.problem)

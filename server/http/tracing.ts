@@ -1,7 +1,7 @@
 import type * as OpenTelemetry from '@opentelemetry/api'
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import { RespcastError } from '../errors.ts'
-import type { PublishAnswer } from '../upstream/backplane.ts'
+import type { PublishAnswer } from '../broker/broker.ts'
 import { RESPCAST_VERSION } from '../version.ts'
 import { failureOfLine, type Failure } from './failure.ts'
 import { peerAddress } from './headers.ts'

@@ -4,7 +4,7 @@ import { Counters, REJECTIONS } from '../command/counters.ts'
 import type { Rejection as RejectedEntry } from '../control/codec.ts'
 import type { ControlFigures } from '../control/control.ts'
 import { RESPCAST_VERSION } from '../version.ts'
-import type { LinkFigures } from '../upstream/backplane.ts'
+import type { LinkFigures } from '../broker/status.ts'
 import type { DownCause } from '../upstream/link/link.ts'
 import { CONNECTION_KINDS, connectionKind, SPACES, type Census, type Largest } from './census.ts'
 
@@ -185,7 +185,7 @@ const SERVER_FIGURES: readonly Figure[] = [
   gauge(
     'respcast_backplane_ready',
     '1 while messages can be handed to the upstream and come back; always 1 without one.',
-    ({ backplane }) => Number(backplane.problems.length === 0),
+    ({ brokerStatus }) => Number(brokerStatus.problems.length === 0),
   ),
   gauge(
     'respcast_draining',
@@ -201,7 +201,7 @@ function ofUpstream(
   help: string,
   read: (figures: LinkFigures) => number | readonly Sample[],
 ): Figure {
-  return make(name, help, ({ backplane: { figures } }) => (figures ? read(figures) : []))
+  return make(name, help, ({ brokerStatus: { figures } }) => (figures ? read(figures) : []))
 }
 
 /** Causes that end a connection to the upstream. Their counters begin at 0, since `increase()` does not see one begin at 1. */
@@ -245,8 +245,8 @@ const UPSTREAM_FIGURES: readonly Figure[] = [
     gauge(
       'respcast_upstream_link_up',
       '1 while a connection to a node of the upstream is in use; the roles are subscriber, command, control and sentinel.',
-      ({ backplane }) =>
-        backplane.links.map(({ role, address, isUp }) => ({
+      ({ brokerStatus }) =>
+        brokerStatus.links.map(({ role, address, isUp }) => ({
           labels: { role, address },
           value: Number(isUp),
         })),

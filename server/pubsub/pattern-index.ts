@@ -184,13 +184,6 @@ export class PatternIndex {
     return found
   }
 
-  /** Reports whether it is known without a search that no pattern matches a channel. */
-  isKnownMiss(channel: string): boolean {
-    if (this.#entries.size === 0) return true
-    const young = this.#young.get(channel)
-    return young !== undefined && this.#isFresh(young) && young.found.length === 0
-  }
-
   /** No pattern has come or gone since it was found. */
   #isFresh({ changes }: Cached): boolean {
     return changes === this.#changed.length

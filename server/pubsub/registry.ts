@@ -11,12 +11,37 @@ export type PublishSpace = 'channel' | 'shard'
 /** Subscriptions of one subscriber that are ended in one go: a few milliseconds' work. */
 const FORGOTTEN_AT_ONCE = 10_000
 
-/** Is told which names have local subscribers. */
-export interface RegistryObserver {
-  /** A name (byte string) has got its first subscriber. */
-  occupied(space: Space, name: string): void
-  /** A name has lost its last one. */
-  vacated(space: Space, name: string): void
+/** A published message. */
+export interface Message {
+  readonly space: PublishSpace
+  /** The channel, as a byte string. */
+  readonly key: string
+  readonly payload: Payload
+}
+
+/**
+ * Limits a delivery to the subscribers of the channel itself, or to those of the patterns that a function accepts. An upstream sends a
+ * message once for each of the gateway's subscriptions that it matches.
+ */
+export type Audience = 'exact' | ((pattern: string) => boolean)
+
+/** A subscription that has begun or ended. */
+export interface SubscriptionEvent {
+  readonly space: Space
+  /** The channel or pattern, as a byte string. */
+  readonly name: string
+  readonly subscriber: Subscriber
+  /** The local subscribers of the name after the change. */
+  readonly count: number
+}
+
+/** Why a subscription ended: on its own, or with its connection. */
+export type LeaveCause = 'unsubscribed' | 'disconnected'
+
+/** Called synchronously after each change. It must not subscribe or unsubscribe. */
+export interface SubscriptionListener {
+  joined(event: SubscriptionEvent): void
+  left(event: SubscriptionEvent, cause: LeaveCause): void
 }
 
 const SPACES: readonly Space[] = ['channel', 'pattern', 'shard']
@@ -30,8 +55,7 @@ const SPACES: readonly Space[] = ['channel', 'pattern', 'shard']
  */
 export class Registry {
   readonly options: DeliveryOptions
-  /** Set once, by an upstream. */
-  observer: RegistryObserver | undefined
+  readonly #listeners: SubscriptionListener[] = []
   readonly #channels = new Map<string, Entry>()
   readonly #shards = new Map<string, Entry>()
   readonly #patterns: PatternIndex
@@ -61,6 +85,10 @@ export class Registry {
     return this.#meteredPatterns
   }
 
+  listen(listener: SubscriptionListener): void {
+    this.#listeners.push(listener)
+  }
+
   /** Counts messages by name in a new meter from now on. @param random 0 to 1. */
   startMeter(random: () => number): TrafficMeter {
     return (this.#turn.meter = new TrafficMeter(random))
@@ -83,11 +111,6 @@ export class Registry {
   /** Subscribers of a name: PUBSUB NUMSUB and SHARDNUMSUB; for a pattern those of the pattern itself. */
   countOf(space: Space, name: string): number {
     return this.#known(space, name)?.size ?? 0
-  }
-
-  /** Reports whether a message on a channel (byte string) costs nothing: there is no subscriber to ask, and no pattern to try. */
-  isUnheard(space: PublishSpace, key: string): boolean {
-    return !this.#table(space).has(key) && (space === 'shard' || this.#patterns.isKnownMiss(key))
   }
 
   /** The subscribers of a name; for a pattern those of the pattern itself. Subscribing meanwhile is not allowed. */
@@ -127,6 +150,9 @@ export class Registry {
     } else {
       entry.add(subscriber)
     }
+    for (const listener of this.#listeners) {
+      listener.joined({ space, name: entry.name, subscriber, count: entry.size })
+    }
     return true
   }
 
@@ -134,7 +160,7 @@ export class Registry {
   unsubscribe(space: Space, subscriber: Subscriber, name: string): boolean {
     if (!subscriber.subscriptions.delete(space, name)) return false
     if (!subscriber.subscriptions.any) this.#subscribers--
-    this.#leave(space, subscriber, name)
+    this.#leave(space, subscriber, name, 'unsubscribed')
     return true
   }
 
@@ -166,7 +192,8 @@ export class Registry {
     if (subscriptions.count + subscriptions.shardCount > FORGOTTEN_AT_ONCE)
       return this.#forgetInParts(subscriber)
     for (const space of SPACES) {
-      for (const name of subscriptions.take(space)) this.#leave(space, subscriber, name)
+      for (const name of subscriptions.take(space))
+        this.#leave(space, subscriber, name, 'disconnected')
     }
     return undefined
   }
@@ -184,7 +211,7 @@ export class Registry {
         if (!current) return false
         const next = current.names.next()
         if (next.done === true) at++
-        else this.#leave(current.space, subscriber, next.value)
+        else this.#leave(current.space, subscriber, next.value, 'disconnected')
       }
       return true
     }
@@ -216,44 +243,21 @@ export class Registry {
   }
 
   /**
-   * Delivers a message to the current subscribers, at most once.
+   * Delivers a message to the current subscribers, at most once. The payload is only read if there are any.
    *
-   * @param key The channel as a byte string.
-   * @param payload Asked for its bytes only if there are subscribers.
    * @returns Deliveries: exact subscribers, and for global channels one for each pattern of each subscriber.
    */
-  publish(space: PublishSpace, key: string, payload: Payload): number {
-    const exact = this.#table(space).get(key)
-    let receivers = exact ? exact.deliver(key, payload, this.options, this.#turn) : 0
-    if (space === 'channel' && this.#patterns.size > 0) {
-      receivers += this.#deliverToPatterns(key, payload)
+  deliver({ space, key, payload }: Message, audience?: Audience): number {
+    const { options } = this
+    const exact = typeof audience === 'function' ? undefined : this.#table(space).get(key)
+    let deliveries = exact ? exact.deliver(key, payload, options, this.#turn) : 0
+    if (audience !== 'exact' && space === 'channel' && this.#patterns.size > 0) {
+      for (const entry of this.#patterns.matching(key)) {
+        if (audience?.(entry.name) === false) continue
+        deliveries += entry.deliver(key, payload, options, this.#turn)
+      }
     }
-    return this.#counted(receivers)
-  }
-
-  /** Delivers a message to the subscribers of that very channel, and to no pattern. See {@link publish}. */
-  publishToChannel(space: PublishSpace, key: string, payload: Payload): number {
-    const exact = this.#table(space).get(key)
-    return exact ? this.#counted(exact.deliver(key, payload, this.options, this.#turn)) : 0
-  }
-
-  /** Delivers a message to those patterns that match and that are `chosen` by name. See {@link publish}. */
-  publishToPatterns(key: string, payload: Payload, chosen: (pattern: string) => boolean): number {
-    return this.#counted(this.#deliverToPatterns(key, payload, chosen))
-  }
-
-  #deliverToPatterns(key: string, payload: Payload, chosen?: (pattern: string) => boolean): number {
-    let receivers = 0
-    for (const entry of this.#patterns.matching(key)) {
-      if (chosen?.(entry.name) !== false)
-        receivers += entry.deliver(key, payload, this.options, this.#turn)
-    }
-    return receivers
-  }
-
-  #counted(deliveries: number): number {
-    const { counters } = this.options
-    if (counters) counters.messagesDelivered += deliveries
+    if (options.counters) options.counters.messagesDelivered += deliveries
     return deliveries
   }
 
@@ -266,29 +270,25 @@ export class Registry {
   }
 
   #create(space: Space, name: string): Entry {
-    this.observer?.occupied(space, name)
     if (space === 'pattern') return this.#patterns.add(name)
     const entry = space === 'shard' ? new ShardEntry(name) : new ChannelEntry(name)
     this.#table(space).set(name, entry)
     return entry
   }
 
-  #leave(space: Space, subscriber: Subscriber, name: string): void {
-    if (space === 'pattern') {
-      const entry = this.#patterns.get(name) as PatternEntry
+  #leave(space: Space, subscriber: Subscriber, name: string, cause: LeaveCause): void {
+    const entry = this.#known(space, name) as Entry
+    if (entry instanceof PatternEntry) {
       if (entry.isMetered) this.#meteredPatterns--
       entry.delete(subscriber)
-      if (entry.size === 0) {
-        this.#patterns.delete(entry)
-        this.observer?.vacated(space, name)
-      } else if (entry.isMetered) this.#meteredPatterns++
-      return
+      if (entry.size === 0) this.#patterns.delete(entry)
+      else if (entry.isMetered) this.#meteredPatterns++
+    } else {
+      entry.delete(subscriber)
+      if (entry.size === 0 && space !== 'pattern') this.#table(space).delete(name)
     }
-    const table = this.#table(space)
-    const entry = table.get(name) as Entry
-    entry.delete(subscriber)
-    if (entry.size > 0) return
-    table.delete(name)
-    this.observer?.vacated(space, name)
+    for (const listener of this.#listeners) {
+      listener.left({ space, name, subscriber, count: entry.size }, cause)
+    }
   }
 }

@@ -20,7 +20,7 @@ import type { PreparedIssuers } from './verify/trusted-issuers.ts'
 /** The parts of the core that tokens work with. */
 type TokenHost = Pick<
   Services,
-  'clients' | 'clock' | 'config' | 'log' | 'registry' | 'table' | 'users'
+  'broker' | 'clients' | 'clock' | 'config' | 'log' | 'registry' | 'table' | 'users'
 > & { readonly sharedClock: SharedClock }
 
 /**
@@ -119,6 +119,7 @@ export function createTokens(
     catalog,
     authenticator,
     users,
+    broker: server.broker,
     clients,
     registry,
     revocations,

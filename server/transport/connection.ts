@@ -238,11 +238,6 @@ export class Connection {
   }
 
   #process(): void {
-    this.#executeAll()
-    this.#host.dispatcher.endBatch(this.client)
-  }
-
-  #executeAll(): void {
     const { client } = this
     const { dispatcher } = this.#host
     const parser = this.#parser()

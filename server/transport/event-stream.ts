@@ -9,7 +9,7 @@ import type { KeepAlive, Pingable } from './keep-alive.ts'
 
 /** The parts of the server that a stream uses. */
 export interface EventStreamHost extends ConnectionHost {
-  readonly backplane: { readonly lagMs: number }
+  readonly brokerStatus: { readonly lagMs: number }
 }
 
 /** A peer that reads events: a client that subscribes once, and is then written to only. */
@@ -70,10 +70,10 @@ export class EventStream implements Pingable {
     this.#sink.ping()
     if (!this.reportsProgress) return
     // Unlike the ping, it goes through the output queue: its arrival shows that all earlier messages have arrived.
-    const { backplane, clock } = this.#host
+    const { brokerStatus, clock } = this.#host
     const elapsedMs = Math.max(
       0,
-      Math.floor(clock.monotonicMs() - backplane.lagMs - this.#startedMs),
+      Math.floor(clock.monotonicMs() - brokerStatus.lagMs - this.#startedMs),
     )
     this.client.output.push(encodePush(3, ['progress', elapsedMs]))
   }

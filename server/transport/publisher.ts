@@ -3,7 +3,7 @@ import { CLOSES } from '../client/close.ts'
 import type { Sink, WebSocketClose, Writer } from '../delivery/sink.ts'
 import { ArgumentList } from '../resp/request.ts'
 import { errorLine } from '../resp/reply-writer.ts'
-import type { PublishAnswer } from '../upstream/backplane.ts'
+import type { PublishAnswer } from '../broker/broker.ts'
 import type { ConnectionHost } from './connection.ts'
 
 const PUBLISH = Buffer.from('PUBLISH')
@@ -128,7 +128,6 @@ export class Publisher {
     } catch (error) {
       this.#failed(error)
     } finally {
-      dispatcher.endBatch(client)
       flusher.answer(clock.monotonicMs())
     }
   }

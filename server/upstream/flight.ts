@@ -1,6 +1,6 @@
 import type { RespValue } from '../../shared/resp/types.ts'
 import type { PublishSpace } from '../pubsub/registry.ts'
-import type { PublishAnswer } from './backplane.ts'
+import type { PublishAnswer } from '../broker/broker.ts'
 import type { Reply, SentPayload } from './link/command-link.ts'
 import type { ReadPayload } from './link/link-reader.ts'
 

@@ -2,7 +2,7 @@ import type { Clock, Timer } from '../clock.ts'
 import type { Registry } from '../pubsub/registry.ts'
 import type { Space } from '../pubsub/subscriber.ts'
 import type { ErrorLine } from '../resp/reply-writer.ts'
-import type { PendingNames } from './backplane.ts'
+import type { PendingNames } from '../broker/broker.ts'
 import { Cover, headOf, shortened, Source, type Waiter } from './link/source.ts'
 import type { SubscriberLink } from './link/subscriber-link.ts'
 
@@ -76,10 +76,14 @@ export class Interest {
   constructor(host: InterestHost) {
     this.#host = host
     this.#timer = host.clock.every(LINGER_TICK_MS, () => this.#endLingering())
-    host.registry.observer = {
-      occupied: (space, name) => this.#occupied(space, name),
-      vacated: (space, name) => this.#vacated(space, name),
-    }
+    host.registry.listen({
+      joined: ({ space, name, count: subscribers }) => {
+        if (subscribers === 1) this.#occupied(space, name)
+      },
+      left: ({ space, name, count: subscribers }) => {
+        if (subscribers === 0) this.#vacated(space, name)
+      },
+    })
   }
 
   stop(): void {
@@ -115,7 +119,7 @@ export class Interest {
     return this.#patterns.get(pattern)?.cover === cover
   }
 
-  /** See `Backplane.want`. */
+  /** See `Broker.want`. */
   want(
     space: Space,
     names: readonly string[],

@@ -2,9 +2,10 @@ import { isError, isTagged, type RespValue } from '../../shared/resp/types.ts'
 import type { Clock, Timer } from '../clock.ts'
 import { shown, type PeerLog } from '../log.ts'
 import { payloadOf, type Payload } from '../delivery/segment.ts'
-import type { PublishSpace, Registry } from '../pubsub/registry.ts'
+import type { PublishSpace, Message } from '../pubsub/registry.ts'
 import type { Space } from '../pubsub/subscriber.ts'
-import type { LinkState, OutgoingMessage, PublishAnswer } from './backplane.ts'
+import type { LinkState } from '../broker/status.ts'
+import type { Broker, PublishAnswer } from '../broker/broker.ts'
 import { adviceOnOutputLimit } from './advice.ts'
 import { CommandLink, onAnswer, type Reply } from './link/command-link.ts'
 import { Flight, type FlightOwner } from './flight.ts'
@@ -49,7 +50,7 @@ export interface NodeHost {
   readonly links: LinkHost
   /** For lines that a client can cause. */
   readonly peerLog: PeerLog
-  readonly registry: Registry
+  readonly broker: Pick<Broker, 'deliver'>
   readonly interest: Interest
   readonly traffic: Traffic
   /** Names the beacons of this gateway: unique among all gateways. */
@@ -324,7 +325,7 @@ export class NodeLinks {
     this.subscriber.link.stop()
   }
 
-  /** See `Backplane.publish`. */
+  /** See `Broker.publish`. */
   publish(
     space: PublishSpace,
     key: string,
@@ -338,9 +339,9 @@ export class NodeLinks {
     return undefined
   }
 
-  /** See `Backplane.publishAll`: MULTI and EXEC. */
+  /** See `Broker.publishAll`: MULTI and EXEC. */
   publishAll(
-    messages: readonly OutgoingMessage[],
+    messages: readonly Message[],
     done: (answers: readonly PublishAnswer[]) => void,
   ): readonly PublishAnswer[] | undefined {
     if (!this.command.link.isUp) return messages.map(() => NOT_PUBLISHED)
@@ -550,27 +551,25 @@ export class NodeLinks {
       else this.#host.control?.message(space, channel, payload, this.subscriber)
       return
     }
-    const { registry, interest, traffic } = this.#host
+    const { broker, interest, traffic } = this.#host
     const found = interest.find(space, name)
     // A source that has moved on gets its messages elsewhere.
     const source = found?.link === this.subscriber ? found : undefined
-    let deliveries = 0
-    if (source !== undefined && space === 'pattern') {
-      deliveries = registry.publishToPatterns(channel, payload, (pattern) =>
-        interest.isUnder(pattern, source),
-      )
-    } else if (source !== undefined && space !== 'pattern') {
-      deliveries = registry.publishToChannel(space, channel, payload)
+    if (source === undefined) {
+      traffic.unwantedBytes += payload.length
+      return
     }
-    if (deliveries === 0) traffic.unwantedBytes += payload.length
-    if (source === undefined) return
-    this.#flights.meet(
-      space === 'shard' ? 'shard' : 'channel',
-      channel,
-      source,
+    const message: Message = {
+      space: space === 'shard' ? 'shard' : 'channel',
+      key: channel,
       payload,
-      deliveries,
+    }
+    const deliveries = broker.deliver(
+      message,
+      space === 'pattern' ? (pattern) => interest.isUnder(pattern, source) : 'exact',
     )
+    if (deliveries === 0) traffic.unwantedBytes += payload.length
+    this.#flights.meet(message.space, channel, source, payload, deliveries)
   }
 
   #subscriberUp(): void {

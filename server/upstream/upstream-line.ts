@@ -1,7 +1,7 @@
 import type { CommandArgument } from '../../shared/resp/command.ts'
 import type { PublishSpace } from '../pubsub/registry.ts'
 import type { Space } from '../pubsub/subscriber.ts'
-import type { LinkState } from './backplane.ts'
+import type { LinkState } from '../broker/status.ts'
 import type { ControlLine, ControlUser, UpstreamSubscriptions } from './control-line.ts'
 import type { Reply } from './link/command-link.ts'
 import { ControlLink } from './link/control-link.ts'

@@ -1,13 +1,12 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Control } from '../../server/control/control.ts'
 import type { KnownNode, NodeRecord } from '../../server/control/node.ts'
-import type { Backplane } from '../../server/upstream/backplane.ts'
+import { LOCAL_STATUS, type BrokerStatus } from '../../server/broker/status.ts'
 import { FakeControl, nodeRecord } from '../support/fake-control.ts'
-import { SOME_FIGURES, SOME_LINKS, withUpstream } from '../support/upstream-state.ts'
+import { SOME_FIGURES, SOME_LINKS, upstreamStatus } from '../support/upstream-state.ts'
 import { Bed } from './bed.ts'
 import { describeInChromium } from './chromium.ts'
-import { ADMIN, MEMBER, openConsole } from './console-page.ts'
-import type { ConsolePage } from './console-page.ts'
+import { ADMIN, MEMBER, openConsole, type ConsolePage } from './console-page.ts'
 
 /** A look at a view: its address, and what is done there first. */
 interface Look {
@@ -177,23 +176,21 @@ function fleet(nowMs: number): FakeControl {
 describeInChromium('views of the console in Chromium', (browser) => {
   let bed: Bed
   let ticking: ReturnType<typeof setInterval>
-  let alone: Backplane
+  let alone: BrokerStatus
   /** Looks at servers that are not alone. */
-  let backplanes: Readonly<Record<string, Backplane>>
+  let statuses: Readonly<Record<string, BrokerStatus>>
   let controls: Readonly<Record<string, Control>>
   let ownControl: Control
 
   beforeAll(async () => {
     bed = await Bed.start({ user: [[...ADMIN], [...MEMBER]] })
-    alone = bed.server.core.backplane
+    alone = bed.server.core.brokerStatus
     const shown = { links: SOME_LINKS, figures: SOME_FIGURES }
     const problems = ['no link to 10.0.0.7:6379 (ECONNREFUSED)']
-    backplanes = {
-      'health with an upstream': withUpstream(shown)(bed.server.core.registry),
-      'the overview while the upstream is not ready': withUpstream({ ...shown, problems })(
-        bed.server.core.registry,
-      ),
-      'the overview while a gateway is fenced': withUpstream(shown)(bed.server.core.registry),
+    statuses = {
+      'health with an upstream': upstreamStatus(shown),
+      'the overview while the upstream is not ready': upstreamStatus({ ...shown, problems }),
+      'the overview while a gateway is fenced': upstreamStatus(shown),
     }
     ownControl = bed.server.core.control
     const shared = fleet(bed.server.core.clock.monotonicMs())
@@ -243,7 +240,7 @@ describeInChromium('views of the console in Chromium', (browser) => {
     test.each(Object.keys(LOOKS))('%s: accessible, without sideways scrolling', async (look) => {
       const { view, prepare } = LOOKS[look] as Look
       const { core } = bed.server
-      Object.assign(core, { backplane: backplanes[look] ?? alone })
+      Object.assign(core, { brokerStatus: statuses[look] ?? LOCAL_STATUS })
       Object.assign(core, { control: controls[look] ?? ownControl })
       await console.goTo(view)
       await prepare?.(console)

@@ -1,11 +1,10 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import type { RawClient } from '../support/resp-client.ts'
 import type { TestGateway } from '../support/server.ts'
-import { SOME_LINKS, withUpstream } from '../support/upstream-state.ts'
+import { SOME_LINKS, upstreamStatus } from '../support/upstream-state.ts'
 import { Bed } from './bed.ts'
 import { describeInChromium } from './chromium.ts'
-import { ADMIN, MEMBER, openConsole } from './console-page.ts'
-import type { ConsolePage } from './console-page.ts'
+import { ADMIN, MEMBER, openConsole, type ConsolePage } from './console-page.ts'
 
 describeInChromium('the console in Chromium', (browser) => {
   let bed: Bed
@@ -362,10 +361,10 @@ describeInChromium('the console in Chromium', (browser) => {
 
     test('the overview warns while the upstream is not ready, and no longer', async () => {
       const { core } = server
-      const { backplane } = core
+      const { brokerStatus } = core
       const put = (problems: readonly string[]): void =>
         void Object.assign(core, {
-          backplane: withUpstream({ links: SOME_LINKS, problems })(core.registry),
+          brokerStatus: upstreamStatus({ links: SOME_LINKS, problems }),
         })
       put(['2 of 3 names are not confirmed'])
       await console.goTo('overview')
@@ -377,7 +376,7 @@ describeInChromium('the console in Chromium', (browser) => {
       await console.goTo('overview')
       await console.waitFor('tiles', 'Published')
       await console.page.getByTestId('upstream-warning').waitFor({ state: 'detached' })
-      Object.assign(core, { backplane })
+      Object.assign(core, { brokerStatus })
     })
   })
 

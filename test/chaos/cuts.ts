@@ -92,14 +92,14 @@ export async function cutEverywhere(options: CutOptions): Promise<CutReport> {
     while (!isDone() && performance.now() < deadlineMs) await wait(1)
     // Both links have to come back before the next cut, and messages with them.
     proxy.cutAfter(direction, undefined)
-    while (gateway.core.backplane.problems.length > 0 && performance.now() < deadlineMs)
+    while (gateway.core.brokerStatus.problems.length > 0 && performance.now() < deadlineMs)
       await wait(1)
-    if (gateway.core.backplane.problems.length > 0)
+    if (gateway.core.brokerStatus.problems.length > 0)
       missed.push(`${direction} ${bytes}: the links are not back after it`)
     if (!isDone()) missed.push(`${direction} ${bytes} ${roles.join(' and ')}`)
   }
   try {
-    await waitUntil('links that work', () => gateway.core.backplane.problems.length === 0)
+    await waitUntil('links that work', () => gateway.core.brokerStatus.problems.length === 0)
     await wait(500)
     const handshake = await handshakeOf(standalone.node.port)
     // The command link goes on, and the subscriber link says no more after its names.
@@ -118,7 +118,7 @@ export async function cutEverywhere(options: CutOptions): Promise<CutReport> {
     }
     proxy.cutAfter('up', undefined)
     proxy.cutAll()
-    await waitUntil('links that work again', () => gateway.core.backplane.problems.length === 0)
+    await waitUntil('links that work again', () => gateway.core.brokerStatus.problems.length === 0)
     await wait(2_500)
     recorder.disturbed.push({ fromMs, toMs: Date.now() })
     await wait(500)

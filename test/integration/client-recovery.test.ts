@@ -174,9 +174,9 @@ describe.runIf(hasValkey)('The lag that a gateway reports', () => {
     open.onEnd(() => client.close())
     await client.subscribe('news', () => undefined).ready
     await client.ssubscribe('shard', () => undefined).ready
-    const { backplane, clock } = server.core
+    const { brokerStatus, clock } = server.core
     const subscribedMs = clock.monotonicMs()
-    await eventually('a later proof', () => clock.monotonicMs() - backplane.lagMs > subscribedMs)
-    expect(backplane.lagMs).toBeGreaterThan(0)
+    await eventually('a later proof', () => clock.monotonicMs() - brokerStatus.lagMs > subscribedMs)
+    expect(brokerStatus.lagMs).toBeGreaterThan(0)
   })
 })

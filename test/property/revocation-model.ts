@@ -182,7 +182,11 @@ export class Checker {
       }
     }
     const bytes = Buffer.from(large ? id.padEnd(40, 'x') : id)
-    const given = this.server.registry.publish('channel', channel, payloadOf(bytes))
+    const given = this.server.registry.deliver({
+      space: 'channel',
+      key: channel,
+      payload: payloadOf(bytes),
+    })
     expect(given).toBe(receivers)
   }
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import type { PublishAnswer } from '../../server/upstream/backplane.ts'
-import { coreWithUpstream, type SentMessage } from '../support/fake-backplane.ts'
+import type { PublishAnswer } from '../../server/broker/broker.ts'
+import { coreWithUpstream, type SentMessage } from '../support/fake-broker.ts'
 import { command, type TestClient } from '../support/test-core.ts'
 
 /** A message that the upstream has put into its order, and whom it is from. */
@@ -119,7 +119,7 @@ class Bench {
     const message = this.order[this.delivered]
     if (!message) return
     this.delivered++
-    this.#parts.upstream.deliver(message.key, message.payload)
+    this.#parts.upstream.receive(message.key, message.payload)
   }
 
   /** Answers messages that the upstream has taken, or some that it has not, which fail. */

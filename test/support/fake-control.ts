@@ -8,7 +8,6 @@ import type { KnownNode, NodeRecord } from '../../server/control/node.ts'
 import type { SharedPart } from '../../server/control/part.ts'
 import { splitKey } from '../../server/control/register.ts'
 import { silentLog } from '../../server/log.ts'
-import { alone } from '../../server/upstream/backplane.ts'
 import type { Directives } from './settings.ts'
 import { TestCore } from './test-core.ts'
 
@@ -132,6 +131,6 @@ export function coreWithControl(directives: Directives = {}): {
   control: FakeControl
 } {
   const control = new FakeControl()
-  const server = new TestCore(directives, silentLog(), undefined, alone, () => 1, control)
+  const server = new TestCore(directives, silentLog(), undefined, undefined, () => 1, control)
   return { server, control }
 }

@@ -4,7 +4,7 @@ import { PeerLog, silentLog, type Logger } from '../../server/log.ts'
 import type { PublishSpace } from '../../server/pubsub/registry.ts'
 import type { Space } from '../../server/pubsub/subscriber.ts'
 import { fixedNode, type Authority } from '../../server/upstream/topology/authority.ts'
-import type { Gap, PublishAnswer } from '../../server/upstream/backplane.ts'
+import type { Gap, PublishAnswer } from '../../server/broker/broker.ts'
 import type { ControlUser } from '../../server/upstream/control-line.ts'
 import { SingleUpstream } from '../../server/upstream/topology/single.ts'
 import { FakeSubscriptions } from './fake-subscriptions.ts'
@@ -334,7 +334,10 @@ export class ModelGateway {
   ): { is: PublishAnswer | undefined } {
     const state: { is: PublishAnswer | undefined } = { is: undefined }
     const bytes = payloadOf(Buffer.from(payload, 'latin1'))
-    const answer = this.upstream.publish(space, channel, bytes, (later) => (state.is = later))
+    const answer = this.upstream.publish(
+      { space, key: channel, payload: bytes },
+      (later) => (state.is = later),
+    )
     if (answer !== undefined) state.is = answer
     return state
   }

@@ -1,3 +1,5 @@
+import { LocalBroker } from '../../server/broker/local.ts'
+import { LOCAL_STATUS } from '../../server/broker/status.ts'
 import type { Client, TransportName } from '../../server/client/client.ts'
 import type { Control } from '../../server/control/control.ts'
 import { Core } from '../../server/core.ts'
@@ -5,7 +7,7 @@ import { silentLog, type Logger } from '../../server/log.ts'
 import type { Registry } from '../../server/pubsub/registry.ts'
 import type { Connection } from '../../server/transport/connection.ts'
 import { connectTcp, connectWebSocket } from '../../server/transport/reception.ts'
-import { alone, type Backplane } from '../../server/upstream/backplane.ts'
+import type { BrokerSetup } from '../../server/broker/create.ts'
 import { FakeClock } from './fake-clock.ts'
 import { PoisonedArenas } from './poisoned-arenas.ts'
 import { RecordingSink } from './recording-sink.ts'
@@ -147,6 +149,11 @@ const UNLIMITED: Directives = {
   'token-audit-file': '',
 }
 
+/** A local broker, whatever the directive `upstream` says. */
+export function localBroker(registry: Registry): BrokerSetup {
+  return { broker: new LocalBroker(registry), status: LOCAL_STATUS, controlLine: undefined }
+}
+
 /** The core with a clock that stands, turns that end when told to, and clients without sockets. Nothing is started. */
 export class TestCore extends Core {
   declare readonly clock: FakeClock
@@ -161,7 +168,7 @@ export class TestCore extends Core {
    * @param directives Beyond those of an issuer, see `tokens.ts`; `jwt-issuer` empty is no issuer.
    * @param log Silent by default; `recorded-log.ts` has one that can be read.
    * @param env Secrets of the issuer; by default {@link SECRET}.
-   * @param backplane Alone by default; `fake-backplane.ts` has one that the test answers by hand.
+   * @param broker Alone by default; `fake-broker.ts` has one that the test answers by hand.
    * @param nodeNumber Among the gateways that share revocations.
    * @param control `fake-control.ts` has one that the test answers by hand.
    */
@@ -169,7 +176,7 @@ export class TestCore extends Core {
     directives: Directives = {},
     log: Logger = silentLog(),
     env: Readonly<Record<string, string>> = { RESPCAST_CONF_JWT_SECRET: SECRET.toString('latin1') },
-    backplane: (registry: Registry) => Backplane = alone,
+    broker = localBroker,
     nodeNumber: () => number = () => 0,
     control?: Control,
   ) {
@@ -187,7 +194,7 @@ export class TestCore extends Core {
       atEndOfTurn: turn.atEndOfTurn,
       shutdown: () => this.shutdowns++,
       arenas,
-      backplane,
+      broker,
       nodeNumber,
       ...(control && { control }),
       memory: () => ({ used: 3_000, peak: 4_000, rss: 6_000, startup: 1_000, system: 8_000 }),

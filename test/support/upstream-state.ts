@@ -1,10 +1,10 @@
-import type { Registry } from '../../server/pubsub/registry.ts'
 import {
-  alone,
-  type Backplane,
+  LOCAL_STATUS,
+  type BrokerStatus,
   type LinkFigures,
   type LinkState,
-} from '../../server/upstream/backplane.ts'
+} from '../../server/broker/status.ts'
+import { localBroker } from './test-core.ts'
 
 /** Figures of an upstream from which nothing has come yet. */
 export const NO_FIGURES: LinkFigures = {
@@ -46,9 +46,12 @@ export const SOME_LINKS: readonly LinkState[] = [
   { role: 'command', address: '[::1]:6379', isUp: false, sinceMs: 0 },
 ]
 
-/** A backplane that shows such links, and delivers here as if the upstream answered at once. */
-export function withUpstream(
-  shown: Partial<Pick<Backplane, 'links' | 'figures' | 'problems'>> = {},
-): (registry: Registry) => Backplane {
-  return (registry) => ({ ...alone(registry), isAlone: false, figures: NO_FIGURES, ...shown })
+/** The status of a broker with an upstream. */
+export function upstreamStatus(shown: Partial<BrokerStatus> = {}): BrokerStatus {
+  return { ...LOCAL_STATUS, figures: NO_FIGURES, ...shown }
+}
+
+/** A broker that has such a status, and delivers here as if the upstream answered at once. */
+export function withUpstream(shown: Partial<BrokerStatus> = {}): typeof localBroker {
+  return (registry) => ({ ...localBroker(registry), status: upstreamStatus(shown) })
 }

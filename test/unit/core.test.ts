@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { coreWithUpstream } from '../support/fake-backplane.ts'
+import { coreWithUpstream } from '../support/fake-broker.ts'
 import { TestCore } from '../support/test-core.ts'
 
 describe('A message from within the process', () => {

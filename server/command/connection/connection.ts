@@ -192,11 +192,12 @@ function setProtocol({ client, reply, server }: CommandContext, protocol: Protoc
 
 /** A browser takes the reply to PING as proof that all earlier messages have arrived. This push says how far that holds upstream. */
 function pushLag({ client, inTransaction, reply, server }: CommandContext): void {
-  if (server.backplane.isAlone || inTransaction) return
+  const { lagMs } = server.brokerStatus
+  if (lagMs === 0 || inTransaction) return
   if (client.protocol !== 3 || !client.subscriptions.any) return
   reply.push(2)
   reply.bulk('lag')
-  reply.integer(Math.ceil(server.backplane.lagMs))
+  reply.integer(Math.ceil(lagMs))
 }
 
 function ping(context: CommandContext, request: Request): void {

@@ -42,7 +42,7 @@ interface Totals {
 
 type Parts = Pick<
   Services,
-  'aclLog' | 'backplane' | 'clients' | 'clock' | 'counters' | 'facts' | 'registry'
+  'aclLog' | 'brokerStatus' | 'clients' | 'clock' | 'counters' | 'facts' | 'registry'
 >
 
 /** Load and trouble of the last 15 minutes, read on the clock from counters that are kept anyway. */
@@ -148,7 +148,7 @@ export class History {
   }
 
   #totals(): Totals {
-    const { aclLog, backplane, counters } = this.#parts
+    const { aclLog, brokerStatus, counters } = this.#parts
     const kinds: Record<string, Iterable<readonly [string, number]>> = {
       login: counters.loginFailures,
       denied: Object.entries(aclLog.denied).filter(([reason]) => reason !== 'auth'),
@@ -158,7 +158,7 @@ export class History {
         ['too-large', counters.messagesTooLargeForWebSocket],
         ['costly-pattern', counters.patternsDropped],
       ],
-      gap: backplane.figures?.gaps ?? [],
+      gap: brokerStatus.figures?.gaps ?? [],
     }
     const events = new Map<string, number>()
     for (const [kind, reasons] of Object.entries(kinds)) {

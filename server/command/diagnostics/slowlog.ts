@@ -49,12 +49,6 @@ export class SlowLog {
     return this.#entries.length
   }
 
-  /** Reports whether its bound is below a millisecond, so that any call may belong in it. */
-  get wantsFastCommands(): boolean {
-    const { slowerThan } = this.#bound
-    return slowerThan >= 0 && slowerThan < 1_000
-  }
-
   /** Records a command that took at least as long as `slowlog-log-slower-than`. */
   note(client: Client, command: Command, request: Request, microseconds: number): void {
     const { slowerThan } = this.#bound

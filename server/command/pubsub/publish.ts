@@ -2,10 +2,10 @@ import type { Client } from '../../client/client.ts'
 import { PublishesInFlight } from '../../client/in-flight.ts'
 import type { Gate } from '../../delivery/gates.ts'
 import type { Payload } from '../../delivery/segment.ts'
-import type { PublishSpace } from '../../pubsub/registry.ts'
+import type { Message, PublishSpace } from '../../pubsub/registry.ts'
 import type { ReplyWriter } from '../../resp/reply-writer.ts'
 import type { Request } from '../../resp/request.ts'
-import type { PublishAnswer } from '../../upstream/backplane.ts'
+import type { PublishAnswer } from '../../broker/broker.ts'
 import type { CommandContext, Services } from '../context.ts'
 import { channelTooLong } from '../error-texts.ts'
 import type { Handler } from '../spec.ts'
@@ -33,9 +33,6 @@ export class RequestPayload implements Payload {
 
 /** Bytes of messages to subscribers that are as much work as a command is at least. Subscribers share most of it. */
 const DELIVERED_BYTES_PER_WORK = 65_536
-
-/** A longer name takes noticeable time to be judged and looked up. */
-const TRIVIAL_NAME_BYTES = 256
 
 /** The reply of a PUBLISH that the upstream answers later, while its client goes on to publish. */
 class LaterAnswer {
@@ -100,43 +97,22 @@ export function publish(space: PublishSpace): Handler {
       reply.error(channelTooLong(maxChannelBytes))
       return
     }
-    const key = request.name(1)
-    const { isAlone } = server.backplane
-    if (isAlone && key.length <= TRIVIAL_NAME_BYTES && server.registry.isUnheard(space, key)) {
-      context.isTrivial = true
-      countPublished(client, server, 0, 0)
-      reply.integer(0)
-      return
-    }
-    const payload = new RequestPayload(request)
-    const answer = isAlone
-      ? server.registry.publish(space, key, payload)
-      : publishUpstream(context, space, key, request, payload)
-    if (typeof answer !== 'number') {
-      if (answer !== undefined) reply.error(answer)
-      return
-    }
-    countPublished(client, server, answer, payload.length)
-    reply.integer(answer)
+    const message = { space, key: request.name(1), payload: new RequestPayload(request) }
+    const answer =
+      server.broker.reservedError(space, message.key) ??
+      context.prepared?.answerTo(request) ??
+      send(context, message)
+    if (typeof answer === 'number') {
+      countPublished(client, server, answer, message.payload.length)
+      reply.integer(answer)
+    } else if (answer !== undefined) reply.error(answer)
   }
 }
 
 /** @returns The answer; undefined if it comes later, into its place in the output. */
-function publishUpstream(
-  context: CommandContext,
-  space: PublishSpace,
-  key: string,
-  request: Request,
-  payload: Payload,
-): PublishAnswer | undefined {
-  const { backplane } = context.server
-  const refused = backplane.refuses(key)
-  if (refused !== undefined) return refused
-  if (context.inTransaction) {
-    return context.prepared?.answers.get(request) ?? 'TRYAGAIN not published'
-  }
-  const later = new LaterAnswer(context, payload.length)
-  const answer = backplane.publish(space, key, payload, later.done)
+function send(context: CommandContext, message: Message): PublishAnswer | undefined {
+  const later = new LaterAnswer(context, message.payload.length)
+  const answer = context.server.broker.publish(message, later.done)
   if (answer === undefined) later.begin()
   return answer
 }

@@ -1,8 +1,7 @@
 import { authorize, denialText } from '../../acl/authorize.ts'
-import { compileGlob } from '../../../shared/glob.ts'
 import type { Space } from '../../pubsub/subscriber.ts'
 import { ArgumentList, type Request } from '../../resp/request.ts'
-import type { Backplane } from '../../upstream/backplane.ts'
+import type { Broker } from '../../broker/broker.ts'
 import type { CommandContext } from '../context.ts'
 import { Deferred, type Later } from '../deferred.ts'
 import { channelTooLong } from '../error-texts.ts'
@@ -16,8 +15,6 @@ const WORDS = {
   pattern: { subscribe: 'psubscribe', unsubscribe: 'punsubscribe' },
   shard: { subscribe: 'ssubscribe', unsubscribe: 'sunsubscribe' },
 } as const
-
-const NOT_CONFIRMED = 'TRYAGAIN the upstream does not confirm the subscription'
 
 function confirmedCount({ client, prepared }: CommandContext, space: Space): number {
   if (space === 'shard') return client.subscriptions.shardCount
@@ -70,16 +67,11 @@ function limitError(
   return `ERR at most ${limits.maxSubscriptions} subscriptions are allowed on this connection`
 }
 
-/** The error line if one of the names is reserved. A pattern is reserved if its literal head is. */
-function reservedError(
-  backplane: Backplane,
-  space: Space,
-  request: Request,
-): ErrorLine | undefined {
+/** The error line if one of the names is reserved. */
+function reservedError(broker: Broker, space: Space, request: Request): ErrorLine | undefined {
   for (let i = 1; i < request.count; i++) {
-    const name = request.text(i)
-    const refused = backplane.refuses(space === 'pattern' ? compileGlob(name).literalHead : name)
-    if (refused !== undefined) return refused
+    const error = broker.reservedError(space, request.text(i))
+    if (error !== undefined) return error
   }
   return undefined
 }
@@ -95,7 +87,7 @@ export function subscribeError(
     const error = limitError(context, space, request)
     if (error !== undefined) return error
   }
-  return server.backplane.isAlone ? undefined : reservedError(server.backplane, space, request)
+  return reservedError(server.broker, space, request)
 }
 
 /** The command as it would be with the arguments `[first, last]` only. */
@@ -108,7 +100,7 @@ function withNames(request: Request, first: number, last: number): Request {
 /** SUBSCRIBE, PSUBSCRIBE and SSUBSCRIBE: all names or, if one is refused, none. Each is confirmed. */
 export function subscribe(space: Space): Handler {
   return (context, request) => {
-    const { reply, server } = context
+    const { reply } = context
     if (space === 'shard' && context.inTransaction) {
       reply.error("ERR SSUBSCRIBE isn't allowed for a DENY BLOCKING client")
       return
@@ -118,19 +110,11 @@ export function subscribe(space: Space): Handler {
       reply.error(error)
       return
     }
-    if (!server.backplane.isAlone) {
-      if (!context.inTransaction) return wantSlice(context, space, request, 0)
-      subscribePrepared(context, space, request)
-      return
-    }
-    return inSlices(context, request.count - 1, (current, from, to) => {
-      // Between two slices permissions may have changed, or the client may have another identity.
-      if (from > 0 && !isStillAllowed(current, space, withNames(request, from + 1, to))) {
-        return false
-      }
-      subscribeNames(current, space, request, from, to)
-      return true
-    })
+    if (!context.inTransaction) return wantSlice(context, space, request, 0)
+    // If the broker has to wait for names, it was asked for them before EXEC ran.
+    const failure = context.prepared?.failureOf(request)
+    if (failure === undefined) subscribeNames(context, space, request, 0, request.count - 1)
+    else reply.error(failure)
   }
 }
 
@@ -147,7 +131,7 @@ function subscribeNames(
   const word = WORDS[space].subscribe
   for (let i = from + 1; i <= to; i++) {
     const name = request.text(i)
-    server.registry.subscribe(space, client, name, owner)
+    server.broker.subscribe(space, client, name, owner)
     prepared?.confirmed(space, name)
     confirm(context, word, name, space)
   }
@@ -166,7 +150,7 @@ function isStillAllowed(
 }
 
 /**
- * Subscribes to the names from `from` on, in slices, each as soon as the upstream has confirmed its names: within the event
+ * Subscribes to the names from `from` on, in slices, each as soon as the broker has confirmed its names: within the event
  * that brings the confirmation, so that the next message is received.
  */
 function wantSlice(
@@ -180,6 +164,11 @@ function wantSlice(
   const names: string[] = []
   for (let i = from + 1; i <= to; i++) names.push(request.text(i))
 
+  const proceed = (current: CommandContext): void | Later<Completion> => {
+    subscribeNames(current, space, request, from, to)
+    if (to === request.count - 1) return
+    return inNextTurn(current, (later) => wantSlice(later, space, request, to))
+  }
   const finish = (
     current: CommandContext,
     failure: ErrorLine | undefined,
@@ -191,28 +180,19 @@ function wantSlice(
       current.reply.error(error)
       return
     }
-    if (!isStillAllowed(current, space, part)) return
-    subscribeNames(current, space, request, from, to)
-    if (to === request.count - 1) return
-    return inNextTurn(current, (later) => wantSlice(later, space, request, to))
+    if (isStillAllowed(current, space, part)) return proceed(current)
   }
 
   const completion = new Deferred<Completion>()
-  const pending = server.backplane.want(space, names, (failure) => {
+  const pending = server.broker.want(space, names, (failure) => {
     client.pendingNames = undefined
     completion.settle((later) => finish(later, failure))
   })
+  // The dispatcher has only just authorized the first slice.
+  if (pending === undefined && from === 0) return proceed(context)
   if (pending === undefined || typeof pending === 'string') return finish(context, pending)
   client.pendingNames = pending
   return completion
-}
-
-/** Subscribes within EXEC: the names were asked for before it ran. */
-function subscribePrepared(context: CommandContext, space: Space, request: Request): void {
-  const { prepared, reply } = context
-  const failure = prepared?.wanted.has(request) ? prepared.wanted.get(request) : NOT_CONFIRMED
-  if (failure === undefined) subscribeNames(context, space, request, 0, request.count - 1)
-  else reply.error(failure)
 }
 
 /** UNSUBSCRIBE, PUNSUBSCRIBE and SUNSUBSCRIBE: the names given, or all. Each is confirmed; none at all, by null. */
@@ -229,7 +209,7 @@ export function unsubscribe(space: Space): Handler {
     return inSlices(context, count, (current, from, to) => {
       for (let i = from; i < to; i++) {
         const name = isAll ? (held[i] as string) : request.text(i + 1)
-        if (isHeld(name)) server.registry.unsubscribe(space, client, name)
+        if (isHeld(name)) server.broker.unsubscribe(space, client, name)
         confirm(current, word, name, space)
       }
       return true

@@ -319,8 +319,8 @@ function percentile({ histogram }: Command, calls: number, share: number): numbe
 }
 
 /** INFO upstream: the links to the Redis or Valkey that several gateways share. */
-function upstreamSection({ backplane, clock, config }: Services): InfoFields {
-  const { figures, links, problems } = backplane
+function upstreamSection({ brokerStatus, clock, config }: Services): InfoFields {
+  const { figures, links, problems } = brokerStatus
   if (!figures) return []
   const nowMs = clock.monotonicMs()
   return [

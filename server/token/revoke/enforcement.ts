@@ -294,7 +294,7 @@ export class Enforcement {
 
   /** Ends one subscription, without a push. */
   unsubscribe(client: Client, { space, name }: Subscription): LostSubscription {
-    this.#parts.registry.unsubscribe(space, client, name)
+    this.#parts.broker.unsubscribe(space, client, name)
     const { count, shardCount } = client.subscriptions
     return { space, name, left: space === 'shard' ? shardCount : count }
   }

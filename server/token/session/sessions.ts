@@ -22,7 +22,7 @@ import { Reviews } from './reviews.ts'
 /** The parts of the server that token sessions work with. */
 export type SessionHost = Pick<
   Services,
-  'clients' | 'clock' | 'config' | 'log' | 'registry' | 'users'
+  'broker' | 'clients' | 'clock' | 'config' | 'log' | 'registry' | 'users'
 > & {
   readonly authenticator: TokenAuthenticator
   readonly catalog: CommandCatalog

@@ -1,4 +1,4 @@
-import type { LinkState } from '../backplane.ts'
+import type { LinkState } from '../../broker/status.ts'
 import type { NodeFacts } from '../link/link.ts'
 import { nodeText, type Node } from '../node.ts'
 

@@ -4,8 +4,9 @@ import { isError, type RespValue } from '../../../shared/resp/types.ts'
 import type { Timer } from '../../clock.ts'
 import { payloadOf, type Payload } from '../../delivery/segment.ts'
 import { shown } from '../../log.ts'
-import type { PublishSpace } from '../../pubsub/registry.ts'
-import type { LinkState, OutgoingMessage, PublishAnswer } from '../backplane.ts'
+import type { PublishSpace, Message } from '../../pubsub/registry.ts'
+import type { LinkState } from '../../broker/status.ts'
+import type { PublishAnswer } from '../../broker/broker.ts'
 import { CommandLink, onAnswer } from '../link/command-link.ts'
 import type { Flight } from '../flight.ts'
 import { textOf, type DownCause, type NodeFacts } from '../link/link.ts'
@@ -118,7 +119,7 @@ export class ClusterUpstream extends SharedUpstream {
       payload.copy(bytes, 0)
       const kept = payloadOf(bytes)
       detour.queue.push(() => {
-        const answer = this.publish(space, key, kept, done)
+        const answer = this.publish({ space, key, payload: kept }, done)
         if (answer !== undefined) done(answer)
       })
       return undefined
@@ -128,7 +129,7 @@ export class ClusterUpstream extends SharedUpstream {
   }
 
   protected sendAll(
-    messages: readonly OutgoingMessage[],
+    messages: readonly Message[],
     done: (answers: readonly PublishAnswer[]) => void,
   ): readonly PublishAnswer[] | undefined {
     const answers: PublishAnswer[] = messages.map(() => NOT_PUBLISHED)
@@ -137,7 +138,7 @@ export class ClusterUpstream extends SharedUpstream {
       const take = (results: readonly PublishAnswer[]): void => {
         for (const [at, index] of indexes.entries()) answers[index] = results[at] ?? NOT_PUBLISHED
       }
-      const own = indexes.map((index) => messages[index] as OutgoingMessage)
+      const own = indexes.map((index) => messages[index] as Message)
       const atOnce = owner.publishAll(own, (results) => {
         take(results)
         if (--missing === 0) done(answers)

@@ -1,6 +1,6 @@
 import type { Timer } from '../../clock.ts'
 import type { Authority } from './authority.ts'
-import type { LinkState } from '../backplane.ts'
+import type { LinkState } from '../../broker/status.ts'
 import type { LinkHost, NodeFacts } from '../link/link.ts'
 import { isSameNode, nodeText, type Node } from '../node.ts'
 import { SentinelLink, type Vote } from '../link/sentinel-link.ts'

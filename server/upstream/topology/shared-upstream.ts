@@ -1,20 +1,14 @@
 import { randomBytes } from 'node:crypto'
+import { compileGlob } from '../../../shared/glob.ts'
+import { Broker, type Gap, type PendingNames, type PublishAnswer } from '../../broker/broker.ts'
+import type { BrokerStatus, LinkFigures, LinkState } from '../../broker/status.ts'
 import type { Clock } from '../../clock.ts'
 import type { Settings } from '../../config/settings.ts'
 import type { Logger, PeerLog } from '../../log.ts'
 import type { Payload } from '../../delivery/segment.ts'
-import type { PublishSpace, Registry } from '../../pubsub/registry.ts'
+import type { PublishSpace, Registry, Message } from '../../pubsub/registry.ts'
 import type { Space, Subscriber } from '../../pubsub/subscriber.ts'
 import type { ErrorLine } from '../../resp/reply-writer.ts'
-import type {
-  Backplane,
-  Gap,
-  LinkFigures,
-  LinkState,
-  OutgoingMessage,
-  PendingNames,
-  PublishAnswer,
-} from '../backplane.ts'
 import { Gaps } from '../gaps.ts'
 import { Interest, type InterestHost } from '../interest.ts'
 import type { LinkHost, NodeFacts } from '../link/link.ts'
@@ -53,8 +47,7 @@ const REFUSED_MS = 5_000
 const OWN_FIELD = 'respcast_version'
 
 /** What every kind of upstream has and does alike: the names, the gaps, the counts, and what a node has to be. */
-export abstract class SharedUpstream implements Backplane {
-  readonly isAlone = false
+export abstract class SharedUpstream extends Broker implements BrokerStatus {
   protected readonly parts: UpstreamParts
   protected readonly interest: Interest
   protected readonly gaps: Gaps
@@ -74,6 +67,7 @@ export abstract class SharedUpstream implements Backplane {
   #waitingForRoom: (() => void)[] = []
 
   constructor(parts: UpstreamParts, isTls: boolean, isCluster: boolean) {
+    super(parts.registry)
     this.parts = parts
     const {
       settings,
@@ -146,16 +140,14 @@ export abstract class SharedUpstream implements Backplane {
   protected abstract problemOf(facts: NodeFacts): string | undefined
 
   publish(
-    space: PublishSpace,
-    key: string,
-    payload: Payload,
+    { space, key, payload }: Message,
     done: (answer: PublishAnswer) => void,
   ): PublishAnswer | undefined {
     return this.control?.refusal ?? this.send(space, key, payload, done)
   }
 
-  publishAll(
-    messages: readonly OutgoingMessage[],
+  override publishAll(
+    messages: readonly Message[],
     done: (answers: readonly PublishAnswer[]) => void,
   ): readonly PublishAnswer[] | undefined {
     const refusal = this.control?.refusal
@@ -173,7 +165,7 @@ export abstract class SharedUpstream implements Backplane {
     return [...this.topologyLinks, ...(this.control?.states ?? [])]
   }
 
-  /** See `Backplane.publish`. */
+  /** See `Broker.publish`. */
   protected abstract send(
     space: PublishSpace,
     key: string,
@@ -181,17 +173,17 @@ export abstract class SharedUpstream implements Backplane {
     done: (answer: PublishAnswer) => void,
   ): PublishAnswer | undefined
 
-  /** See `Backplane.publishAll`. */
+  /** See `Broker.publishAll`. */
   protected abstract sendAll(
-    messages: readonly OutgoingMessage[],
+    messages: readonly Message[],
     done: (answers: readonly PublishAnswer[]) => void,
   ): readonly PublishAnswer[] | undefined
 
   protected abstract get topologyProblems(): readonly string[]
   protected abstract get topologyLinks(): readonly LinkState[]
-  abstract start(): void
+  abstract override start(): void
 
-  stop(): Promise<void> {
+  override stop(): Promise<void> {
     this.control?.stop()
     this.interest.stop()
     return Promise.resolve()
@@ -204,11 +196,10 @@ export abstract class SharedUpstream implements Backplane {
       'subscriberUp' | 'subscriberDown' | 'lost' | 'redirected' | 'misplaced' | 'isCluster' | 'bus'
     >,
   ): NodeHost {
-    const { clock, registry } = this.parts
     return {
       ...own,
-      clock,
-      registry,
+      clock: this.parts.clock,
+      broker: this,
       links: this.linkHost,
       peerLog: this.parts.peerLog,
       interest: this.interest,
@@ -221,16 +212,16 @@ export abstract class SharedUpstream implements Backplane {
     }
   }
 
-  get isFull(): boolean {
+  override get isFull(): boolean {
     return this.#traffic.inFlightBytes >= this.#limits.maxInFlight
   }
 
-  whenRoom(callback: () => void): void {
+  override whenRoom(callback: () => void): void {
     if (this.isFull) this.#waitingForRoom.push(callback)
     else callback()
   }
 
-  want(
+  override want(
     space: Space,
     names: readonly string[],
     done: (failure: ErrorLine | undefined) => void,
@@ -238,11 +229,13 @@ export abstract class SharedUpstream implements Backplane {
     return this.control?.refusal ?? this.interest.want(space, names, done)
   }
 
-  refuses(name: string): ErrorLine | undefined {
-    return name.startsWith(RESERVED_PREFIX) ? RESERVED : undefined
+  /** A pattern is reserved if its literal head is. */
+  override reservedError(space: Space, name: string): ErrorLine | undefined {
+    const head = space === 'pattern' ? compileGlob(name).literalHead : name
+    return head.startsWith(RESERVED_PREFIX) ? RESERVED : undefined
   }
 
-  onGap(listener: (gap: Gap) => void): void {
+  override onGap(listener: (gap: Gap) => void): void {
     this.gaps.onGap(listener)
   }
 

@@ -1,7 +1,8 @@
 import type { Payload } from '../../delivery/segment.ts'
-import type { PublishSpace } from '../../pubsub/registry.ts'
+import type { PublishSpace, Message } from '../../pubsub/registry.ts'
 import type { Authority } from './authority.ts'
-import type { LinkState, OutgoingMessage, PublishAnswer } from '../backplane.ts'
+import type { LinkState } from '../../broker/status.ts'
+import type { PublishAnswer } from '../../broker/broker.ts'
 import type { NodeFacts } from '../link/link.ts'
 import { NodeLinks } from '../node-links.ts'
 import { SharedUpstream, type UpstreamParts } from './shared-upstream.ts'
@@ -64,7 +65,7 @@ export class SingleUpstream extends SharedUpstream {
   }
 
   protected sendAll(
-    messages: readonly OutgoingMessage[],
+    messages: readonly Message[],
     done: (answers: readonly PublishAnswer[]) => void,
   ): readonly PublishAnswer[] | undefined {
     return this.#node.publishAll(messages, done)

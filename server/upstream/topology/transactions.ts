@@ -1,5 +1,5 @@
 import { keySlot } from '../../../shared/key-slot.ts'
-import type { OutgoingMessage } from '../backplane.ts'
+import type { Message } from '../../pubsub/registry.ts'
 
 /** The part of a transaction that one MULTI carries to one node of a cluster. */
 interface Part<Owner> {
@@ -13,7 +13,7 @@ interface Part<Owner> {
  * by slot. Messages whose slot has no owner are left out.
  */
 export function splitTransaction<Owner>(
-  messages: readonly OutgoingMessage[],
+  messages: readonly Message[],
   ownerOf: (slot: number) => Owner | undefined,
 ): Part<Owner>[] {
   const routed = messages.map(({ space, key }, index) => ({ index, space, slot: keySlot(key) }))

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { opener } from '../../support/opened.ts'
-import { withUpstream } from '../../support/upstream-state.ts'
+import { upstreamStatus } from '../../support/upstream-state.ts'
 
 const open = opener()
 
@@ -8,7 +8,7 @@ describe('/readyz', () => {
   test('is 503 with the reasons while the upstream is not ready, and 200 again once it is', async () => {
     const { core, adminPort } = await open.server()
     const upstream = (problems: readonly string[]): void => {
-      Object.assign(core, { backplane: withUpstream({ problems })(core.registry) })
+      Object.assign(core, { brokerStatus: upstreamStatus({ problems }) })
     }
     const ready = async (): Promise<unknown> => {
       const response = await fetch(`http://127.0.0.1:${adminPort}/readyz`)

@@ -3,9 +3,10 @@ import { keySlot } from '../../../shared/key-slot.ts'
 import type { RespValue } from '../../../shared/resp/types.ts'
 import { atEndOfTurn, systemClock } from '../../../server/clock.ts'
 import { PeerLog, silentLog } from '../../../server/log.ts'
-import type { Backplane } from '../../../server/upstream/backplane.ts'
+import type { Broker } from '../../../server/broker/broker.ts'
 import type { ControlLine } from '../../../server/upstream/control-line.ts'
-import { createBackplane } from '../../../server/upstream/upstream.ts'
+import { createBroker } from '../../../server/broker/create.ts'
+import type { BrokerStatus } from '../../../server/broker/status.ts'
 import { ControlRecorder } from '../../support/control-recorder.ts'
 import { messagesOf } from '../../support/model-upstream.ts'
 import { opener } from '../../support/opened.ts'
@@ -38,12 +39,13 @@ const KINDS: readonly (readonly [string, () => Promise<Topology>])[] = [
 class Linked {
   readonly core = new TestCore()
   readonly user = new ControlRecorder(CHANNELS)
-  readonly upstream: Backplane
+  readonly upstream: Broker
+  readonly status: BrokerStatus
   readonly line: ControlLine
 
   constructor(url: string) {
     const log = silentLog()
-    this.upstream = createBackplane({
+    const { broker, status, controlLine } = createBroker({
       settings: settingsOf({ upstream: url, 'upstream-control': 'yes' }),
       clock: systemClock,
       log,
@@ -53,8 +55,10 @@ class Linked {
       atEndOfTurn,
       subscribers: () => this.core.clients.all(),
     })
-    if (this.upstream.control === undefined) throw new Error('there is no line')
-    this.line = this.upstream.control
+    if (controlLine === undefined) throw new Error('there is no line')
+    this.upstream = broker
+    this.status = status
+    this.line = controlLine
     this.line.attach(this.user)
     this.upstream.start()
     open.onEnd(() => this.upstream.stop())
@@ -67,7 +71,7 @@ class Linked {
   }
 
   async isReady(): Promise<void> {
-    await waitUntil('no problem is left', () => this.upstream.problems.length === 0)
+    await waitUntil('no problem is left', () => this.status.problems.length === 0)
   }
 
   ask(...args: readonly string[]): Promise<RespValue> {
@@ -240,7 +244,7 @@ describe.skipIf(isMissing && process.env['CI'] !== 'true')('In a cluster the con
     await target.ask('SPUBLISH', CTL, 'there')
     await waitUntil('an entry comes', () => linked.user.told.includes(`${CTL} there`))
     await linked.isReady()
-    expect([...(linked.upstream.figures?.gaps ?? [])]).toEqual([])
+    expect([...(linked.status.figures?.gaps ?? [])]).toEqual([])
     await target.ask('PUBLISH', 'a', 'm')
     await waitUntil('global messages go on', () => messagesOf(client).includes('a m'))
     await target.ask('DEL', KEY)
@@ -259,7 +263,7 @@ describe.skipIf(isMissing && process.env['CI'] !== 'true')('In a cluster the con
     await from.ask('CLUSTER', 'SETSLOT', `${SLOT}`, 'MIGRATING', toId)
     const answer = await linked.ask('HSET', KEY, 'on its way', '1')
     expect(answer).toBe(1)
-    expect(linked.upstream.links.filter(({ role }) => role === 'control')).toHaveLength(2)
+    expect(linked.status.links.filter(({ role }) => role === 'control')).toHaveLength(2)
     for (const node of [to, from]) {
       await node.ask('CLUSTER', 'SETSLOT', `${SLOT}`, 'NODE', toId)
     }

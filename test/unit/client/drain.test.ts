@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { coreWithUpstream } from '../../support/fake-backplane.ts'
+import { coreWithUpstream } from '../../support/fake-broker.ts'
 import { recordedLog } from '../../support/recorded-log.ts'
 import type { Directives } from '../../support/settings.ts'
 import { command, TestCore, type TestClient } from '../../support/test-core.ts'

@@ -11,7 +11,7 @@ const WEBSOCKET: ConnectOptions = { transport: 'websocket', token: TOKEN }
 const MESSAGE = (text: string): string => `>3\r\n$7\r\nmessage\r\n$1\r\na\r\n$1\r\n${text}\r\n`
 
 function publish(server: TestCore, text: string): void {
-  server.registry.publish('channel', 'a', payloadOf(Buffer.from(text)))
+  server.registry.deliver({ space: 'channel', key: 'a', payload: payloadOf(Buffer.from(text)) })
 }
 
 async function subscriber(server: TestCore) {

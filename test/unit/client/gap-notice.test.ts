@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { coreWithUpstream } from '../../support/fake-backplane.ts'
+import { coreWithUpstream } from '../../support/fake-broker.ts'
 import { command, type TestClient, type TestCore } from '../../support/test-core.ts'
 import type { Directives } from '../../support/settings.ts'
 
@@ -45,10 +45,10 @@ describe('After a gap', () => {
     const { upstream, webSocket, announce } = setup()
     upstream.inForce.add('channel')
     webSocket.send('SUBSCRIBE', 'a')
-    upstream.deliver('a', '1')
+    upstream.receive('a', '1')
     webSocket.write(command('PUBLISH', 'a', '2'))
     announce([webSocket], 'a')
-    upstream.deliver('a', '3')
+    upstream.receive('a', '3')
     upstream.answer('TRYAGAIN unknown whether published')
     expect(webSocket.read().match(/message|gap|TRYAGAIN/g)).toEqual([
       'message',
@@ -62,7 +62,7 @@ describe('After a gap', () => {
     const { server, upstream, webSocket, tcp, unix, announce } = setup()
     upstream.inForce.add('channel')
     tcp.send('SUBSCRIBE', 'a')
-    upstream.deliver('a', 'last')
+    upstream.receive('a', 'last')
     announce([tcp, unix, webSocket])
     passTwoSeconds(server)
     expect(causes([tcp, unix, webSocket])).toEqual(['upstream-gap', 'upstream-gap', undefined])

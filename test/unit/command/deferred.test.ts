@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { afterwards, Deferred } from '../../../server/command/deferred.ts'
 import { command } from '../../support/test-core.ts'
-import { coreWithUpstream } from '../../support/fake-backplane.ts'
+import { coreWithUpstream } from '../../support/fake-broker.ts'
 import { recordedLog } from '../../support/recorded-log.ts'
 
 describe('A deferred value', () => {

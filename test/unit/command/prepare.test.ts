@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { CLOSES } from '../../../server/client/close.ts'
-import { coreWithUpstream } from '../../support/fake-backplane.ts'
+import { coreWithUpstream } from '../../support/fake-broker.ts'
 import { command, type TestClient } from '../../support/test-core.ts'
 
 /** Sends the commands (words separated by spaces) as one transaction, with EXEC. */
@@ -71,7 +71,7 @@ describe('EXEC with an upstream', () => {
     const client = server.connect({ protocol: 3 })
     server.registry.subscribe('channel', client.client, 'a', 'default')
     transact(client, 'PUBLISH a 1')
-    upstream.deliver('a', '1')
+    upstream.receive('a', '1')
     expect(replies(client)).toBe('')
     upstream.answer(1)
     expect(replies(client)).toBe(`*1\r\n:1\r\n${message('a', '1')}`)
@@ -89,7 +89,7 @@ describe('EXEC with an upstream', () => {
     expect(upstream.inFlight).toEqual([])
     upstream.confirm()
     expect(upstream.inFlight).toHaveLength(1)
-    upstream.deliver('a', '1')
+    upstream.receive('a', '1')
     upstream.answer(1)
     expect(replies(client)).toBe(
       `*4\r\n${confirmation('a', 1)}${confirmation('b', 2)}:1\r\n${confirmation('p*', 3, 'psubscribe')}` +
@@ -106,7 +106,7 @@ describe('EXEC with an upstream', () => {
     expect(replies(client)).toBe(
       `*3\r\n${confirmation('old', 0, 'unsubscribe')}${confirmation('a', 0, 'unsubscribe')}${confirmation('a', 1)}`,
     )
-    expect(upstream.deliver('a', 'x')).toBe(1)
+    expect(upstream.receive('a', 'x')).toBe(1)
   })
 
   test('answers names that the upstream does not confirm in their place, and subscribes to none of them', () => {
@@ -153,15 +153,15 @@ describe('EXEC with an upstream', () => {
     server.setUser('u', 'resetchannels &b')
     upstream.confirm()
     expect(client.read()).toMatch(/^\*3\r\n-NOPERM [^\r]+\r\n>3[^-]+-NOPERM [^\r]+\r\n$/)
-    expect([upstream.deliver('a', 'x'), upstream.deliver('b', 'x')]).toEqual([0, 1])
+    expect([upstream.receive('a', 'x'), upstream.receive('b', 'x')]).toEqual([0, 1])
   })
 
   test('drops what came for a name whose command is refused when it runs', () => {
     const { server, upstream, client } = restricted('SUBSCRIBE a', 'SUBSCRIBE b', 'PUBLISH b 1')
     client.send('EXEC')
     upstream.confirm()
-    upstream.deliver('a', 'secret')
-    upstream.deliver('b', '1')
+    upstream.receive('a', 'secret')
+    upstream.receive('b', '1')
     server.setUser('other', 'on nopass +@all resetchannels &b')
     const user = server.users.get('other')
     if (user) server.clients.setIdentity(client.client, { user, ceilings: [], token: undefined })
@@ -169,7 +169,7 @@ describe('EXEC with an upstream', () => {
     expect(client.read()).toMatch(
       /^\*3\r\n-NOPERM [^\r]+\r\n>3\r\n\$9\r\nsubscribe\r\n\$1\r\nb\r\n:1\r\n:1\r\n>3\r\n\$7\r\nmessage\r\n\$1\r\nb\r\n\$1\r\n1\r\n$/,
     )
-    expect(upstream.deliver('a', 'x')).toBe(0)
+    expect(upstream.receive('a', 'x')).toBe(0)
   })
 
   test('takes nothing that a gateway uses, in its place', () => {
@@ -190,7 +190,7 @@ describe('EXEC with an upstream', () => {
       `*3\r\n${confirmation('a', 1)}${confirmation('b', 2)}` +
         `-ERR at most 3 subscriptions are allowed on this connection\r\n${confirmation('c', 3)}`,
     )
-    expect(upstream.deliver('d', 'x')).toBe(0)
+    expect(upstream.receive('d', 'x')).toBe(0)
   })
 
   test('waits while the upstream has no room, if it publishes', async () => {

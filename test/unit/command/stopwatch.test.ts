@@ -20,57 +20,33 @@ function timed(directives = {}) {
   return { server, client, pipeline, statistics }
 }
 
-describe('Messages that nobody hears', () => {
-  test.each([
-    [1, 125],
-    [16, 125],
-    [40, 375],
-  ])('are timed in runs of 16, and each of %i is counted', (calls, microseconds) => {
+describe('Each command of a pipeline', () => {
+  test('is counted and timed, also a message without subscribers', () => {
     const { pipeline, statistics } = timed()
-    expect(pipeline(calls)).toBe(':0\r\n'.repeat(calls))
-    expect(statistics('publish')).toEqual({ calls, microseconds, counted: calls })
+    expect(pipeline(40)).toBe(':0\r\n'.repeat(40))
+    expect(statistics('publish')).toEqual({ calls: 40, microseconds: 40 * 125, counted: 40 })
   })
 
-  test('count against the budget of their client', () => {
+  test('counts against the budget of its client', () => {
     const { client, pipeline } = timed()
     pipeline(40)
-    expect(client.client.work).toBeGreaterThanOrEqual(375)
+    expect(client.client.work).toBeGreaterThanOrEqual(40 * 125)
   })
 
-  test('are in the statistics that the next command reads, and take nothing of its time', () => {
+  test('is in the statistics that the next command reads, and takes nothing of its time', () => {
     const { pipeline, statistics } = timed()
-    expect(pipeline(5, command('INFO', 'commandstats'))).toContain('publish:calls=5,usec=125,')
+    expect(pipeline(5, command('INFO', 'commandstats'))).toContain('publish:calls=5,usec=625,')
     pipeline(5, command('PING'))
     expect(statistics('ping').microseconds).toBe(125)
   })
 
-  test('leave the time of a slow message to that one', () => {
-    const { server, client, pipeline, statistics } = timed()
-    server.connect().send('SUBSCRIBE', 'heard')
-    vi.spyOn(server.registry, 'publish').mockImplementation(() => {
-      for (let i = 0; i < 160; i++) server.clock.monotonicMs()
-      return 1
+  test('is in the slow log if it was slow itself', () => {
+    const { server, client, pipeline } = timed()
+    vi.spyOn(server.broker, 'deliver').mockImplementation(({ key }) => {
+      for (let i = 0; key === 'slow' && i < 160; i++) server.clock.monotonicMs()
+      return 0
     })
-    pipeline(5, command('PUBLISH', 'heard', 'm'), PUBLISH)
-    expect(statistics('publish')).toEqual({ calls: 7, microseconds: 20_250, counted: 7 })
-    expect(client.send('SLOWLOG', 'GET')).toMatch(/^\*1\r\n.*:20120\r\n.*\r\nheard\r\n/s)
-  })
-
-  test('are timed one by one where the slow log asks for fast commands', () => {
-    const { client, pipeline } = timed({ 'slowlog-log-slower-than': '0' })
-    pipeline(5)
-    expect(client.send('SLOWLOG', 'LEN')).toBe(':5\r\n')
-  })
-
-  test('are timed one by one while patterns have to be tried, and reach a pattern that comes later', () => {
-    const { server, pipeline, statistics } = timed()
-    const subscriber = server.connect()
-    subscriber.send('PSUBSCRIBE', 'other*')
-    pipeline(5)
-    expect(statistics('publish').microseconds).toBe(250)
-    expect(server.registry.isUnheard('channel', 'nobody')).toBe(true)
-    expect(server.registry.isUnheard('channel', 'new')).toBe(false)
-    subscriber.send('PSUBSCRIBE', 'no*')
-    expect(pipeline(2)).toBe(':1\r\n:1\r\n')
+    pipeline(5, command('PUBLISH', 'slow', 'm'), PUBLISH)
+    expect(client.send('SLOWLOG', 'GET')).toMatch(/^\*1\r\n.*:20125\r\n.*\r\nslow\r\n/s)
   })
 })

@@ -42,7 +42,11 @@ function subscriber(maxMessageBytes: number, overlay?: Overlay): Subscriber {
 }
 
 function publish(registry: Registry, channel: string, payloadBytes: number): number {
-  return registry.publish('channel', channel, payloadOf(Buffer.alloc(payloadBytes)))
+  return registry.deliver({
+    space: 'channel',
+    key: channel,
+    payload: payloadOf(Buffer.alloc(payloadBytes)),
+  })
 }
 
 describe('a message over the limit of some subscribers', () => {

@@ -27,10 +27,14 @@ function reserving(transport: 'tcp' | 'websocket' = 'tcp') {
     return writer
   }
   const publish = (payload: string): void =>
-    void server.registry.publish('channel', 'a', {
-      length: payload.length,
-      copy: (target, at) => void target.write(payload, at),
-      kept: () => Buffer.from(payload),
+    void server.registry.deliver({
+      space: 'channel',
+      key: 'a',
+      payload: {
+        length: payload.length,
+        copy: (target, at) => void target.write(payload, at),
+        kept: () => Buffer.from(payload),
+      },
     })
   return { server, client, output, reply, publish }
 }

@@ -13,7 +13,7 @@ function example() {
   }
   const [tcp, webSocket] = subscribers as [TestClient, TestClient]
   const publish = (text: string): void => {
-    server.registry.publish('channel', 'c', payloadOf(Buffer.from(text)))
+    server.registry.deliver({ space: 'channel', key: 'c', payload: payloadOf(Buffer.from(text)) })
   }
   return { server, arenas: server.arenas, tcp, webSocket, publish }
 }

@@ -23,7 +23,8 @@ function core() {
     channel: string,
     payload: string,
     space: 'channel' | 'shard' = 'channel',
-  ): number => registry.publish(space, channel, payloadOf(Buffer.from(payload, 'latin1')))
+  ): number =>
+    registry.deliver({ space, key: channel, payload: payloadOf(Buffer.from(payload, 'latin1')) })
   return { server, registry, connect, publish }
 }
 
@@ -229,9 +230,9 @@ describe('A message', () => {
     const subscriber = connect()
     registry.subscribe('channel', subscriber.client, 'a', 'default')
     const payload = Buffer.alloc(16_384, 'x')
-    registry.publish('channel', 'a', payloadOf(payload))
+    registry.deliver({ space: 'channel', key: 'a', payload: payloadOf(payload) })
     const copied = Buffer.alloc(16_383, 'y')
-    registry.publish('channel', 'a', payloadOf(copied))
+    registry.deliver({ space: 'channel', key: 'a', payload: payloadOf(copied) })
     copied.fill('z')
     expect(subscriber.read()).toBe(
       message('a', 'x'.repeat(16_384)) + message('a', 'y'.repeat(16_383)),

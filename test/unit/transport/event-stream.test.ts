@@ -4,7 +4,7 @@ import { EventSink } from '../../../server/transport/event-sink.ts'
 import type { EventStream } from '../../../server/transport/event-stream.ts'
 import { KeepAlive } from '../../../server/transport/keep-alive.ts'
 import { connectEvents } from '../../../server/transport/reception.ts'
-import { coreWithUpstream } from '../../support/fake-backplane.ts'
+import { coreWithUpstream } from '../../support/fake-broker.ts'
 import { socketPair } from '../../support/socket-pair.ts'
 import { TestCore } from '../../support/test-core.ts'
 
@@ -59,7 +59,7 @@ describe('A stream of events', () => {
     const subscribed = stream.subscribe('SUBSCRIBE', ['a', 'b'])
     expect(upstream.wants.map(({ names }) => names)).toEqual([['a', 'b']])
     upstream.confirm()
-    expect(upstream.deliver('a', 'first')).toBe(1)
+    expect(upstream.receive('a', 'first')).toBe(1)
     expect(await subscribed).toBeUndefined()
     upstream.announce({ fromMs: 5, toMs: 7, holders: [stream.client], name: 'a' })
     stream.open(keepAliveOf(server))

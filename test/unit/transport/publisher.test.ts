@@ -2,9 +2,9 @@ import { describe, expect, test } from 'vitest'
 import { CLOSES } from '../../../server/client/close.ts'
 import { mayBePublished, type Publisher } from '../../../server/transport/publisher.ts'
 import { connectPublisher } from '../../../server/transport/reception.ts'
-import type { PublishAnswer } from '../../../server/upstream/backplane.ts'
+import type { PublishAnswer } from '../../../server/broker/broker.ts'
 import { NOT_PUBLISHED, UNKNOWN } from '../../../server/upstream/node-links.ts'
-import { coreWithUpstream } from '../../support/fake-backplane.ts'
+import { coreWithUpstream } from '../../support/fake-broker.ts'
 import { TestCore } from '../../support/test-core.ts'
 
 /** A publisher that is logged in as a user with these rules. */

@@ -150,8 +150,8 @@ describe('A budget for each client and turn', () => {
     const { core, publish } = fewEachTurn(1_000)
     const [slow, other] = [core.connect(), core.connect()]
     const { registry } = core
-    const through = registry.publish.bind(registry)
-    registry.publish = (...args) => {
+    const through = registry.deliver.bind(registry)
+    registry.deliver = (...args) => {
       core.clock.advance(0.4)
       return through(...args)
     }

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import type { PublishAnswer } from '../../../server/upstream/backplane.ts'
+import type { PublishAnswer } from '../../../server/broker/broker.ts'
 import { Flight, type FlightOwner } from '../../../server/upstream/flight.ts'
 import { Flights } from '../../../server/upstream/flights.ts'
 import { ReadPayload } from '../../../server/upstream/link/link-reader.ts'

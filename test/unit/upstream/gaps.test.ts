@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import type { Gap } from '../../../server/upstream/backplane.ts'
+import type { Gap } from '../../../server/broker/broker.ts'
 import { Gaps } from '../../../server/upstream/gaps.ts'
 import { Source } from '../../../server/upstream/link/source.ts'
 import { FakeClock } from '../../support/fake-clock.ts'

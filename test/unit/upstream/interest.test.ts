@@ -61,7 +61,7 @@ class Gateway {
       message: (_space, name, channel, payload) => {
         const source = interest.find('pattern', name)
         if (source === undefined) return
-        this.core.registry.publishToPatterns(channel, payload, (pattern) =>
+        this.core.registry.deliver({ space: 'channel', key: channel, payload }, (pattern) =>
           interest.isUnder(pattern, source),
         )
       },

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { coreWithUpstream } from '../../../support/fake-backplane.ts'
+import { coreWithUpstream } from '../../../support/fake-broker.ts'
 import { command, TestCore, type TestClient } from '../../../support/test-core.ts'
 
 /** The pipeline of so many messages to `a`, numbered from 0, each followed by filler bytes. */
@@ -74,14 +74,14 @@ describe('PUBLISH with an upstream', () => {
       const client = server.connect({ transport, protocol: 3 })
       client.becomeDefault()
       client.send('SUBSCRIBE', 'a')
-      upstream.deliver('a', 'before')
+      upstream.receive('a', 'before')
       client.write(command('PUBLISH', 'a', 'own'))
-      upstream.deliver('a', 'own')
+      upstream.receive('a', 'own')
       const message = (payload: string): string =>
         `>3\r\n$7\r\nmessage\r\n$1\r\na\r\n$${payload.length}\r\n${payload}\r\n`
       expect(client.read()).toBe(message('before'))
       upstream.answer(1)
-      upstream.deliver('a', 'after')
+      upstream.receive('a', 'after')
       expect(client.read()).toBe(`:1\r\n${message('own')}${message('after')}`)
     },
   )

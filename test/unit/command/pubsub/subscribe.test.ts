@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { coreWithUpstream } from '../../../support/fake-backplane.ts'
+import { coreWithUpstream } from '../../../support/fake-broker.ts'
 import { command, TestCore } from '../../../support/test-core.ts'
 
 describe('The counts in confirmations', () => {
@@ -103,9 +103,9 @@ describe('SUBSCRIBE with an upstream', () => {
     const { server, upstream } = coreWithUpstream()
     const client = server.connect({ protocol: 3 })
     client.write(command('SUBSCRIBE', 'a'))
-    expect(upstream.deliver('a', 'early')).toBe(0)
+    expect(upstream.receive('a', 'early')).toBe(0)
     upstream.confirm()
-    expect(upstream.deliver('a', 'x')).toBe(1)
+    expect(upstream.receive('a', 'x')).toBe(1)
     expect(client.read()).toBe(confirmed('subscribe', 'a', 1) + message)
   })
 
@@ -134,7 +134,7 @@ describe('SUBSCRIBE with an upstream', () => {
     const client = server.connect({ protocol: 3 })
     server.registry.subscribe('channel', client.client, 'a', 'default')
     client.write(command('SUBSCRIBE', 'b'))
-    upstream.deliver('a', 'x')
+    upstream.receive('a', 'x')
     expect(client.read()).toBe(message)
   })
 
@@ -147,7 +147,7 @@ describe('SUBSCRIBE with an upstream', () => {
     server.setUser('u', 'resetchannels')
     upstream.confirm()
     expect(client.read()).toBe('-NOPERM No permissions to access a channel\r\n')
-    expect(upstream.deliver('a', 'x')).toBe(0)
+    expect(upstream.receive('a', 'x')).toBe(0)
   })
 
   test('is refused where a deny overlay has taken the channel away meanwhile', () => {

@@ -194,8 +194,8 @@ describe('INFO upstream', () => {
   test('shows each link with its state, and what came over them', () => {
     const core = coreWith({ links: SOME_LINKS, figures: SOME_FIGURES })
     const startMs = core.clock.monotonicMs()
-    const since = core.backplane.links.map((link) => ({ ...link, sinceMs: startMs }))
-    Object.assign(core.backplane, { links: since })
+    const since = core.brokerStatus.links.map((link) => ({ ...link, sinceMs: startMs }))
+    Object.assign(core.brokerStatus, { links: since })
     core.clock.advance(61_999)
     expect(infoText(core, ['upstream'])).toBe(
       [

@@ -285,7 +285,11 @@ describe('Messages that are queued after the write in flight', () => {
     const client = await session(ALL)
     client.send('PSUBSCRIBE', '*')
     const publish = (channel: string): void => {
-      server.registry.publish('channel', channel, payloadOf(Buffer.from(channel)))
+      server.registry.deliver({
+        space: 'channel',
+        key: channel,
+        payload: payloadOf(Buffer.from(channel)),
+      })
     }
     publish('room:7')
     publish('room:8')

@@ -294,7 +294,7 @@ describe('An edit of a role', () => {
     for (const one of [client, other]) one.send('SUBSCRIBE', 'news')
     const { registry } = server
     const deliver = (text: string): number =>
-      registry.publish('channel', 'news', payloadOf(Buffer.from(text)))
+      registry.deliver({ space: 'channel', key: 'news', payload: payloadOf(Buffer.from(text)) })
     expect(deliver('1')).toBe(2)
     server.setUser('role:member', 'resetchannels')
     expect(deliver('2')).toBe(1)

@@ -197,10 +197,10 @@ describe('A gateway in front of one node', () => {
 
   test('refuses the names of gateways themselves', () => {
     const { upstream } = new ModelGateway()
-    expect(upstream.refuses('{respcast:x')).toBe(
+    expect(upstream.reservedError('channel', '{respcast:x')).toBe(
       "ERR names that begin with '{respcast:' are reserved",
     )
-    expect(upstream.refuses('{respcast')).toBeUndefined()
+    expect(upstream.reservedError('channel', '{respcast')).toBeUndefined()
   })
 
   test('that stops answers what is in flight as unknown, and leaves no timer', async () => {

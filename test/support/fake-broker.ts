@@ -1,15 +1,16 @@
 import { silentLog, type Logger } from '../../server/log.ts'
 import { payloadOf, type Payload } from '../../server/delivery/segment.ts'
-import type { PublishSpace, Registry } from '../../server/pubsub/registry.ts'
+import type { PublishSpace, Message } from '../../server/pubsub/registry.ts'
 import type { Space } from '../../server/pubsub/subscriber.ts'
 import type { ErrorLine } from '../../server/resp/reply-writer.ts'
-import type {
-  Backplane,
-  Gap,
-  OutgoingMessage,
-  PendingNames,
-  PublishAnswer,
-} from '../../server/upstream/backplane.ts'
+import { compileGlob } from '../../shared/glob.ts'
+import { LOCAL_STATUS } from '../../server/broker/status.ts'
+import {
+  Broker,
+  type Gap,
+  type PendingNames,
+  type PublishAnswer,
+} from '../../server/broker/broker.ts'
 import type { Directives } from './settings.ts'
 import { TestCore } from './test-core.ts'
 
@@ -35,14 +36,8 @@ interface Want {
 const RESERVED = '{respcast:'
 
 /** An upstream that answers, confirms and delivers when the test says so, in the order of the calls. */
-export class FakeBackplane implements Backplane {
-  readonly isAlone = false
-  isFull = false
-  lagMs = 0
-  readonly problems: readonly string[] = []
-  readonly links = []
-  readonly control = undefined
-  readonly figures = undefined
+export class FakeBroker extends Broker {
+  #isFull = false
   /** Answers every message at once with this, as while the upstream is away. */
   refusal: ErrorLine | undefined
   /** Names of these spaces are in force at once. */
@@ -51,12 +46,15 @@ export class FakeBackplane implements Backplane {
   readonly wants: Want[] = []
   /** Names of those that do not wait any more. */
   readonly cancelled: (readonly string[])[] = []
-  readonly #registry: Registry
   #waiting: (() => void)[] = []
   readonly #gapListeners: ((gap: Gap) => void)[] = []
 
-  constructor(registry: Registry) {
-    this.#registry = registry
+  override get isFull(): boolean {
+    return this.#isFull
+  }
+
+  override set isFull(isFull: boolean) {
+    this.#isFull = isFull
   }
 
   /** Messages that are not answered yet. */
@@ -65,9 +63,7 @@ export class FakeBackplane implements Backplane {
   }
 
   publish(
-    space: PublishSpace,
-    key: string,
-    payload: Payload,
+    { space, key, payload }: Message,
     done: (answer: PublishAnswer) => void,
   ): PublishAnswer | undefined {
     if (this.refusal !== undefined) return this.refusal
@@ -76,8 +72,8 @@ export class FakeBackplane implements Backplane {
     return undefined
   }
 
-  publishAll(
-    messages: readonly OutgoingMessage[],
+  override publishAll(
+    messages: readonly Message[],
     done: (answers: readonly PublishAnswer[]) => void,
   ): readonly PublishAnswer[] | undefined {
     const { refusal } = this
@@ -101,7 +97,7 @@ export class FakeBackplane implements Backplane {
     flight.done(answers)
   }
 
-  want(
+  override want(
     space: Space,
     names: readonly string[],
     done: (failure: ErrorLine | undefined) => void,
@@ -125,11 +121,11 @@ export class FakeBackplane implements Backplane {
   }
 
   /** A message comes from the upstream. @returns The local receivers. */
-  deliver(key: string, payload: string, space: PublishSpace = 'channel'): number {
-    return this.#registry.publish(space, key, payloadOf(Buffer.from(payload, 'latin1')))
+  receive(key: string, payload: string, space: PublishSpace = 'channel'): number {
+    return this.deliver({ space, key, payload: payloadOf(Buffer.from(payload, 'latin1')) })
   }
 
-  whenRoom(callback: () => void): void {
+  override whenRoom(callback: () => void): void {
     if (this.isFull) this.#waiting.push(callback)
     else callback()
   }
@@ -139,36 +135,32 @@ export class FakeBackplane implements Backplane {
     for (const callback of this.#waiting.splice(0)) callback()
   }
 
-  refuses(name: string): ErrorLine | undefined {
-    return name.startsWith(RESERVED)
+  override reservedError(space: Space, name: string): ErrorLine | undefined {
+    return (space === 'pattern' ? compileGlob(name).literalHead : name).startsWith(RESERVED)
       ? "ERR names that begin with '{respcast:' are reserved"
       : undefined
   }
 
-  onGap(listener: (gap: Gap) => void): void {
+  override onGap(listener: (gap: Gap) => void): void {
     this.#gapListeners.push(listener)
   }
 
   announce(gap: Gap): void {
     for (const listener of this.#gapListeners) listener(gap)
   }
-
-  start(): void {}
-
-  async stop(): Promise<void> {}
 }
 
 /** A core behind a fake upstream. */
 export function coreWithUpstream(
   directives: Directives = {},
   log: Logger = silentLog(),
-): { server: TestCore; upstream: FakeBackplane } {
-  let upstream: FakeBackplane | undefined
+): { server: TestCore; upstream: FakeBroker } {
+  let upstream: FakeBroker | undefined
   const server = new TestCore(directives, log, undefined, (registry) => {
-    upstream = new FakeBackplane(registry)
-    return upstream
+    upstream = new FakeBroker(registry)
+    return { broker: upstream, status: LOCAL_STATUS, controlLine: undefined }
   })
-  return { server, upstream: upstream as FakeBackplane }
+  return { server, upstream: upstream as FakeBroker }
 }
 
 function textOf(payload: Payload): string {

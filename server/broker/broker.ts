@@ -1,0 +1,116 @@
+import type { Audience, Message, Registry, SubscriptionListener } from '../pubsub/registry.ts'
+import type { Space, Subscriber } from '../pubsub/subscriber.ts'
+import type { ErrorLine } from '../resp/reply-writer.ts'
+
+/** The receiver count, or an error line that says whether the message may have been published. */
+export type PublishAnswer = number | ErrorLine
+
+/** Subscriptions that the upstream has not confirmed yet. */
+export interface PendingNames {
+  /** Stops waiting for them, because the client is gone. */
+  cancel(): void
+}
+
+/** Messages that may have been lost on the way to the subscribers of this gateway. */
+export interface Gap {
+  /** Unix milliseconds: when the link to the upstream was last known to work, and when it worked again. */
+  readonly fromMs: number
+  readonly toMs: number
+  /** The subscribers that held an affected subscription when the gap began. */
+  readonly holders: Iterable<Subscriber>
+  /** The affected channel or pattern (byte string); undefined for all of their subscriptions. */
+  readonly name: string | undefined
+}
+
+/**
+ * The one path of every message and subscription. A subclass decides how a published message gets to {@link deliver}: directly, or through
+ * an upstream that orders it for all gateways. The defaults are those of a broker that never has to wait.
+ *
+ * Callbacks run synchronously in the order of the upstream's stream, so a subscription made in one receives the very next message.
+ */
+export abstract class Broker {
+  readonly #registry: Registry
+
+  constructor(registry: Registry) {
+    this.#registry = registry
+  }
+
+  /**
+   * @param message Its payload is only valid during the call.
+   * @param done Called once, after this call, if no answer is returned.
+   */
+  abstract publish(
+    message: Message,
+    done: (answer: PublishAnswer) => void,
+  ): PublishAnswer | undefined
+
+  /**
+   * Publishes the messages of a transaction with nothing between them. A broker that answers {@link publish} later needs this, because EXEC
+   * cannot wait: the dispatcher then publishes a transaction's messages before it runs.
+   */
+  publishAll?(
+    messages: readonly Message[],
+    done: (answers: readonly PublishAnswer[]) => void,
+  ): readonly PublishAnswer[] | undefined
+
+  /** Hands a message to the local subscribers, or to the part of them that `audience` selects. @returns The number of deliveries. */
+  deliver(message: Message, audience?: Audience): number {
+    return this.#registry.deliver(message, audience)
+  }
+
+  /**
+   * Makes sure that messages for these names reach this server. Call it before {@link subscribe}.
+   *
+   * @param _done Called once if the names are pending, with an error line if they could not be had. Names that are not subscribed to by the
+   *   end of that call are given up.
+   * @returns Undefined if they can be subscribed to at once; an error line if they cannot be had.
+   */
+  want(
+    _space: Space,
+    _names: readonly string[],
+    _done: (failure: ErrorLine | undefined) => void,
+  ): PendingNames | ErrorLine | undefined {
+    return undefined
+  }
+
+  /** @param owner The user whose permissions allowed it. @returns False if the subscription already existed. */
+  subscribe(space: Space, subscriber: Subscriber, name: string, owner: string): boolean {
+    return this.#registry.subscribe(space, subscriber, name, owner)
+  }
+
+  /** @returns False if there was no such subscription. */
+  unsubscribe(space: Space, subscriber: Subscriber, name: string): boolean {
+    return this.#registry.unsubscribe(space, subscriber, name)
+  }
+
+  /** Adds a listener for every subscription that begins or ends. */
+  listen(listener: SubscriptionListener): void {
+    this.#registry.listen(listener)
+  }
+
+  /** Adds a listener for gaps. Each is reported once it is over. */
+  onGap(_listener: (gap: Gap) => void): void {}
+
+  /** The error line for a name (byte string) that clients may not use; undefined for all others. */
+  reservedError(_space: Space, _name: string): ErrorLine | undefined {
+    return undefined
+  }
+
+  /** Backpressure: publishers must wait for {@link whenRoom}. */
+  get isFull(): boolean {
+    return false
+  }
+
+  /** Calls back once, when {@link isFull} is false. */
+  whenRoom(callback: () => void): void {
+    callback()
+  }
+
+  /** Returns at once: an unreachable upstream does not keep a gateway from starting. */
+  start(): void {}
+
+  /** Publishes that are still in flight are answered as unknown. */
+  stop(): Promise<void> {
+    return Promise.resolve()
+  }
+}
