@@ -16,6 +16,9 @@ import { Login } from './client/login.ts'
 import { SharedKills } from './client/shared-kills.ts'
 import { applyUserChanges } from './client/lost-subscriptions.ts'
 import type { Clock } from './clock.ts'
+import { LOCAL_EDITS } from './command/acl/local-edits.ts'
+import { SHARED_EDITS } from './command/acl/shared-edits.ts'
+import type { UserEdits } from './command/acl/user-edits.ts'
 import { clusterView, type ClusterView } from './command/cluster/view.ts'
 import { ALL_COMMANDS } from './command/commands.ts'
 import type { Services } from './command/context.ts'
@@ -133,8 +136,9 @@ export class Core implements Services {
   readonly explainer: TokenExplainer
   readonly login: Login
   readonly audit: Pick<AuditLog, 'recent'>
+  readonly userEdits: UserEdits
+  readonly sharedKills: SharedKills | undefined
   /** Revocations as gateways share them. */
-  readonly sharedKills: SharedKills
   readonly sharedRevocations: SharedRevocations
   readonly pause: Pause
   readonly monitors: MonitorFeed
@@ -247,11 +251,14 @@ export class Core implements Services {
         local: this.registry,
         random,
       })
-    this.control.share(this.sharedUsers)
-    this.control.share(this.sharedRevocations)
-    this.sharedRevocations.onUncommitted = (name) => this.#commitRevocation(name)
-    this.sharedKills = new SharedKills(this.clients, clock, () => this.control.upstreamMs)
-    this.control.share(this.sharedKills)
+    this.userEdits = this.control.isAlone ? LOCAL_EDITS : SHARED_EDITS
+    if (!this.control.isAlone) {
+      this.sharedKills = new SharedKills(this.clients, clock, () => this.control.upstreamMs)
+      this.sharedRevocations.onUncommitted = (name) => this.#commitRevocation(name)
+      for (const part of [this.sharedUsers, this.sharedRevocations, this.sharedKills]) {
+        this.control.share(part)
+      }
+    }
     this.#fence = new ClientFence({
       clock,
       clients: this.clients,
@@ -379,7 +386,6 @@ export class Core implements Services {
   /** Tells other gateways of a revocation that this one has changed by itself. */
   #commitRevocation(name: string): void {
     const { control, sharedRevocations } = this
-    if (control.isAlone) return
     void control.commit({
       changes: [
         { key: `${sharedRevocations.prefix}:${name}`, value: sharedRevocations.valueOf(name) },

@@ -21,6 +21,7 @@ import type { SharedRevocations } from '../token/revoke/shared-revocations.ts'
 import type { TokenExplainer } from '../token/explain/explain.ts'
 import type { TokenSessions } from '../token/session/sessions.ts'
 import type { Broker } from '../broker/broker.ts'
+import type { UserEdits } from './acl/user-edits.ts'
 import type { ClusterView } from './cluster/view.ts'
 import type { Counters } from './counters.ts'
 import type { PreparedTransaction } from './prepare.ts'
@@ -78,7 +79,9 @@ export interface Services {
   readonly explainer: TokenExplainer
   /** Revocations as gateways share them. */
   readonly sharedRevocations: Pick<SharedRevocations, 'changeOf'>
-  readonly sharedKills: Pick<SharedKills, 'keep'>
+  /** Undefined where no other gateway carries out kills. */
+  readonly sharedKills: Pick<SharedKills, 'keep'> | undefined
+  readonly userEdits: UserEdits
   /** Revocations by administrators. */
   readonly audit: Pick<AuditLog, 'recent'>
   readonly counters: Counters

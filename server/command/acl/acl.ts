@@ -8,8 +8,6 @@ import {
   describeKeys,
   describeUser,
 } from '../../acl/describe.ts'
-import { oversizedRulesError } from '../../acl/shared-limit.ts'
-import { isKept } from '../../acl/shared-users.ts'
 import type { AclLogEntry } from '../../acl/log.ts'
 import type { Selector } from '../../acl/user.ts'
 import { generatePassword } from '../../acl/password.ts'
@@ -18,16 +16,10 @@ import type { Request } from '../../resp/request.ts'
 import { InnerRequest, parseInteger, textsFrom } from '../arguments.ts'
 import { ADMIN, CONTAINER, helpOf } from '../container.ts'
 import type { CommandContext } from '../context.ts'
-import { wrongArity, NOT_AN_INTEGER, subcommandArity } from '../error-texts.ts'
+import { wrongArity, NOT_AN_INTEGER, subcommandArity, type Refusal } from '../error-texts.ts'
 import { writeBulks, writeField } from '../replies.ts'
-import { answerReviewed, untilReviewed } from '../reviewed.ts'
 import type { CommandData, Completion } from '../spec.ts'
-import {
-  deleteSharedUsers,
-  loadSharedUsers,
-  refuseSharedInMulti,
-  setSharedUser,
-} from './shared-edits.ts'
+import { answerFile } from './local-edits.ts'
 
 /** Longest part of an unknown category's name that an error repeats, in bytes. */
 const SHOWN_BYTES = 128
@@ -54,55 +46,16 @@ function cat({ reply, server }: CommandContext, request: Request): void {
   }
 }
 
-/** Reports whether an edit concerns users that gateways share. */
-function isShared({ server }: CommandContext, names: readonly string[]): boolean {
-  const { control, sharedUsers } = server
-  return !control.isAlone && !names.every((name) => sharedUsers.isLocal(name))
-}
-
 function setUser(context: CommandContext, request: Request): void | Promise<Completion> {
-  const name = request.text(2)
-  const rules = textsFrom(request, 3)
-  if (isShared(context, [name])) {
-    const error = oversizedRulesError(rules)
-    if (error === undefined) return setSharedUser(context, name, rules)
-    context.reply.error(`ERR ${error}`)
-    return
-  }
-  const result = context.server.users.setUser(name, rules)
-  if (!('error' in result)) return answerSaved(context, [name], (reply) => reply.ok())
-  context.reply.error(`ERR ${result.error}`)
-}
-
-/**
- * Answers a change of users: after it is in the ACL file, if `acl-autosave` asks for it and a role or a ceiling has changed.
- * Other users wait for ACL SAVE, as in Redis.
- *
- * @param changed Names of users.
- */
-function answerSaved(
-  context: CommandContext,
-  changed: readonly string[],
-  answer: (reply: ReplyWriter) => void,
-): void | Promise<Completion> {
-  const saved = changed.some(isKept) ? context.server.aclFile.autosave() : undefined
-  if (saved === undefined) return answerReviewed(context, answer)
-  return Promise.all([saved, untilReviewed(context)]).then(([error]) => ({ reply }) => {
-    if (error === undefined) answer(reply)
-    else reply.error(`MISCONF the change is in force but not saved: ${error}`)
-  })
+  return context.server.userEdits.set(context, request.text(2), textsFrom(request, 3))
 }
 
 function delUser(context: CommandContext, request: Request): void | Promise<Completion> {
-  const names = textsFrom(request, 2)
-  if (isShared(context, names)) return deleteSharedUsers(context, names)
-  const result = context.server.users.deleteUsers(names)
-  if ('error' in result) {
-    context.reply.error(`ERR ${result.error}`)
-    return
-  }
-  const deleted = result.deleted.map(({ name }) => name)
-  return answerSaved(context, deleted, (reply) => reply.integer(deleted.length))
+  return context.server.userEdits.delete(context, textsFrom(request, 2))
+}
+
+function refuseInMulti(context: CommandContext, request: Request): Refusal | undefined {
+  return context.server.userEdits.refuseInMulti(context, request)
 }
 
 function getUser({ reply, server }: CommandContext, request: Request): void {
@@ -203,11 +156,6 @@ function writeLogEntry(reply: ReplyWriter, entry: AclLogEntry, nowMs: number): v
   writeField(reply, 'timestamp-last-updated', entry.updatedMs)
 }
 
-function answerFile(reply: ReplyWriter, error: string | undefined): void {
-  if (error === undefined) reply.ok()
-  else reply.error(`ERR ${error}`)
-}
-
 function save({ server }: CommandContext): Promise<Completion> {
   return server.aclFile.save().then((error) => {
     server.sharedUsers.saved()
@@ -220,12 +168,8 @@ function save({ server }: CommandContext): Promise<Completion> {
  * have nothing between them, the file is written once more and not read: it has the users that are in force then.
  */
 function load(context: CommandContext): void | Promise<Completion> {
-  const { aclFile, control } = context.server
-  if (!aclFile.isBusy) {
-    if (!control.isAlone) return loadSharedUsers(context)
-    const error = aclFile.load()
-    return answerReviewed(context, (reply) => answerFile(reply, error))
-  }
+  const { aclFile, userEdits } = context.server
+  if (!aclFile.isBusy) return userEdits.load(context)
   return context.inTransaction ? save(context) : aclFile.settled().then(() => load)
 }
 
@@ -270,7 +214,7 @@ export const acl: CommandData = {
       tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
       secret: 2,
       awaitsDisk: true,
-      refuseInMulti: refuseSharedInMulti,
+      refuseInMulti,
       handler: delUser,
     },
     dryrun: {
@@ -321,7 +265,7 @@ export const acl: CommandData = {
       summary: 'Reads the ACL file again.',
       help: ['Reads the ACL file again. If it has errors nothing changes.'],
       awaitsDisk: true,
-      refuseInMulti: refuseSharedInMulti,
+      refuseInMulti,
       handler: load,
     },
     log: {
@@ -356,7 +300,7 @@ export const acl: CommandData = {
       tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
       secret: 2,
       awaitsDisk: true,
-      refuseInMulti: refuseSharedInMulti,
+      refuseInMulti,
       handler: setUser,
     },
     users: {

@@ -1,3 +1,4 @@
+import { oversizedRulesError } from '../../acl/shared-limit.ts'
 import { NO_DEFAULT } from '../../acl/users.ts'
 import type { CommitOutcome, CommitRequest } from '../../control/control.ts'
 import type { ErrorLine, ReplyWriter } from '../../resp/reply-writer.ts'
@@ -8,6 +9,8 @@ import type { CommandContext, Services } from '../context.ts'
 import type { Refusal } from '../error-texts.ts'
 import { utf8Bytes } from '../replies.ts'
 import type { Completion } from '../spec.ts'
+import { LOCAL_EDITS } from './local-edits.ts'
+import type { UserEdits } from './user-edits.ts'
 
 /** Times that an edit is made on top of others that came first. */
 const MOST_TRIES = 5
@@ -21,20 +24,33 @@ type EditResult =
   | { readonly changes: Changes; readonly outcome: Committed | undefined }
   | { readonly error: ErrorLine }
 
+/** Changes users at all gateways, except those of `upstream-local-users`. */
+export const SHARED_EDITS: UserEdits = {
+  set(context, name, rules) {
+    if (context.server.sharedUsers.isLocal(name)) return LOCAL_EDITS.set(context, name, rules)
+    const error = oversizedRulesError(rules)
+    if (error === undefined) return setSharedUser(context, name, rules)
+    context.reply.error(`ERR ${error}`)
+  },
+  delete(context, names) {
+    const isLocal = names.every((name) => context.server.sharedUsers.isLocal(name))
+    return isLocal ? LOCAL_EDITS.delete(context, names) : deleteSharedUsers(context, names)
+  },
+  load: loadSharedUsers,
+  refuseInMulti: refuseSharedInMulti,
+}
+
 /** Refuses an edit of users inside MULTI where gateways share them: it waits for the others, and EXEC cannot. */
-export function refuseSharedInMulti(
-  { server }: CommandContext,
-  request: Request,
-): Refusal | undefined {
+function refuseSharedInMulti({ server }: CommandContext, request: Request): Refusal | undefined {
   const names = textsFrom(request, 2)
   const edited = request.text(1).toLowerCase() === 'setuser' ? names.slice(0, 1) : names
   const isLocal = edited.length > 0 && edited.every((name) => server.sharedUsers.isLocal(name))
-  if (server.control.isAlone || isLocal) return undefined
+  if (isLocal) return undefined
   return { text: 'Command not allowed inside a transaction where gateways share users' }
 }
 
 /** ACL SETUSER of a user that gateways share. */
-export async function setSharedUser(
+async function setSharedUser(
   context: CommandContext,
   name: string,
   rules: readonly string[],
@@ -47,7 +63,7 @@ export async function setSharedUser(
 }
 
 /** ACL DELUSER where gateways share users. Those of this gateway alone are deleted once the others are. */
-export async function deleteSharedUsers(
+async function deleteSharedUsers(
   context: CommandContext,
   names: readonly string[],
 ): Promise<Completion> {
@@ -70,7 +86,7 @@ export async function deleteSharedUsers(
  * ACL LOAD where gateways share users: all users become those of the file, in one entry, or in several if they are very many. Those of
  * this gateway alone follow last.
  */
-export async function loadSharedUsers(context: CommandContext): Promise<Completion> {
+async function loadSharedUsers(context: CommandContext): Promise<Completion> {
   const { server } = context
   const actor = actorOf(context)
   const file = server.aclFile.read()

@@ -99,7 +99,7 @@ function execute(
 ): void | Promise<Completion> {
   const { client, inTransaction, reply, server } = context
   const { clients, clock, control, sharedKills } = server
-  if (!control.isAlone && JSON.stringify(order).length > MOST_FILTER_BYTES) {
+  if (sharedKills && JSON.stringify(order).length > MOST_FILTER_BYTES) {
     reply.error(
       `ERR filters of more than ${MOST_FILTER_BYTES} bytes cannot be shared among gateways`,
     )
@@ -107,7 +107,7 @@ function execute(
   }
   const here = killClients(clients, order, clock.monotonicMs())
   // An id is that of one connection.
-  if (control.isAlone || (order.id !== undefined && here > 0)) {
+  if (!sharedKills || (order.id !== undefined && here > 0)) {
     answer(reply, here)
     return
   }
@@ -185,7 +185,7 @@ function idFilter(value: string): ReadFilter {
 
 /** A token session of a user whom nobody has here may be at another gateway. */
 function userFilter(user: string, server: Services): ReadFilter {
-  const isRefused = server.control.isAlone && !isKnown(user, server)
+  const isRefused = !server.sharedKills && !isKnown(user, server)
   return isRefused ? { error: noSuchUser(user) } : { filter: { user } }
 }
 

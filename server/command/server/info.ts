@@ -352,7 +352,7 @@ function upstreamSection({ brokerStatus, clock, config }: Services): InfoFields 
 function controlSection({ clock, control }: Services): InfoFields {
   const { figures, self, nodes } = control
   const fields: [string, string | number][] = [
-    ['control_role', control.isAlone ? 'alone' : 'shared'],
+    ['control_role', figures === undefined ? 'alone' : 'shared'],
     ['control_number', self.number],
     ['control_name', oneLine(self.name)],
   ]
@@ -420,7 +420,11 @@ const SECTIONS: readonly SectionSpec[] = [
   { name: 'Keyspace', build: () => [] },
   { name: 'Keysizes', build: () => [] },
   { name: 'Upstream', isOptional: true, build: upstreamSection },
-  { name: 'Control', concerns: ({ control }) => !control.isAlone, build: controlSection },
+  {
+    name: 'Control',
+    concerns: ({ control }) => control.figures !== undefined,
+    build: controlSection,
+  },
 ]
 
 /**

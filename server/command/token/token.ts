@@ -89,7 +89,7 @@ async function commit(
   wait = ALL_SOON,
 ): Promise<CommitOutcome | undefined> {
   const { control, sharedRevocations } = context.server
-  const change = control.isAlone ? undefined : sharedRevocations.changeOf(record)
+  const change = sharedRevocations.changeOf(record)
   if (!change) return undefined
   return control.commit({ changes: [change], actor: actorOf(context), enforced, wait })
 }
@@ -149,7 +149,7 @@ function unrevoke(context: CommandContext, request: Request): void | Promise<Com
       return
     }
   }
-  if (server.control.isAlone || server.tokens.revocations.get(id)) return lift(context, id, wait)
+  if (server.tokens.revocations.get(id)) return lift(context, id, wait)
   // Another gateway may have made it a moment ago, or while this one was cut off.
   return server.control.sync().then((isSynced) => (later) => {
     if (isSynced) return lift(later, id, wait)
@@ -180,8 +180,7 @@ function lift(
 
 /** The administrator, as the audit log names him. */
 function revokerOf(context: CommandContext): RevocationActor {
-  const { control } = context.server
-  return control.isAlone ? actorOf(context) : { ...actorOf(context), node: control.self.id }
+  return { ...actorOf(context), node: context.server.control.self.id || undefined }
 }
 
 function revocations({ reply, server }: CommandContext): void {
