@@ -6,45 +6,59 @@ const DEEPEST = 3
 
 const { dependencies } = JSON.parse(readFileSync(new URL('package.json', import.meta.url), 'utf8'))
 
-const WHO = 'docs/architecture.md: who may import whom'
+const WHO = 'see the layers in docs/architecture.md'
 
 /**
- * The table "Who may import whom" of docs/architecture.md, which is the only place where it stands.
- *
- * @returns For each folder, or file beside the folders: what it may call, what it may take types of, and which modules of
- *   Node.js and packages it may use.
+ * The folders and top-level files of the server, lowest first. Each may import only those before it, types included, so there can be no
+ * cycle. The value lists the packages and Node.js modules that it may use.
  */
-export function importTable() {
-  const page = readFileSync(new URL('docs/architecture.md', import.meta.url), 'utf8')
-  const [, section = ''] = page.split('\n## Who may import whom\n')
-  const rows = section
-    .split('\n## ')[0]
-    .split('\n')
-    .filter((line) => line.startsWith('| `'))
-  if (rows.length === 0) throw new Error(`${WHO}: there is no table`)
-  return rows.map((row) => {
-    const [name, calls, types, packages] = row
-      .slice(1, -1)
-      .split('|')
-      .map((cell) => [...cell.matchAll(/`([^`]+)`/g)].map((match) => match[1]))
-    if (packages === undefined) throw new Error(`${WHO}: not four columns: ${row}`)
-    return { name: name[0], calls, types, packages }
-  })
+export const LAYERS = {
+  resp: [],
+  config: ['node:child_process', 'node:fs', 'node:path'],
+  delivery: ['node:buffer'],
+  pubsub: [],
+  broker: ['node:crypto', 'node:net', 'node:tls'],
+  control: ['node:crypto'],
+  acl: ['node:crypto', 'node:fs'],
+  client: [],
+  token: ['jose', 'node:crypto', 'node:fs', 'node:util', 'node:zlib'],
+  auth: [],
+  stats: ['node:crypto', 'node:os', 'node:v8'],
+  command: ['node:crypto', 'node:fs'],
+  transport: ['node:crypto', 'node:fs', 'node:http', 'node:net', 'node:stream', 'node:tls', 'ws'],
+  metrics: ['prom-client'],
+  http: [
+    '@fastify',
+    '@opentelemetry/api',
+    'fastify',
+    'node:crypto',
+    'node:diagnostics_channel',
+    'node:fs',
+    'node:http',
+    'node:net',
+    'node:stream',
+    'node:tls',
+    'node:url',
+    'ws',
+  ],
+  'core.ts': [],
+  'gateway.ts': ['fastify'],
+  'embed.ts': ['fastify'],
+  cli: ['node:crypto', 'node:fs', 'node:http', 'node:https', 'node:path'],
+  'main.ts': [],
 }
-
-const TABLE = importTable()
 
 const escaped = (text) => text.replaceAll(/[.*+?^${}()|[\]\\/]/g, '\\$&')
 
 const anyOf = (names) => names.map(escaped).join('|')
 
-/** A name of the table as imports write it behind the dots: a folder with its slash, or a file. */
+/** A layer as imports write it behind the dots: a folder with its slash, or a file. */
 const target = (name) => (name.endsWith('.ts') ? name : `${name}/`)
 
 /** What the server could import that is not its own: the modules of Node.js, and the packages in package.json. */
 const PACKAGES = [...builtinModules.map((name) => `node:${name}`), ...Object.keys(dependencies)]
 
-/** A name of the table stands for what lies below it too: `node:fs` for `node:fs/promises`, `@fastify` for its packages. */
+/** A package name stands for what lies below it too: `node:fs` for `node:fs/promises`, `@fastify` for its packages. */
 const isBelow = (name, above) => name === above || name.startsWith(`${above}/`)
 
 const packagesBut = (allowed) => {
@@ -52,41 +66,22 @@ const packagesBut = (allowed) => {
   return `^(${anyOf(others)}|${anyOf(others.filter((name) => name.startsWith('node:')).map((name) => name.slice(5)))})$`
 }
 
-/** The overrides for one row: one for each depth, since an import is written relative to its file. */
-function rulesFor({ name, calls, types, packages }) {
-  const own = name.endsWith('.ts')
-  const depths = own ? [0] : Array.from({ length: DEEPEST }, (_, at) => at + 1)
-  return depths.map((depth) => {
-    const up = depth === 0 ? './' : '../'.repeat(depth)
-    const others = TABLE.map((row) => row.name).filter((other) => other !== name)
-    const forbidden = others.filter((other) => !calls.includes(other) && !types.includes(other))
-    const typesOnly = types.filter((other) => others.includes(other))
-    const pattern = (names) => `^${escaped(up)}(${anyOf(names.map(target))})`
-    return {
-      files: [own ? `server/${name}` : `server/${name}/${'*/'.repeat(depth - 1)}*.ts`],
-      rules: {
-        'no-restricted-imports': [
-          'error',
-          {
-            patterns: [
-              { regex: pattern(forbidden), message: WHO },
-              ...(typesOnly.length === 0
-                ? []
-                : [
-                    {
-                      regex: pattern(typesOnly),
-                      allowTypeImports: true,
-                      message: `types only; ${WHO}`,
-                    },
-                  ]),
-              { regex: `^${escaped('../'.repeat(depth + 1))}(web|test|scripts)/`, message: WHO },
-              { regex: packagesBut(packages), message: `no such package here; ${WHO}` },
-            ].filter(({ regex }) => regex !== '^()'),
-          },
-        ],
-      },
-    }
-  })
+/** The overrides for one layer: one for each depth, since an import is written relative to its file. */
+function rulesFor([name, packages], at, layers) {
+  const isFile = name.endsWith('.ts')
+  const higher = layers.slice(at + 1).map(([other]) => target(other))
+  const depths = isFile ? [0] : Array.from({ length: DEEPEST }, (_, depth) => depth + 1)
+  return depths.map((depth) => ({
+    files: [isFile ? `server/${name}` : `server/${name}/${'*/'.repeat(depth - 1)}*.ts`],
+    rules: restricted(
+      { regex: `^${escaped('../'.repeat(depth + 1))}(web|test|scripts)/`, message: WHO },
+      { regex: packagesBut(packages), message: `no such package here; ${WHO}` },
+      ...higher.map((other) => ({
+        regex: `^${escaped(('../'.repeat(depth) || './') + other)}`,
+        message: `${other} is a higher layer; ${WHO}`,
+      })),
+    ),
+  }))
 }
 
 const restricted = (...patterns) => ({ 'no-restricted-imports': ['error', { patterns }] })
@@ -148,7 +143,7 @@ export default {
     ],
   },
   overrides: [
-    ...TABLE.flatMap(rulesFor),
+    ...Object.entries(LAYERS).flatMap(rulesFor),
     {
       files: ['shared/**'],
       rules: restricted(

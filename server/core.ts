@@ -6,13 +6,14 @@ import { SharedUsers } from './acl/shared-users.ts'
 import { UserTable } from './acl/users.ts'
 import { createBroker, type BrokerSetup } from './broker/create.ts'
 import type { BrokerStatus } from './broker/status.ts'
+import type { Client } from './client/client.ts'
 import { ClientTable } from './client/clients.ts'
 import { Drain } from './client/drain.ts'
 import { ClientEviction } from './client/eviction.ts'
 import { ClientFence } from './client/fence.ts'
 import { GapNotices } from './client/gap-notice.ts'
 import { transportLimits, type TransportLimits } from './client/limits.ts'
-import { Login } from './client/login.ts'
+import { Login } from './auth/login.ts'
 import { SharedKills } from './client/shared-kills.ts'
 import { applyUserChanges } from './client/lost-subscriptions.ts'
 import type { Clock } from './clock.ts'
@@ -22,23 +23,19 @@ import type { UserEdits } from './command/acl/user-edits.ts'
 import { clusterView, type ClusterView } from './command/cluster/view.ts'
 import { ALL_COMMANDS } from './command/commands.ts'
 import type { Services } from './command/context.ts'
-import { Counters } from './command/counters.ts'
-import { Activity } from './command/diagnostics/activity.ts'
-import { History } from './command/diagnostics/history.ts'
+import { Counters } from './stats/counters.ts'
+import { Activity } from './stats/activity.ts'
+import { Samples } from './stats/samples.ts'
 import { LatencyMonitor } from './command/diagnostics/latency.ts'
 import { MonitorFeed } from './command/diagnostics/monitor.ts'
 import { SlowLog } from './command/diagnostics/slowlog.ts'
 import { Dispatcher } from './command/dispatch.ts'
 import { Pause } from './command/client/pause.ts'
-import { LoadSampler } from './command/server/load-sampler.ts'
-import {
-  processFacts,
-  type MemoryFacts,
-  type ProcessFacts,
-} from './command/server/process-facts.ts'
+import { ConfigFile } from './command/server/config-file.ts'
+import { LoadSampler } from './stats/load-sampler.ts'
+import { processFacts, type MemoryFacts, type ProcessFacts } from './stats/process-facts.ts'
 import { CommandTable } from './command/table.ts'
 import { listensOnTcp, servesTheWorld } from './config/listeners.ts'
-import { ConfigFile } from './config/rewrite.ts'
 import type { Config } from './config/store.ts'
 import { addValidators } from './config/validators.ts'
 import type { Control } from './control/control.ts'
@@ -47,13 +44,13 @@ import { idOffset } from './control/node.ts'
 import { SharedClock } from './control/shared-clock.ts'
 import { ArenaPool, type Arenas } from './delivery/arenas.ts'
 import { Flusher } from './delivery/flusher.ts'
-import { deliveryOptions } from './delivery/options.ts'
+import { deliveryOptions } from './pubsub/options.ts'
 import { OutputGuard } from './client/output-limits.ts'
 import { payloadOf } from './delivery/segment.ts'
 import { Turn } from './delivery/turn.ts'
 import { RespcastError } from './errors.ts'
 import { PeerLog, setLogLevel, type Logger } from './log.ts'
-import { nodeDigests, nodeFacts, type NodeAddresses } from './node-facts.ts'
+import { nodeDigests, nodeFacts, type NodeAddresses } from './stats/node-facts.ts'
 import { Registry, type PublishSpace } from './pubsub/registry.ts'
 import type { TokenExplainer } from './token/explain/explain.ts'
 import { validateRolePattern } from './token/grant/placeholders.ts'
@@ -67,7 +64,7 @@ import type { Fetch } from './token/verify/key-fetch.ts'
 import { Admission } from './transport/admission.ts'
 import { RoundRobin } from './transport/round-robin.ts'
 import type { Broker, PublishAnswer } from './broker/broker.ts'
-import { addUpstreamValidators, checkUpstreamFiles } from './upstream/settings.ts'
+import { addUpstreamValidators, checkUpstreamFiles } from './broker/redis/settings.ts'
 
 /** The environment of a core, which tests replace. */
 interface CoreParts {
@@ -129,7 +126,7 @@ export class Core implements Services {
   readonly guard: OutputGuard
   readonly gapNotices: GapNotices
   readonly eviction: ClientEviction
-  readonly flusher: Flusher
+  readonly flusher: Flusher<Client>
   readonly turns: RoundRobin
   readonly authenticator: TokenAuthenticator
   readonly tokens: TokenSessions
@@ -146,7 +143,7 @@ export class Core implements Services {
   readonly latency: LatencyMonitor
   readonly facts: ProcessFacts
   readonly load: LoadSampler
-  readonly history: History
+  readonly samples: Samples
   readonly activity: Activity
   readonly cluster: ClusterView | undefined
   readonly dispatcher: Dispatcher
@@ -208,7 +205,7 @@ export class Core implements Services {
     this.guard = new OutputGuard(this)
     this.eviction = new ClientEviction(this)
     this.gapNotices = new GapNotices(clock, config, this.broker)
-    this.flusher = new Flusher({
+    this.flusher = new Flusher<Client>({
       atEndOfTurn,
       nowMs: () => clock.monotonicMs(),
       turn,
@@ -275,7 +272,7 @@ export class Core implements Services {
     this.latency = new LatencyMonitor(config, clock)
     this.facts = processFacts(config, clock, parts.memory)
     this.load = new LoadSampler(clock, this.clients, this.counters, () => void this.facts.memory())
-    this.history = new History(this)
+    this.samples = new Samples(this)
     this.activity = new Activity(this, random)
     this.cluster = clusterView(config)
     this.dispatcher = new Dispatcher(this)
@@ -314,7 +311,7 @@ export class Core implements Services {
     this.guard.start()
     this.eviction.start()
     this.load.start()
-    this.history.start()
+    this.samples.start()
     if (readOnly) return
     this.control.start()
     this.broker.start()
@@ -326,7 +323,7 @@ export class Core implements Services {
     this.eviction.stop()
     this.gapNotices.stop()
     this.load.stop()
-    this.history.stop()
+    this.samples.stop()
     this.activity.stop()
     this.#fence.stop()
     this.peerLog.flush()

@@ -1,15 +1,15 @@
 import { RespcastError } from '../errors.ts'
 import type { Broker } from './broker.ts'
 import { LocalBroker } from './local.ts'
-import type { UpstreamAddress } from '../upstream/address.ts'
-import type { ControlLine } from '../upstream/control-line.ts'
+import type { UpstreamAddress } from './redis/address.ts'
+import type { ControlLine } from './redis/control-line.ts'
 import { LOCAL_STATUS, type BrokerStatus } from './status.ts'
-import { fixedNode } from '../upstream/topology/authority.ts'
-import type { SharedUpstream, UpstreamParts } from '../upstream/topology/shared-upstream.ts'
-import { ClusterUpstream } from '../upstream/topology/cluster.ts'
-import { upstreamOf } from '../upstream/settings.ts'
-import { sentinelsOf } from '../upstream/topology/sentinel.ts'
-import { SingleUpstream } from '../upstream/topology/single.ts'
+import { fixedNode } from './redis/topology/authority.ts'
+import type { SharedUpstream, UpstreamParts } from './redis/topology/shared-upstream.ts'
+import { ClusterUpstream } from './redis/topology/cluster.ts'
+import { upstreamOf } from './redis/settings.ts'
+import { sentinelsOf } from './redis/topology/sentinel.ts'
+import { SingleUpstream } from './redis/topology/single.ts'
 
 /** A broker, and what other parts need of it. */
 export interface BrokerSetup {

@@ -7,7 +7,7 @@ import { isAdminExposed, listensOnTcp, meetsStrangers } from '../config/listener
 import { filesNeeded, maxClientsFor, openFilesLimit } from '../config/open-files.ts'
 import type { Config } from '../config/store.ts'
 import type { Core } from '../core.ts'
-import { upstreamOf } from '../upstream/settings.ts'
+import { upstreamOf } from '../broker/redis/settings.ts'
 
 /** Something that a configuration leaves open, in one line that names the remedy and no secret. */
 export interface Opening {

@@ -1,7 +1,6 @@
 import type { Identity } from '../acl/authorize.ts'
 import type { Timer } from '../clock.ts'
 import type { BufferClass } from '../config/values.ts'
-import type { Transaction } from '../command/transaction.ts'
 import {
   type Encoding,
   type Overlay,
@@ -12,11 +11,9 @@ import type { Protocol } from '../resp/reply-writer.ts'
 import { CLOSES, type CloseCause } from './close.ts'
 import type { PublishesInFlight } from './in-flight.ts'
 import type { ClientLimits } from './limits.ts'
-import type { FailureRun } from './login-failures.ts'
 import type { Flusher } from '../delivery/flusher.ts'
 import { Output } from '../delivery/output.ts'
 import type { Sink } from '../delivery/sink.ts'
-import type { Session } from '../token/session/sessions.ts'
 import type { PendingNames } from '../broker/broker.ts'
 
 /** Transport of a client: `sse` is a stream of events, `http` a publisher whose messages come in requests. */
@@ -86,6 +83,12 @@ export interface Watched {
   bytes: number
 }
 
+/** The size of the commands queued since MULTI. The command layer keeps the commands themselves. */
+export interface OpenTransaction {
+  readonly length: number
+  readonly bytes: number
+}
+
 /** CLIENT REPLY. */
 type ReplyMode = 'on' | 'off' | 'skip-next' | 'skip-this'
 
@@ -98,20 +101,16 @@ export class Client implements Subscriber {
   readonly origin: ClientOrigin
   readonly limits: ClientLimits
   readonly subscriptions = new Subscriptions()
-  readonly output: Output
+  readonly output: Output<Client>
   /** Counts its address; undefined for a Unix socket. */
   place: Place | undefined
 
   protocol: Protocol
   identity: Identity
-  /** While it is logged in with a token. */
-  session: Session | undefined
   /** Logged in, or the default user needed no password when the connection was made. */
   authenticated = false
   /** Counts logins: an answer that arrives for an older one is void. */
   authEpoch = 0
-  /** Logins that failed lately; made by the first. */
-  failedLogins: FailureRun | undefined
   /** When it has to have logged in; undefined once it has. */
   deadline: Timer | undefined
   name = ''
@@ -119,7 +118,7 @@ export class Client implements Subscriber {
   libraryVersion = ''
   database = 0
   replyMode: ReplyMode = 'on'
-  transaction: Transaction | undefined
+  transaction: OpenTransaction | undefined
   /** Made by the first message that the upstream answers later. */
   inFlight: PublishesInFlight | undefined
   /** Names that its command waits for. */
@@ -162,7 +161,7 @@ export class Client implements Subscriber {
     protocol: Protocol,
     limits: ClientLimits,
     sink: Sink,
-    flusher: Pick<Flusher, 'add' | 'addCut'>,
+    flusher: Pick<Flusher<Client>, 'add' | 'addCut'>,
     host: ClientHost,
   ) {
     this.origin = origin
@@ -170,7 +169,7 @@ export class Client implements Subscriber {
     this.protocol = protocol
     this.limits = limits
     this.lastHeardMs = origin.connectedMs
-    this.output = new Output(this, sink, flusher)
+    this.output = new Output<Client>(this, sink, flusher)
     this.#host = host
   }
 

@@ -82,7 +82,7 @@ export function describeClient(client: Client, nowMs: number): string {
     ['sub', subscriptions.names('channel').size],
     ['psub', subscriptions.names('pattern').size],
     ['ssub', subscriptions.names('shard').size],
-    ['multi', transaction ? transaction.queue.length : -1],
+    ['multi', transaction ? transaction.length : -1],
     ['watch', client.watched?.keys.size ?? 0],
     ['qbuf', client.queryBytes],
     ['qbuf-free', 0],

@@ -1,7 +1,9 @@
-import type { Timer } from '../clock.ts'
-import type { Services } from '../command/context.ts'
+import type { Timer, Clock } from '../clock.ts'
+import type { Config } from '../config/store.ts'
+import type { PeerLog } from '../log.ts'
 import type { Client } from './client.ts'
 import { Sweep } from '../slices.ts'
+import type { ClientTable } from './clients.ts'
 import { CLOSES } from './close.ts'
 import { clientForLog, clientMemory } from './describe.ts'
 
@@ -86,7 +88,13 @@ function classOf(bytes: number): number {
 /** Time between two measurements of all clients, in ms: unfinished input grows without any write. */
 const LOOK_MS = 1_000
 
-type EvictingServer = Pick<Services, 'clients' | 'clock' | 'config' | 'counters' | 'peerLog'>
+interface EvictingServer {
+  readonly clients: ClientTable
+  readonly clock: Clock
+  readonly config: Config
+  readonly counters: { evictedClients: number }
+  readonly peerLog: PeerLog
+}
 
 /**
  * Closes the biggest clients while all of them together hold at least `maxmemory-clients`. Clients with NO-EVICT count,

@@ -2,7 +2,7 @@ import type { Clock, Timer } from '../clock.ts'
 import type { Settings } from '../config/settings.ts'
 import { encodePush } from '../resp/push.ts'
 import type { Broker, Gap } from '../broker/broker.ts'
-import type { Client } from './client.ts'
+import { Client } from './client.ts'
 import { CLOSES } from './close.ts'
 
 /** Time over which clients are closed after a gap, in ms: all at once, they would be back all at once. */
@@ -42,11 +42,10 @@ export class GapNotices {
     const closesTcp = this.#config.choice('upstream-gap-tcp') === 'close'
     const push = encodePush(3, ['gap', name ?? '', Math.floor(fromMs), Math.ceil(toMs)])
     let isAnyLeaving = false
-    for (const { output } of holders) {
-      const { client } = output
-      if (client.closed) continue
+    for (const client of holders) {
+      if (!(client instanceof Client) || client.closed) continue
       if (client.isWeb && pushes) {
-        output.push(push)
+        client.output.push(push)
       } else if (client.isWeb || closesTcp) {
         this.#leaving.add(client)
         isAnyLeaving = true

@@ -1,10 +1,13 @@
+import type { Config } from '../config/store.ts'
+import type { PeerLog } from '../log.ts'
 import type { Client } from './client.ts'
 import { Sweep } from '../slices.ts'
+import type { ClientTable } from './clients.ts'
 import { CLOSES, closeWith } from './close.ts'
 import { clientForLog } from './describe.ts'
-import type { Timer } from '../clock.ts'
-import type { Services } from '../command/context.ts'
-import type { BufferLimit, BufferLimits } from '../config/values.ts'
+import type { Timer, Clock } from '../clock.ts'
+import type { BufferLimits } from '../config/values.ts'
+import { OutputLimiter } from '../delivery/limiter.ts'
 import type { Output } from '../delivery/output.ts'
 
 /** Bytes that may wait for a client that has not logged in and does not read (CVE-2025-21605). */
@@ -19,47 +22,19 @@ const LARGEST_REPLY_BYTES = 536_870_912
 /** Interval of the checks of clients that nothing is sent to, in ms. */
 const LOOK_MS = 1_000
 
-/**
- * Judges a client by the output that it does not read (redis.conf, `client-output-buffer-limit`). The soft clock starts when
- * the soft bound is passed and is forgotten as soon as the client is below it again.
- */
-export class OutputLimiter {
-  #overSoftSinceMs: number | undefined
-
-  /** Reports whether the soft bound is passed and its clock runs. */
-  get isCounting(): boolean {
-    return this.#overSoftSinceMs !== undefined
-  }
-
-  /** Resets the soft clock: nothing waits any more. */
-  reset(): void {
-    this.#overSoftSinceMs = undefined
-  }
-
-  /**
-   * Returns the bound that is exceeded, if any.
-   *
-   * @param heldBytes Output that waits now.
-   * @param nowMs Of a clock that never goes back.
-   */
-  exceeded(limit: BufferLimit, heldBytes: number, nowMs: number): 'hard' | 'soft' | undefined {
-    if (limit.hardBytes > 0 && heldBytes >= limit.hardBytes) return 'hard'
-    if (limit.softBytes === 0 || heldBytes < limit.softBytes) {
-      this.#overSoftSinceMs = undefined
-      return undefined
-    }
-    this.#overSoftSinceMs ??= nowMs
-    return nowMs - this.#overSoftSinceMs > limit.softSeconds * 1000 ? 'soft' : undefined
-  }
-}
-
 /** The lowest hard or soft bound, in bytes; Infinity if none is set. */
 function lowestBound(limits: BufferLimits): number {
   const bounds = Object.values(limits).flatMap(({ hardBytes, softBytes }) => [hardBytes, softBytes])
   return Math.min(...bounds.filter((bytes) => bytes > 0))
 }
 
-type GuardedServer = Pick<Services, 'clients' | 'clock' | 'config' | 'counters' | 'peerLog'>
+interface GuardedServer {
+  readonly clients: ClientTable
+  readonly clock: Clock
+  readonly config: Config
+  readonly counters: { outputLimitDisconnections: number }
+  readonly peerLog: PeerLog
+}
 
 /** Closes clients that do not read their output, or that are silent for longer than `timeout`. */
 export class OutputGuard {
@@ -85,7 +60,7 @@ export class OutputGuard {
   }
 
   /** Judges a TCP client right before a write: Redis' classes count all that waits then. */
-  beforeWrite(output: Output, nowMs: number): void {
+  beforeWrite(output: Output<Client>, nowMs: number): void {
     const held = output.heldBytes - UNCOUNTED_BYTES
     if (held < this.#lowest.bytes && !output.limiter?.isCounting) return
     if (!output.isClosed && !output.client.isWeb) this.#judge(output, held, nowMs)
@@ -95,7 +70,7 @@ export class OutputGuard {
    * Judges a WebSocket, and any client that has not logged in, by the bytes that its socket has not taken, or that wait for a
    * reply that comes later.
    */
-  afterWrite(output: Output, nowMs: number): void {
+  afterWrite(output: Output<Client>, nowMs: number): void {
     if (!output.isHeldUp) {
       // It is not judged again before the next write: its soft clock must not run on until then.
       output.limiter?.reset()
@@ -124,7 +99,7 @@ export class OutputGuard {
     if (!client.closed) this.#close(client, 'hard')
   }
 
-  #judge(output: Output, heldBytes: number, nowMs: number): void {
+  #judge(output: Output<Client>, heldBytes: number, nowMs: number): void {
     const { client } = output
     const limit = this.#server.config.bufferLimits()[client.limitClass]
     output.limiter ??= new OutputLimiter()

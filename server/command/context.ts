@@ -6,10 +6,9 @@ import type { BrokerStatus } from '../broker/status.ts'
 import type { Client } from '../client/client.ts'
 import type { ClientTable } from '../client/clients.ts'
 import type { Drain } from '../client/drain.ts'
-import type { Login } from '../client/login.ts'
+import type { Login } from '../auth/login.ts'
 import type { OutputGuard } from '../client/output-limits.ts'
 import type { Clock } from '../clock.ts'
-import type { ConfigFile } from '../config/rewrite.ts'
 import type { Config } from '../config/store.ts'
 import type { Control } from '../control/control.ts'
 import type { Logger, PeerLog } from '../log.ts'
@@ -23,13 +22,14 @@ import type { TokenSessions } from '../token/session/sessions.ts'
 import type { Broker } from '../broker/broker.ts'
 import type { UserEdits } from './acl/user-edits.ts'
 import type { ClusterView } from './cluster/view.ts'
-import type { Counters } from './counters.ts'
+import type { Counters } from '../stats/counters.ts'
 import type { PreparedTransaction } from './prepare.ts'
-import type { Activity } from './diagnostics/activity.ts'
-import type { History } from './diagnostics/history.ts'
+import type { Activity } from '../stats/activity.ts'
+import type { Samples } from '../stats/samples.ts'
 import type { LatencyMonitor } from './diagnostics/latency.ts'
-import type { LoadSampler } from './server/load-sampler.ts'
-import type { ProcessFacts } from './server/process-facts.ts'
+import type { ConfigFile } from './server/config-file.ts'
+import type { LoadSampler } from '../stats/load-sampler.ts'
+import type { ProcessFacts } from '../stats/process-facts.ts'
 import type { MonitorFeed } from './diagnostics/monitor.ts'
 import type { Pause } from './client/pause.ts'
 import type { SlowLog } from './diagnostics/slowlog.ts'
@@ -90,7 +90,7 @@ export interface Services {
   readonly slowLog: SlowLog
   readonly latency: LatencyMonitor
   readonly load: LoadSampler
-  readonly history: History
+  readonly samples: Samples
   readonly activity: Activity
   /** Undefined unless `cluster-enabled` is set. */
   readonly cluster: ClusterView | undefined

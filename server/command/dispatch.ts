@@ -27,7 +27,7 @@ import { prepare, type PreparedTransaction } from './prepare.ts'
 import type { Completion } from './spec.ts'
 import { Stopwatch } from './stopwatch.ts'
 import type { Command } from './table.ts'
-import { enqueue, type QueuedCommand, type Transaction } from './transaction.ts'
+import { Transaction, type QueuedCommand } from './transaction.ts'
 
 /** A reply of so many bytes, as a power of two, is as much work as a command is at least. */
 const REPLY_WORK_BITS = 10
@@ -217,7 +217,7 @@ export class Dispatcher {
     if (command === undefined) return this.#rejectUnknown(client, request)
     const refusal = this.#refusal(client, command, request)
     if (refusal !== undefined) return this.#reject(client, command, refusal)
-    const { transaction } = client
+    const transaction = Transaction.of(client)
     if (!client.isMonitor && pause.holds(command, transaction?.queue)) {
       return this.#hold(client, request, pause.over())
     }
@@ -240,7 +240,7 @@ export class Dispatcher {
     if (transaction.queue.length >= maxQueuedCommands && !transaction.dirty) {
       return this.#reject(client, command, tooManyQueued(maxQueuedCommands))
     }
-    enqueue(transaction, command, request)
+    transaction.enqueue(command, request)
     this.#reply.simple('QUEUED')
     return undefined
   }
@@ -248,7 +248,7 @@ export class Dispatcher {
   /** Runs a command: PUBLISH once the broker has room, EXEC once it is prepared, any other at once. */
   #runWhenReady(client: Client, command: Command, request: Request): Later<Completion> | undefined {
     const { broker } = this.#services
-    const { transaction } = client
+    const transaction = Transaction.of(client)
     if (broker.isFull && publishes(command, transaction)) {
       const room = new Promise<void>((resolve) => broker.whenRoom(resolve))
       return this.#hold(client, request, room)
@@ -345,7 +345,8 @@ export class Dispatcher {
   #reject(client: Client, command: Command | undefined, refusal: Refusal): undefined {
     const endsTransaction = command !== undefined && isExec(command)
     if (command) command.rejectedCalls++
-    if (client.transaction) client.transaction.dirty = true
+    const transaction = Transaction.of(client)
+    if (transaction) transaction.dirty = true
     if (endsTransaction) client.endTransaction()
     const isLine = typeof refusal === 'string'
     if (endsTransaction && refusal !== CROSS_SLOT) {

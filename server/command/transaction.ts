@@ -1,5 +1,5 @@
 import * as arg from './argument.ts'
-import type { Tracking } from '../client/client.ts'
+import type { Client, OpenTransaction, Tracking } from '../client/client.ts'
 import type { Request } from '../resp/request.ts'
 import { invalidateAll } from './client/tracking.ts'
 import type { CommandContext } from './context.ts'
@@ -20,23 +20,32 @@ const COMMAND_BYTES = 700
 const ARGUMENT_BYTES = 110
 
 /** The commands between MULTI and EXEC. */
-export interface Transaction {
-  readonly queue: QueuedCommand[]
+export class Transaction implements OpenTransaction {
+  readonly queue: QueuedCommand[] = []
   /** Memory of the queue. */
-  bytes: number
+  bytes = 0
   /** A command was refused: EXEC will fail. */
-  dirty: boolean
+  dirty = false
   /** CLIENT TRACKING of its own client at each flush: it is told after all messages that EXEC brings it, as in Redis. */
-  readonly flushes: Tracking[]
-}
+  readonly flushes: Tracking[] = []
 
-/** Queues a command; nothing is kept after EXEC is bound to fail. */
-export function enqueue(transaction: Transaction, command: Command, request: Request): void {
-  if (transaction.dirty) return
-  const own = request.detach()
-  transaction.queue.push({ command, request: own })
-  transaction.bytes += COMMAND_BYTES + (own.count - 1) * ARGUMENT_BYTES
-  for (let i = 0; i < own.count; i++) transaction.bytes += own.length(i)
+  /** The open transaction of a client, if it has one. */
+  static of({ transaction }: Client): Transaction | undefined {
+    return transaction instanceof Transaction ? transaction : undefined
+  }
+
+  get length(): number {
+    return this.queue.length
+  }
+
+  /** Queues a command; nothing is kept after EXEC is bound to fail. */
+  enqueue(command: Command, request: Request): void {
+    if (this.dirty) return
+    const own = request.detach()
+    this.queue.push({ command, request: own })
+    this.bytes += COMMAND_BYTES + (own.count - 1) * ARGUMENT_BYTES
+    for (let i = 0; i < own.count; i++) this.bytes += own.length(i)
+  }
 }
 
 function multi({ client, reply }: CommandContext): void {
@@ -44,13 +53,13 @@ function multi({ client, reply }: CommandContext): void {
     reply.error('ERR MULTI calls can not be nested')
     return
   }
-  client.transaction = { queue: [], bytes: 0, dirty: false, flushes: [] }
+  client.transaction = new Transaction()
   reply.ok()
 }
 
 function exec(context: CommandContext): void | Promise<Completion> {
   const { client, reply } = context
-  const { transaction } = client
+  const transaction = Transaction.of(client)
   if (!transaction) {
     reply.error('ERR EXEC without MULTI')
     return

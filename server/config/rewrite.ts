@@ -1,11 +1,3 @@
-import { readFile } from 'node:fs/promises'
-import { describeUser } from '../acl/describe.ts'
-import type { LocalConfig } from '../acl/local-config.ts'
-import type { User } from '../acl/user.ts'
-import type { UserTable } from '../acl/users.ts'
-import { replaceFileLater, SharedWrites } from '../files.ts'
-import type { Logger } from '../log.ts'
-import type { Config } from './store.ts'
 import { hasTrailingComment } from './comments.ts'
 import { DIRECTIVES, findDirective } from './directives.ts'
 import type { Directive } from './directives.ts'
@@ -20,66 +12,6 @@ import { quoteText, quoteWord, splitWords } from '../../shared/words.ts'
 
 /** Lines and users that are handled in one turn of the event loop: about a millisecond of work. */
 const LINES_PER_SLICE = 500
-
-/** The configuration file, which CONFIG REWRITE brings up to date off the event loop, one write at a time. */
-export class ConfigFile {
-  readonly #config: Config
-  readonly #users: UserTable
-  readonly #log: Logger
-  readonly #atEndOfTurn: (callback: () => void) => void
-  readonly #localConfig: LocalConfig
-  readonly #writes = new SharedWrites(() => this.#write())
-
-  /** @param atEndOfTurn Calls back once everything readable in this turn of the event loop has been handled. */
-  constructor(
-    config: Config,
-    users: UserTable,
-    log: Logger,
-    atEndOfTurn: (callback: () => void) => void,
-    localConfig: LocalConfig,
-  ) {
-    this.#localConfig = localConfig
-    this.#config = config
-    this.#users = users
-    this.#log = log
-    this.#atEndOfTurn = atEndOfTurn
-  }
-
-  /** CONFIG REWRITE. Never rejects. @returns The error without its code, if any. */
-  rewrite(): Promise<string | undefined> {
-    if (this.#config.file === undefined)
-      return Promise.resolve('The server is running without a config file')
-    return this.#writes.request()
-  }
-
-  /** Settles when no write is under way or waits. */
-  settled(): Promise<void> {
-    return this.#writes.settled()
-  }
-
-  async #write(): Promise<string | undefined> {
-    const config = this.#config
-    const path = config.file ?? ''
-    try {
-      const text = await readFile(path, 'latin1')
-      // Settings and users are replaced and never changed, so that all slices see one state.
-      const users = config.text('aclfile') === '' ? this.#users.list() : []
-      const steps = config.rewriting(text, users)
-      let step = steps.next()
-      while (step.done !== true) {
-        await new Promise<void>(this.#atEndOfTurn)
-        step = steps.next()
-      }
-      const content = Buffer.from(step.value, 'latin1')
-      const write = (): Promise<void> => replaceFileLater(path, content, undefined, 'kept')
-      await (users.length === 0 ? write() : this.#localConfig.saving(users, write))
-      return undefined
-    } catch (error) {
-      this.#log.error({ err: error }, 'CONFIG REWRITE failed')
-      return `Rewriting config file: ${(error as NodeJS.ErrnoException).code ?? 'failed'}`
-    }
-  }
-}
 
 /** Rules as a line of the configuration file, whose words are read with quotes. */
 function quoted(rules: string): string {
@@ -120,7 +52,7 @@ export function rewriteConfig(
 export function* rewritingConfig(
   fileText: string,
   settings: SettingMap,
-  users: readonly (string | User)[],
+  users: Iterable<string>,
 ): Generator<void, string> {
   const lines = fileText === '' ? [] : fileText.replace(/\n$/, '').split('\n')
   const statements: (Statement | undefined)[] = []
@@ -134,10 +66,8 @@ export function* rewritingConfig(
     if (at % LINES_PER_SLICE === LINES_PER_SLICE - 1) yield
   }
   const userQueue: string[] = []
-  for (const [at, user] of users.entries()) {
-    const rules = typeof user === 'string' ? user : describeUser(user).replace(/^user /, '')
-    userQueue.push(quoted(rules))
-    if (at % LINES_PER_SLICE === LINES_PER_SLICE - 1) yield
+  for (const rules of users) {
+    if (userQueue.push(quoted(rules)) % LINES_PER_SLICE === 0) yield
   }
   const file: FileLines = { statements, lastLines, usersLeft: userQueue.values() }
   const written = new Set<string>()

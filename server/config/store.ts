@@ -1,4 +1,3 @@
-import type { User } from '../acl/user.ts'
 import type { DirectiveName, NameOf } from './directives.ts'
 import { meetsStrangers } from './listeners.ts'
 import type { LoadedConfig } from './load.ts'
@@ -210,7 +209,7 @@ export class Config extends Settings {
   }
 
   /** As {@link rewrite}, in slices: yields after each, and is about the settings and users of its beginning. */
-  rewriting(fileText: string, users: readonly User[]): Generator<void, string> {
+  rewriting(fileText: string, users: Iterable<string>): Generator<void, string> {
     return rewritingConfig(fileText, this.settings, users)
   }
 

@@ -1,7 +1,7 @@
 import type { Clock } from '../clock.ts'
 import type { Settings } from '../config/settings.ts'
 import type { Logger } from '../log.ts'
-import type { ControlLine } from '../upstream/control-line.ts'
+import type { ControlLine } from '../broker/redis/control-line.ts'
 import { aloneControl } from './alone-control.ts'
 import type { Control } from './control.ts'
 import type { Journal } from './journal.ts'

@@ -2,7 +2,7 @@ import { createHash, randomBytes } from 'node:crypto'
 import type { CommandArgument } from '../../shared/resp/command.ts'
 import { errorPrefix } from '../../shared/error-prefix.ts'
 import { isError, type RespValue } from '../../shared/resp/types.ts'
-import type { ControlLine } from '../upstream/control-line.ts'
+import type { ControlLine } from '../broker/redis/control-line.ts'
 import {
   decodeNode,
   encodeEntry,

@@ -1,4 +1,4 @@
-import { MOST_BYTES_IN_FLIGHT, type Output } from './output.ts'
+import { MOST_BYTES_IN_FLIGHT, type Output, type OutputOwner } from './output.ts'
 import { Pace } from './pace.ts'
 import type { Turn } from './turn.ts'
 
@@ -21,8 +21,8 @@ const LEAST_OUTPUTS = { subscribers: 1, others: 7 }
 const SPARE_PLACES = 4_096
 
 /** Outputs that wait to be written, oldest first. Its places are used again: a turn allocates nothing. */
-export class WriteQueue {
-  #outputs: (Output | undefined)[] = []
+export class WriteQueue<Owner extends OutputOwner = OutputOwner> {
+  #outputs: (Output<Owner> | undefined)[] = []
   #head = 0
   #tail = 0
   /** Outputs that were ever taken. */
@@ -36,7 +36,7 @@ export class WriteQueue {
     return this.#head === this.#tail
   }
 
-  push(output: Output): void {
+  push(output: Output<Owner>): void {
     if (this.#head > SPARE_PLACES) {
       this.#outputs = this.#outputs.slice(this.#head, this.#tail)
       this.#tail -= this.#head
@@ -46,7 +46,7 @@ export class WriteQueue {
   }
 
   /** Takes the oldest; undefined if none waits. */
-  shift(): Output | undefined {
+  shift(): Output<Owner> | undefined {
     if (this.#head === this.#tail) return undefined
     const output = this.#outputs[this.#head]
     this.#outputs[this.#head++] = undefined
@@ -66,18 +66,18 @@ interface WriteCounters {
 }
 
 /** Enforces output limits. Times are monotonic milliseconds. */
-interface WriteGuard {
-  beforeWrite(output: Output, nowMs: number): void
-  afterWrite(output: Output, nowMs: number): void
+interface WriteGuard<Owner extends OutputOwner> {
+  beforeWrite(output: Output<Owner>, nowMs: number): void
+  afterWrite(output: Output<Owner>, nowMs: number): void
 }
 
 /** Tracks the memory that each client holds. */
-interface MemoryTracker {
-  note(client: Output['client']): void
+interface MemoryTracker<Owner extends OutputOwner> {
+  note(client: Owner): void
 }
 
 /** Environment of a {@link Flusher}. */
-interface FlusherOptions {
+interface FlusherOptions<Owner extends OutputOwner> {
   /** Calls back once everything readable in this turn of the event loop has been handled. */
   readonly atEndOfTurn: (callback: () => void) => void
   /** Monotonic milliseconds. */
@@ -87,9 +87,9 @@ interface FlusherOptions {
   /** Told of all that is written. */
   readonly counters: WriteCounters
   /** Judges each output right before and right after its write. */
-  readonly guard: WriteGuard
+  readonly guard: WriteGuard<Owner>
   /** Measures each client right after its write. */
-  readonly eviction: MemoryTracker
+  readonly eviction: MemoryTracker<Owner>
   /** Called before outputs are written: the process may have been stopped for long, and may withhold some. */
   readonly check: () => void
 }
@@ -100,11 +100,11 @@ interface FlusherOptions {
  * Outputs with a reply go first, so that their clients can go on. The others are written in slices, so that the loop is
  * never held for long. Order within an output is not affected: frames queued meanwhile come last.
  */
-export class Flusher {
-  readonly #options: FlusherOptions
-  readonly #first = new WriteQueue()
-  readonly #others = new WriteQueue()
-  readonly #cut = new WriteQueue()
+export class Flusher<Owner extends OutputOwner = OutputOwner> {
+  readonly #options: FlusherOptions<Owner>
+  readonly #first = new WriteQueue<Owner>()
+  readonly #others = new WriteQueue<Owner>()
+  readonly #cut = new WriteQueue<Owner>()
   readonly #pace = new Pace()
   /** Runs before the writes of the next slice. */
   #earlier: (() => void)[] = []
@@ -120,7 +120,7 @@ export class Flusher {
   /** The last slice left no output. */
   #isResting = true
 
-  constructor(options: FlusherOptions) {
+  constructor(options: FlusherOptions<Owner>) {
     this.#options = options
   }
 
@@ -129,7 +129,7 @@ export class Flusher {
    *
    * @param first It holds a reply, and goes before those that hold only messages.
    */
-  add(output: Output, first: boolean): void {
+  add(output: Output<Owner>, first: boolean): void {
     if (first) this.#first.push(output)
     else this.#others.push(output)
     if (this.#scheduled || (first && this.#isHolding)) return
@@ -137,7 +137,7 @@ export class Flusher {
   }
 
   /** As {@link add}, for a client that was closed from outside. Thousands may be at once, and neither replies nor messages are to wait for them. */
-  addCut(output: Output): void {
+  addCut(output: Output<Owner>): void {
     this.#cut.push(output)
     if (!this.#scheduled) this.#schedule()
   }
@@ -214,7 +214,7 @@ export class Flusher {
 
   /** Writes outputs until the slice is over, at least some. */
   #write(
-    queue: WriteQueue,
+    queue: WriteQueue<Owner>,
     first: boolean,
     startMs: number,
     shortMs = SLICE_MS,
@@ -230,7 +230,7 @@ export class Flusher {
         nowMs = this.#options.nowMs()
         if (nowMs - startMs > sliceMs) return
       }
-      const output = queue.shift() as Output
+      const output = queue.shift() as Output<Owner>
       guard.beforeWrite(output, nowMs)
       const { bytes, writes } = output
       output.flush(nowMs, first)

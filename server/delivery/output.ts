@@ -1,8 +1,7 @@
-import type { Client } from '../client/client.ts'
-import type { OutputLimiter } from '../client/output-limits.ts'
-import type { ReplyWriter } from '../resp/reply-writer.ts'
+import type { ReplyWriter, Protocol } from '../resp/reply-writer.ts'
 import type { Flusher } from './flusher.ts'
 import { Gates, type Gate } from './gates.ts'
+import type { OutputLimiter } from './limiter.ts'
 import { OutputQueue } from './output-queue.ts'
 import type { DropTest, Segment } from './segment.ts'
 import type { Sink, WebSocketClose, Writer } from './sink.ts'
@@ -18,14 +17,20 @@ export interface OutputEnd {
   readonly close: WebSocketClose | undefined
 }
 
+/** What an output needs to know of its client. */
+export interface OutputOwner {
+  readonly isWeb: boolean
+  readonly protocol: Protocol
+}
+
 /**
  * The output of one client: its queue, and the state of its socket.
  *
  * Replies, pushes and shares of segments share one queue, so none can overtake another. Pushes that a command causes
  * for its own client are held back until its reply is queued. A reply that comes later keeps its place: see {@link reserve}.
  */
-export class Output implements Writer {
-  readonly client: Client
+export class Output<Owner extends OutputOwner = OutputOwner> implements Writer {
+  readonly client: Owner
   readonly sink: Sink
   /** Bytes of RESP written. */
   bytes = 0
@@ -35,7 +40,7 @@ export class Output implements Writer {
   lastWriteMs = 0
   /** The soft clock of its limit; undefined until more is held than never counts. */
   limiter: OutputLimiter | undefined
-  readonly #flusher: Pick<Flusher, 'add' | 'addCut'>
+  readonly #flusher: Pick<Flusher<Owner>, 'add' | 'addCut'>
   readonly #queue = new OutputQueue(this)
   #ownPushes: OutputQueue | undefined
   /** Places of replies that come later, and what waits for them; undefined if there are none. */
@@ -55,7 +60,7 @@ export class Output implements Writer {
   /** The socket has been ended. */
   #isOver = false
 
-  constructor(client: Client, sink: Sink, flusher: Pick<Flusher, 'add' | 'addCut'>) {
+  constructor(client: Owner, sink: Sink, flusher: Pick<Flusher<Owner>, 'add' | 'addCut'>) {
     this.client = client
     this.sink = sink
     sink.writer = this

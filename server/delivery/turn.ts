@@ -1,4 +1,4 @@
-import type { TrafficMeter } from '../pubsub/meter.ts'
+import type { MessageKind } from '../resp/push.ts'
 import type { Arenas } from './arenas.ts'
 import type { Segment } from './segment.ts'
 
@@ -14,13 +14,18 @@ export interface Sharing {
   seal(): Segment | undefined
 }
 
+/** Counts deliveries by channel or pattern. */
+interface DeliveryMeter {
+  count(kind: MessageKind, name: string, receivers: number, payloadBytes: number): void
+}
+
 /** The segments that are open until all subscribers have been written. */
 export class Turn {
   readonly arenas: Arenas
   /** Of all messages of this turn, each counted once. */
   bytes = 0
   /** Counts messages by name while an operator watches. */
-  meter: TrafficMeter | undefined
+  meter: DeliveryMeter | undefined
   #sharing: (Sharing | undefined)[] = []
   #count = 0
   /** Sealed in the middle of the turn. */

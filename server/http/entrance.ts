@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http'
 import { isLoopback, leavesLoopback, plainAddress } from '../addresses.ts'
-import type { Rejection } from '../command/counters.ts'
+import type { Rejection } from '../stats/counters.ts'
 import type { HttpHost } from './http-host.ts'
 import type { WaitingSockets } from '../transport/waiting-sockets.ts'
 import { tokenOfUpgrade } from './credentials.ts'

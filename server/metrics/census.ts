@@ -1,6 +1,6 @@
 import type { Client, ClientOrigin, TransportName } from '../client/client.ts'
 import { clientMemory } from '../client/describe.ts'
-import type { Services } from '../command/context.ts'
+import type { Clock } from '../clock.ts'
 import type { Space } from '../pubsub/subscriber.ts'
 import { Sweep } from '../slices.ts'
 
@@ -46,7 +46,7 @@ export interface Census {
 /**
  * Visits each client once a scrape, so that nothing has to be counted per message. Many are visited in slices: 100,000 take 90 ms.
  */
-export function takeCensus(clients: Iterable<Client>, clock: Services['clock']): Promise<Census> {
+export function takeCensus(clients: Iterable<Client>, clock: Clock): Promise<Census> {
   const census = emptyCensus()
   return new Promise((resolve) => {
     new Sweep(clock).run(

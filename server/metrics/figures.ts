@@ -1,12 +1,34 @@
+import type { AclLog } from '../acl/log.ts'
+import type { ClientTable } from '../client/clients.ts'
 import { CLOSE_NAMES } from '../client/close.ts'
-import type { Services } from '../command/context.ts'
-import { Counters, REJECTIONS } from '../command/counters.ts'
+import type { Drain } from '../client/drain.ts'
+import type { Clock } from '../clock.ts'
+import { Counters, REJECTIONS } from '../stats/counters.ts'
+import type { Config } from '../config/store.ts'
 import type { Rejection as RejectedEntry } from '../control/codec.ts'
-import type { ControlFigures } from '../control/control.ts'
+import type { ControlFigures, Control } from '../control/control.ts'
+import type { Logger } from '../log.ts'
+import type { Registry } from '../pubsub/registry.ts'
+import type { TokenSessions } from '../token/session/sessions.ts'
 import { RESPCAST_VERSION } from '../version.ts'
-import type { LinkFigures } from '../broker/status.ts'
-import type { DownCause } from '../upstream/link/link.ts'
+import type { LinkFigures, BrokerStatus } from '../broker/status.ts'
+import type { DownCause } from '../broker/redis/link/link.ts'
 import { CONNECTION_KINDS, connectionKind, SPACES, type Census, type Largest } from './census.ts'
+
+/** The parts of the server that metrics are read from. */
+export interface MetricsHost {
+  readonly aclLog: AclLog
+  readonly brokerStatus: BrokerStatus
+  readonly clients: ClientTable
+  readonly clock: Clock
+  readonly config: Config
+  readonly control: Control
+  readonly counters: Counters
+  readonly drain: Drain
+  readonly log: Logger
+  readonly registry: Registry
+  readonly tokens: TokenSessions
+}
 
 /** One line of the exposition: the values of its labels, and a number. */
 export interface Sample {
@@ -25,7 +47,7 @@ export interface Figure {
   /** Small sets that no peer can add to; never a channel, a user or the address of a client. */
   readonly labels: readonly string[]
   /** Reads it at a scrape. */
-  readonly read: (server: Services, census: Census) => number | readonly Sample[]
+  readonly read: (server: MetricsHost, census: Census) => number | readonly Sample[]
 }
 
 /** Names of the fields of a type that are numbers. */
@@ -322,7 +344,7 @@ function ofControl(
   make: typeof gauge,
   name: string,
   help: string,
-  read: (figures: ControlFigures, server: Services) => number | readonly Sample[],
+  read: (figures: ControlFigures, server: MetricsHost) => number | readonly Sample[],
 ): Figure {
   return make(name, help, (server) =>
     server.control.figures ? read(server.control.figures, server) : [],
@@ -559,7 +581,7 @@ export const FIGURES: readonly Figure[] = [
 ]
 
 /** Bounded as INFO's errorstats are: beyond so many codes all replies are one sample. */
-function errorReplies({ counters }: Services): Sample[] {
+function errorReplies({ counters }: MetricsHost): Sample[] {
   const { errors, errorReplies: total } = counters
   if (errors.has(Counters.CODES_DISABLED)) return [{ labels: { code: 'other' }, value: total }]
   return [...errors].map(([code, value]) => ({ labels: { code }, value }))
@@ -572,7 +594,7 @@ function ofHttp({ http }: Counters, field: 'open' | 'evicted'): Sample[] {
   }))
 }
 
-function durableLogProblems({ tokens }: Services): Sample[] {
+function durableLogProblems({ tokens }: MetricsHost): Sample[] {
   const { revocations, audit } = tokens.revocation.broken
   return [
     { labels: { log: 'revocations' }, value: Number(revocations) },
@@ -580,7 +602,7 @@ function durableLogProblems({ tokens }: Services): Sample[] {
   ]
 }
 
-function closes({ counters }: Services): Sample[] {
+function closes({ counters }: MetricsHost): Sample[] {
   const samples = CLOSE_NAMES.map((cause) => ({
     labels: { cause },
     value: counters.closes.get(cause) ?? 0,

@@ -6,20 +6,19 @@ import {
   Summary,
   type SummaryConfiguration,
 } from 'prom-client'
-import type { Services } from '../command/context.ts'
 import { emptyCensus, takeCensus, type Census } from './census.ts'
-import { FIGURES, type Figure, type Sample } from './figures.ts'
+import { FIGURES, type Figure, type MetricsHost, type Sample } from './figures.ts'
 
 /**
  * The answer to `/metrics`. Nothing is counted here: figures are read where they are counted, at each scrape, and each
  * client is visited once.
  */
 export class Metrics {
-  readonly #server: Services
+  readonly #server: MetricsHost
   readonly #registry = new Registry()
   #census: Census = emptyCensus()
 
-  constructor(server: Services) {
+  constructor(server: MetricsHost) {
     this.#server = server
     for (const figure of FIGURES) this.#register(figure)
   }

@@ -283,8 +283,8 @@ function withoutMember(members: Members, subscriber: Subscriber): Members {
 }
 
 /** Reports whether a subscriber is among `members`. */
-function isMember(members: Members, subscriber: Subscriber): boolean {
-  return members === subscriber || (members instanceof Set && members.has(subscriber))
+function isMember(members: object | undefined, owner: object): boolean {
+  return members instanceof Set ? members.has(owner) : members === owner
 }
 
 /** Number of members. */

@@ -1,11 +1,17 @@
-import type { Services } from '../command/context.ts'
+import type { CommandCatalog } from '../acl/catalog.ts'
+import type { UserTable } from '../acl/users.ts'
+import type { Broker } from '../broker/broker.ts'
+import type { ClientTable } from '../client/clients.ts'
+import type { Clock } from '../clock.ts'
 import { ISSUER_DIRECTIVES, issuersOf } from '../config/issuers.ts'
 import type { Settings } from '../config/settings.ts'
+import type { Config } from '../config/store.ts'
 import type { SharedClock } from '../control/shared-clock.ts'
 import { DirectoryLock, foldersOf } from '../directory-lock.ts'
 import { RespcastError } from '../errors.ts'
 import { andThen } from '../eventually.ts'
-import { shown } from '../log.ts'
+import { shown, type Logger } from '../log.ts'
+import type { Registry } from '../pubsub/registry.ts'
 import { TokenExplainer } from './explain/explain.ts'
 import { AuditLog } from './revoke/audit.ts'
 import { SharedRevocations } from './revoke/shared-revocations.ts'
@@ -18,10 +24,17 @@ import type { Fetch } from './verify/key-fetch.ts'
 import type { PreparedIssuers } from './verify/trusted-issuers.ts'
 
 /** The parts of the core that tokens work with. */
-type TokenHost = Pick<
-  Services,
-  'broker' | 'clients' | 'clock' | 'config' | 'log' | 'registry' | 'table' | 'users'
-> & { readonly sharedClock: SharedClock }
+interface TokenHost {
+  readonly broker: Broker
+  readonly clients: ClientTable
+  readonly clock: Clock
+  readonly config: Config
+  readonly log: Logger
+  readonly registry: Registry
+  readonly table: { readonly catalog: CommandCatalog }
+  readonly users: UserTable
+  readonly sharedClock: SharedClock
+}
 
 /**
  * Builds the parts that log tokens in and keep their sessions.
@@ -162,7 +175,7 @@ export function createTokens(
  * old keys verify nothing from then on, and sessions whose token would now be refused are closed.
  */
 function reloadIssuers(
-  { config, log }: Pick<Services, 'config' | 'log'>,
+  { config, log }: Pick<TokenHost, 'config' | 'log'>,
   authenticator: TokenAuthenticator,
   sessions: TokenSessions,
   directory: {

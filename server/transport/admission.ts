@@ -1,3 +1,4 @@
+import type { UserTable } from '../acl/users.ts'
 import { isLoopback, networkOf } from '../addresses.ts'
 import {
   comesByHttp,
@@ -6,10 +7,13 @@ import {
   type Place,
   type TransportName,
 } from '../client/client.ts'
+import type { ClientTable } from '../client/clients.ts'
 import { CLOSES } from '../client/close.ts'
-import type { Rejection } from '../command/counters.ts'
-import type { Services } from '../command/context.ts'
+import type { Clock } from '../clock.ts'
+import type { Rejection, Counters } from '../stats/counters.ts'
 import { ADMIN_PLACES } from '../config/open-files.ts'
+import type { Config } from '../config/store.ts'
+import type { PeerLog } from '../log.ts'
 import { Arrivals } from './arrivals.ts'
 import { Departures } from './departures.ts'
 import { AddressRates } from './peer-rates.ts'
@@ -23,10 +27,14 @@ interface Arrival {
   readonly listener?: 'public' | 'admin'
 }
 
-type AdmissionServer = Pick<
-  Services,
-  'clients' | 'clock' | 'config' | 'counters' | 'peerLog' | 'users'
->
+interface AdmissionServer {
+  readonly clients: ClientTable
+  readonly clock: Clock
+  readonly config: Config
+  readonly counters: Counters
+  readonly peerLog: PeerLog
+  readonly users: UserTable
+}
 
 /** Something that waits until the server has opened all of its listeners. */
 interface EarlyArrival {

@@ -12,7 +12,7 @@ import { Publisher, ReplySink } from './publisher.ts'
 /** The parts of the core that new connections concern. */
 export interface ReceptionHost extends ConnectionHost {
   readonly clients: ClientTable
-  readonly flusher: Flusher
+  readonly flusher: Flusher<Client>
 }
 
 /** A peer as a RESP listener sees it. */

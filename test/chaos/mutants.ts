@@ -23,7 +23,7 @@ export interface Mutant {
 export const MUTANTS: readonly Mutant[] = [
   {
     name: 'a pattern gets its messages from its own cover alone',
-    file: 'server/upstream/node-links.js',
+    file: 'server/broker/redis/node-links.js',
     search: '(pattern) => interest.isUnder(pattern, source)',
     replace: '() => true',
     topology: 'standalone',
@@ -31,7 +31,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a subscription is confirmed when the upstream has confirmed it',
-    file: 'server/upstream/interest.js',
+    file: 'server/broker/redis/interest.js',
     search: 'if (missing === 0) {',
     replace: 'if (missing >= 0) {',
     topology: 'standalone',
@@ -39,7 +39,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a gap is told',
-    file: 'server/upstream/gaps.js',
+    file: 'server/broker/redis/gaps.js',
     search: 'if (!gap.missing.delete(source) || gap.missing.size > 0)',
     replace: 'if (true)',
     topology: 'standalone',
@@ -47,7 +47,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a gap begins at the last proof, and not when the end of the link is noticed',
-    file: 'server/upstream/gaps.js',
+    file: 'server/broker/redis/gaps.js',
     search: 'const fromMs = toMs - (this.#clock.monotonicMs() - lastProofMs);',
     replace: 'const fromMs = toMs;',
     topology: 'standalone',
@@ -56,7 +56,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a beacon proves what was before it was sent, and not what is when it is read',
-    file: 'server/upstream/node-links.js',
+    file: 'server/broker/redis/node-links.js',
     search: 'this.#provenMs = sentMs;',
     replace: 'this.#provenMs = clock.monotonicMs();',
     topology: 'standalone',
@@ -64,7 +64,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a gap lasts until the names are confirmed again',
-    file: 'server/upstream/gaps.js',
+    file: 'server/broker/redis/gaps.js',
     search: 'toMs: Math.ceil(toMs)',
     replace: 'toMs: Math.ceil(fromMs)',
     topology: 'standalone',
@@ -72,7 +72,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'names are subscribed to again after a reconnect',
-    file: 'server/upstream/interest.js',
+    file: 'server/broker/redis/interest.js',
     search: 'if (linkOf(source) !== link)',
     replace: 'if (true)',
     topology: 'standalone',
@@ -80,7 +80,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: "the gateway's own subscriptions are taken from the number of PUBLISH",
-    file: 'server/upstream/flight.js',
+    file: 'server/broker/redis/flight.js',
     search: 'Math.max(this.#answer - this.#met, 0)',
     replace: 'this.#answer',
     topology: 'standalone',
@@ -88,7 +88,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'PUBLISH is answered when the message has come back',
-    file: 'server/upstream/flight.js',
+    file: 'server/broker/redis/flight.js',
     search: 'if (this.#answer === undefined || !this.hasCome)',
     replace: 'if (this.#answer === undefined)',
     topology: 'standalone',
@@ -96,7 +96,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'what was sent when the link broke is unknown',
-    file: 'server/upstream/link/command-link.js',
+    file: 'server/broker/redis/link/command-link.js',
     search: '?.lost(at < sent)',
     replace: '?.lost(false)',
     topology: 'standalone',
@@ -105,7 +105,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a silent link is noticed',
-    file: 'server/upstream/node-links.js',
+    file: 'server/broker/redis/node-links.js',
     search: 'const SILENT_MS = 3_000;',
     replace: 'const SILENT_MS = 3_000_000;',
     topology: 'standalone',
@@ -114,7 +114,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'links follow the master',
-    file: 'server/upstream/topology/single.js',
+    file: 'server/broker/redis/topology/single.js',
     search: 'this.#node.connectTo(node);',
     replace: 'if (!this.#node.node) this.#node.connectTo(node);',
     topology: 'sentinel',
@@ -122,7 +122,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a shard channel whose slot has moved is subscribed to again',
-    file: 'server/upstream/link/subscriber-link.js',
+    file: 'server/broker/redis/link/subscriber-link.js',
     search: 'this.#user.lost(source);',
     replace: '',
     topology: 'cluster',

@@ -2,6 +2,7 @@ import { keySlot } from '../../../shared/key-slot.ts'
 import type { Client } from '../../client/client.ts'
 import type { Request } from '../../resp/request.ts'
 import type { Command } from '../table.ts'
+import { Transaction } from '../transaction.ts'
 
 export const CROSS_SLOT = "CROSSSLOT Keys in request don't hash to the same slot"
 
@@ -20,7 +21,7 @@ export function crossesSlots(client: Client, command: Command, request: Request)
     return command.slots !== undefined && slotOf(command, request, NONE) === SEVERAL
   }
   let slot = NONE
-  for (const queued of client.transaction?.queue ?? []) {
+  for (const queued of Transaction.of(client)?.queue ?? []) {
     slot = slotOf(queued.command, queued.request, slot)
     if (slot === SEVERAL) return true
   }

@@ -1,5 +1,5 @@
 import { mayEverRun } from '../../acl/authorize.ts'
-import type { Client } from '../../client/client.ts'
+import { Client } from '../../client/client.ts'
 import { clientSummary, SUMMARY_FIELDS } from '../../client/describe.ts'
 import type { NameTraffic } from '../../pubsub/meter.ts'
 import type { Subscriber } from '../../pubsub/subscriber.ts'
@@ -13,8 +13,8 @@ import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../error-texts.ts'
 import { utf8Bytes, writeBulks, writeField, writeFields, writeValue } from '../replies.ts'
 import { visitThenAnswer } from '../slices.ts'
 import type { CommandData, Completion } from '../spec.ts'
-import type { ClientTraffic } from './activity.ts'
-import { HISTORY_FIGURES } from './history.ts'
+import type { ClientTraffic } from '../../stats/activity.ts'
+import { HISTORY_FIGURES } from '../../stats/samples.ts'
 
 /** Most users that RESPCAST CHANNEL lists. */
 const LISTED_USERS = 200
@@ -31,7 +31,7 @@ function history({ reply, server }: CommandContext, request: Request): void {
     reply.error(NOT_AN_INTEGER)
     return
   }
-  const intervals = isAfter ? server.history.after(ms) : server.history.last(ms)
+  const intervals = isAfter ? server.samples.after(ms) : server.samples.last(ms)
   const fields = [...HISTORY_FIGURES, 'events']
   writeTableHead(reply, fields, intervals.length)
   for (const interval of intervals) {
@@ -93,7 +93,9 @@ function channel(context: CommandContext, request: Request): void | Promise<Comp
   const subscribers = [...server.registry.subscribersOf(space, name)]
   const users = new Map<string, number>()
   const window = server.activity.watch()
-  const count = ({ output }: Subscriber): void => addOne(users, output.client.identity.user.name)
+  const count = (subscriber: Subscriber): void => {
+    if (subscriber instanceof Client) addOne(users, subscriber.identity.user.name)
+  }
   return visitThenAnswer(context, subscribers, count, ({ reply }) => {
     const fields: (readonly [string, number])[] = [
       ['span-ms', window?.spanMs ?? 0],

@@ -29,7 +29,7 @@ function set(context: CommandContext, request: Request): void | Promise<Completi
 function resetStat({ reply, server }: CommandContext): void {
   server.counters.reset()
   server.load.reset()
-  server.history.reset()
+  server.samples.reset()
   for (const command of server.table.all()) command.resetStatistics()
   reply.ok()
 }

@@ -5,7 +5,7 @@ import type { CommandContext, Services } from '../context.ts'
 import type { CommandData } from '../spec.ts'
 import type { Command } from '../table.ts'
 import { memoryUse } from './memory.ts'
-import type { InfoFields } from './process-facts.ts'
+import type { InfoFields } from '../../stats/process-facts.ts'
 
 /** INFO server. */
 function serverSection({ drain, facts }: Services): InfoFields {

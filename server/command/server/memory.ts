@@ -7,7 +7,7 @@ import type { CommandContext, Services } from '../context.ts'
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../error-texts.ts'
 import { writeField } from '../replies.ts'
 import type { CommandData } from '../spec.ts'
-import type { MemoryFacts } from './process-facts.ts'
+import type { MemoryFacts } from '../../stats/process-facts.ts'
 
 /** Memory of the process by use, in bytes. */
 interface MemoryUse extends MemoryFacts {

@@ -7,6 +7,7 @@ import { invalidateAll } from '../client/tracking.ts'
 import type { CommandContext } from '../context.ts'
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../error-texts.ts'
 import type { CommandData, CommandRecord } from '../spec.ts'
+import { Transaction } from '../transaction.ts'
 import { errorLine, type ErrorLine } from '../../resp/reply-writer.ts'
 
 function time({ reply, server }: CommandContext): void {
@@ -114,7 +115,8 @@ function flush({ client, reply, server }: CommandContext, request: Request): voi
   reply.ok()
   for (const each of server.clients.all()) {
     if (!each.tracking) continue
-    if (each === client && client.transaction) client.transaction.flushes.push(each.tracking)
+    const transaction = each === client ? Transaction.of(client) : undefined
+    if (transaction) transaction.flushes.push(each.tracking)
     else invalidateAll(each, server, each.tracking)
   }
 }

@@ -118,8 +118,10 @@ export function findTargets(
     })
   }
   if (order.only === 'publish') return []
-  const counts = ({ session }: Client): boolean =>
-    session !== undefined && (order.issuer === undefined || isFrom(order, session.grant))
+  const counts = (client: Client): boolean => {
+    const grant = sessions.grantOf(client)
+    return grant !== undefined && isFrom(order, grant)
+  }
   return scope
     ? [...reachedAmong(sessions.index.find(scope.kind, scope.name), target)].filter(counts)
     : reachedOf(registry, target, counts)

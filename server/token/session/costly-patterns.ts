@@ -1,5 +1,7 @@
+import type { Broker } from '../../broker/broker.ts'
 import { Client } from '../../client/client.ts'
-import type { Services } from '../../command/context.ts'
+import type { Logger } from '../../log.ts'
+import type { Registry } from '../../pubsub/registry.ts'
 import { tell, tokenPushes, unsubscribePush } from './pushes.ts'
 
 /** Told with the push to those who lose a pattern. */
@@ -8,21 +10,25 @@ const MESSAGE = 'the pattern costs too much'
 /** Patterns that are taken from their subscribers in one turn of the event loop: a few milliseconds of work. */
 const DROPPED_AT_ONCE = 100
 
+interface PatternDropsHost {
+  readonly broker: Broker
+  readonly counters: { patternsDropped: number }
+  readonly log: Logger
+  readonly registry: Registry
+}
+
 /**
  * Ends the subscriptions to patterns that exceed `ws-pattern-steps`: the first at once, and where one message condemns very many, the
  * others in the turns that follow. They match nothing meanwhile. Their subscribers are told and stay connected.
  */
 export class PatternDrops {
-  readonly #server: Pick<Services, 'counters' | 'log' | 'registry'>
+  readonly #server: PatternDropsHost
   readonly #atEndOfTurn: (callback: () => void) => void
   #waiting: string[] = []
   #droppedNow = 0
   #isScheduled = false
 
-  constructor(
-    server: Pick<Services, 'counters' | 'log' | 'registry'>,
-    atEndOfTurn: (callback: () => void) => void,
-  ) {
+  constructor(server: PatternDropsHost, atEndOfTurn: (callback: () => void) => void) {
     this.#server = server
     this.#atEndOfTurn = atEndOfTurn
   }
@@ -51,7 +57,7 @@ export class PatternDrops {
   }
 
   #drop(name: string): void {
-    const { counters, log, registry } = this.#server
+    const { broker, counters, log, registry } = this.#server
     // Its subscribers may have left since, or a TCP client may have come.
     if (!registry.isDropped(name)) return
     const subscribers = [...registry.subscribersOf('pattern', name)]
@@ -59,7 +65,7 @@ export class PatternDrops {
     log.debug({ patternBytes: name.length, subscribers: subscribers.length }, 'pattern dropped')
     for (const client of subscribers) {
       if (!(client instanceof Client)) continue
-      registry.unsubscribe('pattern', client, name)
+      broker.unsubscribe('pattern', client, name)
       const left = client.subscriptions.count
       client.output.push(unsubscribePush(client, { space: 'pattern', name, left }))
       tell(client, tokenPushes.revoked(name, MESSAGE))

@@ -29,12 +29,14 @@ interface Review {
  */
 export class Reviews {
   readonly #clock: Pick<Clock, 'monotonicMs'>
+  readonly #sessions: ReadonlyMap<Client, Session>
   /** Oldest first. */
   readonly #pending: Review[] = []
   #begun = 0
 
-  constructor(clock: Pick<Clock, 'monotonicMs'>) {
+  constructor(clock: Pick<Clock, 'monotonicMs'>, sessions: ReadonlyMap<Client, Session>) {
     this.#clock = clock
+    this.#sessions = sessions
   }
 
   /** Number of reviews so far. None of them concerns a session that begins now. */
@@ -100,7 +102,7 @@ export class Reviews {
 
   /** @returns True if it has cut the client. */
   #judge(client: Client): boolean {
-    const { session } = client
+    const session = this.#sessions.get(client)
     if (session === undefined || client.closed) return false
     for (const review of this.#pending) {
       if (review.number <= session.reviewed) continue

@@ -1,11 +1,16 @@
 import type { CommandCatalog } from '../../acl/catalog.ts'
 import { mayGain } from '../../acl/impact.ts'
-import type { UserChange } from '../../acl/users.ts'
+import type { UserChange, UserTable } from '../../acl/users.ts'
 import { isRoleName, isTokenUserName } from '../../acl/user.ts'
+import type { Broker } from '../../broker/broker.ts'
 import type { Client } from '../../client/client.ts'
+import type { ClientTable } from '../../client/clients.ts'
 import { CLOSES, type CodedCause } from '../../client/close.ts'
 import { lostSubscriptions, ruleOfSession } from '../../client/lost-subscriptions.ts'
-import type { Services } from '../../command/context.ts'
+import type { Clock } from '../../clock.ts'
+import type { Config } from '../../config/store.ts'
+import type { Logger } from '../../log.ts'
+import type { Registry } from '../../pubsub/registry.ts'
 import type { CompiledGrant } from '../grant/grants.ts'
 import type { DirectoryLock } from '../../directory-lock.ts'
 import type { Eventually } from '../../eventually.ts'
@@ -20,10 +25,14 @@ import { tell, tokenPushes, unsubscribePush } from './pushes.ts'
 import { Reviews } from './reviews.ts'
 
 /** The parts of the server that token sessions work with. */
-export type SessionHost = Pick<
-  Services,
-  'broker' | 'clients' | 'clock' | 'config' | 'log' | 'registry' | 'users'
-> & {
+export interface SessionHost {
+  readonly broker: Broker
+  readonly clients: ClientTable
+  readonly clock: Clock
+  readonly config: Config
+  readonly log: Logger
+  readonly registry: Registry
+  readonly users: UserTable
   readonly authenticator: TokenAuthenticator
   readonly catalog: CommandCatalog
   readonly revocations: RevocationTable
@@ -67,6 +76,7 @@ export class Session implements ExpiryListener {
  */
 export class TokenSessions {
   readonly #parts: SessionHost
+  readonly #sessions = new Map<Client, Session>()
   readonly #index = new SessionIndex()
   readonly #wheel: ExpiryWheel
   /** The revocations in force. */
@@ -79,7 +89,7 @@ export class TokenSessions {
   constructor(parts: SessionHost) {
     this.#parts = parts
     this.#wheel = new ExpiryWheel(parts.clock)
-    this.reviews = new Reviews(parts.clock)
+    this.reviews = new Reviews(parts.clock, this.#sessions)
     this.revocations = parts.revocations
     this.revocation = new Enforcement(parts, this.revocations, {
       index: this.#index,
@@ -97,7 +107,7 @@ export class TokenSessions {
 
   /** The grant of a live session. */
   grantOf(client: Client): CompiledGrant | undefined {
-    return client.session?.grant
+    return this.#sessions.get(client)?.grant
   }
 
   /**
@@ -119,7 +129,7 @@ export class TokenSessions {
     const session = new Session(client, grant, this.reviews.begun)
     const graceMs = config.seconds('token-expiry-grace') * 1000
     session.expiry = this.#wheel.add({ expiresAtMs: grant.expiresAtMs, graceMs }, session, random())
-    client.session = session
+    this.#sessions.set(client, session)
     this.#index.add(client, grant)
     clients.setIdentity(client, authenticator.grants.identityOf(grant))
     const overlay = new TokenOverlay(grant, this.revocations.channels)
@@ -148,9 +158,9 @@ export class TokenSessions {
 
   /** @returns False if it was no session. */
   #forget(client: Client): boolean {
-    const { session } = client
+    const session = this.#sessions.get(client)
     if (!session) return false
-    client.session = undefined
+    this.#sessions.delete(client)
     session.expiry?.remove()
     this.#index.delete(client, session.grant)
     return true

@@ -43,7 +43,8 @@ describe('Each command of a pipeline', () => {
   test('is in the slow log if it was slow itself', () => {
     const { server, client, pipeline } = timed()
     vi.spyOn(server.broker, 'deliver').mockImplementation(({ key }) => {
-      for (let i = 0; key === 'slow' && i < 160; i++) server.clock.monotonicMs()
+      const readings = key === 'slow' ? 160 : 0
+      for (let i = 0; i < readings; i++) server.clock.monotonicMs()
       return 0
     })
     pipeline(5, command('PUBLISH', 'slow', 'm'), PUBLISH)

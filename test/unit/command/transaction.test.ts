@@ -57,7 +57,7 @@ describe('A transaction', () => {
     client.send('MULTI')
     client.send('NONSENSE')
     expect(client.send('PING')).toBe('+QUEUED\r\n')
-    expect(client.client.transaction?.queue).toEqual([])
+    expect(client.client.transaction).toHaveLength(0)
     expect(client.send('EXEC')).toMatch(/^-EXECABORT/)
   })
 
@@ -132,7 +132,7 @@ describe('The queue of a transaction', () => {
     for (let i = 0; i < 128; i++) expect(client.send('PING')).toBe('+QUEUED\r\n')
     expect(client.send('PING')).toBe(REFUSED)
     expect(client.send('PING')).toBe('+QUEUED\r\n')
-    expect(client.client.transaction?.queue).toHaveLength(128)
+    expect(client.client.transaction).toHaveLength(128)
     expect(client.send('EXEC')).toBe(ABORTED)
     expect(client.send('EXEC')).toBe('-ERR EXEC without MULTI\r\n')
   })

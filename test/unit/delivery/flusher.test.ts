@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import type { Client } from '../../../server/client/client.ts'
 import { Flusher, WriteQueue } from '../../../server/delivery/flusher.ts'
 import type { Output } from '../../../server/delivery/output.ts'
 
@@ -14,7 +15,7 @@ function flusher(costMs: number, count: number, openBytes = 0) {
       log.push('end of turn')
     },
   }
-  const flush = new Flusher({
+  const flush = new Flusher<Client>({
     atEndOfTurn: (callback) => turns.push(callback),
     nowMs: () => nowMs,
     turn,
@@ -31,7 +32,7 @@ function flusher(costMs: number, count: number, openBytes = 0) {
       log.push(`write ${id}`)
       nowMs += costMs
     }
-    return { client: { id }, flush: write } as unknown as Output
+    return { client: { id }, flush: write } as unknown as Output<Client>
   })
   /** Runs the next slice. @returns The number of its writes. */
   const slice = (): number => {
@@ -185,7 +186,7 @@ describe('A flusher', () => {
     const { flush, turns, log, outputs } = flusher(1, 40)
     for (const output of outputs.slice(0, 39)) flush.add(output, false)
     turns.shift()?.()
-    flush.add(outputs[39] as Output, false)
+    flush.add(outputs[39] as Output<Client>, false)
     expect(turns).toHaveLength(1)
     while (turns.length > 0) turns.shift()?.()
     expect(writes(log).at(-1)).toBe('write 39')
@@ -194,10 +195,10 @@ describe('A flusher', () => {
   test('writes those who wait for a reply before all others, also in the middle of a long flush', () => {
     const { flush, turns, log, outputs } = flusher(1, 40)
     for (const output of outputs.slice(0, 38)) flush.add(output, false)
-    flush.add(outputs[38] as Output, true)
+    flush.add(outputs[38] as Output<Client>, true)
     turns.shift()?.()
     expect(writes(log)[0]).toBe('write 38')
-    flush.add(outputs[39] as Output, true)
+    flush.add(outputs[39] as Output<Client>, true)
     const before = writes(log).length
     turns.shift()?.()
     expect(writes(log)[before]).toBe('write 39')
@@ -207,7 +208,11 @@ describe('A flusher', () => {
 
   test('answers those who wait for a reply at once where all of a read was executed, the others at the end', () => {
     const { flush, turns, log, outputs } = flusher(0, 3)
-    const [publisher, subscriber, other] = outputs as [Output, Output, Output]
+    const [publisher, subscriber, other] = outputs as [
+      Output<Client>,
+      Output<Client>,
+      Output<Client>,
+    ]
     flush.hold()
     flush.add(publisher, true)
     expect(turns).toEqual([])
@@ -225,7 +230,7 @@ describe('A flusher', () => {
     flush.hold()
     flush.answer(0)
     expect([log, turns]).toEqual([[], []])
-    flush.add(outputs[0] as Output, true)
+    flush.add(outputs[0] as Output<Client>, true)
     expect(turns).toHaveLength(1)
   })
 
@@ -245,10 +250,10 @@ function writes(log: readonly string[]): string[] {
   return log.filter((line) => line.startsWith('write'))
 }
 
-const output = (id: number): Output => ({ client: { id } }) as unknown as Output
+const output = (id: number): Output<Client> => ({ client: { id } }) as unknown as Output<Client>
 
 test('A write queue gives outputs out in the order in which they came, however many come meanwhile', () => {
-  const queue = new WriteQueue()
+  const queue = new WriteQueue<Client>()
   expect([queue.isEmpty, queue.shift()]).toEqual([true, undefined])
   let came = 0
   let taken = 0
@@ -267,7 +272,7 @@ test('A write queue gives outputs out in the order in which they came, however m
 test('A message does not wait for the closes of clients that were cut before it', () => {
   const { flush, turns, log, outputs } = flusher(1, 30)
   for (const cut of outputs.slice(1)) flush.addCut(cut)
-  flush.add(outputs[0] as Output, false)
+  flush.add(outputs[0] as Output<Client>, false)
   while (turns.length > 0) turns.shift()?.()
   expect(log.filter((line) => line.startsWith('write'))).toEqual(
     outputs.map((_, id) => `write ${id}`),

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { REJECTIONS } from '../../../server/command/counters.ts'
+import { REJECTIONS } from '../../../server/stats/counters.ts'
 import { isUndeclared, rejectionRefusal } from '../../../server/http/entrance.ts'
 
 test('an address with too many connections is told so, any other rejection is a server without room', () => {

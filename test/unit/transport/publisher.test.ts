@@ -3,7 +3,7 @@ import { CLOSES } from '../../../server/client/close.ts'
 import { mayBePublished, type Publisher } from '../../../server/transport/publisher.ts'
 import { connectPublisher } from '../../../server/transport/reception.ts'
 import type { PublishAnswer } from '../../../server/broker/broker.ts'
-import { NOT_PUBLISHED, UNKNOWN } from '../../../server/upstream/node-links.ts'
+import { NOT_PUBLISHED, UNKNOWN } from '../../../server/broker/redis/node-links.ts'
 import { coreWithUpstream } from '../../support/fake-broker.ts'
 import { TestCore } from '../../support/test-core.ts'
 

@@ -1,6 +1,6 @@
 import { describe, expect, test, vi } from 'vitest'
-import { WATCH_MS, WINDOW_MS } from '../../../../server/command/diagnostics/activity.ts'
-import { INTERVAL_MS, KEPT_INTERVALS } from '../../../../server/command/diagnostics/history.ts'
+import { WATCH_MS, WINDOW_MS } from '../../../../server/stats/activity.ts'
+import { INTERVAL_MS, KEPT_INTERVALS } from '../../../../server/stats/samples.ts'
 import { payloadOf } from '../../../../server/delivery/segment.ts'
 import { TrafficMeter } from '../../../../server/pubsub/meter.ts'
 import { RespReader } from '../../../../shared/resp/reader.ts'
@@ -20,7 +20,7 @@ function askTable(client: TestClient, ...args: string[]): Partial<PlainMap>[] {
 }
 
 function started(core = new TestCore()): { core: TestCore; admin: TestClient } {
-  core.history.start()
+  core.samples.start()
   return { core, admin: core.connect({ protocol: 3 }) }
 }
 

@@ -1,0 +1,73 @@
+import { readFile } from 'node:fs/promises'
+import { describeUser } from '../../acl/describe.ts'
+import type { LocalConfig } from '../../acl/local-config.ts'
+import type { User } from '../../acl/user.ts'
+import type { UserTable } from '../../acl/users.ts'
+import type { Config } from '../../config/store.ts'
+import { replaceFileLater, SharedWrites } from '../../files.ts'
+import type { Logger } from '../../log.ts'
+
+/** The configuration file, which CONFIG REWRITE brings up to date off the event loop, one write at a time. */
+export class ConfigFile {
+  readonly #config: Config
+  readonly #users: UserTable
+  readonly #log: Logger
+  readonly #atEndOfTurn: (callback: () => void) => void
+  readonly #localConfig: LocalConfig
+  readonly #writes = new SharedWrites(() => this.#write())
+
+  /** @param atEndOfTurn Calls back once everything readable in this turn of the event loop has been handled. */
+  constructor(
+    config: Config,
+    users: UserTable,
+    log: Logger,
+    atEndOfTurn: (callback: () => void) => void,
+    localConfig: LocalConfig,
+  ) {
+    this.#localConfig = localConfig
+    this.#config = config
+    this.#users = users
+    this.#log = log
+    this.#atEndOfTurn = atEndOfTurn
+  }
+
+  /** CONFIG REWRITE. Never rejects. @returns The error without its code, if any. */
+  rewrite(): Promise<string | undefined> {
+    if (this.#config.file === undefined)
+      return Promise.resolve('The server is running without a config file')
+    return this.#writes.request()
+  }
+
+  /** Settles when no write is under way or waits. */
+  settled(): Promise<void> {
+    return this.#writes.settled()
+  }
+
+  async #write(): Promise<string | undefined> {
+    const config = this.#config
+    const path = config.file ?? ''
+    try {
+      const text = await readFile(path, 'latin1')
+      // Settings and users are replaced and never changed, so that all slices see one state.
+      const users = config.text('aclfile') === '' ? this.#users.list() : []
+      const steps = config.rewriting(text, rulesOf(users))
+      let step = steps.next()
+      while (step.done !== true) {
+        await new Promise<void>(this.#atEndOfTurn)
+        step = steps.next()
+      }
+      const content = Buffer.from(step.value, 'latin1')
+      const write = (): Promise<void> => replaceFileLater(path, content, undefined, 'kept')
+      await (users.length === 0 ? write() : this.#localConfig.saving(users, write))
+      return undefined
+    } catch (error) {
+      this.#log.error({ err: error }, 'CONFIG REWRITE failed')
+      return `Rewriting config file: ${(error as NodeJS.ErrnoException).code ?? 'failed'}`
+    }
+  }
+}
+
+/** Describes users lazily, so that the work is time-sliced with the rewrite. */
+function* rulesOf(users: readonly User[]): Iterable<string> {
+  for (const user of users) yield describeUser(user).replace(/^user /, '')
+}
