@@ -363,7 +363,7 @@ export class Follower {
 
   #advance(logged: LoggedEntry, sessions: number): void {
     if (this.#problem !== undefined) return
-    const { journal, moved, applied } = this.#host
+    const { journal, ledger, moved, applied } = this.#host
     const { id, entry } = logged
     const position = { id, uuid: entry.uuid, epoch: this.position.epoch }
     this.#position = position
@@ -372,7 +372,11 @@ export class Follower {
       const [oldest] = this.#recent.keys()
       if (oldest !== undefined) this.#recent.delete(oldest)
     }
-    const isDurable = journal.append(entry.registers, position)
+    // An entry that restores lost state may have outdated registers, and in the journal the last line of a key wins.
+    const current = entry.registers.filter(
+      (register) => !isNewer(ledger.stampOf(register.key) ?? register, register),
+    )
+    const isDurable = journal.append(current, position)
     moved(id)
     applied(logged, sessions, isDurable)
   }
