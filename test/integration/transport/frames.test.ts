@@ -54,12 +54,13 @@ describe('compression and pings', () => {
   })
 
   test('a compressed message that grows beyond ws-max-payload is closed with 1009 before login', async () => {
+    // Compressed before connecting, so that it does not use up the login timeout.
+    const bomb = deflateRawSync(Buffer.alloc(50_000_000), { finishFlush: constants.Z_SYNC_FLUSH })
     const server = await open.server({ directives: { 'ws-permessage-deflate': 'yes' } })
     const upgrade = await open.upgrade(server.httpPort, {
       headers: { 'Sec-WebSocket-Extensions': 'permessage-deflate' },
     })
     expect(upgrade.headers.get('sec-websocket-extensions')).toMatch(/^permessage-deflate/)
-    const bomb = deflateRawSync(Buffer.alloc(50_000_000), { finishFlush: constants.Z_SYNC_FLUSH })
     const before = process.memoryUsage().rss
     upgrade.write(clientFrame(bomb.subarray(0, -4), { reserved: 0x40 }))
     expect(closeCode(await upgrade.ended)).toBe(1009)
