@@ -13,6 +13,8 @@ const WHO = 'see the layers in docs/architecture.md'
  * cycle. The value lists the packages and Node.js modules that it may use.
  */
 export const LAYERS = {
+  base: ['node:fs', 'node:net', 'pino'],
+  storage: ['node:crypto', 'node:fs', 'node:os', 'node:path'],
   resp: [],
   config: ['node:child_process', 'node:fs', 'node:path'],
   delivery: ['node:buffer'],
@@ -201,7 +203,7 @@ export default {
       },
     },
     {
-      files: ['server/clock.ts', 'web/client/browser-environment.ts'],
+      files: ['server/base/clock.ts', 'web/client/browser-environment.ts'],
       rules: { 'no-restricted-globals': 'off', 'no-restricted-properties': 'off' },
     },
   ],

@@ -1,12 +1,12 @@
 import type { FastifyInstance, FastifyPluginAsync } from 'fastify'
 import { loadConfig } from './config/load.ts'
 import { Config } from './config/store.ts'
-import { RespcastError } from './errors.ts'
+import { RespcastError } from './base/errors.ts'
 import { Gateway } from './gateway.ts'
 import { publicAddressOf, rejectPublicListener } from './http/host-listener.ts'
 import { respcastPlugin } from './http/plugin.ts'
 import { ROUTE_NAMES, type RespcastRoute } from './http/route-names.ts'
-import { silentLog, type Logger } from './log.ts'
+import { silentLog, type Logger } from './base/log.ts'
 
 export type { RespcastHandle } from './http/handle.ts'
 export type { RespcastRoute }

@@ -1,6 +1,6 @@
 #!/usr/bin/env node
-import { RespcastError } from './errors.ts'
-import { RESPCAST_VERSION } from './version.ts'
+import { RespcastError } from './base/errors.ts'
+import { RESPCAST_VERSION } from './base/version.ts'
 
 const HELP = `Respcast: Redis Pub/Sub that browsers can join.
 

@@ -1,5 +1,5 @@
 import type { LocalState } from '../control/journal.ts'
-import type { Logger } from '../log.ts'
+import type { Logger } from '../base/log.ts'
 import { printable } from './rules.ts'
 
 /** Keys of the local state. `DIFFERS` is followed by a user name. */

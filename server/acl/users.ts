@@ -1,5 +1,5 @@
 import type { Settings } from '../config/settings.ts'
-import { sum, type Eventually } from '../eventually.ts'
+import { sum, type Eventually } from '../base/eventually.ts'
 import type { CommandCatalog } from './catalog.ts'
 import { describeUser } from './describe.ts'
 import { isTokenUserName, isValidUserName, type User } from './user.ts'

@@ -1,7 +1,7 @@
-import { networkOf, splitAddress } from '../addresses.ts'
-import type { Clock } from '../clock.ts'
+import { networkOf, splitAddress } from '../base/addresses.ts'
+import type { Clock } from '../base/clock.ts'
 import type { Config } from '../config/store.ts'
-import type { PeerLog } from '../log.ts'
+import type { PeerLog } from '../base/log.ts'
 import type { FaultCode } from '../token/verify/refusal.ts'
 import type { Client } from '../client/client.ts'
 

@@ -1,4 +1,4 @@
-import { RespcastError } from '../errors.ts'
+import { RespcastError } from '../base/errors.ts'
 import type { Broker } from './broker.ts'
 import { LocalBroker } from './local.ts'
 import type { UpstreamAddress } from './redis/address.ts'

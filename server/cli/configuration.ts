@@ -1,9 +1,9 @@
-import { systemClock } from '../clock.ts'
+import { systemClock } from '../base/clock.ts'
 import { loadConfig, type LoadInput } from '../config/load.ts'
 import { Config } from '../config/store.ts'
 import { Core } from '../core.ts'
-import { RespcastError } from '../errors.ts'
-import { silentLog, type Logger } from '../log.ts'
+import { RespcastError } from '../base/errors.ts'
+import { silentLog, type Logger } from '../base/log.ts'
 import type { Fetch } from '../token/verify/key-fetch.ts'
 import { devIsolation, prepareDevProfile, type DevProfile } from './dev-profile.ts'
 

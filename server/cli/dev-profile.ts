@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'no
 import { join, resolve } from 'node:path'
 import type { Settings } from '../config/settings.ts'
 import { MAX_NAMESPACE_LENGTH } from '../config/tables/control.ts'
-import { RespcastError } from '../errors.ts'
+import { RespcastError } from '../base/errors.ts'
 
 /** The folder of the development profile, in the folder where the server is started. */
 const DEV_DIR = '.respcast'

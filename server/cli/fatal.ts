@@ -1,5 +1,5 @@
-import { systemClock } from '../clock.ts'
-import { printBeforeExit } from '../log.ts'
+import { systemClock } from '../base/clock.ts'
+import { printBeforeExit } from '../base/log.ts'
 
 /** Prints the error that ends the process. A stalled reader of standard error cannot keep the process from exiting. */
 export function printFatal(message: string): void {

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import http from 'node:http'
 import https from 'node:https'
-import { hostAndPort } from '../addresses.ts'
+import { hostAndPort } from '../base/addresses.ts'
 import { loadConfig } from '../config/load.ts'
 import { Config } from '../config/store.ts'
 

@@ -2,8 +2,8 @@ import { randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { hashPassword } from '../acl/password.ts'
-import { RespcastError } from '../errors.ts'
-import { SECRET_MODE } from '../files.ts'
+import { RespcastError } from '../base/errors.ts'
+import { SECRET_MODE } from '../storage/files.ts'
 
 const USAGE = `Usage: respcast init [folder] [--issuer <text>] [--audience <text>]
 

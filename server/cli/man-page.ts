@@ -1,6 +1,6 @@
 import { SECTIONS, takesEffect } from '../config/directives.ts'
 import type { Spec } from '../config/spec.ts'
-import { RESPCAST_VERSION } from '../version.ts'
+import { RESPCAST_VERSION } from '../base/version.ts'
 import { COMMANDS } from './completions.ts'
 
 /**

@@ -1,6 +1,6 @@
 import { accessSync, constants, realpathSync, statSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { isLoopback, leavesLoopback } from '../addresses.ts'
+import { isLoopback, leavesLoopback } from '../base/addresses.ts'
 import { DIRECTIVES } from '../config/directives.ts'
 import { issuersOf, type IssuerSettings } from '../config/issuers.ts'
 import { isAdminExposed, listensOnTcp, meetsStrangers } from '../config/listeners.ts'

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { systemClock } from '../clock.ts'
+import { systemClock } from '../base/clock.ts'
 import { issuersOf } from '../config/issuers.ts'
 import type { Settings } from '../config/settings.ts'
 import type { Core } from '../core.ts'

@@ -1,5 +1,5 @@
 import type { Identity } from '../acl/authorize.ts'
-import type { Timer } from '../clock.ts'
+import type { Timer } from '../base/clock.ts'
 import type { BufferClass } from '../config/values.ts'
 import {
   type Encoding,

@@ -1,5 +1,5 @@
 import type { Identity } from '../acl/authorize.ts'
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../base/clock.ts'
 import { idBase } from '../control/node.ts'
 import type { Client, ClientHost } from './client.ts'
 import { ClientIndex } from './client-index.ts'

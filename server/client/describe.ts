@@ -1,6 +1,6 @@
 import { escapeInvisible, hexEscape } from '../../shared/words.ts'
 import type { Settings } from '../config/settings.ts'
-import type { PeerFields } from '../log.ts'
+import type { PeerFields } from '../base/log.ts'
 import type { Client } from './client.ts'
 
 /** Cost of an idle connection: client, parser, queues and the socket's object. A round estimate. */

@@ -1,6 +1,6 @@
-import type { Clock, Timer } from '../clock.ts'
+import type { Clock, Timer } from '../base/clock.ts'
 import type { Settings } from '../config/settings.ts'
-import type { Logger } from '../log.ts'
+import type { Logger } from '../base/log.ts'
 import type { Client } from './client.ts'
 import type { ClientTable } from './clients.ts'
 import { CLOSES, closeWith } from './close.ts'

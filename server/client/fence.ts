@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../clock.ts'
+import type { Clock, Timer } from '../base/clock.ts'
 import type { Control } from '../control/control.ts'
 import { comesByHttp, type Client } from './client.ts'
 import type { ClientTable } from './clients.ts'

@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../clock.ts'
+import type { Clock, Timer } from '../base/clock.ts'
 import type { Settings } from '../config/settings.ts'
 import { encodePush } from '../resp/push.ts'
 import type { Broker, Gap } from '../broker/broker.ts'

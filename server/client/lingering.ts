@@ -1,5 +1,5 @@
-import type { Clock } from '../clock.ts'
-import { Sweep } from '../slices.ts'
+import type { Clock } from '../base/clock.ts'
+import { Sweep } from '../base/slices.ts'
 import type { Client } from './client.ts'
 
 /** Longest time that a closed client's socket may take to send its remaining output and to shake hands, in ms. */

@@ -1,4 +1,4 @@
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../base/clock.ts'
 import type { CommitRequest } from '../control/control.ts'
 import type { SharedPart } from '../control/part.ts'
 import type { Register } from '../control/register.ts'

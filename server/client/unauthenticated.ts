@@ -1,4 +1,4 @@
-import { networkOf, splitAddress } from '../addresses.ts'
+import { networkOf, splitAddress } from '../base/addresses.ts'
 import type { Client, ClientOrigin } from './client.ts'
 import { ClientIndex } from './client-index.ts'
 

@@ -2,7 +2,7 @@ import { authorize, denialText, execDenialText, type Denial } from '../acl/autho
 import type { Client } from '../client/client.ts'
 import { describeClient } from '../client/describe.ts'
 import type { PublishesInFlight } from '../client/in-flight.ts'
-import { RespcastError } from '../errors.ts'
+import { RespcastError } from '../base/errors.ts'
 import { KNOWN_ERRORS } from '../resp/known-errors.ts'
 import { ReplyWriter, type ErrorLine } from '../resp/reply-writer.ts'
 import type { Gate } from '../delivery/gates.ts'

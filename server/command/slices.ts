@@ -1,4 +1,4 @@
-import { Sweep } from '../slices.ts'
+import { Sweep } from '../base/slices.ts'
 import type { CommandContext } from './context.ts'
 import type { Later } from './deferred.ts'
 import type { Completion } from './spec.ts'

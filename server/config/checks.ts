@@ -1,4 +1,4 @@
-import { isNetwork } from '../addresses.ts'
+import { isNetwork } from '../base/addresses.ts'
 
 /**
  * Rules of single directives, in Redis' words. Each takes the words after the directive and returns

@@ -1,4 +1,4 @@
-import { leavesLoopback } from '../addresses.ts'
+import { leavesLoopback } from '../base/addresses.ts'
 import type { DirectiveName } from './directives.ts'
 import type { Settings } from './settings.ts'
 

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path'
-import { leavesLoopback } from '../addresses.ts'
+import { leavesLoopback } from '../base/addresses.ts'
 import { COMMENT_REMEDY, hasTrailingComment, loneHashes, unquotedHashes } from './comments.ts'
 import { findDirective, isForeignName, nearestName } from './directives.ts'
 import type { Directive } from './directives.ts'

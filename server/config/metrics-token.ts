@@ -1,5 +1,5 @@
-import { RespcastError } from '../errors.ts'
-import { readNamedFile } from '../files.ts'
+import { RespcastError } from '../base/errors.ts'
+import { readNamedFile } from '../storage/files.ts'
 import type { Settings } from './settings.ts'
 
 /** Shorter ones can be guessed. */

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
-import { RespcastError } from '../errors.ts'
+import { RespcastError } from '../base/errors.ts'
 import type { Config } from './store.ts'
 
 /**

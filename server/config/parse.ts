@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { compileGlob } from '../../shared/glob.ts'
 import { splitWords } from '../../shared/words.ts'
-import { RespcastError } from '../errors.ts'
+import { RespcastError } from '../base/errors.ts'
 import { COMMENT_REMEDY, unquotedHashes } from './comments.ts'
 
 /**

@@ -1,4 +1,4 @@
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../base/clock.ts'
 import type { Control } from './control.ts'
 import type { NodeFacts } from './shared-control.ts'
 

@@ -1,4 +1,4 @@
-import { asciiJson } from '../ascii-json.ts'
+import { asciiJson } from '../base/ascii-json.ts'
 import type { Register } from './register.ts'
 
 /** Limits of one batch. The upstream blocks while it writes a batch, and rejects an entry above 2 MB. */

@@ -1,4 +1,4 @@
-import { asciiJson } from '../ascii-json.ts'
+import { asciiJson } from '../base/ascii-json.ts'
 import type { Entry } from './entry.ts'
 import type { NodeRecord } from './node.ts'
 import type { Register } from './register.ts'

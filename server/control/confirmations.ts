@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../clock.ts'
+import type { Clock, Timer } from '../base/clock.ts'
 import type { MissingNode } from './control.ts'
 
 /** A gateway whose confirmation is waited for. */

@@ -1,4 +1,4 @@
-import type { Logger } from '../log.ts'
+import type { Logger } from '../base/log.ts'
 import { isNewer, type Register } from './register.ts'
 
 /** Keys in one log line. */

@@ -1,6 +1,6 @@
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../base/clock.ts'
 import type { Settings } from '../config/settings.ts'
-import type { Logger } from '../log.ts'
+import type { Logger } from '../base/log.ts'
 import type { ControlLine } from '../broker/redis/control-line.ts'
 import { aloneControl } from './alone-control.ts'
 import type { Control } from './control.ts'

@@ -1,6 +1,6 @@
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../base/clock.ts'
 import type { Settings } from '../config/settings.ts'
-import type { Logger } from '../log.ts'
+import type { Logger } from '../base/log.ts'
 import type { LocalState } from './journal.ts'
 import type { Heartbeat, SeenNode } from './store.ts'
 

@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../clock.ts'
+import type { Clock, Timer } from '../base/clock.ts'
 
 /**
  * The clock for tokens and revocations. On a gateway its wall time is the upstream's, so that all gateways agree on when a token or a

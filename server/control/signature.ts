@@ -1,7 +1,7 @@
 import { createHmac, createSecretKey, timingSafeEqual, type KeyObject } from 'node:crypto'
 import type { Settings } from '../config/settings.ts'
-import { RespcastError } from '../errors.ts'
-import { readNamedFile } from '../files.ts'
+import { RespcastError } from '../base/errors.ts'
+import { readNamedFile } from '../storage/files.ts'
 
 /** Shorter keys can be guessed. */
 const LEAST_BYTES = 32

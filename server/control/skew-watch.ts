@@ -1,4 +1,4 @@
-import type { Logger } from '../log.ts'
+import type { Logger } from '../base/log.ts'
 import type { LocalState } from './journal.ts'
 import type { SharedClock } from './shared-clock.ts'
 

@@ -1,5 +1,5 @@
 import type { FastifyInstance } from 'fastify'
-import { bindAddress, isLoopback } from '../addresses.ts'
+import { bindAddress, isLoopback } from '../base/addresses.ts'
 import type { KeepAlive } from '../transport/keep-alive.ts'
 import type { ReceptionHost } from '../transport/reception.ts'
 import type { ServerTls } from '../transport/tls.ts'

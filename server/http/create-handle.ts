@@ -1,5 +1,5 @@
 import type { HttpHost } from './http-host.ts'
-import { RespcastError } from '../errors.ts'
+import { RespcastError } from '../base/errors.ts'
 import type { RespcastHandle } from './handle.ts'
 import type { Tracing } from './tracing.ts'
 

@@ -1,5 +1,5 @@
 import type { IncomingMessage } from 'node:http'
-import { isLoopback, leavesLoopback, plainAddress } from '../addresses.ts'
+import { isLoopback, leavesLoopback, plainAddress } from '../base/addresses.ts'
 import type { Rejection } from '../stats/counters.ts'
 import type { HttpHost } from './http-host.ts'
 import type { WaitingSockets } from '../transport/waiting-sockets.ts'

@@ -1,6 +1,6 @@
 import { Socket } from 'node:net'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import { hostAndPort, LocalAddress } from '../addresses.ts'
+import { hostAndPort, LocalAddress } from '../base/addresses.ts'
 import { CLOSES } from '../client/close.ts'
 import type { ErrorLine } from '../resp/reply-writer.ts'
 import { EventSink } from '../transport/event-sink.ts'

@@ -1,5 +1,5 @@
 import type { IncomingMessage } from 'node:http'
-import { plainAddress } from '../addresses.ts'
+import { plainAddress } from '../base/addresses.ts'
 
 /** Headers of every answer. Pages run only scripts that this server serves, and no page may frame them. */
 export const SECURITY_HEADERS = {

@@ -1,4 +1,4 @@
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../base/clock.ts'
 import type { Config } from '../config/store.ts'
 import type { PublishSpace } from '../pubsub/registry.ts'
 import type { Admission } from '../transport/admission.ts'

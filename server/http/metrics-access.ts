@@ -1,5 +1,5 @@
 import { createHash, timingSafeEqual } from 'node:crypto'
-import { isLoopback } from '../addresses.ts'
+import { isLoopback } from '../base/addresses.ts'
 
 /** A request for `/metrics`. */
 interface MetricsRequest {

@@ -1,6 +1,6 @@
 import fastifySwagger from '@fastify/swagger'
 import type { FastifyInstance, FastifySchema } from 'fastify'
-import { RESPCAST_VERSION } from '../version.ts'
+import { RESPCAST_VERSION } from '../base/version.ts'
 import { MOST_MESSAGES } from './publish/messages.ts'
 
 /** Values in JSON. */

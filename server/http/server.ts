@@ -8,7 +8,7 @@ import fastify, {
   type FastifyReply,
   type FastifyRequest,
 } from 'fastify'
-import { trustOf } from '../addresses.ts'
+import { trustOf } from '../base/addresses.ts'
 import type { HttpHost } from './http-host.ts'
 import { guardPeers, type ServerTls } from '../transport/tls.ts'
 import type { WaitingSockets } from '../transport/waiting-sockets.ts'

@@ -1,8 +1,8 @@
 import type { Client, ClientOrigin, TransportName } from '../client/client.ts'
 import { clientMemory } from '../client/describe.ts'
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../base/clock.ts'
 import type { Space } from '../pubsub/subscriber.ts'
-import { Sweep } from '../slices.ts'
+import { Sweep } from '../base/slices.ts'
 
 /** The transports and listeners that go together. */
 export const CONNECTION_KINDS: readonly {

@@ -1,6 +1,6 @@
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../base/clock.ts'
 import type { Config } from '../config/store.ts'
-import type { Logger } from '../log.ts'
+import type { Logger } from '../base/log.ts'
 import type { DeliveryOptions } from './entry.ts'
 
 /** Interval in which one line of the log stands for all messages that were too large, in ms. */

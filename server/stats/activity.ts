@@ -1,9 +1,9 @@
 import type { Client } from '../client/client.ts'
 import type { ClientTable } from '../client/clients.ts'
-import type { Timer, Clock } from '../clock.ts'
+import type { Timer, Clock } from '../base/clock.ts'
 import type { NameTraffic, TrafficMeter } from '../pubsub/meter.ts'
 import type { Registry } from '../pubsub/registry.ts'
-import { Sweep } from '../slices.ts'
+import { Sweep } from '../base/slices.ts'
 
 /** Length of a window of measurement, in ms. */
 export const WINDOW_MS = 2_000

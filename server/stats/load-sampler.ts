@@ -1,6 +1,6 @@
 import type { ClientTable } from '../client/clients.ts'
-import type { Clock, Timer } from '../clock.ts'
-import { Sweep } from '../slices.ts'
+import type { Clock, Timer } from '../base/clock.ts'
+import { Sweep } from '../base/slices.ts'
 import type { Counters } from './counters.ts'
 
 /** Interval of the samples, in ms. Each is one pass over all clients. */

@@ -1,17 +1,17 @@
 import type { SharedUsers } from '../acl/shared-users.ts'
 import { createHash } from 'node:crypto'
 import { hostname } from 'node:os'
-import { hostAndPort, isLoopback, splitAddress } from '../addresses.ts'
+import { hostAndPort, isLoopback, splitAddress } from '../base/addresses.ts'
 import type { ClientTable } from '../client/clients.ts'
 import type { Drain } from '../client/drain.ts'
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../base/clock.ts'
 import { issuersOf, type IssuerSettings } from '../config/issuers.ts'
 import type { Settings } from '../config/settings.ts'
 import type { Config } from '../config/store.ts'
 import type { NodeFacts } from '../control/shared-control.ts'
 import type { Registry } from '../pubsub/registry.ts'
 import type { TokenSessions } from '../token/session/sessions.ts'
-import { RESPCAST_VERSION } from '../version.ts'
+import { RESPCAST_VERSION } from '../base/version.ts'
 
 /** Where clients reach a gateway that has opened its listeners: `host:port`, empty where one is closed. */
 export type NodeAddresses = NodeFacts['addresses']

@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto'
 import { totalmem, type as osType, release } from 'node:os'
 import { getHeapStatistics } from 'node:v8'
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../base/clock.ts'
 import type { Config } from '../config/store.ts'
-import { REDIS_VERSION, RESPCAST_VERSION } from '../version.ts'
+import { REDIS_VERSION, RESPCAST_VERSION } from '../base/version.ts'
 
 /** Lines `name:value` of one section of INFO. */
 export type InfoFields = readonly (readonly [name: string, value: string | number])[]

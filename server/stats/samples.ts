@@ -1,9 +1,9 @@
 import type { AclLog } from '../acl/log.ts'
 import type { BrokerStatus } from '../broker/status.ts'
 import type { ClientTable } from '../client/clients.ts'
-import type { Timer, Clock } from '../clock.ts'
+import type { Timer, Clock } from '../base/clock.ts'
 import type { Registry } from '../pubsub/registry.ts'
-import { Sweep } from '../slices.ts'
+import { Sweep } from '../base/slices.ts'
 import type { Counters } from './counters.ts'
 import type { ProcessFacts } from './process-facts.ts'
 

@@ -1,5 +1,5 @@
 import { SignJWT } from 'jose'
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../base/clock.ts'
 
 /** The content of a development token. An absent list differs from an empty one. */
 export interface TokenRequest {

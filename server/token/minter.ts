@@ -1,7 +1,7 @@
 import { createPrivateKey, createPublicKey, KeyObject, randomUUID } from 'node:crypto'
 import { SignJWT } from 'jose'
-import { systemClock, type Clock } from '../clock.ts'
-import { RespcastError } from '../errors.ts'
+import { systemClock, type Clock } from '../base/clock.ts'
+import { RespcastError } from '../base/errors.ts'
 import { MAX_TOKEN_BYTES, TokenFault } from './verify/refusal.ts'
 import { MIN_SECRET_BYTES, type PayloadRules } from './verify/issuer.ts'
 import { readHeader } from './verify/compact.ts'
@@ -9,7 +9,7 @@ import { algorithmsOf, withoutLineEnd } from './verify/keys.ts'
 import { checkPayload } from './verify/verify.ts'
 import type { JsonObject } from './text.ts'
 
-export { RespcastError } from '../errors.ts'
+export { RespcastError } from '../base/errors.ts'
 
 /** Signature algorithms with a shared secret. */
 export type SecretAlgorithm = 'HS256' | 'HS384' | 'HS512'

@@ -1,5 +1,5 @@
 import type { UserTable } from '../acl/users.ts'
-import { isLoopback, networkOf } from '../addresses.ts'
+import { isLoopback, networkOf } from '../base/addresses.ts'
 import {
   comesByHttp,
   type Client,
@@ -9,11 +9,11 @@ import {
 } from '../client/client.ts'
 import type { ClientTable } from '../client/clients.ts'
 import { CLOSES } from '../client/close.ts'
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../base/clock.ts'
 import type { Rejection, Counters } from '../stats/counters.ts'
 import { ADMIN_PLACES } from '../config/open-files.ts'
 import type { Config } from '../config/store.ts'
-import type { PeerLog } from '../log.ts'
+import type { PeerLog } from '../base/log.ts'
 import { Arrivals } from './arrivals.ts'
 import { Departures } from './departures.ts'
 import { AddressRates } from './peer-rates.ts'

@@ -1,6 +1,6 @@
-import type { Clock, Timer } from '../clock.ts'
+import type { Clock, Timer } from '../base/clock.ts'
 import type { Settings } from '../config/settings.ts'
-import { Sweep } from '../slices.ts'
+import { Sweep } from '../base/slices.ts'
 
 /** A peer that is kept alive. There may be very many, so its state is kept in it. */
 export interface Pingable {

@@ -1,4 +1,4 @@
-import { networkOf } from '../addresses.ts'
+import { networkOf } from '../base/addresses.ts'
 import { RateLimiter } from './rates.ts'
 
 /** Peers that are remembered; the one that came longest ago is forgotten for a new one. */

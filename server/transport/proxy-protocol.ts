@@ -1,5 +1,5 @@
 import { isIPv4, isIPv6 } from 'node:net'
-import { plainAddress } from '../addresses.ts'
+import { plainAddress } from '../base/addresses.ts'
 
 /** The client that a proxy speaks for. */
 export interface ProxiedClient {

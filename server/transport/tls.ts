@@ -11,7 +11,7 @@ import {
 import type { ChoiceOf } from '../config/directives.ts'
 import type { AuthDirective } from '../config/listeners.ts'
 import type { Settings } from '../config/settings.ts'
-import { RespcastError } from '../errors.ts'
+import { RespcastError } from '../base/errors.ts'
 
 /** Options of one TLS listener, for the runtime. */
 export interface ServerTls extends SecureContextOptions {

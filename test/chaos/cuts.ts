@@ -1,5 +1,5 @@
 import { setTimeout as wait } from 'node:timers/promises'
-import { systemClock, type Clock } from '../../server/clock.ts'
+import { systemClock, type Clock } from '../../server/base/clock.ts'
 import { Dice } from '../support/dice.ts'
 import { check, type Verdict } from './checker/checker.ts'
 import {

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { asciiJson } from '../../server/ascii-json.ts'
+import { asciiJson } from '../../server/base/ascii-json.ts'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { KeptRegister, Position } from '../../server/control/journal.ts'

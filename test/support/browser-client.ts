@@ -1,5 +1,5 @@
 import { WebSocket } from 'ws'
-import { systemClock } from '../../server/clock.ts'
+import { systemClock } from '../../server/base/clock.ts'
 import { RespcastClient } from '../../web/client/client.ts'
 import { adaptWebSocket } from '../../web/client/connection/web-socket.ts'
 import type { Environment } from '../../web/client/environment.ts'

@@ -1,4 +1,4 @@
-import { silentLog, type Logger } from '../../server/log.ts'
+import { silentLog, type Logger } from '../../server/base/log.ts'
 import { payloadOf, type Payload } from '../../server/delivery/segment.ts'
 import type { PublishSpace, Message } from '../../server/pubsub/registry.ts'
 import type { Space } from '../../server/pubsub/subscriber.ts'

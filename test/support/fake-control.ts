@@ -7,7 +7,7 @@ import type {
 import type { KnownNode, NodeRecord } from '../../server/control/node.ts'
 import type { SharedPart } from '../../server/control/part.ts'
 import { splitKey } from '../../server/control/register.ts'
-import { silentLog } from '../../server/log.ts'
+import { silentLog } from '../../server/base/log.ts'
 import type { Directives } from './settings.ts'
 import { TestCore } from './test-core.ts'
 

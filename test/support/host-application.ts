@@ -1,7 +1,7 @@
 import type { AddressInfo } from 'node:net'
 import { fastify, type FastifyInstance, type FastifyServerOptions } from 'fastify'
 import { onTestFinished } from 'vitest'
-import { systemClock } from '../../server/clock.ts'
+import { systemClock } from '../../server/base/clock.ts'
 import { respcast, type EmbedOptions } from '../../server/embed.ts'
 import { mintToken } from '../../server/token/mint.ts'
 import { folderWith } from './folder.ts'

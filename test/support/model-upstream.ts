@@ -1,6 +1,6 @@
 import { compileGlob, type Glob } from '../../shared/glob.ts'
 import { payloadOf } from '../../server/delivery/segment.ts'
-import { PeerLog, silentLog, type Logger } from '../../server/log.ts'
+import { PeerLog, silentLog, type Logger } from '../../server/base/log.ts'
 import type { PublishSpace } from '../../server/pubsub/registry.ts'
 import type { Space } from '../../server/pubsub/subscriber.ts'
 import { fixedNode, type Authority } from '../../server/broker/redis/topology/authority.ts'

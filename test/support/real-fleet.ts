@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished } from 'vitest'
-import { systemClock } from '../../server/clock.ts'
+import { systemClock } from '../../server/base/clock.ts'
 import { loadConfig } from '../../server/config/load.ts'
 import { Config } from '../../server/config/store.ts'
 import { Gateway } from '../../server/gateway.ts'

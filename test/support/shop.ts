@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { systemClock } from '../../server/clock.ts'
+import { systemClock } from '../../server/base/clock.ts'
 import { mintToken, type TokenRequest } from '../../server/token/mint.ts'
 import type { RawClient, RawWebSocket } from './resp-client.ts'
 import type { TestGateway } from './server.ts'

@@ -1,6 +1,6 @@
 import { onTestFinished, vi } from 'vitest'
 import { createKeySet, type KeySet } from '../../server/token/verify/key-set.ts'
-import { systemClock } from '../../server/clock.ts'
+import { systemClock } from '../../server/base/clock.ts'
 import { testIssuer } from './tokens.ts'
 
 /** Until the end of the test, tokens of a secret are verified in the background as those of a key pair are, so that events can overtake them. */

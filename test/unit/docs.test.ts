@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { loadConfig } from '../../server/config/load.ts'
-import { ERROR_CODES } from '../../server/errors.ts'
+import { ERROR_CODES } from '../../server/base/errors.ts'
 import { CLOSE_CODES } from '../../shared/close-codes.ts'
 
 const ROOT = join(import.meta.dirname, '../..')

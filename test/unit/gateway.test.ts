@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { RespcastError } from '../../server/errors.ts'
+import { RespcastError } from '../../server/base/errors.ts'
 import { explainListen } from '../../server/gateway.ts'
 import { startServer } from '../support/server.ts'
 

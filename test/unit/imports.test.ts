@@ -6,7 +6,6 @@ const ROOT = join(import.meta.dirname, '../..')
 
 const { LAYERS } = (await import(join(ROOT, 'oxlint.config.mjs'))) as { LAYERS: object }
 
-test('The linter has a layer for each folder of the server', () => {
-  const folders = readdirSync(join(ROOT, 'server')).filter((name) => !name.endsWith('.ts'))
-  expect(Object.keys(LAYERS)).toEqual(expect.arrayContaining(folders))
+test('The linter has a layer for each folder and file of the server, and no other', () => {
+  expect(Object.keys(LAYERS).toSorted()).toEqual(readdirSync(join(ROOT, 'server')).toSorted())
 })

@@ -1,4 +1,4 @@
-import type { Clock } from '../../clock.ts'
+import type { Clock } from '../../base/clock.ts'
 import type { Subscriber } from '../../pubsub/subscriber.ts'
 import type { Gap } from '../broker.ts'
 import type { Source } from './link/source.ts'

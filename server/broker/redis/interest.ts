@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../../clock.ts'
+import type { Clock, Timer } from '../../base/clock.ts'
 import type { Registry } from '../../pubsub/registry.ts'
 import type { Space } from '../../pubsub/subscriber.ts'
 import type { ErrorLine } from '../../resp/reply-writer.ts'

@@ -1,6 +1,6 @@
 import type { CommandArgument } from '../../../shared/resp/command.ts'
 import { isError, type RespValue } from '../../../shared/resp/types.ts'
-import { shown, type Logger } from '../../log.ts'
+import { shown, type Logger } from '../../base/log.ts'
 import type { PublishSpace } from '../../pubsub/registry.ts'
 import type { Asked, UpstreamSubscriptions } from './control-line.ts'
 import type { Interest } from './interest.ts'

@@ -1,6 +1,6 @@
 import { isError, isTagged, type RespValue } from '../../../shared/resp/types.ts'
-import type { Clock, Timer } from '../../clock.ts'
-import { shown, type PeerLog } from '../../log.ts'
+import type { Clock, Timer } from '../../base/clock.ts'
+import { shown, type PeerLog } from '../../base/log.ts'
 import { payloadOf, type Payload } from '../../delivery/segment.ts'
 import type { PublishSpace, Message } from '../../pubsub/registry.ts'
 import type { Space } from '../../pubsub/subscriber.ts'

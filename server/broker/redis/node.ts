@@ -1,4 +1,4 @@
-import { hostAndPort } from '../../addresses.ts'
+import { hostAndPort } from '../../base/addresses.ts'
 
 /** The address of a server. */
 export interface Node {

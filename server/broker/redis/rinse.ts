@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../../clock.ts'
+import type { Clock, Timer } from '../../base/clock.ts'
 
 /** Marks begin so, beacons with a digit. */
 export const MARK = 'mark '

@@ -2,8 +2,8 @@ import { createSecureContext, type SecureContextOptions } from 'node:tls'
 import type { NameOf } from '../../config/directives.ts'
 import type { Settings } from '../../config/settings.ts'
 import type { Config } from '../../config/store.ts'
-import { RespcastError } from '../../errors.ts'
-import { readNamedFile } from '../../files.ts'
+import { RespcastError } from '../../base/errors.ts'
+import { readNamedFile } from '../../storage/files.ts'
 import { parseUpstream, type UpstreamAddress } from './address.ts'
 
 /** A login; byte strings. */

@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../../clock.ts'
+import type { Clock, Timer } from '../../base/clock.ts'
 import type { Request } from '../../resp/request.ts'
 import { parseInteger, parseTimeout } from '../arguments.ts'
 import type { CommandContext } from '../context.ts'

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { SLOT_COUNT } from '../../../shared/key-slot.ts'
-import { splitAddress } from '../../addresses.ts'
+import { splitAddress } from '../../base/addresses.ts'
 import type { Client } from '../../client/client.ts'
 import type { Settings } from '../../config/settings.ts'
 import type { ReplyWriter } from '../../resp/reply-writer.ts'

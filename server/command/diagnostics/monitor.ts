@@ -1,7 +1,7 @@
 import { quoteText } from '../../../shared/words.ts'
 import type { Client } from '../../client/client.ts'
 import type { ClientTable } from '../../client/clients.ts'
-import type { Clock } from '../../clock.ts'
+import type { Clock } from '../../base/clock.ts'
 import type { Request } from '../../resp/request.ts'
 import { ADMIN } from '../container.ts'
 import type { CommandData } from '../spec.ts'

@@ -1,6 +1,6 @@
 import * as arg from '../argument.ts'
 import type { Client } from '../../client/client.ts'
-import type { Clock } from '../../clock.ts'
+import type { Clock } from '../../base/clock.ts'
 import type { Settings } from '../../config/settings.ts'
 import type { Request } from '../../resp/request.ts'
 import { parseInteger } from '../arguments.ts'

@@ -4,8 +4,8 @@ import type { LocalConfig } from '../../acl/local-config.ts'
 import type { User } from '../../acl/user.ts'
 import type { UserTable } from '../../acl/users.ts'
 import type { Config } from '../../config/store.ts'
-import { replaceFileLater, SharedWrites } from '../../files.ts'
-import type { Logger } from '../../log.ts'
+import { replaceFileLater, SharedWrites } from '../../storage/files.ts'
+import type { Logger } from '../../base/log.ts'
 
 /** The configuration file, which CONFIG REWRITE brings up to date off the event loop, one write at a time. */
 export class ConfigFile {

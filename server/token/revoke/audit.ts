@@ -1,8 +1,8 @@
 import * as nodeFiles from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
-import type { Clock, Timer } from '../../clock.ts'
-import { RespcastError } from '../../errors.ts'
-import { syncFolderOf } from '../../files.ts'
+import type { Clock, Timer } from '../../base/clock.ts'
+import { RespcastError } from '../../base/errors.ts'
+import { syncFolderOf } from '../../storage/files.ts'
 import { isJsonObject } from '../text.ts'
 
 /** One act of an administrator: a line of the audit log. Texts are UTF-8, times milliseconds since 1970. */

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { asciiJson } from '../../ascii-json.ts'
+import { asciiJson } from '../../base/ascii-json.ts'
 import { idOffset, IDS_PER_NODE } from '../../control/node.ts'
 import type { Revocation } from './revocation.ts'
 

@@ -1,4 +1,4 @@
-import { asciiJson } from '../../ascii-json.ts'
+import { asciiJson } from '../../base/ascii-json.ts'
 import type { Journal, KeptRegister, Position } from '../../control/journal.ts'
 import type { Register } from '../../control/register.ts'
 import { LoggedLocalState } from './local-state.ts'

@@ -1,17 +1,17 @@
 import * as nodeFiles from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
 import { crc32 } from 'node:zlib'
-import { asciiJson } from '../../ascii-json.ts'
-import type { Clock, Timer } from '../../clock.ts'
-import { RespcastError } from '../../errors.ts'
-import { Slices } from '../../slices.ts'
+import { asciiJson } from '../../base/ascii-json.ts'
+import type { Clock, Timer } from '../../base/clock.ts'
+import { RespcastError } from '../../base/errors.ts'
+import { Slices } from '../../base/slices.ts'
 import {
   removeLeftovers,
   replaceFileLater,
   SECRET_MODE,
   writeWhole,
   type Files,
-} from '../../files.ts'
+} from '../../storage/files.ts'
 import { isJsonObject } from '../text.ts'
 import { idOf, REVOCATION_KINDS, type Revocation } from './revocation.ts'
 

@@ -1,4 +1,4 @@
-import { asciiJson } from '../../ascii-json.ts'
+import { asciiJson } from '../../base/ascii-json.ts'
 import { isJsonObject } from '../text.ts'
 import { REVOCATION_KINDS, type Revocation } from './revocation.ts'
 

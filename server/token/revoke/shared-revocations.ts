@@ -1,4 +1,4 @@
-import { asciiJson } from '../../ascii-json.ts'
+import { asciiJson } from '../../base/ascii-json.ts'
 import type { CommitRequest } from '../../control/control.ts'
 import { IDS_PER_NODE } from '../../control/node.ts'
 import type { Change, SharedPart } from '../../control/part.ts'

@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../../clock.ts'
+import type { Clock, Timer } from '../../base/clock.ts'
 import type { Journal } from '../../control/journal.ts'
 import { idBase, IDS_PER_NODE } from '../../control/node.ts'
 import type { CompiledGrant } from '../grant/grants.ts'

@@ -1,5 +1,5 @@
-import type { Clock } from '../../clock.ts'
-import { andThen, type Eventually } from '../../eventually.ts'
+import type { Clock } from '../../base/clock.ts'
+import { andThen, type Eventually } from '../../base/eventually.ts'
 import { GrantCompiler } from '../grant/grants.ts'
 import type { CompiledGrant, GrantParts } from '../grant/grants.ts'
 import type { Issuer } from '../verify/issuer.ts'

@@ -1,6 +1,6 @@
 import type { Broker } from '../../broker/broker.ts'
 import { Client } from '../../client/client.ts'
-import type { Logger } from '../../log.ts'
+import type { Logger } from '../../base/log.ts'
 import type { Registry } from '../../pubsub/registry.ts'
 import { tell, tokenPushes, unsubscribePush } from './pushes.ts'
 

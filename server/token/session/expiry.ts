@@ -1,5 +1,5 @@
-import type { Clock, Timer } from '../../clock.ts'
-import { Sweep } from '../../slices.ts'
+import type { Clock, Timer } from '../../base/clock.ts'
+import { Sweep } from '../../base/slices.ts'
 
 /** Receives the stages of the end of a token. None of the calls may throw. */
 export interface ExpiryListener {

@@ -1,4 +1,4 @@
-import type { Clock } from '../../clock.ts'
+import type { Clock } from '../../base/clock.ts'
 
 /** Time from one return to the next, in ms: 500 logins a second. */
 const SLOT_MS = 2

@@ -1,7 +1,7 @@
 import type { Client } from '../../client/client.ts'
-import { atEndOfTurn, type Clock } from '../../clock.ts'
-import type { Eventually } from '../../eventually.ts'
-import { Sweep } from '../../slices.ts'
+import { atEndOfTurn, type Clock } from '../../base/clock.ts'
+import type { Eventually } from '../../base/eventually.ts'
+import { Sweep } from '../../base/slices.ts'
 import type { Session } from './sessions.ts'
 
 /** Judges a session by a change, which need not concern it. It may cut the session. @returns True if the change has hit it. */

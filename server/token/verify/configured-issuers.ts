@@ -1,7 +1,7 @@
 import { compileGlob } from '../../../shared/glob.ts'
 import { issuersOf, type IssuerSettings } from '../../config/issuers.ts'
 import type { Settings } from '../../config/settings.ts'
-import { RespcastError } from '../../errors.ts'
+import { RespcastError } from '../../base/errors.ts'
 import type { ClaimsFormat, Issuer, KeySource, PreviousSecret } from './issuer.ts'
 import { fromByteString } from '../text.ts'
 

@@ -1,5 +1,5 @@
-import type { Clock, Timer } from '../../clock.ts'
-import { RespcastError } from '../../errors.ts'
+import type { Clock, Timer } from '../../base/clock.ts'
+import { RespcastError } from '../../base/errors.ts'
 import { parseJwks } from './keys.ts'
 import type { KeyNames, VerificationKey } from './keys.ts'
 import type { KeySet, KeySetListener } from './key-set.ts'

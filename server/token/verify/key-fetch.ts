@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../../clock.ts'
+import type { Clock, Timer } from '../../base/clock.ts'
 
 /** The part of the global `fetch` that {@link fetchText} needs. */
 export type Fetch = (

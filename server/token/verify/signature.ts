@@ -1,6 +1,6 @@
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import { compactVerify } from 'jose'
-import type { Eventually } from '../../eventually.ts'
+import type { Eventually } from '../../base/eventually.ts'
 import type { VerificationKey } from './keys.ts'
 import { digestOf } from './proven.ts'
 

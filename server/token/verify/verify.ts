@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
-import type { Clock } from '../../clock.ts'
-import { andThen, type Eventually } from '../../eventually.ts'
+import type { Clock } from '../../base/clock.ts'
+import { andThen, type Eventually } from '../../base/eventually.ts'
 import { MAX_NAME_BYTES, readGrants } from './claims.ts'
 import type { ClaimedGrant } from './claims.ts'
 import { decodeCompact, decodeObject, parseObject, readHeader } from './compact.ts'

@@ -1,7 +1,7 @@
 import { readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { systemClock } from '../../../server/clock.ts'
+import { systemClock } from '../../../server/base/clock.ts'
 import { mintToken } from '../../../server/token/mint.ts'
 import { respcast } from '../../support/process.ts'
 import { freePort } from '../../support/free-port.ts'

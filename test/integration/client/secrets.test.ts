@@ -12,7 +12,7 @@ import { eventually, opener } from '../../support/opened.ts'
 import { folderWith } from '../../support/folder.ts'
 import { runHere } from '../../support/process.ts'
 import { checkConfiguration } from '../../../server/cli/check.ts'
-import { RespcastError } from '../../../server/errors.ts'
+import { RespcastError } from '../../../server/base/errors.ts'
 
 const open = opener()
 

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { reloadConfiguration } from '../../../server/cli/configuration.ts'
 import { loadConfig } from '../../../server/config/load.ts'
 import { Config } from '../../../server/config/store.ts'
-import type { Logger } from '../../../server/log.ts'
+import type { Logger } from '../../../server/base/log.ts'
 import { folderWith } from '../../support/folder.ts'
 
 /** A configuration over a file that a test replaces. */

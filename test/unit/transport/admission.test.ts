@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { hostAndPort } from '../../../server/addresses.ts'
+import { hostAndPort } from '../../../server/base/addresses.ts'
 import type { Client } from '../../../server/client/client.ts'
 import { CLOSES } from '../../../server/client/close.ts'
 import { TestCore, type ConnectOptions } from '../../support/test-core.ts'

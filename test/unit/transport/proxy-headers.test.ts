@@ -1,7 +1,7 @@
 import { EventEmitter } from 'node:events'
 import type { Socket } from 'node:net'
 import { expect, test } from 'vitest'
-import { PeerLog } from '../../../server/log.ts'
+import { PeerLog } from '../../../server/base/log.ts'
 import { ProxyHeaders } from '../../../server/transport/proxy-headers.ts'
 import type { ByteReader } from '../../../server/transport/raw-socket.ts'
 import { FakeClock } from '../../support/fake-clock.ts'

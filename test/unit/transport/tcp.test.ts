@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { LocalAddress } from '../../../server/addresses.ts'
+import { LocalAddress } from '../../../server/base/addresses.ts'
 import { peerOf } from '../../../server/transport/tcp.ts'
 
 const socket = {

@@ -1,6 +1,6 @@
 import { isError, isPush, type RespValue } from '../../../../shared/resp/types.ts'
-import type { Timer } from '../../../clock.ts'
-import { shown } from '../../../log.ts'
+import type { Timer } from '../../../base/clock.ts'
+import { shown } from '../../../base/log.ts'
 import { Link, textOf, type LinkHost } from './link.ts'
 import { nodeText, type Node } from '../node.ts'
 

@@ -1,4 +1,4 @@
-import type { Clock } from '../../../clock.ts'
+import type { Clock } from '../../../base/clock.ts'
 
 /** Probes begin so, beacons with a digit. */
 export const PROBE = 'probe '

@@ -1,4 +1,4 @@
-import type { Timer } from '../../../clock.ts'
+import type { Timer } from '../../../base/clock.ts'
 import type { Authority } from './authority.ts'
 import type { LinkState } from '../../status.ts'
 import type { LinkHost, NodeFacts } from '../link/link.ts'

@@ -3,7 +3,7 @@ import { fixedNode, type Authority } from '../../../../server/broker/redis/topol
 import type { ControlLine } from '../../../../server/broker/redis/control-line.ts'
 import { onAnswer } from '../../../../server/broker/redis/link/command-link.ts'
 import type { Node } from '../../../../server/broker/redis/node.ts'
-import { silentLog } from '../../../../server/log.ts'
+import { silentLog } from '../../../../server/base/log.ts'
 import { ControlRecorder } from '../../../support/control-recorder.ts'
 import { NODE } from '../../../support/fake-node.ts'
 import { messagesOf, ModelGateway } from '../../../support/model-upstream.ts'

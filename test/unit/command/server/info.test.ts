@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { infoText } from '../../../../server/command/server/info.ts'
-import { silentLog } from '../../../../server/log.ts'
+import { silentLog } from '../../../../server/base/log.ts'
 import { SOME_FIGURES, SOME_LINKS, withUpstream } from '../../../support/upstream-state.ts'
 import { coreWithControl, nodeRecord } from '../../../support/fake-control.ts'
 import { command, TestCore } from '../../../support/test-core.ts'

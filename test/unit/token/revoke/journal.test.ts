@@ -1,4 +1,4 @@
-import { asciiJson } from '../../../../server/ascii-json.ts'
+import { asciiJson } from '../../../../server/base/ascii-json.ts'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'

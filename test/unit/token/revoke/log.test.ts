@@ -2,7 +2,7 @@ import { readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync 
 import * as nodeFiles from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import type { Clock } from '../../../../server/clock.ts'
+import type { Clock } from '../../../../server/base/clock.ts'
 import { RevocationTable } from '../../../../server/token/revoke/table.ts'
 import type { RevocationOrder } from '../../../../server/token/revoke/revocation.ts'
 import {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { asciiJson } from '../../../../server/ascii-json.ts'
+import { asciiJson } from '../../../../server/base/ascii-json.ts'
 import { RecordTexts } from '../../../../server/token/revoke/record-text.ts'
 import type { Revocation } from '../../../../server/token/revoke/revocation.ts'
 import { revocationOrder } from '../../../support/tokens.ts'

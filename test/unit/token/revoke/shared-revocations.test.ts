@@ -1,4 +1,4 @@
-import { asciiJson } from '../../../../server/ascii-json.ts'
+import { asciiJson } from '../../../../server/base/ascii-json.ts'
 import { describe, expect, test } from 'vitest'
 import { withDerivedId } from '../../../../server/token/revoke/collision.ts'
 import { IDS_PER_NODE } from '../../../../server/control/node.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { RespcastError } from '../../../../server/errors.ts'
+import { RespcastError } from '../../../../server/base/errors.ts'
 import type { User } from '../../../../server/acl/user.ts'
 import type { Fetch } from '../../../../server/token/verify/key-fetch.ts'
 import {

@@ -1,6 +1,6 @@
 import { createServer, type AddressInfo, type Socket } from 'node:net'
 import { afterEach, describe, expect, test } from 'vitest'
-import { RespcastError } from '../../../../../server/errors.ts'
+import { RespcastError } from '../../../../../server/base/errors.ts'
 import {
   Link,
   textOf,

@@ -8,7 +8,7 @@ import {
   plainAddress,
   splitAddress,
   trustOf,
-} from '../../server/addresses.ts'
+} from '../../../server/base/addresses.ts'
 
 test.each([
   ['127.0.0.1', 6380, '127.0.0.1:6380'],

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { Slices, Sweep } from '../../server/slices.ts'
-import { FakeClock } from '../support/fake-clock.ts'
+import { Slices, Sweep } from '../../../server/base/slices.ts'
+import { FakeClock } from '../../support/fake-clock.ts'
 
 test('A slice is over after eight milliseconds, and the next one begins in another turn of the event loop', async () => {
   const clock = new FakeClock()

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { asciiJson } from '../../server/ascii-json.ts'
+import { asciiJson } from '../../../server/base/ascii-json.ts'
 
 test('is printable ASCII, and reads as the value it was made of', () => {
   const value = { name: 'a\xff\n\u2028\u{1f600}\x7f', list: [null, '~'] }

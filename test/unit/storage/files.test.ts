@@ -18,8 +18,8 @@ import {
   SECRET_MODE,
   SharedWrites,
   type Files,
-} from '../../server/files.ts'
-import { folderWith } from '../support/folder.ts'
+} from '../../../server/storage/files.ts'
+import { folderWith } from '../../support/folder.ts'
 
 let folder = ''
 let path = ''

@@ -15,8 +15,8 @@ import {
 import { stat } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { dirname, join } from 'node:path'
-import { sleep, type Clock, type Timer } from './clock.ts'
-import { RespcastError } from './errors.ts'
+import { sleep, type Clock, type Timer } from '../base/clock.ts'
+import { RespcastError } from '../base/errors.ts'
 
 /** Name of a lock file, before its number. */
 const LOCK_NAME = 'respcast.lock.'

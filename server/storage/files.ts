@@ -14,7 +14,7 @@ import {
 import * as asyncFiles from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
-import { RespcastError } from './errors.ts'
+import { RespcastError } from '../base/errors.ts'
 
 /** Permissions of a file that holds secrets: only its owner may read and write it. */
 export const SECRET_MODE = 0o600

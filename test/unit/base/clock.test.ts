@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, test, vi } from 'vitest'
-import { atEndOfTurn, systemClock } from '../../server/clock.ts'
+import { atEndOfTurn, systemClock } from '../../../server/base/clock.ts'
 
 afterEach(() => {
   vi.useRealTimers()

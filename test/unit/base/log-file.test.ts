@@ -1,10 +1,10 @@
 import { copyFileSync, mkdirSync, readFileSync, renameSync, rmSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { LogFile, LogWriter, MAX_QUEUED_BYTES } from '../../server/log-file.ts'
-import { openLog } from '../../server/log.ts'
-import { FakeClock } from '../support/fake-clock.ts'
-import { folderWith } from '../support/folder.ts'
+import { LogFile, LogWriter, MAX_QUEUED_BYTES } from '../../../server/base/log-file.ts'
+import { openLog } from '../../../server/base/log.ts'
+import { FakeClock } from '../../support/fake-clock.ts'
+import { folderWith } from '../../support/folder.ts'
 
 function opened() {
   const path = join(folderWith(), 'log')

@@ -1,4 +1,4 @@
-import { RespcastError } from './errors.ts'
+import { RespcastError } from '../base/errors.ts'
 
 /** Listeners that may be handed over, by the names that they have then. */
 const LISTENERS = ['resp', 'http', 'admin'] as const

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { takeInheritedSockets } from '../../server/inherited-sockets.ts'
+import { takeInheritedSockets } from '../../../server/transport/inherited-sockets.ts'
 
 const handedOver = (changes: NodeJS.ProcessEnv): NodeJS.ProcessEnv => ({
   LISTEN_PID: '42',

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { sum } from '../../server/eventually.ts'
+import { sum } from '../../../server/base/eventually.ts'
 
 describe('A sum', () => {
   test('is there at once if its numbers are', () => {

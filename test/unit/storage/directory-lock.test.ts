@@ -11,9 +11,9 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { DirectoryLock, foldersOf } from '../../server/directory-lock.ts'
-import { FakeClock } from '../support/fake-clock.ts'
-import { folderWith } from '../support/folder.ts'
+import { DirectoryLock, foldersOf } from '../../../server/storage/directory-lock.ts'
+import { FakeClock } from '../../support/fake-clock.ts'
+import { folderWith } from '../../support/folder.ts'
 
 let folder = ''
 let clock = new FakeClock()

@@ -8,7 +8,7 @@ export const RESPCAST_VERSION = readVersion()
 
 function readVersion(): string {
   // Relative to the sources and to dist/server the manifest lies at different heights.
-  for (const path of ['../package.json', '../../package.json']) {
+  for (const path of ['../../package.json', '../../../package.json']) {
     try {
       const manifest = JSON.parse(readFileSync(new URL(path, import.meta.url), 'utf8')) as {
         name?: string

@@ -1,11 +1,11 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { PEER_LINES, PeerLog, setLogLevel, shown } from '../../server/log.ts'
-import { utf8Length } from '../../shared/bytes.ts'
-import { FakeClock } from '../support/fake-clock.ts'
-import { recordedLog } from '../support/recorded-log.ts'
-import { TestCore } from '../support/test-core.ts'
+import { PEER_LINES, PeerLog, setLogLevel, shown } from '../../../server/base/log.ts'
+import { utf8Length } from '../../../shared/bytes.ts'
+import { FakeClock } from '../../support/fake-clock.ts'
+import { recordedLog } from '../../support/recorded-log.ts'
+import { TestCore } from '../../support/test-core.ts'
 
 describe('A text in the log', () => {
   test.each([
@@ -193,6 +193,8 @@ describe('Two hundred connections of a stranger', () => {
 
 test('parts that serve peers write no line that is not sampled, but for their own failures', () => {
   const folders = [
+    'auth',
+    'broker',
     'client',
     'command',
     'delivery',
@@ -200,9 +202,8 @@ test('parts that serve peers write no line that is not sampled, but for their ow
     'pubsub',
     'resp',
     'transport',
-    'upstream',
   ]
-  const root = join(import.meta.dirname, '../../server')
+  const root = join(import.meta.dirname, '../../../server')
   const found = folders.flatMap((folder) =>
     readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
       .filter((file) => file.endsWith('.ts'))
@@ -211,19 +212,21 @@ test('parts that serve peers write no line that is not sampled, but for their ow
       )
       .map((file) => `${folder}/${file}`),
   )
-  expect(found.sort()).toEqual([
-    // A drain begins and ends once.
-    'client/drain.ts',
-    // Once a minute at most, with the number of deliveries.
-    'delivery/options.ts',
-    // Once, at start.
-    'http/host-routes.ts',
-    // Of the servers upstream, which are not strangers: each problem once, and each connection that is lost.
-    'upstream/link/link.ts',
-    'upstream/link/sentinel-link.ts',
-    // Once.
-    'upstream/native-subscriptions.ts',
-    'upstream/node-links.ts',
-    'upstream/topology/sentinel.ts',
-  ])
+  expect(found.sort()).toEqual(
+    [
+      // A drain begins and ends once.
+      'client/drain.ts',
+      // Once a minute at most, with the number of deliveries.
+      'pubsub/options.ts',
+      // Once, at start.
+      'http/host-routes.ts',
+      // Of the servers upstream, which are not strangers: each problem once, and each connection that is lost.
+      'broker/redis/link/link.ts',
+      'broker/redis/link/sentinel-link.ts',
+      // Once.
+      'broker/redis/native-subscriptions.ts',
+      'broker/redis/node-links.ts',
+      'broker/redis/topology/sentinel.ts',
+    ].sort(),
+  )
 })
