@@ -65,6 +65,7 @@ import { Admission } from './transport/admission.ts'
 import { RoundRobin } from './transport/round-robin.ts'
 import type { Broker, PublishAnswer } from './broker/broker.ts'
 import { addUpstreamValidators, checkUpstreamFiles } from './broker/redis/settings.ts'
+import { Scheduler } from './base/scheduler.ts'
 
 /** The environment of a core, which tests replace. */
 interface CoreParts {
@@ -75,6 +76,8 @@ interface CoreParts {
   /** 0 to 1. */
   readonly random: () => number
   readonly atEndOfTurn: (callback: () => void) => void
+  /** Runs long work. By default it uses `clock` and `atEndOfTurn`. */
+  readonly scheduler?: Scheduler
   /** Called by SHUTDOWN, and at the end of a drain. */
   readonly shutdown: () => void
   /** Closes the listeners of a server that drains, but for administrators'. */
@@ -105,6 +108,7 @@ type TokenInspection =
 export class Core implements Services {
   readonly config: Config
   readonly clock: Clock
+  readonly scheduler: Scheduler
   /** For the times of tokens and revocations. */
   readonly sharedClock: SharedClock
   readonly log: Logger
@@ -160,6 +164,8 @@ export class Core implements Services {
     const { config, clock, log, atEndOfTurn } = parts
     this.config = config
     this.clock = clock
+    const scheduler = parts.scheduler ?? new Scheduler(clock, atEndOfTurn)
+    this.scheduler = scheduler
     this.log = log
     this.peerLog = new PeerLog(log, clock)
     this.shutdown = parts.shutdown
@@ -172,12 +178,20 @@ export class Core implements Services {
     this.users = new UserTable(this.table.catalog, config, validateRolePattern)
     this.aclLog = new AclLog(config)
     const localConfig = new LocalConfig(config)
-    this.configFile = new ConfigFile(config, this.users, log, atEndOfTurn, localConfig)
-    this.aclFile = new AclFile(this.table.catalog, this.users, config, log, clock, localConfig)
+    this.configFile = new ConfigFile(config, this.users, log, scheduler, localConfig)
+    this.aclFile = new AclFile(
+      this.table.catalog,
+      this.users,
+      config,
+      log,
+      clock,
+      scheduler,
+      localConfig,
+    )
     this.sharedUsers = new SharedUsers(this.users, config, log, this.aclFile, localConfig)
 
     const turn = new Turn(parts.arenas ?? new ArenaPool())
-    const drops = new PatternDrops(this, atEndOfTurn)
+    const drops = new PatternDrops(this, scheduler)
     this.registry = new Registry(
       deliveryOptions(this, (pattern) => drops.add(pattern)),
       turn,
@@ -185,7 +199,7 @@ export class Core implements Services {
 
     const nodeNumber = parts.nodeNumber ?? ((): number => this.control.number)
     const ids = { nodeNumber, idOffset: idOffset(parts.random()) }
-    this.clients = new ClientTable(clock, nodeNumber, ids.idOffset)
+    this.clients = new ClientTable(clock, scheduler, nodeNumber, ids.idOffset)
     const { broker, status, controlLine } =
       parts.broker?.(this.registry) ??
       createBroker({
@@ -218,7 +232,7 @@ export class Core implements Services {
     this.clients.onClosed((client, cause) => {
       client.pendingNames?.cancel()
       const rest = this.registry.forget(client)
-      if (rest) repeatEachTurn(rest, atEndOfTurn)
+      if (rest) scheduler.repeat('subscription cleanup', rest)
       this.counters.countClose(cause.name)
       const { id, address } = client.origin
       this.peerLog.write('clientClosed', () => ({ id, address, cause: cause.name }))
@@ -239,6 +253,7 @@ export class Core implements Services {
       parts.control ??
       createControl({
         clock,
+        scheduler,
         sharedClock: this.sharedClock,
         log,
         settings: config,
@@ -261,7 +276,7 @@ export class Core implements Services {
       clients: this.clients,
       control: this.control,
       random,
-      atEndOfTurn,
+      scheduler,
     })
 
     this.login = new Login(this)
@@ -271,15 +286,21 @@ export class Core implements Services {
     this.slowLog = new SlowLog(config, clock)
     this.latency = new LatencyMonitor(config, clock)
     this.facts = processFacts(config, clock, parts.memory)
-    this.load = new LoadSampler(clock, this.clients, this.counters, () => void this.facts.memory())
+    this.load = new LoadSampler(
+      clock,
+      scheduler,
+      this.clients,
+      this.counters,
+      () => void this.facts.memory(),
+    )
     this.samples = new Samples(this)
     this.activity = new Activity(this, random)
     this.cluster = clusterView(config)
     this.dispatcher = new Dispatcher(this)
 
-    this.admission = new Admission(this, atEndOfTurn)
+    this.admission = new Admission(this)
     this.drain = new Drain({
-      atEndOfTurn,
+      scheduler,
       clients: this.clients,
       clock,
       config,
@@ -418,11 +439,4 @@ export class Core implements Services {
       )
     }
   }
-}
-
-/** Takes one step at the end of each turn of the event loop until a step reports that it was the last. */
-function repeatEachTurn(step: () => boolean, atEndOfTurn: CoreParts['atEndOfTurn']): void {
-  atEndOfTurn(() => {
-    if (step()) repeatEachTurn(step, atEndOfTurn)
-  })
 }

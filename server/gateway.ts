@@ -33,8 +33,6 @@ interface GatewayParts {
   readonly anyPort?: boolean
   /** The application opens the HTTP listeners. */
   readonly withoutHttp?: boolean
-  /** There is no administrators' listener, whatever its port. */
-  readonly withoutAdmin?: boolean
   /** Sockets that listen already, and take the place of those that directives name. */
   readonly sockets?: InheritedSockets | undefined
   /** The limit of open files; the default asks the system. */
@@ -96,7 +94,6 @@ export class Gateway {
   readonly #apps: { readonly listener: HttpListener; readonly app: FastifyInstance }[] = []
   readonly #anyPort: boolean
   readonly #withoutHttp: boolean
-  readonly #withoutAdmin: boolean
   readonly #sockets: InheritedSockets
   readonly #waiting: Readonly<Record<HttpListener, WaitingSockets>>
   #metricsToken: string | undefined
@@ -109,7 +106,6 @@ export class Gateway {
     this.#log = log
     this.#anyPort = parts.anyPort ?? false
     this.#withoutHttp = parts.withoutHttp ?? false
-    this.#withoutAdmin = parts.withoutAdmin ?? false
     this.#sockets = parts.sockets ?? NO_SOCKETS
     const openFiles = parts.openFiles ?? openFilesLimit()
     const lowered = openFiles === undefined ? undefined : fitOpenFiles(config, openFiles)
@@ -124,7 +120,7 @@ export class Gateway {
       shutdown: parts.onShutdown ?? (() => void this.stop()),
       stopListening: () => this.#stopListening(),
     })
-    this.keepAlive = new KeepAlive(this.#clock, config, Math.random)
+    this.keepAlive = new KeepAlive(this.#clock, this.core.scheduler, config, Math.random)
     const { http } = this.core.counters
     this.#waiting = {
       public: new WaitingSockets(() => config.integer('http-max-connections'), http.public),
@@ -145,7 +141,7 @@ export class Gateway {
       this.#followMetricsToken()
       await this.#openResp()
       const http = await this.#openHttp('public')
-      const admin = this.#withoutAdmin ? undefined : await this.#openHttp('admin')
+      const admin = await this.#openHttp('admin')
       this.core.addresses = nodeAddresses(this.core.config, this.#bound)
       this.core.admission.open()
       return { resp: this.#listeners, http, admin }

@@ -1,9 +1,10 @@
 import { readFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import type { Settings } from '../config/settings.ts'
-import { atEndOfTurn, type Clock, type Timer } from '../base/clock.ts'
+import type { Clock, Timer } from '../base/clock.ts'
 import { replaceFileLater, SharedWrites } from '../storage/files.ts'
 import type { Logger } from '../base/log.ts'
+import type { Scheduler } from '../base/scheduler.ts'
 import type { UserTable } from './users.ts'
 import type { CommandCatalog } from './catalog.ts'
 import { describeUser } from './describe.ts'
@@ -30,9 +31,6 @@ const CANNOT_SAVE =
 const NOT_MIRRORED =
   'aclfile was edited, so acl-autosave leaves it alone. Restart to apply the edits, or run ACL LOAD or ACL SAVE'
 
-/** Users that are described in one turn of the event loop: about a millisecond of work. */
-const USERS_PER_SLICE = 500
-
 /** Time after an autosave that failed until the next one, in ms. */
 const RETRY_MS = 5_000
 
@@ -51,6 +49,7 @@ export class AclFile {
   readonly #settings: Settings
   readonly #log: Logger
   readonly #clock: Clock
+  readonly #scheduler: Scheduler
   readonly #config: LocalConfig
   readonly #writes = new SharedWrites(() => this.#write())
   #retry: Timer | undefined
@@ -70,6 +69,7 @@ export class AclFile {
     settings: Settings,
     log: Logger,
     clock: Clock,
+    scheduler: Scheduler,
     config: LocalConfig,
   ) {
     this.#path = settings.path('aclfile')
@@ -78,6 +78,7 @@ export class AclFile {
     this.#settings = settings
     this.#log = log
     this.#clock = clock
+    this.#scheduler = scheduler
     this.#config = config
   }
 
@@ -167,13 +168,10 @@ export class AclFile {
   /** Users are never changed but replaced, so that slices see one state. */
   async #content(users: readonly User[]): Promise<Buffer> {
     const parts: Buffer[] = []
-    for (let at = 0; at < users.length; at += USERS_PER_SLICE) {
-      if (at > 0) await new Promise<void>(atEndOfTurn)
-      const text = users
-        .slice(at, at + USERS_PER_SLICE)
-        .map(lineOf)
-        .join('')
-      parts.push(Buffer.from(text, 'latin1'))
+    const slice = this.#scheduler.timeSlice()
+    for (const user of users) {
+      if (slice.isOver) await slice.next()
+      parts.push(Buffer.from(lineOf(user), 'latin1'))
     }
     return Buffer.concat(parts)
   }

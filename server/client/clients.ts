@@ -1,5 +1,6 @@
 import type { Identity } from '../acl/authorize.ts'
 import type { Clock } from '../base/clock.ts'
+import type { Scheduler } from '../base/scheduler.ts'
 import { idBase } from '../control/node.ts'
 import type { Client, ClientHost } from './client.ts'
 import { ClientIndex } from './client-index.ts'
@@ -30,8 +31,13 @@ export class ClientTable implements ClientHost {
    * @param nodeNumber The number of this gateway, as it is now; 0 alone.
    * @param idOffset Where a gateway's id counter starts.
    */
-  constructor(clock: Clock, nodeNumber: () => number = () => 0, idOffset = 0) {
-    this.#lingering = new LingeringClients(clock)
+  constructor(
+    clock: Clock,
+    scheduler: Scheduler,
+    nodeNumber: () => number = () => 0,
+    idOffset = 0,
+  ) {
+    this.#lingering = new LingeringClients(clock, scheduler)
     this.#nodeNumber = nodeNumber
     this.#idOffset = idOffset
   }

@@ -1,6 +1,7 @@
 import type { Clock, Timer } from '../base/clock.ts'
 import type { Settings } from '../config/settings.ts'
 import type { Logger } from '../base/log.ts'
+import type { Progress, Scheduler } from '../base/scheduler.ts'
 import type { Client } from './client.ts'
 import type { ClientTable } from './clients.ts'
 import { CLOSES, closeWith } from './close.ts'
@@ -19,8 +20,7 @@ const RETURN_MS = 1_000
 
 /** Environment of a {@link Drain}. */
 interface DrainParts {
-  /** Calls back once everything readable in this turn of the event loop has been handled. */
-  readonly atEndOfTurn: (callback: () => void) => void
+  readonly scheduler: Scheduler
   readonly clients: ClientTable
   readonly clock: Clock
   readonly config: Settings
@@ -69,7 +69,8 @@ export class Drain {
   #spanMs = 0
   #endsAtMs: number | undefined
   #departures: Departures[] = []
-  #leavers: Leaver[] = []
+  readonly #leavers = new Set<Leaver>()
+  #pass: Progress | undefined
 
   constructor(parts: DrainParts) {
     this.#parts = parts
@@ -145,7 +146,7 @@ export class Drain {
 
   /** What has come from clients is read first, so that nobody is closed who has just sent something. */
   #step(): void {
-    this.#parts.atEndOfTurn(() => {
+    this.#parts.scheduler.enqueue('drain', () => {
       if (this.#state === 'leaving') this.#closeDue()
     })
   }
@@ -156,16 +157,20 @@ export class Drain {
     for (const departures of this.#departures) {
       const { clients } = departures
       while (departures.due < clients.length && departures.due <= part * clients.length) {
-        this.#leavers.push({ client: clients[departures.due++] as Client, sinceMs: nowMs })
+        this.#leavers.add({ client: clients[departures.due++] as Client, sinceMs: nowMs })
       }
     }
-    this.#leavers = this.#leavers.filter(({ client, sinceMs }) => {
-      if (client.closed) return false
-      if (!isQuiet(client, nowMs) && nowMs - sinceMs < PATIENCE_MS) return true
-      const retryMs = Math.floor(this.#parts.random() * RETURN_MS)
-      client.close(closeWith(CLOSES.draining, { retryMs }))
-      return false
-    })
+    if (this.#pass?.isDone === false) return
+    this.#pass = this.#parts.scheduler.forEach(this.#leavers, this.#closeIfQuiet)
+  }
+
+  readonly #closeIfQuiet = (leaver: Leaver, nowMs: number): void => {
+    const { client, sinceMs } = leaver
+    if (!client.closed && !isQuiet(client, nowMs) && nowMs - sinceMs < PATIENCE_MS) return
+    this.#leavers.delete(leaver)
+    if (client.closed || this.#state !== 'leaving') return
+    const retryMs = Math.floor(this.#parts.random() * RETURN_MS)
+    client.close(closeWith(CLOSES.draining, { retryMs }))
   }
 
   #endIfEmpty(): void {
@@ -175,7 +180,7 @@ export class Drain {
   #end(): void {
     this.stop()
     // Not in the midst of the close of the last client.
-    this.#parts.atEndOfTurn(() => {
+    this.#parts.scheduler.enqueue('drain', () => {
       this.#parts.log.info({ clients: this.#parts.clients.size }, 'drained')
       this.#parts.end()
     })

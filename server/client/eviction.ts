@@ -2,7 +2,7 @@ import type { Timer, Clock } from '../base/clock.ts'
 import type { Config } from '../config/store.ts'
 import type { PeerLog } from '../base/log.ts'
 import type { Client } from './client.ts'
-import { Sweep } from '../base/slices.ts'
+import type { Progress, Scheduler } from '../base/scheduler.ts'
 import type { ClientTable } from './clients.ts'
 import { CLOSES } from './close.ts'
 import { clientForLog, clientMemory } from './describe.ts'
@@ -91,6 +91,7 @@ const LOOK_MS = 1_000
 interface EvictingServer {
   readonly clients: ClientTable
   readonly clock: Clock
+  readonly scheduler: Scheduler
   readonly config: Config
   readonly counters: { evictedClients: number }
   readonly peerLog: PeerLog
@@ -106,12 +107,11 @@ export class ClientEviction {
   readonly #server: EvictingServer
   readonly #ledger = new MemoryLedger()
   #limitBytes = 0
-  readonly #sweep: Sweep
+  #pass: Progress | undefined
   #timer: Timer | undefined
 
   constructor(server: EvictingServer) {
     this.#server = server
-    this.#sweep = new Sweep(server.clock)
     server.clients.onClosed((client) => this.#ledger.forget(client))
     server.config.onChange(['maxmemory-clients', 'maxmemory'], () => this.#limitChanged())
   }
@@ -140,7 +140,8 @@ export class ClientEviction {
 
   #look(): void {
     if (this.#limitBytes === 0) return
-    this.#sweep.run(
+    if (this.#pass?.isDone === false) return
+    this.#pass = this.#server.scheduler.forEach(
       this.#server.clients.all(),
       (client) => this.#ledger.note(client),
       () => this.#evict(),

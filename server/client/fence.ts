@@ -1,4 +1,5 @@
 import type { Clock, Timer } from '../base/clock.ts'
+import type { Scheduler } from '../base/scheduler.ts'
 import type { Control } from '../control/control.ts'
 import { comesByHttp, type Client } from './client.ts'
 import type { ClientTable } from './clients.ts'
@@ -10,9 +11,6 @@ const CLOSE_AFTER_MS = 60_000
 /** Span over which their returns are spread, in ms. */
 const RETURN_SPREAD_MS = 10_000
 
-/** Clients between two turns of the event loop. */
-const CLOSED_AT_ONCE = 500
-
 /** Everything that the fence of clients works with. */
 interface FenceParts {
   readonly clock: Clock
@@ -20,7 +18,7 @@ interface FenceParts {
   readonly control: Control
   /** 0 to 1. */
   readonly random: () => number
-  readonly atEndOfTurn: (callback: () => void) => void
+  readonly scheduler: Scheduler
 }
 
 /**
@@ -68,14 +66,13 @@ export class ClientFence {
     for (const { output } of withheld) output.release()
   }
 
-  #close(clients: Client[]): void {
-    const { random, atEndOfTurn } = this.#parts
-    if (!this.#isFenced) return
-    for (const client of clients.splice(0, CLOSED_AT_ONCE)) {
+  #close(clients: readonly Client[]): void {
+    const { random, scheduler } = this.#parts
+    scheduler.forEach(clients, (client) => {
+      if (!this.#isFenced || client.closed) return
       const retryMs = Math.floor(random() * RETURN_SPREAD_MS)
-      if (!client.closed) client.close(closeWith(CLOSES.cutOff, { retryMs }))
-    }
-    if (clients.length > 0) atEndOfTurn(() => this.#close(clients))
+      client.close(closeWith(CLOSES.cutOff, { retryMs }))
+    })
   }
 }
 

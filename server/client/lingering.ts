@@ -1,5 +1,5 @@
 import type { Clock } from '../base/clock.ts'
-import { Sweep } from '../base/slices.ts'
+import type { Scheduler } from '../base/scheduler.ts'
 import type { Client } from './client.ts'
 
 /** Longest time that a closed client's socket may take to send its remaining output and to shake hands, in ms. */
@@ -14,14 +14,14 @@ const RETRY_MS = 50
  */
 export class LingeringClients {
   readonly #clock: Clock
-  readonly #sweep: Sweep
+  readonly #scheduler: Scheduler
   /** The deadline of each, in whole monotonic milliseconds. */
   readonly #dueMs = new Map<Client, number>()
   #isArmed = false
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, scheduler: Scheduler) {
     this.#clock = clock
-    this.#sweep = new Sweep(clock)
+    this.#scheduler = scheduler
   }
 
   get size(): number {
@@ -47,7 +47,7 @@ export class LingeringClients {
     if (dueMs === undefined) return
     const leftMs = dueMs - this.#clock.monotonicMs()
     this.#clock.after(leftMs > 0 ? leftMs : RETRY_MS, () => {
-      this.#sweep.run(this.#overdue(), this.#end, () => this.#arm())
+      this.#scheduler.forEach(this.#overdue(), this.#end, () => this.#arm())
     })
   }
 

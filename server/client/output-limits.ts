@@ -1,7 +1,7 @@
 import type { Config } from '../config/store.ts'
 import type { PeerLog } from '../base/log.ts'
 import type { Client } from './client.ts'
-import { Sweep } from '../base/slices.ts'
+import type { Progress, Scheduler } from '../base/scheduler.ts'
 import type { ClientTable } from './clients.ts'
 import { CLOSES, closeWith } from './close.ts'
 import { clientForLog } from './describe.ts'
@@ -31,6 +31,7 @@ function lowestBound(limits: BufferLimits): number {
 interface GuardedServer {
   readonly clients: ClientTable
   readonly clock: Clock
+  readonly scheduler: Scheduler
   readonly config: Config
   readonly counters: { outputLimitDisconnections: number }
   readonly peerLog: PeerLog
@@ -39,14 +40,13 @@ interface GuardedServer {
 /** Closes clients that do not read their output, or that are silent for longer than `timeout`. */
 export class OutputGuard {
   readonly #server: GuardedServer
-  readonly #sweep: Sweep
+  #pass: Progress | undefined
   /** The lowest bound of any class, in bytes. Below it a write need not look at its client. */
   readonly #lowest: { readonly bytes: number }
   #timer: Timer | undefined
 
   constructor(server: GuardedServer) {
     this.#server = server
-    this.#sweep = new Sweep(server.clock)
     this.#lowest = server.config.cached((now) => ({ bytes: lowestBound(now.bufferLimits()) }))
   }
 
@@ -120,7 +120,8 @@ export class OutputGuard {
   #look(): void {
     const { clients, config } = this.#server
     const idleMs = config.seconds('timeout') * 1000
-    this.#sweep.run(clients.all(), (client, nowMs) => {
+    if (this.#pass?.isDone === false) return
+    this.#pass = this.#server.scheduler.forEach(clients.all(), (client, nowMs) => {
       if (client.output.isHeldUp) {
         this.beforeWrite(client.output, nowMs)
         this.afterWrite(client.output, nowMs)

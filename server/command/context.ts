@@ -12,6 +12,7 @@ import type { Clock } from '../base/clock.ts'
 import type { Config } from '../config/store.ts'
 import type { Control } from '../control/control.ts'
 import type { Logger, PeerLog } from '../base/log.ts'
+import type { Scheduler } from '../base/scheduler.ts'
 import type { Registry } from '../pubsub/registry.ts'
 import type { ReplyWriter } from '../resp/reply-writer.ts'
 import type { AuditLog } from '../token/revoke/audit.ts'
@@ -59,6 +60,7 @@ export interface CommandContext {
 /** The parts of the core that commands use. */
 export interface Services {
   readonly clock: Clock
+  readonly scheduler: Scheduler
   readonly log: Logger
   /** For lines that a peer can cause. */
   readonly peerLog: PeerLog

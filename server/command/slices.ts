@@ -1,9 +1,8 @@
-import { Sweep } from '../base/slices.ts'
 import type { CommandContext } from './context.ts'
-import type { Later } from './deferred.ts'
+import { Deferred, type Later } from './deferred.ts'
 import type { Completion } from './spec.ts'
 
-/** Number of names that are handled in one turn of the event loop: a few milliseconds of work. */
+/** Names per scheduler task. Replies are flushed and permissions are checked between two tasks of a command. */
 export const NAMES_PER_SLICE = 512
 
 /** Handles the names `[from, to)`. @returns False to stop, its reply being complete. */
@@ -40,7 +39,7 @@ function handleFrom(
 /**
  * Visits clients, many of them in slices, and then answers. In a transaction all are one slice.
  *
- * @param items May change meanwhile, see {@link Sweep.run}.
+ * @param items May change meanwhile, as a map or a set may.
  */
 export function visitThenAnswer<Item>(
   context: CommandContext,
@@ -52,15 +51,14 @@ export function visitThenAnswer<Item>(
     for (const item of items) visit(item)
     return answer(context)
   }
-  const sweep = new Sweep(context.server.clock)
   let resolve: ((completion: Completion) => void) | undefined
-  sweep.run(items, visit, () => resolve?.(answer))
-  return sweep.isUnderWay ? new Promise((settle) => (resolve = settle)) : answer(context)
+  const { isDone } = context.server.scheduler.forEach(items, visit, () => resolve?.(answer))
+  return isDone ? answer(context) : new Promise((settle) => (resolve = settle))
 }
 
-/** Has the rest of a command done in the next turn of the event loop. */
-export function inNextTurn({ server }: CommandContext, rest: Completion): Promise<Completion> {
-  return new Promise((resolve) => {
-    server.clock.after(0, () => resolve(rest))
-  })
+/** Runs the rest of a command in a later iteration. It runs within the scheduler's task, so that its time is charged to the budget. */
+export function inNextTurn({ server }: CommandContext, rest: Completion): Deferred<Completion> {
+  const completion = new Deferred<Completion>()
+  server.scheduler.enqueue('commands', () => completion.settle(rest))
+  return completion
 }

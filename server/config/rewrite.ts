@@ -10,8 +10,8 @@ import { BUFFER_CLASSES, parseValue } from './values.ts'
 import type { BufferClass, BufferLimits } from './values.ts'
 import { quoteText, quoteWord, splitWords } from '../../shared/words.ts'
 
-/** Lines and users that are handled in one turn of the event loop: about a millisecond of work. */
-const LINES_PER_SLICE = 500
+/** Lines or users between two points at which a rewrite can yield. */
+const LINES_PER_STEP = 32
 
 /** Rules as a line of the configuration file, whose words are read with quotes. */
 function quoted(rules: string): string {
@@ -63,11 +63,11 @@ export function* rewritingConfig(
     statements.push(statement)
     const directive = statement && findDirective(statement.name)
     if (directive) lastLines.set(directive, at)
-    if (at % LINES_PER_SLICE === LINES_PER_SLICE - 1) yield
+    if (at % LINES_PER_STEP === LINES_PER_STEP - 1) yield
   }
   const userQueue: string[] = []
   for (const rules of users) {
-    if (userQueue.push(quoted(rules)) % LINES_PER_SLICE === 0) yield
+    if (userQueue.push(quoted(rules)) % LINES_PER_STEP === 0) yield
   }
   const file: FileLines = { statements, lastLines, usersLeft: userQueue.values() }
   const written = new Set<string>()
@@ -76,7 +76,7 @@ export function* rewritingConfig(
     const fate = statements[at] ? fateOf(file, at, settings, written) : 'keep'
     if (fate === 'keep') kept.push(line)
     else if (fate !== 'drop') kept.push(...fate)
-    if (at % LINES_PER_SLICE === LINES_PER_SLICE - 1) yield
+    if (at % LINES_PER_STEP === LINES_PER_STEP - 1) yield
   }
   const added = [
     ...DIRECTIVES.flatMap((directive) => addedLines(settingOf(settings, directive), written)),

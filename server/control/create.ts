@@ -1,6 +1,7 @@
 import type { Clock } from '../base/clock.ts'
 import type { Settings } from '../config/settings.ts'
 import type { Logger } from '../base/log.ts'
+import type { Scheduler } from '../base/scheduler.ts'
 import type { ControlLine } from '../broker/redis/control-line.ts'
 import { aloneControl } from './alone-control.ts'
 import type { Control } from './control.ts'
@@ -20,6 +21,7 @@ import { readSignature } from './signature.ts'
  */
 export function createControl(parts: {
   readonly clock: Clock
+  readonly scheduler: Scheduler
   readonly sharedClock: SharedClock
   readonly log: Logger
   readonly settings: Settings

@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../base/clock.ts'
 import { sum } from '../base/eventually.ts'
 import type { Logger } from '../base/log.ts'
-import { Slices } from '../base/slices.ts'
+import type { Scheduler } from '../base/scheduler.ts'
 import { Conflicts } from './conflicts.ts'
 import type { Journal, Position } from './journal.ts'
 import type { Ledger } from './ledger.ts'
@@ -12,6 +12,7 @@ import type { ControlStore, Heartbeat, LoggedEntry } from './store.ts'
 /** Everything that a follower works with. */
 export interface FollowerHost {
   readonly clock: Clock
+  readonly scheduler: Scheduler
   readonly log: Logger
   readonly store: ControlStore
   readonly parts: ReadonlyMap<string, SharedPart>
@@ -220,9 +221,9 @@ export class Follower {
       this.#needsState = true
       return true
     }
-    const slices = new Slices(this.#host.clock)
+    const slice = this.#host.scheduler.timeSlice()
     for (const logged of tail.entries) {
-      if (slices.isOver) await slices.next()
+      if (slice.isOver) await slice.next()
       if (era !== this.#era) return false
       const sessions = await this.#apply(logged, true)
       if (era !== this.#era || this.#problem !== undefined) return false
@@ -294,14 +295,14 @@ export class Follower {
 
   /** Commits anew what the upstream lacks. @param there Keys of what it has. */
   async #supplyLacking(era: number, there: ReadonlySet<string>): Promise<boolean> {
-    const { ledger, clock, log, supply } = this.#host
+    const { ledger, scheduler, log, supply } = this.#host
     // Everything that is there is known here by now.
     if (ledger.size === there.size) return true
-    const slices = new Slices(clock)
+    const slice = scheduler.timeSlice()
     const lacking: Register[] = []
     for (const register of ledger.lacking(there, this.#valueOf)) {
       if (register !== undefined) lacking.push(register)
-      if (slices.isOver) await slices.next()
+      if (slice.isOver) await slice.next()
     }
     if (lacking.length > 0) {
       log.warn(

@@ -1,7 +1,7 @@
 import type { Clock } from '../base/clock.ts'
 import type { Settings } from '../config/settings.ts'
 import type { Logger } from '../base/log.ts'
-import { Slices } from '../base/slices.ts'
+import type { Scheduler } from '../base/scheduler.ts'
 import type { Ledger } from './ledger.ts'
 import type { SharedPart } from './part.ts'
 import { nextVersion, splitKey, type Register } from './register.ts'
@@ -12,6 +12,7 @@ const MARKS = 's'
 interface JoiningHost {
   /** The upstream's clock. */
   readonly clock: Clock
+  readonly scheduler: Scheduler
   readonly log: Logger
   readonly settings: Settings
   readonly parts: ReadonlyMap<string, SharedPart>
@@ -76,8 +77,8 @@ export class Joining {
 
   /** The mark is in the first batch, so only one of several first gateways seeds a part. */
   async #seed(part: SharedPart, uuid: string): Promise<boolean> {
-    const { clock, ledger, supply } = this.#host
-    const slices = new Slices(clock)
+    const { scheduler, ledger, supply } = this.#host
+    const slice = scheduler.timeSlice()
     const keyOf = (name: string): string => `${part.prefix}:${name}`
     const isKnown = (name: string): boolean => ledger.stampOf(keyOf(name)) !== undefined
     const mark = ledger.stampOf(markOf(part))
@@ -85,7 +86,7 @@ export class Joining {
     if (mark === undefined) registers.push({ key: markOf(part), version: 1, uuid, value: 'shared' })
     for (const stray of part.strays(isKnown, mark === undefined || mark.uuid === uuid)) {
       if (stray) registers.push({ key: keyOf(stray.name), version: 1, uuid, value: stray.value })
-      if (slices.isOver) await slices.next()
+      if (slice.isOver) await slice.next()
     }
     return supply(registers, 'edit')
   }

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import type { Clock, Timer } from '../base/clock.ts'
 import type { Settings } from '../config/settings.ts'
 import type { Logger } from '../base/log.ts'
+import type { Scheduler } from '../base/scheduler.ts'
 import type { ControlLine, ControlUser } from '../broker/redis/control-line.ts'
 import { Acknowledgements } from './acknowledgements.ts'
 import { batchesOf } from './batches.ts'
@@ -29,6 +30,7 @@ export type NodeFacts = Omit<NodeRecord, 'id' | 'number' | 'applied' | 'parts' |
 /** Everything that the control plane of a gateway with an upstream works with. */
 interface SharedControlParts {
   readonly clock: Clock
+  readonly scheduler: Scheduler
   readonly sharedClock: SharedClock
   readonly log: Logger
   readonly settings: Settings
@@ -151,6 +153,7 @@ export class SharedControl implements Control, ControlUser {
     this.#skew = new SkewWatch(parts.sharedClock, journal.local, log)
     this.#joining = new Joining({
       clock: parts.sharedClock,
+      scheduler: parts.scheduler,
       log,
       settings,
       parts: this.#shared,
@@ -160,6 +163,7 @@ export class SharedControl implements Control, ControlUser {
     })
     this.#follower = new Follower({
       clock,
+      scheduler: parts.scheduler,
       log,
       store,
       parts: this.#shared,

@@ -1,8 +1,7 @@
 import type { Client, ClientOrigin, TransportName } from '../client/client.ts'
 import { clientMemory } from '../client/describe.ts'
-import type { Clock } from '../base/clock.ts'
 import type { Space } from '../pubsub/subscriber.ts'
-import { Sweep } from '../base/slices.ts'
+import type { Scheduler } from '../base/scheduler.ts'
 
 /** The transports and listeners that go together. */
 export const CONNECTION_KINDS: readonly {
@@ -46,10 +45,10 @@ export interface Census {
 /**
  * Visits each client once a scrape, so that nothing has to be counted per message. Many are visited in slices: 100,000 take 90 ms.
  */
-export function takeCensus(clients: Iterable<Client>, clock: Clock): Promise<Census> {
+export function takeCensus(clients: Iterable<Client>, scheduler: Scheduler): Promise<Census> {
   const census = emptyCensus()
   return new Promise((resolve) => {
-    new Sweep(clock).run(
+    scheduler.forEach(
       clients,
       (client) => count(client, census),
       () => resolve(census),

@@ -8,6 +8,7 @@ import type { Config } from '../config/store.ts'
 import type { Rejection as RejectedEntry } from '../control/codec.ts'
 import type { ControlFigures, Control } from '../control/control.ts'
 import type { Logger } from '../base/log.ts'
+import type { Scheduler } from '../base/scheduler.ts'
 import type { Registry } from '../pubsub/registry.ts'
 import type { TokenSessions } from '../token/session/sessions.ts'
 import { RESPCAST_VERSION } from '../base/version.ts'
@@ -21,6 +22,7 @@ export interface MetricsHost {
   readonly brokerStatus: BrokerStatus
   readonly clients: ClientTable
   readonly clock: Clock
+  readonly scheduler: Scheduler
   readonly config: Config
   readonly control: Control
   readonly counters: Counters

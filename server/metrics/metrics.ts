@@ -35,7 +35,7 @@ export class Metrics {
 
   /** All current figures, and those of the process. */
   async scrape(): Promise<string> {
-    this.#census = await takeCensus(this.#server.clients.all(), this.#server.clock)
+    this.#census = await takeCensus(this.#server.clients.all(), this.#server.scheduler)
     // All other figures are read before the next await, so that they are of one moment.
     const own = this.#registry.metrics()
     const ofProcess = processMetrics().metrics()

@@ -3,7 +3,7 @@ import type { ClientTable } from '../client/clients.ts'
 import type { Timer, Clock } from '../base/clock.ts'
 import type { NameTraffic, TrafficMeter } from '../pubsub/meter.ts'
 import type { Registry } from '../pubsub/registry.ts'
-import { Sweep } from '../base/slices.ts'
+import type { Progress, Scheduler } from '../base/scheduler.ts'
 
 /** Length of a window of measurement, in ms. */
 export const WINDOW_MS = 2_000
@@ -38,6 +38,7 @@ interface ActivityWindow {
 
 interface Parts {
   readonly clock: Clock
+  readonly scheduler: Scheduler
   readonly clients: ClientTable
   readonly registry: Registry
 }
@@ -46,7 +47,7 @@ interface Parts {
 export class Activity {
   readonly #parts: Parts
   readonly #random: () => number
-  readonly #sweep: Sweep
+  #pass: Progress | undefined
   /** Totals of each client at the start of the window. */
   #before = new WeakMap<Client, { bytesIn: number; bytesOut: number }>()
   #last: ActivityWindow | undefined
@@ -57,7 +58,6 @@ export class Activity {
   constructor(parts: Parts, random: () => number) {
     this.#parts = parts
     this.#random = random
-    this.#sweep = new Sweep(parts.clock)
   }
 
   /** Starts or prolongs measuring. @returns The last window; undefined until the first has ended. */
@@ -116,7 +116,10 @@ export class Activity {
       rank(clients, traffic, (each) => each.bytesIn + each.bytesOut)
       if (output.isBlocked) rank(slow, traffic, (each) => each.queuedBytes)
     }
-    this.#sweep.run(this.#parts.clients.all(), visit, () => done({ clients, slow }))
+    if (this.#pass?.isDone === false) return
+    this.#pass = this.#parts.scheduler.forEach(this.#parts.clients.all(), visit, () =>
+      done({ clients, slow }),
+    )
   }
 }
 

@@ -1,6 +1,6 @@
 import type { ClientTable } from '../client/clients.ts'
 import type { Clock, Timer } from '../base/clock.ts'
-import { Sweep } from '../base/slices.ts'
+import type { Progress, Scheduler } from '../base/scheduler.ts'
 import type { Counters } from './counters.ts'
 
 /** Interval of the samples, in ms. Each is one pass over all clients. */
@@ -27,18 +27,20 @@ export class LoadSampler {
   readonly #counters: Counters
   readonly #onSample: () => void
   readonly #samples: Sample[] = []
-  readonly #sweep: Sweep
+  readonly #scheduler: Scheduler
+  #pass: Progress | undefined
   #timer: Timer | undefined
 
   /** @param onSample Called with each sample, for others that sample. */
   constructor(
     clock: Clock,
+    scheduler: Scheduler,
     clients: ClientTable,
     counters: Counters,
     onSample: () => void = () => {},
   ) {
     this.#clock = clock
-    this.#sweep = new Sweep(clock)
+    this.#scheduler = scheduler
     this.#onSample = onSample
     this.#clients = clients
     this.#counters = counters
@@ -95,7 +97,8 @@ export class LoadSampler {
     const sample = { atMs, commands, bytesIn, bytesOut, maxInput: 0, maxOutput: 0 }
     this.#samples.push(sample)
     if (this.#samples.length > KEPT_SAMPLES) this.#samples.shift()
-    this.#sweep.run(this.#clients.all(), (client) => {
+    if (this.#pass?.isDone === false) return
+    this.#pass = this.#scheduler.forEach(this.#clients.all(), (client) => {
       sample.maxInput = Math.max(sample.maxInput, client.queryBytes)
       sample.maxOutput = Math.max(sample.maxOutput, client.output.heldBytes)
     })

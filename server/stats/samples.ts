@@ -3,7 +3,7 @@ import type { BrokerStatus } from '../broker/status.ts'
 import type { ClientTable } from '../client/clients.ts'
 import type { Timer, Clock } from '../base/clock.ts'
 import type { Registry } from '../pubsub/registry.ts'
-import { Sweep } from '../base/slices.ts'
+import type { Progress, Scheduler } from '../base/scheduler.ts'
 import type { Counters } from './counters.ts'
 import type { ProcessFacts } from './process-facts.ts'
 
@@ -50,6 +50,7 @@ interface Parts {
   readonly brokerStatus: BrokerStatus
   readonly clients: ClientTable
   readonly clock: Clock
+  readonly scheduler: Scheduler
   readonly counters: Counters
   readonly facts: ProcessFacts
   readonly registry: Registry
@@ -59,7 +60,7 @@ interface Parts {
 export class Samples {
   readonly #parts: Parts
   readonly #startMs: number
-  readonly #sweep: Sweep
+  #pass: Progress | undefined
   readonly #intervals: Interval[] = []
   /** At the start of the open interval. */
   #before: Totals
@@ -69,7 +70,6 @@ export class Samples {
 
   constructor(parts: Parts) {
     this.#parts = parts
-    this.#sweep = new Sweep(parts.clock)
     this.#startMs = parts.clock.monotonicMs()
     this.#before = this.#totals()
   }
@@ -119,7 +119,8 @@ export class Samples {
       if (this.#intervals.length > KEPT_INTERVALS) this.#intervals.shift()
       this.#open(totals, nowMs)
     }
-    this.#sweep.run(
+    if (this.#pass?.isDone === false) return
+    this.#pass = this.#parts.scheduler.forEach(
       this.#parts.clients.all(),
       ({ output }) => {
         if (output.isBlocked) slow++

@@ -11,6 +11,7 @@ import { DirectoryLock, foldersOf } from '../storage/directory-lock.ts'
 import { RespcastError } from '../base/errors.ts'
 import { andThen } from '../base/eventually.ts'
 import { shown, type Logger } from '../base/log.ts'
+import type { Scheduler } from '../base/scheduler.ts'
 import type { Registry } from '../pubsub/registry.ts'
 import { TokenExplainer } from './explain/explain.ts'
 import { AuditLog } from './revoke/audit.ts'
@@ -28,6 +29,7 @@ interface TokenHost {
   readonly broker: Broker
   readonly clients: ClientTable
   readonly clock: Clock
+  readonly scheduler: Scheduler
   readonly config: Config
   readonly log: Logger
   readonly registry: Registry
@@ -100,6 +102,7 @@ export function createTokens(
   }
   const terms = config.cached((now) => ({ issuers: issuersOf(now) }))
   const revocations = new RevocationTable({
+    scheduler: server.scheduler,
     clock,
     terms: () => terms.issuers,
     path,
@@ -125,6 +128,7 @@ export function createTokens(
     maxBytes: () => config.memory('token-audit-max'),
   })
   const sessions: TokenSessions = new TokenSessions({
+    scheduler: server.scheduler,
     config,
     clock,
     log,

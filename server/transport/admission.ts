@@ -14,8 +14,7 @@ import type { Rejection, Counters } from '../stats/counters.ts'
 import { ADMIN_PLACES } from '../config/open-files.ts'
 import type { Config } from '../config/store.ts'
 import type { PeerLog } from '../base/log.ts'
-import { Arrivals } from './arrivals.ts'
-import { Departures } from './departures.ts'
+import type { Scheduler } from '../base/scheduler.ts'
 import { AddressRates } from './peer-rates.ts'
 
 /** A connection before it is admitted. */
@@ -30,6 +29,7 @@ interface Arrival {
 interface AdmissionServer {
   readonly clients: ClientTable
   readonly clock: Clock
+  readonly scheduler: Scheduler
   readonly config: Config
   readonly counters: Counters
   readonly peerLog: PeerLog
@@ -64,27 +64,16 @@ const ADMIN_UNAUTHENTICATED = ADMIN_PLACES / 2
  * as long as it lasts; an honest browser logs in within a round trip, long before it is the oldest.
  */
 export class Admission {
-  /** Of sockets that are closed at once. */
-  readonly departures: Departures
   readonly #server: AdmissionServer
   readonly #byPlace = new Map<string, Place>()
   readonly #rates = { http: new AddressRates(), tcp: new AddressRates() }
-  readonly #arrivals: Readonly<Record<ClientOrigin['listener'], Arrivals>>
   /** Undefined once all listeners are open. */
   #early: EarlyArrival[] | undefined = []
   #closing = false
   #isDraining = false
 
-  /** @param atEndOfTurn Calls back once everything readable in this turn of the event loop has been handled. */
-  constructor(server: AdmissionServer, atEndOfTurn: (callback: () => void) => void) {
+  constructor(server: AdmissionServer) {
     this.#server = server
-    const options = { atEndOfTurn, nowMs: () => server.clock.monotonicMs() }
-    this.departures = new Departures(options)
-    this.#arrivals = {
-      resp: new Arrivals(options),
-      public: new Arrivals(options),
-      admin: new Arrivals(options),
-    }
     server.clients.onClosed((client) => this.#left(client))
   }
 
@@ -95,7 +84,7 @@ export class Admission {
 
   /** All listeners are open: lets in who has waited for it. */
   open(): void {
-    for (const { listener, go } of this.#takeEarly()) this.#arrivals[listener].enter(go)
+    for (const { listener, go } of this.#takeEarly()) this.#enter(listener, go)
   }
 
   /** Rejects all connections but administrators' WebSockets from now on. */
@@ -111,11 +100,16 @@ export class Admission {
 
   /**
    * Calls `go` once all listeners are open, so that no peer is answered by a server that then fails to start; or `drop` if it
-   * does. Where very many come at once, each has its turn: see {@link Arrivals}.
+   * does. A burst is spread over event-loop iterations, first come, first served.
    */
   whenDue(listener: ClientOrigin['listener'], go: () => void, drop: () => void): void {
     if (this.#early) this.#early.push({ listener, go, drop })
-    else this.#arrivals[listener].enter(go)
+    else this.#enter(listener, go)
+  }
+
+  /** Each listener has its own queue, so that a flood on one does not delay the others. */
+  #enter(listener: ClientOrigin['listener'], go: () => void): void {
+    this.#server.scheduler.runOrEnqueue(listener, go)
   }
 
   #takeEarly(): readonly EarlyArrival[] {

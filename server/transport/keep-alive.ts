@@ -1,6 +1,6 @@
 import type { Clock, Timer } from '../base/clock.ts'
 import type { Settings } from '../config/settings.ts'
-import { Sweep } from '../base/slices.ts'
+import type { Progress, Scheduler } from '../base/scheduler.ts'
 
 /** A peer that is kept alive. There may be very many, so its state is kept in it. */
 export interface Pingable {
@@ -29,13 +29,14 @@ export class KeepAlive {
   readonly #settings: Settings
   readonly #random: () => number
   readonly #peers = new Set<Pingable>()
-  readonly #sweep: Sweep
+  readonly #scheduler: Scheduler
+  #pass: Progress | undefined
   #timer: Timer | undefined
 
   /** @param random 0 to 1. */
-  constructor(clock: Clock, settings: Settings, random: () => number) {
+  constructor(clock: Clock, scheduler: Scheduler, settings: Settings, random: () => number) {
     this.#clock = clock
-    this.#sweep = new Sweep(clock)
+    this.#scheduler = scheduler
     this.#settings = settings
     this.#random = random
   }
@@ -61,7 +62,8 @@ export class KeepAlive {
 
   #look(): void {
     if (this.#settings.seconds('ws-ping-interval') === 0) return
-    this.#sweep.run(this.#peers, (peer, nowMs) => {
+    if (this.#pass?.isDone === false) return
+    this.#pass = this.#scheduler.forEach(this.#peers, (peer, nowMs) => {
       if (peer.dueMs > nowMs) return
       if (peer.pingedMs === 0) {
         this.#ping(peer, nowMs)

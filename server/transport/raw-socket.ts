@@ -26,7 +26,7 @@ import type { Writable } from 'node:stream'
 import { TLSSocket } from 'node:tls'
 import type { ServerOptions, WebSocket, WebSocketServer } from 'ws'
 import type { Sink, WebSocketClose, Writer } from '../delivery/sink.ts'
-import type { Departures } from './departures.ts'
+import type { Scheduler } from '../base/scheduler.ts'
 
 /** A socket with the property that the declarations of Node.js leave out: the handle that it reads from. */
 interface Handled {
@@ -296,17 +296,18 @@ export class SocketSink implements Sink {
   readonly framed: boolean = false
   writer: Writer | undefined
   readonly #socket: Socket
-  readonly #departures: Departures | undefined
+  readonly #scheduler: Scheduler | undefined
   readonly #isRaw: boolean
   #pendingBytes = 0
 
   /**
-   * @param departures Closes it where it is to be closed at once; undefined: in that very call.
+   * @param scheduler Defers the teardown in {@link terminate}, which is most of the cost of ending a session. Without it the
+   *   socket is destroyed within the call.
    * @param isRaw False: write it as a stream in any case.
    */
-  constructor(socket: Socket, departures?: Departures, isRaw = true) {
+  constructor(socket: Socket, scheduler?: Scheduler, isRaw = true) {
     this.#socket = socket
-    this.#departures = departures
+    this.#scheduler = scheduler
     this.#isRaw = isRaw && canWriteRaw(socket)
   }
 
@@ -324,8 +325,8 @@ export class SocketSink implements Sink {
   }
 
   terminate(): void {
-    if (this.#departures === undefined) this.#socket.destroy()
-    else this.#departures.leave(() => this.#socket.destroy())
+    if (this.#scheduler === undefined) this.#socket.destroy()
+    else this.#scheduler.enqueue('socket teardown', () => this.#socket.destroy())
   }
 
   pause(): void {

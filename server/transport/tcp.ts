@@ -5,6 +5,7 @@ import { hostAndPort, LocalAddress, type SocketAddresses } from '../base/address
 import type { TransportName } from '../client/client.ts'
 import type { Settings } from '../config/settings.ts'
 import { RespcastError } from '../base/errors.ts'
+import type { Scheduler } from '../base/scheduler.ts'
 import { mostHandshakes } from '../config/open-files.ts'
 import { FULL, TOO_FAST, type Admission } from './admission.ts'
 import { ProxyHeaders } from './proxy-headers.ts'
@@ -23,6 +24,7 @@ import { addressesOf, WaitingSockets } from './waiting-sockets.ts'
 /** The parts of the core that RESP listeners work with. */
 interface TcpHost extends ReceptionHost {
   readonly admission: Admission
+  readonly scheduler: Scheduler
   readonly config: Settings
 }
 
@@ -296,7 +298,7 @@ function admit(
   const keepAliveSeconds = host.config.seconds('tcp-keepalive')
   if (keepAliveSeconds > 0) accepted.setKeepAlive(true, keepAliveSeconds * 1000)
   const { socket, start } = read()
-  const sink = new SocketSink(socket, host.admission.departures)
+  const sink = new SocketSink(socket, host.scheduler)
   const connection = connectTcp(host, peer, sink)
   host.admission.joined(connection.client, peer.ip)
   start(connection)

@@ -12,6 +12,7 @@ import { RevocationTable } from '../../server/token/revoke/table.ts'
 import { FakeClock } from '../support/fake-clock.ts'
 import { folderWith } from '../support/folder.ts'
 import { keptOf } from '../support/kept-register.ts'
+import { testScheduler } from '../support/scheduler.ts'
 import { TestCore } from '../support/test-core.ts'
 import { revocationOrder } from '../support/tokens.ts'
 
@@ -147,7 +148,12 @@ test('what was applied is found again after any number of restarts, and each fil
         const ledger = new Ledger()
         const known = new Map<string, Register>()
         const open = async () => {
-          const table = new RevocationTable({ clock: new FakeClock(), path, nodeNumber: () => 3 })
+          const table = new RevocationTable({
+            scheduler: testScheduler(),
+            clock: new FakeClock(),
+            path,
+            nodeNumber: () => 3,
+          })
           await table.open(true)
           return table
         }

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { ExpiryWheel } from '../../server/token/session/expiry.ts'
 import type { ExpiryEntry } from '../../server/token/session/expiry.ts'
 import { FakeClock } from '../support/fake-clock.ts'
+import { testScheduler } from '../support/scheduler.ts'
 
 const TICK = 250
 const ORDER = ['expiring', 'expired', 'end']
@@ -38,7 +39,7 @@ describe('whatever the clock does and whoever comes and goes', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (script) => {
         const clock = new FakeClock()
-        const wheel = new ExpiryWheel(clock)
+        const wheel = new ExpiryWheel(clock, testScheduler(clock))
         const sessions: Session[] = []
         const add = (lifeMs: number, graceMs: number, random: number): void => {
           const expiresAtMs = clock.wallMs() + lifeMs

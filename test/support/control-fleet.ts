@@ -7,6 +7,7 @@ import { SharedClock } from '../../server/control/shared-clock.ts'
 import { SharedControl } from '../../server/control/shared-control.ts'
 import { splitKey } from '../../server/control/register.ts'
 import { LoggedLocalState } from '../../server/token/revoke/local-state.ts'
+import { testScheduler } from './scheduler.ts'
 import { FakeClock } from './fake-clock.ts'
 import { FakeSubscriptions } from './fake-subscriptions.ts'
 import { ModelServer, type ModelGateway } from './model-store.ts'
@@ -141,6 +142,7 @@ export class Fleet {
     const serial = ++this.#ids
     const local = new FakeSubscriptions()
     const control = new SharedControl({
+      scheduler: testScheduler(this.clock),
       clock: this.clock,
       sharedClock: new SharedClock(this.clock, true),
       log,

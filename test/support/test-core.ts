@@ -4,6 +4,7 @@ import type { Client, TransportName } from '../../server/client/client.ts'
 import type { Control } from '../../server/control/control.ts'
 import { Core } from '../../server/core.ts'
 import { silentLog, type Logger } from '../../server/base/log.ts'
+import { Scheduler } from '../../server/base/scheduler.ts'
 import type { Registry } from '../../server/pubsub/registry.ts'
 import type { Connection } from '../../server/transport/connection.ts'
 import { connectTcp, connectWebSocket } from '../../server/transport/reception.ts'
@@ -13,6 +14,7 @@ import { PoisonedArenas } from './poisoned-arenas.ts'
 import { RecordingSink } from './recording-sink.ts'
 import { settingsOf, type Directives } from './settings.ts'
 import { AUD, ISS, noFetch, SECRET } from './tokens.ts'
+import { atEndOfTurn } from '../../server/base/clock.ts'
 
 /** A command as a RESP array of bulk strings; texts are byte strings. */
 export function command(...args: readonly (string | Buffer)[]): Buffer {
@@ -160,6 +162,7 @@ export class TestCore extends Core {
   readonly turn: ManualTurn
   /** Memory of messages under way; overwritten as soon as nobody should need it. */
   readonly arenas: PoisonedArenas
+  readonly #jobs: { atEndOfTurn: ManualTurn['atEndOfTurn'] }
   #connected = 0
   /** Number of SHUTDOWNs that were carried out. */
   shutdowns = 0
@@ -182,12 +185,15 @@ export class TestCore extends Core {
   ) {
     const turn = new ManualTurn()
     const arenas = new PoisonedArenas()
+    const clock = new FakeClock()
+    const jobs = { atEndOfTurn: turn.atEndOfTurn }
     const issuer: Directives =
       directives['jwt-issuer'] === '' ? {} : { 'jwt-issuer': ISS, 'jwt-audience': AUD }
     const { 'jwt-issuer': _none, ...others } = directives
     super({
       config: settingsOf({ ...UNLIMITED, ...issuer, ...others }, 'jwt-issuer' in issuer ? env : {}),
-      clock: new FakeClock(),
+      clock,
+      scheduler: new Scheduler(clock, (callback) => jobs.atEndOfTurn(callback)),
       log,
       fetch: noFetch,
       random: () => 0,
@@ -201,6 +207,13 @@ export class TestCore extends Core {
     })
     this.turn = turn
     this.arenas = arenas
+    this.#jobs = jobs
+  }
+
+  /** Moves the scheduler from {@link turn} to the real event loop, so that a test can send commands between the steps of a job. */
+  scheduleOnEventLoop(): void {
+    this.turn.end()
+    this.#jobs.atEndOfTurn = atEndOfTurn
   }
 
   /** A connection that was just accepted: RESP2 over TCP, RESP3 over WebSocket. */

@@ -6,29 +6,29 @@ import type { UserTable } from '../../acl/users.ts'
 import type { Config } from '../../config/store.ts'
 import { replaceFileLater, SharedWrites } from '../../storage/files.ts'
 import type { Logger } from '../../base/log.ts'
+import type { Scheduler } from '../../base/scheduler.ts'
 
 /** The configuration file, which CONFIG REWRITE brings up to date off the event loop, one write at a time. */
 export class ConfigFile {
   readonly #config: Config
   readonly #users: UserTable
   readonly #log: Logger
-  readonly #atEndOfTurn: (callback: () => void) => void
+  readonly #scheduler: Scheduler
   readonly #localConfig: LocalConfig
   readonly #writes = new SharedWrites(() => this.#write())
 
-  /** @param atEndOfTurn Calls back once everything readable in this turn of the event loop has been handled. */
   constructor(
     config: Config,
     users: UserTable,
     log: Logger,
-    atEndOfTurn: (callback: () => void) => void,
+    scheduler: Scheduler,
     localConfig: LocalConfig,
   ) {
     this.#localConfig = localConfig
     this.#config = config
     this.#users = users
     this.#log = log
-    this.#atEndOfTurn = atEndOfTurn
+    this.#scheduler = scheduler
   }
 
   /** CONFIG REWRITE. Never rejects. @returns The error without its code, if any. */
@@ -51,9 +51,10 @@ export class ConfigFile {
       // Settings and users are replaced and never changed, so that all slices see one state.
       const users = config.text('aclfile') === '' ? this.#users.list() : []
       const steps = config.rewriting(text, rulesOf(users))
+      const slice = this.#scheduler.timeSlice()
       let step = steps.next()
       while (step.done !== true) {
-        await new Promise<void>(this.#atEndOfTurn)
+        if (slice.isOver) await slice.next()
         step = steps.next()
       }
       const content = Buffer.from(step.value, 'latin1')

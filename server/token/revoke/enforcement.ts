@@ -9,7 +9,6 @@ import { issuersOf } from '../../config/issuers.ts'
 import type { Change } from '../../control/part.ts'
 import type { Space } from '../../pubsub/subscriber.ts'
 import type { MessageKind } from '../../resp/push.ts'
-import { Sweep } from '../../base/slices.ts'
 import type { CompiledGrant } from '../grant/grants.ts'
 import { tell, tokenPushes, unsubscribePush, type LostSubscription } from '../session/pushes.ts'
 import { ReturnSlots } from '../session/return-slots.ts'
@@ -360,7 +359,7 @@ export class Enforcement {
       const grant = this.#sessions.grantOf(client)
       if (grant) act(client, grant)
     }
-    new Sweep(this.#parts.clock).run(clients, visit, done)
+    this.#parts.scheduler.forEach(clients, visit, done)
   }
 
   /**

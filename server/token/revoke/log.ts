@@ -4,7 +4,7 @@ import { crc32 } from 'node:zlib'
 import { asciiJson } from '../../base/ascii-json.ts'
 import type { Clock, Timer } from '../../base/clock.ts'
 import { RespcastError } from '../../base/errors.ts'
-import { Slices } from '../../base/slices.ts'
+import type { Scheduler } from '../../base/scheduler.ts'
 import {
   removeLeftovers,
   replaceFileLater,
@@ -98,6 +98,7 @@ interface Waiting {
 export class RevocationLog {
   readonly #path: string
   readonly #clock: Clock
+  readonly #scheduler: Scheduler
   readonly #live: LiveEntries
   readonly #hooks: LogHooks
   readonly #files: LogFiles
@@ -121,6 +122,7 @@ export class RevocationLog {
   constructor(
     path: string,
     clock: Clock,
+    scheduler: Scheduler,
     live: LiveEntries,
     hooks: LogHooks,
     files: LogFiles = nodeFiles,
@@ -128,6 +130,7 @@ export class RevocationLog {
   ) {
     this.#path = path
     this.#clock = clock
+    this.#scheduler = scheduler
     this.#live = live
     this.#hooks = hooks
     this.#files = files
@@ -280,7 +283,7 @@ export class RevocationLog {
 
   /** The log as it would be written now, in pieces; the event loop goes on between them. */
   async *#content(written: { bytes: number; entries: number }): AsyncIterableIterator<Buffer> {
-    const slices = new Slices(this.#clock)
+    const slice = this.#scheduler.timeSlice()
     let lines = LOG_HEADER
     const taken = (): Buffer => {
       const piece = Buffer.from(lines, 'latin1')
@@ -292,7 +295,7 @@ export class RevocationLog {
       lines += lineOfEntry(entry)
       written.entries++
       if (lines.length >= PIECE_BYTES) yield taken()
-      if (slices.isOver) await slices.next()
+      if (slice.isOver) await slice.next()
     }
     yield taken()
   }

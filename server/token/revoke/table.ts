@@ -1,4 +1,5 @@
 import type { Clock, Timer } from '../../base/clock.ts'
+import type { Scheduler } from '../../base/scheduler.ts'
 import type { Journal } from '../../control/journal.ts'
 import { idBase, IDS_PER_NODE } from '../../control/node.ts'
 import type { CompiledGrant } from '../grant/grants.ts'
@@ -84,6 +85,7 @@ export class RevocationTable {
    */
   constructor(options: {
     readonly clock: Clock
+    readonly scheduler: Scheduler
     readonly terms?: () => readonly IssuerTerms[]
     readonly path?: string
     readonly files?: LogFiles
@@ -104,7 +106,7 @@ export class RevocationTable {
     if (path !== '') {
       const hooks = { onDurable, onUnfinished }
       const live = { entries: () => this.#live(), count: () => this.#liveCountNearly() }
-      this.#log = new RevocationLog(path, clock, live, hooks, files, confirm)
+      this.#log = new RevocationLog(path, clock, options.scheduler, live, hooks, files, confirm)
     }
   }
 

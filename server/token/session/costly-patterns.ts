@@ -1,14 +1,12 @@
 import type { Broker } from '../../broker/broker.ts'
 import { Client } from '../../client/client.ts'
 import type { Logger } from '../../base/log.ts'
+import type { Scheduler } from '../../base/scheduler.ts'
 import type { Registry } from '../../pubsub/registry.ts'
 import { tell, tokenPushes, unsubscribePush } from './pushes.ts'
 
 /** Told with the push to those who lose a pattern. */
 const MESSAGE = 'the pattern costs too much'
-
-/** Patterns that are taken from their subscribers in one turn of the event loop: a few milliseconds of work. */
-const DROPPED_AT_ONCE = 100
 
 interface PatternDropsHost {
   readonly broker: Broker
@@ -23,37 +21,16 @@ interface PatternDropsHost {
  */
 export class PatternDrops {
   readonly #server: PatternDropsHost
-  readonly #atEndOfTurn: (callback: () => void) => void
-  #waiting: string[] = []
-  #droppedNow = 0
-  #isScheduled = false
+  readonly #scheduler: Scheduler
 
-  constructor(server: PatternDropsHost, atEndOfTurn: (callback: () => void) => void) {
+  constructor(server: PatternDropsHost, scheduler: Scheduler) {
     this.#server = server
-    this.#atEndOfTurn = atEndOfTurn
+    this.#scheduler = scheduler
   }
 
   /** Drops a pattern that the registry has found too costly. */
   add(name: string): void {
-    if (this.#droppedNow < DROPPED_AT_ONCE) {
-      this.#droppedNow++
-      this.#drop(name)
-    } else {
-      this.#waiting.push(name)
-    }
-    this.#schedule()
-  }
-
-  #schedule(): void {
-    if (this.#isScheduled) return
-    this.#isScheduled = true
-    this.#atEndOfTurn(() => {
-      this.#isScheduled = false
-      const due = this.#waiting.splice(0, DROPPED_AT_ONCE)
-      this.#droppedNow = due.length
-      for (const name of due) this.#drop(name)
-      if (due.length > 0) this.#schedule()
-    })
+    this.#scheduler.runOrEnqueue('pattern drops', () => this.#drop(name))
   }
 
   #drop(name: string): void {

@@ -1,5 +1,5 @@
 import type { Clock, Timer } from '../../base/clock.ts'
-import { Sweep } from '../../base/slices.ts'
+import type { Progress, Scheduler } from '../../base/scheduler.ts'
 
 /** Receives the stages of the end of a token. None of the calls may throw. */
 export interface ExpiryListener {
@@ -64,14 +64,15 @@ class Entry implements ExpiryEntry {
 export class ExpiryWheel {
   readonly #clock: Clock
   readonly #slots: readonly Set<Entry>[] = Array.from({ length: SLOTS }, () => new Set<Entry>())
-  readonly #sweep: Sweep
+  readonly #scheduler: Scheduler
+  #pass: Progress | undefined
   #size = 0
   #tick = 0
   #timer: Timer | undefined
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, scheduler: Scheduler) {
     this.#clock = clock
-    this.#sweep = new Sweep(clock)
+    this.#scheduler = scheduler
   }
 
   /** Sessions in the wheel. */
@@ -116,7 +117,7 @@ export class ExpiryWheel {
   }
 
   #turn(): void {
-    if (this.#sweep.isUnderWay) return
+    if (this.#pass?.isDone === false) return
     const nowMs = this.#clock.wallMs()
     const tick = tickBefore(nowMs)
     const from = this.#tick
@@ -125,9 +126,12 @@ export class ExpiryWheel {
       this.#replaceAll()
       return
     }
-    this.#sweep.run(this.#waitingIn(from, Math.min(tick - from, SLOTS)), (entry) => {
-      if (entry.dueMs <= nowMs) this.#fire(entry, this.#clock.wallMs())
-    })
+    this.#pass = this.#scheduler.forEach(
+      this.#waitingIn(from, Math.min(tick - from, SLOTS)),
+      (entry) => {
+        if (entry.dueMs <= nowMs) this.#fire(entry, this.#clock.wallMs())
+      },
+    )
   }
 
   /** The sessions in so many slots after that of a tick. */

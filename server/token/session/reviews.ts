@@ -1,7 +1,6 @@
 import type { Client } from '../../client/client.ts'
-import { atEndOfTurn, type Clock } from '../../base/clock.ts'
 import type { Eventually } from '../../base/eventually.ts'
-import { Sweep } from '../../base/slices.ts'
+import type { Scheduler } from '../../base/scheduler.ts'
 import type { Session } from './sessions.ts'
 
 /** Judges a session by a change, which need not concern it. It may cut the session. @returns True if the change has hit it. */
@@ -28,14 +27,14 @@ interface Review {
  * is judged before it executes anything.
  */
 export class Reviews {
-  readonly #clock: Pick<Clock, 'monotonicMs'>
+  readonly #scheduler: Scheduler
   readonly #sessions: ReadonlyMap<Client, Session>
   /** Oldest first. */
   readonly #pending: Review[] = []
   #begun = 0
 
-  constructor(clock: Pick<Clock, 'monotonicMs'>, sessions: ReadonlyMap<Client, Session>) {
-    this.#clock = clock
+  constructor(scheduler: Scheduler, sessions: ReadonlyMap<Client, Session>) {
+    this.#scheduler = scheduler
     this.#sessions = sessions
   }
 
@@ -78,12 +77,11 @@ export class Reviews {
 
   /** Cuts all sessions before it forgets any, so that the last one does not receive messages during the slow part. */
   #run(review: Review): void {
-    const sweep = new Sweep(this.#clock)
     const judge = (client: Client): void => {
       if (this.#judge(client)) review.cut.push(client)
     }
-    sweep.run(review.targets(), judge, () => {
-      sweep.run(
+    this.#scheduler.forEach(review.targets(), judge, () => {
+      this.#scheduler.forEach(
         review.cut,
         (client) => client.forget(),
         () => this.#end(review),
@@ -97,7 +95,7 @@ export class Reviews {
     this.#pending.shift()
     review.resolve(review.hit)
     const next = this.#pending.at(0)
-    if (next) atEndOfTurn(() => this.#run(next))
+    if (next) this.#scheduler.enqueue('reviews', () => this.#run(next))
   }
 
   /** @returns True if it has cut the client. */

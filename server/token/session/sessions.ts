@@ -14,6 +14,7 @@ import type { Registry } from '../../pubsub/registry.ts'
 import type { CompiledGrant } from '../grant/grants.ts'
 import type { DirectoryLock } from '../../storage/directory-lock.ts'
 import type { Eventually } from '../../base/eventually.ts'
+import type { Scheduler } from '../../base/scheduler.ts'
 import type { AuditLog } from '../revoke/audit.ts'
 import { TokenOverlay } from '../revoke/channels.ts'
 import { Enforcement } from '../revoke/enforcement.ts'
@@ -29,6 +30,7 @@ export interface SessionHost {
   readonly broker: Broker
   readonly clients: ClientTable
   readonly clock: Clock
+  readonly scheduler: Scheduler
   readonly config: Config
   readonly log: Logger
   readonly registry: Registry
@@ -88,8 +90,8 @@ export class TokenSessions {
 
   constructor(parts: SessionHost) {
     this.#parts = parts
-    this.#wheel = new ExpiryWheel(parts.clock)
-    this.reviews = new Reviews(parts.clock, this.#sessions)
+    this.#wheel = new ExpiryWheel(parts.clock, parts.scheduler)
+    this.reviews = new Reviews(parts.scheduler, this.#sessions)
     this.revocations = parts.revocations
     this.revocation = new Enforcement(parts, this.revocations, {
       index: this.#index,

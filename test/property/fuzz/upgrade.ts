@@ -225,7 +225,7 @@ export const upgrade: FuzzTarget = {
   name: 'upgrade',
   open: async () => {
     const core = new TestCore({ 'ws-allowed-origins': ORIGIN, 'auth-failure-delay': '0' })
-    const keepAlive = new KeepAlive(core.clock, core.config, () => 0.5)
+    const keepAlive = new KeepAlive(core.clock, core.scheduler, core.config, () => 0.5)
     const waiting = new WaitingSockets(() => 10)
     const app = await createPublicApp(core, keepAlive, waiting, undefined)
     core.admission.open()

@@ -3,6 +3,7 @@ import { ClientTable } from '../../../server/client/clients.ts'
 import { CLOSES } from '../../../server/client/close.ts'
 import { IDS_PER_NODE } from '../../../server/control/node.ts'
 import { FakeClock } from '../../support/fake-clock.ts'
+import { testScheduler } from '../../support/scheduler.ts'
 import { TestCore } from '../../support/test-core.ts'
 import { tokenFor } from '../../support/tokens.ts'
 
@@ -22,7 +23,7 @@ describe('The table of clients', () => {
 
   test('gives ids that no other gateway gives, once this one has a number', () => {
     let number = 0
-    const table = new ClientTable(new FakeClock(), () => number)
+    const table = new ClientTable(new FakeClock(), testScheduler(), () => number)
     expect([table.takeId(), table.takeId()]).toEqual([1, 2])
     number = 4_095
     expect([table.takeId(), table.takeId()]).toEqual([4_502_500_115_742_723, 4_502_500_115_742_724])

@@ -57,6 +57,7 @@ describe('A command that throws', () => {
 
   test('in a later slice is answered, and the connection goes on', async () => {
     const server = new TestCore()
+    server.scheduleOnEventLoop()
     const client = server.connect({ protocol: 3 })
     const subscribe = server.registry.subscribe.bind(server.registry)
     server.registry.subscribe = (space, subscriber, name, owner) => {
@@ -64,7 +65,6 @@ describe('A command that throws', () => {
       return subscribe(space, subscriber, name, owner)
     }
     client.send('SUBSCRIBE', ...Array.from({ length: 700 }, (_, i) => `c${i}`))
-    server.clock.advance(0)
     await client.settled()
     expect(client.read()).toBe('-ERR internal error\r\n')
     expect(client.send('PING')).toBe('+PONG\r\n')

@@ -7,6 +7,7 @@ const PUBLISH = command('PUBLISH', 'nobody', 'm')
 function timed(directives = {}) {
   const server = new TestCore({ 'tcp-turn-budget': '0', ...directives })
   const client = server.connect()
+  server.scheduleOnEventLoop()
   let nowMs = 0
   vi.spyOn(server.clock, 'monotonicMs').mockImplementation(() => (nowMs += 1 / 8))
   const pipeline = (count: number, ...after: Buffer[]): string => {

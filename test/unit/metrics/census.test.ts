@@ -16,7 +16,7 @@ async function scraped(server: TestCore): Promise<string[]> {
 }
 
 test('of nobody is all zeros', async () => {
-  const census = await takeCensus([], openServer().clock)
+  const census = await takeCensus([], openServer().scheduler)
   expect(census.clients.size).toBe(0)
   expect(census).toMatchObject({
     notLoggedIn: 0,
@@ -104,10 +104,11 @@ describe('a census', () => {
 test('of many clients takes turns, and counts all who are there when it comes to them', async () => {
   const server = openServer()
   const clients = Array.from({ length: 100 }, () => server.connect().client)
+  server.scheduleOnEventLoop()
   let nowMs = 0
   // Each look at the clock finds that a slice is over.
   vi.spyOn(server.clock, 'monotonicMs').mockImplementation(() => (nowMs += 10))
-  const census = takeCensus(server.clients.all(), server.clock)
+  const census = takeCensus(server.clients.all(), server.scheduler)
   clients.at(-1)?.peerClosed()
   expect([...(await census).clients]).toEqual([['tcp resp', 99]])
 })

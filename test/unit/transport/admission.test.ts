@@ -294,3 +294,23 @@ describe('Before all listeners are open', () => {
     expect(told).toEqual(['is dropped'])
   })
 })
+
+test('A burst of connections on one listener is spread over iterations, and does not delay another listener', () => {
+  const { admission, clock, turn } = new TestCore()
+  admission.open()
+  const admitted: string[] = []
+  const accept = (listener: 'public' | 'admin', name: string): void => {
+    const go = (): void => {
+      admitted.push(name)
+      clock.advance(2)
+    }
+    admission.whenDue(listener, go, () => expect.unreachable())
+  }
+  for (const name of ['a', 'b', 'c', 'd', 'e']) accept('public', name)
+  accept('admin', 'X')
+  expect(admitted.join('')).toBe('ab')
+  turn.endOne()
+  expect(admitted.join('')).toBe('abcX')
+  turn.end()
+  expect(admitted.join('')).toBe('abcXde')
+})

@@ -49,7 +49,7 @@ async function streamOf(
 }
 
 function keepAliveOf(server: TestCore): KeepAlive {
-  return new KeepAlive(server.clock, server.config, () => 0)
+  return new KeepAlive(server.clock, server.scheduler, server.config, () => 0)
 }
 
 describe('A stream of events', () => {

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { KeepAlive, type Pingable } from '../../../server/transport/keep-alive.ts'
 import { settingsOf } from '../../support/settings.ts'
 import { FakeClock } from '../../support/fake-clock.ts'
+import { testScheduler } from '../../support/scheduler.ts'
 
 /** A peer that answers pings or not, and what happened to it. */
 function peerOf(clock: FakeClock, answers: boolean): Pingable & { readonly events: string[] } {
@@ -24,7 +25,7 @@ function start(random: number, intervalMs = 25_000) {
   const clock = new FakeClock()
   const startMs = clock.monotonicMs()
   const settings = settingsOf({ 'ws-ping-interval': String(intervalMs / 1_000) })
-  const keepAlive = new KeepAlive(clock, settings, () => random)
+  const keepAlive = new KeepAlive(clock, testScheduler(clock), settings, () => random)
   const silent = peerOf(clock, false)
   const answering = peerOf(clock, true)
   for (const peer of [silent, answering]) keepAlive.add(peer)
@@ -60,7 +61,7 @@ describe('keep-alive', () => {
     'finds a line that dies right after an answer within interval and timeout, checks %d ms off included',
     (offsetMs) => {
       const clock = new FakeClock()
-      const keepAlive = new KeepAlive(clock, settingsOf({}), () => 0.999)
+      const keepAlive = new KeepAlive(clock, testScheduler(clock), settingsOf({}), () => 0.999)
       keepAlive.add(peerOf(clock, true))
       clock.advance(offsetMs)
       let lastPongMs = clock.monotonicMs()
@@ -98,7 +99,7 @@ describe('keep-alive', () => {
   test('a peer that answers late is pinged again at once, and lives', () => {
     const clock = new FakeClock()
     const settings = settingsOf({ 'ws-ping-interval': '2' })
-    const keepAlive = new KeepAlive(clock, settings, () => 0)
+    const keepAlive = new KeepAlive(clock, testScheduler(clock), settings, () => 0)
     const slow = peerOf(clock, false)
     let heardMs = 0
     keepAlive.add(Object.assign(slow, { lastHeardMs: () => heardMs }))
@@ -123,7 +124,12 @@ describe('keep-alive', () => {
 
 test('Pings that are due together leave turns to others', async () => {
   const clock = new FakeClock()
-  const keepAlive = new KeepAlive(clock, settingsOf({ 'ws-ping-interval': '1' }), () => 0)
+  const keepAlive = new KeepAlive(
+    clock,
+    testScheduler(clock),
+    settingsOf({ 'ws-ping-interval': '1' }),
+    () => 0,
+  )
   let pings = 0
   const ping = (): void => {
     pings++

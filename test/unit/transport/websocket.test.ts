@@ -94,7 +94,7 @@ function serve() {
   const { client, sink } = core.connect({ transport: 'websocket' })
   const connection = new Connection(client, core.limits.webSocketParsers, core, undefined)
   const webSocket = new FakeWebSocket()
-  const keepAlive = new KeepAlive(core.clock, core.config, () => 0.5)
+  const keepAlive = new KeepAlive(core.clock, core.scheduler, core.config, () => 0.5)
   serveWebSocket(webSocket.served, connection, {
     keepAlive,
     nowMs: () => core.clock.monotonicMs(),

@@ -121,6 +121,7 @@ describe('RESPCAST TOP', () => {
     last?.send('ECHO', 'busy'.repeat(1_000))
     let nowMs = core.clock.monotonicMs()
     // Each look at the clock finds that a slice is over.
+    core.scheduleOnEventLoop()
     vi.spyOn(core.clock, 'monotonicMs').mockImplementation(() => (nowMs += 3))
     core.clock.advance(WINDOW_MS)
     expect(ask(admin, 'TOP')).toMatchObject({ clients: [] })
@@ -235,6 +236,7 @@ describe.each(['CLIENTS', 'USAGE', 'CHANNEL a'])('RESPCAST %s among many clients
     other.send('PING')
     const atOnce = admin.send(...words)
     let nowMs = core.clock.monotonicMs()
+    core.scheduleOnEventLoop()
     vi.spyOn(core.clock, 'monotonicMs').mockImplementation(() => (nowMs += 3))
     return { admin, other, atOnce }
   }

@@ -184,8 +184,8 @@ describe('SUBSCRIBE with an upstream', () => {
     while (upstream.wants.length > 0) {
       sizes.push(upstream.wants[0]?.names.length ?? 0)
       upstream.confirm()
-      server.clock.advance(0)
-      await new Promise((resolve) => void setImmediate(resolve))
+      expect(upstream.wants).toEqual([])
+      server.turn.endOne()
     }
     await client.settled()
     expect(sizes).toEqual([512, 512, 276])

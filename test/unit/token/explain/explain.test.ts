@@ -9,6 +9,7 @@ import { TokenOverlay } from '../../../../server/token/revoke/channels.ts'
 import type { RevocationOrder } from '../../../../server/token/revoke/revocation.ts'
 import { RevocationTable } from '../../../../server/token/revoke/table.ts'
 import type { AuthenticatorParts } from '../../../../server/token/session/authenticator.ts'
+import { testScheduler } from '../../../support/scheduler.ts'
 import {
   NOW,
   SECRET,
@@ -34,7 +35,7 @@ const CHANNEL_ORDER = revocationOrder({ kind: 'channel', target: 'room:*' })
 
 function explaining(changes: Partial<AuthenticatorParts> = {}) {
   const tested = testAuthenticator(changes)
-  const revocations = new RevocationTable({ clock: tested.clock })
+  const revocations = new RevocationTable({ scheduler: testScheduler(), clock: tested.clock })
   const explainer = new TokenExplainer({
     authenticator: tested.authenticator,
     findUser: (name) => tested.roles.get(name),

@@ -264,6 +264,7 @@ describe('A revocation that hits very many sessions', () => {
     const { server, admin, session, token } = revocable()
     const clients = await Promise.all(Array.from({ length: SESSIONS }, () => session({})))
     const last = clients.at(-1) as (typeof clients)[number]
+    server.scheduleOnEventLoop()
     let nowMs = 0
     // Each look at the clock finds that a slice is over.
     vi.spyOn(server.clock, 'monotonicMs').mockImplementation(() => (nowMs += 10))
@@ -295,6 +296,7 @@ describe('A revocation that hits very many sessions', () => {
     server.clients.onClosed((_client, { name }) => {
       forgotten.push([name, clients.every(({ client }) => client.closed)])
     })
+    server.scheduleOnEventLoop()
     let nowMs = 0
     vi.spyOn(server.clock, 'monotonicMs').mockImplementation(() => (nowMs += 10))
     const done = token('REVOKE ALL')

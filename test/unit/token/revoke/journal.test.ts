@@ -18,6 +18,7 @@ import { RevocationTable } from '../../../../server/token/revoke/table.ts'
 import { FakeClock } from '../../../support/fake-clock.ts'
 import { folderWith } from '../../../support/folder.ts'
 import { keptOf } from '../../../support/kept-register.ts'
+import { testScheduler } from '../../../support/scheduler.ts'
 import { revocationOrder } from '../../../support/tokens.ts'
 
 let path: string
@@ -32,7 +33,12 @@ afterEach(async () => {
 })
 
 async function opened(nodeNumber = 7): Promise<RevocationTable> {
-  const table = new RevocationTable({ clock: new FakeClock(0), path, nodeNumber: () => nodeNumber })
+  const table = new RevocationTable({
+    scheduler: testScheduler(),
+    clock: new FakeClock(0),
+    path,
+    nodeNumber: () => nodeNumber,
+  })
   tables.push(table)
   await table.open(true)
   return table
@@ -287,6 +293,7 @@ describe('A file with registers', () => {
 describe('Ids', () => {
   test('count up from the number and offset of the gateway, and skip those in use or lifted', async () => {
     const table = new RevocationTable({
+      scheduler: testScheduler(),
       clock: new FakeClock(0),
       nodeNumber: () => 7,
       idOffset: 500,

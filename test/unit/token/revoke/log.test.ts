@@ -15,6 +15,7 @@ import {
 import { revocationOrder } from '../../../support/tokens.ts'
 import { FakeClock } from '../../../support/fake-clock.ts'
 import { folderWith } from '../../../support/folder.ts'
+import { testScheduler } from '../../../support/scheduler.ts'
 
 let folder: string
 let path: string
@@ -43,6 +44,7 @@ function newTable(files?: LogFiles): RevocationTable {
   states = []
   dropped = []
   const table = new RevocationTable({
+    scheduler: testScheduler(),
     clock,
     path,
     ...(files ? { files } : {}),
@@ -272,7 +274,12 @@ describe('The log file', () => {
     clock.advance(2_000)
     expect(await recovered()).toEqual([])
     expect(await recovered()).toEqual([])
-    const longer = new RevocationTable({ clock, path, terms: () => [lasting(60)] })
+    const longer = new RevocationTable({
+      scheduler: testScheduler(),
+      clock,
+      path,
+      terms: () => [lasting(60)],
+    })
     tables.push(longer)
     await longer.open(true)
     expect(targets(longer)).toEqual(['a'])
@@ -317,7 +324,7 @@ describe('The log file', () => {
       after: (delayMs, callback) => clock.after(delayMs, callback),
       every: (periodMs, callback) => clock.every(periodMs, callback),
     }
-    const table = new RevocationTable({ clock: slow, path })
+    const table = new RevocationTable({ scheduler: testScheduler(slow), clock: slow, path })
     tables.push(table)
     await table.open(true)
     const records = Array.from({ length: 40 }, (_, at) => table.add(order(`${at}`), 'admin', 0))
@@ -360,6 +367,7 @@ describe('The log file', () => {
   test('is left alone once another process has taken it over', async () => {
     let isOurs = true
     const table = new RevocationTable({
+      scheduler: testScheduler(),
       clock,
       path,
       confirm: () => (isOurs ? Promise.resolve() : Promise.reject(new Error('taken over'))),

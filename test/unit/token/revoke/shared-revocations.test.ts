@@ -163,6 +163,7 @@ describe('A revocation that was ordered here', () => {
   test('is confirmed once its sessions are cut', async () => {
     const { session, tokens, adopt, server } = gateway()
     for (let i = 0; i < 130; i++) await session({}, { jti: `t${i}` })
+    server.scheduleOnEventLoop()
     const monotonicMs = server.clock.monotonicMs.bind(server.clock)
     let ms = 0
     server.clock.monotonicMs = () => monotonicMs() + (ms += 20)

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { RevocationTable } from '../../../../server/token/revoke/table.ts'
 import { FakeClock } from '../../../support/fake-clock.ts'
+import { testScheduler } from '../../../support/scheduler.ts'
 import type { TestCore } from '../../../support/test-core.ts'
 import { NOW, revocationOrder, tokenFor } from '../../../support/tokens.ts'
 import { login, revocable } from './support.ts'
@@ -37,7 +38,7 @@ describe('A record in force', () => {
 
 describe('The time until a new token can be good', () => {
   const retryAfterMs = (beforeMs: number | undefined, nowMs: number, hard = false) => {
-    const table = new RevocationTable({ clock: new FakeClock(nowMs) })
+    const table = new RevocationTable({ scheduler: testScheduler(), clock: new FakeClock(nowMs) })
     const order = revocationOrder({ beforeMs, hard })
     return table.retryAfterMs(table.add(order, 'admin', 0))
   }
@@ -113,6 +114,7 @@ describe('A longer jwt-max-lifetime', () => {
     let partnerSeconds = 60
     const clock = new FakeClock(NOW * 1000)
     const table = new RevocationTable({
+      scheduler: testScheduler(),
       clock,
       terms: () => [
         { alias: undefined, leewaySeconds: 5, maxLifetimeSeconds: 60 },

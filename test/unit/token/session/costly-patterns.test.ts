@@ -89,16 +89,22 @@ describe('Very many patterns that one message finds too costly', () => {
       if (i % 16 === 0) browsers.push(browser())
       browsers.at(-1)?.send('PSUBSCRIBE', costly(i))
     }
+    // 64 drops use up the scheduler's budget.
+    const unsubscribe = core.registry.unsubscribe.bind(core.registry)
+    core.registry.unsubscribe = (...args) => {
+      core.clock.advance(1 / 16)
+      return unsubscribe(...args)
+    }
     publisher.write(encodeCommand('PUBLISH', NAME, 'm'))
     return { core, browsers, publisher }
   }
 
-  test('are taken from their subscribers in turns of 100, and match nothing meanwhile', () => {
+  test('are taken from their subscribers over several iterations, and match nothing meanwhile', () => {
     const { core, browsers, publisher } = condemn()
-    expect([core.registry.patternCount, core.counters.patternsDropped]).toEqual([150, 100])
+    expect([core.registry.patternCount, core.counters.patternsDropped]).toEqual([186, 64])
     publisher.write(encodeCommand('PUBLISH', `${'a'.repeat(250)}b249`, 'm'))
     core.turn.endOne()
-    expect(core.registry.patternCount).toBe(50)
+    expect(core.registry.patternCount).toBe(122)
     core.turn.end()
     expect([core.registry.patternCount, core.counters.patternsDropped]).toEqual([0, 250])
     expect(publisher.read()).toBe(':0\r\n:0\r\n')

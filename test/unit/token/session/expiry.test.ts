@@ -2,6 +2,7 @@ import { describe, expect, test, vi } from 'vitest'
 import { ExpiryWheel } from '../../../../server/token/session/expiry.ts'
 import type { ExpiryEntry, ExpiryListener } from '../../../../server/token/session/expiry.ts'
 import { FakeClock } from '../../../support/fake-clock.ts'
+import { testScheduler } from '../../../support/scheduler.ts'
 
 const START = 1_700_000_000_000
 const TICK = 250
@@ -18,7 +19,7 @@ function setUp(): {
   add: (lifeMs: number, graceMs?: number, random?: number) => Session
 } {
   const clock = new FakeClock(START)
-  const wheel = new ExpiryWheel(clock)
+  const wheel = new ExpiryWheel(clock, testScheduler(clock))
   const add = (lifeMs: number, graceMs = 25_000, random = 0): Session => {
     const told: Session['told'] = []
     const at = (): number => clock.wallMs() - START
@@ -241,7 +242,7 @@ describe('a wall clock that jumps', () => {
 
 test('100,000 sessions need one timer, and all of them end', () => {
   const clock = new FakeClock(START)
-  const wheel = new ExpiryWheel(clock)
+  const wheel = new ExpiryWheel(clock, testScheduler(clock))
   let ended = 0
   const listener = { expiring: () => undefined, expired: () => undefined, end: () => ended++ }
   for (let at = 0; at < 100_000; at++) {

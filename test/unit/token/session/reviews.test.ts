@@ -24,6 +24,7 @@ async function crowd(directives: Directives = {}) {
   const member = (): Promise<TestClient> => parts.session({ roles: ['r'] })
   const clients = await Promise.all(Array.from({ length: SESSIONS }, member))
   for (const client of clients) client.send('SUBSCRIBE', 'news')
+  server.scheduleOnEventLoop()
   let nowMs = 0
   vi.spyOn(server.clock, 'monotonicMs').mockImplementation(() => (nowMs += 10))
   const closed = (): number => clients.filter(({ client }) => client.closed).length

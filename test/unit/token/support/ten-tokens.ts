@@ -3,6 +3,7 @@ import { ArgumentList } from '../../../../server/resp/request.ts'
 import { TokenExplainer } from '../../../../server/token/explain/explain.ts'
 import type { Question } from '../../../../server/token/explain/fix.ts'
 import { RevocationTable } from '../../../../server/token/revoke/table.ts'
+import { testScheduler } from '../../../support/scheduler.ts'
 import {
   CATALOG,
   compact,
@@ -53,7 +54,7 @@ export function pageExplainer(): {
     ),
   )
   tested.roles.set('partners', userOf('partners', 'on +@all &shop:* &news:*'))
-  const revocations = new RevocationTable({ clock: tested.clock })
+  const revocations = new RevocationTable({ scheduler: testScheduler(), clock: tested.clock })
   const findUser = (name: string) => tested.roles.get(name)
   const explainer = new TokenExplainer({
     authenticator: tested.authenticator,
