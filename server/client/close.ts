@@ -98,6 +98,8 @@ export const CLOSES = {
 
   serverError: coded('server-error', 'drop', 'internal error'),
 
+  /** An event stream that the server cannot take now. */
+  unavailable: coded('unavailable', 'flush', ''),
   /** The keys of a token's issuer cannot be loaded: the token may be good. */
   keysUnavailable: coded('unavailable', 'flush', 'the keys of the issuer cannot be loaded', 5_000),
   /** The gateway does not know what was revoked: for a minute, or as somebody logs in. */

@@ -1,12 +1,12 @@
-import { closeNamed, closeReason, type CloseName } from '../../shared/close-codes.ts'
+import { CLOSES, closeWith, type CodedCause } from '../client/close.ts'
 import { closeEvent } from '../transport/event-sink.ts'
 import type { Failure } from './failure.ts'
 
 /** The close that stands for each status of a temporary rejection. */
-const TEMPORARY: Readonly<Record<number, CloseName>> = {
-  429: 'rate-limited',
-  500: 'server-error',
-  503: 'unavailable',
+const TEMPORARY: Readonly<Record<number, CodedCause>> = {
+  429: CLOSES.tooFast,
+  500: CLOSES.serverError,
+  503: CLOSES.unavailable,
 }
 
 const ACCEPTS_EVENTS = /(^|,)\s*text\/event-stream\s*(;|,|$)/i
@@ -22,9 +22,9 @@ export function retryEventOf(
   { status, message, headers }: Failure,
   accept = '',
 ): string | undefined {
-  const name = TEMPORARY[status]
-  if (name === undefined || !ACCEPTS_EVENTS.test(accept)) return undefined
+  const cause = TEMPORARY[status]
+  if (cause === undefined || !ACCEPTS_EVENTS.test(accept)) return undefined
   // An EventSource adds no jitter, so streams that were rejected together would return together.
   const retryMs = Math.floor(Number(headers?.['retry-after'] ?? 1) * 1000 * (1 + Math.random()))
-  return closeEvent({ code: closeNamed(name).code, reason: closeReason(name, retryMs, message) })
+  return closeEvent(closeWith(cause, { text: message, retryMs }).close)
 }
