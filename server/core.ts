@@ -161,13 +161,15 @@ export class Core implements Services {
 
   /** @throws RespcastError The configuration cannot be used; the message names directive and remedy. */
   constructor(parts: CoreParts) {
-    const { config, clock, log, atEndOfTurn } = parts
+    const { config, clock, log, atEndOfTurn, fetch, random } = parts
+    const { counters } = this
     this.config = config
     this.clock = clock
     const scheduler = parts.scheduler ?? new Scheduler(clock, atEndOfTurn)
     this.scheduler = scheduler
     this.log = log
-    this.peerLog = new PeerLog(log, clock)
+    const peerLog = new PeerLog(log, clock)
+    this.peerLog = peerLog
     this.shutdown = parts.shutdown
     addValidators(config)
     addUpstreamValidators(config)
@@ -191,33 +193,35 @@ export class Core implements Services {
     this.sharedUsers = new SharedUsers(this.users, config, log, this.aclFile, localConfig)
 
     const turn = new Turn(parts.arenas ?? new ArenaPool())
-    const drops = new PatternDrops(this, scheduler)
-    this.registry = new Registry(
-      deliveryOptions(this, (pattern) => drops.add(pattern)),
+    const registry = new Registry(
+      deliveryOptions({ clock, config, counters, log }, (pattern) => drops.add(pattern)),
       turn,
     )
+    this.registry = registry
 
     const nodeNumber = parts.nodeNumber ?? ((): number => this.control.number)
     const ids = { nodeNumber, idOffset: idOffset(parts.random()) }
-    this.clients = new ClientTable(clock, scheduler, nodeNumber, ids.idOffset)
+    const clients = new ClientTable(clock, scheduler, nodeNumber, ids.idOffset)
+    this.clients = clients
     const { broker, status, controlLine } =
       parts.broker?.(this.registry) ??
       createBroker({
         settings: config,
         clock,
         log,
-        peerLog: this.peerLog,
-        registry: this.registry,
-        random: parts.random,
+        peerLog,
+        registry,
+        random,
         atEndOfTurn: (callback) => this.flusher.beforeWrites(callback),
         subscribers: () => this.clients.all(),
       })
     this.broker = broker
     this.brokerStatus = status
+    const drops = new PatternDrops({ broker, counters, log, registry }, scheduler)
     this.sharedClock = new SharedClock(clock, controlLine !== undefined)
     this.limits = transportLimits(config)
-    this.guard = new OutputGuard(this)
-    this.eviction = new ClientEviction(this)
+    this.guard = new OutputGuard({ clients, clock, config, counters, peerLog, scheduler })
+    this.eviction = new ClientEviction({ clients, clock, config, counters, peerLog, scheduler })
     this.gapNotices = new GapNotices(clock, config, this.broker)
     this.flusher = new Flusher<Client>({
       atEndOfTurn,
@@ -239,8 +243,13 @@ export class Core implements Services {
     })
 
     this.users.onChange((changes) => applyUserChanges(this.clients, changes))
-    const { fetch, random } = parts
-    const tokens = createTokens(this, fetch, random, ids)
+    const { aclLog, sharedClock, sharedUsers, table, users } = this
+    const tokens = createTokens(
+      { broker, clients, clock, config, log, registry, scheduler, sharedClock, table, users },
+      fetch,
+      random,
+      ids,
+    )
     this.authenticator = tokens.authenticator
     this.tokens = tokens.sessions
     this.explainer = tokens.explainer
@@ -249,6 +258,7 @@ export class Core implements Services {
     this.#openRevocations = tokens.open
     const startedAtMs = clock.wallMs()
     const digests = config.cached(nodeDigests)
+    const described = { clients, clock, config, registry, sharedUsers, tokens: tokens.sessions }
     this.control =
       parts.control ??
       createControl({
@@ -259,7 +269,8 @@ export class Core implements Services {
         settings: config,
         line: controlLine,
         journal: tokens.sessions.revocations.journal,
-        describe: () => nodeFacts(this, this.addresses, startedAtMs, digests),
+        describe: () =>
+          nodeFacts({ ...described, drain: this.drain }, this.addresses, startedAtMs, digests),
         local: this.registry,
         random,
       })
@@ -279,7 +290,19 @@ export class Core implements Services {
       scheduler,
     })
 
-    this.login = new Login(this)
+    this.login = new Login({
+      aclLog,
+      authenticator: tokens.authenticator,
+      clients,
+      clock,
+      config,
+      control: this.control,
+      counters,
+      peerLog,
+      table,
+      tokens: tokens.sessions,
+      users,
+    })
 
     this.pause = new Pause(clock)
     this.monitors = new MonitorFeed(clock, this.clients)
@@ -293,12 +316,21 @@ export class Core implements Services {
       this.counters,
       () => void this.facts.memory(),
     )
-    this.samples = new Samples(this)
-    this.activity = new Activity(this, random)
+    this.samples = new Samples({
+      aclLog,
+      brokerStatus: status,
+      clients,
+      clock,
+      counters,
+      facts: this.facts,
+      registry,
+      scheduler,
+    })
+    this.activity = new Activity({ clients, clock, registry, scheduler }, random)
     this.cluster = clusterView(config)
     this.dispatcher = new Dispatcher(this)
 
-    this.admission = new Admission(this)
+    this.admission = new Admission({ clients, clock, config, counters, peerLog, scheduler, users })
     this.drain = new Drain({
       scheduler,
       clients: this.clients,
