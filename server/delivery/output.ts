@@ -151,6 +151,8 @@ export class Output<Owner extends OutputOwner = OutputOwner> implements Writer {
 
   /**
    * Keeps a place for a reply that comes later. Whatever is queued from now on is written after that reply.
+   * A client's own message thus follows the reply to its PUBLISH, even if the upstream returns the message first.
+   * Queued output still counts against the output limits and can be dropped.
    *
    * @returns The place, to be filled once by {@link fill}.
    */

@@ -101,6 +101,7 @@ export class Admission {
   /**
    * Calls `go` once all listeners are open, so that no peer is answered by a server that then fails to start; or `drop` if it
    * does. A burst is spread over event-loop iterations, first come, first served.
+   * Otherwise 400 simultaneous upgrades with tokens block the loop for 220 ms.
    */
   whenDue(listener: ClientOrigin['listener'], go: () => void, drop: () => void): void {
     if (this.#early) this.#early.push({ listener, go, drop })

@@ -32,6 +32,8 @@ const TOKEN_FIELDS: Readonly<Record<string, readonly string[]>> = {
 /**
  * Sink of a stream of events. Messages come as events, which all streams of a channel share; what only this client is sent comes as
  * RESP3, and is made events of here. Until the stream is opened nothing is written: whether it is opened depends on the replies.
+ *
+ * The response ends with the connection and needs no chunked encoding, so shared segments are written unchanged.
  */
 export class EventSink extends SocketSink {
   readonly #socket: Socket
