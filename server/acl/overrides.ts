@@ -70,7 +70,8 @@ export class Overrides {
       this.#log,
       names,
       `shared users differ from this gateway's configuration, and the shared definitions apply${exception}. ` +
-        'Run ACL LOAD here to apply the file to the fleet, or ACL SAVE to accept the shared users',
+        'Run ACL LOAD here to apply the file to the fleet, or ACL SAVE to accept the shared users. ' +
+        'Without an aclfile, use ACL SETUSER or CONFIG REWRITE',
     )
   }
 

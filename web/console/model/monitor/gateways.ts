@@ -164,7 +164,7 @@ function differingUsersWarning({ name, differingUsers, differingCount }: Gateway
   const more = differingCount - differingUsers.length
   const users = differingUsers.join(', ') + (more > 0 ? ` and ${more} more` : '')
   return [
-    `The configuration of ${name} differs from the shared users: ${users}. Run ACL LOAD there to apply its file to the fleet, or ACL SAVE to accept the shared users.`,
+    `The configuration of ${name} differs from the shared users: ${users}. Run ACL LOAD there to apply its file to the fleet, or ACL SAVE to accept the shared users. Without an ACL file, use ACL SETUSER or CONFIG REWRITE.`,
   ]
 }
 
