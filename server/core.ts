@@ -256,7 +256,8 @@ export class Core implements Services {
     this.audit = tokens.audit
     this.sharedRevocations = tokens.shared
     this.#openRevocations = tokens.open
-    const startedAtMs = clock.wallMs()
+    const localStartMs = clock.wallMs()
+    const startedAtMs = (): number => localStartMs - (sharedClock.skewMs ?? 0)
     const digests = config.cached(nodeDigests)
     const described = { clients, clock, config, registry, sharedUsers, tokens: tokens.sessions }
     this.control =
@@ -270,7 +271,7 @@ export class Core implements Services {
         line: controlLine,
         journal: tokens.sessions.revocations.journal,
         describe: () =>
-          nodeFacts({ ...described, drain: this.drain }, this.addresses, startedAtMs, digests),
+          nodeFacts({ ...described, drain: this.drain }, this.addresses, startedAtMs(), digests),
         local: this.registry,
         random,
       })

@@ -67,7 +67,7 @@ export function nodeDigests(config: Settings): NodeFacts['digests'] {
 /**
  * Describes a gateway for the others.
  *
- * @param startedAtMs In ms since 1970.
+ * @param startedAtMs In ms since 1970, on the upstream's clock.
  * @param digests See {@link nodeDigests}.
  */
 export function nodeFacts(

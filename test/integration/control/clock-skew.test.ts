@@ -54,3 +54,16 @@ test('skew is reported in the log, the metrics and RESPCAST NODES', async () => 
   }
   await eventually(reported).toEqual([-2, 2])
 })
+
+test("RESPCAST NODES gives start times on the upstream's clock", async () => {
+  const beforeMs = Date.now()
+  const { exact } = await skewedFleet()
+  const outOfRange = async () => {
+    const nodes = await exact.nodes()
+    return ['slow', 'fast'].filter((name) => {
+      const startedMs = Number(nodes[name]?.['started'])
+      return !(startedMs > beforeMs - SKEW_MS / 2 && startedMs < Date.now() + SKEW_MS / 2)
+    })
+  }
+  await eventually(outOfRange).toEqual([])
+})
