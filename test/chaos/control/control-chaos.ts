@@ -127,7 +127,7 @@ export async function controlChaos(options: ControlChaosOptions): Promise<Contro
     acl: INITIAL_ACL,
     directives: [
       ...['--upstream-control', 'yes', '--upstream-lease', `${leaseSeconds}`],
-      ...['--auth-failure-delay', '0', '--warm-up', 'no'],
+      ...['--auth-failure-delay', '0'],
       ...['--drain-grace-seconds', '0', '--drain-seconds', '0'],
       ...(options.hasKey ? ['--upstream-control-key-file', keyFile] : []),
     ],

@@ -89,8 +89,6 @@ export class GatewayProcess {
         cwd: dir,
         env: {
           PATH: process.env['PATH'],
-          // Tests start many, at a second each; measurements keep the default.
-          ...(process.env['VITEST'] && { RESPCAST_CONF_WARM_UP: 'no' }),
           RESPCAST_CONF_JWT_ISSUER: TEST_ISSUER,
           RESPCAST_CONF_JWT_AUDIENCE: TEST_AUDIENCE,
           RESPCAST_CONF_JWT_SECRET: TEST_SECRET.toString(),
