@@ -346,8 +346,11 @@ describe('The end of a stream', () => {
     slow.pause()
     const client = await open.tcp(server)
     const payload = 'x'.repeat(50_000)
-    for (let i = 0; i < 400; i++) client.command('PUBLISH', 'a', payload)
-    await quick.take(400)
+    // Each batch is below the limit, so the reading stream survives however slowly this process runs.
+    for (let batch = 0; batch < 40; batch++) {
+      for (let i = 0; i < 10; i++) client.command('PUBLISH', 'a', payload)
+      await quick.take(10)
+    }
     await eventually(
       'the slow one is closed',
       () => server.core.counters.outputLimitDisconnections === 1,
