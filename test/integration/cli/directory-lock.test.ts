@@ -75,7 +75,7 @@ process.send('ready')
 test('Of several processes that start at once exactly one gets the dir, also after a crash', async () => {
   const folder = folderWith({ 'contender.mjs': CONTENDER })
   const built = (name: string): string => pathToFileURL(join(ROOT, 'dist/server', name)).href
-  const env = { LOCK: built('directory-lock.js'), CLOCK: built('clock.js') }
+  const env = { LOCK: built('storage/directory-lock.js'), CLOCK: built('base/clock.js') }
   const children: ChildProcess[] = [1, 2, 3, 4].map(() =>
     fork(join(folder, 'contender.mjs'), { env, execArgv: [] }),
   )
