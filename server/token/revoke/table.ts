@@ -26,6 +26,9 @@ import type { Revocation, RevocationOrder } from './revocation.ts'
 /** Interval at which the table looks for records that have ended, in ms. */
 const LOOK_MS = 1_000
 
+/** The same while a record is about to end, so that a short TTL is accurate. */
+const NEAR_LOOK_MS = 250
+
 /** Ids of one block belong to one process. */
 const ID_BLOCK = 1_000
 
@@ -437,17 +440,28 @@ export class RevocationTable {
     if (ids) ids.push(id)
     else this.#ends.set(second, [id])
     this.#nextEnd = Math.min(this.#nextEnd, second)
-    this.#timer ??= this.#clock.every(LOOK_MS, () => this.#look())
+    this.#lookLater()
+  }
+
+  #lookLater(): void {
+    // `#nextEnd` is rounded up, so a record can end a second before it.
+    const isNear = (this.#nextEnd - 1) * 1000 - this.#clock.wallMs() < LOOK_MS
+    this.#timer ??= this.#clock.after(isNear ? NEAR_LOOK_MS : LOOK_MS, () => {
+      this.#timer = undefined
+      this.#look()
+      if (this.#ends.size > 0) this.#lookLater()
+    })
   }
 
   #look(): void {
-    const nowSecond = this.#clock.wallMs() / 1000
+    const wallMs = this.#clock.wallMs()
+    const nowSecond = Math.ceil(wallMs / 1000)
     if (nowSecond < this.#nextEnd || !this.#isClockSet()) return
     const nowMs = this.#clock.monotonicMs()
     const ended: Revocation[] = []
     this.#nextEnd = Number.POSITIVE_INFINITY
     for (const [second, ids] of this.#ends) {
-      const left = second > nowSecond ? ids : this.#end(ids, nowMs, ended)
+      const left = second > nowSecond ? ids : this.#end(ids, nowMs, wallMs, ended)
       if (left.length === 0) {
         this.#ends.delete(second)
         continue
@@ -459,13 +473,13 @@ export class RevocationTable {
     for (const record of ended) this.onExpired(record)
   }
 
-  /** Lifts the records whose time is over, and adds them to `ended`. @returns The ids that the monotonic clock still holds. */
-  #end(ids: readonly number[], nowMs: number, ended: Revocation[]): number[] {
+  /** Lifts the records whose time is over, and adds them to `ended`. @returns The ids that either clock still holds. */
+  #end(ids: readonly number[], nowMs: number, wallMs: number, ended: Revocation[]): number[] {
     const left: number[] = []
     for (const id of ids) {
       const kept = this.#byId.get(id)
       if (!kept) continue
-      if (kept.untilMs > nowMs) {
+      if (kept.untilMs > nowMs || (kept.endsAtMs ?? Infinity) > wallMs) {
         left.push(id)
         continue
       }

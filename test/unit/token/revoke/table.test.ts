@@ -17,6 +17,17 @@ describe('A record in force', () => {
     expect(server.clock.pendingTimers).toBe(0)
   })
 
+  test.each([0, 1, 400, 999])('ends within 250 ms of its TTL, %i ms into a second', async (ms) => {
+    const { server, token } = revocable()
+    await token('REVOKE JTI other')
+    server.clock.advance(ms)
+    await token('REVOKE CHANNEL room TTL 3')
+    server.clock.advance(2_999)
+    expect(server.tokens.revocations.size).toBe(2)
+    server.clock.advance(251)
+    expect(server.tokens.revocations.size).toBe(1)
+  })
+
   test('is not ended by a wall clock that steps forwards and back', async () => {
     const { server, token } = revocable()
     await token('REVOKE JTI t1')
