@@ -41,13 +41,19 @@ export class SharedKills implements SharedPart {
    * Keeps a kill that was carried out here.
    *
    * @param node The number of this gateway.
+   * @param orderedMs When it was carried out, on the monotonic clock.
    * @returns The change to commit.
    */
-  keep(order: KillOrder, node: number): CommitRequest['changes'][number] {
+  keep(
+    order: KillOrder,
+    node: number,
+    orderedMs = this.#clock.monotonicMs(),
+  ): CommitRequest['changes'][number] {
     const timeOf = (name: string): number => Number.parseInt(this.#values.get(name) ?? '-1', 10)
     const names = Array.from({ length: KEPT_KILLS }, (_, place) => `${node}:${place}`)
     const oldest = names.reduce((one, other) => (timeOf(other) < timeOf(one) ? other : one))
-    const value = `${Math.floor(this.#upstreamMs())} ${JSON.stringify(order)}`
+    const atMs = this.#upstreamMs() - (this.#clock.monotonicMs() - orderedMs)
+    const value = `${Math.floor(atMs)} ${JSON.stringify(order)}`
     this.#values.set(oldest, value)
     return { key: `${this.prefix}:${oldest}`, value }
   }

@@ -10,6 +10,7 @@ import type { Login } from '../auth/login.ts'
 import type { OutputGuard } from '../client/output-limits.ts'
 import type { Clock } from '../base/clock.ts'
 import type { Config } from '../config/store.ts'
+import type { SharedClock } from '../control/shared-clock.ts'
 import type { Control } from '../control/control.ts'
 import type { Logger, PeerLog } from '../base/log.ts'
 import type { Scheduler } from '../base/scheduler.ts'
@@ -60,6 +61,7 @@ export interface CommandContext {
 /** The parts of the core that commands use. */
 export interface Services {
   readonly clock: Clock
+  readonly sharedClock: SharedClock
   readonly scheduler: Scheduler
   readonly log: Logger
   /** For lines that a peer can cause. */

@@ -91,6 +91,8 @@ function killByFilters(context: CommandContext, request: Request): void | Promis
   })
 }
 
+const NOT_SENT: CommitOutcome = { state: 'unreachable', isDurable: false, isSent: false }
+
 /** Closes the clients of this gateway at once, then those of others, and answers the number of all. */
 function execute(
   context: CommandContext,
@@ -98,25 +100,31 @@ function execute(
   answer: (reply: ReplyWriter, killed: number) => void,
 ): void | Promise<Completion> {
   const { client, inTransaction, reply, server } = context
-  const { clients, clock, control, sharedKills } = server
+  const { clients, clock, control, sharedClock, sharedKills } = server
   if (sharedKills && JSON.stringify(order).length > MOST_FILTER_BYTES) {
     reply.error(
       `ERR filters of more than ${MOST_FILTER_BYTES} bytes cannot be shared among gateways`,
     )
     return
   }
-  const here = killClients(clients, order, clock.monotonicMs())
+  const orderedMs = clock.monotonicMs()
+  const here = killClients(clients, order, orderedMs)
   // An id is that of one connection.
   if (!sharedKills || (order.id !== undefined && here > 0)) {
     answer(reply, here)
     return
   }
-  const committed = control.commit({
-    changes: [sharedKills.keep(order, control.number)],
-    actor: actorOf(context),
-    enforced: Promise.resolve(here),
-    wait: ALL_SOON,
-  })
+  const actor = actorOf(context)
+  const commit = (): Promise<CommitOutcome> =>
+    control.commit({
+      changes: [sharedKills.keep(order, control.number, orderedMs)],
+      actor,
+      enforced: Promise.resolve(here),
+      wait: ALL_SOON,
+    })
+  // Dated by a skewed local clock, a kill would miss older connections at other gateways, or close newer ones.
+  if (!sharedClock.isSet) sharedClock.onSet(() => void commit())
+  const committed = sharedClock.isSet ? commit() : Promise.resolve(NOT_SENT)
   // EXEC does not wait, and whoever has closed itself does not either.
   if (inTransaction || client.closed) {
     answer(reply, here)

@@ -1,5 +1,7 @@
-import { beforeEach, expect, test } from 'vitest'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { beforeEach, expect, onTestFinished, test } from 'vitest'
 import { fieldsOf, eventually, NO_UPSTREAM, RealFleet, tokenOf } from '../../support/real-fleet.ts'
+import { connectRaw } from '../../support/resp-client.ts'
 
 beforeEach(({ skip }) => skip(NO_UPSTREAM))
 
@@ -41,6 +43,39 @@ test('a revocation at a slow gateway that restarted without its upstream covers 
   await slow.link.accept()
   await eventually(() => exact.ask(auth)).toBe('-WRONGPASS token revoked')
 })
+
+test.each([
+  ['slow', 'before'],
+  ['fast', 'after'],
+] as const)(
+  'a kill at a %s gateway that has not reached its upstream tells apart a connection opened %s it',
+  async (name, when) => {
+    const fleet = await skewedFleet()
+    const { exact, [name]: skewed } = fleet
+    const connect = async () => {
+      const client = await connectRaw(exact.port)
+      onTestFinished(() => client.destroy())
+      client.command('AUTH', 'jwt', await tokenOf('ann'))
+      await client.takeUntil('+OK\r\n')
+    }
+    if (when === 'before') await connect()
+    await skewed.link.stop()
+    // A new disk, so that the gateway does not remember its skew.
+    await skewed.wipe()
+    await skewed.start({ isUnready: true })
+    expect(await skewed.ask('CLIENT KILL JWT-SUB ann')).toMatch(/^-NOREPLICAS closed 0 here alone/)
+    if (when === 'after') {
+      // Kills allow for a clock error of one second.
+      await sleep(2_000)
+      await connect()
+    }
+    await skewed.link.accept()
+    await skewed.ready()
+    await skewed.ask('CLIENT KILL JWT-SUB nobody')
+    const isOpen = async () => String(await exact.ask('CLIENT LIST')).includes('jwt:ann')
+    await eventually(isOpen).toBe(when === 'after')
+  },
+)
 
 test('skew is reported in the log, the metrics and RESPCAST NODES', async () => {
   const { slow, fast, exact } = await skewedFleet()
