@@ -25,7 +25,7 @@ import {
 import { startWide, type Wide } from './lanes.ts'
 import { FAULTS, strike } from './faults.ts'
 import { ReadinessWatch } from './readiness.ts'
-import { startStage, type Stage, type StageOptions } from './stage.ts'
+import { movedSlots, ownersOf, startStage, type Stage, type StageOptions } from './stage.ts'
 
 /** Longest time until `/readyz` says that the upstream is gone, and that it is back, in ms. */
 const UNREADY_MS = 3_000
@@ -206,9 +206,7 @@ export async function chaos(options: ChaosOptions): Promise<ChaosReport> {
       await wait(SETTLE_MS)
       const span = { fromMs, toMs: Date.now() }
       recorder.disturbed.push(span)
-      const slots = new Set<number>()
-      for (const [slot, port] of (await ownersOf(stage)).entries())
-        if (port !== owners[slot]) slots.add(slot)
+      const slots = await movedSlots(stage, owners)
       if (slots.size > 0) recorder.replaced.push({ ...span, slots })
       await wait(500 + dice.below(500))
     }
@@ -291,11 +289,6 @@ function placesOf({ gateways }: Stage): Place[] {
     const { port, wsUrl } = gateway
     return { name: `g${at}`, port, wsUrl, mint: (sub) => gateway.mint(sub) }
   })
-}
-
-/** The owners of the slots of a cluster; of any other upstream, none. */
-function ownersOf({ upstream }: Stage): Promise<readonly (number | undefined)[]> {
-  return upstream.kind === 'cluster' ? upstream.servers.owners() : Promise.resolve([])
 }
 
 /** The place of clients of the upstream itself, at the node for a channel. */

@@ -103,3 +103,18 @@ async function startUpstream(
       return { kind: topology, servers: await startCluster(options) }
   }
 }
+
+type SlotOwners = readonly (number | undefined)[]
+
+/** The port of each slot's master. Empty unless the upstream is a cluster. */
+export function ownersOf({ upstream }: Stage): Promise<SlotOwners> {
+  return upstream.kind === 'cluster' ? upstream.servers.owners() : Promise.resolve([])
+}
+
+/** The slots that have another master than in `before`. */
+export async function movedSlots(stage: Stage, before: SlotOwners): Promise<Set<number>> {
+  const slots = new Set<number>()
+  for (const [slot, port] of (await ownersOf(stage)).entries())
+    if (port !== before[slot]) slots.add(slot)
+  return slots
+}

@@ -26,7 +26,7 @@ import type { GatewayProcess } from '../../support/topologies/gateway.ts'
 import { publisher, startActor, subscriber, type Actor, type Names } from '../actors.ts'
 import { Pressure } from '../pressure.ts'
 import { ReadinessWatch } from '../readiness.ts'
-import { startStage, type Stage, type StageOptions } from '../stage.ts'
+import { movedSlots, ownersOf, startStage, type Stage, type StageOptions } from '../stage.ts'
 import { INITIAL_ACL } from './acl-file.ts'
 import { CONTROL_FAULTS, type Clogged } from './faults.ts'
 import { Fleet } from './fleet.ts'
@@ -40,6 +40,9 @@ import { Prober } from './prober.ts'
 /** Longest time until `/readyz` says that the upstream is gone, and that all is well again, in ms. */
 const UNREADY_MS = 3_000
 const READY_MS = 2_000
+
+/** Time until all gateways know a slot's new master. Its global channels have no order until then: see docs/scaling.md. */
+const NEW_OWNER_MS = 2_000
 
 /** A poll of `/readyz`, and a machine that has other work. */
 const SLACK_MS = 500
@@ -277,6 +280,7 @@ class Run {
     const { topology, leaseSeconds } = this.#options
     const fault = CONTROL_FAULTS[name]
     if (!fault?.topologies.includes(topology)) throw new Error(`no fault '${name}' for ${topology}`)
+    const owners = await ownersOf(this.#stage)
     const [fromMs, startMs] = [Date.now() - 20, performance.now()]
     const duringFault = new Pressure()
     tell(`${name}${isLong ? ', long' : ''}`)
@@ -319,6 +323,9 @@ class Run {
     }
     tell(`ready within ${Math.round(tookMs)} ms`)
     this.recorder.disturbed.push({ fromMs, toMs: Date.now() })
+    const slots = await movedSlots(this.#stage, owners)
+    if (slots.size > 0)
+      this.recorder.replaced.push({ fromMs, toMs: Date.now() + NEW_OWNER_MS, slots })
   }
 
   #isLate(text: string, pressure: Pressure): void {
