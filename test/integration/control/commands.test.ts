@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFailed, test } from 'vitest'
 import type { RespValue } from '../../../shared/resp/types.ts'
 import { connectWebSocket, type RawWebSocket } from '../../support/resp-client.ts'
 import { findProgram } from '../../support/redis-servers.ts'
@@ -146,12 +146,13 @@ describe.each(PROGRAMS.filter((program) => findProgram(program) !== undefined))(
         await askNode(a, 'PUBLISH', 'room', 'before')
         await victim.takeUntil('before\r\n')
         c.pause()
+        onTestFailed(() => c.resume())
         const stoppedMs = performance.now()
         const answer = await answerOf(a, 'TOKEN', 'REVOKE', 'SUB', 'zoe')
         const [, ms = ''] = /NOREPLICAS durable, not confirmed by c, fenced within (\d+) ms/.exec(
           textOf(answer),
         ) ?? [undefined]
-        expect(Number(ms)).toBeGreaterThan(0)
+        expect(Number(ms), textOf(answer)).toBeGreaterThan(0)
         expect(Number(ms)).toBeLessThanOrEqual(LEASE_SECONDS * 1_000)
         for (let n = 0; n < 20; n++) await askNode(a, 'PUBLISH', 'room', `after ${n}`)
         const edit = await answerOf(a, 'ACL', 'SETUSER', 'late', 'on')
