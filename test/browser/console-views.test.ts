@@ -176,7 +176,6 @@ function fleet(nowMs: number): FakeControl {
 describeInChromium('views of the console in Chromium', (browser) => {
   let bed: Bed
   let ticking: ReturnType<typeof setInterval>
-  let alone: BrokerStatus
   /** Looks at servers that are not alone. */
   let statuses: Readonly<Record<string, BrokerStatus>>
   let controls: Readonly<Record<string, Control>>
@@ -184,7 +183,6 @@ describeInChromium('views of the console in Chromium', (browser) => {
 
   beforeAll(async () => {
     bed = await Bed.start({ user: [[...ADMIN], [...MEMBER]] })
-    alone = bed.server.core.brokerStatus
     const shown = { links: SOME_LINKS, figures: SOME_FIGURES }
     const problems = ['no link to 10.0.0.7:6379 (ECONNREFUSED)']
     statuses = {

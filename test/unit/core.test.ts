@@ -33,7 +33,9 @@ describe('A message from within the process', () => {
   test('waits for room upstream, in order', async () => {
     const { server, upstream } = coreWithUpstream()
     upstream.isFull = true
-    const answers = ['1', '2'].map((text) => server.publish('channel', channel, Buffer.from(text)))
+    const answers = ['1', '2'].map((text) =>
+      Promise.resolve(server.publish('channel', channel, Buffer.from(text))),
+    )
     expect(upstream.inFlight).toEqual([])
     upstream.makeRoom()
     await Promise.resolve()

@@ -101,4 +101,7 @@ test("RESPCAST NODES gives start times on the upstream's clock", async () => {
     })
   }
   await eventually(outOfRange).toEqual([])
+  expect(Number((await exact.nodes())['exact']?.['started'])).toBeGreaterThan(
+    beforeMs - SKEW_MS / 2,
+  )
 })
