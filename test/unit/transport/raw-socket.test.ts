@@ -293,22 +293,33 @@ describe('An accepted socket', () => {
   })
 })
 
-test.each([
-  ['are not parsed', false, 1],
-  ['are still emitted if the parser is not exposed', true, 3],
-])('Ignored pipelined requests %s', async (_what, hidesParser, expected) => {
+/** Sends three pipelined requests, and destroys the socket in the first. @returns How many were emitted. */
+async function requestsEmitted(afterDestroy: (socket: Socket) => void): Promise<number> {
   let requests = 0
   const server = createHttpServer(({ socket }) => {
     if (++requests > 1) return
     socket.destroy()
-    ignoreRequests(hidesParser ? (Object.create(socket, { parser: {} }) as Socket) : socket)
+    afterDestroy(socket)
   }).listen(0, '127.0.0.1')
   await once(server, 'listening')
   const peer = connect((server.address() as AddressInfo).port, '127.0.0.1').on('error', () => {})
   opened.push(server, peer)
   peer.resume().write('GET / HTTP/1.1\r\nHost: a\r\n\r\n'.repeat(3))
   await new Promise((resolve) => peer.once('close', resolve))
-  expect(requests).toBe(expected)
+  return requests
+}
+
+describe('Ignored pipelined requests', () => {
+  test('are not parsed', async () => {
+    expect(await requestsEmitted(ignoreRequests)).toBe(1)
+  })
+
+  // Whether Node.js parses on after destroy() depends on its version.
+  test('are left to Node.js if the parser is not exposed', async () => {
+    const hidden = (socket: Socket) =>
+      ignoreRequests(Object.create(socket, { parser: {} }) as Socket)
+    expect(await requestsEmitted(hidden)).toBe(await requestsEmitted(() => {}))
+  })
 })
 
 describe('An upgraded socket', () => {
