@@ -219,7 +219,7 @@ test('parts that serve peers write no line that is not sampled, but for their ow
       // Once a minute at most, with the number of deliveries.
       'pubsub/options.ts',
       // Once, at start.
-      'http/host-routes.ts',
+      'http/host/routes.ts',
       // Of the servers upstream, which are not strangers: each problem once, and each connection that is lost.
       'broker/redis/link/link.ts',
       'broker/redis/link/sentinel-link.ts',

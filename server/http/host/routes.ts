@@ -1,5 +1,5 @@
 import type { FastifyInstance, HTTPMethods } from 'fastify'
-import type { Logger } from '../base/log.ts'
+import type { Logger } from '../../base/log.ts'
 
 /** Built-in routes at the path that a directive names. */
 export interface PathRoutes {

@@ -1,14 +1,14 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { WebSocketServer } from 'ws'
-import type { EntranceRequest } from './entrance.ts'
-import { routeUpgrades, upgradeOf, type Upgrade } from './host-upgrades.ts'
+import type { EntranceRequest } from '../entrance.ts'
+import { routeUpgrades, upgradeOf, type Upgrade } from './upgrades.ts'
 import {
   isUpgrade,
   NOT_AN_UPGRADE,
   refuse,
   WebSocketEndpoint,
   type WebSocketEntrance,
-} from './websocket-endpoint.ts'
+} from '../websocket-endpoint.ts'
 
 /**
  * Opens the WebSocket route in an embedding application.

@@ -1,6 +1,6 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import type { Server } from 'node:http'
-import { hostAndPort, isLoopback } from '../base/addresses.ts'
+import { hostAndPort, isLoopback } from '../../base/addresses.ts'
 
 /** Published when a server has bound its address, one tick before it emits `listening`. */
 const BOUND = 'tracing:net.server.listen:asyncEnd'

@@ -2,9 +2,9 @@ import type { IncomingMessage, Server } from 'node:http'
 import type { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
 import type { FastifyInstance } from 'fastify'
-import { attachResponse, responseOn } from '../transport/raw-socket.ts'
-import { rejectIfPipelined } from './pipelines.ts'
-import { isUpgrade } from './websocket-endpoint.ts'
+import { attachResponse, responseOn } from '../../transport/raw-socket.ts'
+import { rejectIfPipelined } from '../pipelines.ts'
+import { isUpgrade } from '../websocket-endpoint.ts'
 
 /** The arguments of an `upgrade` event. */
 export interface Upgrade {
