@@ -1,74 +1,70 @@
 import { availableParallelism } from 'node:os'
-import { defineConfig } from 'vitest/config'
+import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config'
+import { PLATFORM_TAGS } from './test/support/tier-reporter.ts'
 
-// The default of 1 s is a timing assertion that a busy machine fails.
-const patient = { expect: { poll: { timeout: 15_000 } } }
+type Options = NonNullable<TestProjectInlineConfiguration['test']>
 
-// Tests keep no state in modules, so that files share one module graph (`isolate: false`): most of a short file's time is
-// its imports. The slowest files mostly wait for timers of other processes, so three workers pay off even on two cores.
-const parallel = {
-  ...patient,
-  isolate: false,
-  // The runs on other versions of Node.js reuse the transformed modules.
-  experimental: { fsModuleCache: true },
-  maxWorkers: Math.max(3, availableParallelism() - 1),
-  testTimeout: 30_000,
-  hookTimeout: 60_000,
+const PREPARE = 'test/support/prepare-tier.ts'
+
+/** A part of a tier. docs/testing.md says which tests belong where. */
+function project(name: string, folders: string[], options: Options = {}) {
+  const test: Options = {
+    name,
+    include: folders.map((folder) => `test/${folder}/**/*.test.ts`),
+    globalSetup: PREPARE,
+    setupFiles: 'test/support/property-seed.ts',
+    tags: PLATFORM_TAGS,
+    // Tests keep no state in modules, so files share one module graph: imports are most of a short file's time.
+    isolate: false,
+    experimental: { fsModuleCache: true },
+    // Many files wait for other processes, so three workers pay off even on two cores.
+    maxWorkers: Math.max(3, availableParallelism() - 1),
+    testTimeout: 60_000,
+    hookTimeout: 60_000,
+    // The default of 1 s is a timing assertion that a busy machine fails.
+    expect: { poll: { timeout: 15_000 } },
+    ...options,
+  }
+  return { test }
 }
+
+/** Runs after the projects of a lower order, and so has the CPU to itself. */
+const alone = (groupOrder: number, maxWorkers: number) => ({ maxWorkers, sequence: { groupOrder } })
+
+/** All files share one browser, each with its own contexts. */
+const IN_CHROMIUM = { globalSetup: [PREPARE, 'test/browser/shared-chromium.ts'] }
 
 export default defineConfig({
   test: {
     // Console output, such as errors that the client logs by design, is shown for failed tests only.
     silent: 'passed-only',
-    reporters: [process.stdout.isTTY ? 'dot' : 'minimal', './test/support/missing-reporter.ts'],
+    reporters: [process.stdout.isTTY ? 'dot' : 'minimal', './test/support/tier-reporter.ts'],
+    coverage: {
+      include: ['{server,shared,web}/**/*.{ts,tsx}'],
+      reporter: ['text-summary', 'html'],
+    },
     projects: [
-      {
-        test: {
-          ...parallel,
-          name: 'unit',
-          setupFiles: 'test/support/property-seed.ts',
-          include: ['test/unit/**/*.test.ts', 'test/property/**/*.test.ts'],
-        },
-      },
-      {
-        test: {
-          ...parallel,
-          name: 'integration',
-          globalSetup: 'test/support/build.ts',
-          include: ['test/integration/**/*.test.ts'],
-        },
-      },
-      {
-        test: {
-          ...parallel,
-          name: 'conformance',
-          include: ['test/conformance/**/*.test.ts'],
-          testTimeout: 60_000,
-        },
-      },
-      {
-        test: {
-          ...parallel,
-          name: 'compatibility',
-          globalSetup: 'test/support/build.ts',
-          include: ['test/compatibility/*.test.ts'],
-          testTimeout: 60_000,
-        },
-      },
-      {
-        // Runs last, because Chromium needs the CPU. All files share one browser, each with its own contexts.
-        test: {
-          ...patient,
-          name: 'browser',
-          isolate: false,
-          globalSetup: 'test/browser/shared-chromium.ts',
-          include: ['test/browser/**/*.test.ts'],
-          testTimeout: 60_000,
-          hookTimeout: 60_000,
-          maxWorkers: 2,
-          sequence: { groupOrder: 1 },
-        },
-      },
+      project('unit', ['unit', 'property']),
+      project('integration', ['integration', 'compatibility']),
+
+      project('fleet:gateways', ['fleet']),
+      project('fleet:conformance', ['conformance']),
+
+      project('browser', ['browser'], { ...IN_CHROMIUM, ...alone(1, 2) }),
+
+      project('release:tools', ['release'], {
+        exclude: ['test/release/{browser,packages,long}/**'],
+      }),
+      // Debian's Redis is the oldest upstream that is supported.
+      project('release:redis', ['fleet'], { env: { RESPCAST_TEST_UPSTREAM: 'redis-server' } }),
+      project('release:browser', ['release/browser'], { ...IN_CHROMIUM, ...alone(1, 2) }),
+      project('release:packages', ['release/packages'], {
+        globalSetup: [PREPARE, 'test/release/packages/pack.ts'],
+        testTimeout: 240_000,
+        hookTimeout: 240_000,
+        ...alone(2, 2),
+      }),
+      project('release:long', ['release/long'], { testTimeout: 1_800_000, ...alone(3, 1) }),
     ],
   },
 })

@@ -1,19 +1,7 @@
-import { accessSync, constants } from 'node:fs'
-import { delimiter, join } from 'node:path'
 import { chromium } from 'playwright-core'
 import type { Browser, BrowserContext, BrowserServer, LaunchOptions, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, inject } from 'vitest'
-
-/** The browser that `CHROMIUM_PATH` names, else the first `chromium` on PATH; undefined if there is none. */
-function findChromium(): string | undefined {
-  const named = process.env['CHROMIUM_PATH']
-  if (named !== undefined && named !== '') return named
-  const folders = (process.env['PATH'] ?? '').split(delimiter)
-  return folders.map((folder) => join(folder, 'chromium')).find((path) => isExecutable(path))
-}
-
-/** Browser tests run where there is a browser. On a build machine (`CI=true`) a missing one is a failure. */
-export const canRunBrowser = findChromium() !== undefined || process.env['CI'] === 'true'
+import { findChromium } from '../support/programs.ts'
 
 /** Starts Chromium without a window. Close it, whatever happens. @param args More of its command line. */
 export async function launchChromium(...args: readonly string[]): Promise<Browser> {
@@ -54,16 +42,15 @@ function chromiumOptions(): LaunchOptions {
 }
 
 /**
- * Tests in Chromium. They are skipped where there is none.
+ * Tests in the Chromium that all files share.
  *
  * @param tests Registers them; `browser` gives the browser while they run.
  */
 export function describeInChromium(name: string, tests: (browser: () => Browser) => void): void {
-  const address = inject('chromium')
-  describe.skipIf(address === undefined)(name, () => {
+  describe(name, () => {
     let browser: Browser
     beforeAll(async () => {
-      browser = await chromium.connect(address ?? '')
+      browser = await chromium.connect(inject('chromium'))
     })
     afterAll(async () => {
       await browser?.close()
@@ -88,13 +75,4 @@ export async function allowSlowTabsWorker(context: BrowserContext): Promise<void
     const timeout = AbortSignal.timeout.bind(AbortSignal)
     AbortSignal.timeout = (ms) => timeout(Math.max(ms, 20_000))
   }`)
-}
-
-function isExecutable(path: string): boolean {
-  try {
-    accessSync(path, constants.X_OK)
-    return true
-  } catch {
-    return false
-  }
 }

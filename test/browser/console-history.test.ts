@@ -6,7 +6,6 @@ import { GatewayProcess } from '../support/topologies/gateway.ts'
 import { startStandalone, type Standalone } from '../support/topologies/standalone.ts'
 import { describeInChromium } from './chromium.ts'
 import { ADMIN, openConsole, type ConsolePage } from './console-page.ts'
-import { NO_VALKEY } from './example.ts'
 
 const PATIENCE_MS = 60_000
 const POLL = { timeout: 15_000, interval: 20 }
@@ -27,7 +26,7 @@ const DIRECTIVES = [
 ]
 
 describeInChromium('history and presence in the console', (browser) => {
-  describe.skipIf(NO_VALKEY)('with two gateways', () => {
+  describe('with two gateways', () => {
     let upstream: Standalone
     let left: GatewayProcess
     let right: GatewayProcess

@@ -2,18 +2,12 @@ import type { Locator } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { hashPassword } from '../../server/acl/password.ts'
 import { plain } from '../support/ask.ts'
-import { findProgram } from '../support/redis-servers.ts'
 import { connectRaw, connectWebSocket, type RawClient } from '../support/resp-client.ts'
 import { askNode, textOf, waitUntil } from '../support/topologies/ask-node.ts'
 import { GatewayProcess } from '../support/topologies/gateway.ts'
 import { startStandalone, type Standalone } from '../support/topologies/standalone.ts'
 import { describeInChromium } from './chromium.ts'
 import { ADMIN, documentedUser, MEMBER, openConsole, type ConsolePage } from './console-page.ts'
-
-const PROGRAM = 'valkey-server'
-
-/** On a build machine a missing server is a failure. */
-const isMissing = findProgram(PROGRAM) === undefined && process.env['CI'] !== 'true'
 
 /** Longest start and end of all processes, on a busy machine. */
 const PATIENCE_MS = 60_000
@@ -41,7 +35,7 @@ function clippedIn(locator: Locator): Promise<unknown> {
 }
 
 describeInChromium('the console of one of two gateways', (browser) => {
-  describe.skipIf(isMissing)('in front of Valkey', () => {
+  describe('in front of Valkey', () => {
     let upstream: Standalone
     let left: GatewayProcess
     let right: GatewayProcess
@@ -52,7 +46,7 @@ describeInChromium('the console of one of two gateways', (browser) => {
       console.page.locator('[role=row][data-key]').filter({ hasText: text })
 
     beforeAll(async () => {
-      upstream = await startStandalone({ program: PROGRAM })
+      upstream = await startStandalone()
       const start = (): Promise<GatewayProcess> =>
         GatewayProcess.start({
           upstream: upstream.url,

@@ -5,14 +5,11 @@ import type { Page } from 'playwright-core'
 import { expect, onTestFinished } from 'vitest'
 import { freePort } from '../support/free-port.ts'
 import { ROOT } from '../support/process.ts'
-import { findProgram } from '../support/redis-servers.ts'
 
 /** The folder of the examples. */
 export const EXAMPLES = join(ROOT, 'web/examples')
 /** The longest wait for an example, on a busy machine. */
 export const PATIENCE = { timeout: 40_000 }
-/** True if tests that need Valkey are skipped. */
-export const NO_VALKEY = findProgram('valkey-server') === undefined && process.env['CI'] !== 'true'
 
 /** Runs an example's server until the test ends. @returns Its HTTP port, the RESP port of its own Respcast, and its standard input. */
 export async function startExample(

@@ -12,7 +12,7 @@ import { SlowLink } from '../support/topologies/slow-link.ts'
 import { TcpProxy } from '../support/topologies/tcp-proxy.ts'
 import { complaintsOf, describeInChromium } from './chromium.ts'
 import { startCompose } from './compose.ts'
-import { EXAMPLES, NO_VALKEY, PATIENCE, screenshot, startExample } from './example.ts'
+import { EXAMPLES, PATIENCE, screenshot, startExample } from './example.ts'
 
 const ANSWER = readFileSync(join(EXAMPLES, 'streamed-answer/answer.txt'), 'utf8').trim()
 const WORDS = ANSWER.split(/\s+/)
@@ -175,7 +175,7 @@ describeInChromium('the streamed answer in Chromium', (browser) => {
     expect(complaints).toEqual([])
   })
 
-  test.skipIf(NO_VALKEY)(
+  test(
     'shows every word once when its gateway of the Compose set-up is killed',
     async () => {
       const { balancer, first, variables } = await startCompose()
@@ -247,7 +247,7 @@ describeInChromium('the price board in Chromium', (browser) => {
     expect(complaints).toEqual([])
   })
 
-  test.skipIf(NO_VALKEY)(
+  test(
     'catches up when its gateway of the Compose set-up is killed',
     async () => {
       const { upstream, balancer, first, variables } = await startCompose()

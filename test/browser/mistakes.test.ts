@@ -4,17 +4,11 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { tokenMinter } from '../../server/token/minter.ts'
 import { ask } from '../support/ask.ts'
 import { ROOT } from '../support/process.ts'
-import { findProgram } from '../support/redis-servers.ts'
 import { connectRaw } from '../support/resp-client.ts'
 import { TEST_AUDIENCE, TEST_ISSUER, TEST_SECRET } from '../support/server.ts'
 import { GatewayProcess } from '../support/topologies/gateway.ts'
 import { startStandalone, type Standalone } from '../support/topologies/standalone.ts'
 import { describeInChromium } from './chromium.ts'
-
-const PROGRAM = findProgram('valkey-server') === undefined ? 'redis-server' : 'valkey-server'
-
-/** On a build machine a missing server is a failure. */
-const isMissing = findProgram(PROGRAM) === undefined && process.env['CI'] !== 'true'
 
 const PATIENCE = { timeout: 20_000 }
 
@@ -43,8 +37,7 @@ describeInChromium('common mistakes, in a page at one of two gateways', (browser
   let right: GatewayProcess
 
   beforeAll(async () => {
-    if (isMissing) return
-    upstream = await startStandalone({ program: PROGRAM })
+    upstream = await startStandalone()
     const start = (name: string): Promise<GatewayProcess> =>
       GatewayProcess.start({
         upstream: upstream.url,
@@ -61,7 +54,7 @@ describeInChromium('common mistakes, in a page at one of two gateways', (browser
     await upstream?.stop()
   })
 
-  describe.skipIf(isMissing).each(Object.entries(TRANSPORTS))('over %s', (name, transport) => {
+  describe.each(Object.entries(TRANSPORTS))('over %s', (name, transport) => {
     /** Keeps the users, roles and channels of the transports apart. */
     const id = name.replaceAll(' ', '-')
     let page: Page

@@ -1,5 +1,6 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import { Dice } from '../support/dice.ts'
+import { type Program } from '../support/programs.ts'
 import { rateOf, type Rate } from './checker/rate.ts'
 import { check, type Verdict, type Violation } from './checker/checker.ts'
 import { NATIVE, type History, type Span } from './checker/history.ts'
@@ -12,7 +13,6 @@ import {
 } from './checker/recorder.ts'
 import type { Tape } from './checker/tape.ts'
 import { cpuSeconds } from '../support/topologies/cpu-time.ts'
-import type { Program } from '../support/topologies/node.ts'
 import {
   churner,
   publisher,

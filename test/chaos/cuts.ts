@@ -1,6 +1,7 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import { systemClock, type Clock } from '../../server/base/clock.ts'
 import { Dice } from '../support/dice.ts'
+import { type Program } from '../support/programs.ts'
 import { check, type Verdict } from './checker/checker.ts'
 import {
   nativePlace,
@@ -13,7 +14,6 @@ import { connectTcp } from './checker/wire.ts'
 import { encodeCommand } from '../support/resp-client.ts'
 import { startServer } from '../support/server.ts'
 import { waitUntil } from '../support/topologies/ask-node.ts'
-import type { Program } from '../support/topologies/node.ts'
 import { startStandalone } from '../support/topologies/standalone.ts'
 import { TcpProxy, type Cut, type Direction } from '../support/topologies/tcp-proxy.ts'
 import { publisher, startActor, subscriber, type Actor, type Names, type Play } from './actors.ts'

@@ -1,7 +1,7 @@
+import { type Program } from '../support/programs.ts'
 import { startCluster, startStableCluster, type Cluster } from '../support/topologies/cluster.ts'
 import { GatewayProcess } from '../support/topologies/gateway.ts'
 import { Network } from '../support/topologies/network.ts'
-import type { Program } from '../support/topologies/node.ts'
 import {
   startSentinelTrio,
   startStableTrio,

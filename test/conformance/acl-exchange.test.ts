@@ -5,20 +5,14 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { identify, type OracleIdentity } from '../support/oracle.ts'
 import { SeededRandom } from '../support/oracle-random.ts'
 import { connectControl, type Control } from '../support/oracle-session.ts'
-import { findProgram, startRedisServer, type RunningServer } from '../support/redis-servers.ts'
+import { UPSTREAM } from '../support/programs.ts'
+import { startRedisServer, type RunningServer } from '../support/redis-servers.ts'
 import { startServer, type TestGateway } from '../support/server.ts'
 import { bulk } from '../support/transcript-frames.ts'
 import { escapeBytes, joinWords } from '../support/transcript.ts'
 import { parseReply, stringsOf } from '../support/transcript-values.ts'
 import { randomRules, type RuleWords } from './acl-exchange-rules.ts'
 import { applyRules } from './rules.ts'
-
-const PROGRAM = findProgram('valkey-server')
-if (PROGRAM === undefined) {
-  const message = 'valkey-server is not installed: no ACL file is exchanged with it'
-  if (process.env['CI'] === 'true') throw new Error(message)
-  process.stderr.write(`${message}\n`)
-}
 
 /** Sets of rules whose ACL GETUSER is compared. */
 const SETS = 500
@@ -56,7 +50,7 @@ function linesOf(file: string): string[] {
   return text.split('\n').filter((line) => line !== '')
 }
 
-describe.skipIf(PROGRAM === undefined)('ACL users are exchanged with Valkey:', () => {
+describe('ACL users are exchanged with Valkey:', () => {
   let words: RuleWords
 
   beforeAll(async () => {
@@ -64,7 +58,7 @@ describe.skipIf(PROGRAM === undefined)('ACL users are exchanged with Valkey:', (
     theirFile = join(dir, 'theirs.acl')
     ourFile = join(dir, 'ours.acl')
     for (const file of [theirFile, ourFile]) writeFileSync(file, '')
-    theirs = await startRedisServer(PROGRAM ?? '', ['--aclfile', theirFile])
+    theirs = await startRedisServer(UPSTREAM, ['--aclfile', theirFile])
     ours = await startServer({ issuer: false, directives: { aclfile: ourFile } })
     identity = await identify(theirs.host, theirs.port)
     oracle = await connectControl(theirs.port, theirs.host)
@@ -168,7 +162,7 @@ describe.skipIf(PROGRAM === undefined)('ACL users are exchanged with Valkey:', (
     await oracle.ask('ACL', 'DELUSER', 'u0\xe9')
     expect(await oracle.ask('ACL', 'LOAD')).toBe(OK)
     expect(asOurs(await strings(oracle, 'ACL', 'LIST'))).toEqual(expected)
-    const fresh = await startRedisServer(PROGRAM ?? '', ['--aclfile', ourFile])
+    const fresh = await startRedisServer(UPSTREAM, ['--aclfile', ourFile])
     const control = await connectControl(fresh.port, fresh.host)
     expect(asOurs(await strings(control, 'ACL', 'LIST'))).toEqual(expected)
     control.close()

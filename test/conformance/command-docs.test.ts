@@ -26,11 +26,11 @@ function comparable(name: string, docs: ReadonlyMap<string, ReplyValue>): [strin
   })
 }
 
-describe.skipIf(oracle === undefined)('COMMAND DOCS tells of a command what Redis tells', () => {
+describe('COMMAND DOCS tells of a command what Redis tells', () => {
   let pair: Pair
 
   beforeAll(async () => {
-    if (oracle) pair = await Pair.open(oracle)
+    pair = await Pair.open(oracle)
   })
 
   afterAll(async () => {

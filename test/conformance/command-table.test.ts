@@ -37,11 +37,11 @@ function commandInfo(reply: string): CommandInfo | undefined {
 
 const NAMES = ALL_COMMANDS.map(({ name }) => name)
 
-describe.skipIf(oracle === undefined)('COMMAND INFO tells of a command what Redis tells', () => {
+describe('COMMAND INFO tells of a command what Redis tells', () => {
   let pair: Pair
 
   beforeAll(async () => {
-    if (oracle) pair = await Pair.open(oracle)
+    pair = await Pair.open(oracle)
   })
 
   afterAll(async () => {

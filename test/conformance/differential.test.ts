@@ -19,11 +19,11 @@ const FAMILIES = {
   'the server': SERVER_SCRIPTS,
 }
 
-describe.skipIf(oracle === undefined)('the same bytes bring the same answers as from Redis', () => {
+describe('the same bytes bring the same answers as from Redis', () => {
   let pair: Pair
 
   beforeAll(async () => {
-    if (oracle) pair = await Pair.open(oracle)
+    pair = await Pair.open(oracle)
   })
 
   afterAll(async () => {

@@ -15,11 +15,11 @@ async function allDirectives(control: Control): Promise<Map<string, string>> {
   return directives
 }
 
-describe.skipIf(oracle === undefined)('directives that both have', () => {
+describe('directives that both have', () => {
   let pair: Pair
 
   beforeAll(async () => {
-    if (oracle) pair = await Pair.open(oracle)
+    pair = await Pair.open(oracle)
   })
 
   afterAll(async () => {

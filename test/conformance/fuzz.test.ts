@@ -35,11 +35,11 @@ async function playPieces(pair: Pair, pieces: readonly string[]) {
   return answers
 }
 
-describe.skipIf(oracle === undefined)('random bytes bring the same answers as from Redis:', () => {
+describe('random bytes bring the same answers as from Redis:', () => {
   let pair: Pair
 
   beforeAll(async () => {
-    if (oracle) pair = await Pair.open(oracle)
+    pair = await Pair.open(oracle)
   })
 
   afterAll(async () => {

@@ -65,11 +65,11 @@ function distinct(count: number, make: () => string): string[] {
   return [...values]
 }
 
-describe.skipIf(oracle === undefined)('patterns match what they match in Redis', () => {
+describe('patterns match what they match in Redis', () => {
   let pair: Pair
 
   beforeAll(async () => {
-    if (oracle) pair = await Pair.open(oracle)
+    pair = await Pair.open(oracle)
   })
 
   afterAll(async () => {

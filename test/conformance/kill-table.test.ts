@@ -22,11 +22,11 @@ async function outcome(session: Session, { before, subscribed, change }: KillCas
   return result
 }
 
-describe.skipIf(oracle === undefined)('losing channels closes those who use them', () => {
+describe('losing channels closes those who use them', () => {
   let pair: Pair
 
   beforeAll(async () => {
-    if (oracle) pair = await Pair.open(oracle)
+    pair = await Pair.open(oracle)
   })
 
   afterAll(async () => {

@@ -1,18 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { findProgram, startRedisServer, type RunningServer } from '../support/redis-servers.ts'
+import { UPSTREAM } from '../support/programs.ts'
+import { startRedisServer, type RunningServer } from '../support/redis-servers.ts'
 import { connectRaw } from '../support/resp-client.ts'
 import { startServer, type TestGateway } from '../support/server.ts'
-
-const PROGRAMS = ['redis-server', 'valkey-server'].map((name) => ({
-  name,
-  path: findProgram(name),
-}))
-const MISSING = PROGRAMS.filter(({ path }) => path === undefined)
-if (MISSING.length > 0) {
-  const message = `${MISSING.map(({ name }) => name).join(', ')} not installed: no query buffer is compared`
-  if (process.env['CI'] === 'true') throw new Error(message)
-  process.stderr.write(`${message}\n`)
-}
 
 const LIMIT_BYTES = 1_048_576
 
@@ -49,30 +39,28 @@ describe('At client-query-buffer-limit the size of a payload decides, however it
     await ours.stop()
   })
 
-  for (const { name, path } of PROGRAMS) {
-    describe.skipIf(path === undefined)(`as with ${name}`, () => {
-      let theirs: RunningServer
+  describe(`as with ${UPSTREAM}`, () => {
+    let theirs: RunningServer
 
-      beforeAll(async () => {
-        theirs = await startRedisServer(path ?? '', ['--client-query-buffer-limit', '1mb'])
-      })
-
-      afterAll(async () => {
-        await theirs.stop()
-      })
-
-      for (const size of SIZES) {
-        test(`${size} bytes`, async () => {
-          for (const pieceBytes of [LIMIT_BYTES * 2, 65_536, 10_007]) {
-            const [their, our] = [
-              await publishes(theirs.port, size, pieceBytes),
-              await publishes(ours.port, size, pieceBytes),
-            ]
-            expect([size, pieceBytes, our]).toEqual([size, pieceBytes, their])
-            expect(our).toBe(size + 2 > LIMIT_BYTES ? 'closed' : 'answered')
-          }
-        })
-      }
+    beforeAll(async () => {
+      theirs = await startRedisServer(UPSTREAM, ['--client-query-buffer-limit', '1mb'])
     })
-  }
+
+    afterAll(async () => {
+      await theirs.stop()
+    })
+
+    for (const size of SIZES) {
+      test(`${size} bytes`, async () => {
+        for (const pieceBytes of [LIMIT_BYTES * 2, 65_536, 10_007]) {
+          const [their, our] = [
+            await publishes(theirs.port, size, pieceBytes),
+            await publishes(ours.port, size, pieceBytes),
+          ]
+          expect([size, pieceBytes, our]).toEqual([size, pieceBytes, their])
+          expect(our).toBe(size + 2 > LIMIT_BYTES ? 'closed' : 'answered')
+        }
+      })
+    }
+  })
 })

@@ -1,4 +1,5 @@
-import { compareVersions, type OracleIdentity } from '../support/oracle.ts'
+import { type OracleIdentity } from '../support/oracle.ts'
+import { compareVersions } from '../support/programs.ts'
 
 /** Commands, or containers of commands, that Redis does not have. */
 export const OWN_COMMANDS: readonly string[] = [

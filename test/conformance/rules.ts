@@ -1,4 +1,5 @@
-import { compareVersions, type OracleIdentity } from '../support/oracle.ts'
+import { type OracleIdentity } from '../support/oracle.ts'
+import { compareVersions } from '../support/programs.ts'
 import { bulk } from '../support/transcript-frames.ts'
 
 /** A known difference between the oracle and Respcast. */

@@ -10,7 +10,7 @@ import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { canRunBrowser, launchChromium } from '../browser/chromium.ts'
+import { launchChromium } from '../browser/chromium.ts'
 import { connectRaw } from '../support/resp-client.ts'
 import type { RawClient } from '../support/resp-client.ts'
 import { startServer } from '../support/server.ts'
@@ -119,7 +119,7 @@ describe('the Node.js subscriber', () => {
   })
 })
 
-describe.runIf(canRunBrowser)('in a browser', () => {
+describe('in a browser', () => {
   let browser: Browser
   let page: Page
 

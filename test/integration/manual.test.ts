@@ -8,7 +8,6 @@ import { promisify } from 'node:util'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import { checkConfiguration } from '../../server/cli/check.ts'
 import { splitWords } from '../../shared/words.ts'
-import { findProgram } from '../support/redis-servers.ts'
 import { connectRaw, connectWebSocket } from '../support/resp-client.ts'
 import type { RawClient } from '../support/resp-client.ts'
 import { startServer } from '../support/server.ts'
@@ -16,8 +15,6 @@ import type { TestGateway } from '../support/server.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
 const SECRET = 'a-secret-of-the-manual-with-more-than-32-bytes'
-
-const canRunPython = findProgram('python3') !== undefined || process.env['CI'] === 'true'
 
 /** The code blocks of a page in one language, in order. */
 function blocks(page: string, language: string): string[] {
@@ -183,12 +180,6 @@ describe('the manual', () => {
   test('has a token of Node.js that logs in', async () => {
     await startConfigured()
     await expectMember(await runModule('mint.mjs', block('docs/minting.md', 'js', 'SignJWT')))
-  })
-
-  test.runIf(canRunPython)('has a token of Python that logs in', async () => {
-    await startConfigured()
-    writeFileSync(join(folder, 'mint.py'), block('docs/minting.md', 'python', 'hmac'))
-    await expectMember(await run('python3', ['mint.py']))
   })
 
   test.each([

@@ -1,7 +1,9 @@
-import { execFileSync } from 'node:child_process'
+import 'reflect-metadata'
+import { KeyObject, webcrypto } from 'node:crypto'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import * as x509 from '@peculiar/x509'
 
 /** A certificate and its key, as the paths of PEM files. */
 export interface KeyPair {
@@ -24,42 +26,49 @@ export interface Certificates {
   remove(): void
 }
 
-/** Makes them with `openssl`. @throws Error It is not installed. */
-export function makeCertificates(): Certificates {
+interface Issued extends KeyPair {
+  readonly subject: string
+  readonly privateKey: webcrypto.CryptoKey
+}
+
+const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' }
+const DAY_MS = 86_400_000
+
+/** Generates the certificates in a temporary folder. */
+export async function makeCertificates(): Promise<Certificates> {
   const dir = mkdtempSync(join(tmpdir(), 'respcast-tls-'))
-  const path = (name: string): string => join(dir, name)
-  const openssl = (...args: readonly string[]): void => {
-    execFileSync('openssl', args, { stdio: 'pipe' })
+  const issue = async (name: string, extension: x509.Extension, by?: Issued): Promise<Issued> => {
+    const { publicKey, privateKey } = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign'])
+    const subject = `CN=${name}`
+    const certificate = await x509.X509CertificateGenerator.create({
+      subject,
+      issuer: by?.subject ?? subject,
+      notAfter: new Date(Date.now() + DAY_MS),
+      publicKey,
+      signingKey: by?.privateKey ?? privateKey,
+      signingAlgorithm: ALGORITHM,
+      extensions: [extension],
+    })
+    const [cert, key] = [join(dir, `${name}.crt`), join(dir, `${name}.key`)]
+    writeFileSync(cert, `${certificate.toString('pem')}\n`)
+    const pem = KeyObject.from(privateKey).export({ type: 'pkcs8', format: 'pem' })
+    writeFileSync(key, pem, { mode: 0o600 })
+    return { cert, key, subject, privateKey }
   }
-  const newKey = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes']
-  const ca = path('ca.crt')
-  openssl(
-    ...['req', '-x509', ...newKey, '-days', '1', '-subj', '/CN=test authority'],
-    ...['-keyout', path('ca.key'), '-out', ca],
-  )
-  const signed = (name: string, extensions: string): KeyPair => {
-    const pair = { cert: path(`${name}.crt`), key: path(`${name}.key`) }
-    const request = path(`${name}.csr`)
-    const extensionFile = path(`${name}.ext`)
-    writeFileSync(extensionFile, extensions)
-    openssl('req', ...newKey, '-subj', `/CN=${name}`, '-keyout', pair.key, '-out', request)
-    openssl(
-      ...['x509', '-req', '-in', request, '-days', '1', '-extfile', extensionFile],
-      ...['-CA', ca, '-CAkey', path('ca.key'), '-CAcreateserial', '-out', pair.cert],
-    )
-    return pair
-  }
-  const stranger = { cert: path('stranger.crt'), key: path('stranger.key') }
-  openssl(
-    ...['req', '-x509', ...newKey, '-days', '1', '-subj', '/CN=stranger'],
-    ...['-keyout', stranger.key, '-out', stranger.cert],
-  )
+  const authority = new x509.BasicConstraintsExtension(true, undefined, true)
+  const loopback = new x509.SubjectAlternativeNameExtension([
+    { type: 'ip', value: '127.0.0.1' },
+    { type: 'dns', value: 'localhost' },
+  ])
+  const clientAuth = new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.clientAuth])
+  const ca = await issue('ca', authority)
+  const pair = ({ cert, key }: KeyPair): KeyPair => ({ cert, key })
   return {
-    ca,
-    server: signed('server', 'subjectAltName=IP:127.0.0.1,DNS:localhost\n'),
-    client: signed('client', 'extendedKeyUsage=clientAuth\n'),
-    renewed: signed('renewed', 'subjectAltName=IP:127.0.0.1,DNS:localhost\n'),
-    stranger,
+    ca: ca.cert,
+    server: pair(await issue('server', loopback, ca)),
+    client: pair(await issue('client', clientAuth, ca)),
+    renewed: pair(await issue('renewed', loopback, ca)),
+    stranger: pair(await issue('stranger', authority)),
     remove: () => rmSync(dir, { recursive: true, force: true }),
   }
 }

@@ -1,5 +1,5 @@
 import { onTestFinished } from 'vitest'
-import { NO_UPSTREAM, RealFleet } from './real-fleet.ts'
+import { RealFleet } from './real-fleet.ts'
 import { startServer } from './server.ts'
 import type { Directives } from './settings.ts'
 
@@ -10,20 +10,19 @@ interface Ports {
   readonly second: number
 }
 
-async function inMemory(directives: Directives): Promise<Ports> {
+/** Starts servers that stop when the test ends. */
+export type Launch = (directives: Directives) => Promise<Ports>
+
+/** A standalone server. */
+export async function inMemory(directives: Directives): Promise<Ports> {
   const server = await startServer({ directives })
   onTestFinished(() => server.stop())
   return { backend: server.port, first: server.port, second: server.port }
 }
 
-async function inUpstream(directives: Directives): Promise<Ports> {
+/** Two gateways in front of an upstream. */
+export async function inUpstream(directives: Directives): Promise<Ports> {
   const fleet = await RealFleet.start()
   const [a, b] = await Promise.all([fleet.add('a', { directives }), fleet.add('b', { directives })])
   return { backend: fleet.upstream.port, first: a.port, second: b.port }
 }
-
-/** For one suite that runs against a standalone server, and against two gateways in front of Valkey. */
-export const DEPLOYMENTS = [
-  ['memory', inMemory] as const,
-  ...(NO_UPSTREAM ? [] : [['upstream', inUpstream] as const]),
-]

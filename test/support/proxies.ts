@@ -5,7 +5,6 @@ import { join } from 'node:path'
 import type { KeyPair } from './certificates.ts'
 import { freePort } from './free-port.ts'
 import { ROOT } from './process.ts'
-import { findProgram } from './redis-servers.ts'
 import { waitUntil } from './topologies/ask-node.ts'
 
 /** Longest start of a proxy, on a busy machine. */
@@ -63,11 +62,6 @@ function replaced(text: string, changes: Readonly<Record<string, string>>): stri
     if (!before.includes(from)) throw new Error(`docs/proxies.md: the snippet lacks '${from}'`)
     return before.replaceAll(from, to)
   }, text)
-}
-
-/** Reports whether a proxy is installed. On a build machine (`CI=true`) a missing one that Debian has is a failure of its tests. */
-export function isInstalled(kind: ProxyKind): boolean {
-  return findProgram(kind.name) !== undefined || (process.env['CI'] === 'true' && kind !== traefik)
 }
 
 interface Started {

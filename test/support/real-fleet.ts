@@ -10,17 +10,12 @@ import { RespReader } from '../../shared/resp/reader.ts'
 import { isError, type RespValue } from '../../shared/resp/types.ts'
 import { folderWith } from './folder.ts'
 import { recordedLog, type LogLine } from './recorded-log.ts'
-import { findProgram } from './redis-servers.ts'
 import { connectRaw } from './resp-client.ts'
 import { TEST_AUDIENCE, TEST_ISSUER, TEST_SECRET } from './server.ts'
 import { argvOf, type Directives } from './settings.ts'
 import { waitUntil } from './topologies/ask-node.ts'
 import { Node } from './topologies/node.ts'
 import { TcpProxy } from './topologies/tcp-proxy.ts'
-
-/** Tests that need a real upstream are skipped without one, except in CI. */
-export const NO_UPSTREAM =
-  findProgram('valkey-server') === undefined && process.env['CI'] !== 'true'
 
 /** Polls a value that changes with the next heartbeat or log entry. */
 export function eventually<T>(read: () => T) {

@@ -1,7 +1,7 @@
 import { spawn, type ChildProcess } from 'node:child_process'
-import { accessSync, constants, mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { delimiter, join } from 'node:path'
+import { join } from 'node:path'
 import { freePort } from './free-port.ts'
 import { connectRaw } from './resp-client.ts'
 
@@ -11,22 +11,6 @@ export interface RunningServer {
   readonly port: number
   readonly pid: number
   stop(): Promise<void>
-}
-
-/** Where the first installed program of these names is, or undefined. */
-export function findProgram(...names: readonly string[]): string | undefined {
-  for (const name of names) {
-    for (const folder of (process.env['PATH'] ?? '').split(delimiter)) {
-      const path = join(folder, name)
-      try {
-        accessSync(path, constants.X_OK)
-        return path
-      } catch {
-        continue
-      }
-    }
-  }
-  return undefined
 }
 
 /**

@@ -44,7 +44,7 @@ function isAvailable({ name, needs }: Contender): boolean {
 }
 
 const folder = mkdtempSync(join(tmpdir(), 'openload-'))
-const certificates = makeCertificates()
+const certificates = await makeCertificates()
 try {
   const all = contenders(certificates.server, options.against)
   const servers = select(all, options.servers).filter(isAvailable)

@@ -1,4 +1,5 @@
-import { findProgram, startRedisServer, type RunningServer } from '../../support/redis-servers.ts'
+import { findProgram } from '../../support/programs.ts'
+import { startRedisServer, type RunningServer } from '../../support/redis-servers.ts'
 
 const PROGRAM = findProgram('valkey-server', 'redis-server')
 

@@ -1,25 +1,16 @@
-import { execFile } from 'node:child_process'
-import { join } from 'node:path'
-import { promisify } from 'node:util'
 import { expect, test } from 'vitest'
 import { openEvents } from '../../support/event-source.ts'
 import { BEARER, embedIn, hostApplication, serve } from '../../support/host-application.ts'
 import { HttpClient } from '../../support/http-client.ts'
 import { opener } from '../../support/opened.ts'
-import { findProgram } from '../../support/redis-servers.ts'
-import { requireInCi } from '../interop/endpoint.ts'
 
 const open = opener()
-const run = promisify(execFile)
 
 const OFFER = {
   connection: 'Upgrade, HTTP2-Settings',
   upgrade: 'h2c',
   'http2-settings': 'AAMAAABkAAQCAAAAAAIAAAAA',
 }
-
-const hasCurl = requireInCi(findProgram('curl') !== undefined, 'curl')
-const hasJdk = requireInCi(findProgram('javac') !== undefined, 'a JDK')
 
 function clientOf(port: number): HttpClient {
   const http = new HttpClient(port, { ...OFFER, ...BEARER })
@@ -72,27 +63,4 @@ test("The plugin's routes serve requests that offer h2c", async () => {
   expect(await events.take(2)).toMatchObject(
     [long, 'chunks'].map((payload) => ({ data: { payload } })),
   )
-})
-
-test.runIf(hasCurl)('curl --http2 publishes twice on one connection', async () => {
-  const server = await open.server()
-  const url = `${server.url}/publish`
-  const { stdout } = await run('curl', [
-    ...['--http2', '--silent', '--noproxy', '*', '-H', `Authorization: ${BEARER.authorization}`],
-    ...['-d', '{"channel":"a","payload":"x"}', '-w', ' %{num_connects}\n', url, url],
-  ])
-  expect(stdout).toBe('{"results":[{"receivers":0}]} 1\n{"results":[{"receivers":0}]} 0\n')
-})
-
-test.runIf(hasJdk)("Java's HttpClient subscribes and publishes", { timeout: 60_000 }, async () => {
-  const server = await open.server()
-  const source = join(import.meta.dirname, 'DefaultClient.java')
-  const token = await server.mint('42', { channels: ['a'] })
-  const { stdout } = await run('java', ['-XX:TieredStopAtLevel=1', source, server.url, token])
-  expect(stdout.trim().split('\n')).toEqual([
-    '{"receivers":1}',
-    '{"receivers":1}',
-    'data: {"channel":"a","payload":"one"}',
-    'data: {"channel":"a","payload":"two"}',
-  ])
 })

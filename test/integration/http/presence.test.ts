@@ -1,40 +1,21 @@
 import fastify from 'fastify'
 import { describe, expect, test } from 'vitest'
 import { respcastPlugin } from '../../../server/http/plugin.ts'
-import { openEvents, type EventSource } from '../../support/event-source.ts'
 import { FakeClock } from '../../support/fake-clock.ts'
-import { HttpClient } from '../../support/http-client.ts'
 import { LineConnection } from '../../support/line-connection.ts'
 import { opener } from '../../support/opened.ts'
-import { eventually, NO_UPSTREAM, RealFleet, tokenOf } from '../../support/real-fleet.ts'
+import { presenceOf, userOf } from '../../support/presence-user.ts'
+import { eventually } from '../../support/real-fleet.ts'
 import type { Directives } from '../../support/settings.ts'
 
 const open = opener()
 
 const RULES = { presence: [['room:*'], ['secret:*']], history: 'room:*', 'presence-grace': '0' }
 
-async function userOf(port: number, sub: string, grants: object = {}) {
-  const names = ['room:*', 'news']
-  const token = await tokenOf(sub, 0, { channels: names, presence: names, ...grants })
-  const headers = { authorization: `Bearer ${token}` }
-  const http = new HttpClient(port, headers)
-  open.onEnd(() => http.close())
-  const stream = async (query: string): Promise<EventSource> => {
-    const source = await openEvents(port, `/events?${query}`, headers)
-    open.onEnd(() => source.destroy())
-    return source
-  }
-  return { headers, http, stream }
-}
-
 async function bed(directives: Directives = {}) {
   const server = await open.server({ directives: { ...RULES, ...directives } })
   const ann = await userOf(server.httpPort, 'ann', { info: { name: 'Änn' } })
   return { server, ann, admin: await LineConnection.open(server.port) }
-}
-
-function presenceOf(source: EventSource): unknown[] {
-  return source.events.flatMap(({ event, data }) => (event === 'presence' ? [data] : []))
 }
 
 describe('GET /events?presence', () => {
@@ -105,22 +86,6 @@ describe('GET /events?presence', () => {
       event: 'unsubscribed',
       data: { presence: 'room:7' },
     })
-  })
-
-  test.skipIf(NO_UPSTREAM)('sees state that is set through another gateway', async () => {
-    const fleet = await RealFleet.start()
-    const directives = { presence: 'room:*' }
-    const [a, b] = await Promise.all([
-      fleet.add('a', { directives }),
-      fleet.add('b', { directives }),
-    ])
-    const [here, there] = [await userOf(a.httpPort, 'ann'), await userOf(b.httpPort, 'ann')]
-    const source = await here.stream('channel=room:7&presence=room:7')
-    const last = () => presenceOf(source).at(-1)
-    await eventually(last).toMatchObject({ count: 1 })
-    expect((await there.http.post('/presence/room:7', 'away')).status).toBe(204)
-    await eventually(last).toMatchObject({ members: { 'jwt:ann': { state: 'away' } } })
-    expect((await there.http.post('/presence/room:8', 'away')).status).toBe(409)
   })
 })
 

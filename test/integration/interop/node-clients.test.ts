@@ -1,28 +1,25 @@
 import { Redis } from 'iovalkey'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { makeCertificates, type Certificates } from '../../support/certificates.ts'
-import { findProgram } from '../../support/redis-servers.ts'
 import { startServer } from '../../support/server.ts'
-import { eventually, Received } from './collect.ts'
-import { Endpoint, requireInCi, WAYS } from './endpoint.ts'
-import { CLIENT_KINDS } from './node-clients.ts'
-
-const hasOpenssl = requireInCi(findProgram('openssl') !== undefined, 'openssl')
+import { eventually, Received } from '../../support/interop/collect.ts'
+import { Endpoint, WAYS } from '../../support/interop/endpoint.ts'
+import { CLIENT_KINDS } from '../../support/interop/node-clients.ts'
 
 /** Errors of the clients when the handshake fails. */
 const REFUSED = /certificate|closed|ECONNRESET|EPIPE/i
 
 let certificates: Certificates
 
-beforeAll(() => {
-  if (hasOpenssl) certificates = makeCertificates()
+beforeAll(async () => {
+  certificates = await makeCertificates()
 })
 
 afterAll(() => {
-  if (hasOpenssl) certificates.remove()
+  certificates.remove()
 })
 
-describe.skipIf(!hasOpenssl).each(CLIENT_KINDS)('$name', (kind) => {
+describe.each(CLIENT_KINDS)('$name', (kind) => {
   for (const protocol of kind.protocols) {
     test.each(WAYS)(
       `subscribes, publishes, and subscribes again after a restart: RESP${protocol} over %s`,

@@ -2,7 +2,7 @@ import { createClient } from '@redis/client'
 import { describe, expect, test } from 'vitest'
 import { freePort } from '../../support/free-port.ts'
 import { startServer } from '../../support/server.ts'
-import { eventually, Received } from './collect.ts'
+import { eventually, Received } from '../../support/interop/collect.ts'
 import { sharedServer } from '../../support/opened.ts'
 
 async function connect(port: number, RESP: 2 | 3, more: object = {}) {

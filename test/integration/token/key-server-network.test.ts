@@ -8,7 +8,7 @@ import { opener } from '../../support/opened.ts'
 import { jwks, makeKey } from '../../support/tokens.ts'
 
 const open = opener()
-const certificates = makeCertificates()
+const certificates = await makeCertificates()
 const KEY = makeKey('ES256', 'one')
 
 afterAll(() => certificates.remove())

@@ -266,8 +266,8 @@ test('With proxy-protocol no a header is no command: the connection is cut', asy
 describe('Over TLS', () => {
   let certificates: Certificates
 
-  beforeAll(() => {
-    certificates = makeCertificates()
+  beforeAll(async () => {
+    certificates = await makeCertificates()
   })
 
   afterAll(() => certificates.remove())

@@ -22,8 +22,8 @@ import { startServer } from '../../support/server.ts'
 const open = opener()
 let certificates: Certificates
 
-beforeAll(() => {
-  certificates = makeCertificates()
+beforeAll(async () => {
+  certificates = await makeCertificates()
 })
 
 afterAll(() => certificates.remove())

@@ -3,13 +3,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { RespValue } from '../../../shared/resp/types.ts'
 import { freePort } from '../free-port.ts'
-import { findProgram } from '../redis-servers.ts'
+import { findProgram, UPSTREAM, type Program } from '../programs.ts'
 import { askNode, textOf, waitUntil } from './ask-node.ts'
 import { Child } from './child.ts'
 import type { Network } from './network.ts'
-
-/** Servers that can be upstream. */
-export type Program = 'redis-server' | 'valkey-server'
 
 /** How a node is started. */
 export interface NodeOptions {
@@ -40,7 +37,7 @@ export class Node {
 
   /** Starts a node without persistence, and waits until it answers. @throws Error The program is not installed. */
   static async start(options: NodeOptions = {}): Promise<Node> {
-    const { program = 'valkey-server', directives = [], configuration } = options
+    const { program = UPSTREAM, directives = [], configuration } = options
     const { isSentinel, network } = options
     const path = findProgram(program)
     if (path === undefined) throw new Error(`${program} is not installed`)

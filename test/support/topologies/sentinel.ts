@@ -1,4 +1,5 @@
 import type { RespValue } from '../../../shared/resp/types.ts'
+import { UPSTREAM } from '../programs.ts'
 import { textOf, waitUntil } from './ask-node.ts'
 import { Node, startTogether, type NodeOptions } from './node.ts'
 import type { Topology } from './topology.ts'
@@ -92,7 +93,7 @@ async function startTrio(options: NodeOptions, isStable: boolean): Promise<Senti
       `sentinel failover-timeout ${MASTER} 5000`,
       '',
     ].join('\n')
-    const { program = 'valkey-server' } = options
+    const { program = UPSTREAM } = options
     const start = (): Promise<Node> => Node.start({ program, isSentinel: true, configuration })
     sentinels.push(...(await startTogether([start(), start(), start()])))
     const tune = (...settings: readonly string[]): Promise<unknown> =>

@@ -8,8 +8,8 @@ import { settingsOf, type Directives } from '../../support/settings.ts'
 
 let certificates: Certificates
 
-beforeAll(() => {
-  certificates = makeCertificates()
+beforeAll(async () => {
+  certificates = await makeCertificates()
 })
 
 afterAll(() => certificates.remove())

@@ -221,8 +221,8 @@ describe('The login for the upstream', () => {
 
 describe('TLS to the upstream', () => {
   let made: Certificates
-  beforeAll(() => {
-    made = makeCertificates()
+  beforeAll(async () => {
+    made = await makeCertificates()
   })
   afterAll(() => made.remove())
 

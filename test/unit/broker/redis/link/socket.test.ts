@@ -5,17 +5,15 @@ import { createServer, type TLSSocket } from 'node:tls'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { openSocket } from '../../../../../server/broker/redis/link/socket.ts'
 import { makeCertificates, type Certificates } from '../../../../support/certificates.ts'
-import { findProgram } from '../../../../support/redis-servers.ts'
 
-const isSkipped = findProgram('openssl') === undefined && process.env['CI'] !== 'true'
 let certificates: Certificates | undefined
 
-beforeAll(() => {
-  if (!isSkipped) certificates = makeCertificates()
+beforeAll(async () => {
+  certificates = await makeCertificates()
 })
 afterAll(() => certificates?.remove())
 
-test.skipIf(isSkipped).each([
+test.each([
   ['localhost', undefined, 'localhost'],
   ['127.0.0.1', undefined, false],
   ['127.0.0.1', 'localhost.', 'localhost'],

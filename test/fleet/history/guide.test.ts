@@ -1,0 +1,77 @@
+import { execFile } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { describe, expect, test } from 'vitest'
+import { opener } from '../../support/opened.ts'
+import { ROOT } from '../../support/process.ts'
+import { UPSTREAM_CLI } from '../../support/programs.ts'
+import { eventually, RealFleet } from '../../support/real-fleet.ts'
+import type { TestGateway } from '../../support/server.ts'
+
+const PAGE = readFileSync(join(ROOT, 'docs/history.md'), 'utf8')
+const EPOCH_IN_PAGE = '1798261200000'
+
+const open = opener()
+
+function blocks(language: string): string[] {
+  const found = [...PAGE.matchAll(/^```(\w+)\n(.*?)^```$/gms)]
+  return found.filter(([, name]) => name === language).map(([, , text = '']) => text)
+}
+
+/** Starts a server with the rules of the guide. */
+function startServer(): Promise<TestGateway> {
+  const lines = blocks('conf').join('').trim().split('\n')
+  return open.server({ directives: { history: lines.map((line) => line.split(' ').slice(1)) } })
+}
+
+/** Runs a shell block against the server. @returns What a terminal would show, with the guide's epoch. */
+async function runBlock(server: TestGateway, block: string): Promise<string> {
+  const script = block
+    .replace(/^redis-cli /gm, 'redis-cli --no-raw ')
+    .replaceAll('redis-cli ', '"$0" ')
+    .replaceAll('-p 6380', `-p ${server.port}`)
+  const { stdout } = await promisify(execFile)('sh', ['-ec', script, UPSTREAM_CLI])
+  return stdout.replaceAll(String(server.core.history.head.epoch), EPOCH_IN_PAGE)
+}
+
+describe('docs/history.md', () => {
+  test('shows the output of each shell example', async () => {
+    const server = await startServer()
+    const outputs: string[] = []
+    for (const block of blocks('sh')) outputs.push(await runBlock(server, block))
+    expect(outputs.length).toBeGreaterThan(0)
+    expect(outputs).toEqual(blocks('text'))
+  })
+
+  test("has a command that deletes the history's keys, and no others", async () => {
+    const fleet = await RealFleet.start()
+    const { upstream } = fleet
+    const gateway = await fleet.add('a', { directives: { history: [['room:*']] } })
+    await upstream.ask('PUBLISH', 'room:a b', 'x')
+    await eventually(() => gateway.metric('respcast_history_channels')).toBe(1)
+    await gateway.stop()
+    const script = blocks('bash').join('').replace('redis-cli ', `"$0" -p ${upstream.port} `)
+    await promisify(execFile)('sh', ['-ec', script, UPSTREAM_CLI])
+    expect(await upstream.ask('KEYS', '*:data}*')).toEqual([])
+    expect(await upstream.ask('EXISTS', '{respcast:default}:state')).toBe(1)
+  })
+
+  test('has a role that reads the past of its own rooms, and cannot erase it', async () => {
+    const server = await startServer()
+    await runBlock(server, blocks('sh').find((block) => block.includes('ACL SETUSER')) ?? '')
+    const backend = await open.tcp(server)
+    await backend.assertReply(['PUBLISH', 'room:7', 'earlier'], ':0\r\n')
+
+    const token = await server.mint('42', { roles: ['member'] }, { claims: { rooms: ['7'] } })
+    const page = await open.webSocket(server, { token })
+    await page.takeAccepted('jwt:42')
+    for (const denied of ['XSUBSCRIBE STREAMS room:8 0', 'XTRIM room:7 MAXLEN 0']) {
+      page.command(...denied.split(' '))
+      expect(await page.takeLine()).toMatch(/^-NOPERM /)
+    }
+    page.command('XSUBSCRIBE', 'STREAMS', 'room:7', '0')
+    const replay = await page.takeUntil(`${server.core.history.head.epoch}-1\r\n`)
+    expect(replay).toContain('xmessage\r\n$6\r\nroom:7\r\n$7\r\nearlier\r\n')
+  })
+})

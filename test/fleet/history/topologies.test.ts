@@ -1,0 +1,49 @@
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { keySlot } from '../../../shared/key-slot.ts'
+import { LineConnection } from '../../support/line-connection.ts'
+import { eventually, tokenOf } from '../../support/real-fleet.ts'
+import { askNode } from '../../support/topologies/ask-node.ts'
+import { startStableCluster } from '../../support/topologies/cluster.ts'
+import { GatewayProcess } from '../../support/topologies/gateway.ts'
+import { startStableTrio } from '../../support/topologies/sentinel.ts'
+import type { Topology } from '../../support/topologies/topology.ts'
+
+const SLOT = keySlot('{respcast:default:data}')
+
+/** Checks native and gateway publishes, then the fault, then that a gap was announced and recording goes on. */
+async function survives(topology: Topology, fault: () => Promise<void>): Promise<string[]> {
+  const options = { upstream: topology.url, directives: ['--history', 'room:*', 'sender', 'yes'] }
+  const [a, b] = await Promise.all([GatewayProcess.start(options), GatewayProcess.start(options)])
+  onTestFinished(async () => void (await Promise.all([a.stop(), b.stop()])))
+  const follower = await LineConnection.follow(a.port, 'room:1')
+  const atB = await LineConnection.follow(b.port, 'room:2')
+  const session = await LineConnection.open(b.port, await tokenOf('ann'))
+  await askNode({ port: await topology.portFor('room:1') }, 'PUBLISH', 'room:1', 'native')
+  await eventually(() => follower.events).toEqual(['native'])
+  await session.ask('PUBLISH', 'room:1', 'signed')
+  await eventually(() => follower.pushes('xmessage')[1]?.[4]).toBe('jwt:ann')
+
+  await fault()
+  // Until gateway b has noticed too, it may publish to the old master.
+  for (const one of [follower, atB]) await eventually(() => one.events).toContain('gap')
+  await eventually(async () => (await session.ask('PUBLISH', 'room:1', 'after'))[0]).toMatch(
+    /^\d+$/,
+  )
+  await eventually(() => follower.events.at(-1)).toBe('after')
+  return (await LineConnection.follow(b.port, 'room:1', '0')).events
+}
+
+describe('history continues in a new epoch', { timeout: 90_000 }, () => {
+  test('after a failover by Sentinel', async () => {
+    const trio = await startStableTrio()
+    onTestFinished(() => trio.stop())
+    expect(await survives(trio, () => trio.failOver())).toEqual(['native', 'signed', 'after'])
+  })
+
+  test('after a failover in a cluster', async () => {
+    const cluster = await startStableCluster()
+    onTestFinished(() => cluster.stop())
+    const failOver = async () => cluster.failOver(await cluster.ownerOf(SLOT))
+    expect(await survives(cluster, failOver)).toEqual(['native', 'signed', 'after'])
+  })
+})

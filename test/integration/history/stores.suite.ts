@@ -1,0 +1,156 @@
+import { expect, test } from 'vitest'
+import type { Launch } from '../../support/deployments.ts'
+import { LineConnection } from '../../support/line-connection.ts'
+import { eventually, tokenOf } from '../../support/real-fleet.ts'
+import type { Directives } from '../../support/settings.ts'
+
+/** The tests that both stores of history must pass. */
+export function testHistoryStore(launch: Launch): void {
+  async function bed(rule: string, more: Directives = {}) {
+    const ports = await launch({ history: [rule.split(' ')], ...more })
+    const [backend, reader] = [
+      await LineConnection.open(ports.backend),
+      await LineConnection.open(ports.first),
+    ]
+    const position = async (): Promise<string> => (await reader.ask('XPOSITION'))[0] ?? ''
+    const numberOf = (id: string): number => Number(id.split('-')[1])
+    /** Resolves when all of them are recorded. */
+    const publish = async (channel: string, ...payloads: string[]): Promise<void> => {
+      const before = numberOf(await position())
+      for (const payload of payloads) backend.raw.command('PUBLISH', channel, payload)
+      await eventually(async () => numberOf(await position())).toBe(before + payloads.length)
+    }
+    const range = async (channel: string): Promise<string[]> =>
+      (await reader.ask('XRANGE', channel, '-', '+')).filter((_word, at) => at % 3 === 2)
+    const follow = (channel: string, id?: string, ...options: string[]) =>
+      LineConnection.follow(ports.second, channel, id, ...options)
+    return { ports, reader, position, publish, range, follow }
+  }
+
+  test('delivers live, resumes elsewhere, and gives a message the same position', async () => {
+    const { ports, publish, follow } = await bed('room:*')
+    const live = await LineConnection.follow(ports.first, 'room:\xff 7')
+    const start = live.position
+    await publish('room:\xff 7', 'a', '', '1 2 3 \r\n\xfe')
+    await publish('room:8', 'other')
+    const resumed = await follow('room:\xff 7', start)
+    await publish('room:\xff 7', 'd')
+    for (const one of [live, resumed]) {
+      await eventually(() => one.events).toEqual(['a', '', '1 2 3 \r\n\xfe', 'd'])
+    }
+    expect(resumed.pushes('xmessage')).toEqual(live.pushes('xmessage'))
+    expect((await follow('room:\xff 7', '+', 'COUNT', '2')).events).toHaveLength(2)
+    expect((await follow('room:\xff 7', '0', 'LATEST')).events).toEqual(['d'])
+    expect((await follow('room:9', start)).events).toEqual([])
+  })
+
+  test('keeps count and bytes, and reports what is gone as a gap', async () => {
+    const { position, publish, range, follow } = await bed('room:* count 3 bytes 10')
+    const start = await position()
+    await publish('room:1', 'a', 'b', 'c')
+    expect((await follow('room:1', start)).events).toEqual(['a', 'b', 'c'])
+    await publish('room:1', 'd')
+    await publish('room:2', '123456', '1234', '1')
+    expect([await range('room:1'), await range('room:2')]).toEqual([
+      ['b', 'c', 'd'],
+      ['1234', '1'],
+    ])
+    for (const channel of ['room:1', 'room:2']) {
+      expect((await follow(channel, start)).events).toEqual(['gap'])
+    }
+    const live = await follow('room:3')
+    await publish('room:3', 'a', 'far too large', 'b')
+    await eventually(() => live.events).toEqual(['a', 'gap', 'b'])
+    expect(await range('room:3')).toEqual(['a', 'b'])
+  })
+
+  test('delivers under count 0, and keeps nothing', async () => {
+    const { publish, range, follow } = await bed('room:* count 0')
+    const live = await follow('room:1')
+    const start = live.position
+    await publish('room:1', 'a')
+    await eventually(() => live.events).toEqual(['a'])
+    expect(await range('room:1')).toEqual([])
+    expect((await follow('room:1', start)).events).toEqual(['gap'])
+    expect((await follow('room:1', live.position)).events).toEqual([])
+  })
+
+  test('replays more than one page', async () => {
+    const { publish, follow } = await bed('room:* count 5000 bytes 16mb')
+    const payloads = Array.from({ length: 3_000 }, (_, at) => `${at}`.padEnd(at % 700))
+    await publish('room:1', ...payloads)
+    expect((await follow('room:1', '0')).events).toEqual(payloads)
+  })
+
+  test('expires messages', async () => {
+    const { position, publish, range, follow } = await bed('room:* age 1')
+    const start = await position()
+    await publish('room:1', 'a')
+    const end = await position()
+    await eventually(() => range('room:1')).toEqual([])
+    expect((await follow('room:1', start)).events).toEqual(['gap'])
+    expect((await follow('room:1', end)).events).toEqual([])
+  })
+
+  test('evicts the channels that were written least recently', async () => {
+    const { position, publish, range, follow } = await bed('room:*', {
+      'history-max-memory': '1700',
+    })
+    const start = await position()
+    for (const channel of ['room:1', 'room:2', 'room:1', 'room:3']) await publish(channel, 'a')
+    expect((await follow('room:2', start)).events).toEqual(['gap'])
+    expect([await range('room:1'), await range('room:3')]).toEqual([['a', 'a'], ['a']])
+  })
+
+  test('erases a channel for every reader', async () => {
+    const { ports, reader, position, publish, range, follow } = await bed('room:*')
+    const start = await position()
+    await publish('room:1', 'a', 'b')
+    await follow('room:1')
+    expect(await reader.ask('XTRIM', 'room:1', 'MAXLEN', '0')).toEqual(['2'])
+    expect(await range('room:1')).toEqual([])
+    const other = await LineConnection.open(ports.second)
+    expect(await other.ask('XRANGE', 'room:1', '-', '+')).toEqual([])
+    expect((await follow('room:1', start)).events).toEqual(['gap'])
+  })
+
+  test('answers an unknown position with a gap', async () => {
+    const { position, follow } = await bed('room:*')
+    const [epoch] = (await position()).split('-')
+    for (const id of [`${epoch}-1`, '5-0', '99999999999999-0']) {
+      expect((await follow('room:1', id)).events).toEqual(['gap'])
+    }
+  })
+
+  test('names the sender to followers only', async () => {
+    const { ports, publish, follow } = await bed('room:* sender yes')
+    const [follower, plain] = [await follow('room:1'), await LineConnection.open(ports.backend)]
+    plain.raw.command('PSUBSCRIBE', '*:1')
+    await plain.ask('PING')
+    const session = await LineConnection.open(ports.first, await tokenOf('ann'))
+    await session.ask('PUBLISH', 'room:1', 'a')
+    for (const words of [['MULTI'], ['PUBLISH', 'room:1', 'b'], ['PUBLISH', 'other', 'x']]) {
+      await session.ask(...words)
+    }
+    expect((await session.ask('EXEC'))[1]).toBe('0')
+    await eventually(() => follower.events).toEqual(['a', 'b'])
+    await publish('room:1', 'b')
+    await eventually(() => follower.pushes('xmessage').map((push) => push[4])).toEqual([
+      'jwt:ann',
+      'jwt:ann',
+      undefined,
+    ])
+    const payloads = () => plain.pushes('pmessage').map((push) => push.slice(2).join(' '))
+    await eventually(payloads).toEqual(['room:1 a', 'room:1 b', 'room:1 b'])
+  })
+
+  test('ends a subscription with a revocation', async () => {
+    const { ports, reader, publish } = await bed('room:*')
+    const session = await LineConnection.open(ports.second, await tokenOf('ann'))
+    await session.follow('room:1')
+    expect(await reader.ask('TOKEN', 'REVOKE', 'CHANNEL', 'room:1', 'PERSIST')).toEqual(['1'])
+    await publish('room:1', 'a')
+    await session.raw.closed
+    expect(session.events).toEqual([])
+  })
+}

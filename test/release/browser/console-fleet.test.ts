@@ -1,0 +1,187 @@
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import type { Connection } from '../../../server/transport/connection.ts'
+import { showId } from '../../../web/console/model/format.ts'
+import { connectSessions } from '../../bench/sessions.ts'
+import { connectWebSocket } from '../../support/resp-client.ts'
+import { startServer } from '../../support/server.ts'
+import { askNode, textOf } from '../../support/topologies/ask-node.ts'
+import { GatewayProcess } from '../../support/topologies/gateway.ts'
+import { startStandalone, type Standalone } from '../../support/topologies/standalone.ts'
+import { describeInChromium } from '../../browser/chromium.ts'
+import { ADMIN, openConsole, type ConsolePage } from '../../browser/console-page.ts'
+
+const LOCAL = 'local on >secret +@all -respcast|fleet'.split(' ')
+
+describeInChromium('the console of one gateway, with users on another', (browser) => {
+  let upstream: Standalone
+  let left: GatewayProcess
+  let right: GatewayProcess
+  let console: ConsolePage
+
+  beforeAll(async () => {
+    upstream = await startStandalone()
+    const start = (name: string) =>
+      GatewayProcess.start({
+        upstream: upstream.url,
+        directives: ['--node-name', name, '--user', ...ADMIN, '--user', ...LOCAL],
+      })
+    ;[left, right] = await Promise.all([start('left'), start('right')])
+    console = await openConsole(browser(), left)
+    await console.logIn()
+    await console.waitFor('status', 'Online as admin')
+    await console.goTo('gateways')
+    await console.waitFor('gateway-totals', '2 gateways')
+  })
+
+  afterAll(async () => {
+    await console.page.close()
+    await Promise.all([left.stop(), right.stop()])
+    await upstream.stop()
+    expect(console.complaints).toEqual([])
+  })
+
+  async function join(gateway: GatewayProcess, sub: string) {
+    const token = await gateway.mint(sub, { channels: ['news'] })
+    const socket = await connectWebSocket(gateway.wsUrl, { token })
+    await socket.takeAccepted(`jwt:${sub}`)
+    await socket.subscribe('news', 1, 3)
+    const lines = textOf(await askNode(gateway, 'CLIENT', 'LIST')).split('\n')
+    const id = /^id=(\d+)/.exec(lines.find((line) => line.includes(`user=jwt:${sub} `)) ?? '')?.[1]
+    return { socket, id: id ?? '' }
+  }
+
+  const rowWith = (text: string) => console.page.getByRole('row').filter({ hasText: text })
+
+  async function choose(name: RegExp) {
+    const filter = console.page.getByLabel('Filter by gateway')
+    const value = await filter.getByRole('option', { name }).getAttribute('value')
+    await filter.selectOption(value)
+  }
+
+  test('finds a user, explains the token and kills the connection', async () => {
+    const { socket, id } = await join(right, 'ann')
+    await console.goTo('connections')
+    await console.page.getByRole('searchbox').fill('ann')
+    await console.row(id).filter({ hasText: 'right' }).waitFor()
+    await console.goTo(`connections?id=${id}`)
+    const details = console.page.getByRole('dialog')
+    await details.filter({ hasText: 'on right' }).getByRole('link', { name: 'news' }).waitFor()
+
+    await console.goTo('tokens')
+    await console.page.getByLabel('Or the ID of').fill(showId(Number(id)))
+    await console.page.keyboard.press('Enter')
+    await console.waitFor('explanation', 'ann')
+
+    await console.goTo('subject?user=jwt:ann')
+    await console.row(id).waitFor()
+    await console.waitFor('explanation', 'news')
+    expect(await console.axeFindings()).toEqual([])
+    await console.button('Kill sessions').click()
+    await console.page.getByTestId('confirm').click()
+    await console.waitFor('notice', '1 connection killed')
+    await socket.closed
+    await console.waitFor('view-subject', 'Not connected.')
+  })
+
+  test('previews and counts a revocation on all gateways', async () => {
+    const sessions = [await join(left, 'bob'), await join(right, 'bob')]
+    await console.goTo('subject?user=jwt:bob')
+    await console.button('Revoke tokens').click()
+    await console.page.getByText('This closes 2 live connections.').waitFor()
+    await console.page.getByTestId('confirm').click()
+    await Promise.all(sessions.map(({ socket }) => socket.closed))
+    for (const view of ['revocations', 'audit']) {
+      await console.goTo(view)
+      await rowWith('bob').getByRole('gridcell', { name: '2', exact: true }).waitFor()
+      expect(await rowWith('bob').count()).toBe(1)
+    }
+  })
+
+  test('shows denials from another gateway', async () => {
+    await expect(askNode(right, 'AUTH', 'mallory', 'guess')).rejects.toThrow('WRONGPASS')
+    await console.goTo('audit?feed=refusals')
+    await rowWith('mallory')
+      .filter({ hasText: 'on right' })
+      .filter({ hasText: 'Unknown user' })
+      .waitFor()
+  })
+
+  test('counts messages that a backend publishes straight to the upstream', async () => {
+    const { socket } = await join(right, 'cleo')
+    await console.goTo('overview')
+    const publisher = setInterval(() => void upstream.node.ask('PUBLISH', 'news', 'x'), 50)
+    try {
+      await console.waitFor('tiles', /From upstream(?!0\/s)[\d.]+\/s0\/s published via gateways/)
+      await console.page
+        .getByLabel('Busiest channels')
+        .getByRole('link', { name: 'news' })
+        .waitFor()
+    } finally {
+      clearInterval(publisher)
+      socket.destroy()
+    }
+  })
+
+  test('can be limited to one gateway', async () => {
+    const [here, there] = [await join(left, 'dora'), await join(right, 'emil')]
+    await console.goTo('connections')
+    await console.row(here.id).waitFor()
+    await choose(/right/)
+    await console.row(here.id).waitFor({ state: 'detached' })
+    await console.row(there.id).waitFor()
+    await console.goTo('subject?user=jwt:dora')
+    await console.waitFor('view-subject', 'Not connected to the gateways shown.')
+    await choose(/Whole fleet/)
+    await console.row(here.id).waitFor()
+  })
+
+  test('says so to an operator who may see only this gateway', async () => {
+    const other = await openConsole(browser(), left)
+    await other.logIn('local')
+    await other.waitFor('local-note', 'This gateway only')
+    await other.page.close()
+  })
+
+  test('names a gateway that does not respond, and shows the rest', async () => {
+    const [here, there] = [await join(left, 'finn'), await join(right, 'gus')]
+    right.pause()
+    try {
+      await console.goTo('connections')
+      await console.waitFor('missing-gateways', /right: (no response|its lease has expired)/)
+      await console.row(here.id).waitFor()
+      expect(await console.row(there.id).count()).toBe(0)
+    } finally {
+      right.resume()
+    }
+    await console.page.getByTestId('missing-gateways').waitFor({ state: 'detached' })
+  })
+})
+
+describeInChromium('the console with more connections than it loads', (browser) => {
+  test('says so, and lets the server search', async () => {
+    const server = await startServer({ directives: { user: [[...ADMIN]] } })
+    const connections: Connection[] = []
+    const token = await server.mint('crowd', { channels: ['news'] })
+    const last = await server.mint('needle', { channels: ['news'] })
+    await connectSessions(server, connections, 2_010, (at) =>
+      Promise.resolve({ token: at === 2_009 ? last : token, channels: ['news'] }),
+    )
+    const console = await openConsole(browser(), server)
+    try {
+      await console.logIn()
+      await console.waitFor('status', 'Online as admin')
+      await console.goTo('connections')
+      await console.waitFor('unloaded', '11 more connections not listed')
+      await console.page.getByRole('searchbox').fill('NEEDLE')
+      await console.page.getByRole('row').filter({ hasText: 'jwt:needle' }).waitFor()
+      expect(await console.page.getByTestId('unloaded').count()).toBe(0)
+      await console.page.getByRole('searchbox').fill('')
+      await console.button('Load more').click()
+      await console.page.getByRole('status').filter({ hasText: '2,011' }).waitFor()
+    } finally {
+      await console.page.close()
+      for (const connection of connections) connection.peerClosed()
+      await server.stop()
+    }
+  })
+})

@@ -1,0 +1,98 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { folderWith } from '../../support/folder.ts'
+import { freePort } from '../../support/free-port.ts'
+import { namedBlock, namedBlocks } from '../../support/named-blocks.ts'
+import { eventually } from '../../support/opened.ts'
+import { ROOT } from '../../support/process.ts'
+import { connectWebSocket, push } from '../../support/resp-client.ts'
+import { Node } from '../../support/topologies/node.ts'
+
+const PAGE = 'docs/production.md'
+
+/** Makes a folder with the parts of Debian's file system that the page uses. */
+function newMachine(): string {
+  const machine = folderWith()
+  for (const path of ['etc/nginx/conf.d', 'etc/systemd/system', 'usr/local/bin']) {
+    mkdirSync(join(machine, path), { recursive: true })
+  }
+  const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
+    (name) => `${name}_temp_path ${name};`,
+  )
+  writeFileSync(
+    join(machine, 'etc/nginx/nginx.conf'),
+    `pid nginx.pid; events { worker_connections 768; } http { access_log off; ${paths.join(' ')} include conf.d/*.conf; }`,
+  )
+  return machine
+}
+
+/** Joins the shell blocks of the page, with its paths below a folder and free ports in place of its own. */
+async function scriptFor(machine: string, httpsPort: number, valkeyPort: number): Promise<string> {
+  const ports = new Map([
+    [443, httpsPort],
+    [6379, valkeyPort],
+  ])
+  for (const port of [6381, 6382, 8081, 8082, 9081, 9082]) ports.set(port, await freePort())
+  return namedBlocks(PAGE)
+    .filter(({ language }) => language === 'sh')
+    .map(({ text }) => text)
+    .join('\n')
+    .replace('DOMAIN=push.example.com', 'DOMAIN=localhost')
+    .replace('listen 443', 'listen 127.0.0.1:443')
+    .replaceAll(
+      /(\d+) \+ n/g,
+      (_sum, base: string) => `n == 1 ? ${Number(base) + 1} : ${Number(base) + 2}`,
+    )
+    .replaceAll(/\b\d+\b/g, (digits) => String(ports.get(Number(digits)) ?? digits))
+    .replaceAll(/(?<=[ =])\/(?=etc|opt|var|usr\/local)/g, `${machine}/`)
+}
+
+test(`${PAGE} leads to two gateways behind nginx with TLS`, { timeout: 300_000 }, async () => {
+  const valkey = await Node.start({ configuration: '' })
+  onTestFinished(() => valkey.stop())
+  const [machine, httpsPort] = [newMachine(), await freePort()]
+  const script = `source test/support/debian-stand-ins.sh
+${await scriptFor(machine, httpsPort, valkey.port)}
+respcast --check --strict "$MACHINE/etc/respcast/1.conf" --maxclients 100
+respcast token mint "$MACHINE/etc/respcast/2.conf" --sub 42 --role member > "$MACHINE/token"
+echo finished`
+  const shell = spawn('bash', ['--norc', '-e', '-c', script], {
+    cwd: ROOT,
+    detached: true,
+    env: {
+      PATH: `${machine}/usr/local/bin:${process.env['PATH']}`,
+      MACHINE: machine,
+      TMPDIR: machine,
+      CHECKOUT: ROOT,
+      RESPCAST_CONF_WARM_UP: 'no',
+      RESPCAST_CONF_DRAIN_GRACE_SECONDS: '0',
+    },
+  })
+  // Its servers are in its process group, and keep its standard error open.
+  const closed = once(shell, 'close')
+  onTestFinished(async () => {
+    if (shell.stderr.readable) process.kill(-Number(shell.pid), 'SIGKILL')
+    await closed
+  })
+  let [output, errors] = ['', '']
+  shell.stdout.on('data', (chunk: Buffer) => (output += chunk.toString()))
+  shell.stderr.on('data', (chunk: Buffer) => (errors += chunk.toString()))
+  await once(shell, 'exit')
+  if (shell.exitCode !== 0) throw new Error(`a step failed:\n${output}\n${errors}`)
+  await eventually('all output is read', () => output.endsWith('finished\n'))
+  expect(output).toContain(namedBlock(PAGE, 'output'))
+
+  const browser = await connectWebSocket(`wss://localhost:${httpsPort}/ws`, {
+    token: readFileSync(join(machine, 'token'), 'utf8').trim(),
+    ca: readFileSync(join(machine, 'etc/nginx/respcast.crt')),
+    origin: 'https://app.example.com',
+  })
+  onTestFinished(() => browser.destroy())
+  await browser.takeAccepted('jwt:42')
+  await browser.subscribe('user:42:inbox')
+  await valkey.ask('PUBLISH', 'user:42:inbox', 'hello')
+  await browser.takeExactly(push(3, 'message', 'user:42:inbox', 'hello'))
+})
