@@ -15,22 +15,20 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    container: node:20-bookworm
-    timeout-minutes: 90
+    container:
+      image: node:20-bookworm
+      options: --init
+    timeout-minutes: 45
     steps:
       - uses: actions/checkout@v4
-        with:
-          # The compatibility tests build earlier releases from the history.
-          fetch-depth: 0
-      # In a container the checkout belongs to another user, and git rejects it.
-      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: node scripts/check-release.mjs "$GITHUB_REF_NAME"
       - run: bash .ci/run
-        env:
-          CI: 'true'
+
+  release-tier:
+    uses: ./.github/workflows/release-tier.yml
 
   publish:
-    needs: test
+    needs: [test, release-tier]
     runs-on: ubuntu-24.04
     environment: npm
     permissions:

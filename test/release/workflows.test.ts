@@ -1,14 +1,15 @@
 import { execFileSync, spawnSync } from 'node:child_process'
-import { readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { ROOT } from '../support/process.ts'
 
 const PYTHON = '/usr/bin/python3'
-const WORKFLOW = join(ROOT, '.github/workflows/publish.yml')
+const WORKFLOWS = join(ROOT, '.github/workflows')
+const WORKFLOW = join(WORKFLOWS, 'publish.yml')
 
 interface Job {
-  readonly needs?: string
+  readonly needs?: readonly string[]
   readonly permissions?: Readonly<Record<string, string>>
   readonly steps: readonly { readonly run?: string; readonly uses?: string }[]
 }
@@ -28,16 +29,16 @@ function readWorkflow(): Workflow {
 
 const commandsOf = ({ steps }: Job): string[] => steps.flatMap(({ run }) => run ?? [])
 
-describe('the workflow that publishes', () => {
-  test('passes actionlint', () => {
-    const outcome = spawnSync('actionlint', [WORKFLOW], { encoding: 'utf8' })
-    expect(outcome).toMatchObject({ status: 0, stdout: '' })
-  })
+test.each(readdirSync(WORKFLOWS))('%s passes actionlint', (name) => {
+  const outcome = spawnSync('actionlint', [join(WORKFLOWS, name)], { encoding: 'utf8' })
+  expect(outcome).toMatchObject({ status: 0, stdout: '' })
+})
 
+describe('the workflow that publishes', () => {
   test('runs all tests first, and only then may sign and write', () => {
     const { permissions, jobs } = readWorkflow()
     expect(commandsOf(jobs.test)).toContain('bash .ci/run')
-    expect(jobs.publish.needs).toBe('test')
+    expect(jobs.publish.needs).toEqual(['test', 'release-tier'])
     expect(permissions).toEqual({ contents: 'read' })
     expect(jobs.test.permissions).toBeUndefined()
     expect(jobs.publish.permissions).toEqual({ contents: 'write', 'id-token': 'write' })

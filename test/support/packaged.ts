@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { delimiter, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import { ROOT } from './process.ts'
@@ -17,8 +17,9 @@ export async function run(
   program: string,
   args: readonly string[],
   env: NodeJS.ProcessEnv = process.env,
+  timeoutMs = 240_000,
 ): Promise<Output> {
-  const options = { cwd, env, timeout: 240_000, maxBuffer: 16 * 1024 * 1024 }
+  const options = { cwd, env, timeout: timeoutMs, maxBuffer: 16 * 1024 * 1024 }
   try {
     return await promisify(execFile)(program, args, options)
   } catch (error) {
@@ -36,9 +37,9 @@ export const SHELL: NodeJS.ProcessEnv = {
     ),
   ),
   PATH: (process.env['PATH'] ?? '')
-    .split(':')
-    .filter((folder) => !folder.endsWith('node_modules/.bin'))
-    .join(':'),
+    .split(delimiter)
+    .filter((folder) => !folder.endsWith(join('node_modules', '.bin')))
+    .join(delimiter),
 }
 
 /** Commits the working tree, including uncommitted changes, to a new repository. @returns Its URL for npm. */

@@ -72,7 +72,6 @@ const report = await soak({
   floods: Number(values.floods),
   seed: Number(values.seed),
   restSeconds: 3,
-  onCalm: () => console.log('the attacks are over'),
   ...(isDeployed ? { allocator: JEMALLOC, calmSeconds: CALM_SECONDS } : {}),
   only: values.only,
   seats,

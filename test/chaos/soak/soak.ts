@@ -27,8 +27,6 @@ export interface SoakOptions {
   readonly seed: number
   /** Between two floods. */
   readonly restSeconds: number
-  /** Called after the last flood. No time is judged from then on. */
-  readonly onCalm?: () => void
   /** Longest wait for memory to come back after the last flood, with the honest clients going on; none by default. */
   readonly calmSeconds?: number
   /** Variables that choose the server's allocator; the system's by default. */
@@ -119,7 +117,6 @@ export async function soak(options: SoakOptions): Promise<SoakReport> {
       await wait(restSeconds * 1000)
       afterFloods.push(residentMegabytes(server))
     }
-    options.onCalm?.()
     const inCalm: number[] = []
     while (inCalm.length * 10 < (options.calmSeconds ?? 0)) {
       await wait(10_000)

@@ -2,8 +2,8 @@ import { writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { folderWith } from '../../support/folder.ts'
+import { nodeBinaryFolder } from '../../support/node-binary.ts'
 import { run } from '../../support/packaged.ts'
-import { ROOT } from '../../support/process.ts'
 import { installPacked } from './install-packed.ts'
 
 /** Starts the plugin, connects to it, and hears what the process publishes. */
@@ -48,7 +48,7 @@ describe('the packed packages', () => {
   })
 
   test.each(['20', '22', '24', '26'])('serve and connect on Node.js %s', async (version) => {
-    const bin = (await run(ROOT, '.ci/node-binary', [version])).stdout.trim()
+    const bin = await nodeBinaryFolder(version)
     const env = { ...process.env, PATH: `${bin}${delimiter}${process.env['PATH'] ?? ''}` }
     const { stdout } = await run(folder, join(bin, 'node'), ['program.mjs'], env)
     expect(stdout).toMatch(new RegExp(`^v${version}\\.\\d+\\.\\d+ hello\\n$`))

@@ -12,13 +12,14 @@ declare module 'vitest' {
   }
 }
 
-/** Packs both packages once for all test files, as they were built. @returns Removes the tarballs. */
+/** Packs both packages once for all test files, as a release does: `prepack` rebuilds and checks them. @returns Removes the tarballs. */
 export default async function setup(project: TestProject): Promise<() => void> {
   const folder = mkdtempSync(join(tmpdir(), 'respcast-tarballs-'))
   const pack = async (source: string): Promise<string> => {
     const args = ['pack', '--silent', '--ignore-scripts', '--pack-destination', folder]
     return join(folder, (await run(source, 'npm', args)).stdout.trim())
   }
+  await run(ROOT, 'npm', ['run', 'prepack'])
   const [server, client] = await Promise.all([pack(ROOT), pack(join(ROOT, 'dist/package'))])
   project.provide('tarballs', { server, client })
   return () => rmSync(folder, { recursive: true })

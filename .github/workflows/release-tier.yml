@@ -1,0 +1,31 @@
+# Runs the release tier every week, on request, and for publish.yml: docs/testing.md, "Continuous integration".
+name: release tier
+
+on:
+  schedule:
+    - cron: '17 3 * * 1'
+  workflow_dispatch:
+  workflow_call:
+
+permissions:
+  contents: read
+
+jobs:
+  release:
+    runs-on: ubuntu-24.04
+    container:
+      image: node:20-bookworm
+      # Reaps the processes that the tests kill.
+      options: --init
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          # The rolling upgrades build earlier releases from the history.
+          fetch-depth: 0
+      # In a container the checkout belongs to another user, and git rejects it.
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: bash .ci/release
