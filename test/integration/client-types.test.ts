@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { ROOT } from '../support/process.ts'
+import { TSC } from '../support/tsc.ts'
 
 const TYPES = join(ROOT, 'dist/client/types/web')
 
@@ -31,7 +32,7 @@ function errorsOf(program: string): string {
   }
   writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions }))
   writeFileSync(join(folder, 'program.ts'), IMPORTS + program)
-  const tsc = spawnSync(join(ROOT, 'node_modules/.bin/tsc'), ['-p', folder], { encoding: 'utf8' })
+  const tsc = spawnSync(process.execPath, [TSC, '-p', folder], { encoding: 'utf8' })
   if (tsc.error) throw tsc.error
   return tsc.stdout + tsc.stderr
 }

@@ -42,7 +42,7 @@ describe('the manual', () => {
 
   beforeAll(() => {
     folder = mkdtempSync(join(tmpdir(), 'respcast-readme-'))
-    symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'))
+    symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'), 'junction')
     writeFileSync(join(folder, 'jwt-secret'), `${SECRET}\n`)
     writeFileSync(join(folder, 'users.acl'), '')
     const { publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })

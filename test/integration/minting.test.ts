@@ -7,6 +7,7 @@ import { assertLogsIn, startMintingServer } from '../support/minting.ts'
 import { namedBlock, namedBlocks } from '../support/named-blocks.ts'
 import { run } from '../support/packaged.ts'
 import { ROOT } from '../support/process.ts'
+import { TSC } from '../support/tsc.ts'
 
 /** A folder with the packages of this project, and with itself as it was built. */
 function nodeFolder(
@@ -15,9 +16,9 @@ function nodeFolder(
 ): string {
   const folder = folderOf(blocks, { 'package.json': '{"type":"module"}', ...others })
   mkdirSync(join(folder, 'node_modules'))
-  symlinkSync(ROOT, join(folder, 'node_modules/respcast'))
+  symlinkSync(ROOT, join(folder, 'node_modules/respcast'), 'junction')
   for (const name of ['fastify', '@types']) {
-    symlinkSync(join(ROOT, 'node_modules', name), join(folder, 'node_modules', name))
+    symlinkSync(join(ROOT, 'node_modules', name), join(folder, 'node_modules', name), 'junction')
   }
   return folder
 }
@@ -39,7 +40,7 @@ async function compiled(folder: string, file: string): Promise<string> {
     join(folder, 'tsconfig.json'),
     JSON.stringify({ compilerOptions: STRICT, files: [file] }),
   )
-  await run(folder, join(ROOT, 'node_modules/.bin/tsc'), ['-p', '.'])
+  await run(folder, process.execPath, [TSC, '-p', '.'])
   return tokenOf(folder, process.execPath, file.replace(/ts$/, 'js'))
 }
 

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { folderWith } from '../support/folder.ts'
+import { TSC } from '../support/tsc.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
 
@@ -85,8 +86,8 @@ test('every program in README.md and docs/ compiles under strict', () => {
     'surroundings.d.ts': SURROUNDINGS,
     'tsconfig.json': JSON.stringify(CONFIG),
   })
-  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'))
+  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'), 'junction')
   for (const { name, program } of snippets) writeFileSync(join(folder, name), program)
-  const { stdout } = spawnSync(join(ROOT, 'node_modules/.bin/tsc'), ['-p', folder])
+  const { stdout } = spawnSync(process.execPath, [TSC, '-p', folder])
   expect(stdout.toString()).toBe('')
 })

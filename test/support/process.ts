@@ -42,16 +42,18 @@ export function respcast(
     openFiles?: number
   } = {},
 ): Run {
-  const limit = options.openFiles === undefined ? '' : `ulimit -n ${options.openFiles} && `
-  const child = spawn(
-    '/bin/sh',
-    ['-c', `${limit}exec "$@"`, 'sh', process.execPath, MAIN, ...args],
-    {
-      cwd: options.cwd ?? folderWith(),
-      // A second of each start, which no test waits for but that of it.
-      env: { PATH: process.env['PATH'], RESPCAST_CONF_WARM_UP: 'no', ...options.env },
-    },
-  )
+  const limited = ['/bin/sh', '-c', `ulimit -n ${options.openFiles} && exec "$@"`, 'sh']
+  const [program = '', ...words] = [
+    ...(options.openFiles === undefined ? [] : limited),
+    process.execPath,
+    MAIN,
+    ...args,
+  ]
+  const child = spawn(program, words, {
+    cwd: options.cwd ?? folderWith(),
+    // A second of each start, which no test waits for but that of it.
+    env: { PATH: process.env['PATH'], RESPCAST_CONF_WARM_UP: 'no', ...options.env },
+  })
   child.stdin.end(options.input ?? '')
   let [output, errors] = ['', '']
   let wake = (): void => {}

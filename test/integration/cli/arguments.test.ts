@@ -24,7 +24,7 @@ test('an unknown command is named', async () => {
   })
 })
 
-test('respcast serve warns about a value at startup', async () => {
+test('respcast serve warns about a value at startup', { tags: 'posix' }, async () => {
   const cwd = folderWith({ 'a.conf': 'port 0\nhttp-port 0\nadmin-port 0\nunixsocket s\n' })
   const env = { RESPCAST_CONF_REQUIREPASS: '"quoted"' }
   const run = respcast(open, ['serve', 'a.conf'], { cwd, env })

@@ -50,19 +50,23 @@ async function connectBrowser(port: number, token?: string): Promise<RawClient> 
 }
 
 describe('a process that serves', () => {
-  test('on SIGTERM closes WebSockets with 4503, lets TCP read what is its own, and exits 0', async () => {
-    const server = await serve()
-    const backend = await connect(server.port)
-    const browser = await connectBrowser(server.http)
-    await backend.subscribe('a', 1, 2)
-    server.child.kill('SIGTERM')
-    const { code, reason } = await browser.closed
-    expect(code).toBe(4503)
-    expect(reason).toMatch(/^draining\|\d+\|the server is shutting down$/)
-    await backend.closed
-    expect(await server.ended).toMatchObject({ code: 0, errors: '' })
-    expect(server.output()).toContain('stopped')
-  })
+  test(
+    'on SIGTERM closes WebSockets with 4503, lets TCP read what is its own, and exits 0',
+    { tags: 'posix' },
+    async () => {
+      const server = await serve()
+      const backend = await connect(server.port)
+      const browser = await connectBrowser(server.http)
+      await backend.subscribe('a', 1, 2)
+      server.child.kill('SIGTERM')
+      const { code, reason } = await browser.closed
+      expect(code).toBe(4503)
+      expect(reason).toMatch(/^draining\|\d+\|the server is shutting down$/)
+      await backend.closed
+      expect(await server.ended).toMatchObject({ code: 0, errors: '' })
+      expect(server.output()).toContain('stopped')
+    },
+  )
 
   test('on SHUTDOWN ends in the same way, at once whatever a drain would take', async () => {
     const server = await serve(['--drain-grace-seconds', '60', '--drain-seconds', '60'])
@@ -75,21 +79,25 @@ describe('a process that serves', () => {
     expect((await server.ended).code).toBe(0)
   })
 
-  test('sends what is published before the signal to a client that reads late', async () => {
-    const server = await serve()
-    const reader = await connect(server.port)
-    const publisher = await connect(server.port)
-    await reader.subscribe('a', 1, 2)
-    reader.pause()
-    const payload = Buffer.alloc(16 * 1_048_576, 'x')
-    publisher.command('PUBLISH', 'a', payload)
-    await publisher.takeExactly(':1\r\n')
-    server.child.kill('SIGTERM')
-    await publisher.closed
-    reader.resume()
-    await reader.takeExactly(push(2, 'message', 'a', payload))
-    expect((await server.ended).code).toBe(0)
-  })
+  test(
+    'sends what is published before the signal to a client that reads late',
+    { tags: 'posix' },
+    async () => {
+      const server = await serve()
+      const reader = await connect(server.port)
+      const publisher = await connect(server.port)
+      await reader.subscribe('a', 1, 2)
+      reader.pause()
+      const payload = Buffer.alloc(16 * 1_048_576, 'x')
+      publisher.command('PUBLISH', 'a', payload)
+      await publisher.takeExactly(':1\r\n')
+      server.child.kill('SIGTERM')
+      await publisher.closed
+      reader.resume()
+      await reader.takeExactly(push(2, 'message', 'a', payload))
+      expect((await server.ended).code).toBe(0)
+    },
+  )
 
   test("answers /livez and /readyz on the administrators' listener alone, and healthcheck", async () => {
     const server = await serve()
@@ -109,7 +117,7 @@ describe('a process that serves', () => {
     })
   })
 
-  test('keeps its process id in pidfile while it runs', async () => {
+  test('keeps its process id in pidfile while it runs', { tags: 'posix' }, async () => {
     const cwd = folderWith()
     const pidFile = join(cwd, 'pid')
     const server = await serve(['--pidfile', pidFile], cwd)
@@ -160,15 +168,18 @@ describe('a process that cannot serve', () => {
     },
   )
 
-  test('has answered nobody, not over RESP whose port was free either', async () => {
-    const holder = createServer().listen(0, '127.0.0.1')
-    await once(holder, 'listening')
-    open.onEnd(() => new Promise<void>((resolve) => void holder.close(() => resolve())))
-    const port = await freePort()
-    const { port: taken } = holder.address() as AddressInfo
-    const args = ['--bind', '127.0.0.1', '--port', `${port}`, '--http-port', '0']
-    // The RESP port is open for a moment only. Holding the failing `listen` until SIGUSR2 lets a client in for certain.
-    const hold = `import { Server } from 'node:net'
+  test(
+    'has answered nobody, not over RESP whose port was free either',
+    { tags: 'posix' },
+    async () => {
+      const holder = createServer().listen(0, '127.0.0.1')
+      await once(holder, 'listening')
+      open.onEnd(() => new Promise<void>((resolve) => void holder.close(() => resolve())))
+      const port = await freePort()
+      const { port: taken } = holder.address() as AddressInfo
+      const args = ['--bind', '127.0.0.1', '--port', `${port}`, '--http-port', '0']
+      // The RESP port is open for a moment only. Holding the failing `listen` until SIGUSR2 lets a client in for certain.
+      const hold = `import { Server } from 'node:net'
       const released = new Promise((resolve) => process.once('SIGUSR2', resolve))
       const { listen } = Server.prototype
       Server.prototype.listen = function (...args) {
@@ -176,26 +187,27 @@ describe('a process that cannot serve', () => {
         released.then(() => listen.apply(this, args))
         return this
       }`
-    const { child, ended } = respcast(open, [...args, '--admin-port', `${taken}`], {
-      env: { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(hold)}` },
-    })
-    const seen = { isOver: false, connected: 0, heard: '' }
-    void ended.then(() => (seen.isOver = true))
-    while (!seen.isOver) {
-      const socket = connectSocket(port, '127.0.0.1')
-      socket.on('data', (chunk: Buffer) => (seen.heard += chunk.toString()))
-      socket.on('error', () => {})
-      socket.end('PING\r\n')
-      socket.on('connect', () => {
-        if (++seen.connected === 1) child.kill('SIGUSR2')
+      const { child, ended } = respcast(open, [...args, '--admin-port', `${taken}`], {
+        env: { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(hold)}` },
       })
-      await new Promise((resolve) => socket.once('close', resolve))
-      if (seen.connected === 0) await new Promise((resolve) => setTimeout(resolve, 20))
-    }
-    expect((await ended).code).toBe(1)
-    expect(seen.heard).toBe('')
-    expect(seen.connected).toBeGreaterThan(0)
-  })
+      const seen = { isOver: false, connected: 0, heard: '' }
+      void ended.then(() => (seen.isOver = true))
+      while (!seen.isOver) {
+        const socket = connectSocket(port, '127.0.0.1')
+        socket.on('data', (chunk: Buffer) => (seen.heard += chunk.toString()))
+        socket.on('error', () => {})
+        socket.end('PING\r\n')
+        socket.on('connect', () => {
+          if (++seen.connected === 1) child.kill('SIGUSR2')
+        })
+        await new Promise((resolve) => socket.once('close', resolve))
+        if (seen.connected === 0) await new Promise((resolve) => setTimeout(resolve, 20))
+      }
+      expect((await ended).code).toBe(1)
+      expect(seen.heard).toBe('')
+      expect(seen.connected).toBeGreaterThan(0)
+    },
+  )
 
   test('serves on both loopback addresses by default', async () => {
     const server = await startServer({ directives: { 'http-bind': '127.0.0.1 -::1' } })
@@ -266,18 +278,22 @@ describe('a process that cannot serve', () => {
     expect(await refusal(checkConfiguration, cwd, ['a.conf'])).toMatch(reason)
   })
 
-  test('--check says that a good configuration is good, starts nothing and fetches nothing', async () => {
-    const issuer =
-      'jwt-issuer i\njwt-audience a\njwt-jwks-url http://127.0.0.1:1/keys\njwt-algorithms ES256\n'
-    const users = 'user default off\nuser most off +@all allchannels\njwt-ceiling most\n'
-    const cwd = folderWith({ 'a.conf': `port 1\n${users}${issuer}` })
-    chmodSync(join(cwd, 'a.conf'), 0o600)
-    expect(await respcast(open, ['--check', '--strict', 'a.conf'], { cwd }).ended).toEqual({
-      code: 0,
-      output: 'The configuration is valid.\n',
-      errors: '',
-    })
-  })
+  test(
+    '--check says that a good configuration is good, starts nothing and fetches nothing',
+    { tags: 'posix' },
+    async () => {
+      const issuer =
+        'jwt-issuer i\njwt-audience a\njwt-jwks-url http://127.0.0.1:1/keys\njwt-algorithms ES256\n'
+      const users = 'user default off\nuser most off +@all allchannels\njwt-ceiling most\n'
+      const cwd = folderWith({ 'a.conf': `port 1\n${users}${issuer}` })
+      chmodSync(join(cwd, 'a.conf'), 0o600)
+      expect(await respcast(open, ['--check', '--strict', 'a.conf'], { cwd }).ended).toEqual({
+        code: 0,
+        output: 'The configuration is valid.\n',
+        errors: '',
+      })
+    },
+  )
 
   test('--check says that a server without an issuer lets no browser in', async () => {
     const cwd = folderWith({ 'a.conf': 'user default off\n' })
@@ -300,33 +316,37 @@ describe('a process that cannot serve', () => {
 })
 
 describe('the development profile', () => {
-  test('starts with nothing but ports, on loopback, and prints how to try it', async () => {
-    const [port, http, admin] = await Promise.all([freePort(), freePort(), freePort()])
-    const ports = ['--port', `${port}`, '--http-port', `${http}`, '--admin-port', `${admin}`]
-    const run = respcast(open, ports)
-    await run.says('Press Ctrl-C to stop.')
-    const text = run.output()
-    const token = /http:\/\/127\.0\.0\.1:(\d+)\/#token=(\S+)/.exec(text)
-    expect(token?.[1]).toBe(`${http}`)
-    expect(text).toContain(`RESP    127.0.0.1:${port}`)
-    expect(text).toMatch(/admin +http:\/\/127\.0\.0\.1:\d+\/ +\(user admin, password \S+\)/)
-    for (const word of [
-      'PUBLISH news hello',
-      'token mint --sub 42',
-      'ACL SETUSER role:demo resetchannels',
-    ]) {
-      expect(text).toContain(word)
-    }
-    const browser = await connectBrowser(http, token?.[2])
-    await browser.takeAccepted('jwt:demo')
-    await browser.subscribe('news')
-    const backend = await connect(port)
-    await backend.assertReply(['PUBLISH', 'news', 'hello'], ':1\r\n')
-    await browser.takeExactly(push(3, 'message', 'news', 'hello'))
-    await backend.assertReply(['ACL', 'SETUSER', 'role:demo', 'resetchannels'], '+OK\r\n')
-    expect((await browser.closed).code).toBe(4403)
-    await backend.assertPong()
-    run.child.kill('SIGTERM')
-    expect((await run.ended).code).toBe(0)
-  })
+  test(
+    'starts with nothing but ports, on loopback, and prints how to try it',
+    { tags: 'posix' },
+    async () => {
+      const [port, http, admin] = await Promise.all([freePort(), freePort(), freePort()])
+      const ports = ['--port', `${port}`, '--http-port', `${http}`, '--admin-port', `${admin}`]
+      const run = respcast(open, ports)
+      await run.says('Press Ctrl-C to stop.')
+      const text = run.output()
+      const token = /http:\/\/127\.0\.0\.1:(\d+)\/#token=(\S+)/.exec(text)
+      expect(token?.[1]).toBe(`${http}`)
+      expect(text).toContain(`RESP    127.0.0.1:${port}`)
+      expect(text).toMatch(/admin +http:\/\/127\.0\.0\.1:\d+\/ +\(user admin, password \S+\)/)
+      for (const word of [
+        'PUBLISH news hello',
+        'token mint --sub 42',
+        'ACL SETUSER role:demo resetchannels',
+      ]) {
+        expect(text).toContain(word)
+      }
+      const browser = await connectBrowser(http, token?.[2])
+      await browser.takeAccepted('jwt:demo')
+      await browser.subscribe('news')
+      const backend = await connect(port)
+      await backend.assertReply(['PUBLISH', 'news', 'hello'], ':1\r\n')
+      await browser.takeExactly(push(3, 'message', 'news', 'hello'))
+      await backend.assertReply(['ACL', 'SETUSER', 'role:demo', 'resetchannels'], '+OK\r\n')
+      expect((await browser.closed).code).toBe(4403)
+      await backend.assertPong()
+      run.child.kill('SIGTERM')
+      expect((await run.ended).code).toBe(0)
+    },
+  )
 })

@@ -122,26 +122,30 @@ async function overflowed(script: string) {
   return { ...server, client, logged, read }
 }
 
-describe.runIf(process.platform === 'linux')('a stalled log reader', () => {
+describe('a stalled log reader', () => {
   describe.each(Object.entries(DESTINATIONS))('of %s', (_name, script) => {
-    test('does not block the server; dropped lines are counted and reported once', async () => {
-      const { child, client, exited, logged, read, scrape } = await overflowed(script)
-      await client.assertPong()
-      const dropped = await droppedLines(client)
-      expect(await scrape()).toContain(`\nrespcast_log_lines_dropped_total ${dropped}\n`)
+    test(
+      'does not block the server; dropped lines are counted and reported once',
+      { tags: 'linux' },
+      async () => {
+        const { child, client, exited, logged, read, scrape } = await overflowed(script)
+        await client.assertPong()
+        const dropped = await droppedLines(client)
+        expect(await scrape()).toContain(`\nrespcast_log_lines_dropped_total ${dropped}\n`)
 
-      const output = read()
-      await eventually('the notice', () => output().includes(DROP_NOTICE))
-      child.kill('SIGTERM')
-      expect(await exited).toBe(0)
-      await eventually('the last line', () => /"stopped"\}\r?\n/.test(output()))
-      const lines = output()
-        .trim()
-        .split('\n')
-        .map((line) => JSON.parse(line) as { msg: string })
-      expect(lines.filter(({ msg }) => msg.startsWith(DROP_NOTICE))).toMatchObject([{ dropped }])
-      expect(lines.filter(({ msg }) => msg === FAILED_SAVE)).toHaveLength(logged - dropped)
-    })
+        const output = read()
+        await eventually('the notice', () => output().includes(DROP_NOTICE))
+        child.kill('SIGTERM')
+        expect(await exited).toBe(0)
+        await eventually('the last line', () => /"stopped"\}\r?\n/.test(output()))
+        const lines = output()
+          .trim()
+          .split('\n')
+          .map((line) => JSON.parse(line) as { msg: string })
+        expect(lines.filter(({ msg }) => msg.startsWith(DROP_NOTICE))).toMatchObject([{ dropped }])
+        expect(lines.filter(({ msg }) => msg === FAILED_SAVE)).toHaveLength(logged - dropped)
+      },
+    )
 
     test('does not keep the server from exiting', async () => {
       const { child, exited } = await overflowed(script)

@@ -46,26 +46,30 @@ const mint = (sub: string, grants: object, more: object = {}): Promise<string> =
   )
 
 describe('respcast token', () => {
-  test('mint makes a token with the development key by default; verify and explain know it', async () => {
-    const dir = folderWith()
-    const mintFlags = ['token', 'mint', '--sub', '42', '--role', 'demo']
-    const minted = await respcast(open, mintFlags, { cwd: dir }).ended
-    expect(minted).toMatchObject({ code: 0, errors: '' })
-    expect(statSync(join(dir, '.respcast/dev-key')).mode & 0o777).toBe(0o600)
-    const text = minted.output.trim()
-    const good = await token(dir, ['verify', text])
-    expect([good.code, JSON.parse(good.output)]).toMatchObject([0, { accepted: true }])
-    const bad = await token(dir, ['verify', `${text.slice(0, -8)}AAAAAAAA`])
-    const refused = { accepted: false, reply: 'WRONGPASS invalid token' }
-    expect([bad.code, JSON.parse(bad.output)]).toMatchObject([1, refused])
-    const explained = await token(dir, ['explain', text, '--', 'SUBSCRIBE', 'news'])
-    expect(explained.code).toBe(0)
-    expect(explained.output).toMatch(/^allowed {4}yes\nuser {7}jwt:42\nissuer {5}default\n/)
-    expect(explained.output).toMatch(/\nrole {7}demo\nrule {7}allchannels\nsource {5}role\n/)
-    const foreign = await token(dir, ['mint', '--sub', '42', '--secret', SECRET])
-    expect(foreign).toMatchObject({ code: 2, output: '' })
-    expect(foreign.errors).toMatch(/^respcast token mint: unknown flag '--secret'/)
-  })
+  test(
+    'mint makes a token with the development key by default; verify and explain know it',
+    { tags: 'posix' },
+    async () => {
+      const dir = folderWith()
+      const mintFlags = ['token', 'mint', '--sub', '42', '--role', 'demo']
+      const minted = await respcast(open, mintFlags, { cwd: dir }).ended
+      expect(minted).toMatchObject({ code: 0, errors: '' })
+      expect(statSync(join(dir, '.respcast/dev-key')).mode & 0o777).toBe(0o600)
+      const text = minted.output.trim()
+      const good = await token(dir, ['verify', text])
+      expect([good.code, JSON.parse(good.output)]).toMatchObject([0, { accepted: true }])
+      const bad = await token(dir, ['verify', `${text.slice(0, -8)}AAAAAAAA`])
+      const refused = { accepted: false, reply: 'WRONGPASS invalid token' }
+      expect([bad.code, JSON.parse(bad.output)]).toMatchObject([1, refused])
+      const explained = await token(dir, ['explain', text, '--', 'SUBSCRIBE', 'news'])
+      expect(explained.code).toBe(0)
+      expect(explained.output).toMatch(/^allowed {4}yes\nuser {7}jwt:42\nissuer {5}default\n/)
+      expect(explained.output).toMatch(/\nrole {7}demo\nrule {7}allchannels\nsource {5}role\n/)
+      const foreign = await token(dir, ['mint', '--sub', '42', '--secret', SECRET])
+      expect(foreign).toMatchObject({ code: 2, output: '' })
+      expect(foreign.errors).toMatch(/^respcast token mint: unknown flag '--secret'/)
+    },
+  )
 
   test('mint signs with the secret of a configured issuer, and prints nothing that the server would refuse', async () => {
     const dir = configured()

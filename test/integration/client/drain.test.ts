@@ -162,7 +162,7 @@ describe('A server that drains', () => {
   )
 })
 
-describe('A process that drains', () => {
+describe('A process that drains', { tags: 'posix' }, () => {
   test('closes its clients after the grace, then its administrators, and exits with code 0', async () => {
     const server = await serve(1, 60)
     const { closed } = await browser(server.wsUrl, await mint('42'))

@@ -83,7 +83,7 @@ describe('Directives of diagnostics', () => {
 })
 
 describe('INFO', () => {
-  test('names the listeners and says what the process uses', async () => {
+  test('names the listeners and says what the process uses', { tags: 'posix' }, async () => {
     const [, client] = await open.withTcp({
       directives: { unixsocket: 'info.sock', port: '0' },
     })

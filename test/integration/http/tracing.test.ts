@@ -187,11 +187,11 @@ test('By default a server makes no spans, also under an SDK', async () => {
   expect(await take(0)).toEqual([])
 })
 
-describe(`The setup of ${PAGE}`, () => {
+describe(`The setup of ${PAGE}`, { tags: 'posix' }, () => {
   /** Starts the program, sends one request, and stops it before a batch is due. */
   async function serveOnce(collector: string): Promise<Outcome> {
     const cwd = folderWith({ 'tracing.mjs': namedBlock(PAGE, 'tracing.mjs') })
-    symlinkSync(join(ROOT, 'node_modules'), join(cwd, 'node_modules'))
+    symlinkSync(join(ROOT, 'node_modules'), join(cwd, 'node_modules'), 'junction')
     const port = String(await freePort())
     const directives = {
       opentelemetry: 'yes',

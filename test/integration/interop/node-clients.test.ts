@@ -1,3 +1,4 @@
+/** @module-tag posix */
 import { Redis } from 'iovalkey'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { makeCertificates, type Certificates } from '../../support/certificates.ts'

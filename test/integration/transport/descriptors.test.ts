@@ -1,3 +1,4 @@
+/** @module-tag posix */
 import { connect, type Socket } from 'node:net'
 import { describe, expect, test } from 'vitest'
 import { respcast } from '../../support/process.ts'

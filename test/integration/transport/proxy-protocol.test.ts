@@ -235,7 +235,7 @@ describe('With proxy-protocol yes', () => {
     expect(await client.takeUntil(PONG)).toContain(' addr=203.0.113.7:40001 ')
   })
 
-  test('a Unix socket has no header', async () => {
+  test('a Unix socket has no header', { tags: 'posix' }, async () => {
     const path = join(folderWith(), 'respcast.sock')
     await proxied({ unixsocket: path })
     const client = await connectRaw(path)

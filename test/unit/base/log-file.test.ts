@@ -75,19 +75,16 @@ describe('A log file', () => {
     expect(readFileSync(`${path}.1`, 'utf8')).toMatch(/cannot reopen logfile.*\n.*"after"/)
   })
 
-  test.runIf(process.platform === 'linux')(
-    'on a full disk does not throw, and says so once',
-    () => {
-      const clock = new FakeClock()
-      const errors: unknown[] = []
-      const failed = (error: unknown): void => void errors.push(error)
-      const file = new LogWriter(new LogFile('/dev/full', clock), clock, { failed })
-      file.write('1\n')
-      file.write('2\n')
-      expect(errors).toMatchObject([{ code: 'ENOSPC' }])
-      expect(file.dropped).toBe(2)
-    },
-  )
+  test('on a full disk does not throw, and says so once', { tags: 'linux' }, () => {
+    const clock = new FakeClock()
+    const errors: unknown[] = []
+    const failed = (error: unknown): void => void errors.push(error)
+    const file = new LogWriter(new LogFile('/dev/full', clock), clock, { failed })
+    file.write('1\n')
+    file.write('2\n')
+    expect(errors).toMatchObject([{ code: 'ENOSPC' }])
+    expect(file.dropped).toBe(2)
+  })
 })
 
 /** A writer whose target accepts `room` more bytes, then stalls or fails. */

@@ -87,13 +87,17 @@ test('says that the upstream was not connected to: only a running server knows w
   })
 })
 
-test('takes an upstream for no secret: a file that names one may be read by all', async () => {
-  const cwd = configured('upstream redis://127.0.0.1:1\nport 0\n')
-  chmodSync(join(cwd, 'a.conf'), 0o644)
-  expect((await runHere(cwd, () => check(['a.conf']))).errors).toBe('')
-})
+test(
+  'takes an upstream for no secret: a file that names one may be read by all',
+  { tags: 'posix' },
+  async () => {
+    const cwd = configured('upstream redis://127.0.0.1:1\nport 0\n')
+    chmodSync(join(cwd, 'a.conf'), 0o644)
+    expect((await runHere(cwd, () => check(['a.conf']))).errors).toBe('')
+  },
+)
 
-test('never repeats a secret', async () => {
+test('never repeats a secret', { tags: 'posix' }, async () => {
   const cwd = configured(OPEN)
   chmodSync(join(cwd, 'a.conf'), 0o644)
   const { errors } = await runHere(cwd, () => check(['--strict', 'a.conf']))

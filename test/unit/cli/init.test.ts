@@ -12,20 +12,24 @@ const initIn = (cwd: string, ...args: string[]) => runHere(cwd, () => Promise.re
 const MINT = ['mint', 'respcast.conf', '--sub', '42', '--role', 'member']
 const FILES = ['backend-password', 'jwt-secret', 'respcast.conf', 'users.acl']
 
-test('a first configuration leaves nothing open, and its files are readable by their owner only', async () => {
-  const cwd = folderWith()
-  const { code, output, errors } = await initIn(cwd)
-  expect([code, errors]).toEqual([0, ''])
-  expect(readdirSync(cwd).toSorted()).toEqual(FILES)
-  for (const name of FILES) expect(statSync(join(cwd, name)).mode & 0o777).toBe(0o600)
-  const password = /admin with the password (\S{16})\n/.exec(output)?.[1] ?? 'no password'
-  for (const name of FILES) expect(readFileSync(join(cwd, name), 'utf8')).not.toContain(password)
-  expect(await runHere(cwd, () => check(['--strict', 'respcast.conf']))).toEqual({
-    code: 0,
-    output: 'The configuration is valid.\n',
-    errors: '',
-  })
-})
+test(
+  'a first configuration leaves nothing open, and its files are readable by their owner only',
+  { tags: 'posix' },
+  async () => {
+    const cwd = folderWith()
+    const { code, output, errors } = await initIn(cwd)
+    expect([code, errors]).toEqual([0, ''])
+    expect(readdirSync(cwd).toSorted()).toEqual(FILES)
+    for (const name of FILES) expect(statSync(join(cwd, name)).mode & 0o777).toBe(0o600)
+    const password = /admin with the password (\S{16})\n/.exec(output)?.[1] ?? 'no password'
+    for (const name of FILES) expect(readFileSync(join(cwd, name), 'utf8')).not.toContain(password)
+    expect(await runHere(cwd, () => check(['--strict', 'respcast.conf']))).toEqual({
+      code: 0,
+      output: 'The configuration is valid.\n',
+      errors: '',
+    })
+  },
+)
 
 test('its secret signs tokens, of the issuer and audience that were named', async () => {
   const cwd = folderWith()
@@ -46,7 +50,7 @@ test.each(FILES)('nothing is written where %s is there already', async (name) =>
   expect(readFileSync(join(cwd, name), 'utf8')).toBe('mine')
 })
 
-test('where one of the files cannot be written, none is left', async () => {
+test('where one of the files cannot be written, none is left', { tags: 'posix' }, async () => {
   const cwd = folderWith()
   symlinkSync('nowhere/users.acl', join(cwd, 'users.acl'))
   await expect(initIn(cwd)).rejects.toThrow(/cannot write to .*: EEXIST/)

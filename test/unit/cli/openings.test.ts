@@ -120,7 +120,7 @@ test('The administrators’ listener beyond loopback in plain HTTP is two warnin
   expect(openings({ ...exposed, ...TLS })).toEqual([])
 })
 
-describe.skipIf(process.getuid === undefined)('Permissions of files', () => {
+describe('Permissions of files', { tags: 'posix' }, () => {
   const fileOf = (mode: number): string => {
     const path = join(folderWith({ f: '0123456789abcdef' }), 'f')
     chmodSync(path, mode)
@@ -175,12 +175,13 @@ describe.skipIf(process.getuid === undefined)('Permissions of files', () => {
   })
 })
 
-test.runIf(process.platform === 'linux')('The limit of open files is that of this process', () => {
+test('The limit of open files is that of this process', () => {
   expect(thisMachine().openFiles).toBeGreaterThan(0)
 })
 
 test.each([100, 10_064, 11_000, 12_255, 12_256, 100_000])(
   'With %d open files, --check warns exactly if the server would lower maxclients',
+  { tags: 'linux' },
   (files) => {
     const warnings = openings({}, files).filter((line) => line.startsWith('maxclients:'))
     const isLowered = files < 128 || fitOpenFiles(settingsOf({}), files) !== undefined

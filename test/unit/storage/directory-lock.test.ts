@@ -211,7 +211,7 @@ describe('A holder', () => {
   })
 })
 
-test('Folders of files are named once, whatever way leads there', () => {
+test('Folders of files are named once, whatever way leads there', { tags: 'posix' }, () => {
   const other = folderWith()
   symlinkSync(folder, join(other, 'link'))
   expect(foldersOf([join(folder, 'a'), '', join(other, 'link', 'b'), join(other, 'a')])).toEqual([

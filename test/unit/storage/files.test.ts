@@ -40,14 +40,14 @@ describe.each([
   ['at once', atOnce],
   ['later', later],
 ])('A file with secrets that is replaced %s', (_when, replace) => {
-  test('is made for its owner only, with nothing left beside it', async () => {
+  test('is made for its owner only, with nothing left beside it', { tags: 'posix' }, async () => {
     await replace(path, content)
     expect(readFileSync(path)).toEqual(content)
     expect(modeOf(path)).toBe(0o600)
     expect(readdirSync(folder)).toEqual(['users.acl'])
   })
 
-  test('takes the place of the old one, whoever could read that', async () => {
+  test('takes the place of the old one, whoever could read that', { tags: 'posix' }, async () => {
     writeFileSync(path, 'a much longer old content', { mode: 0o644 })
     await replace(path, content)
     expect(readFileSync(path)).toEqual(content)
@@ -76,7 +76,7 @@ describe.each([
 })
 
 describe('A file that is replaced', () => {
-  test('keeps its permissions', async () => {
+  test('keeps its permissions', { tags: 'posix' }, async () => {
     writeFileSync(path, 'old')
     for (const mode of [0o640, 0o664, 0o600]) {
       chmodSync(path, mode)
@@ -87,7 +87,7 @@ describe('A file that is replaced', () => {
     }
   })
 
-  test('is the one that a symbolic link names, which stays', () => {
+  test('is the one that a symbolic link names, which stays', { tags: 'posix' }, () => {
     const target = join(folder, 'target')
     writeFileSync(target, 'old')
     symlinkSync('target', path)

@@ -1,4 +1,4 @@
-import { chmodSync, copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { symlinkSync, copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { isPeerAllowed, tlsOptions } from '../../../server/transport/tls.ts'
@@ -100,11 +100,12 @@ describe('tls-ca-cert-dir', () => {
     )
   })
 
-  test.runIf(process.getuid?.() !== 0)('with a file that cannot be read is refused', () => {
-    const folder = folderWith({ 'a.pem': '' })
-    chmodSync(join(folder, 'a.pem'), 0)
+  test('with a file that cannot be read is refused', { tags: 'posix' }, () => {
+    const folder = folderWith()
+    // Unlike a file mode, a dangling link stops root too.
+    symlinkSync('removed.pem', join(folder, 'a.pem'))
     expect(() => optionsOf({ 'tls-ca-cert-dir': folder })).toThrow(
-      /a\.pem: cannot be read \(EACCES/,
+      /a\.pem: cannot be read \(ENOENT/,
     )
   })
 })

@@ -14,21 +14,25 @@ function start(text: string) {
 }
 
 describe('CONFIG REWRITE', () => {
-  test('is answered when the file is on disk, and other clients do not wait for that', async () => {
-    const { core, path, written } = start('timeout 5\n')
-    chmodSync(path, 0o640)
-    const [admin, other] = [core.connect(), core.connect()]
-    admin.send('CONFIG', 'SET', 'timeout', '9')
-    admin.write(command('CONFIG', 'REWRITE'))
-    admin.write(command('PING'))
-    expect(admin.read()).toBe('')
-    expect(other.send('PING')).toBe('+PONG\r\n')
-    expect(written()).toBe('timeout 5\n')
-    await admin.settled()
-    expect(admin.read()).toBe('+OK\r\n+PONG\r\n')
-    expect(written()).toContain('timeout 9\n')
-    expect(statSync(path).mode & 0o777).toBe(0o640)
-  })
+  test(
+    'is answered when the file is on disk, and other clients do not wait for that',
+    { tags: 'posix' },
+    async () => {
+      const { core, path, written } = start('timeout 5\n')
+      chmodSync(path, 0o640)
+      const [admin, other] = [core.connect(), core.connect()]
+      admin.send('CONFIG', 'SET', 'timeout', '9')
+      admin.write(command('CONFIG', 'REWRITE'))
+      admin.write(command('PING'))
+      expect(admin.read()).toBe('')
+      expect(other.send('PING')).toBe('+PONG\r\n')
+      expect(written()).toBe('timeout 5\n')
+      await admin.settled()
+      expect(admin.read()).toBe('+OK\r\n+PONG\r\n')
+      expect(written()).toContain('timeout 9\n')
+      expect(statSync(path).mode & 0o777).toBe(0o640)
+    },
+  )
 
   test('converts UTF-16 to UTF-8, and keeps CRLF', async () => {
     const saved = Buffer.from('\ufeff# note\r\ntimeout 5\r\n', 'utf16le')
