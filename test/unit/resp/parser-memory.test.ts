@@ -95,19 +95,29 @@ describe('A byte accumulator', () => {
 })
 
 describe('Small pieces', () => {
-  /** Bytes copied and looked at must not grow with the square of their number: compares two sizes. */
-  function msFor(head: string, bytes: number): number {
+  /** Counts the bytes that the parser copies, searches or reads again while they arrive one by one. */
+  function workFor(head: string, bytes: number): number {
     const parser = new RequestParser(TCP_LIMITS)
     parser.feed(Buffer.from(head))
     parser.next()
     const piece = Buffer.from('1')
-    const start = process.cpuUsage()
-    for (let i = 0; i < bytes; i++) {
-      parser.feed(piece)
-      parser.next()
+    const copy = vi.spyOn(Buffer.prototype as Buffer, 'copy')
+    const search = vi.spyOn(Buffer.prototype as Buffer, 'indexOf')
+    const concat = vi.spyOn(Buffer, 'concat')
+    const at = vi.spyOn(ByteAccumulator.prototype, 'at')
+    try {
+      for (let i = 0; i < bytes; i++) {
+        parser.feed(piece)
+        parser.next()
+      }
+      return [
+        ...copy.mock.results.map(({ value }) => value),
+        ...search.mock.contexts.map(({ length }) => length),
+        ...concat.mock.results.map(({ value }) => value.length),
+      ].reduce((sum, count) => sum + count, at.mock.calls.length)
+    } finally {
+      vi.restoreAllMocks()
     }
-    const { user, system } = process.cpuUsage(start)
-    return (user + system) / 1_000
   }
 
   test.each([
@@ -115,8 +125,10 @@ describe('Small pieces', () => {
     ['a length', '*1\r\n$'],
     ['an inline command', 'x'],
     ['an argument', '*1\r\n$65536\r\n'],
-  ])('of 64 KiB take less than 200 ms of CPU time: %s', (_name, head) => {
-    expect(msFor(head, 65_000)).toBeLessThan(200)
+  ])('cost a fixed amount of work each: %s', (_name, head) => {
+    const work = workFor(head, 20_000)
+    expect(work).toBeGreaterThanOrEqual(20_000)
+    expect(work).toBeLessThan(6 * 20_000)
   })
 
   test('are copied a fixed number of times on average', () => {
