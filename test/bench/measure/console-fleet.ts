@@ -40,6 +40,7 @@ const upstream = await startStandalone({ program: 'valkey-server' })
 const gateways = await Promise.all(
   NAMES.map((name) =>
     GatewayProcess.start({
+      warmsUp: true,
       upstream: upstream.url,
       directives: ['--node-name', name, '--user', ...ADMIN, ...UNLIMITED],
     }),

@@ -64,7 +64,7 @@ const parts = (positionals.length > 0 ? positionals : [...PARTS.keys()]).map((na
 })
 
 const browser = await launchChromium()
-const gateway = await GatewayProcess.start({ directives: ['--user', ...ADMIN] })
+const gateway = await GatewayProcess.start({ warmsUp: true, directives: ['--user', ...ADMIN] })
 let stopLoad: (() => void) | undefined
 try {
   await sleep(Number(options.age) * 1_000)

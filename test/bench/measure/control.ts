@@ -41,9 +41,9 @@ async function ended(client: RawClient): Promise<number> {
 async function revoke(): Promise<void> {
   const upstream = await startStandalone()
   const gateways = [
-    await GatewayProcess.start({ upstream: upstream.url }),
-    await GatewayProcess.start({ upstream: upstream.url }),
-    await GatewayProcess.start({ upstream: upstream.url }),
+    await GatewayProcess.start({ warmsUp: true, upstream: upstream.url }),
+    await GatewayProcess.start({ warmsUp: true, upstream: upstream.url }),
+    await GatewayProcess.start({ warmsUp: true, upstream: upstream.url }),
   ] as const
   const operator = await connectRaw(gateways[0].port)
   const answers: number[] = []
@@ -87,7 +87,7 @@ async function waitForPush(line: DirectLine, seen: number): Promise<number> {
 async function records(): Promise<void> {
   const count = 250_000
   const upstream = await startStandalone()
-  const first = await GatewayProcess.start({ upstream: upstream.url })
+  const first = await GatewayProcess.start({ warmsUp: true, upstream: upstream.url })
   const line = new DirectLine(upstream.nodes[0]?.port ?? 0)
   const expiresAtMs = Date.now() + 86_400_000
   for (let from = 0; from < count; from += 5_000) {
@@ -123,7 +123,7 @@ async function records(): Promise<void> {
   const times: number[] = []
   for (let round = 0; round < 3; round++) {
     const beganMs = nowMs()
-    const gateway = await GatewayProcess.start({ upstream: upstream.url })
+    const gateway = await GatewayProcess.start({ warmsUp: true, upstream: upstream.url })
     times.push(nowMs() - beganMs)
     const client = await connectRaw(gateway.port)
     client.command('TOKEN', 'REVOCATIONS')
@@ -142,9 +142,9 @@ async function edits(): Promise<void> {
   const perSecond = 500
   const upstream = await startStandalone()
   const gateways = [
-    await GatewayProcess.start({ upstream: upstream.url }),
-    await GatewayProcess.start({ upstream: upstream.url }),
-    await GatewayProcess.start({ upstream: upstream.url }),
+    await GatewayProcess.start({ warmsUp: true, upstream: upstream.url }),
+    await GatewayProcess.start({ warmsUp: true, upstream: upstream.url }),
+    await GatewayProcess.start({ warmsUp: true, upstream: upstream.url }),
   ] as const
   const operators = await Promise.all(
     Array.from({ length: 50 }, () => connectRaw(gateways[0].port)),

@@ -15,7 +15,11 @@ const only = process.argv[2] ?? ''
 
 /** Its TCP clients stay, whatever they miss. */
 function startGateway(upstream: string): Promise<GatewayProcess> {
-  return GatewayProcess.start({ upstream, directives: ['--upstream-gap-tcp', 'ignore'] })
+  return GatewayProcess.start({
+    warmsUp: true,
+    upstream,
+    directives: ['--upstream-gap-tcp', 'ignore'],
+  })
 }
 
 async function resp3(port: number): Promise<RawClient> {
@@ -46,8 +50,8 @@ async function latencies(from: number, to: number, count: number): Promise<numbe
 async function latency(): Promise<void> {
   const upstream = await startStandalone()
   const [one, two] = [
-    await GatewayProcess.start({ upstream: upstream.url }),
-    await GatewayProcess.start({ upstream: upstream.url }),
+    await GatewayProcess.start({ warmsUp: true, upstream: upstream.url }),
+    await GatewayProcess.start({ warmsUp: true, upstream: upstream.url }),
   ]
   const [node] = upstream.nodes
   const direct = await latencies(node?.port ?? 0, node?.port ?? 0, 5_000)

@@ -39,7 +39,7 @@ export function startHistoryStage(
       '--history vault:* count 128 age 3600 bytes 16mb',
       `--presence lobby:* --presence-grace ${GRACE_MS / 1_000} --notify-events members`,
       `--upstream-lease ${UPSTREAM_LEASE_MS / 1_000}`,
-      '--drain-grace-seconds 0 --drain-seconds 0 --warm-up no',
+      '--drain-grace-seconds 0 --drain-seconds 0',
     ].flatMap((line) => line.split(' ')),
   })
 }

@@ -256,11 +256,11 @@ export async function rollingRestart(options: RollingOptions): Promise<RollingRe
   const startGateway = async (): Promise<void> => {
     const gateway = await GatewayProcess.start({
       upstream: upstream.url,
+      warmsUp: !options.skipsWarmUp,
       directives: [
         ...['--drain-grace-seconds', `${options.graceSeconds}`],
         ...['--drain-seconds', `${options.drainSeconds}`],
         ...(hasHistory ? HISTORY_RULE : []),
-        ...(options.skipsWarmUp ? ['--warm-up', 'no'] : []),
       ],
     })
     const target = targetOf(gateway)

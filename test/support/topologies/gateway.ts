@@ -29,6 +29,8 @@ export interface GatewayOptions {
   readonly acl?: string
   /** Starts without waiting for `/readyz`. */
   readonly isUnready?: boolean
+  /** Keeps the `warm-up` of production, which costs a second of CPU time. Measurements need it. */
+  readonly warmsUp?: boolean
 }
 
 /** An answer of `/readyz`. */
@@ -88,6 +90,7 @@ export class GatewayProcess {
         cwd: dir,
         env: {
           PATH: process.env['PATH'],
+          ...(!options.warmsUp && { RESPCAST_CONF_WARM_UP: 'no' }),
           RESPCAST_CONF_JWT_ISSUER: TEST_ISSUER,
           RESPCAST_CONF_JWT_AUDIENCE: TEST_AUDIENCE,
           RESPCAST_CONF_JWT_SECRET: TEST_SECRET.toString(),

@@ -23,7 +23,7 @@ export async function withFleet<Result>(
   const start = async (): Promise<GatewayProcess> => {
     const gateway = await GatewayProcess.start({
       upstream: url,
-      directives: `--node-name ${started.length} --warm-up no ${directives}`.split(' '),
+      directives: `--node-name ${started.length} ${directives}`.split(' '),
     })
     started.push(gateway)
     return gateway
