@@ -5,13 +5,13 @@ import { join } from 'node:path'
 /** Builds everything anew, so that nothing of an older build is packed, and checks both packages. */
 const root = join(import.meta.dirname, '..')
 
-function run(program, ...args) {
+function run(...args) {
   // What `npm pack` prints is read by programs: the build writes to the other stream.
   const stdio = ['ignore', process.stderr, 'inherit']
-  const { status } = spawnSync(program, args, { cwd: root, stdio })
+  const { status } = spawnSync(process.execPath, args, { cwd: root, stdio })
   if (status !== 0) process.exit(status ?? 1)
 }
 
 rmSync(join(root, 'dist'), { recursive: true, force: true })
-run('npm', 'run', '--silent', 'build')
-run(process.execPath, 'scripts/check-package.mjs', '.', 'dist/package')
+run('scripts/ensure-built.mjs')
+run('scripts/check-package.mjs', '.', 'dist/package')

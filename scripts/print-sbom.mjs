@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process'
+import { execSync } from 'node:child_process'
 import { copyFileSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -8,7 +8,8 @@ import { join } from 'node:path'
  * tool, so this works on a copy of the manifest that has no such tools.
  */
 const cwd = mkdtempSync(join(tmpdir(), 'respcast-sbom-'))
-const npm = (...args) => execFileSync('npm', args, { cwd })
+// On Windows, npm is a batch file, which needs a shell.
+const npm = (...args) => execSync(`npm ${args.join(' ')}`, { cwd })
 try {
   for (const name of ['package.json', 'package-lock.json']) {
     copyFileSync(join(import.meta.dirname, '..', name), join(cwd, name))

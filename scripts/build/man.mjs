@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 /** Writes the man page, which the built server generates. */
-const dist = join(import.meta.dirname, '../dist')
+const dist = join(import.meta.dirname, '../../dist')
 
 mkdirSync(join(dist, 'man'), { recursive: true })
 writeFileSync(

@@ -1,0 +1,96 @@
+// @ts-check
+import { readFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { dirname, join } from 'node:path'
+
+/** The root of the repository. */
+export const ROOT = join(import.meta.dirname, '../..')
+
+/**
+ * Returns the script behind a package's command. Its shim in `node_modules/.bin` needs a shell on Windows.
+ *
+ * @param {string} name The package.
+ * @param {string} command
+ */
+function binOf(name, command) {
+  const manifest = createRequire(import.meta.url).resolve(`${name}/package.json`)
+  return join(dirname(manifest), JSON.parse(readFileSync(manifest, 'utf8')).bin[command])
+}
+
+/** @param {string} project */
+const tsc = (project) => [binOf('typescript', 'tsc'), '-p', project]
+
+/** @param {string} folder */
+const vite = (folder) => [
+  binOf('vite', 'vite'),
+  'build',
+  `--config=${folder}/vite.config.ts`,
+  '--logLevel=warn',
+]
+
+const COMMON = ['package.json', 'package-lock.json', 'tsconfig.json', 'scripts/build', 'shared']
+const WEB = [...COMMON, 'web/tsconfig.json', 'web/client']
+const BINDINGS = ['react', 'vue', 'svelte', 'testing']
+
+/**
+ * The whole build.
+ *
+ * @type {readonly import('./run-steps.mjs').Step[]}
+ */
+export const STEPS = [
+  {
+    name: 'server',
+    inputs: [...COMMON, 'tsconfig.build.json', 'server'],
+    outputs: ['dist/server', 'dist/shared'],
+    commands: [tsc('tsconfig.build.json'), ['scripts/build/executable.mjs']],
+  },
+  {
+    name: 'man',
+    after: ['server'],
+    inputs: [],
+    outputs: ['dist/man'],
+    commands: [['scripts/build/man.mjs']],
+  },
+  {
+    name: 'client',
+    inputs: [...WEB, 'web/package/report-sizes.ts'],
+    outputs: ['dist/client'],
+    commands: [vite('web/client'), tsc('web/client/tsconfig.json')],
+  },
+  {
+    name: 'bindings',
+    // Their types are in the client's output folder.
+    after: ['client'],
+    inputs: ['web/package', 'web/store', ...BINDINGS.map((name) => `web/${name}`)],
+    outputs: [
+      ...BINDINGS.map((name) => `dist/${name}`),
+      ...[...BINDINGS, 'store'].map((name) => `dist/client/types/web/${name}`),
+    ],
+    commands: [vite('web/package'), tsc('web/package/tsconfig.json')],
+  },
+  {
+    name: 'page',
+    inputs: [...WEB, 'web/playground', 'web/style', 'web/console/style', 'web/console/favicon.svg'],
+    outputs: ['dist/page'],
+    commands: [vite('web/playground')],
+  },
+  {
+    name: 'console',
+    inputs: [
+      ...WEB,
+      'web/console',
+      'web/style',
+      'docs/directives.md',
+      'docs/ignored-directives.md',
+    ],
+    outputs: ['dist/console'],
+    commands: [vite('web/console')],
+  },
+  {
+    name: 'package',
+    after: ['bindings'],
+    inputs: ['docs/client.md', 'LICENSE'],
+    outputs: ['dist/package'],
+    commands: [['scripts/build/client-package.mjs']],
+  },
+]
