@@ -8,9 +8,10 @@ const USAGE = `Usage: node scripts/ensure-built.mjs [--force] [step ...]
 Builds what is stale into dist/. With --force, as in npm run build, it also builds what is fresh.
 Steps, all by default: ${STEPS.map(({ name }) => name).join(', ')}`
 
-const { values, positionals: names } = parseArgs({
+const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: { force: { type: 'boolean' }, help: { type: 'boolean' } },
 })
+const names = positionals.length > 0 ? positionals : STEPS.map(({ name }) => name)
 if (values.help) console.log(USAGE)
 else if (!(await runSteps(ROOT, STEPS, { names, force: values.force === true }))) process.exit(1)

@@ -34,7 +34,11 @@ import { dirname, join } from 'node:path'
  *   `force` also runs fresh steps.
  * @returns {Promise<boolean>} False if a step failed or a name is unknown. No step is still running.
  */
-export async function runSteps(root, steps, { names = [], force = false } = {}) {
+export async function runSteps(
+  root,
+  steps,
+  { names = steps.map(({ name }) => name), force = false } = {},
+) {
   /** @type {Map<string, Promise<string | undefined>>} */
   const started = new Map()
 
@@ -70,8 +74,7 @@ export async function runSteps(root, steps, { names = [], force = false } = {}) 
     return hash
   }
 
-  const wanted = names.length > 0 ? names : steps.map(({ name }) => name)
-  return !(await Promise.all(wanted.map(ensure))).includes(undefined)
+  return !(await Promise.all(names.map(ensure))).includes(undefined)
 }
 
 /**

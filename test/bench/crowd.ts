@@ -2,7 +2,7 @@
  * Opens very many WebSockets to one process, each with a token of its own, holds them for a minute, publishes to them and revokes
  * them, while another client sends PING.
  *
- * `npm run bench:crowd [-- WEBSOCKETS]`, 100,000 by default. `ulimit -Hn` has to allow as many.
+ * `npm run bench -- crowd [WEBSOCKETS]`, 100,000 by default. `ulimit -Hn` has to allow as many.
  */
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'

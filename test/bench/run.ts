@@ -1,7 +1,7 @@
 /**
  * Compares this server with others: one server at a time on one core, the load on another, in turns, several rounds.
  *
- * `npm run bench:throughput [-- --rounds N --only TEXT --skip TEXT --servers NAMES --against DIR --scale X --slices N --json FILE]`. Servers that are not
+ * `npm run bench -- throughput [--rounds N --only TEXT --skip TEXT --servers NAMES --against DIR --scale X --slices N --json FILE]`. Servers that are not
  * installed are left out. `--only` takes several texts, separated by `|`, and `--servers` parts of their names, separated by
  * commas. With `--against` the other servers are the build in that directory, one commit against another, Valkey and NATS.
  * `--scale 0.2` sends a fifth of the messages, for many short rounds. Quote ratios: they hold where absolute figures of a shared

@@ -2,7 +2,7 @@
  * Lets faults strike an upstream and its gateways, while clients everywhere write down what they are answered and what they get, and
  * checks that against the promises of docs/scaling.md.
  *
- * `npm run chaos [-- --topology standalone|sentinel|cluster --fault kill,pause --rounds N --seconds N --rate N --seed N
+ * `npm run chaos -- delivery [--topology standalone|sentinel|cluster --fault kill,pause --rounds N --seconds N --rate N --seed N
  * --gateways N --program redis-server|valkey-server --long N --network --dump FILE --wide N --lanes N --batch N]`: every Nth fault is long, `kill*50,pause*20`
  * strikes so often, well mixed, and then ends;
  * with a network namespace (root) the kernel loses packets in one direction; the file gets all that was seen. Exits with 1 if a promise was broken.

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { ATTACKS } from '../chaos/soak/attacks.ts'
 import { soak } from '../chaos/soak/soak.ts'
 
-/** `npm run soak` takes a minute. */
+/** `npm run chaos -- soak` takes a minute. */
 const SECONDS = 5
 
 /** Compiled code and caches of fixed size; a part of it is new because the server has just been started. */

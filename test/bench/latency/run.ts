@@ -1,7 +1,7 @@
 /**
  * The main benchmark: latency at fixed publish rates, and each server's capacity.
  *
- * `npm run bench [-- --only LOADS --servers NAMES --seconds S --against DIR --json FILE --chart FILE]`. Separate loads and server
+ * `npm run bench -- latency [--only LOADS --servers NAMES --seconds S --against DIR --json FILE --chart FILE]`. Separate loads and server
  * names with `|`. `--against` adds the build in another directory, and `--chart` draws latency against rate as SVG.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,5 +1,5 @@
 /**
- * `npm run bench:workers`: the inbox load on one gateway and on two workers, with the connections and CPU time of each process.
+ * `npm run bench -- workers`: the inbox load on one gateway and on two workers, with the connections and CPU time of each process.
  * All of them share one core with Valkey, so this shows how the work is divided, not how it scales.
  */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'

@@ -2,7 +2,7 @@
  * Measures finding and disconnecting a user in the console, with three gateways in front of Valkey, and what that does to the latency of
  * other clients.
  *
- *     npm run measure:console-fleet -- [--connections 10000] [--rounds 15] [--shots folder]
+ *     npm run measure -- console-fleet [--connections 10000] [--rounds 15] [--shots folder]
  */
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'

@@ -1,7 +1,7 @@
 /**
  * Measures the console in Chromium against a gateway with 200 roles, 500 connections, 2,000 channels and 42,000 deliveries a second.
  *
- *     npm run measure:console -- [frames] [slow] [looks] [--shots folder] [--age seconds]
+ *     npm run measure -- console [frames] [slow] [looks] [--shots folder] [--age seconds]
  *
  * `frames`: times between frames in each view while it is scrolled, and the CPU time of the page's thread, which other load
  * on the machine changes less. `slow`: times to load at 30 kB/s. `looks`: findings of axe in

@@ -2,12 +2,12 @@
  * Lets faults strike an upstream and its gateways while operators revoke, lift, edit and kill, and checks what everybody saw against
  * what gateways promise each other.
  *
- * `npm run chaos:control [-- --topology standalone|sentinel|cluster --fault kill,flush --rounds N --seconds N --rate N --rest MS
+ * `npm run chaos -- control [--topology standalone|sentinel|cluster --fault kill,flush --rounds N --seconds N --rate N --rest MS
  * --seed N --gateways N --program redis-server|valkey-server --long N --lease SECONDS --no-key --network --dump FILE
  * --dist FOLDER --orders revoke-sub,revoke-channel,lift,role,kill]`; `kill*50,pause*20`
  * strikes so often, well mixed, and then ends. The program is looked up in `PATH`. Exits with 1 if a promise was broken.
  *
- * `npm run chaos:control -- --mutants [--only TEXT]` takes the guards of the control plane out, one after another, and exits with 1 if
+ * `npm run chaos -- control --mutants [--only TEXT]` takes the guards of the control plane out, one after another, and exits with 1 if
  * that stays unnoticed.
  */
 import { writeFileSync } from 'node:fs'

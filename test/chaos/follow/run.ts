@@ -1,6 +1,11 @@
 /**
  * Injects faults into three gateways and their upstream, and checks the guarantees of history and presence. Exits with 1 if one is
- * violated, or if the followers do not recover. docs/testing.md describes the options.
+ * violated, or if the followers do not recover.
+ *
+ * `npm run chaos -- history [--topology standalone|sentinel|cluster --program redis-server|valkey-server --faults N --fault NAMES
+ * --seed N --dist FOLDER --dump FILE]`. docs/testing.md describes the faults.
+ *
+ * `npm run chaos -- history --mutants [--only TEXT]` removes one safeguard at a time, and exits with 1 if the checker misses that.
  */
 import { writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'

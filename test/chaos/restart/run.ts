@@ -1,7 +1,7 @@
 /**
  * Restarts gateways one after another behind a load balancer, while many WebSockets listen.
  *
- * `npm run rolling-restart [-- --gateways 3 --websockets 5000 --per-channel 1 --rate 2000 --grace 5 --seconds 30 --rest 60]`, with a `valkey-server`. Exits
+ * `npm run chaos -- rolling-restart [--gateways 3 --websockets 5000 --per-channel 1 --rate 2000 --grace 5 --seconds 30 --rest 60]`, with a `valkey-server`. Exits
  * with 1 if a client is not back at its first attempt, is refused, misses a message without a word, or if the load ends uneven.
  *
  * With `--history` the gateways keep history and 2,000 clients resume. Any missing message or gap event then fails the run.

@@ -1,7 +1,7 @@
 /**
  * Attacks a server with a heap of 256 MB in every way that is known, while honest clients publish and count.
  *
- * `npm run soak [-- --seconds 60 --floods 6 --seed 1 --system-allocator --only TEXT]`. Exits with 1 if the server ends, if an
+ * `npm run chaos -- soak [--seconds 60 --floods 6 --seed 1 --system-allocator --only TEXT]`. Exits with 1 if the server ends, if an
  * honest client misses a message, is closed or waits too long for a PING, or if the server keeps memory.
  *
  * The server runs on jemalloc, as deploy/ runs it, and its resident memory has to come back. glibc keeps what a flood took, so with

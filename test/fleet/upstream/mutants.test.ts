@@ -7,7 +7,7 @@ import { MUTANTS } from '../../chaos/mutants.ts'
 import { PRESENCE_MUTANTS } from '../../chaos/presence/mutants.ts'
 import { ROOT } from '../../support/process.ts'
 
-/** `npm run chaos`, `chaos:control` and `chaos:history` run them with `--mutants`. */
+/** The `delivery`, `control` and `history` checkers of `npm run chaos` run them with `--mutants`. */
 const ALL = [...MUTANTS, ...CONTROL_MUTANTS, ...HISTORY_MUTANTS, ...PRESENCE_MUTANTS]
 
 test.each(ALL)('The guard is where it can be taken out: $name', ({ file, search }) => {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { faultsOf, rollingRestart } from '../../chaos/restart/rolling-restart.ts'
 
-/** `npm run rolling-restart` has 5,000 WebSockets and 2,000 messages a second. */
+/** `npm run chaos -- rolling-restart` has 5,000 WebSockets and 2,000 messages a second. */
 const OPTIONS = {
   gateways: 3,
   webSockets: 150,

@@ -3,7 +3,7 @@ import { runDrops } from '../../bench/history/drops.ts'
 import { CHANNEL, respcastProduct } from '../../bench/history/respcast-product.ts'
 import { startServer } from '../../support/server.ts'
 
-/** A short form of `npm run bench:throughput -- --only 'history: network drops'`. Each client drops at least once. */
+/** A short form of `npm run bench -- throughput --only 'history: network drops'`. Each client drops at least once. */
 const PROFILE = {
   clients: 10,
   messagesPerSecond: 20,

@@ -1,7 +1,7 @@
 /**
  * Gives random inputs to everything that reads what strangers write, and prints what was not as it has to be.
  *
- * `npm run fuzz [-- --count N --seed S --target NAME --from INDEX]`: N inputs (1,000,000) in all, in equal shares, or of one target.
+ * `npm run chaos -- fuzz [--count N --seed S --target NAME --from INDEX]`: N inputs (1,000,000) in all, in equal shares, or of one target.
  * The same seed gives the same inputs. Each finding names its index: `--target NAME --seed S --from INDEX --count 1`
  * gives it again. Exits with 1 if there are findings.
  */

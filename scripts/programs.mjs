@@ -1,0 +1,107 @@
+// @ts-check
+
+/**
+ * A benchmark, measurement or fault checker. The comment at the top of its file is its `--help`.
+ *
+ * @typedef {object} Program
+ * @property {string} name
+ * @property {string} summary
+ * @property {string} file
+ * @property {readonly string[]} [steps] The build steps that it needs; `server` by default.
+ * @property {readonly string[]} [nodeFlags]
+ */
+
+/** The checkers keep everything that every client saw. */
+const LARGE_HEAP = ['--max-old-space-size=12000']
+
+/**
+ * The programs behind each npm script. The first is the default.
+ *
+ * @type {Readonly<Record<string, readonly Program[]>>}
+ */
+export const PROGRAMS = {
+  bench: [
+    {
+      name: 'latency',
+      summary: 'latency at fixed publish rates, and capacity',
+      file: 'test/bench/latency/run.ts',
+    },
+    {
+      name: 'throughput',
+      summary: 'closed-loop throughput, history and presence',
+      file: 'test/bench/run.ts',
+    },
+    {
+      name: 'workers',
+      summary: 'one gateway against two workers',
+      file: 'test/bench/latency/workers.ts',
+    },
+    { name: 'crowd', summary: '100,000 WebSockets on one process', file: 'test/bench/crowd.ts' },
+  ],
+  measure: [
+    {
+      name: 'security',
+      summary: 'the cost of hostile input',
+      file: 'test/bench/measure/run.ts',
+      steps: [],
+      nodeFlags: ['--expose-gc'],
+    },
+    {
+      name: 'upstream',
+      summary: 'gateway latency and recovery',
+      file: 'test/bench/measure/upstream.ts',
+    },
+    {
+      name: 'control',
+      summary: 'shared users and revocations',
+      file: 'test/bench/measure/control.ts',
+    },
+    {
+      name: 'console',
+      summary: "the console's load and frame times",
+      file: 'test/bench/measure/console.ts',
+      steps: ['server', 'console'],
+    },
+    {
+      name: 'console-fleet',
+      summary: 'finding and disconnecting a user across three gateways',
+      file: 'test/bench/measure/console-fleet.ts',
+      steps: ['server', 'console'],
+    },
+  ],
+  chaos: [
+    {
+      name: 'delivery',
+      summary: 'message delivery under upstream and gateway faults',
+      file: 'test/chaos/run.ts',
+      nodeFlags: LARGE_HEAP,
+    },
+    {
+      name: 'control',
+      summary: 'shared users and revocations under faults',
+      file: 'test/chaos/control/run.ts',
+      nodeFlags: LARGE_HEAP,
+    },
+    {
+      name: 'history',
+      summary: 'history and presence under faults',
+      file: 'test/chaos/follow/run.ts',
+    },
+    {
+      name: 'rolling-restart',
+      summary: 'restarting gateways behind a load balancer',
+      file: 'test/chaos/restart/run.ts',
+    },
+    {
+      name: 'soak',
+      summary: 'hostile clients against a server with a small heap',
+      file: 'test/chaos/soak/run.ts',
+    },
+    {
+      name: 'fuzz',
+      summary: 'random input to every parser',
+      file: 'test/property/fuzz/run.ts',
+      steps: [],
+    },
+  ],
+}
