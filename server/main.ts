@@ -30,17 +30,25 @@ async function run(args: readonly string[]): Promise<number> {
       return (await import('./cli/token.ts')).tokenCommand(rest)
     case 'healthcheck':
       return (await import('./cli/healthcheck.ts')).healthcheck(rest)
-    default: {
-      const argv = (await import('./cli/server-arguments.ts')).serverArguments(args)
-      const flag = ['--help', '--version', '--check'].find((name) => argv.includes(name))
-      if (flag !== undefined) return run([flag, ...argv.filter((arg) => arg !== flag)])
-      // In steps: the loader opens all modules of one depth at once, more than a low `ulimit -n` allows.
-      await import('./command/commands.ts')
-      await import('./core.ts')
-      await (await import('./cli/serve.ts')).serve(argv)
-      return 0
-    }
+    case 'publish':
+      if ((await import('./cli/server-arguments.ts')).startsWithConfigurationFile(args))
+        return start(args)
+      return (await import('./cli/publish.ts')).publish(rest)
+    default:
+      return start(args)
   }
+}
+
+/** Runs `[serve] [file] [--directive value ...]`. @returns The exit code. */
+async function start(args: readonly string[]): Promise<number> {
+  const argv = (await import('./cli/server-arguments.ts')).serverArguments(args)
+  const flag = ['--help', '--version', '--check'].find((name) => argv.includes(name))
+  if (flag !== undefined) return run([flag, ...argv.filter((arg) => arg !== flag)])
+  // In steps: the loader opens all modules of one depth at once, more than a low `ulimit -n` allows.
+  await import('./command/commands.ts')
+  await import('./core.ts')
+  await (await import('./cli/serve.ts')).serve(argv)
+  return 0
 }
 
 // Bun and Deno imitate Node.js, but not its socket internals. This runs before any module that could crash there is loaded.

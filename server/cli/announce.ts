@@ -1,6 +1,7 @@
 import { systemClock } from '../base/clock.ts'
 import type { OpenLog } from '../base/log.ts'
 import { RESPCAST_VERSION } from '../base/version.ts'
+import { findDirective } from '../config/directives.ts'
 import { mintToken } from '../token/mint.ts'
 import type { Configuration } from './configuration.ts'
 import { DEV_ISSUER, DEV_ROLE, type DevProfile } from './dev-profile.ts'
@@ -43,6 +44,7 @@ async function greeting(
   }
   const port = resp[0]?.port ?? 0
   const cli = `redis-cli -p ${port}`
+  const portFlag = `${port}` === findDirective('port')?.default ? '' : ` --port ${port}`
   const users = upstream === '' ? 'not persisted' : 'stored in the upstream'
   return [
     `Respcast ${RESPCAST_VERSION}, development profile: loopback only, users are ${users}.`,
@@ -54,9 +56,9 @@ async function greeting(
     `  admin   http://127.0.0.1:${admin}/  (user admin, password ${dev.adminPassword})`,
     ...(upstream === '' ? [] : [`  upstream  ${upstream}`]),
     '',
-    'In another terminal (valkey-cli works too):',
+    'In another terminal (revoke and restore need redis-cli or valkey-cli):',
     '',
-    `  publish  ${cli} PUBLISH news hello`,
+    `  publish  npx respcast publish news hello${portFlag}`,
     `  mint     npx respcast token mint --sub 42 --role ${DEV_ROLE}`,
     `  revoke   ${cli} ACL SETUSER role:${DEV_ROLE} resetchannels`,
     `  restore  ${cli} ACL SETUSER role:${DEV_ROLE} allchannels`,

@@ -2,6 +2,7 @@ import { DIRECTIVES, takesEffect } from '../config/directives.ts'
 import { COMMANDS, COMMON_FLAGS } from './help.ts'
 import { INIT_FLAGS } from './init.ts'
 import { MINT_FLAGS } from './mint-flags.ts'
+import { PUBLISH_FLAGS } from './publish-arguments.ts'
 
 /** Shells that {@link completion} knows. */
 export const SHELLS = ['bash', 'zsh', 'fish'] as const
@@ -73,6 +74,14 @@ const PLACES: readonly Place[] = [
   {
     after: 'token mint *',
     candidates: MINT_FLAGS.map(([flag, text]) => [flag.replace(/ .*/, ''), text]),
+    takesFiles: true,
+  },
+  {
+    after: 'publish *',
+    candidates: [
+      ...PUBLISH_FLAGS.map(([flag, , text]): Candidate => [flag, text]),
+      ...bare(['--bind', '--port', '--tls-port']),
+    ],
     takesFiles: true,
   },
   { after: 'completion *', candidates: bare(SHELLS), takesFiles: false },

@@ -6,6 +6,7 @@ import { normalizePem } from '../base/pem.ts'
 import { loadConfig } from '../config/load.ts'
 import { Config } from '../config/store.ts'
 import { adminPorts } from '../config/workers.ts'
+import { localHost } from './local-server.ts'
 
 /** Time for the answer, in ms. */
 const TIMEOUT_MS = 3_000
@@ -79,14 +80,6 @@ function ask(url: string, config: Config): Promise<{ status: number; text: strin
  *
  * @param binds `admin-bind`.
  */
-export function readinessUrl(
-  [bind = '127.0.0.1']: readonly string[],
-  port: number,
-  isTls: boolean,
-): string {
-  const host = bind
-    .replace(/^-/, '')
-    .replace(/^(\*|0\.0\.0\.0)$/, '127.0.0.1')
-    .replace(/^(::\*|::)$/, '::1')
-  return `http${isTls ? 's' : ''}://${hostAndPort(host, port)}/readyz`
+export function readinessUrl(binds: readonly string[], port: number, isTls: boolean): string {
+  return `http${isTls ? 's' : ''}://${hostAndPort(localHost(binds), port)}/readyz`
 }

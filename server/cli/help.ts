@@ -1,6 +1,7 @@
 /** First words of the command line, with a line of help each. */
 export const COMMANDS: readonly (readonly [name: string, text: string])[] = [
   ['init', 'create a starter configuration, signing secret and users'],
+  ['publish', 'publish a message through a running server'],
   ['token', 'mint, verify and explain tokens'],
   ['healthcheck', 'check whether a running server is ready'],
   ['completion', 'print a shell completion script'],
@@ -26,6 +27,7 @@ export const COMMON_FLAGS: readonly (readonly [flag: string, example: string, te
 /** Whole command lines, each with its purpose. */
 export const EXAMPLES: readonly (readonly [command: string, text: string])[] = [
   ['respcast --port 7000 --http-port 9000', 'Try it on other ports, without a configuration'],
+  ['respcast publish news hello', 'Publish a message, and print the receiver count'],
   ['respcast init && respcast respcast.conf', 'Create a configuration, and start the server'],
   [
     'respcast token mint respcast.conf --sub 42 --role member --channel room:7',
@@ -40,6 +42,7 @@ export const HELP = `Respcast: Redis Pub/Sub that browsers can join.
 Usage: respcast [file] [--directive value ...]   start the server (the development profile if unconfigured)
        respcast init [folder]                    create a starter configuration, signing secret and users
        respcast --check [--strict] [file] [...]  validate a configuration and print security warnings
+       respcast publish <channel> <message>      publish through a running server (see respcast publish --help)
        respcast token mint|verify|explain ...    create, verify or explain a token (see respcast token --help)
        respcast healthcheck [file] [...]         check whether a running server is ready
        respcast completion bash|zsh|fish         print a shell completion script

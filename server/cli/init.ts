@@ -168,6 +168,6 @@ ${into}  npx respcast ${CONFIGURATION}
 Mint a token for a browser, then publish a message:
 
 ${into}  npx respcast token mint ${CONFIGURATION} --sub 42 --role ${ROLE} --channel room:7
-  REDISCLI_AUTH=$(cat ${BACKEND_PASSWORD}) redis-cli -p 6380 --user backend PUBLISH room:7 hello
+  npx respcast publish room:7 hello ${CONFIGURATION} --user backend --password-file ${BACKEND_PASSWORD}
 `
 }

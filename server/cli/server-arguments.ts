@@ -8,7 +8,7 @@ import { RespcastError } from '../base/errors.ts'
  */
 export function serverArguments(args: readonly string[]): readonly string[] {
   const [first = '', ...rest] = args
-  if (!/^-?[a-z]+$/.test(first) || (existsSync(first) && !statSync(first).isDirectory())) {
+  if (!/^-?[a-z]+$/.test(first) || isFile(first)) {
     return args
   }
   if (first === 'serve') return rest
@@ -20,4 +20,19 @@ export function serverArguments(args: readonly string[]): readonly string[] {
     'ERR_CONFIG',
     `'${first}' is not a command, an option or a configuration file. ${remedy}`,
   )
+}
+
+/**
+ * Reports whether a command line is `<file> [--directive value ...]`. A configuration file that has the name of a command with
+ * arguments, such as `publish`, then starts the server.
+ */
+export function startsWithConfigurationFile([
+  first = '',
+  second = '--',
+]: readonly string[]): boolean {
+  return second.startsWith('--') && isFile(first)
+}
+
+function isFile(path: string): boolean {
+  return existsSync(path) && !statSync(path).isDirectory()
 }

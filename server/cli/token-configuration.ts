@@ -14,7 +14,7 @@ export interface TokenConfiguration {
 }
 
 /**
- * Chooses the configuration of a `respcast token` command: the file, flags or environment that were given, else `./respcast.conf`,
+ * Chooses the configuration of `respcast token` and `respcast publish`: the file, flags or environment that were given, else `./respcast.conf`,
  * else the development profile.
  *
  * @param isForDev The token belongs to the development profile. A server that is started without a file uses that profile even next to

@@ -7,7 +7,9 @@ import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import { checkConfiguration } from '../../server/cli/check.ts'
+import { publish } from '../../server/cli/publish.ts'
 import { splitWords } from '../../shared/words.ts'
+import { runHere } from '../support/process.ts'
 import { connectRaw, connectWebSocket } from '../support/resp-client.ts'
 import type { RawClient } from '../support/resp-client.ts'
 import { startServer } from '../support/server.ts'
@@ -129,13 +131,14 @@ describe('the manual', () => {
       return page
     }
     const session = blocks('README.md', 'sh').join('')
-    const [publish, revoke, unheard, restore, again, ...rest] = commands(session)
+    const [revoke, unheard, restore, again, ...rest] = commands(session)
     expect(rest).toEqual([])
 
     const page = await openPage()
     await page.takeUntil('$4\r\nnews\r\n:1\r\n')
-    terminal.command(...(publish ?? []))
-    await terminal.takeExactly(':1\r\n')
+    const words = /^npx respcast publish (.*)$/m.exec(session)?.[1]?.split(' ') ?? []
+    const args = [...words, '--port', `${server.port}`]
+    expect(await runHere(server.dir, () => publish(args))).toMatchObject({ output: '1\n' })
     await page.takeExactly('>3\r\n$7\r\nmessage\r\n$4\r\nnews\r\n$5\r\nhello\r\n')
 
     terminal.command(...(revoke ?? []))

@@ -330,7 +330,7 @@ describe('the development profile', () => {
       expect(text).toContain(`RESP    127.0.0.1:${port}`)
       expect(text).toMatch(/admin +http:\/\/127\.0\.0\.1:\d+\/ +\(user admin, password \S+\)/)
       for (const word of [
-        'PUBLISH news hello',
+        `npx respcast publish news hello --port ${port}`,
         'token mint --sub 42',
         'ACL SETUSER role:demo resetchannels',
       ]) {

@@ -69,7 +69,7 @@ async function openPage(url: string) {
 const portFlags = () => localize('--port 6380 --http-port 8080 --admin-port 8081')
 
 test('the README leads from a fresh clone to a message in the browser, and revokes it', async () => {
-  const [start = '', publish, revoke, restore] = shellBlocks('README.md')
+  const [start = '', publish = '', revoke, restore] = shellBlocks('README.md')
   const command = start.slice(0, start.indexOf('#'))
   const url = await leaveRunning(clone, `${command} -- ${portFlags()}`, /http:\S+#token=\S+(?=\s)/)
   const { page } = await openPage(url)
@@ -77,7 +77,7 @@ test('the README leads from a fresh clone to a message in the browser, and revok
   const messages = page.getByTestId('message')
 
   await news('live')
-  expect(await type(clone, publish)).toBe('1\n')
+  expect(await type(clone, `${publish.trim()} ${localize('--port 6380')}`)).toBe('1\n')
   await messages.filter({ hasText: 'hello' }).waitFor()
 
   expect(await type(clone, revoke)).toBe('OK\n0\n')

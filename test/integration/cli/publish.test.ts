@@ -1,0 +1,101 @@
+import { expect, onTestFinished, test } from 'vitest'
+import { publish } from '../../../server/cli/publish.ts'
+import { makeCertificates } from '../../support/certificates.ts'
+import { folderWith } from '../../support/folder.ts'
+import { freePort } from '../../support/free-port.ts'
+import { opener } from '../../support/opened.ts'
+import { respcast, runHere } from '../../support/process.ts'
+
+const open = opener()
+
+/** Runs `respcast publish <line>` in this process, in a folder with `files`. */
+function run(line: string, files: Record<string, string> = {}) {
+  return runHere(folderWith(files), () => publish(line.split(' ')))
+}
+
+const failure = (code: number, text: string) => ({
+  code,
+  output: '',
+  errors: expect.stringContaining(text) as string,
+})
+
+test('publishes an argument or standard input, and prints the receiver count', async () => {
+  const [{ port }, subscriber] = await open.withTcp()
+  subscriber.command('SUBSCRIBE', 'news')
+  await subscriber.takeUntil(':1\r\n')
+
+  expect(await run(`--port ${port} news -- --help`)).toEqual({ code: 0, output: '1\n', errors: '' })
+  await subscriber.takeUntil('$6\r\n--help\r\n')
+
+  // A file named like the command does not get in the way.
+  const options = { cwd: folderWith({ publish: '' }), input: 'a\0b\r\n' }
+  const piped = respcast(open, ['publish', 'news', '-', '--port', `${port}`], options)
+  expect(await piped.ended).toEqual({ code: 0, output: '1\n', errors: '' })
+  await subscriber.takeUntil('$5\r\na\0b\r\n\r\n')
+})
+
+test('logs in with requirepass or a password file, and reports what the server rejects', async () => {
+  const user = [
+    ['default', 'on', '>first', '&*', '+publish'],
+    ['backend', 'on', '>second', '&news', '+publish'],
+  ]
+  const { port } = await open.server({ directives: { user } })
+  const files = { 'respcast.conf': `port ${port}\nrequirepass first\n`, pw: 'second\n' }
+  const login = '--user backend --password-file'
+
+  expect(await run('news hi', files)).toEqual({
+    code: 0,
+    output: '0\n',
+    errors: 'respcast publish: using ./respcast.conf\n',
+  })
+  expect(await run(`news hi ${login} pw`, files)).toMatchObject({ code: 0 })
+  expect(await run(`other hi ${login} pw`, files)).toEqual(failure(1, 'NOPERM'))
+  expect(await run(`news hi --port ${port}`)).toEqual(failure(1, 'NOAUTH'))
+})
+
+test('does not publish as default after a failed login', async () => {
+  const [{ port }, subscriber] = await open.withTcp()
+  subscriber.command('SUBSCRIBE', 'news')
+  await subscriber.takeUntil(':1\r\n')
+  const line = `news lost --port ${port} --user backend --password-file pw`
+  expect(await run(line, { pw: 'x' })).toEqual(failure(1, 'WRONGPASS'))
+  await run(`news next --port ${port}`)
+  expect(await subscriber.takeUntil('next\r\n')).not.toContain('lost')
+})
+
+test('uses TLS, and trusts only the configured certificate', async () => {
+  const certificates = await makeCertificates()
+  onTestFinished(() => certificates.remove())
+  const { ca, server, client, stranger } = certificates
+  const port = await freePort()
+  const directives = {
+    'tls-port': `${port}`,
+    'tls-cert-file': server.cert,
+    'tls-key-file': server.key,
+    'tls-ca-cert-file': ca,
+  }
+  await open.server({ directives })
+  const args = ['news', 'hi', '--tls-port', `${port}`]
+  args.push('--tls-client-cert-file', client.cert, '--tls-client-key-file', client.key)
+  const trusting = (cert: string) =>
+    runHere(folderWith(), () => publish([...args, '--tls-cert-file', cert]))
+
+  expect(await trusting(server.cert)).toEqual({ code: 0, output: '0\n', errors: '' })
+  expect(await trusting(stranger.cert)).toEqual(failure(1, 'CERT'))
+})
+
+test('names the cause when it cannot publish', async () => {
+  const { httpPort } = await open.server()
+  const port = await freePort()
+  expect(await run(`news hi --port ${port}`)).toEqual(failure(1, `:${port} (ECONNREFUSED)`))
+  expect(await run(`news hi --port ${httpPort}`)).toEqual(failure(1, 'not a RESP port'))
+  expect(await run('news hi --port 0')).toEqual(failure(1, 'no RESP port'))
+  expect(await run('news')).toEqual(failure(2, 'missing message'))
+  expect(await run('news hello world')).toEqual(failure(2, 'Quote a message'))
+})
+
+test('a configuration file named publish still configures a server', async () => {
+  const cwd = folderWith({ publish: 'nonsense 1\n' })
+  const { errors } = await respcast(open, ['publish', '--port', '0'], { cwd }).ended
+  expect(errors).toContain("unknown directive 'nonsense'")
+})
