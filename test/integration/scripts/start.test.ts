@@ -37,7 +37,7 @@ function npmStart(shell: keyof typeof SHELLS, args: readonly string[]) {
   return { npm, pid, closed, output: () => output }
 }
 
-describe.runIf(process.platform !== 'win32')('npm start', () => {
+describe('npm start', { tags: 'posix' }, () => {
   test.each([
     ['SIGINT', 'the process group', 'replaces itself'],
     ['SIGINT', 'the process group', 'stays in between'],
