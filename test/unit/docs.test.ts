@@ -129,7 +129,10 @@ describe('docs/versioning.md', () => {
 
   test('names the versions of Node.js that the package asks for, and that the build tests', () => {
     const least = manifest.engines.node.replace('>=', '')
-    const tested = /set -- (\d+) (\d+) (\d+)/.exec(read('.ci/node-versions')) ?? []
+    const tested =
+      /each\(\['(\d+)', '(\d+)', '(\d+)'\]\)/.exec(
+        read('test/release/long/node-versions.test.ts'),
+      ) ?? []
     expect(page).toContain(
       `on ${least} or newer, ${tested[1]}, ${tested[2]} and ${tested[3]}, which the build tests`,
     )
@@ -137,7 +140,7 @@ describe('docs/versioning.md', () => {
 })
 
 test('docs/testing.md names tests that exist', () => {
-  const folders = 'unit|property|integration|conformance|browser|packages'
+  const folders = 'unit|property|integration|fleet|conformance|browser|release'
   const named = read('docs/testing.md').matchAll(new RegExp(`\`((?:${folders})/[\\w/-]+)\``, 'g'))
   const missing = [...named]
     .map(([, name = '']) => join(ROOT, 'test', name))
@@ -161,8 +164,10 @@ describe('docs/security.md', () => {
       const cited = [...tests.matchAll(/`([a-z]+\/[\w/-]+)`(?: "([^"]+)")?/g)]
       expect(cited.length).toBeGreaterThan(0)
       const missing = cited.filter(([, name = '', title]) => {
-        const path = `test/${name}.test.ts`
-        return !existsSync(join(ROOT, path)) || (title !== undefined && !read(path).includes(title))
+        const path = [`test/${name}.suite.ts`, `test/${name}.test.ts`].find((each) =>
+          existsSync(join(ROOT, each)),
+        )
+        return path === undefined || (title !== undefined && !read(path).includes(title))
       })
       expect(missing.map(([whole]) => whole)).toEqual([])
     },
