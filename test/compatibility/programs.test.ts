@@ -1,106 +1,151 @@
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { join, parse } from 'node:path'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { ask } from '../support/ask.ts'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname, join, parse } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 import { folderWith } from '../support/folder.ts'
 import { freePort } from '../support/free-port.ts'
 import { run } from '../support/packaged.ts'
-import { ROOT } from '../support/process.ts'
-import { findProgram } from '../support/programs.ts'
 import { compile, createApplication } from './support/application.ts'
-import { HARNESSES } from './support/program-harness.ts'
-import { releases, RELEASES_DIR } from './support/releases.ts'
-import { ServerProcess } from './support/server.ts'
-import { issuerSecret, mint } from './support/state.ts'
-import { IS_CI } from './support/upstream.ts'
+import {
+  documentedServer,
+  environmentFor,
+  expectLogin,
+  KEY_FILES,
+} from './support/documented-server.ts'
+import { HARNESSES, type Harness } from './support/program-harness.ts'
+import { listFixtures, readFixture, releases, RELEASES_DIR } from './support/releases.ts'
+import type { Server } from './support/server.ts'
+import type { Surface } from './support/surface.ts'
 
-const ISSUER = 'https://accounts.example.com'
-const SECRET = issuerSecret('default')
-const HAS_PYTHON = findProgram('python3') !== undefined || IS_CI
+type Ports = Pick<Server, 'port' | 'httpPort'>
 
-/** The server that the documentation assumes. */
-const CONFIGURATION = `
-jwt-issuer ${ISSUER}
-jwt-audience chat
-jwt-secret-file jwt-secret
-user role:member off resetchannels +subscribe +psubscribe &news:* &user:{sub}:*
-`
+/** A file of the application that holds the programs of all releases. */
+interface Source extends Pick<Harness, 'output' | 'hasKeyPair'> {
+  readonly release: string
+  readonly path: string
+  readonly text: string
+}
 
-const dir = folderWith({ 'respcast.conf': CONFIGURATION, 'jwt-secret': SECRET }, afterAll)
-let server: ServerProcess
-let env: NodeJS.ProcessEnv
+/** Reads a folder of every release. The release tier runs the Python programs. */
+function sourcesOf(kind: 'programs' | 'usages'): Omit<Source, 'output'>[] {
+  return releases().flatMap(({ name: release }) =>
+    listFixtures(release, kind)
+      .filter((file) => !file.endsWith('.py'))
+      .map((file) => ({
+        release,
+        path: `${release}/${kind}/${file}`,
+        text: readFileSync(join(RELEASES_DIR, release, kind, file), 'utf8'),
+      })),
+  )
+}
+
+function withHarness(program: Omit<Source, 'output'>): Source {
+  const harness = HARNESSES[parse(program.path).name]
+  if (harness === undefined) throw new Error(`the program ${program.path} has no harness`)
+  const text = [harness.before ?? '', program.text, harness.after ?? ''].join('\n')
+  return {
+    ...program,
+    ...harness,
+    text: text.replaceAll("'/client/client.js'", "'respcast/client'"),
+  }
+}
+
+/** A program that imports every export of a release, and prints those of its exported files that exist. */
+function exportsOf(release: string): Source {
+  const { exports, files } = readFixture(release, 'surface.json') as Surface
+  const imports = Object.entries(exports).map(([specifier, { values, types }], at) => {
+    const aliased = (names: readonly string[]): string =>
+      names.map((each) => `${each} as ${each}_${at}`).join(', ')
+    return `
+      export { ${aliased(values)} } from '${specifier}'
+      export type { ${aliased(types)} } from '${specifier}'`
+  })
+  const text = `
+    import { existsSync } from 'node:fs'
+    ${imports.join('')}
+    const files: string[] = ${JSON.stringify(files)}
+    console.log(JSON.stringify(files.filter((file) => existsSync(new URL(import.meta.resolve(file))))))`
+  return { release, path: `${release}/exports.ts`, text, output: JSON.stringify(files) }
+}
+
+const sources: readonly Source[] = [
+  ...sourcesOf('programs').map(withHarness),
+  ...sourcesOf('usages').map((usage) => ({ ...usage, output: 'done' })),
+  ...releases().map(({ name }) => exportsOf(name)),
+]
+
+/** A program that several releases document in the same words runs once. */
+const runnable = sources.filter(
+  ({ text, output }, at) =>
+    output !== null && sources.findIndex((other) => other.text === text) === at,
+)
+
+function loadsServer({ text }: Source): boolean {
+  return text.includes("from 'respcast'")
+}
+
+/** Names the compiler run of a file. `declare module` changes the types of a whole run, so a release that uses it has its own. */
+function runOf({ release, path }: Source): string {
+  if (/\.jsx?$/.test(path)) return 'javascript'
+  const augments = (other: Source): boolean =>
+    other.release === release && other.text.includes('declare module')
+  return sources.some(augments) ? release : 'typescript'
+}
+
+const folder = folderWith(KEY_FILES, afterAll)
+const typeErrors: string[] = []
 
 beforeAll(async () => {
-  server = await ServerProcess.start({ root: ROOT, dir })
-  const grants = { roles: ['member'], channels: ['room:*'] }
-  env = {
-    PATH: process.env['PATH'],
-    RESPCAST_JWT_SECRET: SECRET,
-    TOKEN: await mint({ claims: { iss: ISSUER, sub: '42', respcast: grants } }),
-    WS_URL: `ws://127.0.0.1:${server.httpPort}/ws`,
+  createApplication(folder)
+  for (const { path, text } of sources) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true })
+    writeFileSync(join(folder, path), text)
   }
-  return () => server.stop()
+  for (const name of new Set(sources.map(runOf))) {
+    const files = sources.filter((source) => runOf(source) === name).map(({ path }) => path)
+    await compile(folder, files, name !== 'javascript').catch((error: Error) => {
+      typeErrors.push(error.message)
+    })
+  }
 })
 
-/** Wraps a program in its harness. The program itself changes only in its addresses, which become those of this test. */
-async function runnable(name: string, program: string): Promise<string> {
-  const harness = HARNESSES[name]
-  if (harness === undefined) throw new Error(`the program '${name}' has no harness`)
-  return [harness.before ?? '', program, harness.after ?? '']
-    .join('\n')
-    .replaceAll("'/client/client.js'", "'respcast/client'")
-    .replaceAll('wss://push.example.com/ws', env['WS_URL'] ?? '')
+/** Makes a copy of a compiled program that has the addresses of a server. */
+function addressedTo({ path }: Source, { port, httpPort }: Ports): string {
+  const compiled = join(folder, 'out', path.replace(/\.\w+$/, '.js'))
+  const origins = /wss:\/\/push\.example\.com|ws:\/\/127\.0\.0\.1:8080/g
+  const text = readFileSync(compiled, 'utf8')
+    .replaceAll(/\b6380\b/g, String(port))
+    .replaceAll(origins, `ws://127.0.0.1:${httpPort}`)
     .replaceAll('port: 3000', 'port: 0')
-    .replaceAll(/\b6380\b/g, String(name === 'embed' ? await freePort() : server.port))
+  const file = compiled.replace(/\.js$/, '.local.js')
+  writeFileSync(file, text)
+  return file
 }
 
-async function expectLogin(token: string): Promise<void> {
-  const client = await server.connect()
-  expect(await ask(client, 'AUTH', 'jwt', token)).toBe('OK')
-  expect(await ask(client, 'SUBSCRIBE', 'user:42:inbox')).toEqual(['subscribe', 'user:42:inbox', 1])
+async function outputOf(args: readonly string[], ports: Ports): Promise<string> {
+  return (await run(folder, process.execPath, args, await environmentFor(ports))).stdout.trimEnd()
 }
 
-describe.each(releases())('programs written for $name', (release) => {
-  const folder = folderWith({ 'jwt-secret': `${SECRET}\n` }, afterAll)
-  const filesIn = (kind: string): string[] => readdirSync(join(RELEASES_DIR, release.name, kind))
-  const read = (kind: string, file: string): string =>
-    readFileSync(join(RELEASES_DIR, release.name, kind, file), 'utf8')
-  const [programs, usages] = [filesIn('programs'), filesIn('usages')]
-  const typeErrors: string[] = []
+test('the programs and exports of every release compile against the current declarations', () => {
+  expect(typeErrors).toEqual([])
+})
 
-  async function outputOf(file: string): Promise<string> {
-    const { name, ext } = parse(file)
-    const [program, path] = ext === '.py' ? ['python3', file] : [process.execPath, `out/${name}.js`]
-    return (await run(folder, program, [path], env)).stdout.trimEnd()
+test.each(runnable.filter((source) => !loadsServer(source)))('$path runs', async (source) => {
+  const server = await documentedServer(source.hasKeyPair)
+  const output = await outputOf([addressedTo(source, server)], server)
+  if (source.output === 'token') await expectLogin(server, output)
+  else expect(output).toBe(source.output)
+})
+
+// Loading the server is most of their time, so they run one after another in one process, which must end by itself.
+test('the programs that embed the server run, and every export exists at run time', async () => {
+  const embedding = runnable.filter(loadsServer)
+  let script = ''
+  for (const source of embedding) {
+    const file = addressedTo(source, { port: await freePort(), httpPort: 0 })
+    script += `console.log('${source.path}'); await import(${JSON.stringify(pathToFileURL(file))})\n`
   }
-
-  beforeAll(async () => {
-    createApplication(folder)
-    for (const file of programs) {
-      writeFileSync(join(folder, file), await runnable(parse(file).name, read('programs', file)))
-    }
-    for (const file of usages) writeFileSync(join(folder, file), read('usages', file))
-    const matching = (pattern: RegExp): string[] =>
-      [...programs, ...usages].filter((file) => pattern.test(file))
-    // The compiler emits despite type errors, so that the programs still run.
-    const report = (error: Error): void => void typeErrors.push(error.message)
-    await compile(folder, matching(/\.tsx?$/)).catch(report)
-    await compile(folder, matching(/\.jsx?$/), false).catch(report)
-  })
-
-  test('compile against the current declarations', () => {
-    expect(typeErrors).toEqual([])
-  })
-
-  test.for(programs)('the documented program %s runs', async (file, { skip }) => {
-    skip(file.endsWith('.py') && !HAS_PYTHON)
-    const expected = HARNESSES[parse(file).name]?.output
-    const output = await outputOf(file)
-    if (expected === 'token') await expectLogin(output)
-    else expect(output).toBe(expected)
-  })
-
-  test.each(usages)('the API usage %s runs', async (file) => {
-    expect(await outputOf(file)).toBe('done')
-  })
+  writeFileSync(join(folder, 'embedding.js'), script)
+  const output = await outputOf(['embedding.js'], { port: 0, httpPort: 0 })
+  expect(output.split('\n')).toEqual(embedding.flatMap((source) => [source.path, source.output]))
 })

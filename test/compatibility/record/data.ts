@@ -1,11 +1,14 @@
 import { cpSync, mkdirSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import type { PlainMap } from '../../support/ask.ts'
+import { UPSTREAM } from '../../support/programs.ts'
+import { startRedisServer } from '../../support/redis-servers.ts'
+import type { RecordedChannels } from '../support/channels.ts'
 import { createDataDirectory, type DirectoryOptions } from '../support/data-directory.ts'
 import { dumpKeys } from '../support/dump.ts'
-import { ServerProcess } from '../support/server.ts'
+import { startProcess, type Server } from '../support/server.ts'
 import { runProbes, stateOf, type Expected } from '../support/state.ts'
-import { startUpstream } from '../support/upstream.ts'
+import { playChannels } from './channels.ts'
 import { newFolder, writeJson, type Recording } from './recording.ts'
 import { playScenario, PROBES, SETTINGS } from './scenario.ts'
 
@@ -24,8 +27,8 @@ async function recordStandalone(
   options: DirectoryOptions,
 ): Promise<void> {
   const dir = newFolder(recording)
-  createDataDirectory(dir, options)
-  const server = await ServerProcess.start({ root: recording.root, dir, skipWarmUp: false })
+  createDataDirectory(dir, { ...options, hasHistory: recording.hasHistory })
+  const server = await startProcess(recording.root, { dir, skipWarmUp: false })
   await playScenario([server])
   await server.run('CONFIG', 'SET', ...Object.entries(SETTINGS).flat())
   await server.run('CONFIG', 'REWRITE')
@@ -39,22 +42,27 @@ async function recordGateways(
   name: string,
   options: DirectoryOptions,
 ): Promise<void> {
-  const upstream = await startUpstream()
+  const upstream = await startRedisServer(UPSTREAM)
   try {
     const dirs = [newFolder(recording), newFolder(recording)] as const
-    const servers: ServerProcess[] = []
+    const servers: Server[] = []
     for (const [at, dir] of dirs.entries()) {
-      createDataDirectory(dir, options)
+      createDataDirectory(dir, { ...options, hasHistory: recording.hasHistory })
       const { root } = recording
       servers.push(
-        await ServerProcess.start({ root, dir, upstreamPort: upstream.port, name: `gw-${at + 1}` }),
+        await startProcess(root, { dir, upstreamPort: upstream.port, name: `gw-${at + 1}` }),
       )
     }
     await playScenario(servers)
+    const channels = recording.hasHistory ? await playChannels(servers, upstream) : undefined
     for (const server of servers) await server.run('CLIENT', 'KILL', 'USER', 'publisher')
     for (const server of servers) await server.stop()
     const target = join(recording.target, 'gateway', name)
     writeJson(join(target, 'upstream.json'), await dumpKeys(upstream))
+    if (channels) {
+      const recorded: RecordedChannels = { dumpedAtMs: Date.now(), ...channels }
+      writeJson(join(target, 'channels.json'), recorded)
+    }
     await saveDirectory(recording, dirs[0], target, upstream.port)
   } finally {
     await upstream.stop()
@@ -72,7 +80,7 @@ async function saveDirectory(
   for (const file of readdirSync(dir).filter((name) => /\.(conf|acl|key|log)$/.test(name))) {
     cpSync(join(dir, file), join(target, 'dir', file))
   }
-  const server = await ServerProcess.start({ root, dir, upstreamPort, skipWarmUp: false })
+  const server = await startProcess(root, { dir, upstreamPort, skipWarmUp: false })
   const expected: Expected = {
     settings: (await server.run('CONFIG', 'GET', ...Object.keys(SETTINGS))) as PlainMap,
     ...(await stateOf(server)),

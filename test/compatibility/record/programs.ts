@@ -13,11 +13,24 @@ const PROGRAMS = {
   react: ['docs/client.md', "from 'respcast/react'"],
   'test-server': ['docs/client.md', "from 'respcast/testing'"],
   'mint-library': ['docs/minting.md', "from 'respcast/token'"],
+  'mint-es256': ['docs/minting.md', "algorithm: 'ES256'"],
+  'node-client': ['docs/client.md', "from 'ws'"],
+  'typed-channels': ['docs/client.md', 'interface Channels'],
+  vue: ['docs/client.md', "from 'respcast/vue'"],
+  svelte: ['docs/client.md', "from 'respcast/svelte'"],
+  'history-resume': ['docs/history.md', 'resume: true'],
+  'history-last': ['docs/history.md', '{ last: 50 }'],
+  'history-reload': ['docs/history.md', 'saved.position'],
+  'history-latest': ['docs/history.md', 'latest: true'],
+  'presence-list': ['docs/presence.md', 'draw(members'],
+  'presence-info': ['docs/presence.md', 'tokenMinter'],
+  'presence-typing': ['docs/presence.md', "setState('typing')"],
+  'presence-changes': ['docs/client.md', 'detail.joined'],
 } as const
 
-const EXTENSIONS: Readonly<Record<string, string>> = { python: 'py', html: 'js' }
+const EXTENSIONS: Readonly<Record<string, string>> = { python: 'py', html: 'js', svelte: 'ts' }
 
-/** Copies the programs of a release's documentation, unchanged. Of an HTML block it takes the script. */
+/** Copies the programs of a release's documentation, unchanged. Of an HTML or Svelte block it takes the script. */
 export function recordPrograms({ root, target }: Recording): void {
   for (const [name, [page, marker]] of Object.entries(PROGRAMS)) {
     // The first releases have most of these programs in their README.
@@ -31,7 +44,7 @@ export function recordPrograms({ root, target }: Recording): void {
       console.log(`this release has no program '${name}' in ${page}`)
       continue
     }
-    const program = /<script type="module">\n([^]*)<\/script>/.exec(code)?.[1] ?? code
+    const program = /<script [^>]*>\n([^]*)<\/script>/.exec(code)?.[1] ?? code
     writeText(join(target, 'programs', `${name}.${EXTENSIONS[language] ?? language}`), program)
   }
 }

@@ -10,6 +10,7 @@ export interface Recording {
   /** A temporary folder. */
   readonly scratch: string
   readonly hasGateways: boolean
+  readonly hasHistory: boolean
 }
 
 /** Creates an empty temporary folder. */

@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { run } from '../../support/packaged.ts'
 import { ROOT } from '../../support/process.ts'
-import { extractCommit, RELEASES_DIR, type Release } from '../support/releases.ts'
+import { extractCommit } from '../support/commits.ts'
+import { RELEASES_DIR, type Release } from '../support/releases.ts'
 import { recordData } from './data.ts'
 import { recordPrograms } from './programs.ts'
 import { newFolder, writeJson } from './recording.ts'
@@ -27,11 +28,17 @@ try {
   await run(root, 'npm', ['ci', '--prefer-offline', '--no-audit', '--no-fund', '--ignore-scripts'])
   await run(root, 'npm', ['run', 'build'])
   const hasGateways = existsSync(join(root, 'server/control'))
-  const recording = { root, scratch, hasGateways, target: join(RELEASES_DIR, name) }
+  const hasHistory = existsSync(join(root, 'server/history'))
+  const recording = { root, scratch, hasGateways, hasHistory, target: join(RELEASES_DIR, name) }
   for (const part of ['standalone', 'gateway', 'programs']) {
     rmSync(join(recording.target, part), { recursive: true, force: true })
   }
-  writeJson(join(recording.target, 'release.json'), { name, commit, hasGateways } satisfies Release)
+  writeJson(join(recording.target, 'release.json'), {
+    name,
+    commit,
+    hasGateways,
+    hasHistory,
+  } satisfies Release)
   recordPrograms(recording)
   await recordSurface(recording)
   await recordData(recording)

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { PlainMap } from '../../support/ask.ts'
-import type { ServerProcess } from '../support/server.ts'
+import type { Server } from '../support/server.ts'
 import { issuerSecret, stateOf, type Probe } from '../support/state.ts'
 
 const msOf = (year: number): string => String(Date.UTC(year, 0))
@@ -54,9 +54,9 @@ const REVOCATIONS = [
 const KEY_DIGEST = createHash('sha256').update(issuerSecret('by-key')).digest('hex')
 
 /** Makes every kind of stored change, at each of the servers in turn. */
-export async function playScenario(servers: readonly ServerProcess[]): Promise<void> {
+export async function playScenario(servers: readonly Server[]): Promise<void> {
   let turn = 0
-  const next = (): ServerProcess => servers[turn++ % servers.length] as ServerProcess
+  const next = (): Server => servers[turn++ % servers.length] as Server
   for (const edit of USER_EDITS) await next().run('ACL', ...edit)
   for (const revocation of REVOCATIONS) await next().run('TOKEN', 'REVOKE', ...revocation)
   const help = JSON.stringify(await next().run('TOKEN', 'HELP'))

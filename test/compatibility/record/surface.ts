@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { createDataDirectory } from '../support/data-directory.ts'
-import { ServerProcess } from '../support/server.ts'
+import { startProcess, type Server } from '../support/server.ts'
 import { commandsOf, metricsOf, requestAll, type Route, type Surface } from '../support/surface.ts'
 import { newFolder, writeJson, type Recording } from './recording.ts'
 
@@ -13,14 +13,18 @@ const REQUESTS = [
   ),
   ...['/publish', '/publish/news'].map((path) => ({ method: 'POST', path })),
   ...['/events', '/publish', '/publish/news'].map((path) => ({ method: 'OPTIONS', path })),
+  ...['GET', 'OPTIONS'].flatMap((method) =>
+    ['/history', '/history/chat:1'].map((path) => ({ method, path })),
+  ),
+  ...['POST', 'OPTIONS'].map((method) => ({ method, path: '/presence/chat:1' })),
 ]
 
 /** Records the public names of a release. */
 export async function recordSurface(recording: Recording): Promise<void> {
-  const { root, target } = recording
+  const { root, target, hasHistory } = recording
   const dir = newFolder(recording)
-  createDataDirectory(dir)
-  const server = await ServerProcess.start({ root, dir, skipWarmUp: false })
+  createDataDirectory(dir, { hasHistory })
+  const server = await startProcess(root, { dir, skipWarmUp: false })
   const { directiveNames } = (await load(root, 'dist/server/config/directives.js')) as {
     directiveNames: () => Iterable<[string, unknown]>
   }
@@ -39,7 +43,7 @@ function load(root: string, path: string): Promise<object> {
   return import(pathToFileURL(join(root, path)).href) as Promise<object>
 }
 
-async function routesOf(root: string, server: ServerProcess): Promise<Route[]> {
+async function routesOf(root: string, server: Server): Promise<Route[]> {
   const bundles = readdirSync(join(root, 'dist/client'))
     .filter((name) => name.endsWith('.js'))
     .map((name) => ({ method: 'GET', path: `/client/${name}` }))

@@ -6,19 +6,24 @@ import { ROOT } from '../../support/process.ts'
 /** Packages that the programs import, besides `respcast`. */
 const PACKAGES = ['@types', 'fastify', 'ioredis', 'jose', 'pino', 'react', 'react-dom', 'vue', 'ws']
 
-/** Turns an empty folder into an application that has a build of `respcast` installed. */
-export function createApplication(folder: string, root = ROOT): void {
+/** Turns an empty folder into an application that has the current build of `respcast` installed. */
+export function createApplication(folder: string): void {
   const link = (name: string, target: string): void =>
-    symlinkSync(target, join(folder, 'node_modules', name))
+    symlinkSync(target, join(folder, 'node_modules', name), 'junction')
   mkdirSync(join(folder, 'node_modules'))
-  link('respcast', root)
+  link('respcast', ROOT)
   link('redis', join(ROOT, 'node_modules/@redis/client'))
   for (const name of PACKAGES) link(name, join(ROOT, 'node_modules', name))
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }')
 }
 
+/** Runs `tsc` in a folder. @throws Error With the compiler's messages. */
+export async function runCompiler(folder: string, options: readonly string[]): Promise<void> {
+  await run(folder, process.execPath, [join(ROOT, 'node_modules/typescript/bin/tsc'), ...options])
+}
+
 /**
- * Type-checks files of an application against the installed declarations, and compiles them into `out/`.
+ * Type-checks files of an application against the installed declarations, and compiles them into `out/` even if they have errors.
  *
  * @param strict False for JavaScript, which has no annotations.
  * @throws Error With the compiler's messages.
@@ -42,5 +47,6 @@ export async function compile(
     outDir: 'out',
   }
   writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions, files }))
-  await run(folder, join(ROOT, 'node_modules/.bin/tsc'), ['-p', '.'])
+  // Each further thread has a checker of its own, which repeats most of the work.
+  await runCompiler(folder, ['-p', '.', '--singleThreaded'])
 }

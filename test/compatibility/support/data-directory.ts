@@ -13,12 +13,25 @@ const USERS = [
   'user role:member off resetchannels +subscribe +publish &room:*',
 ]
 
+/** A rule with each option. Messages and disconnected members stay for a day. */
+const HISTORY_AND_PRESENCE = [
+  'history chat:* count 200 age 86400 sender yes',
+  'history ticker:* count 1 age 86400 conflate 100',
+  'history blob:* count 3 age 86400 bytes 1kb',
+  'history cursor:* count 0 sender yes',
+  'presence chat:*',
+  'presence online:*',
+  'presence-grace 86400',
+]
+
 /** Options of {@link createDataDirectory}. */
 export interface DirectoryOptions {
   /** Users are `user` lines of the configuration, and there is no ACL file. */
   readonly userLines?: boolean
   /** Gateways sign their entries. */
   readonly signed?: boolean
+  /** There are rules for history and presence. */
+  readonly hasHistory?: boolean | undefined
 }
 
 /** Fills an empty folder with the files that an operator writes before the first start. */
@@ -40,6 +53,7 @@ export function createDataDirectory(dir: string, options: DirectoryOptions = {})
     ]),
     ...(options.userLines ? USERS : ['aclfile users.acl']),
     ...(options.signed ? ['upstream-control-key-file control.key'] : []),
+    ...(options.hasHistory ? HISTORY_AND_PRESENCE : []),
   ])
   for (const alias of ['default', ...NAMED_ISSUERS]) write(`${alias}.key`, [issuerSecret(alias)])
   if (!options.userLines) write('users.acl', USERS)

@@ -13,6 +13,12 @@ export type DumpedKey =
       readonly type: 'stream'
       readonly entries: readonly (readonly [id: string, fields: readonly string[]])[]
     }
+  | { readonly key: string; readonly type: 'list' | 'set'; readonly items: readonly string[] }
+  | {
+      readonly key: string
+      readonly type: 'zset'
+      readonly scores: readonly (readonly [member: string, score: number])[]
+    }
 
 /** Reads all keys of a server. @throws Error A key has a type or an expiry that the dump cannot hold. */
 export async function dumpKeys(upstream: Upstream): Promise<DumpedKey[]> {
@@ -31,6 +37,16 @@ export async function dumpKeys(upstream: Upstream): Promise<DumpedKey[]> {
     } else if (type === 'stream') {
       const entries = (await read('XRANGE', key, '-', '+')) as [string, string[]][]
       keys.push({ key, type, entries })
+    } else if (type === 'list') {
+      keys.push({ key, type, items: (await read('LRANGE', key, '0', '-1')) as string[] })
+    } else if (type === 'set') {
+      keys.push({ key, type, items: ((await read('SMEMBERS', key)) as string[]).toSorted() })
+    } else if (type === 'zset') {
+      const scores: [string, number][] = []
+      for (const member of (await read('ZRANGE', key, '0', '-1')) as readonly string[]) {
+        scores.push([member, Number(await read('ZSCORE', key, member))])
+      }
+      keys.push({ key, type, scores })
     } else {
       throw new Error(`cannot dump ${key}: unsupported type ${JSON.stringify(type)}`)
     }
@@ -40,13 +56,44 @@ export async function dumpKeys(upstream: Upstream): Promise<DumpedKey[]> {
 
 /** Writes dumped keys into a server. */
 export async function restoreKeys(upstream: Upstream, keys: readonly DumpedKey[]): Promise<void> {
-  for (const dumped of keys) {
-    if (dumped.type === 'hash') {
-      await askNode(upstream, 'HSET', dumped.key, ...Object.entries(dumped.fields).flat())
-    } else {
-      for (const [id, fields] of dumped.entries) {
-        await askNode(upstream, 'XADD', dumped.key, id, ...fields)
-      }
-    }
+  for (const command of keys.flatMap(commandsFor)) await askNode(upstream, ...command)
+}
+
+function commandsFor(dumped: DumpedKey): string[][] {
+  const { key } = dumped
+  switch (dumped.type) {
+    case 'hash':
+      return [['HSET', key, ...Object.entries(dumped.fields).flat()]]
+    case 'stream':
+      return dumped.entries.map(([id, fields]) => ['XADD', key, id, ...fields])
+    case 'list':
+      return [['RPUSH', key, ...dumped.items]]
+    case 'set':
+      return [['SADD', key, ...dumped.items]]
+    case 'zset':
+      return [['ZADD', key, ...dumped.scores.flatMap(([member, score]) => [`${score}`, member])]]
   }
+}
+
+/**
+ * Moves the times in the keys of history and presence (format 1), and changes nothing else. These keys have no TTL: gateways compare the times
+ * in them with the upstream's clock. An epoch looks like a time, but is only a name.
+ */
+export function shiftTimes(keys: readonly DumpedKey[], byMs: number): DumpedKey[] {
+  const shift = (time: string): string => String(Number(time) + byMs)
+  return keys.map((dumped) => {
+    const name = /^\{respcast:[^}]*:data\}:([^]*)/.exec(dumped.key)?.[1] ?? ''
+    if (dumped.type === 'hash' && name === 'history') {
+      return { ...dumped, fields: { ...dumped.fields, beat: shift(dumped.fields['beat'] ?? '0') } }
+    }
+    if (dumped.type === 'list' && name.startsWith('history:l:')) {
+      // An entry begins with `<epoch> <number> <time>`.
+      const items = dumped.items.map((entry) => entry.replace(/(?<=^\d+ \d+ )\d+/, shift))
+      return { ...dumped, items }
+    }
+    if (dumped.type === 'zset' && ['history:expiry', 'presence:holders'].includes(name)) {
+      return { ...dumped, scores: dumped.scores.map(([member, time]) => [member, time + byMs]) }
+    }
+    return dumped
+  })
 }

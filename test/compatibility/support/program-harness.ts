@@ -1,10 +1,12 @@
 /** Code around a documented program that makes it run to its end and print a result. */
-interface Harness {
+export interface Harness {
   /** Defines what the page leaves to its reader. */
   readonly before?: string
   readonly after?: string
-  /** The expected output; `token` is any token with which the subject 42 logs in. */
-  readonly output: string
+  /** The expected output; `token` is any token with which the subject 42 logs in. Null if the program is only compiled. */
+  readonly output: string | null
+  /** The server must verify tokens with the public key of `accounts-private.pem`. */
+  readonly hasKeyPair?: boolean
 }
 
 /** Node.js 20 has no global WebSocket, and a page has a relative `/token` endpoint. */
@@ -29,6 +31,26 @@ const REACT = `${PAGE}
     rendered = lines.join()
     return null
   }`
+
+/** The names that the guides use without defining them. This is valid as JavaScript and as strict TypeScript. */
+const GUIDE = `${PAGE}
+  import { connect } from 'respcast/client'
+  const url = 'wss://push.example.com/ws'
+  const token = process.env.TOKEN ?? ''
+  const shown = ['']
+  const show = (text = '') => void shown.push(text)
+  const reload = (channel = '') => show('gap in ' + channel)
+  async function until(holds = () => true) {
+    while (!holds()) await new Promise((resolve) => setTimeout(resolve, 10))
+  }
+  async function printShown(count = 1) {
+    await until(() => shown.length > count)
+    console.log(shown.slice(1).join())
+  }`
+
+const CLIENT = `${GUIDE}
+  const client = connect(url, { token })
+  await client.connect()`
 
 /** By the name of the program. */
 export const HARNESSES: Readonly<Record<string, Harness>> = {
@@ -66,9 +88,131 @@ export const HARNESSES: Readonly<Record<string, Harness>> = {
     output: 'hello',
   },
   'mint-jose': { output: 'token' },
-  'mint-python': { output: 'token' },
   'mint-library': { output: 'token' },
   'node-redis': { output: 'hello' },
   ioredis: { output: 'hello' },
   'test-server': { output: "[ 'hello', 'there' ] 1" },
+  'mint-es256': { output: 'token', hasKeyPair: true },
+  'node-client': {
+    after: `
+      await client.connect()
+      console.log(client.identity.user)
+      client.close()`,
+    output: 'jwt:42',
+  },
+  'typed-channels': {
+    before: GUIDE,
+    after: `
+      await client.publish('room:7', { text: 'hello', by: 'Ann' })
+      await printShown()
+      client.close()`,
+    output: 'hello',
+  },
+  // The block has parts of two files. The usages run the Vue binding.
+  vue: {
+    before: `
+      declare const App: import('vue').Component
+      declare const client: import('respcast/client').RespcastClient
+      declare const props: { id: number }`,
+    output: null,
+  },
+  svelte: {
+    before: CLIENT,
+    after: `
+      let status = ''
+      const stop = news.subscribe((current) => {
+        status = current.status
+        if (current.value) show(String(current.value.data))
+      })
+      await until(() => status === 'live')
+      await client.publish('news', 'hello')
+      state.subscribe((current) => console.log(current.status))()
+      await printShown()
+      stop()
+      client.close()
+      // The store would keep its subscription for another second.
+      process.stdout.write('', () => process.exit())`,
+    output: 'online\nhello',
+  },
+  'history-resume': {
+    before: GUIDE,
+    after: `
+      await room.ready
+      await until(() => room.position !== undefined)
+      client.disconnect()
+      const other = connect(url, { token })
+      await other.connect()
+      await other.publish('room:7', 'missed')
+      other.close()
+      await client.connect()
+      await printShown()
+      client.close()`,
+    output: 'missed',
+  },
+  'history-last': {
+    before: `${CLIENT}
+      for (const text of ['first', 'second']) await client.publish('room:7', text)`,
+    after: `
+      await printShown(2)
+      client.close()`,
+    output: 'first,second',
+  },
+  'history-reload': {
+    before: `${CLIENT}
+      await client.publish('answer:9', 'a')
+      let stored = JSON.stringify({ text: 'a', position: await client.position() })
+      await client.publish('answer:9', 'b')
+      const sessionStorage = { getItem: (_key) => stored, setItem: (_key, value) => (stored = value) }`,
+    after: `
+      await printShown(2)
+      console.log(JSON.parse(stored).position === (await client.position()))
+      client.close()`,
+    output: 'a,ab\ntrue',
+  },
+  'history-latest': {
+    before: `${CLIENT}
+      const draw = show
+      for (const price of ['1', '2']) await client.publish('ticker:ACME', price)`,
+    after: `
+      await printShown()
+      client.close()`,
+    output: '2',
+  },
+  'presence-list': {
+    before: `${CLIENT}
+      let drawn = []
+      const draw = (members) => (drawn = members)`,
+    after: `
+      await until(() => drawn.length > 0)
+      console.log(drawn[0].user, drawn[0].info.name)
+      client.close()`,
+    output: 'jwt:42 Ann',
+  },
+  'presence-info': { after: 'console.log(token)', output: 'token' },
+  'presence-typing': {
+    before: `${CLIENT}
+      const input = new EventTarget()
+      const document = { querySelector: (_selector) => input }
+      let stopTyping = () => {}
+      const window = { setTimeout: (callback, _delayMs) => ((stopTyping = callback), 1) }
+      const clearTimeout = (_timer) => {}`,
+    after: `
+      const state = () => room.members?.get('jwt:42')?.state
+      input.dispatchEvent(new Event('input'))
+      await until(() => state() === 'typing')
+      stopTyping()
+      await until(() => state() === '')
+      console.log('done')
+      client.close()`,
+    output: 'done',
+  },
+  // How many changes it prints depends on how the server merges them.
+  'presence-changes': {
+    before: `${CLIENT}
+      const console = { log: (..._words) => {} }`,
+    after: `
+      globalThis.console.log(subscription.status, room.status)
+      client.close()`,
+    output: 'live ended',
+  },
 }

@@ -1,5 +1,6 @@
 import { join } from 'node:path'
-import { ask, type Plain } from '../../support/ask.ts'
+import { RespReader } from '../../../shared/resp/reader.ts'
+import { plain, type Plain } from '../../support/ask.ts'
 import { freePort } from '../../support/free-port.ts'
 import { connectRaw, type RawClient } from '../../support/resp-client.ts'
 import { waitUntil } from '../../support/topologies/ask-node.ts'
@@ -8,10 +9,8 @@ import { Child } from '../../support/topologies/child.ts'
 /** The user and password of the administrator in all fixtures. */
 export const ADMIN = ['ops', 'ops-password'] as const
 
-/** Options of {@link ServerProcess.start}. */
+/** Options of a server, in a process of its own or not. */
 export interface ServerOptions {
-  /** The folder that holds the build's `dist`. */
-  readonly root: string
   /** The data directory, with `respcast.conf` in it. */
   readonly dir: string
   /** The port of the upstream on loopback. */
@@ -21,42 +20,59 @@ export interface ServerOptions {
   readonly skipWarmUp?: boolean
 }
 
-/** A server process of any release, on free loopback ports, with a data directory that outlives it. */
-export class ServerProcess {
+type Ports = readonly [resp: number, http: number, admin: number]
+
+/** The command line of a server that runs in its data directory. */
+export function argumentsOf(options: ServerOptions, ports: Ports): string[] {
+  const { upstreamPort, name, skipWarmUp = true } = options
+  return [
+    'respcast.conf',
+    ...['--port', `${ports[0]}`, '--http-port', `${ports[1]}`, '--admin-port', `${ports[2]}`],
+    ...(upstreamPort === undefined ? [] : ['--upstream', `redis://127.0.0.1:${upstreamPort}`]),
+    ...(name === undefined ? [] : ['--node-name', name]),
+    ...(skipWarmUp ? ['--warm-up', 'no'] : []),
+  ]
+}
+
+/**
+ * Starts a server process of any release, and waits until it is ready.
+ *
+ * @param root The folder that holds the build's `dist`.
+ * @throws Error With the end of its log, if it does not get ready.
+ */
+export async function startProcess(root: string, options: ServerOptions): Promise<Server> {
+  const { dir } = options
+  const ports = [await freePort(), await freePort(), await freePort()] as const
+  const command = [
+    process.execPath,
+    join(root, 'dist/server/main.js'),
+    ...argumentsOf(options, ports),
+  ]
+  const env = { PATH: process.env['PATH'] }
+  const child = new Child(command, { cwd: dir, env }, join(dir, 'output.txt'))
+  const server = new Server(ports, () => child.kill('SIGINT'))
+  child.spawn()
+  try {
+    await waitUntil('the server is ready', async () => !child.isAlive || (await server.isReady()))
+    if (!child.isAlive) throw new Error('the server exited')
+  } catch (cause) {
+    await child.kill()
+    throw new Error(`the server did not start: ${child.log.slice(-2000)}`, { cause })
+  }
+  return server
+}
+
+/** A running server on free loopback ports, with a data directory that outlives it. */
+export class Server {
   readonly port: number
   readonly httpPort: number
   readonly adminPort: number
-  readonly #child: Child
+  readonly #shutDown: () => Promise<void>
   readonly #clients: RawClient[] = []
 
-  private constructor(ports: readonly [number, number, number], child: Child) {
+  constructor(ports: Ports, shutDown: () => Promise<void>) {
     ;[this.port, this.httpPort, this.adminPort] = ports
-    this.#child = child
-  }
-
-  /** Starts a server and waits until it is ready. @throws Error With the end of its log, if it does not get ready. */
-  static async start(options: ServerOptions): Promise<ServerProcess> {
-    const { root, dir, upstreamPort, name, skipWarmUp = true } = options
-    const ports = [await freePort(), await freePort(), await freePort()] as const
-    const command = [
-      ...[process.execPath, join(root, 'dist/server/main.js'), 'respcast.conf'],
-      ...['--port', `${ports[0]}`, '--http-port', `${ports[1]}`, '--admin-port', `${ports[2]}`],
-      ...(upstreamPort === undefined ? [] : ['--upstream', `redis://127.0.0.1:${upstreamPort}`]),
-      ...(name === undefined ? [] : ['--node-name', name]),
-      ...(skipWarmUp ? ['--warm-up', 'no'] : []),
-    ]
-    const env = { PATH: process.env['PATH'] }
-    const child = new Child(command, { cwd: dir, env }, join(dir, 'output.txt'))
-    const server = new ServerProcess(ports, child)
-    child.spawn()
-    try {
-      await waitUntil('the server is ready', async () => !child.isAlive || (await server.isReady()))
-      if (!child.isAlive) throw new Error('the server exited')
-    } catch (cause) {
-      await child.kill()
-      throw new Error(`the server did not start: ${child.log.slice(-2000)}`, { cause })
-    }
-    return server
+    this.#shutDown = shutDown
   }
 
   async isReady(): Promise<boolean> {
@@ -76,9 +92,9 @@ export class ServerProcess {
   async ask(...command: readonly string[]): Promise<Plain> {
     const client = await connectRaw(this.port)
     try {
-      const hello = await ask(client, 'HELLO', '3', 'AUTH', ...ADMIN)
+      const hello = await replyTo(client, 'HELLO', '3', 'AUTH', ...ADMIN)
       if (typeof hello === 'string') throw new Error(`the administrator cannot log in: ${hello}`)
-      return await ask(client, ...command)
+      return await replyTo(client, ...command)
     } finally {
       client.destroy()
     }
@@ -96,6 +112,18 @@ export class ServerProcess {
   /** Shuts the server down cleanly, without a drain. */
   async stop(): Promise<void> {
     for (const client of this.#clients.splice(0)) client.destroy()
-    await this.#child.kill('SIGINT')
+    await this.#shutDown()
+  }
+}
+
+/** As `ask`, for a connection without pushes: it reads whole chunks, which is much cheaper for a long reply. */
+async function replyTo(client: RawClient, ...command: readonly string[]): Promise<Plain> {
+  const reader = new RespReader()
+  client.command(...command)
+  for (;;) {
+    reader.push(await client.take(1))
+    reader.push(Buffer.from(client.takeAll(), 'latin1'))
+    const value = reader.next()
+    if (value !== undefined) return plain(value)
   }
 }

@@ -1,6 +1,6 @@
 import { SignJWT, type JWTPayload } from 'jose'
 import { ask, type Plain, type PlainMap } from '../../support/ask.ts'
-import type { ServerProcess } from './server.ts'
+import type { Server } from './server.ts'
 
 /** A login with a token, and optionally one command after it. */
 export interface Probe {
@@ -50,10 +50,7 @@ export function mint({ claims, issuer = 'default', kid }: Omit<Probe, 'name'>): 
 }
 
 /** Runs a probe. @returns `accepted`, the error of the login, `allowed`, or the error code of the command. */
-export async function outcomeOf(
-  server: ServerProcess,
-  probe: Omit<Probe, 'name'>,
-): Promise<string> {
+export async function outcomeOf(server: Server, probe: Omit<Probe, 'name'>): Promise<string> {
   const client = await server.connect()
   try {
     const login = await ask(client, 'AUTH', 'jwt', await mint(probe))
@@ -68,7 +65,7 @@ export async function outcomeOf(
 
 /** Runs probes in order: a login can change the outcome of later ones. */
 export async function runProbes(
-  server: ServerProcess,
+  server: Server,
   probes: readonly Probe[],
 ): Promise<RecordedProbe[]> {
   const results: RecordedProbe[] = []
@@ -77,7 +74,7 @@ export async function runProbes(
 }
 
 /** Reads users, revocations and audit records. Revocations are sorted by id, which is the same order on every gateway. */
-export async function stateOf(server: ServerProcess): Promise<StoredState> {
+export async function stateOf(server: Server): Promise<StoredState> {
   const revocations = (await server.run('TOKEN', 'REVOCATIONS')) as readonly PlainMap[]
   return {
     users: ((await server.run('ACL', 'LIST')) as readonly string[]).toSorted(),

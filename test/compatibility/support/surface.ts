@@ -1,4 +1,4 @@
-import type { ServerProcess } from './server.ts'
+import type { Server } from './server.ts'
 
 /** An HTTP request without credentials, and the status of its response. */
 export interface Route {
@@ -24,19 +24,19 @@ export interface Surface {
 }
 
 /** Lists commands, and subcommands as `acl|list`. */
-export async function commandsOf(server: ServerProcess): Promise<string[]> {
+export async function commandsOf(server: Server): Promise<string[]> {
   return ((await server.run('COMMAND', 'LIST')) as readonly string[]).toSorted()
 }
 
 /** Lists the server's own metrics. Those of the process depend on the platform. */
-export async function metricsOf(server: ServerProcess): Promise<string[]> {
+export async function metricsOf(server: Server): Promise<string[]> {
   const text = await (await fetch(`http://127.0.0.1:${server.adminPort}/metrics`)).text()
   return [...text.matchAll(/^# TYPE (respcast_.*)$/gm)].map(([, metric = '']) => metric).toSorted()
 }
 
 /** Sends each request, and returns it with the status of the response. */
 export async function requestAll(
-  server: ServerProcess,
+  server: Server,
   requests: readonly Omit<Route, 'status'>[],
 ): Promise<Route[]> {
   const routes: Route[] = []

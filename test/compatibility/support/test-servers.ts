@@ -1,28 +1,26 @@
 import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { onTestFinished } from 'vitest'
+import { silentLog } from '../../../server/base/log.ts'
+import { loadConfig } from '../../../server/config/load.ts'
+import { Config } from '../../../server/config/store.ts'
+import { Gateway } from '../../../server/gateway.ts'
 import { folderWith } from '../../support/folder.ts'
-import { ROOT } from '../../support/process.ts'
-import type { RunningServer } from '../../support/redis-servers.ts'
+import { waitUntil } from '../../support/topologies/ask-node.ts'
 import { createDataDirectory, type DirectoryOptions } from './data-directory.ts'
 import { RELEASES_DIR } from './releases.ts'
-import { ServerProcess, type ServerOptions } from './server.ts'
-import { startUpstream } from './upstream.ts'
+import { argumentsOf, Server, type ServerOptions } from './server.ts'
 
-/** Starts a server that ends with the test. The default build is the current one. */
-export async function serverForTest(
-  options: Omit<ServerOptions, 'root'> & { readonly root?: string },
-): Promise<ServerProcess> {
-  const server = await ServerProcess.start({ root: ROOT, ...options })
+/** Starts the current server in this process, and waits until it is ready. It ends with the test. */
+export async function serverForTest(options: ServerOptions): Promise<Server> {
+  const argv = argumentsOf(options, [0, 0, 0])
+  const config = new Config(loadConfig({ argv, env: {}, cwd: options.dir }))
+  const gateway = new Gateway({ config, log: silentLog(), anyPort: true })
+  const { resp, http = 0, admin = 0 } = await gateway.start()
+  const server = new Server([resp[0]?.port ?? 0, http, admin], () => gateway.stop())
   onTestFinished(() => server.stop())
+  await waitUntil('the server is ready', () => server.isReady())
   return server
-}
-
-/** Starts an empty upstream that ends with the test. */
-export async function upstreamForTest(): Promise<RunningServer> {
-  const upstream = await startUpstream()
-  onTestFinished(() => upstream.stop())
-  return upstream
 }
 
 /** Creates a temporary data directory that no server has used. */

@@ -1,24 +1,39 @@
 import { appendFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { ask, type PlainMap } from '../support/ask.ts'
-import { folderWith } from '../support/folder.ts'
-import { LineConnection } from '../support/line-connection.ts'
-import { push, type RawClient } from '../support/resp-client.ts'
-import { askNode } from '../support/topologies/ask-node.ts'
-import { buildServer, hasCommit, releases } from './support/releases.ts'
-import { ADMIN, type ServerProcess } from './support/server.ts'
-import { mint, outcomeOf, stateOf, type StoredState } from './support/state.ts'
-import { newDirectory, serverForTest, upstreamForTest } from './support/test-servers.ts'
-import { HAS_UPSTREAM, IS_CI } from './support/upstream.ts'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { ask, type PlainMap } from '../../support/ask.ts'
+import { folderWith } from '../../support/folder.ts'
+import { LineConnection } from '../../support/line-connection.ts'
+import { ROOT } from '../../support/process.ts'
+import { push, type RawClient } from '../../support/resp-client.ts'
+import { askNode } from '../../support/topologies/ask-node.ts'
+import { historyOf, presenceOf } from '../../compatibility/support/channels.ts'
+import { buildServer } from '../../compatibility/support/commits.ts'
+import { releases } from '../../compatibility/support/releases.ts'
+import { ADMIN, startProcess, type Server } from '../../compatibility/support/server.ts'
+import { mint, outcomeOf, stateOf, type StoredState } from '../../compatibility/support/state.ts'
+import { newDirectory } from '../../compatibility/support/test-servers.ts'
+import { upstreamForTest } from '../../compatibility/support/upstream.ts'
 
 const REVOKED = '-WRONGPASS token revoked'
 const WAIT_ALL = ['WAIT', 'ALL', '20000']
 const PATIENCE = { timeout: 30_000, interval: 50 }
 
+/** Releases that apply a channel revocation to every token, whatever its BEFORE. */
+const IGNORE_CHANNEL_CUTOFF = new Set(['751e8b6'])
+
 interface Gateway {
   readonly name: string
-  readonly server: ServerProcess
+  readonly server: Server
+}
+
+/** Returns a function that starts a gateway process, by default of the current build. The process ends with the test. */
+function gatewaysOf({ port: upstreamPort }: { readonly port: number }) {
+  return async (name: string, dir: string, root = ROOT): Promise<Gateway> => {
+    const server = await startProcess(root, { dir, name, upstreamPort })
+    onTestFinished(() => server.stop())
+    return { name, server }
+  }
 }
 
 /** Logs a token in and subscribes it to a channel. */
@@ -63,6 +78,13 @@ async function expectMembers(gateways: readonly Gateway[]): Promise<void> {
     await expect.poll(serving, PATIENCE).toEqual(names)
     await expect.poll(() => server.isReady(), PATIENCE).toBe(true)
   }
+}
+
+/** Waits until so many gateways could write history. */
+async function expectRecorders({ server }: Gateway, count: number): Promise<void> {
+  await expect
+    .poll(() => server.run('INFO', 'history'), PATIENCE)
+    .toContain(`history_recorders:${count}\r`)
 }
 
 async function expectMessage(from: Gateway, to: Gateway): Promise<void> {
@@ -153,8 +175,8 @@ async function expectCooperation(a: Gateway, b: Gateway, phase: string): Promise
   expect(await sharedState(a)).toEqual(await sharedState(b))
 }
 
-for (const { name, commit } of releases().filter(({ hasGateways }) => hasGateways)) {
-  describe.runIf(HAS_UPSTREAM && (IS_CI || hasCommit(commit)))(`an upgrade from ${name}`, () => {
+for (const { name, commit, hasHistory } of releases().filter(({ hasGateways }) => hasGateways)) {
+  describe(`an upgrade from ${name}`, () => {
     const oldRoot = folderWith({}, afterAll)
     beforeAll(() => buildServer(commit, oldRoot))
 
@@ -165,10 +187,7 @@ for (const { name, commit } of releases().filter(({ hasGateways }) => hasGateway
       'with %s entries serves from both versions, and loses nothing',
       async (_title, signed) => {
         const upstream = await upstreamForTest()
-        const start = async (node: string, dir: string, root?: string): Promise<Gateway> => {
-          const options = { dir, name: node, upstreamPort: upstream.port, ...(root && { root }) }
-          return { name: node, server: await serverForTest(options) }
-        }
+        const start = gatewaysOf(upstream)
         const oldDisk = newDirectory({ signed })
         const old = await start('old', oldDisk, oldRoot)
         const current = await start('current', newDirectory({ signed }))
@@ -201,12 +220,11 @@ for (const { name, commit } of releases().filter(({ hasGateways }) => hasGateway
 
     test('records the publishes of a gateway without history, which sees none of its traffic', async () => {
       const upstream = await upstreamForTest()
-      const start = async (node: string, root?: string): Promise<Gateway> => {
+      const start = (node: string, root?: string): Promise<Gateway> => {
         const dir = newDirectory()
         if (root === undefined)
           appendFileSync(join(dir, 'respcast.conf'), 'history room:* sender yes\n')
-        const options = { dir, name: node, upstreamPort: upstream.port, ...(root && { root }) }
-        return { name: node, server: await serverForTest(options) }
+        return gatewaysOf(upstream)(node, dir, root)
       }
       // As the oldest gateway, it would be the first choice for a recorder.
       const old = await start('old', oldRoot)
@@ -252,10 +270,7 @@ for (const { name, commit } of releases().filter(({ hasGateways }) => hasGateway
 
     test('enforces a channel revocation with BEFORE at both versions', async () => {
       const upstream = await upstreamForTest()
-      const start = async (node: string, dir: string, root?: string): Promise<Gateway> => {
-        const options = { dir, name: node, upstreamPort: upstream.port, ...(root && { root }) }
-        return { name: node, server: await serverForTest(options) }
-      }
+      const start = gatewaysOf(upstream)
       const oldDisk = newDirectory({ signed: false })
       const old = await start('old', oldDisk, oldRoot)
       const current = await start('current', newDirectory({ signed: false }))
@@ -278,12 +293,62 @@ for (const { name, commit } of releases().filter(({ hasGateways }) => hasGateway
           ),
         )
       expect(await outcomesAt(current)).toEqual(['-NOPERM', 'allowed'])
-      expect(await outcomesAt(old)).toEqual(['-NOPERM', '-NOPERM'])
+      const laterAtOld = IGNORE_CHANNEL_CUTOFF.has(name) ? '-NOPERM' : 'allowed'
+      expect(await outcomesAt(old)).toEqual(['-NOPERM', laterAtOld])
 
       await old.server.stop()
       const upgraded = await start('upgraded', oldDisk)
       await expectMembers([upgraded, current])
       expect(await outcomesAt(upgraded)).toEqual(['-NOPERM', 'allowed'])
+    }, 180_000)
+
+    if (!hasHistory) return
+
+    test('shares history and presence between both versions, and resumes without a gap', async () => {
+      const start = gatewaysOf(await upstreamForTest())
+      const logIn = async ({ server }: Gateway, sub: string): Promise<LineConnection> => {
+        const respcast = { channels: ['chat:1'], presence: ['chat:1'], info: sub }
+        return LineConnection.open(server.port, await mint({ claims: { sub, respcast } }))
+      }
+      const oldDisk = newDirectory({ hasHistory })
+      const old = await start('old', oldDisk, oldRoot)
+      await expectRecorders(old, 1)
+      const current = await start('current', newDirectory({ hasHistory }))
+      await expectMembers([old, current])
+      await expectRecorders(current, 2)
+
+      const [ann, bob] = [await logIn(old, 'ann'), await logIn(current, 'bob')]
+      await ann.follow('chat:1')
+      await bob.follow('chat:1')
+      const startPosition = ann.position
+      const payloads = ['from old', 'from current']
+      await ann.ask('PUBLISH', 'chat:1', 'from old')
+      await expect.poll(() => bob.events, PATIENCE).toEqual(['from old'])
+      await bob.ask('PUBLISH', 'chat:1', 'from current')
+      for (const member of [ann, bob]) {
+        await expect.poll(() => member.events, PATIENCE).toEqual(payloads)
+        expect(member.pushes('xmessage').map((words) => words[4])).toEqual(['jwt:ann', 'jwt:bob'])
+        expect(await member.ask('PRESENCE', 'SET', 'chat:1', 'typing')).toEqual(['OK'])
+      }
+      const members = { 'jwt:ann': ['"ann"', 'typing'], 'jwt:bob': ['"bob"', 'typing'] }
+      for (const member of [ann, bob]) {
+        await member.ask('PRESENCE', 'WATCH', 'chat:1')
+        await expect.poll(() => member.view('chat:1').members, PATIENCE).toEqual(members)
+      }
+      const kept = await historyOf(old.server, ['chat:1'])
+
+      await old.server.stop()
+      await bob.ask('PUBLISH', 'chat:1', 'meanwhile')
+      const upgraded = await start('upgraded', oldDisk)
+      const resumed = await logIn(upgraded, 'ann')
+      await resumed.follow('chat:1', startPosition)
+      for (const member of [resumed, bob]) {
+        await expect.poll(() => member.events, PATIENCE).toEqual([...payloads, 'meanwhile'])
+      }
+      expect(await upgraded.server.run('XRANGE', 'chat:1', '-', '+', 'COUNT', '2')).toEqual(
+        kept['chat:1'],
+      )
+      expect(await presenceOf(upgraded.server, ['chat:1'])).toEqual({ 'chat:1': members })
     }, 180_000)
   })
 }

@@ -1,0 +1,45 @@
+import { describe, test } from 'vitest'
+import {
+  changeRevocations,
+  expectAudit,
+  expectChangedRevocations,
+  expectOutcomes,
+  expectState,
+} from '../../compatibility/support/expectations.ts'
+import {
+  emptyDisk,
+  oldDisk,
+  oldUpstream,
+  recordedGateways,
+} from '../../compatibility/support/recorded-gateway.ts'
+import { serverForTest } from '../../compatibility/support/test-servers.ts'
+import { upstreamForTest } from '../../compatibility/support/upstream.ts'
+
+describe.each(recordedGateways())('a gateway on the $variant entries of $release', (recorded) => {
+  const { expected } = recorded
+
+  test('opens the upstream keys with an empty disk', async () => {
+    const { port: upstreamPort } = await oldUpstream(recorded)
+    const gateway = await serverForTest({ dir: emptyDisk(recorded), upstreamPort })
+    await expectState(gateway, expected)
+    await expectOutcomes(gateway, expected)
+  })
+
+  test('opens the upstream keys with its disk, and changes them', async () => {
+    const { port: upstreamPort } = await oldUpstream(recorded)
+    const gateway = await serverForTest({ dir: oldDisk(recorded), upstreamPort })
+    await expectState(gateway, expected)
+    await expectAudit(gateway, expected)
+    await expectOutcomes(gateway, expected)
+    await changeRevocations(gateway, expected)
+    await expectChangedRevocations(gateway, expected)
+  })
+
+  test('restores an empty upstream from its disk', async () => {
+    const { port: upstreamPort } = await upstreamForTest()
+    await serverForTest({ dir: oldDisk(recorded), upstreamPort })
+    const joined = await serverForTest({ dir: emptyDisk(recorded), upstreamPort })
+    await expectState(joined, expected)
+    await expectOutcomes(joined, expected)
+  })
+})
