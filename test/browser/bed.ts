@@ -16,8 +16,11 @@ export class Bed {
   }
 
   /** @param directives As on the command line. */
-  static async start(directives: ServerOptions['directives'] = {}): Promise<Bed> {
-    const server = await startServer({ directives })
+  static async start(
+    directives: ServerOptions['directives'] = {},
+    options: Omit<ServerOptions, 'directives'> = {},
+  ): Promise<Bed> {
+    const server = await startServer({ ...options, directives })
     return new Bed(server, await connectRaw(server.port))
   }
 

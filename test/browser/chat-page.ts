@@ -3,6 +3,8 @@ import { expect, onTestFinished } from 'vitest'
 import { complaintsOf } from './chromium.ts'
 import { PATIENCE } from './example.ts'
 
+export const [ANN, BOB, CLEO] = ['Ann Example', 'Bob Example', 'Cleo Example']
+
 /** Opens the chat example as one of its people, until the test ends. */
 export async function openChat(browser: Browser, port: number, personId: string) {
   const page = await browser.newPage({ viewport: { width: 1100, height: 640 } })

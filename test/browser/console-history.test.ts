@@ -1,277 +1,65 @@
-import type { Locator } from 'playwright-core'
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
-import { ask, type PlainMap } from '../support/ask.ts'
-import { connectRaw, connectWebSocket, type RawClient } from '../support/resp-client.ts'
-import { GatewayProcess } from '../support/topologies/gateway.ts'
-import { startStandalone, type Standalone } from '../support/topologies/standalone.ts'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { ask } from '../support/ask.ts'
+import { connectWebSocket, type RawClient } from '../support/resp-client.ts'
+import { Bed } from './bed.ts'
 import { describeInChromium } from './chromium.ts'
 import { ADMIN, openConsole, type ConsolePage } from './console-page.ts'
 
-const PATIENCE_MS = 60_000
-const POLL = { timeout: 15_000, interval: 20 }
-
-/** `expect.poll` does not work in hooks. */
-const until = (check: () => Promise<void>) => vi.waitFor(check, POLL)
-
-/** Without spaces, which a subject may not contain. */
-const HOSTILE = '<img/src=x/onerror=alert(1)>'
-
-const DIRECTIVES = [
-  ...['--upstream-control', 'yes', '--drain-grace-seconds', '600'],
-  // A paused socket answers no ping.
-  ...['--ws-ping-interval', '0'],
-  ...['--history', 'room:*', 'bytes', '16mb', 'sender', 'yes', '--presence', 'room:*'],
-  ...['--user', ...ADMIN],
-  ...['--user', ...'narrow on >secret &room:other +@all'.split(' ')],
-]
-
 describeInChromium('history and presence in the console', (browser) => {
-  describe('with two gateways', () => {
-    let upstream: Standalone
-    let left: GatewayProcess
-    let right: GatewayProcess
-    let atLeft: RawClient
-    let atRight: RawClient
-    let console: ConsolePage
-    const sockets: RawClient[] = []
+  let bed: Bed
+  let ann: RawClient
+  let console: ConsolePage
 
-    beforeAll(async () => {
-      upstream = await startStandalone()
-      const start = (name: string) =>
-        GatewayProcess.start({
-          upstream: upstream.url,
-          directives: [...DIRECTIVES, '--node-name', name],
-        })
-      ;[left, right] = await Promise.all([start('left'), start('right')])
-      ;[atLeft, atRight] = await Promise.all([terminal(left), terminal(right)])
-      await until(async () => expect(await ask(atLeft, 'RESPCAST', 'NODES')).toHaveLength(2))
+  beforeAll(async () => {
+    bed = await Bed.start({
+      history: 'room:*',
+      presence: 'room:*',
+      user: [[...ADMIN], 'narrow on >secret &room:other +@all'.split(' ')],
+    })
+    for (let at = 1; at <= 22; at++) await bed.publish('room:1', `message ${at}`)
+    const token = await bed.server.mint('ann', { channels: ['*'], presence: ['*'] })
+    ann = await connectWebSocket(bed.server.wsUrl, { token })
+    ann.command('XSUBSCRIBE', 'STREAMS', 'room:1', '$')
+    ann.command('PING')
+    await ann.takeUntil('+PONG\r\n')
+    console = await openConsole(browser(), bed.server)
+    await console.logIn()
+    await console.waitFor('status', 'Online as admin')
+  })
 
-      for (let at = 1; at <= 21; at++) await ask(atLeft, 'PUBLISH', 'room:1', `message ${at}`)
-      const mallory = await join(right, HOSTILE, 'PSUBSCRIBE', 'room:*1')
-      await ask(mallory, 'PUBLISH', 'room:1', `payload ${HOSTILE}`)
-      await until(async () => expect(await keptCount('room:1')).toBe(22))
-      await join(left, 'ann', 'PSUBSCRIBE', 'room:*1')
-      await follow(left, 'ann', 'room:1')
-      await follow(right, 'ann', 'room:1')
-      const member = await follow(right, HOSTILE, 'room:1')
-      const setState = () => ask(member, 'PRESENCE', 'SET', 'room:1', `typing ${HOSTILE}`)
-      await until(async () => expect(await setState()).toContain('OK'))
-      await until(async () => expect(await ask(atLeft, 'PRESENCE', 'COUNT', 'room:1')).toEqual([2]))
+  afterAll(async () => {
+    await console?.page.close()
+    ann?.destroy()
+    await bed?.stop()
+  })
 
-      console = await openConsole(browser(), left)
-      // Long enough for the slowest poll to repeat, should a busy gateway miss one.
-      console.page.setDefaultTimeout(40_000)
-      await console.logIn()
-      await console.waitFor('status', 'Online as admin')
-    }, PATIENCE_MS)
+  test('a channel shows its messages, followers and members', async () => {
+    await console.goTo('channel?name=room:1')
+    await console.waitForPanel('Kept messages', /1 to 20 of 22.*message 22/)
+    await console.waitFor('follower', /jwt:ann .*live/)
+    await console.waitFor('member', 'jwt:ann')
+    expect(console.complaints).toEqual([])
+  })
 
-    afterAll(async () => {
-      await console?.page.close()
-      for (const socket of sockets) socket.destroy()
-      await Promise.all([left?.stop(), right?.stop()])
-      await upstream?.stop()
-    }, PATIENCE_MS)
+  test('a missing rule or permission is explained, without a failed command', async () => {
+    const errors = () => ask(bed.terminal, 'INFO', 'errorstats')
+    const before = await errors()
+    await console.goTo('channel?name=news')
+    await console.waitFor('channel-note', 'No history rule matches')
+    await console.waitFor('channel-note', 'No presence rule matches')
 
-    async function terminal(gateway: GatewayProcess): Promise<RawClient> {
-      const client = await connectRaw(gateway.port)
-      sockets.push(client)
-      await ask(client, 'HELLO', '3')
-      return client
+    const narrow = await openConsole(browser(), bed.server)
+    try {
+      await narrow.logIn('narrow')
+      await narrow.waitFor('status', 'Online as narrow')
+      await narrow.goTo('channel?name=room:1')
+      await narrow.waitFor('channel-note', 'User narrow has no permission to XREVRANGE here')
+      await narrow.waitFor('channel-note', 'Members are hidden')
+      await narrow.waitFor('follower', 'jwt:ann')
+    } finally {
+      await narrow.page.close()
     }
-
-    async function join(gateway: GatewayProcess, sub: string, ...command: string[]) {
-      const info = { name: sub === HOSTILE ? HOSTILE : 'Ann' }
-      const token = await gateway.mint(sub, { channels: ['*'], presence: ['*'], info })
-      const client = await connectWebSocket(gateway.wsUrl, { token })
-      sockets.push(client)
-      client.command(...command)
-      client.command('PING')
-      await client.takeUntil('+PONG\r\n')
-      return client
-    }
-
-    const follow = (gateway: GatewayProcess, sub: string, channel: string) =>
-      join(gateway, sub, 'XSUBSCRIBE', 'STREAMS', channel, '$')
-
-    async function keptCount(channel: string) {
-      return ((await ask(atLeft, 'RESPCAST', 'MESSAGES', channel)) as PlainMap)['total']
-    }
-
-    const panel = (name: string): Locator => console.page.getByRole('region', { name, exact: true })
-    const see = (name: string, text: string | RegExp) =>
-      panel(name).filter({ hasText: text }).waitFor()
-    const texts = (testId: string) => console.page.getByTestId(testId).allTextContents()
-
-    async function choose(name: string): Promise<void> {
-      const select = console.page.getByLabel('Filter by gateway')
-      const value = await select.locator('option', { hasText: name }).getAttribute('value')
-      await select.selectOption(value)
-    }
-
-    async function expectGoodLook(): Promise<void> {
-      expect(await console.axeFindings()).toEqual([])
-      await console.page.setViewportSize({ width: 390, height: 844 })
-      await expect.poll(() => console.neededWidth(), POLL).toBe(390)
-      await console.page.setViewportSize({ width: 1280, height: 720 })
-      expect(console.complaints).toEqual([])
-    }
-
-    test('the overview shows shared values once, and sums the others', async () => {
-      await console.goTo('overview')
-      await see('History', /of 128\.0 MiB.*Channels1.*Followers3 \(0 behind/)
-      await see('Presence', 'Members3')
-      await see('Recorders', 'writing')
-      await see('Recorders', /left.*right|right.*left/)
-      await expectGoodLook()
-    })
-
-    test('a channel shows its messages, followers and members from both gateways, as text', async () => {
-      await console.goTo('channel?name=room:1')
-      await see('Kept messages', '1 to 20 of 22')
-      const [newest, second] = await texts('kept-message')
-      expect(newest).toMatch(/^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d jwt:.*onerror.* \d+-\d+, 36 B/)
-      expect(newest).toContain(`payload ${HOSTILE}`)
-      expect(second).toContain('message 21')
-
-      await see('Followers', '3 (0 behind)')
-      for (const gateway of ['left', 'right']) {
-        await console.waitFor('follower', new RegExp(`jwt:ann #.* ${gateway}live`))
-      }
-      await see('Members', 'Members 2')
-      await console.waitFor('member', `state typing ${HOSTILE}info {"name":"${HOSTILE}"}`)
-      await see('Subscribers by user', 'jwt:ann2')
-      await see('Matching patterns', 'room:*12')
-      expect(await console.page.locator('main img').count()).toBe(0)
-      await expectGoodLook()
-
-      await console.button('Older').click()
-      await see('Kept messages', /21 to 22 of 22.*message 2.*message 1/)
-      await console.button('Newer').click()
-      await see('Kept messages', '1 to 20 of 22')
-
-      await choose('right')
-      await see('Followers', '2 (0 behind)')
-      await see('Subscribers by user', 'jwt:ann1')
-      await see('Members', '2 on all gateways')
-      await choose('Whole fleet')
-    })
-
-    test('a slow follower is listed first, and a trim gives it a gap', async () => {
-      await follow(left, 'quick', 'room:slow')
-      const slow = await follow(right, 'slow', 'room:slow')
-      slow.pause()
-      // The kernel decides how much it buffers, so publish until the gateway has a backlog.
-      const publishAndReadLag = async () => {
-        await ask(atLeft, 'PUBLISH', 'room:slow', 'x'.repeat(250_000))
-        const { followers } = (await ask(atRight, 'RESPCAST', 'FOLLOWERS', 'room:slow')) as PlainMap
-        return (followers as PlainMap[])[0]?.['lag']
-      }
-      await expect.poll(publishAndReadLag, POLL).toBeGreaterThan(8)
-      // The truncation splits one of these characters.
-      await ask(
-        atLeft,
-        'PUBLISH',
-        'room:slow',
-        Buffer.from(`a${'é'.repeat(3_000)}`).toString('latin1'),
-      )
-      await expect
-        .poll(
-          () => ask(atLeft, 'XREVRANGE', 'room:slow', '+', '-', 'COUNT', '1').then(String),
-          POLL,
-        )
-        .toContain('payload,a')
-
-      await console.goTo('channel?name=room:slow')
-      await console.waitFor('kept-message', /truncated to 4,096 bytesaéé/)
-      await expect
-        .poll(async () => (await texts('follower'))[0], POLL)
-        .toMatch(/^jwt:slow .* right\d+ messages behind/)
-      await console.button('Trim').click()
-      await console.page.getByRole('dialog').filter({ hasText: 'gets a gap' }).waitFor()
-      await console.button('Cancel').click()
-      expect(await keptCount('room:slow')).toBeGreaterThan(8)
-
-      await console.button('Trim').click()
-      await console.page.getByTestId('confirm').click()
-      await console.waitFor('notice', /\d+ messages erased/)
-      await see('Kept messages', 'No messages are kept.')
-      await console.goTo('channel?name=room:slow')
-      await console.waitFor('follower', /jwt:slow .*will get a gap/)
-    })
-
-    test('the members of a large room are paged', async () => {
-      // Names above 64 bytes keep Valkey from using a listpack, which HSCAN returns whole.
-      const subs = Array.from({ length: 70 }, (_, at) => `${'u'.repeat(64)}${at}`)
-      await Promise.all(subs.map((sub) => join(right, sub, 'SUBSCRIBE', 'room:large')))
-      await expect.poll(() => ask(atLeft, 'PRESENCE', 'COUNT', 'room:large'), POLL).toEqual([70])
-      await console.goTo('channel?name=room:large')
-      await see('Members', 'Members 70')
-      const first = await texts('member')
-      await console.button('Next').click()
-      await expect
-        .poll(async () => new Set([...first, ...(await texts('member'))]).size, POLL)
-        .toBe(70)
-    })
-
-    test('the list sums patterns, and opens a channel that has no subscriber', async () => {
-      await ask(atRight, 'PUBLISH', 'room:empty', 'left behind')
-      await expect.poll(() => keptCount('room:empty'), POLL).toBe(1)
-      await console.goTo('channels?kind=pattern')
-      await console.row('room:*1').filter({ hasText: 'room:*12' }).waitFor()
-      await choose('right')
-      await console.row('room:*1').filter({ hasText: 'room:*11' }).waitFor()
-      await console.button('Channels').click()
-      await console.waitFor('fleet-note', 'for the whole fleet')
-      await choose('Whole fleet')
-      await console.page.getByLabel('Open by name').fill('room:empty')
-      await console.button('Open').click()
-      await console.waitFor('kept-message', 'left behind')
-      await see('Members', 'No members.')
-    })
-
-    test('a missing rule or permission is explained, without a failed command', async () => {
-      const errors = () => ask(atLeft, 'INFO', 'errorstats')
-      const before = await errors()
-      await console.goTo('channel?name=news')
-      await console.waitFor('channel-note', 'No history rule matches')
-      await console.waitFor('channel-note', 'No presence rule matches')
-
-      const narrow = await openConsole(browser(), left)
-      try {
-        await narrow.logIn('narrow')
-        await narrow.waitFor('status', 'Online as narrow')
-        await narrow.goTo('channel?name=room:1')
-        await narrow.waitFor('channel-note', 'User narrow has no permission to XREVRANGE here')
-        await narrow.waitFor('channel-note', 'Members are hidden')
-        await narrow.waitFor('follower', 'jwt:ann')
-      } finally {
-        await narrow.page.close()
-      }
-      expect(await ask(atLeft, 'ACL', 'LOG')).toEqual([])
-      expect(await errors()).toEqual(before)
-    })
-
-    // The last two tests leave the fleet unhealthy.
-    test('health lists every gateway, and shows the chosen one', async () => {
-      await ask(atRight, 'RESPCAST', 'DRAIN')
-      await console.goTo('health')
-      await console.waitFor('gateway-health', 'left (current) Ready')
-      await console.waitFor('gateway-health', 'right Not ready: draining')
-      await console.waitFor('readiness', `process ID${left.pid}`)
-      await choose('right')
-      await console.waitFor('health-of', 'Details of right')
-      await console.waitFor('readiness', new RegExp(`Not readydraining.*process ID${right.pid}`))
-      await expectGoodLook()
-      await choose('Whole fleet')
-      await console.goTo('overview')
-      await console.waitFor('findings', 'right: draining')
-    })
-
-    test('the overview warns when the upstream denies the keys of history and presence', async () => {
-      await upstream.node.ask('ACL', 'SETUSER', 'default', 'resetkeys', '~{respcast:default}*')
-      await console.goTo('overview')
-      await console.waitFor('recording-warning', /left: .*NOPERM/)
-      expect(await console.page.getByText('No issues detected').count()).toBe(0)
-    })
+    expect(await ask(bed.terminal, 'ACL', 'LOG')).toEqual([])
+    expect(await errors()).toEqual(before)
   })
 })

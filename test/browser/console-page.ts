@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import axe from 'axe-core'
-import type { Browser, Page } from 'playwright-core'
+import type { Browser, Locator, Page } from 'playwright-core'
 import { expect } from 'vitest'
 import type { TestGateway } from '../support/server.ts'
 import { complaintsOf } from './chromium.ts'
@@ -18,11 +18,30 @@ export const MEMBER = [
   '(resetchannels -@all +publish +spublish &typing:{sub})',
 ] as const
 
+export const DESKTOP = { width: 1280, height: 800 }
+export const PHONE = { width: 390, height: 844 }
+
+/** The password of the users in docs/console.md. */
+export const DOCUMENTED_PASSWORD = 'long-and-random'
+
 /** The rules that docs/console.md recommends for a user, as the words of its command. */
 export function documentedUser(name: string): string[] {
   const manual = readFileSync(new URL('../../docs/console.md', import.meta.url), 'utf8')
   const line = manual.split('\n').find((each) => each.startsWith(`ACL SETUSER ${name} `))
   return line?.split(' ') ?? []
+}
+
+/** The texts inside an element that are cut off. */
+export function clippedIn(locator: Locator): Promise<unknown> {
+  return locator.evaluate(
+    (root: { querySelectorAll(selector: string): Iterable<Record<string, number>> }) =>
+      [...root.querySelectorAll('div, small')]
+        .filter(
+          ({ scrollWidth = 0, clientWidth = 0, scrollHeight = 0, clientHeight = 0 }) =>
+            clientWidth > 0 && (scrollWidth > clientWidth + 1 || scrollHeight > clientHeight + 2),
+        )
+        .map((element) => element['textContent']),
+  )
 }
 
 /** A server, in this process or another one, with a listener for administrators on 127.0.0.1. */
@@ -93,6 +112,11 @@ export class ConsolePage {
     await this.page.getByTestId(testId).filter({ hasText: text }).first().waitFor()
   }
 
+  /** Waits until the panel with that title shows the text. */
+  async waitForPanel(name: string, text: string | RegExp): Promise<void> {
+    await this.page.getByRole('region', { name, exact: true }).filter({ hasText: text }).waitFor()
+  }
+
   /** Notes each state of the connection from now on, however short. @returns Gives what has been noted. */
   async noteStates(): Promise<() => Promise<string[]>> {
     await this.page.evaluate(`
@@ -104,7 +128,7 @@ export class ConsolePage {
   }
 
   /** Switches the open editor of a role to ACL text. @returns The field of its rules. */
-  async rulesAsText(): Promise<ReturnType<Page['locator']>> {
+  async rulesAsText(): Promise<Locator> {
     await this.button('ACL text').click()
     return this.page.getByTestId('rules')
   }
@@ -117,11 +141,11 @@ export class ConsolePage {
   }
 
   /** The row of a table. */
-  row(key: string): ReturnType<Page['locator']> {
+  row(key: string): Locator {
     return this.page.locator(`[role=row][data-key="${key}"]`)
   }
 
-  button(name: string): ReturnType<Page['locator']> {
+  button(name: string): Locator {
     return this.page.getByRole('button', { name, exact: true })
   }
 

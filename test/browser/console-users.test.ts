@@ -3,7 +3,7 @@ import type { RawClient } from '../support/resp-client.ts'
 import type { TestGateway } from '../support/server.ts'
 import { Bed } from './bed.ts'
 import { describeInChromium } from './chromium.ts'
-import { documentedUser, MEMBER, openConsole } from './console-page.ts'
+import { DOCUMENTED_PASSWORD, documentedUser, MEMBER, openConsole } from './console-page.ts'
 import type { ConsolePage } from './console-page.ts'
 
 describeInChromium('users for operators, as docs/console.md makes them', (browser) => {
@@ -25,7 +25,7 @@ describeInChromium('users for operators, as docs/console.md makes them', (browse
 
   async function logInAs(name: string): Promise<void> {
     expect(await bed.command(...documentedUser(name))).toBe('+OK\r\n')
-    await console.logIn(name, 'long-and-random')
+    await console.logIn(name, DOCUMENTED_PASSWORD)
     await console.waitFor('status', `Online as ${name}`)
   }
 

@@ -1,10 +1,11 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
-import type { Page } from 'playwright-core'
+import type { Browser, Page } from 'playwright-core'
 import { expect, onTestFinished } from 'vitest'
 import { freePort } from '../support/free-port.ts'
 import { ROOT } from '../support/process.ts'
+import { complaintsOf } from './chromium.ts'
 
 /** The folder of the examples. */
 export const EXAMPLES = join(ROOT, 'web/examples')
@@ -30,6 +31,16 @@ export async function startExample(
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (data) => (output += data))
   await expect.poll(() => output, PATIENCE).toContain(`Open http://127.0.0.1:${port}`)
   return { port, respPort, input: child.stdin }
+}
+
+/** Opens an example's page until the test ends. */
+export async function openPage(browser: Browser, port: number) {
+  const page = await browser.newPage()
+  onTestFinished(() => page.close())
+  page.setDefaultTimeout(PATIENCE.timeout)
+  const complaints = complaintsOf(page)
+  await page.goto(`http://127.0.0.1:${port}`)
+  return { page, complaints }
 }
 
 /** Saves a picture of the page in the folder that `SCREENSHOTS` names, if any. */

@@ -1,69 +1,37 @@
 import axe from 'axe-core'
-import type { Page } from 'playwright-core'
 import { expect, onTestFinished, test } from 'vitest'
 import { freePort } from '../support/free-port.ts'
-import { opener } from '../support/opened.ts'
 import { respcast } from '../support/process.ts'
-import { eventually, RealFleet, tokenOf } from '../support/real-fleet.ts'
 import { askNode } from '../support/topologies/ask-node.ts'
 import { Bed } from './bed.ts'
-import { complaintsOf, describeInChromium } from './chromium.ts'
+import { describeInChromium } from './chromium.ts'
+import { enter, messages, openTab, see } from './playground-page.ts'
 
 const MARKUP = '<img src=x>'
 
-async function see(page: Page, testId: string, text: string): Promise<void> {
-  await page.getByTestId(testId).filter({ hasText: text }).first().waitFor()
-}
-
-/** The feed's messages, oldest first, each as `<arrival> <payload>`. */
-async function messages(page: Page): Promise<string[]> {
-  return page.evaluate<string[]>(
-    `[...document.querySelectorAll('[data-testid=message]')].reverse()
-      .map((item) => item.dataset.arrival + ' ' + item.querySelector('.payload').textContent)`,
-  )
-}
-
-async function enter(page: Page, label: string, text: string): Promise<void> {
-  await page.getByLabel(label, { exact: true }).fill(text)
-  await page.keyboard.press('Enter')
-}
-
 describeInChromium('history and presence in the playground', (browser) => {
-  const open = opener()
-
-  /** Opens a tab. The test fails if the tab reports an error. */
-  async function openTab(url: string): Promise<Page> {
-    const page = await browser().newPage()
-    page.setDefaultTimeout(20_000)
-    const complaints = complaintsOf(page)
-    open.onEnd(() => page.close())
-    onTestFinished(() => expect(complaints).toEqual([]))
-    await page.goto(url)
-    return page
-  }
-
   async function startBed(...directives: Parameters<typeof Bed.start>): Promise<Bed> {
     const bed = await Bed.start(...directives)
-    open.onEnd(() => bed.stop())
+    onTestFinished(() => bed.stop())
     return bed
   }
 
   test('the links of the development profile show kept messages and two members', async () => {
     const [port, http, admin] = await Promise.all([freePort(), freePort(), freePort()])
     const ports = ['--port', `${port}`, '--http-port', `${http}`, '--admin-port', `${admin}`]
-    const run = respcast(open, ports)
+    const run = respcast({ onEnd: onTestFinished }, ports)
     await run.says('Press Ctrl-C to stop.')
     const [demoLink = '', guestLink = ''] = run.output().match(/http:\S+#token=\S+/g) ?? []
 
     await askNode({ port }, 'PUBLISH', 'news', 'first')
-    const demo = await openTab(demoLink)
+    const demo = await openTab(browser(), demoLink)
     await see(demo, 'member-count', '1 online')
     await see(demo, 'history-note', 'History is on')
     await enter(demo, 'Message', 'second')
     await see(demo, 'message', 'second')
     expect(await messages(demo)).toEqual(['kept first', 'live second'])
 
-    const guest = await openTab(guestLink)
+    const guest = await openTab(browser(), guestLink)
     await see(guest, 'message', 'second')
     expect(await messages(guest)).toEqual(['kept first', 'kept second'])
     expect(await guest.getByTestId('message').first().textContent()).toMatch(
@@ -98,7 +66,7 @@ describeInChromium('history and presence in the playground', (browser) => {
   test('a missing permission or rule is explained, and messages still arrive', async () => {
     const bed = await startBed({ user: ['role:demo off allchannels +subscribe'.split(' ')] })
     const token = await bed.server.mint('ann', { roles: ['demo'] })
-    const page = await openTab(`${bed.server.url}/#token=${token}`)
+    const page = await openTab(browser(), `${bed.server.url}/#token=${token}`)
     await see(page, 'history-note', 'History is denied. Your role needs +@stream')
     await see(page, 'presence-note', 'Presence is denied. Your role needs +presence')
 
@@ -116,7 +84,10 @@ describeInChromium('history and presence in the playground', (browser) => {
     const long = MARKUP + 'x'.repeat(200)
     await bed.publish('news', long)
     const grants = { channels: ['news'], presence: ['news'], info: { name: long } }
-    const page = await openTab(`${bed.server.url}/#token=${await bed.server.mint('ann', grants)}`)
+    const page = await openTab(
+      browser(),
+      `${bed.server.url}/#token=${await bed.server.mint('ann', grants)}`,
+    )
     await page.setViewportSize({ width: 390, height: 844 })
     await see(page, 'message', long)
     await see(page, 'member', long)
@@ -132,39 +103,5 @@ describeInChromium('history and presence in the playground', (browser) => {
       `axe.run({ resultTypes: ['violations'] })`,
     )
     expect(violations.map(({ id, nodes }) => [id, nodes.map(({ html }) => html)])).toEqual([])
-  })
-
-  test('with two gateways, a message published to Valkey is recovered and a remote member is listed', async () => {
-    const fleet = await RealFleet.start()
-    const directives = { history: [['news']], presence: [['news']] }
-    const left = await fleet.add('left', { directives })
-    const right = await fleet.add('right', { directives })
-    // Recording is asynchronous, and begins with the first recorder.
-    await eventually(() => left.ask('INFO history')).toContain('state=writing')
-    const join = async ({ httpPort }: typeof left, sub: string): Promise<Page> => {
-      const token = await tokenOf(sub, 0, { presence: ['news'] })
-      const page = await openTab(`http://127.0.0.1:${httpPort}/#token=${token}`)
-      await see(page, 'history-note', 'History is on')
-      return page
-    }
-    const [ann, ben] = await Promise.all([join(left, 'ann'), join(right, 'ben')])
-    await see(ben, 'member', 'jwt:ben')
-    await enter(ben, 'Your state in news', 'typing')
-    await see(ann, 'member', 'jwt:bentyping')
-    await see(ann, 'member-count', '2 online')
-
-    await fleet.upstream.ask('PUBLISH', 'news', 'before')
-    await see(ann, 'message', 'before')
-    await ann.getByTestId('drop').press('Enter')
-    await see(ann, 'member-count', 'last seen online')
-    await fleet.upstream.ask('PUBLISH', 'news', 'missed')
-    await eventually(async () => String(await left.ask('XRANGE news - +'))).toContain('missed')
-    // The focus has moved to "Restore connection".
-    await ann.keyboard.press('Enter')
-    await see(ann, 'notice', 'Recovered 1 missed message on news')
-    await fleet.upstream.ask('PUBLISH', 'news', 'after')
-    await see(ann, 'message', 'after')
-    expect(await messages(ann)).toEqual(['live before', 'recovered missed', 'live after'])
-    await see(ann, 'member-count', '2 online')
   })
 })

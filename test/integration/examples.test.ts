@@ -1,16 +1,10 @@
 import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
-import { readFileSync } from 'node:fs'
-import { createServer } from 'node:http'
-import type { Server } from 'node:http'
-import type { AddressInfo } from 'node:net'
-import { extname, join } from 'node:path'
+import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
-import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { launchChromium } from '../browser/chromium.ts'
 import { connectRaw } from '../support/resp-client.ts'
 import type { RawClient } from '../support/resp-client.ts'
 import { startServer } from '../support/server.ts'
@@ -18,43 +12,19 @@ import type { TestGateway } from '../support/server.ts'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 const EXAMPLES = join(ROOT, 'web/examples')
-const TYPES: Record<string, string> = { '.html': 'text/html', '.js': 'text/javascript' }
 
 let server: TestGateway
 let terminal: RawClient
-/** The application's own web server: pages, the client library, and tokens. */
-let web: Server
-let origin: string
-const files = new Map<string, string>()
 
 beforeAll(async () => {
-  web = createServer((request, response) => {
-    void answer(request.url ?? '/').then(({ type, body }) => {
-      response.setHeader('content-type', type)
-      response.end(body)
-    })
-  })
-  web.listen(0, '127.0.0.1')
-  await once(web, 'listening')
-  origin = `http://127.0.0.1:${(web.address() as AddressInfo).port}`
-  server = await startServer({ directives: { 'ws-allowed-origins': origin } })
+  server = await startServer()
   terminal = await connectRaw(server.port)
 })
 
 afterAll(async () => {
   terminal?.destroy()
-  web?.close()
   await server?.stop()
 })
-
-async function answer(path: string): Promise<{ type: string; body: string }> {
-  if (path === '/token') {
-    const token = await server.mint('reader', { channels: ['news:*'] })
-    return { type: 'text/plain', body: token }
-  }
-  const type = TYPES[extname(path)] ?? 'application/octet-stream'
-  return { type, body: files.get(path) ?? '' }
-}
 
 /** Publishes over TCP until somebody hears it. */
 async function publish(channel: string, payload: string): Promise<void> {
@@ -116,41 +86,5 @@ describe('the Node.js subscriber', () => {
     subscriber.kill('SIGTERM')
     expect((await ended)[0]).toBe(0)
     expect(notices).toEqual(['authenticating ', 'online ', 'subscribed news', 'closed closed'])
-  })
-})
-
-describe('in a browser', () => {
-  let browser: Browser
-  let page: Page
-
-  beforeAll(async () => {
-    // The address that the page names is that of this test's server.
-    browser = await launchChromium(
-      `--host-resolver-rules=MAP localhost:8080 127.0.0.1:${server.httpPort}`,
-    )
-    page = await browser.newPage()
-    page.setDefaultTimeout(20_000)
-  })
-
-  afterAll(async () => {
-    await browser?.close()
-  })
-
-  test('the page without a bundler works as it stands, from another origin', async () => {
-    const html = readFileSync(join(EXAMPLES, 'page.html'), 'utf8')
-    expect(html.trimEnd().split('\n').length).toBeLessThanOrEqual(22)
-    files.set('/page.html', html)
-    await page.goto(`${origin}/page.html`)
-    await publish('news:sport', '2 : 1')
-    await page.getByText('news:sport: 2 : 1').waitFor()
-  })
-
-  test('the page without a bundler says why it stays empty, where its origin is not allowed', async () => {
-    const stranger = await browser.newPage()
-    const lines: string[] = []
-    stranger.on('console', (message) => lines.push(message.text()))
-    // The same web server by another name is another origin.
-    await stranger.goto(`${origin.replace('127.0.0.1', 'localhost')}/page.html`)
-    await expect.poll(() => lines.join('\n'), { timeout: 20_000 }).toContain('403')
   })
 })

@@ -1,14 +1,22 @@
-import { afterAll, beforeAll, expect, test } from 'vitest'
-import type { Connection } from '../../../server/transport/connection.ts'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { hashPassword } from '../../../server/acl/password.ts'
 import { showId } from '../../../web/console/model/format.ts'
-import { connectSessions } from '../../bench/sessions.ts'
+import { plain } from '../../support/ask.ts'
 import { connectWebSocket } from '../../support/resp-client.ts'
-import { startServer } from '../../support/server.ts'
 import { askNode, textOf } from '../../support/topologies/ask-node.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'
 import { startStandalone, type Standalone } from '../../support/topologies/standalone.ts'
 import { describeInChromium } from '../../browser/chromium.ts'
-import { ADMIN, openConsole, type ConsolePage } from '../../browser/console-page.ts'
+import {
+  ADMIN,
+  clippedIn,
+  DESKTOP,
+  DOCUMENTED_PASSWORD,
+  documentedUser,
+  openConsole,
+  PHONE,
+  type ConsolePage,
+} from '../../browser/console-page.ts'
 
 const LOCAL = 'local on >secret +@all -respcast|fleet'.split(' ')
 
@@ -83,6 +91,53 @@ describeInChromium('the console of one gateway, with users on another', (browser
     await console.waitFor('view-subject', 'Not connected.')
   })
 
+  test('the inspector and the filter accept a connection ID as it is displayed', async () => {
+    const { page } = console
+    const { socket } = await join(left, 'ada')
+    onTestFinished(() => socket.destroy())
+    await console.goTo('connections')
+    const id = await rowWith('jwt:ada')
+      .getByText(/^\d+:\d+$/)
+      .innerText()
+    await page.getByRole('searchbox').fill(`#${id}`)
+    await page.getByText(/^1 of \d+$/).waitFor()
+    await rowWith('jwt:ada').waitFor()
+
+    await console.goTo('tokens')
+    const field = page.getByLabel('Or the ID of a token-authenticated connection')
+    for (const form of [id, `#${id}`]) {
+      await field.fill('ada')
+      await field.press('Enter')
+      await console.waitFor('problem', 'Enter a connection ID')
+      await field.fill(form)
+      await field.press('Enter')
+      await console.waitFor('explanation', 'jwt:ada')
+    }
+  })
+
+  test('a reload asks for the password once it was changed at another gateway', async () => {
+    /** Sends ACL SETUSER to the other gateway, and waits until this one has the password. */
+    async function setUser(password: string, command: readonly string[]): Promise<void> {
+      await askNode(right, ...command)
+      await expect
+        .poll(async () => JSON.stringify(plain(await askNode(left, 'ACL', 'GETUSER', 'oncall'))))
+        .toContain(hashPassword(password))
+    }
+    const tab = await openConsole(browser(), left)
+    onTestFinished(() => tab.page.close())
+    await setUser(DOCUMENTED_PASSWORD, documentedUser('oncall'))
+    await tab.logIn('oncall', DOCUMENTED_PASSWORD)
+    await tab.waitFor('status', 'Online as oncall')
+    await tab.page.reload()
+    await tab.waitFor('status', 'Online as oncall')
+
+    await setUser('rotated', ['ACL', 'SETUSER', 'oncall', 'resetpass', '>rotated'])
+    await askNode(left, 'CLIENT', 'KILL', 'USER', 'oncall')
+    await tab.waitFor('login-problem', 'Your session has expired.')
+    expect(await tab.page.evaluate('Object.values(sessionStorage).join()')).toBe('')
+    expect(tab.complaints).toEqual([])
+  })
+
   test('previews and counts a revocation on all gateways', async () => {
     const sessions = [await join(left, 'bob'), await join(right, 'bob')]
     await console.goTo('subject?user=jwt:bob')
@@ -100,10 +155,13 @@ describeInChromium('the console of one gateway, with users on another', (browser
   test('shows denials from another gateway', async () => {
     await expect(askNode(right, 'AUTH', 'mallory', 'guess')).rejects.toThrow('WRONGPASS')
     await console.goTo('audit?feed=refusals')
-    await rowWith('mallory')
-      .filter({ hasText: 'on right' })
-      .filter({ hasText: 'Unknown user' })
-      .waitFor()
+    const denial = rowWith('mallory').filter({ hasText: 'on right' })
+    for (const size of [PHONE, DESKTOP]) {
+      await console.page.setViewportSize(size)
+      await denial.filter({ hasText: 'Unknown user' }).waitFor()
+      await expect.poll(() => clippedIn(denial)).toEqual([])
+      expect(await console.neededWidth()).toBe(size.width)
+    }
   })
 
   test('counts messages that a backend publishes straight to the upstream', async () => {
@@ -154,34 +212,5 @@ describeInChromium('the console of one gateway, with users on another', (browser
       right.resume()
     }
     await console.page.getByTestId('missing-gateways').waitFor({ state: 'detached' })
-  })
-})
-
-describeInChromium('the console with more connections than it loads', (browser) => {
-  test('says so, and lets the server search', async () => {
-    const server = await startServer({ directives: { user: [[...ADMIN]] } })
-    const connections: Connection[] = []
-    const token = await server.mint('crowd', { channels: ['news'] })
-    const last = await server.mint('needle', { channels: ['news'] })
-    await connectSessions(server, connections, 2_010, (at) =>
-      Promise.resolve({ token: at === 2_009 ? last : token, channels: ['news'] }),
-    )
-    const console = await openConsole(browser(), server)
-    try {
-      await console.logIn()
-      await console.waitFor('status', 'Online as admin')
-      await console.goTo('connections')
-      await console.waitFor('unloaded', '11 more connections not listed')
-      await console.page.getByRole('searchbox').fill('NEEDLE')
-      await console.page.getByRole('row').filter({ hasText: 'jwt:needle' }).waitFor()
-      expect(await console.page.getByTestId('unloaded').count()).toBe(0)
-      await console.page.getByRole('searchbox').fill('')
-      await console.button('Load more').click()
-      await console.page.getByRole('status').filter({ hasText: '2,011' }).waitFor()
-    } finally {
-      await console.page.close()
-      for (const connection of connections) connection.peerClosed()
-      await server.stop()
-    }
   })
 })

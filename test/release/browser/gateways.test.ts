@@ -4,6 +4,7 @@ import { GatewayProcess } from '../../support/topologies/gateway.ts'
 import { startStandalone, type Standalone } from '../../support/topologies/standalone.ts'
 import { complaintsOf, describeInChromium } from '../../browser/chromium.ts'
 import { ADMIN, ConsolePage } from '../../browser/console-page.ts'
+import { see } from '../../browser/playground-page.ts'
 
 /** Longest start and end of all processes, on a busy machine. */
 const PATIENCE_MS = 60_000
@@ -52,10 +53,6 @@ describeInChromium('an operator at one gateway, and a page at another one', (bro
     await page.goto(`http://${new URL(right.wsUrl).host}/#token=${token}`)
     await page.locator('[data-testid=subscription][data-name=news][data-state=live]').waitFor()
     return { page, complaints }
-  }
-
-  async function see(page: Page, testId: string, text: string): Promise<void> {
-    await page.getByTestId(testId).filter({ hasText: text }).first().waitFor()
   }
 
   test('a channel that the operator takes from a role closes the page with 4403 permissions-changed, and it shows why', async () => {

@@ -1,0 +1,110 @@
+import { expect, onTestFinished, test } from 'vitest'
+import { tokenMinter } from '../../../server/token/minter.ts'
+import { ANN, BOB, CLEO, openChat } from '../../browser/chat-page.ts'
+import { describeInChromium } from '../../browser/chromium.ts'
+import { PATIENCE, screenshot, startExample } from '../../browser/example.ts'
+import { connectBrowser } from '../../support/browser-client.ts'
+import { startCompose } from './compose.ts'
+
+const MARKUP = '<img src=x onerror=alert(1)>'
+const BACKEND = 'backend on >secret &* +hello +client|setinfo +publish +token|revoke|channel'
+
+/** Joins `general` without the page, which would send nothing malformed. */
+async function joinWithoutPage(variables: Awaited<ReturnType<typeof startCompose>>['variables']) {
+  const token = await tokenMinter({
+    issuer: variables.RESPCAST_JWT_ISSUER,
+    audience: variables.RESPCAST_JWT_AUDIENCE,
+    secret: variables.RESPCAST_JWT_SECRET,
+  }).mint({
+    sub: 'eve',
+    info: { name: MARKUP },
+    channels: ['chat:general'],
+    presence: ['chat:general'],
+  })
+  const client = connectBrowser(`${variables.RESPCAST_URL.replace('http', 'ws')}/ws`, { token })
+  onTestFinished(() => client.close())
+  await client.subscribe('chat:general').ready
+  return client
+}
+
+describeInChromium('the chat on the Compose deployment', (browser) => {
+  test('serves three users through a removal, a new invitation and a killed gateway', async () => {
+    const { balancer, first, variables } = await startCompose([
+      // A dead gateway's members stay for the sum. A stall of the lease less 2 s fences a live one.
+      ...['--upstream-lease', '5', '--presence-grace', '0'],
+      ...['--user', ...BACKEND.split(' ')],
+    ])
+    const { port } = await startExample('chat', {
+      ...variables,
+      RESPCAST_REDIS_URL: variables.RESPCAST_REDIS_URL.replace(/default:.*@/, 'backend:secret@'),
+    })
+    const ann = await openChat(browser(), port, 'ann')
+    const bob = await openChat(browser(), port, 'bob')
+    const cleo = await openChat(browser(), port, 'cleo')
+    expect(balancer.loads).toEqual([2, 1])
+    const log: string[] = []
+    async function say(author: typeof ann, name: string, text: string): Promise<void> {
+      await author.say(text)
+      log.push(`${name}: ${text}`)
+      await author.expectMessages(...log)
+    }
+
+    for (const user of [ann, bob, cleo]) await user.expectOnline(ANN, BOB, CLEO)
+    await say(ann, ANN, 'Morning! Is the release ready?')
+    await say(cleo, CLEO, 'The tests are green. Bob has the notes.')
+    await bob.input.fill('Almost')
+    await ann.page.getByText(`${BOB} is typing`).waitFor()
+    await screenshot(ann.page, 'chat-typing')
+    await say(bob, BOB, 'Almost done, give me five minutes.')
+    await ann.page.getByText('is typing').waitFor({ state: 'detached' })
+
+    // Bob is removed, and his message keeps his name, also on a page that loads afterwards.
+    await ann.click(`Remove ${BOB}`)
+    await bob.page.getByText('You are not a member of # general').waitFor()
+    for (const user of [ann, cleo]) await user.expectOnline(ANN, CLEO)
+    await say(ann, ANN, 'Oops, wrong button.')
+    await cleo.page.reload()
+    await cleo.expectMessages(...log)
+    await screenshot(ann.page, 'chat-removed-owner')
+    await screenshot(bob.page, 'chat-removed')
+
+    await ann.click(`Invite ${BOB}`)
+    for (const user of [ann, bob, cleo]) await user.expectOnline(ANN, BOB, CLEO)
+    await say(bob, BOB, 'I am back.')
+
+    // Cleo's network fails with the gateway, so only its lease can end her membership.
+    expect(balancer.loads).toEqual([2, 1])
+    await cleo.page.context().setOffline(true)
+    await first.kill()
+    await expect.poll(() => balancer.loads, PATIENCE).toEqual([0, 2])
+    await say(bob, BOB, 'A gateway just died.')
+    for (const user of [ann, bob]) await user.expectOnline(ANN, BOB)
+    await screenshot(cleo.page, 'chat-offline')
+    await cleo.page.context().setOffline(false)
+    for (const user of [ann, bob, cleo]) {
+      await user.expectOnline(ANN, BOB, CLEO)
+      await user.expectMessages(...log)
+      expect(await user.page.getByRole('alert').count()).toBe(0)
+    }
+    await screenshot(ann.page, 'chat-gateway-killed')
+    await bob.page.setViewportSize({ width: 390, height: 760 })
+    await bob.page.emulateMedia({ colorScheme: 'dark' })
+    await screenshot(bob.page, 'chat-phone')
+
+    // Markup, a forged name and invalid UTF-8 stay text.
+    const eve = await joinWithoutPage(variables)
+    await eve.call('PRESENCE', 'SET', 'chat:general', Uint8Array.of(0xff, 0x7b))
+    for (const payload of [MARKUP, '{"name":"Ann', Uint8Array.of(0xff)]) {
+      await eve.publish('chat:general', payload)
+    }
+    log.push(`jwt:eve: ${MARKUP}`, 'jwt:eve: {"name":"Ann', 'jwt:eve: \uFFFD')
+    await ann.expectOnline(MARKUP, ANN, BOB, CLEO)
+    await ann.expectMessages(...log)
+    await say(ann, ANN, 'Still here.')
+    expect(await ann.page.locator('img').count()).toBe(0)
+    await screenshot(ann.page, 'chat-markup')
+    // Chromium logs each failed connection to the killed gateway.
+    const complaints = [ann, bob, cleo].flatMap((user) => user.complaints)
+    expect(complaints.filter((text) => !text.startsWith('WebSocket connection'))).toEqual([])
+  }, 180_000)
+})
