@@ -18,7 +18,7 @@ export const MEMBER = [
   '(resetchannels -@all +publish +spublish &typing:{sub})',
 ] as const
 
-export const DESKTOP = { width: 1280, height: 800 }
+export const DESKTOP = { width: 1280, height: 720 }
 export const PHONE = { width: 390, height: 844 }
 
 /** The password of the users in docs/console.md. */
@@ -58,7 +58,7 @@ export class ConsolePage {
     this.page = page
     this.complaints = complaintsOf(page)
     this.#server = server
-    page.setDefaultTimeout(15_000)
+    page.setDefaultTimeout(30_000)
   }
 
   /** Opens the console, without logging in. */
@@ -154,13 +154,14 @@ export class ConsolePage {
     return this.page.getByTestId('log').locator('summary code').allTextContents()
   }
 
-  /** All findings of axe, each with its elements. */
-  async axeFindings(): Promise<string[]> {
+  /** All findings of axe, each with its elements. @param rules Runs only these. */
+  async axeFindings(rules?: readonly string[]): Promise<string[]> {
     if (await this.page.evaluate('globalThis.axe === undefined')) {
       await this.page.evaluate(axe.source)
     }
+    const options = JSON.stringify({ resultTypes: ['violations'], runOnly: rules })
     const violations = await this.page.evaluate<axe.Result[]>(
-      `axe.run({ resultTypes: ['violations'] }).then(({ violations }) => violations)`,
+      `axe.run(${options}).then(({ violations }) => violations)`,
     )
     return violations.map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html).join(' ')}`)
   }

@@ -6,7 +6,7 @@ import { FakeControl, nodeRecord } from '../support/fake-control.ts'
 import { SOME_FIGURES, SOME_LINKS, upstreamStatus } from '../support/upstream-state.ts'
 import { Bed } from './bed.ts'
 import { describeInChromium } from './chromium.ts'
-import { ADMIN, MEMBER, openConsole, type ConsolePage } from './console-page.ts'
+import { ADMIN, DESKTOP, MEMBER, openConsole, PHONE, type ConsolePage } from './console-page.ts'
 
 /** A look at a view: its address, and what is done there first. */
 interface Look {
@@ -207,20 +207,14 @@ describeInChromium('views of the console in Chromium', (browser) => {
     await bed?.stop()
   })
 
-  const surroundings = [
-    { name: 'in light', options: { colorScheme: 'light' } },
-    { name: 'in dark', options: { colorScheme: 'dark' } },
-    {
-      name: 'on a phone',
-      options: { colorScheme: 'light', viewport: { width: 390, height: 844 } },
-    },
-  ] as const
-
-  describe.each(surroundings)('$name', ({ name, options }) => {
+  describe.each([
+    { name: 'on a desktop, in light and dark', viewport: DESKTOP, checksDark: true },
+    { name: 'on a phone', viewport: PHONE, checksDark: false },
+  ])('$name', ({ viewport, checksDark }) => {
     let console: ConsolePage
 
     beforeAll(async () => {
-      console = await openConsole(browser(), bed.server, options)
+      console = await openConsole(browser(), bed.server, { viewport, colorScheme: 'light' })
     })
 
     afterAll(async () => {
@@ -248,8 +242,13 @@ describeInChromium('views of the console in Chromium', (browser) => {
 
     async function expectGoodLook(): Promise<void> {
       expect(await console.axeFindings()).toEqual([])
-      const width = name === 'on a phone' ? 390 : 1280
-      expect(await console.neededWidth()).toBe(width)
+      expect(await console.neededWidth()).toBe(viewport.width)
+      if (!checksDark) return
+      // The dark theme changes only colors, so the other rules would find the same.
+      await console.page.emulateMedia({ colorScheme: 'dark' })
+      const findings = await console.axeFindings(['color-contrast', 'link-in-text-block'])
+      await console.page.emulateMedia({ colorScheme: 'light' })
+      expect(findings, 'in dark').toEqual([])
     }
   })
 })

@@ -44,7 +44,7 @@ describeInChromium('a page of another origin', (browser) => {
     expect(await send('/publish/a', 'x')).toMatchObject({ status: 200 })
     expect(await send('/publish/a', 'x')).toMatchObject({ 'idempotent-replayed': 'true' })
     await expect
-      .poll(() => send('/publish/a', 'x'), { interval: 1, timeout: 10_000 })
+      .poll(() => send('/publish/a', 'x'), { interval: 1 })
       .toMatchObject({ status: 429, 'retry-after': '1' })
 
     await page.goto(`http://localhost:${port}`)

@@ -80,7 +80,9 @@ describeInChromium('the client library where WebSockets are blocked', (browser) 
     const token = await server.mint('42', { channels: ['room:*'] })
     const status = await page.evaluate(`import('/client/client.js').then(async (Respcast) => {
       const client = Respcast.connect('${server.wsUrl}', { token: '${token}', reconnect: { baseMs: 5, maxMs: 5 } })
-      await new Promise((resolve) => setTimeout(resolve, 300))
+      // With transports, the fallback loads after two attempts.
+      const attempts = blocked + 4
+      while (blocked < attempts) await new Promise((resolve) => setTimeout(resolve, 5))
       const { status } = client.state
       client.close()
       return status

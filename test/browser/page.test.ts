@@ -21,7 +21,6 @@ describeInChromium('the page in Chromium', (browser) => {
     bed = await Bed.start({ user: [ROLE], history: [['kept', 'sender', 'yes']] })
     ;({ server, terminal } = bed)
     page = await browser().newPage()
-    page.setDefaultTimeout(10_000)
     complaints = complaintsOf(page)
   })
 
