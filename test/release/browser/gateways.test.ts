@@ -1,19 +1,17 @@
 import type { BrowserContext, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { GatewayProcess } from '../../support/topologies/gateway.ts'
+import { startServer, type TestGateway } from '../../support/server.ts'
+import { waitUntil } from '../../support/topologies/ask-node.ts'
 import { startStandalone, type Standalone } from '../../support/topologies/standalone.ts'
 import { complaintsOf, describeInChromium } from '../../browser/chromium.ts'
 import { ADMIN, ConsolePage } from '../../browser/console-page.ts'
 import { see } from '../../browser/playground-page.ts'
 
-/** Longest start and end of all processes, on a busy machine. */
-const PATIENCE_MS = 60_000
-
 const READER = 'role:reader off resetchannels -@all +subscribe &news &weather'
 
 describeInChromium('an operator at one gateway, and a page at another one', (browser) => {
   let upstream: Standalone
-  let gateways: GatewayProcess[] = []
+  let gateways: TestGateway[] = []
   let context: BrowserContext
   let console: ConsolePage
 
@@ -22,35 +20,41 @@ describeInChromium('an operator at one gateway, and a page at another one', (bro
     upstream = await startStandalone()
     gateways = await Promise.all(
       ['left', 'right'].map((name) =>
-        GatewayProcess.start({
-          upstream: upstream.url,
-          directives: [
-            ...['--upstream-control', 'yes', '--upstream-lease', '5', '--node-name', name],
-            ...['--user', ...ADMIN, '--user', ...READER.split(' ')],
-          ],
+        startServer({
+          directives: {
+            upstream: upstream.url,
+            'upstream-control': 'yes',
+            'upstream-lease': '5',
+            'node-name': name,
+            user: [ADMIN, READER.split(' ')],
+          },
         }),
       ),
     )
-    console = new ConsolePage(await context.newPage(), gateways[0] as GatewayProcess)
+    for (const { adminPort } of gateways) {
+      const isReady = async () => (await fetch(`http://127.0.0.1:${adminPort}/readyz`)).ok
+      await waitUntil('the gateway is ready', isReady)
+    }
+    console = new ConsolePage(await context.newPage(), gateways[0] as TestGateway)
     await console.logIn()
     await console.waitFor('status', 'Online as admin')
-  }, PATIENCE_MS)
+  })
 
   afterAll(async () => {
     await context.close()
     await Promise.all(gateways.map((gateway) => gateway.stop()))
     await upstream.stop()
-  }, PATIENCE_MS)
+  })
 
   /** Opens the page of the other gateway with a token of the role, subscribed to `news`. */
   async function openReader(): Promise<{ page: Page; complaints: readonly string[] }> {
-    const right = gateways[1] as GatewayProcess
+    const right = gateways[1] as TestGateway
     const page = await context.newPage()
     onTestFinished(() => page.close())
     page.setDefaultTimeout(20_000)
     const complaints = complaintsOf(page)
     const token = await right.mint('ann', { roles: ['reader'] })
-    await page.goto(`http://${new URL(right.wsUrl).host}/#token=${token}`)
+    await page.goto(`${right.url}/#token=${token}`)
     await page.locator('[data-testid=subscription][data-name=news][data-state=live]').waitFor()
     return { page, complaints }
   }

@@ -1,8 +1,6 @@
 import type { BrowserContext, Page } from 'playwright-core'
-import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest'
-import { waitUntil } from '../../support/topologies/ask-node.ts'
-import { GatewayProcess } from '../../support/topologies/gateway.ts'
-import { startStandalone, type Standalone } from '../../support/topologies/standalone.ts'
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import { RealFleet, tokenOf, type Member } from '../../support/real-fleet.ts'
 import { complaintsOf, describeInChromium } from '../../browser/chromium.ts'
 
 /** The page of the server at one gateway. */
@@ -12,34 +10,25 @@ interface Opened {
 }
 
 describeInChromium('two pages at two gateways of one Valkey', (browser) => {
-  let upstream: Standalone
+  let fleet: RealFleet
   let context: BrowserContext
 
   beforeEach(async () => {
     context = await browser().newContext({ viewport: { width: 900, height: 700 } })
     context.setDefaultTimeout(20_000)
-    upstream = await startStandalone()
+    fleet = await RealFleet.start()
   })
 
-  afterEach(async () => {
-    await context.close()
-    await upstream.stop()
-  })
+  afterEach(() => context.close())
 
   /** Its lease outlasts an outage of the Valkey, however slowly a page loads meanwhile. */
-  async function startGateway(): Promise<GatewayProcess> {
-    const directives = ['--upstream-lease', '60']
-    const gateway = await GatewayProcess.start({ upstream: upstream.url, directives })
-    onTestFinished(() => gateway.stop())
-    return gateway
-  }
+  const startGateway = (name: string) => fleet.add(name, { directives: { 'upstream-lease': '60' } })
 
   /** Opens the page of a gateway, logged in and subscribed to `news`. */
-  async function open(gateway: GatewayProcess, sub: string): Promise<Opened> {
+  async function open(gateway: Member, sub: string): Promise<Opened> {
     const page = await context.newPage()
     const complaints = complaintsOf(page)
-    const { host } = new URL(gateway.wsUrl)
-    await page.goto(`http://${host}/#token=${await gateway.mint(sub)}`)
+    await page.goto(`http://127.0.0.1:${gateway.httpPort}/#token=${await tokenOf(sub)}`)
     await page.locator('[data-testid=subscription][data-name=news][data-state=live]').waitFor()
     await page.evaluate('globalThis.wasLoadedOnce = true')
     return { page, complaints }
@@ -59,22 +48,22 @@ describeInChromium('two pages at two gateways of one Valkey', (browser) => {
   }
 
   test('the Valkey is killed and comes back: both tell of the gap, and go on without a reload', async () => {
-    const [left, right] = await Promise.all([startGateway(), startGateway()])
+    const [left, right] = await Promise.all([startGateway('left'), startGateway('right')])
     const pages = [await open(left, 'ann'), await open(right, 'ben')] as const
     expect(await publish(pages[0], 'before')).toBe('Published to 2 receivers')
     for (const opened of pages) await see(opened, 'message', 'before')
 
-    await upstream.node.kill()
+    await fleet.upstream.kill()
     // Nothing is queued for a better time, and nothing is said to have arrived.
     await expect.poll(() => publish(pages[1], 'lost')).toContain('TRYAGAIN')
-    await upstream.node.start()
+    await fleet.upstream.start()
     for (const opened of pages) await see(opened, 'notice', 'Gap: messages from the last')
     // The link that publishes reconnects independently of the one that subscribes.
-    await waitUntil('the gateway is ready', async () => (await right.readiness()).isReady)
+    await right.ready()
 
     // Both subscriptions are in force again, whoever publishes.
     expect(await publish(pages[1], 'after')).toBe('Published to 2 receivers')
-    await upstream.node.ask('PUBLISH', 'news', 'from a backend')
+    await fleet.upstream.ask('PUBLISH', 'news', 'from a backend')
     for (const opened of pages) {
       await see(opened, 'message', 'after')
       await see(opened, 'message', 'from a backend')
@@ -88,18 +77,18 @@ describeInChromium('two pages at two gateways of one Valkey', (browser) => {
   })
 
   test('a page that subscribes while the Valkey is away is paused, then live with a gap', async () => {
-    const gateway = await startGateway()
+    const gateway = await startGateway('left')
     const page = await context.newPage()
     const opened = { page, complaints: complaintsOf(page) }
-    await upstream.node.kill()
-    await page.goto(`http://${new URL(gateway.wsUrl).host}/#token=${await gateway.mint('ann')}`)
+    await fleet.upstream.kill()
+    await page.goto(`http://127.0.0.1:${gateway.httpPort}/#token=${await tokenOf('ann')}`)
     await see(opened, 'notice', 'Subscription to channel news paused')
     const row = page.locator('[data-testid=subscription][data-name=news]')
     expect(await row.getAttribute('data-state')).toBe('asked')
 
-    await upstream.node.start()
+    await fleet.upstream.start()
     await see(opened, 'notice', 'Gap: messages from the last')
-    await upstream.node.ask('PUBLISH', 'news', 'back again')
+    await fleet.upstream.ask('PUBLISH', 'news', 'back again')
     await see(opened, 'message', 'back again')
     expect(await row.getAttribute('data-state')).toBe('live')
   })
