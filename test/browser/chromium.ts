@@ -3,6 +3,10 @@ import type { Browser, BrowserContext, BrowserServer, LaunchOptions, Page } from
 import { afterAll, beforeAll, describe, inject } from 'vitest'
 import { findChromium } from '../support/programs.ts'
 
+/** Playwright's default viewport. */
+export const DESKTOP = { width: 1280, height: 720 }
+export const PHONE = { width: 390, height: 844 }
+
 /** Starts Chromium without a window. Close it, whatever happens. @param args More of its command line. */
 export async function launchChromium(...args: readonly string[]): Promise<Browser> {
   const options = chromiumOptions()
@@ -57,6 +61,18 @@ export function describeInChromium(name: string, tests: (browser: () => Browser)
     })
     tests(() => browser)
   })
+}
+
+/** Prepares a page for the next test, which saves the start of a context and its renderer. It keeps WebSocket routes and init scripts. */
+export async function resetPage(page: Page): Promise<void> {
+  if (page.url().startsWith('http')) {
+    await page.evaluate('sessionStorage.clear(), localStorage.clear()')
+  }
+  await page.goto('about:blank')
+  await page.unrouteAll()
+  await page.setViewportSize(DESKTOP)
+  await page.removeAllListeners('console', { behavior: 'ignoreErrors' })
+  await page.removeAllListeners('pageerror', { behavior: 'ignoreErrors' })
 }
 
 /** Collects the errors of a page: uncaught ones, and those of its console, such as violations of its policy. */

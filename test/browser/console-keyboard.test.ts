@@ -2,11 +2,11 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import type { Locator, Page } from 'playwright-core'
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
 import { folderWith } from '../support/folder.ts'
 import { Bed } from './bed.ts'
-import { describeInChromium } from './chromium.ts'
-import { ADMIN, MEMBER, openConsole, type ConsolePage } from './console-page.ts'
+import { describeInChromium, resetPage } from './chromium.ts'
+import { ADMIN, ConsolePage, MEMBER } from './console-page.ts'
 
 /** A control that takes more presses of Tab counts as out of reach. */
 const MOST_TABS = 40
@@ -57,12 +57,15 @@ describeInChromium('the console by keyboard alone', (browser) => {
     await focused(opener).waitFor()
   }
 
+  beforeAll(async () => {
+    page = await browser().newPage()
+  })
+
   beforeEach(async () => {
     const users = [ADMIN, MEMBER].map((rules) => `user ${rules.join(' ')}\n`).join('')
     aclfile = join(folderWith({ 'users.acl': users }), 'users.acl')
     bed = await Bed.start({ aclfile, 'acl-autosave': 'no' })
-    console = await openConsole(browser(), bed.server)
-    page = console.page
+    console = new ConsolePage(page, bed.server)
     await console.open()
     await focused(field('User')).waitFor()
     await page.keyboard.type('admin')
@@ -71,7 +74,7 @@ describeInChromium('the console by keyboard alone', (browser) => {
   })
 
   afterEach(async () => {
-    await page.close()
+    await resetPage(page)
     await bed.stop()
   })
 

@@ -6,16 +6,14 @@ import { folderWith } from '../support/folder.ts'
 import { connectRaw } from '../support/resp-client.ts'
 import { askNode, textOf } from '../support/topologies/ask-node.ts'
 import { Bed } from './bed.ts'
-import { describeInChromium } from './chromium.ts'
+import { describeInChromium, DESKTOP, PHONE } from './chromium.ts'
 import {
   ADMIN,
   clippedIn,
-  DESKTOP,
   DOCUMENTED_PASSWORD,
   documentedUser,
   MEMBER,
   openConsole,
-  PHONE,
   type ConsolePage,
 } from './console-page.ts'
 

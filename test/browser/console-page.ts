@@ -18,9 +18,6 @@ export const MEMBER = [
   '(resetchannels -@all +publish +spublish &typing:{sub})',
 ] as const
 
-export const DESKTOP = { width: 1280, height: 720 }
-export const PHONE = { width: 390, height: 844 }
-
 /** The password of the users in docs/console.md. */
 export const DOCUMENTED_PASSWORD = 'long-and-random'
 

@@ -1,27 +1,30 @@
 import { text } from 'node:stream/consumers'
 import type { Locator, Page } from 'playwright-core'
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { afterEach, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest'
 import { hasInvisible } from '../../shared/words.ts'
 import { Bed } from './bed.ts'
-import { describeInChromium } from './chromium.ts'
-import { ADMIN, MEMBER, openConsole, type ConsolePage } from './console-page.ts'
+import { describeInChromium, resetPage } from './chromium.ts'
+import { ADMIN, ConsolePage, MEMBER, openConsole } from './console-page.ts'
 
 describeInChromium("an operator's tasks in the console", (browser) => {
   let bed: Bed
   let console: ConsolePage
   let page: Page
 
+  beforeAll(async () => {
+    page = await browser().newPage()
+  })
+
   beforeEach(async () => {
     bed = await Bed.start({
       user: [[...ADMIN], [...MEMBER]],
       'client-output-buffer-limit': 'websocket 0 0 0',
     })
-    console = await openConsole(browser(), bed.server)
-    page = console.page
+    console = new ConsolePage(page, bed.server)
   })
 
   afterEach(async () => {
-    await page.close()
+    await resetPage(page)
     await bed.stop()
   })
 
@@ -217,7 +220,10 @@ describeInChromium("an operator's tasks in the console", (browser) => {
 
   test('findings and charts do not wait for the whole history', async () => {
     await bed.command('AUTH', 'admin', 'guess')
-    await page.routeWebSocket('**/ws', (socket) => {
+    // A WebSocket route cannot be removed from the shared page.
+    const own = await openConsole(browser(), bed.server)
+    onTestFinished(() => own.page.close())
+    await own.page.routeWebSocket('**/ws', (socket) => {
       const server = socket.connectToServer()
       let isStalled = false
       socket.onMessage((frame) => {
@@ -225,10 +231,10 @@ describeInChromium("an operator's tasks in the console", (browser) => {
         if (!isStalled) server.send(frame)
       })
     })
-    await console.logIn()
-    await console.waitFor('findings', '1 login rejected')
-    await console.waitFor('chart', 'Memory')
-    await console.waitFor('tiles', /– in 15 min.*Connections2/)
+    await own.logIn()
+    await own.waitFor('findings', '1 login rejected')
+    await own.waitFor('chart', 'Memory')
+    await own.waitFor('tiles', /– in 15 min.*Connections2/)
   })
 
   test('the question before a save shows what it would undo of a change made meanwhile', async () => {

@@ -1,25 +1,30 @@
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import type { Page } from 'playwright-core'
+import { afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
 import type { RawClient } from '../support/resp-client.ts'
 import type { TestGateway } from '../support/server.ts'
 import { Bed } from './bed.ts'
-import { describeInChromium } from './chromium.ts'
-import { DOCUMENTED_PASSWORD, documentedUser, MEMBER, openConsole } from './console-page.ts'
-import type { ConsolePage } from './console-page.ts'
+import { describeInChromium, resetPage } from './chromium.ts'
+import { DOCUMENTED_PASSWORD, documentedUser, ConsolePage, MEMBER } from './console-page.ts'
 
 describeInChromium('users for operators, as docs/console.md makes them', (browser) => {
   let bed: Bed
   let server: TestGateway
   let terminal: RawClient
+  let page: Page
   let console: ConsolePage
+
+  beforeAll(async () => {
+    page = await browser().newPage()
+  })
 
   beforeEach(async () => {
     bed = await Bed.start({ user: [[...MEMBER]], 'ws-path': '/live' })
     ;({ server, terminal } = bed)
-    console = await openConsole(browser(), server)
+    console = new ConsolePage(page, server)
   })
 
   afterEach(async () => {
-    await console.page.close()
+    await resetPage(page)
     await bed.stop()
   })
 

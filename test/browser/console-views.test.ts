@@ -5,8 +5,8 @@ import { LOCAL_STATUS, type BrokerStatus } from '../../server/broker/status.ts'
 import { FakeControl, nodeRecord } from '../support/fake-control.ts'
 import { SOME_FIGURES, SOME_LINKS, upstreamStatus } from '../support/upstream-state.ts'
 import { Bed } from './bed.ts'
-import { describeInChromium } from './chromium.ts'
-import { ADMIN, DESKTOP, MEMBER, openConsole, PHONE, type ConsolePage } from './console-page.ts'
+import { describeInChromium, DESKTOP, PHONE } from './chromium.ts'
+import { ADMIN, MEMBER, openConsole, type ConsolePage } from './console-page.ts'
 
 /** A look at a view: its address, and what is done there first. */
 interface Look {

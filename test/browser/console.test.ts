@@ -1,25 +1,31 @@
+import type { Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import type { RawClient } from '../support/resp-client.ts'
 import type { TestGateway } from '../support/server.ts'
 import { SOME_LINKS, upstreamStatus } from '../support/upstream-state.ts'
 import { Bed } from './bed.ts'
-import { describeInChromium } from './chromium.ts'
-import { ADMIN, MEMBER, openConsole, type ConsolePage } from './console-page.ts'
+import { describeInChromium, resetPage } from './chromium.ts'
+import { ADMIN, ConsolePage, MEMBER } from './console-page.ts'
 
 describeInChromium('the console in Chromium', (browser) => {
   let bed: Bed
   let server: TestGateway
   let terminal: RawClient
+  let page: Page
   let console: ConsolePage
+
+  beforeAll(async () => {
+    page = await browser().newPage()
+  })
 
   async function start(): Promise<void> {
     bed = await Bed.start({ user: [[...ADMIN], [...MEMBER]] })
     ;({ server, terminal } = bed)
-    console = await openConsole(browser(), server)
+    console = new ConsolePage(page, server)
   }
 
   async function stop(): Promise<void> {
-    await console.page.close()
+    await resetPage(page)
     await bed.stop()
   }
 

@@ -1,9 +1,9 @@
 import type { Page } from 'playwright-core'
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
 import type { RawClient } from '../support/resp-client.ts'
 import type { TestGateway } from '../support/server.ts'
 import { Bed } from './bed.ts'
-import { complaintsOf, describeInChromium } from './chromium.ts'
+import { complaintsOf, describeInChromium, resetPage } from './chromium.ts'
 
 const ROLE =
   'role:demo off resetchannels +subscribe +psubscribe +ssubscribe +xsubscribe +publish +spublish &news &room:* &shard &kept'.split(
@@ -17,15 +17,18 @@ describeInChromium('the page in Chromium', (browser) => {
   let page: Page
   let complaints: string[]
 
+  beforeAll(async () => {
+    page = await browser().newPage()
+  })
+
   beforeEach(async () => {
     bed = await Bed.start({ user: [ROLE], history: [['kept', 'sender', 'yes']] })
     ;({ server, terminal } = bed)
-    page = await browser().newPage()
     complaints = complaintsOf(page)
   })
 
   afterEach(async () => {
-    await page.close()
+    await resetPage(page)
     await bed.stop()
   })
 

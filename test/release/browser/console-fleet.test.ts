@@ -6,15 +6,13 @@ import { connectWebSocket } from '../../support/resp-client.ts'
 import { askNode, textOf } from '../../support/topologies/ask-node.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'
 import { startStandalone, type Standalone } from '../../support/topologies/standalone.ts'
-import { describeInChromium } from '../../browser/chromium.ts'
+import { describeInChromium, DESKTOP, PHONE } from '../../browser/chromium.ts'
 import {
   ADMIN,
   clippedIn,
-  DESKTOP,
   DOCUMENTED_PASSWORD,
   documentedUser,
   openConsole,
-  PHONE,
   type ConsolePage,
 } from '../../browser/console-page.ts'
 
