@@ -27,6 +27,8 @@ export class Fleet {
   readonly failures = computed(() => [...new Set([...this.#failures.value.values()].flat())])
   /** By gateway filter and command, so that one which works does not hide the failure of another. */
   readonly #failures = signal<ReadonlyMap<string, readonly string[]>>(new Map())
+  /** Counts the calls of {@link clearFailures}. */
+  #generation = 0
   readonly #send: Send
   readonly #permissions: Permissions
 
@@ -45,8 +47,9 @@ export class Fleet {
     if (!gateways.some(({ number }) => number === this.chosen.peek())) this.chosen.value = 0
   }
 
-  /** Forgets the failures of commands that the next view may not repeat. */
+  /** Forgets the failures of commands that the next view may not repeat, including those in flight. */
   clearFailures(): void {
+    this.#generation++
     this.#failures.value = new Map()
   }
 
@@ -83,12 +86,15 @@ export class Fleet {
     const denial = this.#permissions.whyNot(aclName(command))
     if (denial !== undefined) throw new DeniedError(denial)
     const node = number === 0 ? [] : ['NODE', String(number)]
+    const generation = this.#generation
     const reply = await this.#send(['RESPCAST', 'FLEET', ...node, ...command], source)
     const { answers, errors, failures } = readFleetReply(reply)
     const missing = reportsErrors && answers.length > 0 ? [...failures, ...errors] : failures
     const sentences = missing.map(({ name, text }) => `${name}: ${text}`)
     const key = `${number} ${aclName(command)}`
-    this.#failures.value = new Map(this.#failures.peek()).set(key, sentences)
+    if (generation === this.#generation) {
+      this.#failures.value = new Map(this.#failures.peek()).set(key, sentences)
+    }
     const error = answers.length === 0 ? mainError(errors) : undefined
     if (error !== undefined) throw new ReplyError('ERR_REPLY', error, error.split(' ')[0])
     return answers
