@@ -31,7 +31,7 @@ async function startGateway(upstream: string, origin: string, flags: readonly st
     await response.body?.cancel()
     return response.ok
   }
-  await waitUntil('the gateway is ready', isReady)
+  await waitUntil('the gateway is ready', isReady, 60_000)
   const kill = async (): Promise<void> => {
     child.kill('SIGKILL')
     await ended
