@@ -44,8 +44,7 @@ export default defineConfig({
       reporter: ['text-summary', 'html'],
     },
     projects: [
-      project('unit', ['unit', 'property']),
-      project('integration', ['integration', 'compatibility']),
+      project('standalone', ['unit', 'property', 'integration', 'compatibility']),
 
       project('fleet:gateways', ['fleet']),
       project('fleet:conformance', ['conformance']),
@@ -55,6 +54,9 @@ export default defineConfig({
       project('release:tools', ['release'], {
         exclude: ['test/release/{browser,packages,long}/**'],
       }),
+      project('release:properties', ['property'], {
+ env: { RESPCAST_PROPERTY_SCALE: '4' },
+ testTimeout: 240_000 }),
       // Debian's Redis is the oldest upstream that is supported.
       project('release:redis', ['fleet'], { env: { RESPCAST_TEST_UPSTREAM: 'redis-server' } }),
       project('release:browser', ['release/browser'], { ...IN_CHROMIUM, ...alone(1, 2) }),

@@ -7,6 +7,7 @@ import type { CatalogEntry } from '../../server/acl/catalog.ts'
 import type { Category } from '../../server/acl/categories.ts'
 import type { User } from '../../server/acl/user.ts'
 import { ArgumentList } from '../../server/resp/request.ts'
+import { scaled } from '../support/scale.ts'
 import { catalog, newTable, userOf } from '../unit/acl/support.ts'
 
 /** Rules that are always valid: `resetchannels` stands before each list of channels. */
@@ -163,7 +164,7 @@ describe('a command', () => {
           expect(denial).toEqual(judge(texts, entry, args))
         }
       }),
-      { numRuns: 1000 },
+      { numRuns: scaled(250) },
     )
   })
 
@@ -177,7 +178,7 @@ describe('a command', () => {
           expect(checkCeiling(user, entry, request)).toBeUndefined()
         }
       }),
-      { numRuns: 500 },
+      { numRuns: scaled(125) },
     )
   })
 })
@@ -194,7 +195,7 @@ describe('a pattern that passes a ceiling', () => {
         const request = ArgumentList.of('subscribe', channel)
         expect(checkCeiling(ceiling, subscribe, request)).toBeUndefined()
       }),
-      { numRuns: 500 },
+      { numRuns: scaled(125) },
     )
   })
 })

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest'
 
 import { coverageOf, mayLoseSubscriptions } from '../../server/acl/impact.ts'
 import type { User } from '../../server/acl/user.ts'
+import { scaled } from '../support/scale.ts'
 import { newTable } from '../unit/acl/support.ts'
 
 const glob = fc.string({ unit: fc.constantFrom('a', 'b', '*', '?'), minLength: 1, maxLength: 3 })
@@ -48,7 +49,7 @@ describe('a change of channel rules', () => {
         fc.pre(covers(before, held))
         expect(dies(before, after, held)).toBe(!covers(after, held))
       }),
-      { numRuns: 2000 },
+      { numRuns: scaled(500) },
     )
   })
 
@@ -63,7 +64,7 @@ describe('a change of channel rules', () => {
         const none = { channels: [], patterns: [] }
         expect(dies(before, after, none)).toBe(false)
       }),
-      { numRuns: 500 },
+      { numRuns: scaled(125) },
     )
   })
 

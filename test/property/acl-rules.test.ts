@@ -5,6 +5,7 @@ import { describeUser } from '../../server/acl/describe.ts'
 import { parseAclFile, printAclFile } from '../../server/acl/file.ts'
 import { hasSpaceOrNul, type Selector, type User } from '../../server/acl/user.ts'
 import { applyRules, newUser } from '../../server/acl/rules.ts'
+import { scaled } from '../support/scale.ts'
 import { catalog, newTable } from '../unit/acl/support.ts'
 
 const OPTIONS = { pubsubDefault: 'resetchannels' } as const
@@ -99,7 +100,7 @@ describe('a described user', () => {
           selectors: one.selectors.map(meaning),
         })
       }),
-      { numRuns: 1000 },
+      { numRuns: scaled(250) },
     )
   })
 
@@ -110,7 +111,7 @@ describe('a described user', () => {
         const parsed = parseAclFile(catalog, text, 'f', OPTIONS)
         expect('users' in parsed && printAclFile(parsed.users)).toBe(text)
       }),
-      { numRuns: 300 },
+      { numRuns: scaled(75) },
     )
   })
 
@@ -121,7 +122,7 @@ describe('a described user', () => {
         const result = applyRules(catalog, newUser(catalog, one.name, OPTIONS), rules, OPTIONS)
         expect('user' in result && describeUser(result.user)).toBe(describeUser(one))
       }),
-      { numRuns: 300 },
+      { numRuns: scaled(75) },
     )
   })
 })
@@ -152,7 +153,7 @@ describe('rules of any bytes', () => {
           expect(table.get('u')).toBe(result.after)
         }
       }),
-      { numRuns: 1000 },
+      { numRuns: scaled(250) },
     )
   })
 
@@ -168,7 +169,7 @@ describe('rules of any bytes', () => {
           expect(parsed.error).toMatch(/WARNING: ACL errors detected, no change .* was performed$/s)
         }
       }),
-      { numRuns: 500 },
+      { numRuns: scaled(125) },
     )
   })
 })

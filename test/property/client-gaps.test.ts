@@ -1,10 +1,10 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { Subscription } from '../../web/client/types.ts'
+import { scaled } from '../support/scale.ts'
 import { FakeServer, settle } from '../unit/web/client/support/fake-server.ts'
 
-/** Histories of a run; `npm test` has fewer than a proof. */
-const HISTORIES = Number(process.env['RESPCAST_HISTORIES'] ?? 300)
+const HISTORIES = scaled(75)
 
 const NAMES = ['a', 'b', 'c']
 

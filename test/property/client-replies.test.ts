@@ -1,10 +1,10 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { RespcastClient } from '../../web/client/client.ts'
+import { scaled } from '../support/scale.ts'
 import { FakeServer } from '../unit/web/client/support/fake-server.ts'
 
-/** Histories of a run; `npm test` has fewer than a proof. */
-const HISTORIES = Number(process.env['RESPCAST_HISTORIES'] ?? 500)
+const HISTORIES = scaled(125)
 
 /** Whatever plain JavaScript may pass where a string or bytes are asked for. */
 const ANYTHING: fc.Arbitrary<unknown> = fc.oneof(

@@ -10,10 +10,11 @@ import type {
 } from '../chaos/checker/control-history.ts'
 import { InForce } from '../chaos/checker/in-force.ts'
 import type { Message } from '../chaos/checker/history.ts'
+import { scaled } from '../support/scale.ts'
 import type { Teller } from '../unit/chaos/checker/builder.ts'
 import { ControlStory, type ControlDraft } from '../unit/chaos/checker/control-builder.ts'
 
-const RUNS = 60
+const RUNS = scaled(20)
 const SUBS = ['ann', 'bob', 'eve']
 const CHANNELS = ['a', 'b', 'ab']
 const PLACES = ['g1', 'g2']

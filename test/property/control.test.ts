@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Fleet, type FleetGateway } from '../support/control-fleet.ts'
+import { scaled } from '../support/scale.ts'
 
 type Step =
   | {
@@ -169,6 +170,6 @@ test('whatever happens to gateways and upstream, no acknowledged revocation is l
         expect(users.values).toEqual(one!.users.values)
       }
     }),
-    { numRuns: 60, seed: 1, endOnFailure: false },
+    { numRuns: scaled(15), seed: 1, endOnFailure: false },
   )
 }, 120_000)

@@ -2,6 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { compileGlob, escapeGlob, readGlob } from '../../shared/glob.ts'
 import { validateRolePattern } from '../../server/token/grant/placeholders.ts'
+import { scaled } from '../support/scale.ts'
 import { GLOB_VERDICTS } from '../unit/shared/glob-verdicts.ts'
 
 /** A byte as the `char` of x86-64. */
@@ -91,7 +92,7 @@ describe('a compiled glob', () => {
         const expected = redisMatches(bytes(pattern), bytes(subject), ignoreCase)
         expect(compileGlob(pattern, { ignoreCase }).matches(subject)).toBe(expected)
       }),
-      { numRuns: 20_000 },
+      { numRuns: scaled(5_000) },
     )
   })
 
@@ -102,7 +103,7 @@ describe('a compiled glob', () => {
         expect(!glob.matches(subject) || subject.startsWith(glob.literalHead)).toBe(true)
         expect(!glob.isLiteral || glob.matches(glob.literalHead)).toBe(true)
       }),
-      { numRuns: 5000 },
+      { numRuns: scaled(1_250) },
     )
   })
 
@@ -140,7 +141,7 @@ describe('the tokens of a glob', () => {
         const expected = redisMatches(bytes(pattern), bytes(subject))
         expect(redisMatches(bytes(rebuilt(pattern)), bytes(subject))).toBe(expected)
       }),
-      { numRuns: 5_000 },
+      { numRuns: scaled(1_250) },
     )
   })
 
@@ -189,7 +190,7 @@ describe('a placeholder of a role', () => {
         })
         expect(validateRolePattern(pattern) === undefined).toBe(literals === placeholders)
       }),
-      { numRuns: 5_000 },
+      { numRuns: scaled(1_250) },
     )
   })
 })
@@ -225,7 +226,7 @@ describe('patterns and subjects of many words of state', () => {
         expect(glob.matches(subject)).toBe(expected)
         if (expected) matched++
       }),
-      { numRuns: 1_000 },
+      { numRuns: scaled(250) },
     )
     expect(matched).toBeGreaterThan(50)
   })
@@ -330,7 +331,7 @@ describe('The overlap of two globs', () => {
         if (common !== undefined) expect(overlaps(one, other)).toBe(true)
         expect(overlaps(one, other)).toBe(overlaps(other, one))
       }),
-      { numRuns: 3_000 },
+      { numRuns: scaled(750) },
     )
   })
 
@@ -341,7 +342,7 @@ describe('The overlap of two globs', () => {
         if (redisMatches(a, text) && redisMatches(b, text)) expect(overlaps(one, other)).toBe(true)
         if (redisMatches(a, text)) expect(overlaps(one, escapeGlob(subject))).toBe(true)
       }),
-      { numRuns: 5_000 },
+      { numRuns: scaled(1_250) },
     )
   })
 
@@ -356,7 +357,7 @@ describe('The overlap of two globs', () => {
         const common = longWords.some((word) => a.matches(word) && b.matches(word))
         expect(overlaps(one, other)).toBe(common)
       }),
-      { numRuns: 3_000 },
+      { numRuns: scaled(750) },
     )
   })
 })

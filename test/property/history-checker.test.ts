@@ -8,9 +8,10 @@ import {
   type Session,
   type SessionEvent,
 } from '../chaos/checker/history.ts'
+import { scaled } from '../support/scale.ts'
 import { Story, type Teller } from '../unit/chaos/checker/builder.ts'
 
-const RUNS = 60
+const RUNS = scaled(20)
 const CHANNELS = ['a', 'b', 'ab']
 const PLACES = ['g1', 'g2', NATIVE]
 

@@ -2,10 +2,11 @@ import { expect, test } from 'vitest'
 import { Dice } from '../support/dice.ts'
 import { HistoryBed, type LineClient } from '../support/history-bed.ts'
 import { HistoryModel, type ModelRule } from '../support/history-model.ts'
+import { scaled } from '../support/scale.ts'
 import { command, TestCore, type TestClient } from '../support/test-core.ts'
 import { tokenFor } from '../support/tokens.ts'
 
-const SEEDS = Number(process.env['HISTORY_SEEDS'] ?? 24)
+const SEEDS = scaled(8)
 const STEPS = 250
 const MAX_MESSAGE_OUT = 150_000
 const KB = 1_024

@@ -2,6 +2,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { authorize, type Denial } from '../../server/acl/authorize.ts'
 import { ArgumentList } from '../../server/resp/request.ts'
+import { scaled } from '../support/scale.ts'
 import { TestCore, type TestClient } from '../support/test-core.ts'
 import { tokenFor } from '../support/tokens.ts'
 import { parseReply, type ReplyValue } from '../support/transcript-values.ts'
@@ -172,7 +173,7 @@ test('the reply, ACL LOG, TOKEN WHY and TOKEN EXPLAIN name one reason for a toke
         }
       },
     ),
-    { numRuns: 80 },
+    { numRuns: scaled(20) },
   )
   expect(seen).toEqual(new Set(['ceiling', 'deny', 'user', undefined]))
 }, 60_000)
@@ -198,6 +199,6 @@ test('the reply, ACL LOG and ACL DRYRUN name one reason for a password user', ()
         expect(parseReply(tried)).toBe(`User u has no permissions to ${action}`)
       }
     }),
-    { numRuns: 80 },
+    { numRuns: scaled(20) },
   )
 }, 60_000)

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { CLOSES } from '../../server/client/close.ts'
 import { encodePush } from '../../server/resp/push.ts'
 import { unframe } from '../support/recording-sink.ts'
+import { scaled } from '../support/scale.ts'
 import { command, TestCore, type TestClient } from '../support/test-core.ts'
 
 const MOST_IN_FLIGHT = 262_144
@@ -163,7 +164,7 @@ describe('What a client is sent', () => {
             if (client.closed) expect(sink.ends.length > 0 || sink.terminated).toBe(true)
           },
         ),
-        { numRuns: 80 },
+        { numRuns: scaled(20) },
       )
     },
   )

@@ -6,6 +6,7 @@ import { messagePrefix } from '../../server/resp/push.ts'
 import { unframe } from '../support/recording-sink.ts'
 import type { Output } from '../../server/delivery/output.ts'
 import { newOutput } from '../support/new-output.ts'
+import { scaled } from '../support/scale.ts'
 
 const READER = newOutput()
 const PREFIX = messagePrefix(3, 'message', 'ch')
@@ -153,7 +154,7 @@ describe('An output queue', () => {
         while (bench.model.length > 0) bench.take(120, false)
         bench.check()
       }),
-      { numRuns: 1_500 },
+      { numRuns: scaled(375) },
     )
   })
 
@@ -167,7 +168,7 @@ describe('An output queue', () => {
         bench.check()
         expect(bench.queue.take(1_000, true)).toEqual({ buffers: [], length: 0, from: [] })
       }),
-      { numRuns: 100 },
+      { numRuns: scaled(25) },
     )
   })
 })

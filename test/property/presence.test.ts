@@ -4,10 +4,11 @@ import { isPush } from '../../shared/resp/types.ts'
 import { Dice } from '../support/dice.ts'
 import { wordsOf } from '../support/history-bed.ts'
 import { PresenceView } from '../support/presence-view.ts'
+import { scaled } from '../support/scale.ts'
 import { command, TestCore, type TestClient } from '../support/test-core.ts'
 import { tokenFor } from '../support/tokens.ts'
 
-const SEEDS = Number(process.env['PRESENCE_SEEDS'] ?? 30)
+const SEEDS = scaled(8)
 const ROOMS = ['room:1', 'room:2']
 const USERS = 'abcdefgh'.split('')
 const MAX_LIST = 5

@@ -2,6 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { CLOSES } from '../../server/client/close.ts'
 import { compileGlob } from '../../shared/glob.ts'
+import { scaled } from '../support/scale.ts'
 import { TestCore, type TestClient } from '../support/test-core.ts'
 
 type Space = 'channel' | 'pattern' | 'shard'
@@ -312,7 +313,7 @@ describe('Pub/Sub', () => {
         }
         bench.check()
       }),
-      { numRuns: 250 },
+      { numRuns: scaled(63) },
     )
   })
 })

@@ -6,6 +6,7 @@ import { RespProtocolError } from '../../shared/resp/error.ts'
 import { RespReader } from '../../shared/resp/reader.ts'
 import type { RespMap, RespValue } from '../../shared/resp/types.ts'
 import { encodeValue } from '../../shared/resp/writer.ts'
+import { scaled } from '../support/scale.ts'
 
 const line = fc.string({ unit: 'grapheme', maxLength: 12 }).filter((text) => !/[\r\n]/.test(text))
 const bulk = fc.uint8Array({ maxLength: 40 })
@@ -97,7 +98,7 @@ describe('RESP', () => {
           expect(read).toEqual(values)
         },
       ),
-      { numRuns: 2000 },
+      { numRuns: scaled(500) },
     )
   })
 
@@ -148,7 +149,7 @@ describe('RESP', () => {
         const stream = Uint8Array.from(Buffer.from(pieces.join(''), 'latin1'))
         expect(outcome(cut(stream, places))).toEqual(outcome([stream]))
       }),
-      { numRuns: 5000 },
+      { numRuns: scaled(1_250) },
     )
   })
 

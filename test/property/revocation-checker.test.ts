@@ -10,9 +10,10 @@ import { Enforcement } from '../../server/token/revoke/enforcement.ts'
 import { RevocationTable } from '../../server/token/revoke/table.ts'
 import { SessionIndex } from '../../server/token/revoke/targets.ts'
 import { TrustedIssuers } from '../../server/token/verify/trusted-issuers.ts'
+import { scaled } from '../support/scale.ts'
 import { CHANNELS, Checker, KEY_ORDERS, PATTERNS, SIGNERS } from './revocation-model.ts'
 
-const RUNS = Number(process.env['RESPCAST_CHECKER_RUNS'] ?? 100)
+const RUNS = scaled(25)
 
 type Step = (checker: Checker) => void | Promise<void>
 
@@ -171,7 +172,7 @@ const guarantee = fc.asyncProperty(
 )
 
 describe('The guarantee of a revocation', () => {
-  test(`holds in ${RUNS} random interleavings`, { timeout: 600_000 }, async () => {
+  test(`holds in ${RUNS} random interleavings`, async () => {
     await fc.assert(guarantee, { numRuns: RUNS })
   })
 })

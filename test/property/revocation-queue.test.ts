@@ -4,6 +4,7 @@ import { OutputQueue } from '../../server/delivery/output-queue.ts'
 import { payloadOf, Segment } from '../../server/delivery/segment.ts'
 import { messagePrefix, type MessageKind } from '../../server/resp/push.ts'
 import { newOutput } from '../support/new-output.ts'
+import { scaled } from '../support/scale.ts'
 
 const READER = newOutput()
 const SHARE_BYTES = 8
@@ -131,7 +132,7 @@ describe('Dropping messages out of an output queue', () => {
         while (bench.frames.length > 0) bench.take(50)
         bench.check()
       }),
-      { numRuns: 1_500 },
+      { numRuns: scaled(375) },
     )
   })
 

@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { reaches, steps } from '../support/naive-pattern.ts'
+import { scaled } from '../support/scale.ts'
 import { TestCore, type TestClient } from '../support/test-core.ts'
 
 const name = fc.string({ unit: fc.constantFrom('a', 'b', ':'), minLength: 1, maxLength: 3 })
@@ -67,7 +68,7 @@ test('a change of rules closes exactly the connections with a subscription that 
       }
       expect(bystander.client.closed).toBe(false)
     }),
-    { numRuns: 300 },
+    { numRuns: scaled(75) },
   )
   expect(Math.min(closed, pardoned)).toBeGreaterThan(50)
 })

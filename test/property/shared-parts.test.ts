@@ -12,6 +12,7 @@ import { RevocationTable } from '../../server/token/revoke/table.ts'
 import { FakeClock } from '../support/fake-clock.ts'
 import { folderWith } from '../support/folder.ts'
 import { keptOf } from '../support/kept-register.ts'
+import { scaled } from '../support/scale.ts'
 import { testScheduler } from '../support/scheduler.ts'
 import { TestCore } from '../support/test-core.ts'
 import { revocationOrder } from '../support/tokens.ts'
@@ -134,7 +135,7 @@ test('users and revocations are the same at all gateways, in whatever order the 
       }
       for (const state of states) expect(state).toEqual(states[0])
     }),
-    { numRuns: 40 },
+    { numRuns: scaled(10) },
   )
 }, 60_000)
 
@@ -191,6 +192,6 @@ test('what was applied is found again after any number of restarts, and each fil
         await table.close()
       },
     ),
-    { numRuns: 40 },
+    { numRuns: scaled(10) },
   )
 }, 60_000)

@@ -10,6 +10,7 @@ import {
 import { TokenFault } from '../../server/token/verify/refusal.ts'
 import { compileGlob } from '../../shared/glob.ts'
 import { literal, may, NAMES, reaches, steps, type Step } from '../support/naive-pattern.ts'
+import { scaled } from '../support/scale.ts'
 import {
   CATALOG,
   NOW,
@@ -117,7 +118,7 @@ describe('no channel outside the intended set becomes reachable', () => {
           if (isDenied(grant, name) !== isGone) expect(['deny', name]).toBe(isGone)
         }
       }),
-      { numRuns: 400 },
+      { numRuns: scaled(100) },
     )
   })
 
@@ -162,7 +163,7 @@ describe('no channel outside the intended set becomes reachable', () => {
           expect(may(grant, 'publish', name)).toBe(false)
         }
       }),
-      { numRuns: 200 },
+      { numRuns: scaled(50) },
     )
   })
 
@@ -194,7 +195,7 @@ describe('no channel outside the intended set becomes reachable', () => {
           }
         },
       ),
-      { numRuns: 3000 },
+      { numRuns: scaled(750) },
     )
     expect(placed).toBeGreaterThan(300)
   })
@@ -217,7 +218,7 @@ describe('a token that was changed on its way', () => {
           )
         },
       ),
-      { numRuns: 500 },
+      { numRuns: scaled(125) },
     )
   })
 
@@ -230,7 +231,7 @@ describe('a token that was changed on its way', () => {
           'WRONGPASS invalid token',
         )
       }),
-      { numRuns: 300 },
+      { numRuns: scaled(75) },
     )
   })
 
@@ -248,7 +249,7 @@ describe('a token that was changed on its way', () => {
         expect('ok' in result || 'refused' in result).toBe(true)
         if ('ok' in result) expect(result.ok.userName).toMatch(/^jwt:[^\s\0]+$/)
       }),
-      { numRuns: 300 },
+      { numRuns: scaled(75) },
     )
   })
 })

@@ -1,5 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { scaled } from '../support/scale.ts'
 import { command, TestCore, type TestClient } from '../support/test-core.ts'
 
 /** Commands of one client, whose answers depend on its own past alone. */
@@ -75,7 +76,7 @@ describe('Pipelines and transactions, cut anywhere', () => {
             expect(run(transport, pieces, budget)).toBe(run(transport, pieces, 0))
           },
         ),
-        { numRuns: 100, seed: 11 },
+        { numRuns: scaled(25), seed: 11 },
       )
     },
   )

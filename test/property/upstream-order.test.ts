@@ -2,6 +2,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { PublishAnswer } from '../../server/broker/broker.ts'
 import { coreWithUpstream, type SentMessage } from '../support/fake-broker.ts'
+import { scaled } from '../support/scale.ts'
 import { command, type TestClient } from '../support/test-core.ts'
 
 /** A message that the upstream has put into its order, and whom it is from. */
@@ -267,6 +268,6 @@ test('Whatever the order of commands, messages and answers: replies follow the c
       await bench.finish()
       for (const one of bench.peers) bench.check(one)
     }),
-    { numRuns: 120 },
+    { numRuns: scaled(30) },
   )
 })

@@ -3,9 +3,10 @@ import { compileGlob } from '../../shared/glob.ts'
 import type { Space } from '../../server/pubsub/subscriber.ts'
 import { messagesOf, ModelGateway } from '../support/model-upstream.ts'
 import { seededRandom } from '../support/random.ts'
+import { scaled } from '../support/scale.ts'
 import type { TestClient } from '../support/test-core.ts'
 
-const SEEDS = 60
+const SEEDS = scaled(15)
 
 const CHANNELS = ['a', 'a:1', 'a:1:x', 'ab', 'b', 'b:1', 'c.1', '\xff']
 const PATTERNS = ['a*', 'a:*', 'a:1*', 'a:?', 'ab*', '*', 'b:[12]', 'b:*', 'c*', 'c.?', '\xff*']

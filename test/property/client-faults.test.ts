@@ -1,15 +1,16 @@
 /** Ten hours in the life of a client, with everything going wrong that can. */
 import { getEventListeners } from 'node:events'
 import { describe, expect, test } from 'vitest'
-import { RespcastClient } from '../../../../../web/client/client.ts'
-import type { OpenSocket } from '../../../../../web/client/environment.ts'
-import { settingsOf } from '../../../../../web/client/options.ts'
-import type { Subscription } from '../../../../../web/client/types.ts'
-import { settle } from '../support/fake-server.ts'
-import { openerOf } from '../support/fake-tabs.ts'
-import { LivingServer } from '../support/living-server.ts'
+import { RespcastClient } from '../../web/client/client.ts'
+import type { OpenSocket } from '../../web/client/environment.ts'
+import { settingsOf } from '../../web/client/options.ts'
+import type { Subscription } from '../../web/client/types.ts'
+import { scaled } from '../support/scale.ts'
+import { settle } from '../unit/web/client/support/fake-server.ts'
+import { openerOf } from '../unit/web/client/support/fake-tabs.ts'
+import { LivingServer } from '../unit/web/client/support/living-server.ts'
 
-const HOURS = 10
+const HOURS = scaled(2.5)
 const NAMES = Array.from({ length: 12 }, (_, at) => `room:${at}`)
 
 /** Numbers from 0 up to 1 that are the same for the same seed (mulberry32). */
@@ -223,7 +224,7 @@ class Life {
   }
 }
 
-describe('ten hours of faults', () => {
+describe(`${HOURS} hours of faults`, () => {
   test.each([
     ['one client', 1, 1],
     ['one client, other faults', 2, 1],
@@ -236,10 +237,10 @@ describe('ten hours of faults', () => {
       await life.live()
       expect(life.faults).toEqual([])
       // The faults were there, and the messages as well.
-      expect(counts.online).toBeGreaterThan(100)
-      expect(counts.gap).toBeGreaterThan(100)
-      expect(counts.denied).toBeGreaterThan(20)
-      expect(life.received).toBeGreaterThan(500)
+      expect(counts.online).toBeGreaterThan(10 * HOURS)
+      expect(counts.gap).toBeGreaterThan(10 * HOURS)
+      expect(counts.denied).toBeGreaterThan(2 * HOURS)
+      expect(life.received).toBeGreaterThan(50 * HOURS)
 
       expect(getEventListeners(controller.signal, 'abort')).toHaveLength(tabs)
       controller.abort()
@@ -251,6 +252,5 @@ describe('ten hours of faults', () => {
       expect(getEventListeners(controller.signal, 'abort')).toEqual([])
       for (const { subscription } of life.witnesses) expect(subscription.status).toBe('ended')
     },
-    60_000,
   )
 })
