@@ -19,8 +19,9 @@ function project(name: string, folders: string[], options: Options = {}) {
     experimental: { fsModuleCache: true },
     // Many files wait for other processes, so three workers pay off even on two cores.
     maxWorkers: Math.max(3, availableParallelism() - 1),
-    testTimeout: 60_000,
-    hookTimeout: 60_000,
+    // These only end a test that hangs.
+    testTimeout: 120_000,
+    hookTimeout: 120_000,
     // The default of 1 s is a timing assertion that a busy machine fails.
     expect: { poll: { timeout: 15_000 } },
     ...options,

@@ -172,4 +172,4 @@ test('whatever happens to gateways and upstream, no acknowledged revocation is l
     }),
     { numRuns: scaled(15), seed: 1, endOnFailure: false },
   )
-}, 120_000)
+})

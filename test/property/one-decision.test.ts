@@ -176,7 +176,7 @@ test('the reply, ACL LOG, TOKEN WHY and TOKEN EXPLAIN name one reason for a toke
     { numRuns: scaled(20) },
   )
   expect(seen).toEqual(new Set(['ceiling', 'deny', 'user', undefined]))
-}, 60_000)
+})
 
 test('the reply, ACL LOG and ACL DRYRUN name one reason for a password user', () => {
   fc.assert(
@@ -201,4 +201,4 @@ test('the reply, ACL LOG and ACL DRYRUN name one reason for a password user', ()
     }),
     { numRuns: scaled(20) },
   )
-}, 60_000)
+})

@@ -331,7 +331,7 @@ const BROKEN: readonly Breakage[] = [
 ]
 
 describe('The checker notices it where', () => {
-  test.each(BROKEN)('%s', { timeout: 120_000 }, async (_what, take) => {
+  test.each(BROKEN)('%s', async (_what, take) => {
     const restore = take()
     try {
       const result = await fc.check(guarantee, { numRuns: 1_000, endOnFailure: true })

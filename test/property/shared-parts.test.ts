@@ -137,7 +137,7 @@ test('users and revocations are the same at all gateways, in whatever order the 
     }),
     { numRuns: scaled(10) },
   )
-}, 60_000)
+})
 
 test('what was applied is found again after any number of restarts, and each file can be read alone', async () => {
   await fc.assert(
@@ -194,4 +194,4 @@ test('what was applied is found again after any number of restarts, and each fil
     ),
     { numRuns: scaled(10) },
   )
-}, 60_000)
+})

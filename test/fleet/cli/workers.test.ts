@@ -31,7 +31,7 @@ async function replace(group: WorkerGroup, index: number): Promise<void> {
   await group.ready(index)
 }
 
-describe('Workers', { timeout: 90_000 }, () => {
+describe('Workers', () => {
   beforeAll(async () => {
     upstream = await startStandalone()
   })

@@ -75,7 +75,7 @@ describe('The lag that a gateway reports', () => {
     ['one server', startStandalone],
     ['Sentinel', startStableTrio],
     ['Cluster', startStableCluster],
-  ])('keeps advancing while %s is healthy', { timeout: 60_000 }, async (_name, start) => {
+  ])('keeps advancing while %s is healthy', async (_name, start) => {
     const { server, token } = await gatewayOf(await start())
     const client = connectBrowser(server.wsUrl, { token })
     open.onEnd(() => client.close())

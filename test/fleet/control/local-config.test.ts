@@ -258,7 +258,7 @@ test('the first gateway shares 300 roles of 500 channels', async () => {
   await eventually(() =>
     fleet.upstream.ask('HEXISTS', '{respcast:default}:state', 'u:role:r99'),
   ).toBe(1)
-}, 90_000)
+})
 
 test('a user that is too large to share stops the start, and is named', async () => {
   const fleet = await RealFleet.start()

@@ -31,7 +31,7 @@ describe.each(KINDS)('PUBSUB of three gateways before %s', (_kind, startUpstream
         textOf(await askNode(gateway, 'INFO', 'control')).includes('control_nodes:3'),
       )
     }
-  }, 120_000)
+  })
 
   afterAll(async () => {
     for (const gateway of gateways) await gateway.stop()

@@ -50,7 +50,7 @@ describe('the keys at an upstream', () => {
 
   beforeAll(async () => {
     node = await Node.start()
-  }, 30_000)
+  })
   afterAll(() => node?.stop())
   beforeEach(() => node.ask('FLUSHALL'))
 
@@ -414,7 +414,7 @@ describe('the keys at an upstream', () => {
     expect(progress.reads).toBeGreaterThan(0)
     const { registers } = await stateOf(reader)
     expect(registers.every(({ version }) => version === 10)).toBe(true)
-  }, 60_000)
+  })
 
   test('a state whose answers are lost is not taken for a small one', async () => {
     const line = connect()
@@ -651,5 +651,5 @@ describe('keys elsewhere', () => {
     const [, push] = listener.pushes
     expect(store.readMessage(Buffer.from(push?.items[2] as Uint8Array))?.entry).toEqual(entry)
     expect(await wholeState(store)).toMatchObject({ registers: entry.registers })
-  }, 60_000)
+  })
 })

@@ -27,4 +27,4 @@ test('A register that is overwritten without the key is restored for gateways th
   await expect
     .poll(async () => (await upstreamState(node, true, [])).users, { timeout: 20_000 })
     .toContain('user role:r off resetchannels &news -@all')
-}, 60_000)
+})

@@ -119,7 +119,7 @@ describe('INFO history and the metrics of a gateway', () => {
     await upstream.ask('ACL', 'SETUSER', 'default', '+psubscribe')
     await Promise.all([a.ready(), b.ready()])
     await eventually(() => info(b)).toMatchObject({ ready: '1', recorders: '2' })
-  }, 60_000)
+  })
 
   test('have no recorder fields without rules', async () => {
     const a = await (await RealFleet.start()).add('a')

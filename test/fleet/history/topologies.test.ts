@@ -33,7 +33,7 @@ async function survives(topology: Topology, fault: () => Promise<void>): Promise
   return (await LineConnection.follow(b.port, 'room:1', '0')).events
 }
 
-describe('history continues in a new epoch', { timeout: 90_000 }, () => {
+describe('history continues in a new epoch', () => {
   test('after a failover by Sentinel', async () => {
     const trio = await startStableTrio()
     onTestFinished(() => trio.stop())

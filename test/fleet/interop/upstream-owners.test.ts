@@ -66,7 +66,7 @@ describe('every slot of a cluster has the same owner for others as here', () => 
     ioredis = new IOCluster(nodes, { lazyConnect: true, slotsRefreshInterval: 0 })
     ioredis.on('error', () => {})
     await ioredis.connect()
-  }, 60_000)
+  })
 
   afterAll(async () => {
     nodeRedis?.destroy()
@@ -188,7 +188,7 @@ describe('Sentinels name the same master to others as here', () => {
       },
       here: () => [named],
     }
-  }, 60_000)
+  })
 
   afterAll(async () => {
     for (const end of ends) await end()
@@ -207,5 +207,5 @@ describe('Sentinels name the same master to others as here', () => {
     await trio.failOver()
     // A client that reconnects too early stays with the old master until it is demoted, ten seconds later.
     expect(await expectOneMaster()).not.toBe(before)
-  }, 60_000)
+  })
 })

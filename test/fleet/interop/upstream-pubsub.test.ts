@@ -50,7 +50,7 @@ describe.each(STAGES)('through a gateway before $name', (stage) => {
   beforeAll(async () => {
     topology = await stage.start()
     gateway = await GatewayProcess.start({ upstream: topology.url })
-  }, 60_000)
+  })
 
   afterEach(() => {
     for (const client of clients) client.close()
@@ -230,5 +230,5 @@ describe.each(STAGES)('through a gateway before $name', (stage) => {
         natively((native) => native.sPublish(sport, 'down')),
       )
     }
-  }, 90_000)
+  })
 })

@@ -27,7 +27,7 @@ describe('a cluster as upstream', () => {
     cluster = await startStableCluster()
     here = await GatewayProcess.start({ upstream: cluster.url })
     there = await GatewayProcess.start({ upstream: cluster.url })
-  }, 60_000)
+  })
 
   afterAll(async () => {
     await here?.stop()
@@ -173,7 +173,7 @@ describe('a cluster as upstream', () => {
       expect(await heard(holder, 'gap\r\n')).toContain('gap\r\n$6\r\nglobal\r\n')
       await waitUntil('it is ready', async () => (await there.readiness()).isReady)
     }
-  }, 60_000)
+  })
 
   test('a failover costs a gap and no restart', async () => {
     const [name = ''] = await oneForEachMaster(cluster)

@@ -104,7 +104,7 @@ describe.each(KINDS)('The control line to %s', (_kind, start) => {
 
   beforeAll(async () => {
     topology = await start()
-  }, 60_000)
+  })
 
   afterAll(async () => {
     await topology?.stop()
@@ -136,7 +136,7 @@ describe.each(KINDS)('The control line to %s', (_kind, start) => {
     expect(await linked.ask(publishCommand, CTL, 'entry')).toBe(1)
     await linked.isTold(`${CTL} entry`)
     await linked.isReady()
-  }, 30_000)
+  })
 
   test('holds back what was published behind an entry, also in the same script', async () => {
     const linked = new Linked(topology.url)
@@ -159,7 +159,7 @@ describe.each(KINDS)('The control line to %s', (_kind, start) => {
     const after: string[] = []
     await waitUntil('the rest has come', () => after.push(...messagesOf(client)) >= 2)
     expect(after).toEqual([`${NAME} 2`, `${NAME} 3`])
-  }, 30_000)
+  })
 })
 
 describe('When sentinels fail over', () => {
@@ -167,7 +167,7 @@ describe('When sentinels fail over', () => {
 
   beforeAll(async () => {
     trio = await startStableTrio()
-  }, 60_000)
+  })
 
   afterAll(async () => {
     await trio?.stop()
@@ -193,7 +193,7 @@ describe('When sentinels fail over', () => {
     await linked.isReady()
     await master.ask('PUBLISH', 'a', 'after')
     await waitUntil('messages go on', () => messagesOf(client).includes('a after'))
-  }, 60_000)
+  })
 })
 
 describe('In a cluster the control line', () => {
@@ -201,7 +201,7 @@ describe('In a cluster the control line', () => {
 
   beforeAll(async () => {
     cluster = await startStableCluster()
-  }, 60_000)
+  })
 
   afterAll(async () => {
     await cluster?.stop()
@@ -243,7 +243,7 @@ describe('In a cluster the control line', () => {
     await target.ask('PUBLISH', 'a', 'm')
     await waitUntil('global messages go on', () => messagesOf(client).includes('a m'))
     await target.ask('DEL', KEY)
-  }, 60_000)
+  })
 
   test('asks the node that takes the slot over while keys are on their way', async () => {
     const linked = await serving()
@@ -265,7 +265,7 @@ describe('In a cluster the control line', () => {
     await waitUntil('it listens at the new owner', () => linked.user.told.includes('listening'))
     expect(textOf(await to.ask('HGET', KEY, 'on its way'))).toBe('1')
     await to.ask('DEL', KEY)
-  }, 60_000)
+  })
 
   test('follows a failover of its master', async () => {
     await cluster.settled()
@@ -281,5 +281,5 @@ describe('In a cluster the control line', () => {
     await waitUntil('an entry comes', () => linked.user.told.includes(`${CTL} after`))
     expect(linked.user.told.indexOf('deaf')).toBeLessThan(linked.user.told.indexOf('listening'))
     expect(linked.user.told).toContain('deaf')
-  }, 60_000)
+  })
 })

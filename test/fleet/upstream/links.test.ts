@@ -119,7 +119,7 @@ describe('a link', () => {
       const rules = [...RULES.split(' '), '+client|setinfo', '+config|get']
       await node.ask('ACL', 'SETUSER', 'gateways', 'on', '>secret', ...rules)
       password = join(folderWith({ password: 'secret' }, afterAll), 'password')
-    }, 30_000)
+    })
 
     afterAll(async () => {
       await node?.stop()

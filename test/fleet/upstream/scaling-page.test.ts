@@ -125,7 +125,7 @@ async function useAll(gateway: GatewayProcess): Promise<void> {
 /** Granted for what seldom happens: a retry of a commit whose answer was lost, a link that comes back, and a gateway that leaves. */
 const SELDOM = new Set(['xrevrange', 'xrange', 'hdel'])
 
-describe('The ACL user that docs/scaling.md gives to gateways', { timeout: 60_000 }, () => {
+describe('The ACL user that docs/scaling.md gives to gateways', () => {
   test('may do what gateways do, and nothing more', async () => {
     const node = await Node.start()
     onTestFinished(() => node.stop())
@@ -193,7 +193,7 @@ describe('The ACL user that docs/scaling.md gives to gateways', { timeout: 60_00
 
     await node.ask('ACL', 'SETUSER', 'gateways', '-rpush')
     await eventually(async () => (await gateway.readiness()).body).toContain('needs +rpush)')
-  }, 60_000)
+  })
 
   test('may track presence, and denied commands are named', async () => {
     const node = await Node.start()
@@ -239,7 +239,7 @@ describe('The ACL user that docs/scaling.md gives to gateways', { timeout: 60_00
     await node.ask('ACL', 'SETUSER', 'gateways', '-sadd')
     member.raw.command('SUBSCRIBE', 'room:1')
     await eventually(readiness).toMatch(/needs \+sadd\)|'sadd' command/)
-  }, 60_000)
+  })
 
   test('of a cluster may do what gateways do', async () => {
     const cluster = await startStableCluster()
@@ -297,7 +297,7 @@ describe('The ACL user that docs/scaling.md gives to gateways', { timeout: 60_00
       for (const node of nodes) await node.ask('ACL', 'SETUSER', 'gateways', `+${command}`)
       await waitUntil('the gateway is ready', async () => (await gateway.readiness()).isReady)
     }
-  }, 90_000)
+  })
 
   test('of sentinels may ask for the master, and hear of another', async () => {
     const trio = await startStableTrio()

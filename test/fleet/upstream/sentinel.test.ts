@@ -21,7 +21,7 @@ describe('two gateways behind sentinels', () => {
     trio = await startStableTrio()
     const start = (): Promise<GatewayProcess> => GatewayProcess.start({ upstream: trio.url })
     gateways = [await start(), await start()]
-  }, 60_000)
+  })
 
   afterAll(async () => {
     for (const gateway of gateways ?? []) await gateway.stop()
@@ -31,7 +31,7 @@ describe('two gateways behind sentinels', () => {
   beforeEach(async () => {
     await trio.settled()
     await allAre('ready')
-  }, 60_000)
+  })
 
   async function allAre(state: 'ready' | 'not ready'): Promise<void> {
     await waitUntil(`all gateways are ${state}`, async () => {
@@ -92,7 +92,7 @@ describe('two gateways behind sentinels', () => {
     await allAre('ready')
     await played.end()
     expect(played.areAllToldOfGaps).toBe(true)
-  }, 60_000)
+  })
 
   test('refuse to publish after kill -9 of the master, and go on with the next one', async () => {
     const before = await trio.master()
@@ -109,7 +109,7 @@ describe('two gateways behind sentinels', () => {
     await before.start()
     await isDemoted(before)
     await isLeft(before)
-  }, 60_000)
+  })
 
   test('do not return to a master that was thought dead, and comes back as a replica', async () => {
     const before = await trio.master()
@@ -123,7 +123,7 @@ describe('two gateways behind sentinels', () => {
     await isLeft(before)
     await played.end()
     expect(played.areAllToldOfGaps).toBe(true)
-  }, 60_000)
+  })
 
   test('are not ready without a majority of the sentinels, say so, and come back with it', async () => {
     const played = await play()
@@ -137,13 +137,13 @@ describe('two gateways behind sentinels', () => {
     await played.end()
     expect(played.areAllToldOfGaps).toBe(true)
     await second.start()
-  }, 60_000)
+  })
 
   test('notice FAILOVER of the master itself, of which no sentinel knows', async () => {
     await trio.failOverUnseen()
     await allAre('not ready')
     await expectAllToSay('as master, but it is still a replica')
-  }, 60_000)
+  })
 })
 
 /** What two publishers and two subscribers do and see until the end. */

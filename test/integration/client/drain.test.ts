@@ -101,65 +101,61 @@ async function publishNumbers(
 }
 
 describe('A server that drains', () => {
-  test(
-    'closes WebSockets and clients of node-redis one after another, none of which loses a message or a reply',
-    { timeout: 90_000 },
-    async () => {
-      // On the real clock, a stall would merge closes, or leave the last ones to the deadline.
-      const clock = new FakeClock(Date.now())
-      const server = await open.server({
-        clock,
-        directives: { 'auth-timeout': '60', 'drain-grace-seconds': '1', 'drain-seconds': '4' },
-      })
-      const browsers = await Promise.all(
-        Array.from({ length: 10 }, async (_, at) =>
-          browser(server.wsUrl, await server.mint(`user${at}`, { channels: ['*'] })),
-        ),
-      )
-      const raw = await open.session(server, 'raw', {})
-      const admin = await open.adminSocket(server)
-      const backends = await Promise.all(Array.from({ length: 6 }, () => nodeRedis(server.port)))
-      let last = 0
-      const next = (): number => ++last
-      const publishing = [
-        ...backends.map(({ client }) => publishNumbers((text) => client.publish('a', text), next)),
-        publishNumbers(
-          (text) => (browsers[9] as { client: RespcastClient }).client.publish('a', text),
-          next,
-        ),
-      ]
-      const order: string[] = []
-      void admin.closed.then(() => order.push('admin'))
-      for (const { closed } of [...browsers, ...backends])
-        void closed.then(() => order.push('client'))
-      server.core.drain.begin()
-      for (let ms = 0; ms < 5_000 && server.core.drain.anyClient; ms += 20) {
-        clock.advance(20)
-        await nextTurn()
-      }
-      for (const { closed } of browsers) {
-        const state = await closed
-        expect(state).toMatchObject({ cause: { code: 4503, name: 'draining' } })
-        // The hint, and as much again by chance.
-        expect(state.status === 'waiting' && state.retryInMs).toBeLessThan(2_000)
-      }
-      expect((await raw.closed).reason).toMatch(/^draining\|\d{1,3}\|the server is shutting down$/)
-      await Promise.all(backends.map(({ closed }) => closed))
-      expect((await admin.closed).code).toBe(4503)
-      expect(order.indexOf('admin')).toBeGreaterThan(10)
+  test('closes WebSockets and clients of node-redis one after another, none of which loses a message or a reply', async () => {
+    // On the real clock, a stall would merge closes, or leave the last ones to the deadline.
+    const clock = new FakeClock(Date.now())
+    const server = await open.server({
+      clock,
+      directives: { 'auth-timeout': '60', 'drain-grace-seconds': '1', 'drain-seconds': '4' },
+    })
+    const browsers = await Promise.all(
+      Array.from({ length: 10 }, async (_, at) =>
+        browser(server.wsUrl, await server.mint(`user${at}`, { channels: ['*'] })),
+      ),
+    )
+    const raw = await open.session(server, 'raw', {})
+    const admin = await open.adminSocket(server)
+    const backends = await Promise.all(Array.from({ length: 6 }, () => nodeRedis(server.port)))
+    let last = 0
+    const next = (): number => ++last
+    const publishing = [
+      ...backends.map(({ client }) => publishNumbers((text) => client.publish('a', text), next)),
+      publishNumbers(
+        (text) => (browsers[9] as { client: RespcastClient }).client.publish('a', text),
+        next,
+      ),
+    ]
+    const order: string[] = []
+    void admin.closed.then(() => order.push('admin'))
+    for (const { closed } of [...browsers, ...backends])
+      void closed.then(() => order.push('client'))
+    server.core.drain.begin()
+    for (let ms = 0; ms < 5_000 && server.core.drain.anyClient; ms += 20) {
+      clock.advance(20)
+      await nextTurn()
+    }
+    for (const { closed } of browsers) {
+      const state = await closed
+      expect(state).toMatchObject({ cause: { code: 4503, name: 'draining' } })
+      // The hint, and as much again by chance.
+      expect(state.status === 'waiting' && state.retryInMs).toBeLessThan(2_000)
+    }
+    expect((await raw.closed).reason).toMatch(/^draining\|\d{1,3}\|the server is shutting down$/)
+    await Promise.all(backends.map(({ closed }) => closed))
+    expect((await admin.closed).code).toBe(4503)
+    expect(order.indexOf('admin')).toBeGreaterThan(10)
 
-      const answered = new Set((await Promise.all(publishing)).flat())
-      const received = browsers.map(({ numbers }) => numbers)
-      // What was executed was answered, in order, and each got all of it up to its end.
-      for (const numbers of received) {
-        expect(numbers.filter((number) => !answered.has(number))).toEqual([])
-      }
-      const longest = received.toSorted((a, b) => b.length - a.length)[0] ?? []
-      for (const numbers of received) expect(numbers).toEqual(longest.slice(0, numbers.length))
-      // Messages went on between the closes.
-      expect(new Set(received.map(({ length }) => length)).size).toBeGreaterThan(5)
-    },
-  )
+    const answered = new Set((await Promise.all(publishing)).flat())
+    const received = browsers.map(({ numbers }) => numbers)
+    // What was executed was answered, in order, and each got all of it up to its end.
+    for (const numbers of received) {
+      expect(numbers.filter((number) => !answered.has(number))).toEqual([])
+    }
+    const longest = received.toSorted((a, b) => b.length - a.length)[0] ?? []
+    for (const numbers of received) expect(numbers).toEqual(longest.slice(0, numbers.length))
+    // Messages went on between the closes.
+    expect(new Set(received.map(({ length }) => length)).size).toBeGreaterThan(5)
+  })
 })
 
 describe('A process that drains', { tags: 'posix' }, () => {

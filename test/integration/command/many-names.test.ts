@@ -68,7 +68,6 @@ describe('One command with 200,000 names', () => {
       await unsubscribed
       await client.assertPong()
     },
-    60_000,
   )
 
   test('is cut at the output limit where nobody reads', async () => {

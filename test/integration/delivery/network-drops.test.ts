@@ -22,4 +22,4 @@ test('clients whose connections drop receive every message once, without a gap',
 
   expect(result).toMatchObject({ deliveredPercent: 100, duplicates: 0, gaps: 0 })
   expect(result.cutConnections).toBeGreaterThanOrEqual(PROFILE.clients)
-}, 60_000)
+})

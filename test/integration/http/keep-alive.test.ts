@@ -57,7 +57,7 @@ test.each(['text', '', 'a/b/c', 'text/plain; charset', 'application/json'])(
   },
 )
 
-test('A body may arrive after the keep-alive timeout', { timeout: 30_000 }, async () => {
+test('A body may arrive after the keep-alive timeout', async () => {
   const { wire, post, answer } = await kept()
   wire.send(post('a').slice(0, -1))
   // Node.js times sockets by the real clock: 6 s for an idle one, 10 s for a request.
@@ -140,7 +140,7 @@ test.each([
 test.each([
   ['when it asks for that', 'Connection: close\r\n', /connection: close/i],
   ['when it has been idle', '', /keep-alive: timeout=5/i],
-])('A connection ends %s', { timeout: 30_000 }, async (_when, header, announced) => {
+])('A connection ends %s', async (_when, header, announced) => {
   const { wire, post } = await kept()
   wire.send(post('a', 'x', `Host: a\r\n${header}`))
   expect(await wire.takeUntil('{"receivers":1}')).toMatch(announced)

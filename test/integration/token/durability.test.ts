@@ -71,53 +71,49 @@ async function survivors(folder: string): Promise<{ revoked: Set<string>; roles:
 }
 
 describe('kill -9 at a random moment', () => {
-  test(
-    'loses no revocation and no role edit that was acknowledged',
-    { timeout: 120_000 },
-    async () => {
-      const random = seededRandom(4)
-      const revoked: string[] = []
-      const roles: string[] = []
-      const folder = folderWith({ 'users.acl': '' })
-      const connect = async (): Promise<RawClient> => {
-        const client = await connectRaw(join(folder, 'socket'))
-        open.onEnd(() => client.destroy())
-        return client
-      }
-      for (let round = 0; round < ROUNDS; round++) {
-        const { child, ended } = await start(folder)
-        const clients = await Promise.all(Array.from({ length: WRITERS }, connect))
-        const revoking = clients.map((client, writer) =>
-          writeUntilKilled(
-            client,
-            revoked,
-            (i) => `s-${round}-${writer}-${i}`,
-            (target) => ['TOKEN', 'REVOKE', 'SUB', target, 'REASON', 'x'.repeat(500)],
-            ':0',
-          ),
-        )
-        const editing = writeUntilKilled(
-          await connect(),
-          roles,
-          (i) => `role:r${round}-${i % 20}`,
-          (role) => ['ACL', 'SETUSER', role, 'off', 'resetchannels', '&news:*'],
-          '+OK',
-        )
-        const before = { roles: roles.length, revoked: revoked.length }
-        await eventually(
-          'roles are edited and tokens revoked',
-          () => roles.length > before.roles + 1 && revoked.length > before.revoked + 1,
-        )
-        await new Promise((resolve) => void setTimeout(resolve, random() * 300))
-        child.kill('SIGKILL')
-        await ended
-        await Promise.all([...revoking, editing])
-        const left = await survivors(folder)
-        expect(revoked.filter((target) => !left.revoked.has(target))).toEqual([])
-        expect(roles.filter((role) => !left.roles.has(role))).toEqual([])
-      }
-      expect(revoked.length).toBeGreaterThan(ROUNDS)
-      expect(roles.length).toBeGreaterThan(ROUNDS)
-    },
-  )
+  test('loses no revocation and no role edit that was acknowledged', async () => {
+    const random = seededRandom(4)
+    const revoked: string[] = []
+    const roles: string[] = []
+    const folder = folderWith({ 'users.acl': '' })
+    const connect = async (): Promise<RawClient> => {
+      const client = await connectRaw(join(folder, 'socket'))
+      open.onEnd(() => client.destroy())
+      return client
+    }
+    for (let round = 0; round < ROUNDS; round++) {
+      const { child, ended } = await start(folder)
+      const clients = await Promise.all(Array.from({ length: WRITERS }, connect))
+      const revoking = clients.map((client, writer) =>
+        writeUntilKilled(
+          client,
+          revoked,
+          (i) => `s-${round}-${writer}-${i}`,
+          (target) => ['TOKEN', 'REVOKE', 'SUB', target, 'REASON', 'x'.repeat(500)],
+          ':0',
+        ),
+      )
+      const editing = writeUntilKilled(
+        await connect(),
+        roles,
+        (i) => `role:r${round}-${i % 20}`,
+        (role) => ['ACL', 'SETUSER', role, 'off', 'resetchannels', '&news:*'],
+        '+OK',
+      )
+      const before = { roles: roles.length, revoked: revoked.length }
+      await eventually(
+        'roles are edited and tokens revoked',
+        () => roles.length > before.roles + 1 && revoked.length > before.revoked + 1,
+      )
+      await new Promise((resolve) => void setTimeout(resolve, random() * 300))
+      child.kill('SIGKILL')
+      await ended
+      await Promise.all([...revoking, editing])
+      const left = await survivors(folder)
+      expect(revoked.filter((target) => !left.revoked.has(target))).toEqual([])
+      expect(roles.filter((role) => !left.roles.has(role))).toEqual([])
+    }
+    expect(revoked.length).toBeGreaterThan(ROUNDS)
+    expect(roles.length).toBeGreaterThan(ROUNDS)
+  })
 })

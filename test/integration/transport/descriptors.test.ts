@@ -52,7 +52,7 @@ const ABUSES: Readonly<
 }
 
 // Its own process has to start, and all its connections are made over the loopback: slow on a busy machine.
-describe('A server with 128 open files', { timeout: 90_000 }, () => {
+describe('A server with 128 open files', () => {
   test('says what it lowered, survives 150 connections of every kind, and serves others afterwards', async () => {
     const { run, port, httpPort, adminPort } = await startShort()
     expect(run.output()).toContain('You requested maxclients of 10000 requiring at least')

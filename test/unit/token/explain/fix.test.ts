@@ -133,4 +133,4 @@ test('an explanation agrees with the check, and its fixes, carried out one by on
     }),
     { numRuns: 200 },
   )
-}, 30_000)
+})
