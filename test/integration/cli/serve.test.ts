@@ -5,7 +5,7 @@ import { networkInterfaces } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { healthcheck } from '../../../server/cli/healthcheck.ts'
-import { checkConfiguration } from '../../../server/cli/check.ts'
+import { check, checkConfiguration } from '../../../server/cli/check.ts'
 import { serve as serveHere } from '../../../server/cli/serve.ts'
 import { RespcastError } from '../../../server/base/errors.ts'
 import { respcast, runHere } from '../../support/process.ts'
@@ -108,10 +108,10 @@ describe('a process that serves', () => {
     for (const path of ['/livez', '/readyz', '/metrics']) {
       expect((await fetch(`http://127.0.0.1:${server.http}${path}`)).status).toBe(404)
     }
-    const check = (port: number) =>
+    const probe = (port: number) =>
       runHere(server.cwd, () => healthcheck(['--admin-port', `${port}`]))
-    expect(await check(server.admin)).toMatchObject({ code: 0, errors: '' })
-    expect(await check(await freePort())).toMatchObject({
+    expect(await probe(server.admin)).toMatchObject({ code: 0, errors: '' })
+    expect(await probe(await freePort())).toMatchObject({
       code: 1,
       errors: expect.stringMatching(/no response from \S+ \(ECONNREFUSED\)\n$/) as unknown,
     })
@@ -159,9 +159,7 @@ describe('a process that cannot serve', () => {
       const taken = `${(holder.address() as AddressInfo).port}`
       const args = ['--bind', '127.0.0.1', '--port', '0', '--http-port', '0', '--admin-port', '0']
       args[args.indexOf(`--${directive}`) + 1] = taken
-      const { code, errors } = await respcast(open, args).ended
-      expect(code).toBe(1)
-      expect(errors.split('\n')).toHaveLength(2)
+      const errors = await refusal(serveHere, folderWith(), [...args, '--warm-up', 'no'])
       expect(errors).toContain(`127.0.0.1:${taken}`)
       expect(errors).toContain('EADDRINUSE')
       expect(errors).toContain(`--${directive} <port>`)
@@ -297,7 +295,7 @@ describe('a process that cannot serve', () => {
 
   test('--check says that a server without an issuer lets no browser in', async () => {
     const cwd = folderWith({ 'a.conf': 'user default off\n' })
-    const { code, output } = await respcast(open, ['--check', 'a.conf'], { cwd }).ended
+    const { code, output } = await runHere(cwd, () => check(['a.conf']))
     expect(code).toBe(0)
     expect(output).toContain('No issuer is configured: browsers cannot log in.')
   })
