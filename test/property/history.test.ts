@@ -6,7 +6,7 @@ import { scaled } from '../support/scale.ts'
 import { command, TestCore, type TestClient } from '../support/test-core.ts'
 import { tokenFor } from '../support/tokens.ts'
 
-const SEEDS = scaled(8)
+const SEEDS = scaled(16)
 const STEPS = 250
 const MAX_MESSAGE_OUT = 150_000
 const KB = 1_024

@@ -8,7 +8,7 @@ import { scaled } from '../support/scale.ts'
 import { command, TestCore, type TestClient } from '../support/test-core.ts'
 import { tokenFor } from '../support/tokens.ts'
 
-const SEEDS = scaled(8)
+const SEEDS = scaled(12)
 const ROOMS = ['room:1', 'room:2']
 const USERS = 'abcdefgh'.split('')
 const MAX_LIST = 5

@@ -68,7 +68,7 @@ test('a change of rules closes exactly the connections with a subscription that 
       }
       expect(bystander.client.closed).toBe(false)
     }),
-    { numRuns: scaled(75) },
+    { numRuns: scaled(150) },
   )
   expect(Math.min(closed, pardoned)).toBeGreaterThan(50)
 })

@@ -195,7 +195,7 @@ describe('no channel outside the intended set becomes reachable', () => {
           }
         },
       ),
-      { numRuns: scaled(750) },
+      { numRuns: 3000 },
     )
     expect(placed).toBeGreaterThan(300)
   })
