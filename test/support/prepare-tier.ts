@@ -8,7 +8,10 @@ const ROOT = join(import.meta.dirname, '../..')
 /** Fails before the first test if a program is missing, and builds whatever is stale. */
 export default function setup({ name }: TestProject): void {
   const missing = describeMissingTools(name)
-  // Without a stack, so that the install command is the last thing on the screen.
-  if (missing !== '') throw Object.assign(new Error(missing), { stack: '' })
+  if (missing !== '') {
+    // After an exception, vitest would also report that it found no test files.
+    console.error(missing)
+    process.exit(1)
+  }
   execFileSync(process.execPath, ['scripts/ensure-built.mjs'], { cwd: ROOT, stdio: 'inherit' })
 }

@@ -31,7 +31,9 @@ const DESTINATIONS = {
 }
 
 describe('a stalled log reader', () => {
-  describe.each(Object.entries(DESTINATIONS))('of %s', (_name, script) => testStalledReader(script))
+  describe.each(Object.entries(DESTINATIONS))('of %s', (_name, script) => {
+    testStalledReader(script)
+  })
 
   test('of standard error does not keep a failed start from exiting', async () => {
     const cwd = serverFolder()

@@ -185,15 +185,15 @@ for (const kind of PROXY_KINDS) {
       expect(await opened({})).toBe(`Unexpected server response: ${kind.goneStatus}`)
     })
 
-    if (kind.forwardsTcp)
-      test('a RESP client has its own address', async () => {
-        const { resp, subscriber } = await stage(kind)
-        const client = await subscriber()
-        const publisher = await resp('127.0.0.3')
-        expect(await publisher.askBulk('CLIENT', 'INFO')).toMatch(/ addr=127\.0\.0\.3:\d+ /)
-        await publisher.assertReply(['PUBLISH', 'news', 'hello'], ':1\r\n')
-        await client.takeExactly(message('hello'))
-      })
+    test('a RESP client has its own address', async ({ skip }) => {
+      skip(!kind.forwardsTcp, `${kind.name} does not forward TCP`)
+      const { resp, subscriber } = await stage(kind)
+      const client = await subscriber()
+      const publisher = await resp('127.0.0.3')
+      expect(await publisher.askBulk('CLIENT', 'INFO')).toMatch(/ addr=127\.0\.0\.3:\d+ /)
+      await publisher.assertReply(['PUBLISH', 'news', 'hello'], ':1\r\n')
+      await client.takeExactly(message('hello'))
+    })
 
     test(`a reload of the proxy ${
       kind.keepsClients
