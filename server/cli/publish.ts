@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
-import type { CommandArgument } from '../../shared/resp/command.ts'
 import { isError } from '../../shared/resp/types.ts'
+import { findTextMistake } from '../base/text-mistakes.ts'
 import { nodeText } from '../broker/redis/node.ts'
+import { readPasswordFile } from '../broker/redis/settings.ts'
 import { loadConfig } from '../config/load.ts'
 import { Config } from '../config/store.ts'
-import { readNamedFile } from '../storage/files.ts'
 import { hasDevKey } from './dev-profile.ts'
 import { localHost, localTls, runCommands } from './local-server.ts'
 import { PUBLISH_FLAGS, readPublishArguments, type PublishArguments } from './publish-arguments.ts'
@@ -52,8 +52,9 @@ async function send(request: PublishArguments, config: Config): Promise<number> 
   if (port === 0) return failed('the configuration has no RESP port: set port or tls-port', 1)
   const node = { host: localHost(config.list('bind')), port }
   const tls = isTls ? localTls(config) : undefined
+  const password = passwordOf(request, config)
   const commands = [
-    ...login(request, config),
+    ...(password.length === 0 ? [] : [['AUTH', request.user ?? 'default', password]]),
     ['PUBLISH', request.channel, request.message ?? (await readInput())],
   ]
   let reply
@@ -65,30 +66,28 @@ async function send(request: PublishArguments, config: Config): Promise<number> 
       code === 'ECONNREFUSED' ? '. Start the server, or pass its configuration file or --port.' : ''
     return failed(`no response from ${nodeText(node)} (${code ?? message})${remedy}`, 1)
   }
-  if (isError(reply)) {
-    // Before a login, the server rejects a large message as a protocol error.
-    const needsLogin = /^NOAUTH|unauthenticated/.test(reply.message)
-    const remedy = needsLogin ? '\nLog in with --user <name> --password-file <path>.' : ''
-    return failed(reply.message + remedy, 1)
-  }
+  if (isError(reply)) return failed(reply.message + remedyFor(reply.message, password), 1)
   if (typeof reply !== 'number') return failed(`unexpected reply from ${nodeText(node)}`, 1)
   process.stdout.write(`${reply}\n`)
   return 0
 }
 
-/** Returns the AUTH command, or none without a password. */
-function login(
-  { user = 'default', passwordFile }: PublishArguments,
-  config: Config,
-): CommandArgument[][] {
-  if (passwordFile === undefined && config.text('requirepass') === '') return []
+/** Returns no bytes if no password is set. */
+function passwordOf({ passwordFile }: PublishArguments, config: Config): Buffer {
   const password =
     passwordFile === undefined
       ? config.text('requirepass')
-      : readNamedFile('--password-file', resolve(process.cwd(), passwordFile))
-          .toString('latin1')
-          .replace(/\r?\n$/, '')
-  return [['AUTH', user, Buffer.from(password, 'latin1')]]
+      : readPasswordFile('--password-file', resolve(process.cwd(), passwordFile))
+  return Buffer.from(password, 'latin1')
+}
+
+/** Returns a line of advice for an error reply, or nothing. */
+function remedyFor(error: string, password: Buffer): string {
+  // Before a login, the server rejects a large message as a protocol error.
+  if (/^NOAUTH|unauthenticated/.test(error))
+    return '\nLog in with --user <name> --password-file <path>.'
+  const mistake = error.startsWith('WRONGPASS') ? findTextMistake(password) : undefined
+  return mistake === undefined ? '' : `\nThe password ${mistake}.`
 }
 
 /** Reads a stream, because `readFileSync(0)` fails on a non-blocking pipe that is still empty. */

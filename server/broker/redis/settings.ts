@@ -180,8 +180,17 @@ const AROUND = /^[ \t\r\n]+|[ \t\r\n]+$/g
 
 /** @returns A byte string; undefined where no file is set. */
 function readPassword(settings: Settings, name: TextName): string | undefined {
-  if (settings.text(name) === '') return undefined
-  const password = readFile(settings, name).toString('latin1').replace(AROUND, '')
+  return settings.text(name) === '' ? undefined : readPasswordFile(name, settings.path(name))
+}
+
+/**
+ * Reads a file that holds only a password, as a byte string.
+ *
+ * @param name The directive or flag that names the file.
+ * @throws RespcastError `ERR_CONFIG`: the file cannot be read, is empty or has several lines.
+ */
+export function readPasswordFile(name: string, path: string): string {
+  const password = readNamedFile(name, path).toString('latin1').replace(AROUND, '')
   if (password !== '' && !/[\r\n]/.test(password)) return password
   const problem =
     password === ''
@@ -189,7 +198,7 @@ function readPassword(settings: Settings, name: TextName): string | undefined {
       : (findTextMistake(Buffer.from(password, 'latin1')) ?? 'has more than one line')
   throw new RespcastError(
     'ERR_CONFIG',
-    `${name} ${settings.path(name)}: ${problem}. The file must contain only the password.`,
+    `${name} ${path}: ${problem}. The file must contain only the password.`,
   )
 }
 
@@ -205,9 +214,7 @@ function readAuthorities(settings: Settings): Buffer | undefined {
 }
 
 function readPem(settings: Settings, name: TextName): Buffer | undefined {
-  return settings.text(name) === '' ? undefined : normalizePem(readFile(settings, name))
-}
-
-function readFile(settings: Settings, name: TextName): Buffer {
-  return readNamedFile(name, settings.path(name))
+  return settings.text(name) === ''
+    ? undefined
+    : normalizePem(readNamedFile(name, settings.path(name)))
 }

@@ -53,6 +53,17 @@ test('logs in with requirepass or a password file, and reports what the server r
   expect(await run(`news hi --port ${port}`)).toEqual(failure(1, 'NOAUTH'))
 })
 
+test.each([
+  ['CRLF and blank lines', 'second\r\n\r\n', { code: 0 }],
+  ['a BOM', '\xef\xbb\xbfsecond\n', failure(1, 'byte order mark')],
+  ['quotes', '"second"\n', failure(1, 'quotes')],
+])('a password file with %s logs in or is named as the cause', async (_form, pw, outcome) => {
+  const user = [['backend', 'on', '>second', '&news', '+publish']]
+  const { port } = await open.server({ directives: { user } })
+  const line = `news hi --port ${port} --user backend --password-file pw`
+  expect(await run(line, { pw })).toMatchObject(outcome)
+})
+
 test('does not publish as default after a failed login', async () => {
   const [{ port }, subscriber] = await open.withTcp()
   subscriber.command('SUBSCRIBE', 'news')
