@@ -8,6 +8,7 @@ import type { CommitAnswer, Heartbeat, LogTail } from '../../../server/control/s
 import { keySlot } from '../../../shared/key-slot.ts'
 import { DirectLine } from '../../support/direct-line.ts'
 import { opener } from '../../support/opened.ts'
+import { isRedis70 } from '../../support/programs.ts'
 import { waitUntil } from '../../support/topologies/ask-node.ts'
 import { startStableCluster } from '../../support/topologies/cluster.ts'
 import { Node } from '../../support/topologies/node.ts'
@@ -623,7 +624,8 @@ describe('the keys at an upstream', () => {
 })
 
 describe('keys elsewhere', () => {
-  test('an append-only file is waited for', async () => {
+  test('an append-only file is waited for', async ({ skip }) => {
+    skip(isRedis70(), 'Redis 7.0 has no WAITAOF')
     const node = await Node.start({ directives: ['--appendonly', 'yes'] })
     open.onEnd(() => node.stop())
     const line = new DirectLine(node.port)

@@ -6,6 +6,7 @@ import { makeCertificates, type Certificates } from '../../support/certificates.
 import { folderWith } from '../../support/folder.ts'
 import { freePort } from '../../support/free-port.ts'
 import { opener } from '../../support/opened.ts'
+import { setInfoRule } from '../../support/programs.ts'
 import { startServer, type TestGateway } from '../../support/server.ts'
 import type { Directives } from '../../support/settings.ts'
 import { textOf, waitUntil } from '../../support/topologies/ask-node.ts'
@@ -116,7 +117,7 @@ describe('a link', () => {
           ...['--tls-cert-file', server.cert, '--tls-key-file', server.key],
         ],
       })
-      const rules = [...RULES.split(' '), '+client|setinfo', '+config|get']
+      const rules = [...RULES.split(' '), ...setInfoRule(), '+config|get']
       await node.ask('ACL', 'SETUSER', 'gateways', 'on', '>secret', ...rules)
       password = join(folderWith({ password: 'secret' }, afterAll), 'password')
     })

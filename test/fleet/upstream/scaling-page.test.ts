@@ -6,7 +6,7 @@ import type { RespValue } from '../../../shared/resp/types.ts'
 import { folderWith } from '../../support/folder.ts'
 import { LineConnection } from '../../support/line-connection.ts'
 import { ROOT } from '../../support/process.ts'
-import { UPSTREAM, compareVersions, versionOf } from '../../support/programs.ts'
+import { setInfoRule } from '../../support/programs.ts'
 import { eventually } from '../../support/real-fleet.ts'
 import { connectRaw, type RawClient } from '../../support/resp-client.ts'
 import { textOf, waitUntil } from '../../support/topologies/ask-node.ts'
@@ -18,10 +18,8 @@ import { startStableTrio } from '../../support/topologies/sentinel.ts'
 const PAGE = readFileSync(join(ROOT, 'docs/scaling.md'), 'utf8')
 const [, PASSWORD = '', RULES = ''] = /^ACL SETUSER gateways on >(\S+) (.*)$/m.exec(PAGE) ?? []
 
-const SET_INFO = compareVersions(versionOf(UPSTREAM), '7.2') >= 0 ? ['+client|setinfo'] : []
-
 /** What the page adds: for advice, and for servers that know CLIENT SETINFO. */
-const MORE = ['+config|get', ...SET_INFO]
+const MORE = ['+config|get', ...setInfoRule()]
 
 /** The rules that the page gives for a Cluster. */
 const CLUSTER_RULES = [
@@ -304,7 +302,7 @@ describe('The ACL user that docs/scaling.md gives to gateways', () => {
     onTestFinished(() => trio.stop())
     const [, words = '', channel = ''] =
       /needs `(\+info \+subscribe [^`]*)` and the channel\s+`([^`]+)`/.exec(PAGE) ?? []
-    const rules = ['resetchannels', channel, '-@all', ...words.split(' '), ...SET_INFO]
+    const rules = ['resetchannels', channel, '-@all', ...words.split(' '), ...setInfoRule()]
     const directives = [
       ...(await userOn(trio.nodes, [...RULES.split(' '), ...MORE])),
       ...(await userOn(trio.sentinels, rules, '--upstream-sentinel')),

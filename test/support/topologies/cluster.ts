@@ -1,6 +1,7 @@
 import { keySlot, SLOT_COUNT } from '../../../shared/key-slot.ts'
 import type { RespValue } from '../../../shared/resp/types.ts'
 import { freePort } from '../free-port.ts'
+import { isRedis70 } from '../programs.ts'
 import { textOf, waitUntil } from './ask-node.ts'
 import { Node, startTogether, type NodeOptions } from './node.ts'
 import type { Topology } from './topology.ts'
@@ -179,10 +180,11 @@ export async function startCluster(options: NodeOptions = {}): Promise<Cluster> 
   return cluster
 }
 
-/** Starts a Valkey cluster that fails over only on request, so that a stalled process does not take it down. */
+/** Starts a cluster that fails over only on request, so that a stalled process does not take it down. */
 export async function startStableCluster(options: NodeOptions = {}): Promise<Cluster> {
   // Nodes otherwise ping at half the node timeout.
-  const directives = ['--cluster-ping-interval', '500', ...(options.directives ?? [])]
+  const pings = isRedis70(options.program) ? [] : ['--cluster-ping-interval', '500']
+  const directives = [...pings, ...(options.directives ?? [])]
   const cluster = await startCluster({ ...options, directives })
   try {
     // Not at the start, where a long timeout delays the cluster by five seconds.
