@@ -110,6 +110,7 @@ export default {
     'typescript/consistent-type-imports': 'error',
     'typescript/no-explicit-any': 'error',
     'import/no-cycle': 'error',
+    'import/no-unassigned-import': ['error', { allow: ['reflect-metadata'] }],
     'typescript/consistent-return': 'off',
     'typescript/no-unsafe-type-assertion': 'off',
     'unicorn/consistent-function-scoping': 'off',

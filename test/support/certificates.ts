@@ -1,3 +1,4 @@
+// A polyfill that @peculiar/x509 requires.
 import 'reflect-metadata'
 import { KeyObject, webcrypto } from 'node:crypto'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
