@@ -33,7 +33,9 @@ export const SHELL: NodeJS.ProcessEnv = {
   ...Object.fromEntries(
     Object.entries(process.env).filter(
       ([name]) =>
-        !/^(npm_(package|lifecycle|command|config_local_prefix)|INIT_CWD|NODE_ENV)/.test(name),
+        !/^(npm_(package|lifecycle|command|config_local_prefix|config_loglevel)|INIT_CWD|NODE_ENV)/.test(
+          name,
+        ),
     ),
   ),
   PATH: (process.env['PATH'] ?? '')
