@@ -91,6 +91,8 @@ const release = [
   chromium,
   program('valkey-server', VALKEY.debian),
   program('redis-server', 'redis-server redis-tools'),
+  file('/etc/redis', 'redis-server'),
+  file('/etc/valkey', 'valkey-server'),
   ...['git', 'curl', 'openssl', 'zsh', 'fish', 'haproxy', 'caddy', 'prometheus'].map((name) =>
     program(name),
   ),

@@ -207,11 +207,12 @@ describe('a process that cannot serve', () => {
     },
   )
 
-  test('serves on both loopback addresses by default', async () => {
+  test('serves on both loopback addresses by default', async ({ skip }) => {
     const server = await startServer({ directives: { 'http-bind': '127.0.0.1 -::1' } })
     open.onEnd(() => server.stop())
     expect((await fetch(`${server.url}/nowhere`)).status).toBe(404)
-    if (!networkInterfaces()['lo']?.some(({ address }) => address === '::1')) return
+    const addresses = Object.values(networkInterfaces()).flat()
+    skip(!addresses.some((each) => each?.address === '::1'), 'needs IPv6 on loopback')
     expect((await fetch(`http://[::1]:${server.httpPort}/nowhere`)).status).toBe(404)
   })
 

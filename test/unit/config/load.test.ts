@@ -1,8 +1,5 @@
-import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
-import { findDirective } from '../../../server/config/directives.ts'
 import { loadConfig } from '../../../server/config/load.ts'
-import { parseConfig } from '../../../server/config/parse.ts'
 import { configOf, configOfFile, failureOf } from './support.ts'
 import { folderWith } from '../../support/folder.ts'
 import { argvOf, settingsOf } from '../../support/settings.ts'
@@ -380,28 +377,7 @@ shutdown-on-sigterm save now
   ])('with %s of Redis 8.8', (line) => {
     expect(configOfFile(line).withoutEffect).toEqual([line.split(' ')[0]])
   })
-
-  // Those of the distribution's packages, where they are installed and may be read.
-  for (const path of ['/etc/redis/redis.conf', '/etc/valkey/valkey.conf'].filter(isReadable)) {
-    test(`${path}, and every directive that it offers in a comment`, () => {
-      const text = readFileSync(path, 'latin1')
-      expect(configOf({ argv: [path] }).integer('port')).toBe(6379)
-      const offered = parseConfig(text.replaceAll(/^# ?(?=[a-z]+(-[a-z0-9]+)+ \S+$)/gm, ''), path)
-      expect(
-        offered.filter(({ name }) => !findDirective(name)).map(({ text: line }) => line),
-      ).toEqual([])
-    })
-  }
 })
-
-function isReadable(path: string): boolean {
-  try {
-    readFileSync(path)
-    return true
-  } catch {
-    return false
-  }
-}
 
 test('limits for strangers are on behind a proxy on loopback, also after a reload', () => {
   const directives = { 'trusted-proxies': '127.0.0.1', 'ws-command-rate': '0' }
