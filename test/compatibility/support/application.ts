@@ -2,6 +2,7 @@ import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { run } from '../../support/packaged.ts'
 import { ROOT } from '../../support/process.ts'
+import { TSC } from '../../support/tsc.ts'
 
 /** Packages that the programs import, besides `respcast`. */
 const PACKAGES = ['@types', 'fastify', 'ioredis', 'jose', 'pino', 'react', 'react-dom', 'vue', 'ws']
@@ -19,7 +20,7 @@ export function createApplication(folder: string): void {
 
 /** Runs `tsc` in a folder. @throws Error With the compiler's messages. */
 export async function runCompiler(folder: string, options: readonly string[]): Promise<void> {
-  await run(folder, process.execPath, [join(ROOT, 'node_modules/typescript/bin/tsc'), ...options])
+  await run(folder, process.execPath, [TSC, ...options])
 }
 
 /**

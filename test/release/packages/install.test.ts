@@ -8,6 +8,7 @@ import { freePort } from '../../support/free-port.ts'
 import { commitWorkingTree, pinned, run, SHELL } from '../../support/packaged.ts'
 import { ROOT } from '../../support/process.ts'
 import { connectRaw, connectWebSocket } from '../../support/resp-client.ts'
+import { TSC } from '../../support/tsc.ts'
 
 const manifest = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as {
   version: string
@@ -107,7 +108,7 @@ describe.each(['git URL', 'tarball'])('an empty project that installs the %s', (
     expect(stdout).toBe('true\n'.repeat(entries.length))
     // In strict mode, importing a module without declarations is an error.
     const options = ['--strict', '--noEmit', '--module', 'nodenext', '--types', 'node']
-    await run(project, join(ROOT, 'node_modules/.bin/tsc'), [...options, 'imports.ts'])
+    await run(project, process.execPath, [TSC, ...options, 'imports.ts'])
   })
 
   test('gets the pages and the manual', () => {

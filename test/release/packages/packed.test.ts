@@ -8,6 +8,7 @@ import { launchChromium } from '../../browser/chromium.ts'
 import { folderWith } from '../../support/folder.ts'
 import { pageProgram, pinned, run } from '../../support/packaged.ts'
 import { ROOT } from '../../support/process.ts'
+import { TSC } from '../../support/tsc.ts'
 import { connectionsOfTwoTabs } from '../../support/two-tabs.ts'
 import { installPacked } from './install-packed.ts'
 
@@ -192,8 +193,7 @@ describe('their types', { timeout: 60_000 }, () => {
   /** Compiles files of the application. @returns Complaints, of which there may be none. */
   async function compile(config: object): Promise<string> {
     write('tsconfig.json', JSON.stringify(config))
-    const tsc = join(ROOT, 'node_modules/.bin/tsc')
-    return (await run(folder, tsc, ['-p', 'tsconfig.json'])).stdout
+    return (await run(folder, process.execPath, [TSC, '-p', 'tsconfig.json'])).stdout
   }
 
   test.each([
