@@ -140,18 +140,22 @@ export function describeMissingTools(project) {
   if (missing.length === 0) return ''
   const [tier] = project.split(':')
   const commands = [
-    ['Debian', packagesOf(missing, 'debian') && `sudo .ci/install ${tier}`],
-    [
-      'conda-forge',
-      packagesOf(missing, 'conda').replace(/^./, 'micromamba install -c conda-forge $&'),
-    ],
-    ['Homebrew', packagesOf(missing, 'brew').replace(/^./, 'brew install $&')],
-  ].filter(([, command]) => command !== '')
+    { source: 'debian', label: 'Debian', commandFor: () => `sudo .ci/install ${tier}` },
+    {
+      source: 'conda',
+      label: 'conda-forge',
+      commandFor: (packages) => `micromamba install -c conda-forge ${packages}`,
+    },
+    { source: 'brew', label: 'Homebrew', commandFor: (packages) => `brew install ${packages}` },
+  ].flatMap(({ source, label, commandFor }) => {
+    const packages = packagesOf(missing, source)
+    return packages === '' ? [] : [`  ${commandFor(packages)}    # ${label}`]
+  })
   return [
     `The ${tier} tier needs:`,
     ...missing.map(({ name }) => `  ${name}`),
     'Install with:',
-    ...commands.map(([source, command]) => `  ${command}    # ${source}`),
+    ...commands,
   ].join('\n')
 }
 
