@@ -56,10 +56,14 @@ export default defineConfig({
         exclude: ['test/release/{browser,packages,long}/**'],
       }),
       project('release:properties', ['property'], {
- env: { RESPCAST_PROPERTY_SCALE: '4' },
- testTimeout: 240_000 }),
+        env: { RESPCAST_PROPERTY_SCALE: '4' },
+        testTimeout: 240_000,
+      }),
       // Debian's Redis is the oldest upstream that is supported.
-      project('release:redis', ['fleet'], { env: { RESPCAST_TEST_UPSTREAM: 'redis-server' } }),
+      project('release:redis', [], {
+        include: ['test/fleet/**/*.test.ts', 'test/conformance/query-buffer.test.ts'],
+        env: { RESPCAST_TEST_UPSTREAM: 'redis-server' },
+      }),
       project('release:browser', ['release/browser'], { ...IN_CHROMIUM, ...alone(1, 2) }),
       project('release:packages', ['release/packages'], {
         globalSetup: [PREPARE, 'test/release/packages/pack.ts'],
