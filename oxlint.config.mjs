@@ -19,7 +19,8 @@ export const LAYERS = {
   config: ['node:child_process', 'node:fs', 'node:os', 'node:path'],
   delivery: ['node:buffer'],
   pubsub: [],
-  broker: ['node:crypto', 'node:net', 'node:tls'],
+  upstream: ['node:crypto', 'node:net', 'node:tls'],
+  broker: ['node:crypto'],
   control: ['node:crypto'],
   history: ['node:crypto', 'node:os'],
   acl: ['node:crypto', 'node:fs'],
@@ -82,6 +83,9 @@ function rulesFor([name, packages], at, layers) {
     rules: restricted(
       { regex: `^${escaped('../'.repeat(depth + 1))}(web|test|scripts)/`, message: WHO },
       { regex: packagesBut(packages), message: `no such package here; ${WHO}` },
+      ...(name === 'broker'
+        ? []
+        : [{ regex: '/broker/redis/', message: `use upstream/ or broker/broker.ts; ${WHO}` }]),
       ...higher.map((other) => ({
         regex: `^${escaped(('../'.repeat(depth) || './') + other)}`,
         message: `${other} is a higher layer; ${WHO}`,

@@ -73,7 +73,7 @@ import type { Fetch } from './token/verify/key-fetch.ts'
 import { Admission } from './transport/admission.ts'
 import { RoundRobin } from './transport/round-robin.ts'
 import type { Broker, PublishAnswer } from './broker/broker.ts'
-import { addUpstreamValidators, checkUpstreamFiles } from './broker/redis/settings.ts'
+import { addUpstreamValidators, checkUpstreamFiles } from './upstream/settings.ts'
 import { Scheduler } from './base/scheduler.ts'
 
 /** The environment of a core, which tests replace. */

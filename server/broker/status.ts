@@ -1,16 +1,4 @@
-/** The state of one connection to the upstream, for INFO, metrics and the console. */
-export interface LinkState {
-  /**
-   * `subscriber` carries messages here, `command` publishes, `control` has the commands of the control plane, `sentinel` says which
-   * node is the master, `data` has the scripts and channels of history and presence.
-   */
-  readonly role: 'subscriber' | 'command' | 'control' | 'sentinel' | 'data'
-  /** `host:port` of the node. */
-  readonly address: string
-  readonly isUp: boolean
-  /** Monotonic milliseconds since which it is up or down. */
-  readonly sinceMs: number
-}
+import type { LinkState } from '../upstream/connection.ts'
 
 /** Counters of the links since the start. Seconds are sums. */
 export interface LinkFigures {

@@ -8,7 +8,7 @@ import { filesNeeded, maxClientsFor, openFilesLimit } from '../config/open-files
 import type { Config } from '../config/store.ts'
 import type { Core } from '../core.ts'
 import { tokenWarnings } from '../token/warnings.ts'
-import { upstreamOf } from '../broker/redis/settings.ts'
+import { upstreamOf } from '../upstream/settings.ts'
 
 /** Something that a configuration leaves open, in one line that names the remedy and no secret. */
 export interface Opening {

@@ -1,4 +1,4 @@
-import type { ControlLine } from '../broker/redis/control-line.ts'
+import type { ControlLine } from '../upstream/control-line.ts'
 import type { ControlNames } from './names.ts'
 
 /** A gateway has applied an entry. */

@@ -2,7 +2,7 @@ import { compileGlob } from '../../shared/glob.ts'
 import type { Clock } from '../base/clock.ts'
 import type { PublishSpace } from '../pubsub/registry.ts'
 import type { Space } from '../pubsub/subscriber.ts'
-import type { Asked, ControlLine } from '../broker/redis/control-line.ts'
+import type { Asked, ControlLine } from '../upstream/control-line.ts'
 import type { ControlNames } from './names.ts'
 import {
   bytesOfItem,

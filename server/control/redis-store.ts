@@ -2,8 +2,8 @@ import { createHash, randomBytes } from 'node:crypto'
 import type { CommandArgument } from '../../shared/resp/command.ts'
 import { errorPrefix } from '../../shared/error-prefix.ts'
 import { isError, type RespValue } from '../../shared/resp/types.ts'
-import { causeOf, isUnavailable, withRemedy } from '../broker/redis/rejections.ts'
-import type { ControlLine } from '../broker/redis/control-line.ts'
+import type { ControlLine } from '../upstream/control-line.ts'
+import { causeOf, isUnavailable, withRemedy } from '../upstream/replies.ts'
 import {
   decodeNode,
   encodeEntry,
@@ -19,7 +19,7 @@ import {
 } from './codec.ts'
 import type { NodeRecord } from './node.ts'
 import type { Register } from './register.ts'
-import type { Script } from '../broker/redis/script.ts'
+import type { Script } from '../upstream/script.ts'
 import { COMMIT, FORMAT, HEARTBEAT } from './scripts.ts'
 import { NO_SIGNATURE, type Signature } from './signature.ts'
 import type {

@@ -1,4 +1,4 @@
-import { scriptOf, type Script } from '../broker/redis/script.ts'
+import { scriptOf, type Script } from '../upstream/script.ts'
 
 /** The layout of the keys that these scripts read and write. */
 export const FORMAT = '2'

@@ -1,5 +1,5 @@
 import type { Broker } from '../broker/broker.ts'
-import type { DataLine } from '../broker/redis/data-line.ts'
+import type { DataLine } from '../upstream/data-line.ts'
 import { MemoryStore } from './memory-store.ts'
 import type { HistoryStore } from './store.ts'
 import { UpstreamStore, type UpstreamStoreParts } from './upstream/upstream-store.ts'

@@ -25,7 +25,7 @@ import { HELD_SPACES } from '../pubsub/subscriber.ts'
 import type { TokenSessions } from '../token/session/sessions.ts'
 import { RESPCAST_VERSION } from '../base/version.ts'
 import type { LinkFigures, BrokerStatus } from '../broker/status.ts'
-import type { DownCause } from '../broker/redis/link/link.ts'
+import type { DownCause } from '../upstream/connection.ts'
 import { CONNECTION_KINDS, connectionKind, type Census, type Largest } from './census.ts'
 
 /** The parts of the server that metrics are read from. */

@@ -1,6 +1,6 @@
 import { compileGlob, type Glob } from '../../shared/glob.ts'
 import type { Broker } from '../broker/broker.ts'
-import type { DataLine } from '../broker/redis/data-line.ts'
+import type { DataLine } from '../upstream/data-line.ts'
 import type { Control } from '../control/control.ts'
 import { Events } from './events.ts'
 import { Members, type MembersParts } from './members.ts'

@@ -96,7 +96,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'what was sent when the link broke is unknown',
-    file: 'server/broker/redis/link/command-link.js',
+    file: 'server/upstream/command-link.js',
     search: '?.lost(at < sent)',
     replace: '?.lost(false)',
     topology: 'standalone',
@@ -122,7 +122,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a shard channel whose slot has moved is subscribed to again',
-    file: 'server/broker/redis/link/subscriber-link.js',
+    file: 'server/broker/redis/subscriber-link.js',
     search: 'this.#user.lost(source);',
     replace: '',
     topology: 'cluster',

@@ -2,8 +2,8 @@ import { connect, type Socket } from 'node:net'
 import { encodeCommand, type CommandArgument } from '../../shared/resp/command.ts'
 import { RespReader } from '../../shared/resp/reader.ts'
 import { isPush, type RespPush, type RespValue } from '../../shared/resp/types.ts'
-import type { Reply } from '../../server/broker/redis/link/command-link.ts'
-import type { ControlLine } from '../../server/broker/redis/control-line.ts'
+import type { Reply } from '../../server/upstream/command-link.ts'
+import type { ControlLine } from '../../server/upstream/control-line.ts'
 
 /** One connection to a server, as far as a store uses a line. */
 export class DirectLine implements Pick<ControlLine, 'ask' | 'publishCommand'> {

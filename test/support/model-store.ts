@@ -24,14 +24,14 @@ import type {
   SeenNode,
   StoreFailure,
 } from '../../server/control/store.ts'
-import type { Reply } from '../../server/broker/redis/link/command-link.ts'
+import type { Reply } from '../../server/upstream/command-link.ts'
 import type { PublishSpace } from '../../server/pubsub/registry.ts'
 import type {
   Asked,
   ControlLine,
   ControlUser,
   UpstreamSubscriptions,
-} from '../../server/broker/redis/control-line.ts'
+} from '../../server/upstream/control-line.ts'
 import type { FakeClock } from './fake-clock.ts'
 import { FakeSubscriptions } from './fake-subscriptions.ts'
 

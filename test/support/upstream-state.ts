@@ -1,9 +1,5 @@
-import {
-  LOCAL_STATUS,
-  type BrokerStatus,
-  type LinkFigures,
-  type LinkState,
-} from '../../server/broker/status.ts'
+import { LOCAL_STATUS, type BrokerStatus, type LinkFigures } from '../../server/broker/status.ts'
+import type { LinkState } from '../../server/upstream/connection.ts'
 import { localBroker } from './test-core.ts'
 
 /** Figures of an upstream from which nothing has come yet. */

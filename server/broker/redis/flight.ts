@@ -1,8 +1,8 @@
 import type { RespValue } from '../../../shared/resp/types.ts'
 import type { PublishSpace } from '../../pubsub/registry.ts'
 import type { PublishAnswer } from '../broker.ts'
-import type { Reply, SentPayload } from './link/command-link.ts'
-import type { ReadPayload } from './link/link-reader.ts'
+import type { Reply, SentPayload } from '../../upstream/command-link.ts'
+import type { ReadPayload } from '../../upstream/reader.ts'
 
 /** Takes the replies to publishes, and their ends. */
 export interface FlightOwner {

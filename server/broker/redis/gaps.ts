@@ -1,7 +1,7 @@
 import type { Clock } from '../../base/clock.ts'
 import type { Subscriber } from '../../pubsub/subscriber.ts'
 import type { Gap } from '../broker.ts'
-import type { Source } from './link/source.ts'
+import type { Source } from './source.ts'
 
 /** Sources that went out together, from that moment until the last of them is in force again. */
 interface OpenGap {

@@ -4,34 +4,25 @@ import { shown, type PeerLog } from '../../base/log.ts'
 import { payloadOf, type Payload } from '../../delivery/segment.ts'
 import type { PublishSpace, Message } from '../../pubsub/registry.ts'
 import type { Space } from '../../pubsub/subscriber.ts'
-import type { LinkState } from '../status.ts'
+import { RESERVED_PREFIX } from '../../upstream/names.ts'
+import { textOf, causeOf, isTransient, withRemedy } from '../../upstream/replies.ts'
 import type { Broker, PublishAnswer } from '../broker.ts'
 import { adviceOnOutputLimit } from './advice.ts'
-import { CommandLink, onAnswer, type Reply } from './link/command-link.ts'
+import { CommandLink, onAnswer, type Reply } from '../../upstream/command-link.ts'
 import { Flight, type FlightOwner } from './flight.ts'
 import { Flights } from './flights.ts'
 import type { Interest } from './interest.ts'
-import type { ReadPayload } from './link/link-reader.ts'
-import { textOf, type DownCause, type LinkHost } from './link/link.ts'
-import { nodeText, type Node } from './node.ts'
-import {
-  ABORTED,
-  answerToRejection,
-  causeOf,
-  isTransient,
-  NOT_PUBLISHED,
-  withRemedy,
-} from './rejections.ts'
+import type { ReadPayload } from '../../upstream/reader.ts'
+import type { DownCause, LinkHost, LinkState } from '../../upstream/connection.ts'
+import { nodeText, type Node } from '../../upstream/node.ts'
+import { ABORTED, answerToRejection, NOT_PUBLISHED } from './rejections.ts'
 import { MARK, Rinse } from './rinse.ts'
 import { ROLE_PROBE } from './role-probes.ts'
 import { LOWEST_SIZE_LIMIT, readSizeLimit, SIZE_SETTINGS, type SizeLimit } from './size-limit.ts'
-import { Cover, Source } from './link/source.ts'
-import { SubscriberLink } from './link/subscriber-link.ts'
+import { Cover, Source } from './source.ts'
+import { SubscriberLink } from './subscriber-link.ts'
 import { PROBE, type BusWatch } from './topology/bus-watch.ts'
 import type { UpstreamLine } from './upstream-line.ts'
-
-/** Names that only gateways use begin so. */
-export const RESERVED_PREFIX = '{respcast:'
 
 /** The answer to a publish whose connection ended before its reply. */
 export const UNKNOWN = 'TRYAGAIN unknown whether published'

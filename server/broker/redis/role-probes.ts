@@ -1,5 +1,5 @@
 import type { RespValue } from '../../../shared/resp/types.ts'
-import { helloFields, infoFields, textOf } from './link/link.ts'
+import { helloFields, infoFields, textOf } from '../../upstream/replies.ts'
 
 /** A command that reveals the replication role of a node. */
 export interface RoleProbe {

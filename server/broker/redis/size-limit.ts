@@ -1,5 +1,5 @@
 import { isTagged, type RespValue } from '../../../shared/resp/types.ts'
-import { textOf } from './link/link.ts'
+import { textOf } from '../../upstream/replies.ts'
 
 /** Settings of the upstream that bound a message. It closes the connection for a larger one, usually without a reply. */
 export const SIZE_SETTINGS: readonly string[] = ['proto-max-bulk-len', 'client-query-buffer-limit']

@@ -1,15 +1,18 @@
 import type { CommandArgument } from '../../../shared/resp/command.ts'
 import type { PublishSpace } from '../../pubsub/registry.ts'
 import type { Space } from '../../pubsub/subscriber.ts'
-import type { LinkState } from '../status.ts'
-import type { ControlLine, ControlUser, UpstreamSubscriptions } from './control-line.ts'
-import type { Reply } from './link/command-link.ts'
-import { ControlLink } from './link/control-link.ts'
-import type { ReadPayload } from './link/link-reader.ts'
-import type { LinkHost } from './link/link.ts'
-import { Source } from './link/source.ts'
-import type { SubscriberLink } from './link/subscriber-link.ts'
-import { isSameNode, type Node } from './node.ts'
+import type {
+  ControlLine,
+  ControlUser,
+  UpstreamSubscriptions,
+} from '../../upstream/control-line.ts'
+import type { Reply } from '../../upstream/command-link.ts'
+import { ControlLink } from '../../upstream/control-link.ts'
+import type { ReadPayload } from '../../upstream/reader.ts'
+import type { LinkHost, LinkState } from '../../upstream/connection.ts'
+import { Source } from './source.ts'
+import type { SubscriberLink } from './subscriber-link.ts'
+import { isSameNode, type Node } from '../../upstream/node.ts'
 import type { NodeLinks } from './node-links.ts'
 
 /** The topology that a line is part of. */

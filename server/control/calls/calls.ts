@@ -1,6 +1,6 @@
 import type { Clock } from '../../base/clock.ts'
 import type { Logger } from '../../base/log.ts'
-import type { ControlLine } from '../../broker/redis/control-line.ts'
+import type { ControlLine } from '../../upstream/control-line.ts'
 import type { ControlNames } from '../names.ts'
 import type { KnownNode } from '../node.ts'
 import type { Signature } from '../signature.ts'

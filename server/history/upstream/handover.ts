@@ -1,5 +1,5 @@
 import type { Clock } from '../../base/clock.ts'
-import type { DataLink } from '../../broker/redis/link/data-link.ts'
+import type { DataLink } from '../../upstream/data-link.ts'
 import type { Control } from '../../control/control.ts'
 import { isWorking, readMembers, type Member } from './members.ts'
 import type { Recorder } from './recorder.ts'

@@ -1,6 +1,5 @@
 import type { RespValue } from '../../../shared/resp/types.ts'
-import { textOf } from '../../broker/redis/link/link.ts'
-import { itemsOf } from '../../broker/redis/script.ts'
+import { textOf, itemsOf } from '../../upstream/replies.ts'
 
 /** A recorder is `joining` until it has a numbering. */
 export const RECORDER_STATES = ['joining', 'standby', 'writing'] as const

@@ -1,4 +1,4 @@
-import { dataTag } from '../../broker/redis/data-line.ts'
+import { dataTag } from '../../upstream/names.ts'
 
 /** The keys and shard channels of a namespace's history. */
 export interface HistoryNames {

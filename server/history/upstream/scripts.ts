@@ -1,4 +1,4 @@
-import { scriptOf } from '../../broker/redis/script.ts'
+import { scriptOf } from '../../upstream/script.ts'
 import { CHANNEL_OVERHEAD_BYTES, MESSAGE_OVERHEAD_BYTES } from '../tail.ts'
 import { SHARES } from './shares.ts'
 

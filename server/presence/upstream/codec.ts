@@ -1,6 +1,5 @@
 import type { RespValue } from '../../../shared/resp/types.ts'
-import { textOf } from '../../broker/redis/link/link.ts'
-import { itemsOf } from '../../broker/redis/script.ts'
+import { textOf, itemsOf } from '../../upstream/replies.ts'
 import type { Profile } from '../store.ts'
 
 /** The formats are described in scripts.ts. All texts are byte strings. */

@@ -1,5 +1,5 @@
 import { EVENT_PREFIX } from '../../../shared/event-channels.ts'
-import { scriptOf } from '../../broker/redis/script.ts'
+import { scriptOf } from '../../upstream/script.ts'
 
 /** The layout of the keys. A gateway leaves any other alone. */
 export const FORMAT = '1'

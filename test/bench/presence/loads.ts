@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { itemsOf } from '../../../server/broker/redis/script.ts'
+import { itemsOf } from '../../../server/upstream/replies.ts'
 import { askNode, textOf, waitUntil } from '../../support/topologies/ask-node.ts'
 import { cpuSeconds } from '../../support/topologies/cpu-time.ts'
 import { scaled, type Report } from '../history/report.ts'

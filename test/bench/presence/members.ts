@@ -1,4 +1,4 @@
-import { itemsOf } from '../../../server/broker/redis/script.ts'
+import { itemsOf } from '../../../server/upstream/replies.ts'
 import { askNode, waitUntil } from '../../support/topologies/ask-node.ts'
 import { runLoad, withTokens, type LoadResult } from '../load.ts'
 import type { BenchServer } from '../servers.ts'

@@ -1,5 +1,5 @@
 /** What a Valkey reports about its work. */
-import { itemsOf } from '../../../server/broker/redis/script.ts'
+import { itemsOf } from '../../../server/upstream/replies.ts'
 import { askNode, textOf } from '../../support/topologies/ask-node.ts'
 import type { Report } from '../history/report.ts'
 import type { BenchServer } from '../servers.ts'

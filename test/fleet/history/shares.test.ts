@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { itemsOf } from '../../../server/broker/redis/script.ts'
 import { prefixOf } from '../../../server/history/shares.ts'
+import { itemsOf } from '../../../server/upstream/replies.ts'
 import { Dice } from '../../support/dice.ts'
 import { LineConnection } from '../../support/line-connection.ts'
 import { eventually, RealFleet } from '../../support/real-fleet.ts'

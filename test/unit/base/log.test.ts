@@ -221,15 +221,15 @@ test('parts that serve peers write no line that is not sampled, but for their ow
       // Once, at start.
       'http/host/routes.ts',
       // Of the servers upstream, which are not strangers: each problem once, and each connection that is lost.
-      'broker/redis/link/data-link.ts',
-      'broker/redis/link/link.ts',
-      'broker/redis/link/sentinel-link.ts',
+      'upstream/data-link.ts',
+      'upstream/connection.ts',
+      'upstream/topology/sentinel-link.ts',
       // Each problem with the password file once.
-      'broker/redis/link/password-watch.ts',
+      'upstream/password-watch.ts',
       // Once.
       'broker/redis/native-subscriptions.ts',
       'broker/redis/node-links.ts',
-      'broker/redis/topology/sentinel.ts',
+      'upstream/topology/sentinel.ts',
     ].sort(),
   )
 })

@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest'
 import { Scheduler } from '../../../server/base/scheduler.ts'
-import type { DataLink } from '../../../server/broker/redis/link/data-link.ts'
-import type { Script } from '../../../server/broker/redis/script.ts'
+import type { DataLink } from '../../../server/upstream/data-link.ts'
+import type { Script } from '../../../server/upstream/script.ts'
 import { Tail } from '../../../server/history/tail.ts'
 import {
   APPEND,
@@ -25,7 +25,7 @@ import {
 import type { RespValue } from '../../../shared/resp/types.ts'
 import { payloadOf } from '../../../server/delivery/segment.ts'
 import { historyNames } from '../../../server/history/upstream/names.ts'
-import type { DataLinkUser } from '../../../server/broker/redis/link/data-link.ts'
+import type { DataLinkUser } from '../../../server/upstream/data-link.ts'
 import { HistoryBed } from '../../support/history-bed.ts'
 import { TestCore } from '../../support/test-core.ts'
 import { tokenFor } from '../../support/tokens.ts'

@@ -1,12 +1,11 @@
 import type { Payload } from '../../../delivery/segment.ts'
 import type { PublishSpace, Message } from '../../../pubsub/registry.ts'
-import type { Authority } from './authority.ts'
-import type { LinkState } from '../../status.ts'
+import type { Authority } from '../../../upstream/topology/authority.ts'
 import type { PublishAnswer } from '../../broker.ts'
-import type { NodeFacts } from '../link/link.ts'
+import type { NodeFacts, LinkState } from '../../../upstream/connection.ts'
 import { NodeLinks } from '../node-links.ts'
 import { SharedUpstream, type UpstreamParts } from './shared-upstream.ts'
-import type { SubscriberLink } from '../link/subscriber-link.ts'
+import type { SubscriberLink } from '../subscriber-link.ts'
 
 /** An upstream of one node at a time: a server alone, or the master that sentinels name. */
 export class SingleUpstream extends SharedUpstream {

@@ -1,7 +1,7 @@
 /** How long followers wait: in normal operation, and when the writing recorder dies. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { itemsOf } from '../../../../server/broker/redis/script.ts'
 import { readMember } from '../../../../server/history/upstream/members.ts'
+import { itemsOf } from '../../../../server/upstream/replies.ts'
 import { textOf, waitUntil } from '../../../support/topologies/ask-node.ts'
 import type { GatewayProcess } from '../../../support/topologies/gateway.ts'
 import { median, percentile } from '../../statistics.ts'

@@ -1,6 +1,6 @@
 /** The scripts that the upstream runs, as its SLOWLOG sees them. */
-import { itemsOf } from '../../../../server/broker/redis/script.ts'
 import { APPEND, READ, SWEEP } from '../../../../server/history/upstream/scripts.ts'
+import { itemsOf } from '../../../../server/upstream/replies.ts'
 import { askNode, textOf, waitUntil } from '../../../support/topologies/ask-node.ts'
 import { cpuSeconds } from '../../../support/topologies/cpu-time.ts'
 import type { Node } from '../../../support/topologies/node.ts'

@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest'
 import type { PublishAnswer } from '../../../../server/broker/broker.ts'
 import { Flight, type FlightOwner } from '../../../../server/broker/redis/flight.ts'
 import { Flights } from '../../../../server/broker/redis/flights.ts'
-import { ReadPayload } from '../../../../server/broker/redis/link/link-reader.ts'
-import { Cover, Source } from '../../../../server/broker/redis/link/source.ts'
+import { ReadPayload } from '../../../../server/upstream/reader.ts'
+import { Cover, Source } from '../../../../server/broker/redis/source.ts'
 
 const EXACT = new Source('channel', 'n')
 const COVER = new Cover('n')

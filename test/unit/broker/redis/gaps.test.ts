@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import type { Gap } from '../../../../server/broker/broker.ts'
 import { Gaps } from '../../../../server/broker/redis/gaps.ts'
-import { Source } from '../../../../server/broker/redis/link/source.ts'
+import { Source } from '../../../../server/broker/redis/source.ts'
 import { FakeClock } from '../../../support/fake-clock.ts'
 
 const START = 1_700_000_000_000

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import type { Space } from '../../../../server/pubsub/subscriber.ts'
 import { Interest } from '../../../../server/broker/redis/interest.ts'
-import { SubscriberLink } from '../../../../server/broker/redis/link/subscriber-link.ts'
-import type { Source } from '../../../../server/broker/redis/link/source.ts'
+import { SubscriberLink } from '../../../../server/broker/redis/subscriber-link.ts'
+import type { Source } from '../../../../server/broker/redis/source.ts'
 import { FakeNetwork, NODE, pushOf, type FakeSocket } from '../../../support/fake-node.ts'
 import { TestCore, type TestClient } from '../../../support/test-core.ts'
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { fixedNode } from '../../../../server/broker/redis/topology/authority.ts'
-import type { UpstreamSubscriptions } from '../../../../server/broker/redis/control-line.ts'
+import { fixedNode } from '../../../../server/upstream/topology/authority.ts'
+import type { UpstreamSubscriptions } from '../../../../server/upstream/control-line.ts'
 import { ControlRecorder } from '../../../support/control-recorder.ts'
 import { NODE } from '../../../support/fake-node.ts'
 import { ModelGateway } from '../../../support/model-upstream.ts'

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { fixedNode, type Authority } from '../../../../../server/broker/redis/topology/authority.ts'
-import type { Node } from '../../../../../server/broker/redis/node.ts'
+import { fixedNode, type Authority } from '../../../../../server/upstream/topology/authority.ts'
+import type { Node } from '../../../../../server/upstream/node.ts'
 import { NODE } from '../../../../support/fake-node.ts'
 import { messagesOf, ModelGateway } from '../../../../support/model-upstream.ts'
 import { recordedLog } from '../../../../support/recorded-log.ts'

@@ -1,0 +1,18 @@
+import type { Message } from '../pubsub/registry.ts'
+import type { DataLink, DataLinkUser } from './data-link.ts'
+
+/** Makes a gateway's publishes visible to those who record them. */
+export interface PublishRouting {
+  /** In a cluster, routed channels are published at the owner of this key, so that they do not cross the bus to get there. */
+  readonly key: string
+  isRouted(channel: string): boolean
+  /** A message that has to be published directly before this one, in the same transaction. */
+  noteFor(message: Message): Message | undefined
+}
+
+/** Access to the upstream for the features that keep data there. */
+export interface DataLine {
+  /** Opens a connection that follows the owner of a key through failovers and slot migrations. */
+  connect(key: string, user: DataLinkUser): DataLink
+  route(routing: PublishRouting): void
+}

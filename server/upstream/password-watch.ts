@@ -1,0 +1,51 @@
+import type { Clock, Timer } from '../base/clock.ts'
+import type { Logger } from '../base/log.ts'
+import type { Credentials } from './settings.ts'
+
+/** The file is polled, because file system events miss the symlink swap of a mounted secret. */
+const POLL_MS = 1_000
+
+/** Rereads a password file once per second on behalf of all open links that use it. */
+export class PasswordWatch {
+  readonly #clock: Clock
+  readonly #log: Logger
+  readonly #listeners = new Set<(credentials: Credentials) => void>()
+  #timer: Timer | undefined
+  #logged: string | undefined
+
+  /** Reads the current credentials. @throws RespcastError The password file cannot be read. */
+  readonly read: () => Credentials | undefined
+
+  constructor(clock: Clock, log: Logger, read: () => Credentials | undefined) {
+    this.#clock = clock
+    this.#log = log
+    this.read = read
+  }
+
+  /** Passes the credentials to a listener after each poll, changed or not. @returns A function that removes the listener. */
+  listen(listener: (credentials: Credentials) => void): () => void {
+    this.#listeners.add(listener)
+    this.#timer ??= this.#clock.every(POLL_MS, () => this.#poll())
+    return () => {
+      this.#listeners.delete(listener)
+      if (this.#listeners.size > 0) return
+      this.#timer?.cancel()
+      this.#timer = undefined
+    }
+  }
+
+  #poll(): void {
+    let credentials: Credentials | undefined
+    try {
+      credentials = this.read()
+    } catch (error) {
+      const { message } = error as Error
+      if (message !== this.#logged) this.#log.warn(`${message} Open connections keep their login.`)
+      this.#logged = message
+      return
+    }
+    this.#logged = undefined
+    if (credentials === undefined) return
+    for (const listener of this.#listeners) listener(credentials)
+  }
+}

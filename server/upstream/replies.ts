@@ -1,0 +1,84 @@
+import { byteString } from '../../shared/bytes.ts'
+import { isTagged, type RespValue } from '../../shared/resp/types.ts'
+
+/** The fields of a reply to HELLO 3; none for any other reply. */
+export function helloFields(hello: RespValue): Map<string, string> {
+  const entries = isTagged(hello) && hello.type === 'map' ? hello.entries : []
+  return new Map(entries.map(([name, value]) => [textOf(name), textOf(value)]))
+}
+
+/** The fields of a reply to INFO; none for an error. */
+export function infoFields(info: RespValue): Map<string, string> {
+  const fields = new Map<string, string>()
+  for (const line of textOf(info).split('\r\n')) {
+    const colon = line.indexOf(':')
+    if (colon > 0) fields.set(line.slice(0, colon), line.slice(colon + 1))
+  }
+  return fields
+}
+
+/** The text of a string of any kind, or of a number; empty for anything else. */
+export function textOf(value: RespValue | undefined): string {
+  if (typeof value === 'string') return value
+  if (value instanceof Uint8Array) return byteString(value)
+  if (typeof value === 'number' || typeof value === 'bigint') return String(value)
+  if (value !== undefined && isTagged(value) && value.type === 'verbatim')
+    return byteString(value.bytes)
+  return ''
+}
+
+/** The items of a script's reply; none if it failed. */
+export function itemsOf(reply: RespValue | undefined): readonly RespValue[] {
+  return Array.isArray(reply) ? (reply as readonly RespValue[]) : []
+}
+
+/** The integers at the start of a script's reply. */
+export function numbersOf(reply: RespValue | undefined): number[] {
+  return itemsOf(reply).map((item) => (typeof item === 'number' ? item : 0))
+}
+
+/** Errors that end by themselves, or at another node. */
+const TRANSIENT = /^(MOVED|ASK|CLUSTERDOWN|TRYAGAIN|LOADING|MASTERDOWN|BUSY)\b/
+
+/** Reports whether an error of the upstream ends by itself, or at another node. */
+export function isTransient(line: string): boolean {
+  return TRANSIENT.test(line)
+}
+
+/** Reports whether an error says that the server lacks a command: it is not implemented, disabled or renamed. */
+export function isUnavailable(line: string): boolean {
+  return /^ERR .*\b(unknown (\w+ )?(sub)?command|unsupported|not (supported|allowed|available)|disabled)\b/i.test(
+    causeOf(line),
+  )
+}
+
+const REMEDIES: readonly (readonly [RegExp, string])[] = [
+  [
+    /^BUSY\b/,
+    'a script is blocking the upstream: wait for it, or run SCRIPT KILL or FUNCTION KILL',
+  ],
+  [/^MISCONF\b/, 'the upstream cannot write to its disk: check its log and free space'],
+  [
+    /^NOREPLICAS\b/,
+    'the upstream has fewer healthy replicas than min-replicas-to-write: restore them, or lower that setting',
+  ],
+  [
+    /^ERR.*unexpected symbol near '#'/,
+    'the upstream does not support script flags: use Redis 7.0 or later, or Valkey',
+  ],
+]
+
+/** Appends the remedy for an upstream error to a problem, if one is known. */
+export function withRemedy(problem: string, line: string): string {
+  const remedy = isUnavailable(line)
+    ? 'the upstream lacks or has renamed this command: see "Redis services" in docs/scaling.md'
+    : REMEDIES.find(([pattern]) => pattern.test(line))?.[1]
+  return remedy === undefined ? problem : `${problem}; ${remedy}`
+}
+
+/** The cause of an upstream error: without the wrapping of EXEC, and without the arguments that an unknown command quotes. */
+export function causeOf(line: string): string {
+  return line
+    .replace(/^EXECABORT Transaction discarded because of: /, '')
+    .replace(/, with args beginning with:.*/s, '')
+}
