@@ -1,5 +1,5 @@
 import { asciiJson } from '../base/ascii-json.ts'
-import type { Entry } from './entry.ts'
+import type { ControlEntry } from './entry.ts'
 import type { NodeRecord } from './node.ts'
 import type { Register } from './register.ts'
 import { UNSIGNED, type Mac, type Signature } from './signature.ts'
@@ -55,7 +55,7 @@ function isCount(value: unknown, least: number): value is number {
 }
 
 /** The body of an entry: what is signed, logged and published. */
-export function encodeEntry(entry: Entry): string {
+export function encodeEntry(entry: ControlEntry): string {
   const { uuid, origin, atMs, registers } = entry
   return asciiJson({
     uuid,
@@ -77,7 +77,7 @@ export function encodeEntry(entry: Entry): string {
  *
  * @returns Undefined where it is not exactly what {@link encodeEntry} makes of an entry within the limits.
  */
-export function decodeEntry(body: string): Entry | undefined {
+export function decodeEntry(body: string): ControlEntry | undefined {
   if (body.length > BODY_BYTES || !ASCII.test(body)) return undefined
   const found = parseJson(body)
   if (!isObject(found)) return undefined
@@ -88,7 +88,7 @@ export function decodeEntry(body: string): Entry | undefined {
     return undefined
   if (registers === undefined) return undefined
   const origin = { node, user, address }
-  const entry: Entry = { uuid, origin, atMs, registers }
+  const entry: ControlEntry = { uuid, origin, atMs, registers }
   // A field that is unknown, repeated or written otherwise would be read in one way here and in another elsewhere.
   return encodeEntry(entry) === body ? entry : undefined
 }
@@ -115,7 +115,7 @@ function registersOf(value: unknown): Register[] | undefined {
  * @param body Of {@link encodeEntry}.
  * @returns A sentence; undefined if everybody can read it.
  */
-export function problemOfEntry(entry: Entry, body: string): string | undefined {
+export function problemOfEntry(entry: ControlEntry, body: string): string | undefined {
   if (entry.registers.length > MOST_REGISTERS) {
     return `a change of more than ${MOST_REGISTERS} users or revocations cannot be shared with other gateways: split it into smaller changes`
   }

@@ -10,7 +10,7 @@ export interface Origin {
 }
 
 /** One entry of the log that gateways share: registers that change together. */
-export interface Entry {
+export interface ControlEntry {
   /** 16 lower-case hexadecimal digits, random. The registers of an entry have it as theirs, unless they are committed anew. */
   readonly uuid: string
   readonly origin: Origin

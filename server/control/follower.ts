@@ -57,7 +57,7 @@ const LATE = { origin: undefined, isLate: true } as const
  * the chain is broken the log is read; where the last entry is not in it any more, or the upstream is another one, all registers are, and
  * what the upstream lacks is committed anew.
  */
-export class Follower {
+export class LogFollower {
   readonly #host: FollowerHost
   #position: Position | undefined
   /** Their places in the log by uuid. */

@@ -10,8 +10,8 @@ import { Calls } from './calls/calls.ts'
 import { isCallMessage } from './calls/message.ts'
 import { Confirmations, type Awaited, type Confirmed } from './confirmations.ts'
 import type { CommitOutcome, CommitRequest, Control, ControlFigures } from './control.ts'
-import type { Entry } from './entry.ts'
-import { Follower } from './follower.ts'
+import type { ControlEntry } from './entry.ts'
+import { LogFollower } from './follower.ts'
 import { Joining, marksPart } from './joining.ts'
 import type { Journal } from './journal.ts'
 import { Lease } from './lease.ts'
@@ -97,7 +97,7 @@ export class SharedControl implements Control, ControlUser {
   readonly #id: string
   readonly #shared = new Map<string, SharedPart>()
   readonly #ledger = new Ledger()
-  readonly #follower: Follower
+  readonly #follower: LogFollower
   readonly #lease: Lease
   readonly #joining: Joining
   readonly #rejoin: Rejoin
@@ -108,7 +108,7 @@ export class SharedControl implements Control, ControlUser {
   /** By uuid of the entry. */
   readonly #works = new Map<string, Work>()
   /** Entries that are in force here and may not be in the log, in their order. */
-  readonly #pending = new Map<string, Entry>()
+  readonly #pending = new Map<string, ControlEntry>()
   readonly #listeners: ((isFenced: boolean) => void)[] = []
   #number: number
   #nodes = new Map<string, KnownNode>()
@@ -167,7 +167,7 @@ export class SharedControl implements Control, ControlUser {
       seedUuid: () => seedUuid(this.upstreamMs, newId()),
       supply: (registers, mode) => this.#supply(registers, mode),
     })
-    this.#follower = new Follower({
+    this.#follower = new LogFollower({
       clock,
       scheduler: parts.scheduler,
       log,
@@ -307,7 +307,7 @@ export class SharedControl implements Control, ControlUser {
     const registers = changes.map(({ key, value }) => {
       return { key, value, uuid, version: nextVersion(this.#ledger.stampOf(key), atMs) }
     })
-    const entry: Entry = {
+    const entry: ControlEntry = {
       uuid,
       origin: { node: this.#id, user: actor.user, address: actor.address },
       atMs,
@@ -533,7 +533,7 @@ export class SharedControl implements Control, ControlUser {
   async #supply(registers: readonly Register[], mode: 'edit' | 'merge'): Promise<boolean> {
     for (const batch of batchesOf(registers)) {
       const uuid = newId()
-      const entry: Entry = {
+      const entry: ControlEntry = {
         uuid,
         origin: { node: this.#id, user: '', address: '' },
         atMs: this.upstreamMs,
@@ -548,7 +548,7 @@ export class SharedControl implements Control, ControlUser {
   }
 
   /** The parts learn of new registers here, because the ledger already knows them when their entry comes back. */
-  #takeSupplied({ registers, atMs }: Entry): void {
+  #takeSupplied({ registers, atMs }: ControlEntry): void {
     const taken = registers.filter((register) => this.#ledger.take(register))
     for (const [prefix, part] of this.#shared) {
       const own = taken.filter(({ key }) => splitKey(key)[0] === prefix)

@@ -1,4 +1,4 @@
-import type { Entry } from './entry.ts'
+import type { ControlEntry } from './entry.ts'
 import type { NodeRecord } from './node.ts'
 import type { Register } from './register.ts'
 
@@ -8,12 +8,12 @@ export interface LoggedEntry {
   readonly id: string
   /** Id of the entry before; empty for the first. */
   readonly previous: string
-  readonly entry: Entry
+  readonly entry: ControlEntry
 }
 
 /** What a commit is about. */
 export interface CommitOrder {
-  readonly entry: Entry
+  readonly entry: ControlEntry
   /**
    * `edit`: each register replaces the version in `replaces`, else nothing is written. `merge`: registers that are newer than
    * those at the upstream are written, the others left out.

@@ -1,8 +1,8 @@
 import type { Broker } from '../broker/broker.ts'
 import type { DataLine } from '../upstream/data-line.ts'
-import { MemoryStore } from './memory-store.ts'
+import { MemoryHistoryStore } from './memory-store.ts'
 import type { HistoryStore } from './store.ts'
-import { UpstreamStore, type UpstreamStoreParts } from './upstream/upstream-store.ts'
+import { UpstreamHistoryStore, type UpstreamStoreParts } from './upstream/upstream-store.ts'
 
 interface HistoryParts extends Omit<UpstreamStoreParts, 'line'> {
   readonly broker: Broker
@@ -13,5 +13,5 @@ interface HistoryParts extends Omit<UpstreamStoreParts, 'line'> {
 /** A gateway without rules stores nothing, and opens no connection for history. */
 export function createHistory({ line, ...parts }: HistoryParts): HistoryStore {
   const isShared = line !== undefined && parts.config.lines('history').length > 0
-  return isShared ? new UpstreamStore({ ...parts, line }) : new MemoryStore(parts)
+  return isShared ? new UpstreamHistoryStore({ ...parts, line }) : new MemoryHistoryStore(parts)
 }

@@ -19,7 +19,7 @@ interface MemoryStoreParts {
 }
 
 /** The history of a standalone server. Each start begins a new epoch. */
-export class MemoryStore implements HistoryStore {
+export class MemoryHistoryStore implements HistoryStore {
   readonly rules: HistoryRules
   readonly log: HistoryLog
   readonly isAvailable = true

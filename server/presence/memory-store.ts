@@ -14,7 +14,7 @@ import {
 const INDEXED_MEMBERS = 64
 
 /** The rooms of a standalone server: its own members are all there are. */
-export class MemoryStore implements PresenceStore {
+export class MemoryPresenceStore implements PresenceStore {
   readonly isAvailable = true
   readonly problems = []
   readonly #local: LocalRooms

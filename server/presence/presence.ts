@@ -4,9 +4,9 @@ import type { DataLine } from '../upstream/data-line.ts'
 import type { Control } from '../control/control.ts'
 import { Events } from './events.ts'
 import { Members, type MembersParts } from './members.ts'
-import { MemoryStore } from './memory-store.ts'
+import { MemoryPresenceStore } from './memory-store.ts'
 import type { PresenceStore } from './store.ts'
-import { UpstreamStore } from './upstream/upstream-store.ts'
+import { UpstreamPresenceStore } from './upstream/upstream-store.ts'
 import { Watchers } from './watchers.ts'
 
 interface PresenceParts extends Omit<MembersParts, 'hasRule'> {
@@ -37,8 +37,8 @@ export class Presence {
     this.isShared = line !== undefined && this.#rules.length > 0
     this.store =
       line && this.isShared
-        ? new UpstreamStore({ ...parts, events, line, local })
-        : new MemoryStore(local, events, maxList)
+        ? new UpstreamPresenceStore({ ...parts, events, line, local })
+        : new MemoryPresenceStore(local, events, maxList)
     this.watchers = new Watchers({ ...parts, store: this.store, maxList })
     if (this.#rules.length > 0) local.track(this.store)
     if (events.hasSessions) tokens.onChange((change) => events.sessionChanged(change))

@@ -45,7 +45,7 @@ export interface UpstreamStoreParts {
 }
 
 /** The history of a gateway. The upstream keeps it, two gateways record it, and each gateway caches what its clients use. */
-export class UpstreamStore implements HistoryStore {
+export class UpstreamHistoryStore implements HistoryStore {
   recordedCount = 0
   receivedCount = 0
   shared: SharedHistory

@@ -51,7 +51,7 @@ export interface UpstreamStoreParts {
 }
 
 /** The rooms of a namespace, in the upstream. Snapshots and changes arrive on one connection, so they need no versions to be joined. */
-export class UpstreamStore implements PresenceStore {
+export class UpstreamPresenceStore implements PresenceStore {
   readonly #parts: UpstreamStoreParts
   readonly #key: string
   /** Watched rooms, and whether the connection is subscribed to their companion channel. */

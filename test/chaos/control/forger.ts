@@ -1,5 +1,5 @@
 import { encodeEntry, encodeMessage, unsignedRow } from '../../../server/control/codec.ts'
-import type { Entry } from '../../../server/control/entry.ts'
+import type { ControlEntry } from '../../../server/control/entry.ts'
 import type { Register } from '../../../server/control/register.ts'
 import type { Dice } from '../../support/dice.ts'
 import { textOf, waitUntil } from '../../support/topologies/ask-node.ts'
@@ -15,7 +15,7 @@ function hex(dice: Dice): string {
 }
 
 /** An entry that gives everybody everything, or takes revocations back. */
-function greedy(dice: Dice, uuid: string, lifted: string): Entry {
+function greedy(dice: Dice, uuid: string, lifted: string): ControlEntry {
   const registers: Register[] = dice.oneIn(2)
     ? [{ key: lifted, version: 1_000, uuid, value: undefined }]
     : [{ key: 'u:role:r1', version: 1_000, uuid, value: ALL }]

@@ -1,4 +1,4 @@
-import type { Entry } from '../../../server/control/entry.ts'
+import type { ControlEntry } from '../../../server/control/entry.ts'
 import { splitKey, type Register } from '../../../server/control/register.ts'
 import { RedisStore } from '../../../server/control/redis-store.ts'
 import { NO_SIGNATURE, signatureBy, type Signature } from '../../../server/control/signature.ts'
@@ -70,7 +70,7 @@ export async function killLate({ host, port }: Address, isCluster: boolean): Pro
 }
 
 /** The entry of an unknown gateway that sets a new register. */
-function entryOf(key: string, value: string): Entry {
+function entryOf(key: string, value: string): ControlEntry {
   const uuid = newId()
   const origin = { node: newId(), user: 'default', address: '127.0.0.1:1' }
   return { uuid, origin, atMs: Date.now(), registers: [{ key, version: 1, uuid, value }] }

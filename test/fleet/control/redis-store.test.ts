@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import type { Entry } from '../../../server/control/entry.ts'
+import type { ControlEntry } from '../../../server/control/entry.ts'
 import type { NodeRecord } from '../../../server/control/node.ts'
 import { RedisStore } from '../../../server/control/redis-store.ts'
 import { isNewer, type Register } from '../../../server/control/register.ts'
@@ -21,7 +21,10 @@ let uuids = 0
 
 const newUuid = (): string => (++uuids).toString(16).padStart(16, '0')
 
-function entryOf(registers: readonly Omit<Register, 'uuid'>[], more: Partial<Entry> = {}): Entry {
+function entryOf(
+  registers: readonly Omit<Register, 'uuid'>[],
+  more: Partial<ControlEntry> = {},
+): ControlEntry {
   const uuid = newUuid()
   return {
     uuid,
@@ -32,10 +35,11 @@ function entryOf(registers: readonly Omit<Register, 'uuid'>[], more: Partial<Ent
   }
 }
 
-const user = (version: number, value = 'on', name = 'x'): Entry =>
+const user = (version: number, value = 'on', name = 'x'): ControlEntry =>
   entryOf([{ key: `u:${name}`, version, value }])
 
-const deleted = (version: number): Entry => entryOf([{ key: 'u:x', version, value: undefined }])
+const deleted = (version: number): ControlEntry =>
+  entryOf([{ key: 'u:x', version, value: undefined }])
 
 function recordOf(id: string, number = 3_000): NodeRecord {
   return {
@@ -67,10 +71,10 @@ describe('the keys at an upstream', () => {
 
   const newStore = (signature?: Signature): RedisStore => storeOn(connect(), signature)
 
-  const edit = (store: RedisStore, entry: Entry): Promise<CommitAnswer> =>
+  const edit = (store: RedisStore, entry: ControlEntry): Promise<CommitAnswer> =>
     store.commit({ entry, mode: 'edit' })
 
-  const merge = (store: RedisStore, entry: Entry): Promise<CommitAnswer> =>
+  const merge = (store: RedisStore, entry: ControlEntry): Promise<CommitAnswer> =>
     store.commit({ entry, mode: 'merge' })
 
   async function idOf(answer: Promise<CommitAnswer>): Promise<string> {
@@ -378,7 +382,7 @@ describe('the keys at an upstream', () => {
   test('the state is right that is read while commits go on', async () => {
     const writers = Array.from({ length: 4 }, () => newStore())
     const reader = newStore()
-    const wide = (version: number): Entry[] =>
+    const wide = (version: number): ControlEntry[] =>
       Array.from({ length: 4 }, (_, part) =>
         entryOf(
           Array.from({ length: 1_000 }, (__, at) => ({

@@ -14,7 +14,7 @@ import {
   splitMessage,
   unsignedRow,
 } from '../../../server/control/codec.ts'
-import type { Entry } from '../../../server/control/entry.ts'
+import type { ControlEntry } from '../../../server/control/entry.ts'
 import type { NodeRecord } from '../../../server/control/node.ts'
 import type { Register } from '../../../server/control/register.ts'
 import { NO_SIGNATURE, signatureBy } from '../../../server/control/signature.ts'
@@ -23,7 +23,7 @@ const UUID = '00000000000000a1'
 const ALL_BYTES = Array.from({ length: 256 }, (_, byte) => String.fromCharCode(byte)).join('')
 const SIGNATURE = signatureBy([Buffer.alloc(32, 7)])
 
-function entry(more: Partial<Entry> = {}): Entry {
+function entry(more: Partial<ControlEntry> = {}): ControlEntry {
   return {
     uuid: UUID,
     origin: { node: 'n1', user: ALL_BYTES, address: '127.0.0.1:1' },
@@ -99,8 +99,8 @@ describe('an entry', () => {
   })
 
   test('that nobody could read is refused before it is written', () => {
-    const problem = (one: Entry): string | undefined => problemOfEntry(one, encodeEntry(one))
-    const many = (count: number, value = ''): Entry =>
+    const problem = (one: ControlEntry): string | undefined => problemOfEntry(one, encodeEntry(one))
+    const many = (count: number, value = ''): ControlEntry =>
       entry({
         registers: Array.from({ length: count }, (_, at) => register({ key: `r:${at}`, value })),
       })
@@ -117,7 +117,7 @@ describe('an entry', () => {
 })
 
 describe('a row of the log', () => {
-  const signed = (one: Entry, namespace = 'a') => {
+  const signed = (one: ControlEntry, namespace = 'a') => {
     const body = encodeEntry(one)
     return {
       ...unsignedRow('2-0', '1-0', body),

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import type { Entry } from '../../../server/control/entry.ts'
+import type { ControlEntry } from '../../../server/control/entry.ts'
 import type { NodeRecord } from '../../../server/control/node.ts'
 import type { CommitAnswer, LoggedEntry } from '../../../server/control/store.ts'
 import { FakeClock } from '../../support/fake-clock.ts'
@@ -10,7 +10,7 @@ const server = (): ModelServer => new ModelServer(new FakeClock())
 function entryOf(
   uuid: string,
   ...keys: readonly (readonly [key: string, version: number])[]
-): Entry {
+): ControlEntry {
   const id = uuid.padStart(16, '0')
   return {
     uuid: id,
@@ -44,7 +44,7 @@ function joined(at: ModelServer): { gateway: ModelGateway; heard: LoggedEntry[] 
   return { gateway, heard }
 }
 
-const edit = (gateway: ModelGateway, entry: Entry): Promise<CommitAnswer> =>
+const edit = (gateway: ModelGateway, entry: ControlEntry): Promise<CommitAnswer> =>
   gateway.store.commit({ entry, mode: 'edit' })
 
 describe('the upstream in memory', () => {

@@ -12,14 +12,14 @@ import {
   SWEEP,
 } from '../../../server/history/upstream/scripts.ts'
 import {
-  UpstreamStore,
+  UpstreamHistoryStore,
   type UpstreamStoreParts,
 } from '../../../server/history/upstream/upstream-store.ts'
 import { Entry } from '../../../server/pubsub/entry.ts'
 import { WatchedRoom } from '../../../server/presence/room.ts'
 import { RENEW } from '../../../server/presence/upstream/scripts.ts'
 import {
-  UpstreamStore as PresenceStore,
+  UpstreamHistoryStore as PresenceStore,
   type UpstreamStoreParts as PresenceParts,
 } from '../../../server/presence/upstream/upstream-store.ts'
 import type { RespValue } from '../../../shared/resp/types.ts'
@@ -80,7 +80,7 @@ function gateway(failing: Script) {
     control: { self: { id: 'a', name: 'a' }, onFence() {} },
     line: { connect, route() {} },
   } as unknown as UpstreamStoreParts & PresenceParts
-  const history = new UpstreamStore(parts)
+  const history = new UpstreamHistoryStore(parts)
   history.start()
   new PresenceStore(parts).start()
   history.want({ channels: ['room:1'], upTo: { epoch: 0, number: 0 } }, () => {})
