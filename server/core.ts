@@ -331,19 +331,31 @@ export class Core implements Services {
     })
 
     this.history = createHistory({
-      ...{ broker, clock, config, log, registry, scheduler },
+      broker,
+      clock,
+      config,
+      log,
+      registry,
+      scheduler,
       atEndOfTurn: (callback) => this.flusher.beforeWrites(callback),
       control: this.control,
       line: dataLine,
     })
     this.followers = new Followers({
-      ...{ clock, registry, scheduler, turn },
+      clock,
+      registry,
+      scheduler,
+      turn,
       store: this.history,
       unrecorded: (follower) => follower instanceof Client && follower.close(CLOSES.upstreamGap),
     })
 
     this.presence = new Presence({
-      ...{ broker, clock, config, registry, scheduler },
+      broker,
+      clock,
+      config,
+      registry,
+      scheduler,
       catalog: table.catalog,
       control: this.control,
       line: dataLine,

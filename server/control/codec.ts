@@ -230,8 +230,19 @@ export function encodeNode(record: NodeRecord): string {
   const fits = (user: string): boolean => (bytes += asciiJson(user).length + 1) <= NODE_NAMES_BYTES
   const differingUsers = users && { names: users.names.filter(fits), count: users.count }
   return asciiJson({
-    ...{ name, version, addresses, startedAtMs, clients, sessions, subscriptions },
-    ...{ applied, isDraining, digests, parts, clockSkewMs, differingUsers },
+    name,
+    version,
+    addresses,
+    startedAtMs,
+    clients,
+    sessions,
+    subscriptions,
+    applied,
+    isDraining,
+    digests,
+    parts,
+    clockSkewMs,
+    differingUsers,
   })
 }
 

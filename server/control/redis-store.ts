@@ -110,8 +110,12 @@ export class RedisStore implements ControlStore {
       content: encodeRegister(namespace, signature, register).content,
     }))
     const head = [
-      ...[mode, line.publishCommand, this.#channel, entry.uuid],
-      ...[signature.sign(signedOfEntry(namespace, body)), body],
+      mode,
+      line.publishCommand,
+      this.#channel,
+      entry.uuid,
+      signature.sign(signedOfEntry(namespace, body)),
+      body,
       this.#unknown.has(entry.uuid) ? 'retry' : '',
       signature === NO_SIGNATURE ? '' : 'verify',
     ]
@@ -119,7 +123,11 @@ export class RedisStore implements ControlStore {
     const known = new Map<string, string>()
     for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
       const registers = written.flatMap(({ register: { key, version, uuid }, content }) => [
-        ...[key, `${version}`, uuid, content, known.get(key) ?? ''],
+        key,
+        `${version}`,
+        uuid,
+        content,
+        known.get(key) ?? '',
         `${replaces?.get(key) ?? version - 1}`,
       ])
       const reply = await this.#run(COMMIT, [...head, ...registers])
@@ -371,8 +379,11 @@ export class RedisStore implements ControlStore {
       return { state: 'failed', problem: this.#formatProblem(found) }
     }
     return {
-      ...{ state: 'read', epoch: textOf(epoch), last: textOf(last) },
-      ...{ lastUuid: textOf(lastUuid), fields: count },
+      state: 'read',
+      epoch: textOf(epoch),
+      last: textOf(last),
+      lastUuid: textOf(lastUuid),
+      fields: count,
     }
   }
 
@@ -488,7 +499,10 @@ function rowOf(value: RespValue): LogRow & { readonly uuid: string } {
     return ''
   }
   return {
-    ...{ id: textOf(id), uuid: of('uuid'), previous: of('previous') },
-    ...{ mac: of('mac'), body: of('body') },
+    id: textOf(id),
+    uuid: of('uuid'),
+    previous: of('previous'),
+    mac: of('mac'),
+    body: of('body'),
   }
 }

@@ -234,8 +234,13 @@ export class HistoryCache {
 
   #open(name: string): Channel {
     const channel = this.#channels.get(name) ?? {
-      ...{ name, isSubscribed: false, isLoaded: false },
-      ...{ completeAfter: undefined, floor: 0, parked: undefined, pins: 0 },
+      name,
+      isSubscribed: false,
+      isLoaded: false,
+      completeAfter: undefined,
+      floor: 0,
+      parked: undefined,
+      pins: 0,
     }
     this.#channels.set(name, channel)
     this.#noteUse(channel)
@@ -402,9 +407,17 @@ export class HistoryCache {
     channel.isSubscribed = true
     const { start, end, count, isReversed, maxFloor } = demand.next(suffix, this.head)
     return [
-      ...[channel.name, policy().rules.all.indexOf(rule), rule.count, rule.ageMs],
-      ...[start.epoch ?? '', start.number, end.epoch, end.number],
-      ...[count, Number(isReversed), maxFloor],
+      channel.name,
+      policy().rules.all.indexOf(rule),
+      rule.count,
+      rule.ageMs,
+      start.epoch ?? '',
+      start.number,
+      end.epoch,
+      end.number,
+      count,
+      Number(isReversed),
+      maxFloor,
     ].map(String)
   }
 

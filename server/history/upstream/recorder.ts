@@ -113,8 +113,13 @@ export class Recorder {
     this.#forget()
     const mark = randomBytes(12).toString('hex')
     return (this.#attempt = {
-      ...{ mark, heard: undefined, bytes: 0, seen: undefined },
-      ...{ declined: 0, isBeginning: false, timer: undefined },
+      mark,
+      heard: undefined,
+      bytes: 0,
+      seen: undefined,
+      declined: 0,
+      isBeginning: false,
+      timer: undefined,
     })
   }
 
@@ -172,7 +177,10 @@ export class Recorder {
     this.#attempt = undefined
     const { clock, atEndOfTurn, policy, written, joined } = this.#parts
     const parts = {
-      ...{ clock, atEndOfTurn, written, link: this.#link },
+      clock,
+      atEndOfTurn,
+      written,
+      link: this.#link,
       limits: () => policy().limits,
       ended: () => this.#join(),
       hole: (head: Position) => this.#bridge(head),

@@ -71,8 +71,13 @@ export class UpstreamHistoryStore implements HistoryStore {
     this.#names = names
     this.#policy = this.#ownPolicy = Policy.of(config)
     this.shared = {
-      ...{ recorders: [], memoryBytes: 0, maxMemoryBytes: this.#policy.maxMemory, channels: 0 },
-      ...{ evictions: 0, recordedMs: -Infinity, hasOtherRules: false },
+      recorders: [],
+      memoryBytes: 0,
+      maxMemoryBytes: this.#policy.maxMemory,
+      channels: 0,
+      evictions: 0,
+      recordedMs: -Infinity,
+      hasOtherRules: false,
     }
     this.#cache = new HistoryCache({
       ...parts,
@@ -223,7 +228,10 @@ export class UpstreamHistoryStore implements HistoryStore {
     const evictions = this.shared.evictions + Math.max(0, evicted - this.#storedEvictions)
     this.#storedEvictions = evicted
     this.shared = {
-      ...{ memoryBytes, maxMemoryBytes: this.#policy.maxMemory, channels, evictions },
+      memoryBytes,
+      maxMemoryBytes: this.#policy.maxMemory,
+      channels,
+      evictions,
       recorders: members.filter(({ state }) => state !== undefined),
       recordedMs: epoch === 0 ? -Infinity : clock.monotonicMs() - idleMs,
       hasOtherRules: this.#policy.text !== this.#ownPolicy.text,

@@ -254,7 +254,9 @@ export class UpstreamPresenceStore implements PresenceStore {
     const link = this.#link
     if (link?.isUp !== true || control.refusal !== undefined || this.#holder) return
     const parts = {
-      ...{ clock, link, scheduler },
+      clock,
+      link,
+      scheduler,
       events: `${events.hasMembers ? 'm' : ''}${events.hasOccupancy ? 'o' : ''}`,
       // The clients of a dead gateway get their grace period too.
       leaseMs: () => config.seconds('upstream-lease') * 1000 + this.#graceMs,

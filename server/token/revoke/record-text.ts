@@ -65,9 +65,22 @@ function isRecord(fields: Fields): fields is Revocation {
 
 /** The fields that this version knows. */
 const NAMES: Readonly<Record<Exclude<keyof Revocation, 'isMerged'>, true>> = {
-  ...{ id: true, kind: true, target: true, keys: true, issuer: true, scope: true, only: true },
-  ...{ beforeMs: true, hard: true, expiresAtMs: true, issuedByMs: true, reason: true },
-  ...{ message: true, by: true, atMs: true, hit: true },
+  id: true,
+  kind: true,
+  target: true,
+  keys: true,
+  issuer: true,
+  scope: true,
+  only: true,
+  beforeMs: true,
+  hard: true,
+  expiresAtMs: true,
+  issuedByMs: true,
+  reason: true,
+  message: true,
+  by: true,
+  atMs: true,
+  hit: true,
 }
 
 function readRecord(value: string): Revocation | undefined {
