@@ -1,4 +1,4 @@
-import type { Audience, Message, Registry, SubscriptionListener } from '../pubsub/registry.ts'
+import type { Audience, Message, Registry } from '../pubsub/registry.ts'
 import type { HeldSpace, Space, Subscriber } from '../pubsub/subscriber.ts'
 import type { ErrorLine } from '../resp/reply-writer.ts'
 
@@ -83,11 +83,6 @@ export abstract class Broker {
   /** @returns False if there was no such subscription. */
   unsubscribe(space: HeldSpace, subscriber: Subscriber, name: string): boolean {
     return this.#registry.unsubscribe(space, subscriber, name)
-  }
-
-  /** Adds a listener for every subscription that begins or ends. */
-  listen(listener: SubscriptionListener): void {
-    this.#registry.listen(listener)
   }
 
   /**

@@ -2,9 +2,9 @@ import { expect, test, vi } from 'vitest'
 import { ModelGateway } from '../../support/model-upstream.ts'
 import { TestCore } from '../../support/test-core.ts'
 
-function listenTo({ broker }: TestCore): string[] {
+function listenTo({ registry }: TestCore): string[] {
   const events: string[] = []
-  broker.listen({
+  registry.listen({
     joined: ({ space, name, count }) => events.push(`joined ${space} ${name} ${count}`),
     left: ({ space, name, count }, cause) => events.push(`left ${space} ${name} ${count} ${cause}`),
   })
