@@ -1,4 +1,5 @@
 import type { ControlLine } from '../upstream/control-line.ts'
+import { NO_REPLY } from '../upstream/reply-queue.ts'
 import type { ControlNames } from './names.ts'
 
 /** A gateway has applied an entry. */
@@ -74,7 +75,7 @@ export class Acknowledgements {
     if (!this.#line.isUp) return
     for (const [origin, lines] of waiting) {
       this.#line.ask(
-        UNHEARD,
+        NO_REPLY,
         this.#line.publishCommand,
         this.#names.acknowledgementsOf(origin),
         lines.join('\n'),
@@ -82,5 +83,3 @@ export class Acknowledgements {
     }
   }
 }
-
-const UNHEARD = { answered: () => {}, lost: () => {} }

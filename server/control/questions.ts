@@ -3,6 +3,7 @@ import type { Clock } from '../base/clock.ts'
 import type { PublishSpace } from '../pubsub/registry.ts'
 import type { Space } from '../pubsub/subscriber.ts'
 import type { Asked, ControlLine } from '../upstream/control-line.ts'
+import { NO_REPLY } from '../upstream/reply-queue.ts'
 import type { ControlNames } from './names.ts'
 import {
   bytesOfItem,
@@ -301,7 +302,7 @@ export class Questions {
   }
 
   #publish(channel: string, message: Buffer): void {
-    if (this.#line.isUp) this.#line.ask(UNHEARD, this.#line.publishCommand, channel, message)
+    if (this.#line.isUp) this.#line.ask(NO_REPLY, this.#line.publishCommand, channel, message)
   }
 
   /** What the upstream says, if it comes in time. */
@@ -330,8 +331,6 @@ export class Questions {
     this.outcomes.set(outcome, (this.outcomes.get(outcome) ?? 0) + 1)
   }
 }
-
-const UNHEARD = { answered: () => {}, lost: () => {} }
 
 /** Undefined where too many have answered. */
 function progressOf({ answers }: OpenQuestion, node: string): Progress | undefined {

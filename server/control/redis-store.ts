@@ -1,9 +1,16 @@
 import { createHash, randomBytes } from 'node:crypto'
-import type { CommandArgument } from '../../shared/resp/command.ts'
 import { errorPrefix } from '../../shared/error-prefix.ts'
 import { isError, type RespValue } from '../../shared/resp/types.ts'
 import type { ControlLine } from '../upstream/control-line.ts'
-import { causeOf, isUnavailable, withRemedy } from '../upstream/replies.ts'
+import {
+  causeOf,
+  isUnavailable,
+  withRemedy,
+  isDenied,
+  itemsOf,
+  textOf,
+} from '../upstream/replies.ts'
+import { replyOf } from '../upstream/reply-queue.ts'
 import {
   decodeNode,
   encodeEntry,
@@ -58,7 +65,7 @@ const LOST: StoreFailure = { state: 'failed', problem: undefined }
 
 /** The namespace at the upstream, and how a gateway writes there. */
 export interface RedisStoreOptions {
-  readonly line: Pick<ControlLine, 'ask' | 'publishCommand'>
+  readonly line: Pick<ControlLine, 'ask' | 'script' | 'publishCommand'>
   readonly namespace: string
   readonly signature: Signature
   /** The user of the line, for advice. */
@@ -72,7 +79,7 @@ export class RedisStore implements ControlStore {
   readonly rejected = new Map<Rejection, number>()
   durabilityProblem: string | undefined
   readonly #options: RedisStoreOptions
-  readonly #keys: readonly Buffer[]
+  readonly #keys: readonly string[]
   readonly #channel: string
   /** Entries whose commit was not answered. */
   readonly #unknown = new Set<string>()
@@ -82,7 +89,7 @@ export class RedisStore implements ControlStore {
   constructor(options: RedisStoreOptions) {
     this.#options = options
     const tag = `{respcast:${options.namespace}}`
-    this.#keys = ['log', 'state', 'nodes'].map((name) => Buffer.from(`${tag}:${name}`))
+    this.#keys = ['log', 'state', 'nodes'].map((name) => `${tag}:${name}`)
     this.#channel = `${tag}:ctl`
   }
 
@@ -197,7 +204,7 @@ export class RedisStore implements ControlStore {
   }
 
   async forget(keys: readonly string[]): Promise<void> {
-    await this.#ask('HDEL', this.#state, ...keys.map((key) => Buffer.from(key, 'latin1')))
+    await this.#ask('HDEL', this.#state, ...keys)
   }
 
   async readLog(after: string, uuid: string): Promise<LogTail | StoreFailure> {
@@ -262,7 +269,7 @@ export class RedisStore implements ControlStore {
         cursor = textOf(next)
         // The upstream looks for the next page while this one is taken.
         if (cursor !== '0') reading = this.#scan(cursor)
-        const fields = Array.isArray(page) ? (page as readonly RespValue[]) : []
+        const fields = itemsOf(page)
         const registers: Register[] = []
         for (let at = 0; at + 1 < fields.length; at += 2) {
           const key = textOf(fields[at])
@@ -320,7 +327,7 @@ export class RedisStore implements ControlStore {
       ? this.#durabilityProblem(kind === 'aof', reply.message)
       : undefined
     if (kind !== 'aof') return typeof reply === 'number' && reply >= kind.replicas
-    const [local] = Array.isArray(reply) ? (reply as readonly RespValue[]) : []
+    const [local] = itemsOf(reply)
     return typeof local === 'number' && local >= 1
   }
 
@@ -331,16 +338,16 @@ export class RedisStore implements ControlStore {
     return undefined
   }
 
-  get #log(): Buffer {
-    return this.#keys[0] as Buffer
+  get #log(): string {
+    return this.#keys[0] as string
   }
 
-  get #state(): Buffer {
-    return this.#keys[1] as Buffer
+  get #state(): string {
+    return this.#keys[1] as string
   }
 
-  get #nodes(): Buffer {
-    return this.#keys[2] as Buffer
+  get #nodes(): string {
+    return this.#keys[2] as string
   }
 
   #read(row: LogRow & { readonly uuid?: string }): LoggedEntry | undefined {
@@ -388,20 +395,15 @@ export class RedisStore implements ControlStore {
   }
 
   /** Runs a script, whose arguments are byte strings. */
-  async #run(script: Script, args: readonly string[]): Promise<RespValue | undefined> {
-    const epoch = this.#options.mayCreate?.() === false ? '' : randomBytes(8).toString('hex')
-    const bytes = [FORMAT, epoch, ...args].map((arg) => Buffer.from(arg, 'latin1'))
-    const rest: CommandArgument[] = [`${this.#keys.length}`, ...this.#keys, ...bytes]
-    const reply = await this.#ask('EVALSHA', script.sha, ...rest)
-    const isMissing = reply !== undefined && isError(reply) && reply.message.startsWith('NOSCRIPT')
-    return isMissing ? this.#ask('EVAL', script.text, ...rest) : reply
+  #run(script: Script, args: readonly string[]): Promise<RespValue | undefined> {
+    const { line, mayCreate } = this.#options
+    const epoch = mayCreate?.() === false ? '' : randomBytes(8).toString('hex')
+    return replyOf((reply) => line.script(reply, script, this.#keys, [FORMAT, epoch, ...args]))
   }
 
   /** @returns Undefined if there is no answer. */
-  #ask(...args: readonly CommandArgument[]): Promise<RespValue | undefined> {
-    return new Promise((resolve) => {
-      this.#options.line.ask({ answered: resolve, lost: () => resolve(undefined) }, ...args)
-    })
+  #ask(...args: readonly string[]): Promise<RespValue | undefined> {
+    return replyOf((reply) => this.#options.line.ask(reply, ...args))
   }
 
   /** @returns A sentence about a reply that is none of the expected; undefined where the link reports it. */
@@ -410,13 +412,7 @@ export class RedisStore implements ControlStore {
     if (!isError(reply)) return 'upstream: unexpected reply to a control plane command'
     const { message } = reply
     if (PASSING.has(errorPrefix(message))) return undefined
-    // Redis 7.0 names it in words alone where a script may not do something.
-    if (
-      errorPrefix(message) !== 'NOPERM' &&
-      !/ACL failure|user executing the script/.test(message)
-    ) {
-      return explainRejection(message)
-    }
+    if (!isDenied(message)) return explainRejection(message)
     const { user, namespace } = this.#options
     const tag = `{respcast:${namespace}}:*`
     // A server that does not know a command cannot grant it.
@@ -467,15 +463,8 @@ function isBusy(reply: RespValue | undefined): boolean {
   return reply !== undefined && isError(reply) && BUSY.has(errorPrefix(reply.message))
 }
 
-/** The byte string of a reply; empty where it is none. */
-function textOf(value: RespValue | undefined): string {
-  if (typeof value === 'string') return value
-  if (!(value instanceof Uint8Array)) return ''
-  return Buffer.from(value.buffer, value.byteOffset, value.length).toString('latin1')
-}
-
 function textsOf(value: RespValue | undefined): string[] {
-  return Array.isArray(value) ? (value as readonly RespValue[]).map(textOf) : []
+  return itemsOf(value).map(textOf)
 }
 
 /** Gateways as scripts answer them: id, number, ms left of the lease, record, and so on. */
@@ -491,7 +480,7 @@ function nodesOf(value: RespValue | undefined): SeenNode[] {
 
 /** An entry of XRANGE. What is missing is empty, and is found broken later. */
 function rowOf(value: RespValue): LogRow & { readonly uuid: string } {
-  const [id, fields] = Array.isArray(value) ? (value as readonly RespValue[]) : []
+  const [id, fields] = itemsOf(value)
   const texts = textsOf(fields)
   const of = (name: string): string => {
     for (let at = 0; at + 1 < texts.length; at += 2)

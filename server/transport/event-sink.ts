@@ -4,6 +4,7 @@ import { RespReader } from '../../shared/resp/reader.ts'
 import { isError, isPush, type RespValue } from '../../shared/resp/types.ts'
 import { jsonField } from '../delivery/event.ts'
 import type { WebSocketClose } from '../delivery/sink.ts'
+import { textOf } from '../upstream/replies.ts'
 import type { CallerSink } from './caller.ts'
 import { SocketSink } from './raw-socket.ts'
 
@@ -158,10 +159,6 @@ function eventText(event: string, members: readonly string[]): string {
 function memberOf(field: string, value: RespValue | undefined): string {
   if (value instanceof Uint8Array) return jsonField(field, Buffer.from(value))
   return `"${field}":${JSON.stringify(typeof value === 'number' ? value : null)}`
-}
-
-function textOf(value: RespValue | undefined): string {
-  return value instanceof Uint8Array ? Buffer.from(value).toString('latin1') : ''
 }
 
 function isEmpty(value: RespValue | undefined): boolean {

@@ -1,13 +1,25 @@
 import { fullJitter } from '../../shared/backoff.ts'
 import { RespProtocolError } from '../../shared/resp/error.ts'
-import { encodeCommand, type CommandArgument } from '../../shared/resp/command.ts'
-import { isError, type RespValue } from '../../shared/resp/types.ts'
+import { isError, type RespValue, isPush, type RespPush } from '../../shared/resp/types.ts'
 import type { Clock, Timer } from '../base/clock.ts'
-import { type Logger, shown } from '../base/log.ts'
+import type { Logger } from '../base/log.ts'
+import type { Payload } from '../delivery/segment.ts'
+import type { PublishSpace } from '../pubsub/registry.ts'
+import { CommandBuffer, type Argument, type SentPayload } from './command-buffer.ts'
+import {
+  explainFailure,
+  handshakeCommands,
+  noTls,
+  readHandshake,
+  type LoginDirectives,
+  type NodeFacts,
+} from './handshake.ts'
 import { LinkReader, type LinkValues } from './reader.ts'
 import type { PasswordWatch } from './password-watch.ts'
-import { authOf, Reauthentication, type Ask } from './reauthentication.ts'
-import { isTransient, isUnavailable, withRemedy, helloFields, infoFields } from './replies.ts'
+import { Reauthentication, type Ask } from './reauthentication.ts'
+import { isMissingScript } from './replies.ts'
+import { onAnswer, ReplyQueue, type Reply } from './reply-queue.ts'
+import type { Script } from './script.ts'
 import type { Credentials, UpstreamTls } from './settings.ts'
 import { isSameNode, nodeText, type Node } from './node.ts'
 import type { LinkSocket, OpenSocket } from './socket.ts'
@@ -39,7 +51,7 @@ export interface LinkHost {
   /** The name of the connections: CLIENT SETNAME. */
   readonly clientName: string
   /** The directives that {@link credentials} come from, for problems. */
-  readonly login: { readonly user: string; readonly password: string }
+  readonly login: LoginDirectives
   /** Read at each connect, and watched while a link is up. */
   readonly credentials: PasswordWatch
   /** Options of TLS, read at each connect; undefined for plain TCP. @throws RespcastError A file cannot be read. */
@@ -51,29 +63,24 @@ export interface LinkHost {
   readonly ended: (cause: DownCause) => void
 }
 
-/** Facts about a node: from HELLO and INFO. */
-export interface NodeFacts {
-  readonly node: Node
-  /** `master` or `replica`. */
-  readonly role: string
-  /** `standalone`, `sentinel` or `cluster`. */
-  readonly mode: string
-  readonly version: string
-  /** Fields of INFO. */
-  readonly info: ReadonlyMap<string, string>
+/** The owner of a connection. */
+export interface ConnectionUser extends Partial<Pick<LinkValues, 'message'>> {
+  up(facts: NodeFacts): void
+  /** All pending replies have been reported as lost. */
+  down(cause: DownCause): void
+  /** Bytes have arrived, and are about to be handed over. */
+  readonly beforeRead?: (() => void) | undefined
+  /** Reports whether a push is the reply to the oldest command, as the confirmation of a subscription is. */
+  readonly isReply?: (push: RespPush) => boolean
+  /** For a user that matches replies itself, because its commands have several: see {@link Connection.send}. */
+  readonly unqueued?: Pick<LinkValues, 'value'> & { readonly authenticate: Ask }
+  /** The node is not responding after this many seconds without input while it owes a reply. */
+  readonly deadlineSeconds?: number
 }
 
-/** Takes what a link that is up reads, and its ends. */
-export interface LinkUser extends LinkValues {
-  up(facts: NodeFacts): void
-  /** Sends AUTH for the link: only the user can tell which reply belongs to it. */
-  readonly authenticate: Ask
-  /** Bytes have come, and are about to be handed over. */
-  readonly beforeRead?: (() => void) | undefined
-  /** What was written has been handed to the system. */
-  flushed(): void
-  down(cause: DownCause): void
-}
+/** The deadline counts checks instead of time, which tolerates a stall of this process. */
+const CHECK_MS = 1_000
+const DEADLINE_SECONDS = 5
 
 /** The first attempt after a link that was up; thousands of gateways must not return at once. */
 const FIRST_JITTER_MS = 200
@@ -83,21 +90,14 @@ const HANDSHAKE_MS = 5_000
 
 const MAY_NEED_TLS = '; if this port requires TLS, use the rediss scheme'
 
-/** Commands are collected in pieces of memory of this size, in bytes. */
-const SLAB_BYTES = 65_536
-const NO_SLAB: Buffer = Buffer.alloc(0)
-
-/** Replies of the handshake, in order; of CLIENT SETINFO nothing is expected: servers before 7.2 do not know it. */
-const HANDSHAKE = ['hello', 'setinfo', 'info'] as const
-
 /**
  * One connection to a node of the upstream, made again whenever it ends: TCP or TLS, HELLO 3 with the login, a look at what the
- * node is, and then the bytes of its user.
+ * node is, and then commands, whose replies come in their order.
  */
-export class Link {
+export class Connection {
   readonly role: LinkState['role']
   readonly #host: LinkHost
-  readonly #user: LinkUser
+  readonly #user: ConnectionUser
   #node: Node | undefined
   #socket: LinkSocket | undefined
   #reader: LinkReader | undefined
@@ -109,20 +109,21 @@ export class Link {
   #logged: string | undefined
   #attempt = 0
   #retry: Timer | undefined
+  /** The deadline of the handshake, and then the checks of the reply deadline. */
   #timeout: Timer | undefined
   #handshake: RespValue[] = []
   #stopWatching: (() => void) | undefined
-  /** Small commands of a turn are written one behind the other; the part from `#from` on has not been sent. */
-  #slab = NO_SLAB
-  #from = 0
-  #at = 0
-  #out: Uint8Array[] = []
+  readonly #commands = new CommandBuffer()
+  readonly #replies = new ReplyQueue()
+  /** Scripts whose text was sent on this connection. */
+  readonly #loaded = new Set<Script>()
+  #silentChecks = 0
   #isFlushDue = false
   #isPaused = false
   #isResumeDue = false
   #isStopped = false
 
-  constructor(role: LinkState['role'], host: LinkHost, user: LinkUser) {
+  constructor(role: LinkState['role'], host: LinkHost, user: ConnectionUser) {
     this.role = role
     this.#host = host
     this.#user = user
@@ -148,7 +149,7 @@ export class Link {
     return { role: this.role, address, isUp: this.#isUp, sinceMs: this.#sinceMs }
   }
 
-  /** Connects to a node, and stays with it. A connection to another one is cut. */
+  /** Connects to a node, and stays with it. A connection to another one ends. */
   connectTo(node: Node | undefined): void {
     if (isSameNode(node, this.#node) || this.#isStopped) return
     this.#node = node
@@ -162,13 +163,13 @@ export class Link {
 
   /** The node has just answered elsewhere: an attempt that waits is made now. */
   hurry(): void {
-    if (this.#socket !== undefined) return
+    if (this.#socket !== undefined || this.#node === undefined) return
     this.#retry?.cancel()
     this.#connect()
   }
 
   /** Ends the connection, and makes another. */
-  cut(cause: DownCause, problem: string): void {
+  disconnect(cause: DownCause, problem: string): void {
     this.#problem = problem
     if (!this.#isUp && problem !== this.#logged) {
       this.#logged = problem
@@ -218,62 +219,99 @@ export class Link {
     this.#end('closed')
   }
 
-  /** Room in {@link slab} for so many bytes, which the caller writes at once, and which are sent at the end of this turn. @returns Its start. */
-  reserve(bytes: number): number {
-    if (this.#at + bytes > this.#slab.length) {
-      this.#closeSlab()
-      this.#slab = Buffer.allocUnsafeSlow(Math.max(SLAB_BYTES, bytes))
-      this.#from = this.#at = 0
+  /** Sends a command at the end of this event-loop iteration. While the connection is down, the reply is lost at once. */
+  ask(reply: Reply, args: readonly Argument[]): void {
+    if (!this.#isUp) return reply.lost(false)
+    this.send(args)
+    this.expect(reply)
+  }
+
+  /**
+   * Runs a script: by its text until the node has it, and then by its digest. NOSCRIPT is passed on, because a
+   * second attempt would run after later calls.
+   */
+  evaluate(reply: Reply, script: Script, keys: readonly string[], args: readonly string[]): void {
+    if (!this.#isUp) return reply.lost(false)
+    const isLoaded = this.#loaded.has(script)
+    const call = isLoaded ? ['EVALSHA', script.sha] : ['EVAL', script.text]
+    this.#loaded.add(script)
+    const answered = (value: RespValue): void => {
+      if (isError(value)) {
+        if (isMissingScript(value.message)) this.#loaded.clear()
+        // It may have been rejected before the node kept its text.
+        else if (!isLoaded) this.#loaded.delete(script)
+      }
+      reply.answered(value)
     }
-    const at = this.#at
-    this.#at += bytes
+    this.ask({ answered, lost: (wasSent) => reply.lost(wasSent) }, [
+      ...call,
+      `${keys.length}`,
+      ...keys,
+      ...args,
+    ])
+  }
+
+  /** Sends PUBLISH or SPUBLISH on a connection that is up. Call {@link expect} next. */
+  publish(
+    space: PublishSpace,
+    channel: string,
+    payload: Payload,
+  ): SentPayload & { readonly bytes: number } {
     this.#flushSoon()
-    return at
+    return this.#commands.addPublish(space === 'shard' ? 'SPUBLISH' : 'PUBLISH', channel, payload)
   }
 
-  /** The memory of {@link reserve}. What has been written there is not written again. */
-  get slab(): Buffer {
-    return this.#slab
-  }
-
-  /** Sends bytes at the end of this turn. They must not be changed any more. */
-  write(bytes: Uint8Array): void {
-    this.#closeSlab()
-    this.#out.push(bytes)
+  /** Sends a command without queuing a reply. */
+  send(args: readonly Argument[]): void {
+    this.#commands.add(args)
     this.#flushSoon()
   }
 
-  /** Sends a command at the end of this turn. */
-  send(...args: readonly CommandArgument[]): void {
-    this.write(encodeCommand(args))
+  /** Queues the reply of the command that was sent last. */
+  expect(reply: Reply): void {
+    this.#replies.push(reply)
+  }
+
+  get pending(): Iterable<Reply> {
+    return this.#replies
   }
 
   #flushSoon(): void {
     if (this.#isFlushDue) return
     this.#isFlushDue = true
-    this.#host.atEndOfTurn(() => this.#flush())
-  }
-
-  #closeSlab(): void {
-    if (this.#at > this.#from) this.#out.push(this.#slab.subarray(this.#from, this.#at))
-    this.#from = this.#at
+    this.#host.atEndOfTurn(() => {
+      this.#isFlushDue = false
+      this.#flush()
+    })
   }
 
   #flush(): void {
-    this.#isFlushDue = false
-    this.#closeSlab()
-    const out = this.#out
-    this.#out = []
+    const chunks = this.#commands.take()
     const socket = this.#socket
-    if (socket === undefined || out.length === 0) return
-    if (out.length === 1) {
-      socket.write(out[0] as Uint8Array)
+    if (socket === undefined || chunks.length === 0) return
+    if (chunks.length === 1) {
+      socket.write(chunks[0] as Uint8Array)
     } else {
       socket.cork()
-      for (const bytes of out) socket.write(bytes)
+      for (const bytes of chunks) socket.write(bytes)
       socket.uncork()
     }
-    this.#user.flushed()
+    this.#replies.markSent()
+  }
+
+  #value(value: RespValue): void {
+    const user = this.#user
+    if (user.unqueued) return user.unqueued.value(value)
+    if (isPush(value) && user.isReply?.(value) !== true) return
+    const reply = this.#replies.shift()
+    if (reply) reply.answered(value)
+    else this.disconnect('protocol', 'upstream: unexpected reply with no pending command')
+  }
+
+  #checkSilence(node: Node): void {
+    this.#silentChecks = this.#replies.isEmpty ? 0 : this.#silentChecks + 1
+    if (this.#silentChecks <= (this.#user.deadlineSeconds ?? DEADLINE_SECONDS)) return
+    this.disconnect('silent', `upstream: ${nodeText(node)} is not responding`)
   }
 
   #connect(): void {
@@ -286,18 +324,17 @@ export class Link {
       credentials = this.#host.credentials.read()
       socket = this.#host.open(node, this.#host.tls?.())
     } catch (error) {
-      this.cut('refused', (error as Error).message)
+      this.disconnect('refused', (error as Error).message)
       return
     }
-    const login = credentials === undefined ? [] : authOf(credentials)
     this.#socket = socket
     this.#handshake = []
     const reader = new LinkReader({
       message: (space, source, channel, payload) => {
-        if (this.#isUp) this.#user.message(space, source, channel, payload)
+        if (this.#isUp) this.#user.message?.(space, source, channel, payload)
       },
       value: (value) => {
-        if (this.#isUp) this.#user.value(value)
+        if (this.#isUp) this.#value(value)
         else this.#shakeHands(value, node, credentials)
       },
     })
@@ -308,9 +345,9 @@ export class Link {
     if (isTls) socket.on('connect', () => (waitsForTls = true))
     socket.on(isTls ? 'secureConnect' : 'connect', () => {
       waitsForTls = false
-      socket.write(encodeCommand(['HELLO', '3', ...login, 'SETNAME', this.#host.clientName]))
-      socket.write(encodeCommand(['CLIENT', 'SETINFO', 'LIB-NAME', 'respcast']))
-      socket.write(encodeCommand(['INFO']))
+      for (const args of handshakeCommands(this.#host.clientName, credentials))
+        this.#commands.add(args)
+      this.#flush()
     })
     // A TLS port drops a plain connection without a reply.
     const tlsHint = (): string => (isTls || this.#handshake.length > 0 ? '' : MAY_NEED_TLS)
@@ -319,56 +356,46 @@ export class Link {
     socket.on('error', (error: NodeJS.ErrnoException) => {
       if (socket !== this.#socket) return
       const hint = error.code === 'ECONNRESET' ? tlsHint() : ''
-      this.cut('closed', explainFailure(error, node) + hint)
+      this.disconnect('closed', explainFailure(error, node) + hint)
     })
     socket.on('close', () => {
       if (socket === this.#socket)
-        this.cut('closed', `upstream: ${nodeText(node)} closed the connection${tlsHint()}`)
+        this.disconnect('closed', `upstream: ${nodeText(node)} closed the connection${tlsHint()}`)
     })
     this.#timeout = clock.after(HANDSHAKE_MS, () => {
       const what = waitsForTls ? noTls(node) : `upstream: ${nodeText(node)} is not responding`
-      this.cut('silent', what)
+      this.disconnect('silent', what)
     })
   }
 
   #read(socket: LinkSocket, feed: () => void): void {
     if (socket !== this.#socket) return
+    this.#silentChecks = 0
     if (this.#isUp) this.#user.beforeRead?.()
     try {
       feed()
     } catch (error) {
       if (!(error instanceof RespProtocolError)) throw error
       const address = this.#node === undefined ? '' : nodeText(this.#node)
-      this.cut('protocol', `upstream: ${address} sent invalid RESP3: ${error.message}`)
+      this.disconnect('protocol', `upstream: ${address} sent invalid RESP3: ${error.message}`)
     }
   }
 
   #shakeHands(value: RespValue, node: Node, credentials: Credentials | undefined): void {
     this.#handshake.push(value)
-    const [hello, , info] = this.#handshake
-    if (hello !== undefined && this.#handshake.length === 1 && isError(hello)) {
-      this.cut('refused', explainHello(hello.message, node, this.#host.login))
-      return
-    }
-    if (this.#handshake.length < HANDSHAKE.length || hello === undefined || info === undefined)
-      return
-    if (isError(info) && !isUnavailable(info.message)) {
-      this.cut('refused', explainInfo(info.message, node, this.#host.login))
-      return
-    }
-    const facts = factsOf(node, hello, info)
+    const facts = readHandshake(this.#handshake, node, this.#host.login)
+    if (facts === undefined) return
+    if (typeof facts === 'string') return this.disconnect('refused', facts)
     const problem = this.#host.problemOf(facts)
-    if (problem !== undefined) {
-      this.cut('refused', problem)
-      return
-    }
+    if (problem !== undefined) return this.disconnect('refused', problem)
     this.#timeout?.cancel()
+    this.#timeout = this.#host.clock.every(CHECK_MS, () => this.#checkSilence(node))
     this.#isUp = true
     this.#attempt = 0
     this.#problem = this.#logged = undefined
     this.#sinceMs = this.#host.clock.monotonicMs()
     this.#host.log.info({ role: this.role, node: nodeText(node) }, 'upstream connected')
-    if (isError(info) && this.role === 'command') {
+    if (!facts.hasInfo && this.role === 'command') {
       this.#host.log.warn(
         `upstream: ${nodeText(node)} lacks INFO, so its maxmemory-policy is not checked: make sure that it is noeviction or a volatile- policy`,
       )
@@ -384,7 +411,9 @@ export class Link {
     const reauthentication = new Reauthentication(
       {
         clock,
-        ask: this.#user.authenticate,
+        ask:
+          this.#user.unqueued?.authenticate ??
+          ((args, answered) => this.ask(onAnswer(answered), args)),
         accepted: () => log.info(fields, 'upstream accepted the new password'),
         rejected: (code) =>
           log.warn(
@@ -406,8 +435,8 @@ export class Link {
     this.#socket = undefined
     this.#reader?.stop()
     this.#reader = undefined
-    this.#out = []
-    this.#from = this.#at
+    this.#commands.take()
+    this.#loaded.clear()
     socket?.destroy()
     if (wasUp) {
       this.#isUp = false
@@ -421,6 +450,7 @@ export class Link {
     this.#retryLater(wasUp || cause === 'authority')
     if (!wasUp) return
     this.#host.ended(cause)
+    this.#replies.loseAll()
     this.#user.down(cause)
   }
 
@@ -432,92 +462,5 @@ export class Link {
       ? Math.floor(random() * FIRST_JITTER_MS)
       : BACKOFF.baseMs + fullJitter(this.#attempt++, BACKOFF, random)
     this.#retry = clock.after(waitMs, () => this.#connect())
-  }
-}
-
-function explainInfo(message: string, node: Node, login: LinkHost['login']): string {
-  if (!message.startsWith('NOPERM')) return explainRejection('INFO', message, node)
-  return `${login.user}: ${nodeText(node)} rejected INFO (${shown(message)}): grant this user +info`
-}
-
-/** Explains a handshake error that is not about the login. */
-function explainRejection(command: string, message: string, node: Node): string {
-  const what = isTransient(message) ? 'is not ready' : `rejected ${command}`
-  return withRemedy(`upstream: ${nodeText(node)} ${what}: ${shown(message)}`, message)
-}
-
-/** Why HELLO was refused, with the remedy. */
-function explainHello(message: string, node: Node, login: LinkHost['login']): string {
-  const address = nodeText(node)
-  const text = shown(message)
-  const code = message.split(' ', 1)[0]
-  switch (code) {
-    case 'WRONGPASS':
-      return `${login.password}: ${address} rejected the username or password: check ${login.user} and the password file`
-    case 'NOAUTH':
-      return `${login.password}: ${address} requires a password: set it, and ${login.user} for a user other than default`
-    case 'NOPROTO':
-      return `upstream: ${address} does not support RESP3 (${text}): Redis 7.0 or later, or Valkey, is required`
-    case 'NOPERM':
-      return `${login.user}: ${address} denied HELLO (${text}): grant this user +hello`
-    default:
-      if (/unknown command/i.test(message)) {
-        return `upstream: ${address} supports only RESP2: Redis 7.0 or later, or Valkey, is required`
-      }
-      return explainRejection('HELLO', message, node)
-  }
-}
-
-function noTls(node: Node): string {
-  return `upstream: ${nodeText(node)} did not complete the TLS handshake: use its TLS port, or the redis scheme instead of rediss`
-}
-
-/** Why a connection failed; where TLS is the reason, with the remedy. */
-function explainFailure({ code = '', message }: NodeJS.ErrnoException, node: Node): string {
-  const address = nodeText(node)
-  switch (code) {
-    case 'ERR_SSL_WRONG_VERSION_NUMBER':
-    case 'ERR_SSL_PACKET_LENGTH_TOO_LONG':
-      return noTls(node)
-    case 'SELF_SIGNED_CERT_IN_CHAIN':
-    case 'DEPTH_ZERO_SELF_SIGNED_CERT':
-    case 'UNABLE_TO_GET_ISSUER_CERT':
-    case 'UNABLE_TO_GET_ISSUER_CERT_LOCALLY':
-    case 'UNABLE_TO_VERIFY_LEAF_SIGNATURE':
-      return `upstream-tls-ca-cert-file: the certificate of ${address} is signed by an untrusted CA (${code}): set this directive to the certificate of that CA`
-    case 'ERR_TLS_CERT_ALTNAME_INVALID':
-      return `upstream-tls-server-name: the certificate of ${address} does not match the hostname: set this directive to a name in the certificate`
-    case 'CERT_HAS_EXPIRED':
-    case 'CERT_NOT_YET_VALID':
-      return `upstream: the certificate of ${address} has expired or is not yet valid (${code}): renew it on the upstream`
-    case 'ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED':
-    case 'ERR_SSL_SSLV3_ALERT_HANDSHAKE_FAILURE':
-    case 'ERR_SSL_SSLV3_ALERT_BAD_CERTIFICATE':
-    case 'ERR_SSL_SSLV3_ALERT_CERTIFICATE_UNKNOWN':
-    case 'ERR_SSL_SSLV3_ALERT_CERTIFICATE_EXPIRED':
-    case 'ERR_SSL_TLSV1_ALERT_UNKNOWN_CA':
-      return `upstream-tls-cert-file: ${address} requires a trusted client certificate (${code}): set it, and upstream-tls-key-file`
-    case 'ECONNREFUSED':
-      return `upstream: ${address}: ${code}; check the port, and that the server is running`
-    case 'ENOTFOUND':
-    case 'EAI_AGAIN':
-      return `upstream: ${address}: ${code}; check the hostname and DNS`
-    case 'EHOSTUNREACH':
-    case 'ENETUNREACH':
-      return `upstream: ${address}: ${code}; check routes and firewalls`
-    default:
-      return `upstream: ${address}: ${code || message}`
-  }
-}
-
-function factsOf(node: Node, hello: RespValue, info: RespValue): NodeFacts {
-  const fields = helloFields(hello)
-  const lines = infoFields(info)
-  return {
-    node,
-    role: fields.get('role') ?? lines.get('role') ?? '',
-    mode: fields.get('mode') ?? lines.get('redis_mode') ?? '',
-    version: fields.get('version') ?? lines.get('redis_version') ?? '',
-    info: lines,
   }
 }

@@ -1,6 +1,7 @@
-import type { CommandArgument } from '../../shared/resp/command.ts'
 import type { PublishSpace } from '../pubsub/registry.ts'
-import type { Reply } from './command-link.ts'
+import type { Argument } from './command-buffer.ts'
+import type { Reply } from './reply-queue.ts'
+import type { Script } from './script.ts'
 
 /**
  * The place of the control plane at the upstream: a connection for its commands, and its channels among the messages.
@@ -18,10 +19,12 @@ export interface ControlLine {
   /**
    * Sends a command to the node that holds the keys of the namespace; where {@link isUp} is false, it is lost at once. Replies come in
    * the order of the commands. In a cluster a command that is answered MOVED, ASK, TRYAGAIN or CLUSTERDOWN is sent again where it
-   * belongs, for five seconds at most, and may then be answered behind later ones. A reply that is not there after five seconds ends
+   * belongs, for five seconds at most, and may then be answered behind later ones. Five seconds of silence while a reply is owed end
    * the connection.
    */
-  ask(reply: Reply, ...args: readonly CommandArgument[]): void
+  ask(reply: Reply, ...args: readonly Argument[]): void
+  /** Runs a script as {@link ask} runs a command. Keys and arguments are byte strings. */
+  script(reply: Reply, script: Script, keys: readonly string[], args: readonly string[]): void
   /**
    * Everything that was committed before the channels were in force has been applied: names may be subscribed to. Without effect unless
    * they are still in force: see {@link ControlUser.listening}.

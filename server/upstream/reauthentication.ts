@@ -1,14 +1,14 @@
 import { errorPrefix } from '../../shared/error-prefix.ts'
-import type { CommandArgument } from '../../shared/resp/command.ts'
 import { isError, type RespValue } from '../../shared/resp/types.ts'
 import type { Clock } from '../base/clock.ts'
+import type { Argument } from './command-buffer.ts'
 import type { Credentials } from './settings.ts'
 
 /** The wait before a rejected password is tried again: the file may change before the upstream does. */
 const RETRY_MS = 5_000
 
 /** Sends a command on an open link, and passes its reply on unless the link ends first. */
-export type Ask = (args: readonly CommandArgument[], answered: (value: RespValue) => void) => void
+export type Ask = (args: readonly Argument[], answered: (value: RespValue) => void) => void
 
 interface ReauthenticationHost {
   readonly clock: Clock
@@ -57,6 +57,6 @@ export class Reauthentication {
 }
 
 /** The AUTH command, which is also the AUTH option of HELLO. */
-export function authOf({ user = 'default', password }: Credentials): CommandArgument[] {
-  return ['AUTH', Buffer.from(user, 'latin1'), Buffer.from(password, 'latin1')]
+export function authOf({ user = 'default', password }: Credentials): Argument[] {
+  return ['AUTH', user, password]
 }

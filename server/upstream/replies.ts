@@ -37,12 +37,23 @@ export function numbersOf(reply: RespValue | undefined): number[] {
   return itemsOf(reply).map((item) => (typeof item === 'number' ? item : 0))
 }
 
-/** Errors that end by themselves, or at another node. */
-const TRANSIENT = /^(MOVED|ASK|CLUSTERDOWN|TRYAGAIN|LOADING|MASTERDOWN|BUSY)\b/
+/** Reports whether a cluster did not run a command, because it belongs to another node or cannot be routed now. */
+export function isMoved(line: string): boolean {
+  return /^(MOVED|ASK|TRYAGAIN|CLUSTERDOWN)\b/.test(line)
+}
 
 /** Reports whether an error of the upstream ends by itself, or at another node. */
 export function isTransient(line: string): boolean {
-  return TRANSIENT.test(line)
+  return isMoved(line) || /^(LOADING|MASTERDOWN|BUSY)\b/.test(line)
+}
+
+/** Reports whether the upstream's ACL denied something. Inside a script, Redis 7.0 says so only in words. */
+export function isDenied(line: string): boolean {
+  return /^NOPERM|ACL failure|user executing the script|can't (run|access|publish)/.test(line)
+}
+
+export function isMissingScript(line: string): boolean {
+  return line.startsWith('NOSCRIPT')
 }
 
 /** Reports whether an error says that the server lacks a command: it is not implemented, disabled or renamed. */

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto'
+import { toByteString } from '../base/byte-string.ts'
 
 /** A Lua script for the upstream, and the SHA-1 by which it is called. */
 export interface Script {
@@ -7,5 +8,5 @@ export interface Script {
 }
 
 export function scriptOf(text: string): Script {
-  return { text, sha: createHash('sha1').update(text).digest('hex') }
+  return { text: toByteString(text), sha: createHash('sha1').update(text).digest('hex') }
 }

@@ -96,7 +96,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'what was sent when the link broke is unknown',
-    file: 'server/upstream/command-link.js',
+    file: 'server/upstream/reply-queue.js',
     search: '?.lost(at < sent)',
     replace: '?.lost(false)',
     topology: 'standalone',

@@ -1,12 +1,13 @@
 import { connect, type Socket } from 'node:net'
+import type { Reply } from '../../server/upstream/reply-queue.ts'
+import type { Script } from '../../server/upstream/script.ts'
 import { encodeCommand, type CommandArgument } from '../../shared/resp/command.ts'
 import { RespReader } from '../../shared/resp/reader.ts'
 import { isPush, type RespPush, type RespValue } from '../../shared/resp/types.ts'
-import type { Reply } from '../../server/upstream/command-link.ts'
 import type { ControlLine } from '../../server/upstream/control-line.ts'
 
 /** One connection to a server, as far as a store uses a line. */
-export class DirectLine implements Pick<ControlLine, 'ask' | 'publishCommand'> {
+export class DirectLine implements Pick<ControlLine, 'ask' | 'script' | 'publishCommand'> {
   readonly publishCommand: ControlLine['publishCommand']
   readonly pushes: RespPush[] = []
   /** Called with the commands that have been asked, after they were written. */
@@ -29,8 +30,16 @@ export class DirectLine implements Pick<ControlLine, 'ask' | 'publishCommand'> {
 
   ask(reply: Reply, ...args: readonly CommandArgument[]): void {
     this.#missing.push(reply)
-    this.#socket.write(encodeCommand(args))
+    this.#socket.write(
+      encodeCommand(
+        args.map((arg) => (typeof arg === 'string' ? Buffer.from(arg, 'latin1') : arg)),
+      ),
+    )
     this.afterAsk(args)
+  }
+
+  script(reply: Reply, { text }: Script, keys: readonly string[], args: readonly string[]): void {
+    this.ask(reply, 'EVAL', text, `${keys.length}`, ...keys, ...args)
   }
 
   /** The reply of one command. */

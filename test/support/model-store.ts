@@ -1,3 +1,4 @@
+import type { Reply } from '../../server/upstream/reply-queue.ts'
 import { compileGlob } from '../../shared/glob.ts'
 import type { CommandArgument } from '../../shared/resp/command.ts'
 import {
@@ -24,7 +25,6 @@ import type {
   SeenNode,
   StoreFailure,
 } from '../../server/control/store.ts'
-import type { Reply } from '../../server/upstream/command-link.ts'
 import type { PublishSpace } from '../../server/pubsub/registry.ts'
 import type {
   Asked,

@@ -1,7 +1,8 @@
 import type { RespValue } from '../../../shared/resp/types.ts'
 import type { PublishSpace } from '../../pubsub/registry.ts'
+import type { SentPayload } from '../../upstream/command-buffer.ts'
+import type { Reply } from '../../upstream/reply-queue.ts'
 import type { PublishAnswer } from '../broker.ts'
-import type { Reply, SentPayload } from '../../upstream/command-link.ts'
 import type { ReadPayload } from '../../upstream/reader.ts'
 
 /** Takes the replies to publishes, and their ends. */

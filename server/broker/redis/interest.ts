@@ -289,7 +289,7 @@ export class Interest {
   /** Has its link bring a source in line. */
   #update(source: Source): void {
     const link = source.link ?? this.#host.linkOf(source)
-    if (link?.link.isUp !== true) {
+    if (link?.connection.isUp !== true) {
       this.dropped(source)
       return
     }

@@ -1,4 +1,3 @@
-import type { CommandArgument } from '../../../shared/resp/command.ts'
 import { isError, type RespValue } from '../../../shared/resp/types.ts'
 import { shown, type Logger } from '../../base/log.ts'
 import type { PublishSpace } from '../../pubsub/registry.ts'
@@ -51,7 +50,7 @@ export class NativeSubscriptions implements UpstreamSubscriptions {
   covers(): string[] {
     const covers = [...this.#dataLinks].flatMap((link) => link.covers)
     for (const source of this.#interest.sources()) {
-      const node = source.link?.link.node
+      const node = source.link?.connection.node
       if (!(source instanceof Cover) || node === undefined || !isCounted(source)) continue
       covers.push(`${nodeText(node)} ${source.name}`)
     }
@@ -65,7 +64,7 @@ export class NativeSubscriptions implements UpstreamSubscriptions {
     const replies: Promise<boolean>[] = []
     for (let from = 0; from < indexes.length; from += NAMES_AT_ONCE) {
       const own = indexes.slice(from, from + NAMES_AT_ONCE)
-      const asked = own.map((at) => bytesOf(names[at] as string))
+      const asked = own.map((at) => names[at] as string)
       for (const node of nodes) {
         const add = (value: RespValue): boolean => {
           if (!Array.isArray(value)) return false
@@ -88,7 +87,7 @@ export class NativeSubscriptions implements UpstreamSubscriptions {
       const info = textOf(await this.#ask(node, 'INFO', 'stats'))
       const known = new RegExp(`^${figure}:(\\d+)`, 'm').exec(info)?.[1]
       if (known === undefined || Number(known) > MOST_CHANNELS) return false
-      const asked = pattern === undefined ? [] : [bytesOf(pattern)]
+      const asked = pattern === undefined ? [] : [pattern]
       const value = await this.#ask(node, 'PUBSUB', list, ...asked)
       if (!Array.isArray(value)) return false
       for (const item of value as readonly RespValue[]) {
@@ -112,14 +111,13 @@ export class NativeSubscriptions implements UpstreamSubscriptions {
   }
 
   /** The reply of one node; null if there is none. */
-  #ask({ command }: NodeLinks, ...args: readonly CommandArgument[]): Promise<RespValue> {
-    if (!command.link.isUp) return Promise.resolve(null)
+  #ask({ command }: NodeLinks, ...args: readonly string[]): Promise<RespValue> {
     return new Promise((resolve) => {
       const answered = (value: RespValue): void => {
         this.#judge(value)
         resolve(value)
       }
-      command.ask({ answered, lost: () => resolve(null) }, ...args)
+      command.ask({ answered, lost: () => resolve(null) }, args)
     })
   }
 
@@ -145,8 +143,4 @@ function isCounted({ state }: Source): boolean {
 
 function isReserved(name: string): boolean {
   return name.startsWith(RESERVED_PREFIX)
-}
-
-function bytesOf(name: string): Buffer {
-  return Buffer.from(name, 'latin1')
 }

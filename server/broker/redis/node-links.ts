@@ -5,15 +5,20 @@ import { payloadOf, type Payload } from '../../delivery/segment.ts'
 import type { PublishSpace, Message } from '../../pubsub/registry.ts'
 import type { Space } from '../../pubsub/subscriber.ts'
 import { RESERVED_PREFIX } from '../../upstream/names.ts'
-import { textOf, causeOf, isTransient, withRemedy } from '../../upstream/replies.ts'
+import { textOf, causeOf, isTransient, withRemedy, isDenied } from '../../upstream/replies.ts'
+import { onAnswer, type Reply, NO_REPLY } from '../../upstream/reply-queue.ts'
 import type { Broker, PublishAnswer } from '../broker.ts'
 import { adviceOnOutputLimit } from './advice.ts'
-import { CommandLink, onAnswer, type Reply } from '../../upstream/command-link.ts'
 import { Flight, type FlightOwner } from './flight.ts'
 import { Flights } from './flights.ts'
 import type { Interest } from './interest.ts'
 import type { ReadPayload } from '../../upstream/reader.ts'
-import type { DownCause, LinkHost, LinkState } from '../../upstream/connection.ts'
+import {
+  type DownCause,
+  type LinkHost,
+  type LinkState,
+  Connection,
+} from '../../upstream/connection.ts'
 import { nodeText, type Node } from '../../upstream/node.ts'
 import { ABORTED, answerToRejection, NOT_PUBLISHED } from './rejections.ts'
 import { MARK, Rinse } from './rinse.ts'
@@ -31,8 +36,6 @@ export { NOT_PUBLISHED }
 /** A beacon is sent so often, in ms; without one for {@link SILENT_MS} a link is cut. */
 const BEACON_MS = 1_000
 const SILENT_MS = 3_000
-/** Longest time that a command link may owe a reply, in ms. */
-const REPLY_MS = 5_000
 
 /** What all nodes of an upstream count together. */
 export interface Traffic {
@@ -98,7 +101,7 @@ export interface NodeHost {
  */
 export class NodeLinks {
   readonly subscriber: SubscriberLink
-  readonly command: CommandLink
+  readonly command: Connection
   readonly #host: NodeHost
   readonly #flights = new Flights()
   readonly #beaconName: string
@@ -197,7 +200,7 @@ export class NodeLinks {
         if (isError(value)) this.#refuse('subscribe', value.message)
       },
     })
-    this.command = new CommandLink(host.links, {
+    this.command = new Connection('command', host.links, {
       up: () => this.#commandUp(),
       down: () => this.#commandDown(),
     })
@@ -206,7 +209,7 @@ export class NodeLinks {
   }
 
   get node(): Node | undefined {
-    return this.command.link.node
+    return this.command.node
   }
 
   /** See {@link NodeHost.subscriberDown}. */
@@ -216,15 +219,14 @@ export class NodeLinks {
 
   /** The earliest start of a gap that the loss of this node would open; `Infinity` if it is lost already. */
   get certainMs(): number {
-    return this.subscriber.link.isUp ? Math.min(this.#provenMs, this.#masterMs) : Infinity
+    return this.subscriber.connection.isUp ? Math.min(this.#provenMs, this.#masterMs) : Infinity
   }
 
   /** One sentence for each reason why messages do not come and go. */
   get problems(): string[] {
-    const problems = [this.command.link.problem, this.subscriber.link.problem]
+    const problems = [this.command.problem, this.subscriber.connection.problem]
     problems.push(...this.#refusals.values())
-    const { link } = this.subscriber
-    if (link.isUp && this.command.link.isUp) {
+    if (this.subscriber.connection.isUp && this.command.isUp) {
       if (this.#lastBeacon === undefined)
         problems.push('upstream: waiting for the first liveness probe')
       else if (this.#silentMs() > SILENT_MS - BEACON_MS) {
@@ -235,32 +237,32 @@ export class NodeLinks {
   }
 
   get states(): LinkState[] {
-    return [this.subscriber.link.state, this.command.link.state]
+    return [this.subscriber.connection.state, this.command.state]
   }
 
   /** Connects to a node, or to none. */
   connectTo(node: Node | undefined): void {
-    this.command.link.connectTo(node)
-    this.subscriber.link.connectTo(node)
+    this.command.connectTo(node)
+    this.subscriber.connection.connectTo(node)
   }
 
   /** The node is not the right one any more: both links are cut, and made again. */
   #leave(problem: string): void {
     this.#host.control?.leave(this, problem)
-    this.command.link.cut('authority', problem)
-    this.subscriber.link.cut('authority', problem)
+    this.command.disconnect('authority', problem)
+    this.subscriber.connection.disconnect('authority', problem)
   }
 
   /** Takes no message until {@link resume}. */
   pause(): void {
     this.#pausedMs ??= this.#host.clock.monotonicMs()
-    this.subscriber.link.pause()
+    this.subscriber.connection.pause()
   }
 
   resume(): void {
     this.#pauseMs += this.#pausingMs(this.#heardMs)
     this.#pausedMs = undefined
-    this.subscriber.link.resume()
+    this.subscriber.connection.resume()
   }
 
   /** Milliseconds for which it has been paused now, from a moment on. */
@@ -296,7 +298,7 @@ export class NodeLinks {
     this.#rinse?.cancel()
     const rinse = new Rinse(this.#host.clock, this.#rinses++, leastMs, done, (mark) => {
       for (const [at, { command }] of others.entries()) {
-        command.ask(UNHEARD, 'PUBLISH', this.#beaconName, `${mark}${at}`)
+        command.ask(NO_REPLY, ['PUBLISH', this.#beaconName, `${mark}${at}`])
       }
       return others.length
     })
@@ -309,8 +311,8 @@ export class NodeLinks {
     const { bus } = this.#host
     if (bus === undefined || this.#beaconSource.state !== 'in') return
     for (const master of masters) {
-      if (master.command.link.isUp)
-        master.command.ask(UNHEARD, 'PUBLISH', this.#beaconName, bus.probe(master))
+      if (master.command.isUp)
+        master.command.ask(NO_REPLY, ['PUBLISH', this.#beaconName, bus.probe(master)])
     }
   }
 
@@ -323,8 +325,8 @@ export class NodeLinks {
   stop(): void {
     this.endRinse()
     this.#timer.cancel()
-    this.command.link.stop()
-    this.subscriber.link.stop()
+    this.command.stop()
+    this.subscriber.connection.stop()
   }
 
   /** See `Broker.publish`. */
@@ -334,7 +336,7 @@ export class NodeLinks {
     payload: Payload,
     done: (answer: PublishAnswer) => void,
   ): PublishAnswer | undefined {
-    if (!this.command.link.isUp) return NOT_PUBLISHED
+    if (!this.command.isUp) return NOT_PUBLISHED
     const tooLarge = this.#tooLarge(payload)
     if (tooLarge !== undefined) return tooLarge
     this.#send(space, key, payload, this.#single, done)
@@ -346,7 +348,7 @@ export class NodeLinks {
     messages: readonly Message[],
     done: (answers: readonly PublishAnswer[]) => void,
   ): readonly PublishAnswer[] | undefined {
-    if (!this.command.link.isUp) return messages.map(() => NOT_PUBLISHED)
+    if (!this.command.isUp) return messages.map(() => NOT_PUBLISHED)
     const tooLarge = messages.map(({ payload }) => this.#tooLarge(payload))
     if (tooLarge.some((answer) => answer !== undefined)) {
       return tooLarge.map((answer) => answer ?? ABORTED)
@@ -368,7 +370,7 @@ export class NodeLinks {
     }
     this.command.ask(
       onAnswer((value) => this.#judge('multi', value)),
-      'MULTI',
+      ['MULTI'],
     )
     for (const [index, { space, key, payload }] of messages.entries()) {
       const land = (answer: PublishAnswer): void => {
@@ -398,7 +400,7 @@ export class NodeLinks {
         for (const flight of flights) flight.fail(refusals.get(flight) ?? answer)
       },
     }
-    this.command.ask(all, 'EXEC')
+    this.command.ask(all, ['EXEC'])
     return undefined
   }
 
@@ -414,7 +416,7 @@ export class NodeLinks {
     const sources = isTracked ? this.#sourcesOf(space, key) : NOWHERE
     const sentMs = this.#turnMs()
     // Other commands follow within a transaction: what it meets is known only when a beacon has come behind it.
-    const isBehind = isTracked && owner !== this.#single && this.subscriber.link.isUp
+    const isBehind = isTracked && owner !== this.#single && this.subscriber.connection.isUp
     const isUncertain = sources.isUncertain || isBehind
     const { expected } = sources
     const sent = this.command.publish(space, key, payload)
@@ -480,7 +482,7 @@ export class NodeLinks {
 
   /** Publishes that the node has not answered, in order. */
   *inFlight(): IterableIterator<Flight> {
-    for (const reply of this.command.missing())
+    for (const reply of this.command.pending)
       if (reply instanceof Flight && !reply.isOver) yield reply
   }
 
@@ -582,7 +584,7 @@ export class NodeLinks {
     this.#sentMs.clear()
     this.#refusals.delete('subscribe')
     this.#refusedSources.clear()
-    this.command.link.hurry()
+    this.command.hurry()
     this.#host.control?.subscriberUp(this)
     this.subscriber.update(this.#beaconSource)
     this.#host.subscriberUp(this)
@@ -608,7 +610,7 @@ export class NodeLinks {
     this.#refusedBeacons.clear()
     this.#heard(this.#host.clock.monotonicMs())
     this.#masterMs = this.#upMs
-    this.subscriber.link.hurry()
+    this.subscriber.connection.hurry()
     this.#beaconSoon()
     this.#readSettings()
   }
@@ -622,13 +624,12 @@ export class NodeLinks {
       this.#advice = advice
       this.#host.links.log.warn({ node: this.#text() }, advice)
     }
-    this.command.ask(
-      onAnswer(take),
+    this.command.ask(onAnswer(take), [
       'CONFIG',
       'GET',
       'client-output-buffer-limit',
       ...SIZE_SETTINGS,
-    )
+    ])
   }
 
   #commandDown(): void {
@@ -670,7 +671,7 @@ export class NodeLinks {
   }
 
   #explain(line: string): string {
-    if (!line.startsWith('NOPERM')) {
+    if (!isDenied(line)) {
       return withRemedy(`upstream: ${this.#text()} replied with ${shown(line)}`, line)
     }
 
@@ -692,7 +693,7 @@ export class NodeLinks {
 
   /** Sends a beacon. Publishes before it in the stream are settled when it comes. */
   #sendBeacon(): void {
-    if (!this.command.link.isUp || !this.subscriber.link.isUp) return
+    if (!this.command.isUp || !this.subscriber.connection.isUp) return
     const { clock } = this.#host
     this.#beacon++
     this.#sentMs.set(this.#beacon, clock.monotonicMs())
@@ -701,7 +702,7 @@ export class NodeLinks {
       this.#judge('beacon', value)
       if (isError(value)) this.#refusedBeacons.add(number)
     })
-    this.command.ask(reply, 'PUBLISH', this.#beaconName, String(number))
+    this.command.ask(reply, ['PUBLISH', this.#beaconName, String(number)])
   }
 
   #ownCame(payload: ReadPayload): void {
@@ -720,7 +721,7 @@ export class NodeLinks {
         { expected: this.#lastBeacon + 1, number },
         'upstream: liveness probes were lost',
       )
-      this.subscriber.link.cut('silent', `upstream: ${this.#text()} dropped messages`)
+      this.subscriber.connection.disconnect('silent', `upstream: ${this.#text()} dropped messages`)
       return
     }
     this.#lastBeacon = number
@@ -748,22 +749,16 @@ export class NodeLinks {
   #tick(): void {
     const nowMs = this.#host.clock.monotonicMs()
     const { command, subscriber } = this
-    if (command.link.isUp) {
-      if (this.#askedMs !== undefined && nowMs - this.#askedMs > REPLY_MS) {
-        command.link.cut('silent', `upstream: ${this.#text()} is not responding`)
-      } else if (this.#askedMs === undefined) {
-        this.#askedMs = nowMs
-        this.#askRole()
-        if (this.#host.isCluster) {
-          command.ask(
-            onAnswer((value) => this.#clusterInfo(value)),
-            'CLUSTER',
-            'INFO',
-          )
-        }
-      }
+    if (command.isUp && this.#askedMs === undefined) {
+      this.#askedMs = nowMs
+      this.#askRole()
+      if (this.#host.isCluster)
+        command.ask(
+          onAnswer((value) => this.#clusterInfo(value)),
+          ['CLUSTER', 'INFO'],
+        )
     }
-    if (!command.link.isUp || !subscriber.link.isUp) return
+    if (!command.isUp || !subscriber.connection.isUp) return
     if (this.#refusals.has('beacon') || this.#refusedSources.has(this.#beaconSource)) {
       // A beacon that is not allowed proves nothing when it does not come. It is tried again until it is.
       this.#heard(nowMs)
@@ -771,12 +766,18 @@ export class NodeLinks {
     }
     // Without names a link has nothing to lose: the control plane may read for long before it admits any.
     const hasNames = this.#host.control?.allows(subscriber) !== false
-    if (hasNames && this.#pausingMs(subscriber.link.state.sinceMs) > SILENT_MS) {
-      subscriber.link.cut('silent', 'upstream: messages timed out waiting for the control plane')
+    if (hasNames && this.#pausingMs(subscriber.connection.state.sinceMs) > SILENT_MS) {
+      subscriber.connection.disconnect(
+        'silent',
+        'upstream: messages timed out waiting for the control plane',
+      )
       return
     }
     if (this.#silentMs() > SILENT_MS) {
-      subscriber.link.cut('silent', `upstream: liveness probe timed out on ${this.#text()}`)
+      subscriber.connection.disconnect(
+        'silent',
+        `upstream: liveness probe timed out on ${this.#text()}`,
+      )
       return
     }
     this.#sendBeacon()
@@ -791,7 +792,7 @@ export class NodeLinks {
   #askRole(): void {
     this.command.ask(
       onAnswer((value) => this.#role(value)),
-      ...this.#roleProbe.command,
+      this.#roleProbe.command,
     )
   }
 
@@ -813,7 +814,5 @@ export class NodeLinks {
     else if (role) this.#leave(`upstream: ${this.#text()} has become a replica`)
   }
 }
-
-const UNHEARD = onAnswer(() => {})
 
 const NOWHERE = { expected: 0, isUncertain: false }

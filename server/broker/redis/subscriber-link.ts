@@ -1,9 +1,10 @@
 import { keySlot } from '../../../shared/key-slot.ts'
 import { isError, isPush, type RespValue } from '../../../shared/resp/types.ts'
 import type { Space } from '../../pubsub/subscriber.ts'
+import type { NodeFacts } from '../../upstream/handshake.ts'
 import type { ReadPayload } from '../../upstream/reader.ts'
-import { Link, type DownCause, type LinkHost, type NodeFacts } from '../../upstream/connection.ts'
-import { textOf } from '../../upstream/replies.ts'
+import { Connection, type DownCause, type LinkHost } from '../../upstream/connection.ts'
+import { textOf, isDenied } from '../../upstream/replies.ts'
 import type { Source } from './source.ts'
 
 /** Names of one command, and its bytes: a Redis that subscribes to very many names at once answers nobody meanwhile. */
@@ -38,7 +39,7 @@ export interface Batch {
 /** Takes what a subscriber link reads, in the order of its stream. */
 export interface SubscriberLinkUser {
   up(facts: NodeFacts): void
-  /** See `LinkUser`. */
+  /** See `ConnectionUser`. */
   readonly beforeRead?: (() => void) | undefined
   /** All sources of the link are `out` by now, and none is queued. */
   down(cause: DownCause): void
@@ -62,7 +63,7 @@ export interface SubscriberLinkUser {
 
 /** A connection that messages come on, and the sources that are subscribed to through it. */
 export class SubscriberLink {
-  readonly link: Link
+  readonly connection: Connection
   readonly #user: SubscriberLinkUser
   readonly #atEndOfTurn: LinkHost['atEndOfTurn']
   /** By {@link batchKind}: what one command can name. */
@@ -79,14 +80,16 @@ export class SubscriberLink {
   constructor(host: LinkHost, user: SubscriberLinkUser) {
     this.#user = user
     this.#atEndOfTurn = host.atEndOfTurn
-    this.link = new Link('subscriber', host, {
+    this.connection = new Connection('subscriber', host, {
       up: (facts) => user.up(facts),
       beforeRead: user.beforeRead,
-      authenticate: (args, answered) => {
-        this.#auth = { after: [...this.#batches], answered }
-        this.link.send(...args)
+      unqueued: {
+        value: (value) => this.#value(value),
+        authenticate: (args, answered) => {
+          this.#auth = { after: [...this.#batches], answered }
+          this.connection.send(args)
+        },
       },
-      flushed: () => {},
       down: (cause) => {
         this.#auth = undefined
         this.#queued.clear()
@@ -94,13 +97,12 @@ export class SubscriberLink {
         user.down(cause)
       },
       message: (space, source, channel, payload) => user.message(space, source, channel, payload),
-      value: (value) => this.#value(value),
     })
   }
 
   /** Brings the state of a source upstream in line with whether it is needed, at the end of this turn. */
   update(source: Source): void {
-    if (!this.link.isUp) return
+    if (!this.connection.isUp) return
     if (source.state === 'asked' || source.state === 'leaving') return
     const kind = this.#alone.has(source) ? `alone ${source.name}` : batchKind(source)
     const queue = this.#queued.get(kind)
@@ -114,7 +116,7 @@ export class SubscriberLink {
     this.#isFlushDue = true
     this.#atEndOfTurn(() => {
       this.#isFlushDue = false
-      if (this.link.isUp) this.#flush()
+      if (this.connection.isUp) this.#flush()
     })
   }
 
@@ -140,8 +142,7 @@ export class SubscriberLink {
       source.state = isLeave ? 'leaving' : 'asked'
       source.batch = batch
     }
-    const names = sources.map(({ name }) => Buffer.from(name, 'latin1'))
-    this.link.send(WORDS[first.space][isLeave ? 1 : 0], ...names)
+    this.connection.send([WORDS[first.space][isLeave ? 1 : 0], ...sources.map(({ name }) => name)])
   }
 
   /** Takes as many sources from a queue as one command may name. Some may no longer be what they were queued for. */
@@ -214,7 +215,7 @@ export class SubscriberLink {
     if (batch === undefined) return
     const open = batch.sources.filter((source) => source.batch === batch)
     for (const source of open) this.#settle(source, batch.isLeave ? 'in' : 'out')
-    if (open.length === 1 || !line.startsWith('NOPERM')) {
+    if (open.length === 1 || !isDenied(line)) {
       for (const source of open) this.#user.refused(source, line)
       return
     }

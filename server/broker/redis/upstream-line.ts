@@ -1,15 +1,16 @@
-import type { CommandArgument } from '../../../shared/resp/command.ts'
 import type { PublishSpace } from '../../pubsub/registry.ts'
 import type { Space } from '../../pubsub/subscriber.ts'
+import type { Argument } from '../../upstream/command-buffer.ts'
 import type {
   ControlLine,
   ControlUser,
   UpstreamSubscriptions,
 } from '../../upstream/control-line.ts'
-import type { Reply } from '../../upstream/command-link.ts'
-import { ControlLink } from '../../upstream/control-link.ts'
+import { KeyedConnection } from '../../upstream/keyed.ts'
 import type { ReadPayload } from '../../upstream/reader.ts'
 import type { LinkHost, LinkState } from '../../upstream/connection.ts'
+import type { Reply } from '../../upstream/reply-queue.ts'
+import type { Script } from '../../upstream/script.ts'
 import { Source } from './source.ts'
 import type { SubscriberLink } from './subscriber-link.ts'
 import { isSameNode, type Node } from '../../upstream/node.ts'
@@ -40,7 +41,7 @@ export class UpstreamLine implements ControlLine {
   readonly publishCommand: 'PUBLISH' | 'SPUBLISH'
   readonly #host: LineHost
   readonly #space: PublishSpace
-  readonly #link: ControlLink
+  readonly #link: KeyedConnection
   #user: ControlUser | undefined
   /** The channels on the link of their node; made anew for each node. */
   #sources: readonly Source[] = []
@@ -58,11 +59,15 @@ export class UpstreamLine implements ControlLine {
     const { isCluster } = host
     this.#space = isCluster ? 'shard' : 'channel'
     this.publishCommand = isCluster ? 'SPUBLISH' : 'PUBLISH'
-    this.#link = new ControlLink(host.links, {
-      up: (isOther) => this.#user?.up(isOther),
-      down: () => this.#user?.down(),
-      misplaced: isCluster ? (line, from) => host.misplaced(line, from) : undefined,
-    })
+    this.#link = new KeyedConnection(
+      { links: host.links, misplaced: isCluster ? host.misplaced : undefined },
+      {
+        role: 'control',
+        resend: true,
+        up: (isOther) => this.#user?.up(isOther),
+        down: () => this.#user?.down(),
+      },
+    )
   }
 
   attach(user: ControlUser): void {
@@ -71,7 +76,7 @@ export class UpstreamLine implements ControlLine {
   }
 
   get isUp(): boolean {
-    return this.#link.isUp
+    return this.#link.connection.isUp
   }
 
   get subscriptions(): UpstreamSubscriptions {
@@ -89,7 +94,7 @@ export class UpstreamLine implements ControlLine {
     const problems = [...user.problems]
     const { problem } = this.#link
     if (problem !== undefined) problems.push(problem)
-    if (!this.#isListening && this.#owner?.subscriber.link.isUp === true) {
+    if (!this.#isListening && this.#owner?.subscriber.connection.isUp === true) {
       problems.push('upstream: control plane subscriptions are not confirmed yet')
     }
     return problems
@@ -103,8 +108,12 @@ export class UpstreamLine implements ControlLine {
     return this.#pauses > 0
   }
 
-  ask(reply: Reply, ...args: readonly CommandArgument[]): void {
-    this.#link.ask(reply, ...args)
+  ask(reply: Reply, ...args: readonly Argument[]): void {
+    this.#link.call(reply, args)
+  }
+
+  script(reply: Reply, script: Script, keys: readonly string[], args: readonly string[]): void {
+    this.#link.script(reply, script, keys, args)
   }
 
   admit(): void {
@@ -133,7 +142,7 @@ export class UpstreamLine implements ControlLine {
     if (!this.#isOpen) return
     this.#isOpen = false
     for (const { subscriber } of [...this.#host.nodes()]) {
-      if (subscriber.link.isUp) subscriber.link.cut('fenced', problem)
+      if (subscriber.connection.isUp) subscriber.connection.disconnect('fenced', problem)
     }
   }
 
@@ -153,7 +162,7 @@ export class UpstreamLine implements ControlLine {
       this.#renew()
       this.#subscribe()
     }
-    if (!isSameNode(owner?.node, this.#link.node)) this.#link.connectTo(owner?.node)
+    this.#link.connection.connectTo(owner?.node)
   }
 
   stop(): void {
@@ -163,13 +172,14 @@ export class UpstreamLine implements ControlLine {
 
   /** The links to a node are cut: it is not the right one. */
   leave({ node }: NodeLinks, problem: string): void {
-    if (node !== undefined && isSameNode(node, this.#link.node)) this.#link.leave(problem)
+    const { connection } = this.#link
+    if (node && isSameNode(node, connection.node)) connection.disconnect('authority', problem)
   }
 
   subscriberUp({ subscriber }: NodeLinks): void {
     if (subscriber !== this.#owner?.subscriber) return
     this.#heldBack.add(subscriber)
-    this.#link.hurry()
+    this.#link.connection.hurry()
     this.#subscribe()
   }
 
@@ -241,7 +251,7 @@ export class UpstreamLine implements ControlLine {
 
   #subscribe(): void {
     const subscriber = this.#owner?.subscriber
-    if (subscriber?.link.isUp !== true || this.#isStopped) return
+    if (subscriber?.connection.isUp !== true || this.#isStopped) return
     for (const source of this.#sources) {
       if (source.state !== 'out') continue
       source.link = subscriber

@@ -1,6 +1,7 @@
 import type { Clock } from '../../base/clock.ts'
 import type { Logger } from '../../base/log.ts'
 import type { ControlLine } from '../../upstream/control-line.ts'
+import { NO_REPLY } from '../../upstream/reply-queue.ts'
 import type { ControlNames } from '../names.ts'
 import type { KnownNode } from '../node.ts'
 import type { Signature } from '../signature.ts'
@@ -22,8 +23,6 @@ const RESPONSE_BYTES = 2_097_152
 const CALL_BYTES = 262_144
 
 const MAX_AGE_MS = 10_000
-
-const NO_REPLY = { answered: () => {}, lost: () => {} }
 
 interface CallsParts {
   readonly clock: Clock

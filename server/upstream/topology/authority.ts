@@ -1,4 +1,5 @@
-import type { NodeFacts, LinkState } from '../connection.ts'
+import type { LinkState } from '../connection.ts'
+import type { NodeFacts } from '../handshake.ts'
 import { nodeText, type Node } from '../node.ts'
 
 /** Says which node is the right one now. */

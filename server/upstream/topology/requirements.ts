@@ -1,5 +1,5 @@
 import type { Settings } from '../../config/settings.ts'
-import type { NodeFacts } from '../connection.ts'
+import type { NodeFacts } from '../handshake.ts'
 import { nodeText } from '../node.ts'
 
 /** Script flags (`#!lua`) and shard channels arrived with Redis 7.0. */

@@ -1,9 +1,10 @@
-import { isError, isPush, type RespValue } from '../../../shared/resp/types.ts'
+import { isError, type RespValue } from '../../../shared/resp/types.ts'
 import type { Timer } from '../../base/clock.ts'
 import { shown } from '../../base/log.ts'
-import { Link, type LinkHost } from '../connection.ts'
+import { Connection, type LinkState, type LinkHost } from '../connection.ts'
 import { nodeText, type Node } from '../node.ts'
-import { textOf, withRemedy } from '../replies.ts'
+import { textOf, withRemedy, isDenied } from '../replies.ts'
+import { onAnswer } from '../reply-queue.ts'
 
 /** A sentinel's word on the master. */
 export interface Vote {
@@ -15,8 +16,8 @@ export interface Vote {
 
 /** A sentinel is asked so often, in ms. */
 const ASK_MS = 1_000
-/** Longest time that it may owe an answer, in ms: after that its last one counts no more. */
-const SILENT_MS = 3_000
+/** After this silence, its last answer no longer counts. */
+const DEADLINE_SECONDS = 3
 
 /** Sentinels tell here which master they have replaced by which. */
 const EVENTS = '+switch-master'
@@ -26,12 +27,8 @@ export class SentinelLink {
   readonly #host: LinkHost
   readonly #masterName: string
   readonly #changed: () => void
-  readonly #link: Link
-  readonly #timer: Timer
-  /** Unanswered commands, in order. Those without `answered` ask for the master. */
-  #pending: { readonly askedMs: number; readonly answered?: (value: RespValue) => void }[] = []
-  /** SUBSCRIBE is not answered. */
-  #isSubscribing = false
+  readonly #connection: Connection
+  #timer: Timer | undefined
   #vote: Vote | undefined
   /** Why it gives no answer though it is connected, a sentence. */
   #refusal: string | undefined
@@ -41,21 +38,17 @@ export class SentinelLink {
     this.#host = host
     this.#masterName = masterName
     this.#changed = changed
-    this.#link = new Link('sentinel', host, {
+    this.#connection = new Connection('sentinel', host, {
+      deadlineSeconds: DEADLINE_SECONDS,
+      isReply: ({ items }) => textOf(items[0]) === 'subscribe',
       up: () => this.#up(),
-      authenticate: (args, answered) => {
-        this.#pending.push({ askedMs: host.clock.monotonicMs(), answered })
-        this.#link.send(...args)
-      },
-      flushed: () => {},
       down: () => {
+        this.#timer?.cancel()
         this.#vote = this.#refusal = undefined
         changed()
       },
       message: (_space, _source, _channel, payload) => this.#event(payload.kept()),
-      value: (value) => this.#value(value),
     })
-    this.#timer = host.clock.every(ASK_MS, () => this.#tick())
   }
 
   /** Its last answer; undefined while it is not connected, and before the first. */
@@ -63,43 +56,56 @@ export class SentinelLink {
     return this.#vote
   }
 
-  get state(): Link['state'] {
-    return this.#link.state
+  get state(): LinkState {
+    return this.#connection.state
   }
 
   /** One sentence if it gives no answer. */
   get problem(): string | undefined {
-    return this.#link.problem ?? this.#refusal
+    return this.#connection.problem ?? this.#refusal
   }
 
   connectTo(node: Node): void {
-    this.#link.connectTo(node)
+    this.#connection.connectTo(node)
   }
 
   stop(): void {
-    this.#timer.cancel()
-    this.#link.stop()
+    this.#connection.stop()
   }
 
   #up(): void {
-    this.#pending = []
-    this.#isSubscribing = true
-    this.#link.send('SUBSCRIBE', EVENTS)
+    const subscribed = (value: RespValue): void => {
+      if (!isError(value)) return
+      this.#host.log.warn(
+        { reply: value.message },
+        `upstream-sentinel-user: ${this.#text()} rejected SUBSCRIBE, so failover detection is delayed by a second: grant this user +subscribe and the channel ${EVENTS}`,
+      )
+    }
+    this.#connection.ask(onAnswer(subscribed), ['SUBSCRIBE', EVENTS])
     this.#ask()
+    this.#timer = this.#host.clock.every(ASK_MS, () => this.#tick())
   }
 
   #ask(): void {
-    this.#pending.push({ askedMs: this.#host.clock.monotonicMs() })
-    this.#link.send('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', Buffer.from(this.#masterName, 'latin1'))
+    const askedMs = this.#host.clock.monotonicMs()
+    const answered = (value: RespValue): void => {
+      if (isError(value)) this.#refuse(value.message)
+      else {
+        this.#refusal = undefined
+        this.#vote = { node: nodeOf(value), askedMs }
+      }
+      this.#changed()
+    }
+    this.#connection.ask(onAnswer(answered), [
+      'SENTINEL',
+      'GET-MASTER-ADDR-BY-NAME',
+      this.#masterName,
+    ])
   }
 
   #tick(): void {
-    if (!this.#link.isUp) return
-    const [oldest] = this.#pending
-    if (oldest === undefined) this.#ask()
-    else if (this.#host.clock.monotonicMs() - oldest.askedMs > SILENT_MS) {
-      this.#link.cut('silent', `upstream: the sentinel ${this.#text()} is not responding`)
-    }
+    const [pending] = this.#connection.pending
+    if (pending === undefined) this.#ask()
   }
 
   /** `<name> <old host> <old port> <new host> <new port>` */
@@ -107,41 +113,10 @@ export class SentinelLink {
     if (payload.toString('latin1').split(' ', 1)[0] === this.#masterName) this.#ask()
   }
 
-  #value(value: RespValue): void {
-    if (isPush(value)) {
-      if (textOf(value.items[0]) === 'subscribe') this.#isSubscribing = false
-      return
-    }
-    if (this.#isSubscribing && isError(value)) {
-      this.#isSubscribing = false
-      this.#host.log.warn(
-        { reply: value.message },
-        `upstream-sentinel-user: ${this.#text()} rejected SUBSCRIBE, so failover detection is delayed by a second: grant this user +subscribe and the channel ${EVENTS}`,
-      )
-      return
-    }
-    const pending = this.#pending.shift()
-    if (pending === undefined) {
-      this.#link.cut('protocol', 'upstream: unexpected reply with no pending command')
-      return
-    }
-    const { askedMs, answered } = pending
-    if (answered !== undefined) {
-      answered(value)
-      return
-    }
-    if (isError(value)) this.#refuse(value.message)
-    else {
-      this.#refusal = undefined
-      this.#vote = { node: nodeOf(value), askedMs }
-    }
-    this.#changed()
-  }
-
   #refuse(line: string): void {
     this.#vote = undefined
     const rejected = `${this.#text()} rejected SENTINEL (${shown(line)})`
-    const refusal = line.startsWith('NOPERM')
+    const refusal = isDenied(line)
       ? `upstream-sentinel-user: ${rejected}: grant this user +sentinel|get-master-addr-by-name`
       : withRemedy(`upstream: ${rejected}`, line)
     if (refusal !== this.#refusal) this.#host.log.warn({ role: 'sentinel' }, refusal)
@@ -149,7 +124,7 @@ export class SentinelLink {
   }
 
   #text(): string {
-    const { node } = this.#link
+    const { node } = this.#connection
     return node === undefined ? 'the sentinel' : nodeText(node)
   }
 }

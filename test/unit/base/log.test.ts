@@ -202,6 +202,7 @@ test('parts that serve peers write no line that is not sampled, but for their ow
     'pubsub',
     'resp',
     'transport',
+    'upstream',
   ]
   const root = join(import.meta.dirname, '../../../server')
   const found = folders.flatMap((folder) =>

@@ -131,7 +131,7 @@ test.each([
 })
 
 describe('The Redis services in docs/scaling.md', () => {
-  const page = readFileSync(new URL('../../../../docs/scaling.md', import.meta.url), 'utf8')
+  const page = readFileSync(new URL('../../../docs/scaling.md', import.meta.url), 'utf8')
   const table = /^\| Service \| `upstream` .*\n.*\n((?:\|.*\n)+)/m.exec(page)?.[1] ?? ''
   const kindsOf = new Map(
     table

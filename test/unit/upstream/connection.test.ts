@@ -1,9 +1,12 @@
 import { createServer, type AddressInfo, type Socket } from 'node:net'
 import { afterEach, describe, expect, test } from 'vitest'
 import { RespcastError } from '../../../server/base/errors.ts'
-import { Link, type LinkHost, type NodeFacts } from '../../../server/upstream/connection.ts'
+import { payloadOf } from '../../../server/delivery/segment.ts'
+import { Connection, type LinkHost } from '../../../server/upstream/connection.ts'
+import type { NodeFacts } from '../../../server/upstream/handshake.ts'
 import { PasswordWatch } from '../../../server/upstream/password-watch.ts'
 import { textOf } from '../../../server/upstream/replies.ts'
+import { onAnswer } from '../../../server/upstream/reply-queue.ts'
 import { openSocket } from '../../../server/upstream/socket.ts'
 import {
   FakeNetwork,
@@ -31,16 +34,17 @@ function linkOn({
     credentials: new PasswordWatch(network.clock, log, credentials),
     ...own,
   })
-  const link = new Link('command', host, {
-    authenticate: () => void told.push('authenticate'),
+  const link = new Connection('command', host, {
     up: (seen) => {
       facts.push(seen)
       told.push('up')
     },
-    flushed: () => void told.push('flushed'),
     down: (cause) => void told.push(`down ${cause}`),
     message: (_space, source) => void told.push(`message ${source}`),
-    value: (value) => void told.push(`value ${textOf(value)}`),
+    unqueued: {
+      authenticate: () => void told.push('authenticate'),
+      value: (value) => void told.push(`value ${textOf(value)}`),
+    },
   })
   const up = (): FakeSocket => {
     link.connectTo(NODE)
@@ -338,33 +342,34 @@ describe('A link that is up', () => {
   test('writes what was sent in one turn at its end, in order', () => {
     const { network, link, told, up } = linkOn()
     const socket = up()
-    link.send('A', '1')
-    const at = link.reserve(13)
-    link.slab.write('*1\r\n$3\r\nTWO\r\n', at, 'latin1')
-    link.write(Buffer.from('*1\r\n$5\r\nTHREE\r\n'))
+    link.send(['A', '1'])
+    link.send(['TWO'])
+    link.send([Buffer.from('THREE')])
     expect(socket.take()).toEqual([])
     network.turn.end()
     expect(socket.take()).toEqual([['A', '1'], ['TWO'], ['THREE']])
-    expect(told).toEqual(['flushed'])
+    expect(told).toEqual([])
   })
 
   test('does not write again to memory that was sent', () => {
     const { network, link, up } = linkOn()
     up().isDeaf = true
-    const first = link.reserve(40_000)
-    const { slab } = link
-    network.turn.end()
-    const second = link.reserve(20_000)
-    expect([link.slab === slab, second - first >= 40_000]).toEqual([true, true])
-    link.reserve(20_000)
-    expect(link.slab === slab).toBe(false)
+    const letters = [...'abcdefgh']
+    const sent = letters.map((letter) => {
+      const payload = link.publish('channel', 'n', payloadOf(Buffer.alloc(10_000, letter)))
+      network.turn.end()
+      return payload
+    })
+    expect(new Set(sent.map(({ memory }) => memory)).size).toBe(2)
+    expect(sent.map(({ memory, start, end }) => memory.toString('latin1', start, end))).toEqual(
+      letters.map((letter) => letter.repeat(10_000)),
+    )
   })
 
   test('does not send later what was to be sent when it ended', () => {
     const { network, link, told, up } = linkOn()
     const socket = up()
-    link.send('LOST')
-    link.reserve(4)
+    link.send(['LOST'])
     socket.close()
     network.clock.advance(0)
     network.last.accept()
@@ -389,7 +394,7 @@ describe('A link that is up', () => {
   test('hands nothing over that comes after it was cut', () => {
     const { network, link, told, up } = linkOn()
     const socket = up()
-    link.cut('silent', 'upstream: it is silent')
+    link.disconnect('silent', 'upstream: it is silent')
     expect([link.isUp, link.problem]).toEqual([false, 'upstream: it is silent'])
     socket.receive(':1\r\n')
     socket.close()
@@ -475,7 +480,7 @@ describe('A link that is paused', () => {
     const { network, link, told, up } = linkOn()
     link.pause()
     up().receive('+of the first\r\n')
-    link.cut('silent', 'silent')
+    link.disconnect('silent', 'silent')
     network.clock.advance(0)
     network.last.shakeHands()
     link.resume()
@@ -565,19 +570,19 @@ describe('On a real socket a link', () => {
       told.push(line)
       tell()
     }
-    const link = new Link(
+    const link = new Connection(
       'command',
       network.host({ open: openSocket, atEndOfTurn: setImmediate }),
       {
         up: () => {
           say('up')
-          link.send('PING')
+          link.ask(
+            onAnswer((value) => say(textOf(value))),
+            ['PING'],
+          )
         },
-        authenticate: () => {},
-        flushed: () => {},
         down: (cause) => say(`down ${cause}`),
         message: () => {},
-        value: (value) => say(textOf(value)),
       },
     )
     ends.push(() => link.stop())
@@ -610,15 +615,12 @@ describe('On a real socket a link', () => {
     let pauses = 0
     let isPaused = false
     await new Promise<void>((resolve, reject) => {
-      const link = new Link(
+      const link = new Connection(
         'subscriber',
         network.host({ open: openSocket, atEndOfTurn: setImmediate }),
         {
           up: () => {},
-          authenticate: () => {},
-          flushed: () => {},
           down: () => {},
-          value: () => {},
           message: (_space, _source, _channel, payload) => {
             seen++
             if (isPaused || payload.kept().toString() !== `${seen}`) reject(new Error(`at ${seen}`))
@@ -650,7 +652,7 @@ test('A link reconnects even if a listener throws when it goes down', () => {
   }
   const { network, link, up } = linkOn({ ended })
   const socket = up()
-  expect(() => link.cut('closed', 'closed by the test')).toThrow('bug')
+  expect(() => link.disconnect('closed', 'closed by the test')).toThrow('bug')
   network.clock.advance(1_000)
   expect(network.last).not.toBe(socket)
 })

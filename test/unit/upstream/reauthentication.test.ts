@@ -32,7 +32,7 @@ function openLink() {
     refused: ({ name }, line) => void events.push(`refused ${name}: ${line}`),
     reply: () => void events.push('stray reply'),
   })
-  subscriber.link.connectTo(NODE)
+  subscriber.connection.connectTo(NODE)
   network.clock.advance(0)
   const socket = network.last
   socket.shakeHands()
@@ -60,7 +60,7 @@ test('a changed password is sent once, and polling ends with the link', () => {
   expect(sentAfter(3_000)).toEqual([['AUTH', 'u', 'second']])
   socket.receive('+OK\r\n')
   expect([sentAfter(10_000), events]).toEqual([[], []])
-  subscriber.link.stop()
+  subscriber.connection.stop()
   expect(network.clock.pendingTimers).toBe(0)
 })
 

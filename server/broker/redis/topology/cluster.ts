@@ -5,11 +5,12 @@ import type { Timer } from '../../../base/clock.ts'
 import { payloadOf, type Payload } from '../../../delivery/segment.ts'
 import { shown } from '../../../base/log.ts'
 import type { PublishSpace, Message } from '../../../pubsub/registry.ts'
-import { textOf, isTransient, withRemedy } from '../../../upstream/replies.ts'
+import type { NodeFacts } from '../../../upstream/handshake.ts'
+import { isTransient, withRemedy, infoFields, isDenied } from '../../../upstream/replies.ts'
+import { onAnswer } from '../../../upstream/reply-queue.ts'
 import type { PublishAnswer } from '../../broker.ts'
-import { CommandLink, onAnswer } from '../../../upstream/command-link.ts'
 import type { Flight } from '../flight.ts'
-import type { DownCause, NodeFacts, LinkState } from '../../../upstream/connection.ts'
+import { type DownCause, type LinkState, Connection } from '../../../upstream/connection.ts'
 import { NodeLinks } from '../node-links.ts'
 import { NOT_PUBLISHED } from '../rejections.ts'
 import { isSameNode, nodeText, type Node } from '../../../upstream/node.ts'
@@ -50,7 +51,7 @@ interface Detour {
  */
 export class ClusterUpstream extends SharedUpstream {
   readonly #seeds: readonly Node[]
-  readonly #scout: CommandLink
+  readonly #scout: Connection
   readonly #nodes = new Map<string, NodeLinks>()
   readonly #detours = new Map<number, Detour>()
   readonly #redirections = new WeakMap<Source, number>()
@@ -66,7 +67,6 @@ export class ClusterUpstream extends SharedUpstream {
   #isFirstHome = true
   #serial = 0
   #timer: Timer | undefined
-  #askedMs: number | undefined
   #refreshedMs: number | undefined
   #hurry: Timer | undefined
   #scoutIndex = 0
@@ -82,9 +82,12 @@ export class ClusterUpstream extends SharedUpstream {
       problemOf: (facts: NodeFacts) => this.problemOf(facts),
       ended: () => {},
     }
-    this.#scout = new CommandLink(links, {
+    this.#scout = new Connection('command', links, {
+      deadlineSeconds: SCOUT_MS / 1_000,
       up: () => this.#refresh(),
-      down: () => (this.#askedMs = undefined),
+      down: (cause) => {
+        if (cause === 'silent') this.#scoutElsewhere()
+      },
     })
   }
 
@@ -161,13 +164,13 @@ export class ClusterUpstream extends SharedUpstream {
 
   start(): void {
     this.#timer = this.parts.clock.every(REFRESH_MS, () => this.#tick())
-    this.#scout.link.connectTo(this.#seeds[0])
+    this.#scout.connectTo(this.#seeds[0])
   }
 
   override stop(): Promise<void> {
     this.#timer?.cancel()
     this.#hurry?.cancel()
-    this.#scout.link.stop()
+    this.#scout.stop()
     for (const node of this.#nodes.values()) node.stop()
     return super.stop()
   }
@@ -191,9 +194,9 @@ export class ClusterUpstream extends SharedUpstream {
 
   /** The node for global names: the first that is there, in an order of this gateway's own. */
   #chooseHome(): void {
-    if (this.#home?.subscriber.link.isUp === true) return
+    if (this.#home?.subscriber.connection.isUp === true) return
     const ranked = [...this.#nodes.entries()]
-      .filter(([, { subscriber }]) => subscriber.link.isUp)
+      .filter(([, { subscriber }]) => subscriber.connection.isUp)
       .map(([address, links]) => ({ links, rank: rankOf(this.#id, address) }))
       .toSorted((a, b) => (a.rank < b.rank ? -1 : 1))
     const home = ranked[0]?.links
@@ -206,7 +209,7 @@ export class ClusterUpstream extends SharedUpstream {
     }
     // What was published before now reaches every node on its own way, and may have come from the home before.
     const all = [...this.#nodes.values()]
-    const others = all.filter(({ command }) => command.link.isUp)
+    const others = all.filter(({ command }) => command.isUp)
     const isAny = others.length < all.length
     home.rinse(others, isAny ? LEAST_RINSE_MS : 0, () => {
       if (this.#home !== home) return
@@ -218,9 +221,8 @@ export class ClusterUpstream extends SharedUpstream {
   #tick(): void {
     const { clock } = this.parts
     const nowMs = clock.monotonicMs()
-    const sinceMs = this.#refreshedMs ?? this.#scout.link.state.sinceMs
-    const isLate = this.#askedMs !== undefined && nowMs - this.#askedMs > SCOUT_MS
-    if (isLate || (!this.#scout.link.isUp && nowMs - sinceMs > SCOUT_MS)) this.#scoutElsewhere()
+    const sinceMs = this.#refreshedMs ?? this.#scout.state.sinceMs
+    if (!this.#scout.isUp && nowMs - sinceMs > SCOUT_MS) this.#scoutElsewhere()
     else this.#refresh()
     this.#home?.probeBus(this.#nodes.values())
     const { uncovered } = this.#map
@@ -233,11 +235,10 @@ export class ClusterUpstream extends SharedUpstream {
   #scoutElsewhere(): void {
     const known = [...this.#map.masters().values(), ...this.#seeds]
     this.#refreshedMs = this.parts.clock.monotonicMs()
-    this.#askedMs = undefined
     this.#scoutIndex++
-    const problem = this.#scout.link.problem
+    const problem = this.#scout.problem
     if (this.#nodes.size === 0 && problem !== undefined) this.#problem = problem
-    this.#scout.link.connectTo(known[this.#scoutIndex % known.length])
+    this.#scout.connectTo(known[this.#scoutIndex % known.length])
   }
 
   /** The map seems wrong: it is asked for now. */
@@ -250,25 +251,21 @@ export class ClusterUpstream extends SharedUpstream {
   }
 
   #refresh(): void {
-    const { link } = this.#scout
-    const { node } = link
-    if (!link.isUp || node === undefined || this.#askedMs !== undefined) return
-    this.#askedMs = this.parts.clock.monotonicMs()
+    const { node } = this.#scout
+    const [pending] = this.#scout.pending
+    if (node === undefined || pending) return
     let info: RespValue = ''
     this.#scout.ask(
       onAnswer((value) => void (info = value)),
-      'CLUSTER',
-      'INFO',
+      ['CLUSTER', 'INFO'],
     )
     this.#scout.ask(
       onAnswer((value) => this.#refreshed(node, info, value)),
-      'CLUSTER',
-      'SLOTS',
+      ['CLUSTER', 'SLOTS'],
     )
   }
 
   #refreshed(asked: Node, info: RespValue, value: RespValue): void {
-    this.#askedMs = undefined
     this.#refreshedMs = this.parts.clock.monotonicMs()
     if (isError(value)) {
       this.#rejected(asked, 'slots', value.message)
@@ -278,8 +275,7 @@ export class ClusterUpstream extends SharedUpstream {
       this.#rejected(asked, 'info', info.message)
       return
     }
-    const lines = textOf(info).split('\r\n')
-    const fields = new Map(lines.map((line) => line.split(':', 2) as [string, string]))
+    const fields = infoFields(info)
     const epoch = Number(fields.get('cluster_current_epoch') ?? 0)
     const isOk = fields.get('cluster_state') === 'ok'
     // A node that was cut off knows an older map. If all do, the cluster has been made anew.
@@ -305,7 +301,7 @@ export class ClusterUpstream extends SharedUpstream {
   /** Reports an error of CLUSTER SLOTS or CLUSTER INFO in `/readyz`, and once in the log. */
   #rejected(asked: Node, subcommand: 'slots' | 'info', line: string): void {
     const what = `${nodeText(asked)} rejected CLUSTER ${subcommand.toUpperCase()} (${shown(line)})`
-    const problem = line.startsWith('NOPERM')
+    const problem = isDenied(line)
       ? `upstream-user: ${what}: grant this user +cluster|slots and +cluster|info`
       : withRemedy(`upstream: ${what}`, line)
     if (problem !== this.#problem) this.parts.log.error(problem)

@@ -74,7 +74,7 @@ class Gateway {
       changing: () => {},
       reply: () => {},
     })
-    this.link.link.connectTo(NODE)
+    this.link.connection.connectTo(NODE)
     this.socket = this.reconnect()
   }
 

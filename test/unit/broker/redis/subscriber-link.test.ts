@@ -36,7 +36,7 @@ class Links {
       changing: (sources) => void told.push(`changing ${sources.length}`),
       reply: (value) => void this.replies.push(value),
     })
-    this.link.link.connectTo(NODE)
+    this.link.connection.connectTo(NODE)
     this.network.clock.advance(0)
     this.socket = this.network.last
     this.socket.shakeHands()

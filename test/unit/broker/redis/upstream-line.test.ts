@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
+import { onAnswer } from '../../../../server/upstream/reply-queue.ts'
 import { fixedNode, type Authority } from '../../../../server/upstream/topology/authority.ts'
 import type { ControlLine } from '../../../../server/upstream/control-line.ts'
-import { onAnswer } from '../../../../server/upstream/command-link.ts'
 import type { Node } from '../../../../server/upstream/node.ts'
 import { silentLog } from '../../../../server/base/log.ts'
 import { ControlRecorder } from '../../../support/control-recorder.ts'

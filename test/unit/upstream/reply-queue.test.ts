@@ -1,17 +1,18 @@
 import { describe, expect, test } from 'vitest'
 import { payloadOf } from '../../../server/delivery/segment.ts'
-import { CommandLink, type Reply } from '../../../server/upstream/command-link.ts'
+import { Connection } from '../../../server/upstream/connection.ts'
 import { textOf } from '../../../server/upstream/replies.ts'
+import type { Reply } from '../../../server/upstream/reply-queue.ts'
 import { FakeNetwork, NODE } from '../../support/fake-node.ts'
 
 function commandLink() {
   const network = new FakeNetwork()
   const told: string[] = []
-  const link = new CommandLink(network.host(), {
+  const link = new Connection('command', network.host(), {
     up: () => {},
     down: (cause) => void told.push(`down ${cause}`),
   })
-  link.link.connectTo(NODE)
+  link.connectTo(NODE)
   network.clock.advance(0)
   network.last.shakeHands()
   const reply = (name: string): Reply => ({
@@ -30,11 +31,11 @@ function commandLink() {
   return { network, link, told, reply, flush, publish }
 }
 
-describe('A command link', () => {
+describe('A connection', () => {
   test('gives replies to commands in their order, and takes pushes for none', () => {
     const { network, link, told, reply, flush } = commandLink()
-    link.ask(reply('a'), 'A')
-    link.ask(reply('b'), 'B', '1')
+    link.ask(reply('a'), ['A'])
+    link.ask(reply('b'), ['B', '1'])
     expect(flush()).toEqual([['A'], ['B', '1']])
     network.last.receive(':1\r\n>1\r\n+notice\r\n')
     network.last.receive('+two\r\n')
@@ -74,22 +75,22 @@ describe('A command link', () => {
 
   test('says of each missing reply whether its command may have been executed', () => {
     const { network, link, told, reply, flush } = commandLink()
-    link.ask(reply('a'), 'A')
-    link.ask(reply('b'), 'B')
+    link.ask(reply('a'), ['A'])
+    link.ask(reply('b'), ['B'])
     flush()
     network.last.receive(':1\r\n')
-    link.ask(reply('c'), 'C')
+    link.ask(reply('c'), ['C'])
     network.last.close()
     expect(told).toEqual(['a: 1', 'b lost, sent', 'c lost, not sent', 'down closed'])
   })
 
   test('says so also after thousands of replies', () => {
     const { network, link, told, reply, flush } = commandLink()
-    for (let count = 0; count < 3_000; count++) link.ask(reply(`${count}`), 'A')
+    for (let count = 0; count < 3_000; count++) link.ask(reply(`${count}`), ['A'])
     flush()
     network.last.receive(':1\r\n'.repeat(2_998))
-    link.ask(reply('last'), 'A')
-    expect([...link.missing()]).toHaveLength(3)
+    link.ask(reply('last'), ['A'])
+    expect([...link.pending]).toHaveLength(3)
     told.length = 0
     network.last.close()
     expect(told).toEqual([
@@ -103,14 +104,33 @@ describe('A command link', () => {
   test('loses a command while it is down, and gives later replies to their own commands', () => {
     const { network, link, told, reply, flush } = commandLink()
     network.last.close()
-    link.ask(reply('early'), 'A')
+    link.ask(reply('early'), ['A'])
     network.turn.end()
     network.clock.advance(200)
     network.last.shakeHands()
-    link.ask(reply('later'), 'B')
+    link.ask(reply('later'), ['B'])
     flush()
     network.last.receive(':1\r\n')
     expect(told).toEqual(['down closed', 'early lost, not sent', 'later: 1'])
+  })
+
+  test.each([
+    [
+      'ends after five seconds of silence while it owes a reply',
+      '',
+      ['a lost, sent', 'down silent'],
+    ],
+    ['stays up while bytes arrive', '>1\r\n+notice\r\n', []],
+  ])('%s', (_name, input, expected) => {
+    const { network, link, told, reply, flush } = commandLink()
+    network.clock.advance(60_000)
+    link.ask(reply('a'), ['A'])
+    flush()
+    network.clock.advance(5_000)
+    expect(told).toEqual([])
+    if (input) network.last.receive(input)
+    network.clock.advance(1_000)
+    expect(told).toEqual(expected)
   })
 
   test('is cut by a reply that nobody asked for', () => {

@@ -1,30 +1,38 @@
 import { describe, expect, test } from 'vitest'
 import { textOf } from '../../../server/upstream/replies.ts'
+import type { Reply } from '../../../server/upstream/reply-queue.ts'
 import { isError } from '../../../shared/resp/types.ts'
-import type { Reply } from '../../../server/upstream/command-link.ts'
-import { ControlLink } from '../../../server/upstream/control-link.ts'
+import { KeyedConnection } from '../../../server/upstream/keyed.ts'
+import { scriptOf } from '../../../server/upstream/script.ts'
 import { nodeText, type Node } from '../../../server/upstream/node.ts'
 import { FakeNetwork, NODE, type FakeSocket } from '../../support/fake-node.ts'
 
 const OTHER: Node = { host: '10.0.0.2', port: 7002 }
 
-/** A control link that is up, and what its user was told. */
-function controlLink(isCluster = true) {
+/** A keyed connection that is up, and what its user was told. */
+function controlLink(isCluster = true, resend = true) {
   const network = new FakeNetwork()
   const told: string[] = []
-  const link = new ControlLink(network.host(), {
-    up: (isOther) => void told.push(isOther ? 'up elsewhere' : 'up'),
-    down: () => void told.push('down'),
-    misplaced: isCluster
-      ? (line, from) => void told.push(`misplaced ${line} by ${nodeText(from)}`)
-      : undefined,
-  })
+  const link = new KeyedConnection(
+    {
+      links: network.host(),
+      misplaced: isCluster
+        ? (line, from) => void told.push(`misplaced ${line} by ${nodeText(from)}`)
+        : undefined,
+    },
+    {
+      role: 'control',
+      resend,
+      up: (isOther) => void told.push(isOther ? 'up elsewhere' : 'up'),
+      down: () => void told.push('down'),
+    },
+  )
   const reply = (name: string): Reply => ({
     answered: (value) =>
       void told.push(`${name}: ${isError(value) ? value.message : textOf(value)}`),
     lost: (wasSent) => void told.push(`${name} lost, ${wasSent ? 'sent' : 'not sent'}`),
   })
-  const ask = (name: string): void => link.ask(reply(name), 'GET', name)
+  const ask = (name: string): void => link.call(reply(name), ['GET', name])
   const pass = (ms: number): void => {
     network.clock.advance(ms)
     network.turn.end()
@@ -36,24 +44,46 @@ function controlLink(isCluster = true) {
     network.turn.end()
     return last
   }
-  link.connectTo(NODE)
+  link.connection.connectTo(NODE)
   pass(0)
   const first = accept()
   told.length = 0
-  return { network, link, told, ask, pass, accept, first }
+  return { network, link, told, ask, reply, pass, accept, first }
 }
 
-describe('A control link', () => {
+describe('A keyed connection', () => {
   test('says whether it came up at another node than before', () => {
     const { link, told, pass, accept, first } = controlLink()
     first.close()
     pass(0)
     accept()
-    link.connectTo(OTHER)
+    link.connection.connectTo(OTHER)
     pass(0)
     accept()
     expect(told).toEqual(['down', 'up', 'down', 'up elsewhere'])
   })
+
+  test.each([
+    [true, ['EVAL'], ['a: 1', 'b: 2']],
+    [false, [], ['a: 1', 'b: NOSCRIPT No matching script']],
+  ])(
+    'sends a script by its digest once the node has it (resend: %s)',
+    (resend, again, expected) => {
+      const { link, reply, told, pass, first } = controlLink(false, resend)
+      const script = scriptOf('return 1')
+      for (const name of ['a', 'b']) link.script(reply(name), script, ['key'], ['\xff'])
+      pass(0)
+      expect(first.take()).toEqual([
+        ['EVAL', script.text, '1', 'key', '\xff'],
+        ['EVALSHA', script.sha, '1', 'key', '\xff'],
+      ])
+      first.receive(':1\r\n-NOSCRIPT No matching script\r\n')
+      pass(0)
+      expect(first.take().map(([command]) => command)).toEqual(again)
+      if (resend) first.receive(':2\r\n')
+      expect(told).toEqual(expected)
+    },
+  )
 
   test('hands errors to their command where there is no cluster', () => {
     const { ask, told, pass, first } = controlLink(false)
@@ -64,7 +94,7 @@ describe('A control link', () => {
   })
 })
 
-describe('In a cluster a control link', () => {
+describe('In a cluster a keyed connection', () => {
   test('sends a command that was MOVED to the node that it is told of then, with those behind it', () => {
     const { link, ask, told, pass, accept, first } = controlLink()
     ask('a')
@@ -74,7 +104,7 @@ describe('In a cluster a control link', () => {
     pass(0)
     const line = 'misplaced MOVED 1 10.0.0.2:7002 by 127.0.0.1:6379'
     expect(told).toEqual([line, line])
-    link.connectTo(OTHER)
+    link.connection.connectTo(OTHER)
     pass(0)
     const second = accept()
     expect([second.node, second.take()]).toEqual([
