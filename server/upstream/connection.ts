@@ -311,7 +311,8 @@ export class Connection {
   #checkSilence(node: Node): void {
     this.#silentChecks = this.#replies.isEmpty ? 0 : this.#silentChecks + 1
     if (this.#silentChecks <= (this.#user.deadlineSeconds ?? DEADLINE_SECONDS)) return
-    this.disconnect('silent', `upstream: ${nodeText(node)} is not responding`)
+    const what = this.role === 'sentinel' ? 'the sentinel ' : ''
+    this.disconnect('silent', `upstream: ${what}${nodeText(node)} is not responding`)
   }
 
   #connect(): void {

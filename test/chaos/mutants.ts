@@ -23,7 +23,7 @@ export interface Mutant {
 export const MUTANTS: readonly Mutant[] = [
   {
     name: 'a pattern gets its messages from its own cover alone',
-    file: 'server/broker/redis/node-links.js',
+    file: 'server/broker/redis/subscribing.js',
     search: '(pattern) => interest.isUnder(pattern, source)',
     replace: '() => true',
     topology: 'standalone',
@@ -56,7 +56,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a beacon proves what was before it was sent, and not what is when it is read',
-    file: 'server/broker/redis/node-links.js',
+    file: 'server/broker/redis/liveness.js',
     search: 'this.#provenMs = sentMs;',
     replace: 'this.#provenMs = clock.monotonicMs();',
     topology: 'standalone',
@@ -105,7 +105,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a silent link is noticed',
-    file: 'server/broker/redis/node-links.js',
+    file: 'server/broker/redis/liveness.js',
     search: 'const SILENT_MS = 3_000;',
     replace: 'const SILENT_MS = 3_000_000;',
     topology: 'standalone',

@@ -4,6 +4,9 @@ import { isTransient } from '../../upstream/replies.ts'
 /** The answer to a publish that was certainly not published, and may be sent again. */
 export const NOT_PUBLISHED = 'TRYAGAIN not published'
 
+/** The answer to a publish whose connection ended before its reply. */
+export const UNKNOWN = 'TRYAGAIN unknown whether published'
+
 /** The answer to a message whose transaction failed permanently because of another command. */
 export const ABORTED = 'ERR not published: the upstream rejected another command of the transaction'
 

@@ -1,6 +1,19 @@
 import { compileGlob, escapeGlob } from '../../../shared/glob.ts'
 import type { Space } from '../../pubsub/subscriber.ts'
-import type { SubscriberLink, Batch } from './subscriber-link.ts'
+import type { Connection } from '../../upstream/connection.ts'
+
+/** One command that was sent, and its names without a confirmation. */
+export interface Batch {
+  readonly isLeave: boolean
+  readonly sources: Source[]
+  left: number
+}
+
+/** What a source needs of the subscriber link that carries it. */
+export interface SourceLink {
+  readonly connection: Connection
+  update(source: Source): void
+}
 
 /** Waits until several sources are in force. */
 export interface Waiter {
@@ -30,7 +43,7 @@ export class Source {
   waiters: Waiter[] | undefined
   /** It stays subscribed until then, in monotonic milliseconds, though nobody needs it. */
   lingersUntilMs: number | undefined
-  link: SubscriberLink | undefined
+  link: SourceLink | undefined
   batch: Batch | undefined
 
   constructor(space: Space, name: string) {

@@ -5,7 +5,7 @@ import type { NodeFacts } from '../../upstream/handshake.ts'
 import type { ReadPayload } from '../../upstream/reader.ts'
 import { Connection, type DownCause, type LinkHost } from '../../upstream/connection.ts'
 import { textOf, isDenied } from '../../upstream/replies.ts'
-import type { Source } from './source.ts'
+import type { Source, Batch } from './source.ts'
 
 /** Names of one command, and its bytes: a Redis that subscribes to very many names at once answers nobody meanwhile. */
 const BATCH_NAMES = 512
@@ -27,13 +27,6 @@ const CONFIRMATIONS: Readonly<Record<string, readonly [Space, boolean]>> = {
   punsubscribe: ['pattern', false],
   ssubscribe: ['shard', true],
   sunsubscribe: ['shard', false],
-}
-
-/** One command that was sent, and its names without a confirmation. */
-export interface Batch {
-  readonly isLeave: boolean
-  readonly sources: Source[]
-  left: number
 }
 
 /** Takes what a subscriber link reads, in the order of its stream. */

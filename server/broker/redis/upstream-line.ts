@@ -14,7 +14,13 @@ import type { Script } from '../../upstream/script.ts'
 import { Source } from './source.ts'
 import type { SubscriberLink } from './subscriber-link.ts'
 import { isSameNode, type Node } from '../../upstream/node.ts'
-import type { NodeLinks } from './node-links.ts'
+
+/** What a line needs of the links to a node. */
+interface LineNode {
+  readonly node: Node | undefined
+  readonly subscriber: SubscriberLink
+  readonly liveness: { pause(): void; resume(): void }
+}
 
 /** The topology that a line is part of. */
 export interface LineHost {
@@ -23,9 +29,9 @@ export interface LineHost {
   /** The channels are shard channels, and commands have to look for their node. */
   readonly isCluster: boolean
   /** The links to the node that holds a key now; undefined if there is none. */
-  readonly ownerOf: (key: string) => NodeLinks | undefined
+  readonly ownerOf: (key: string) => LineNode | undefined
   /** The links to all nodes. */
-  readonly nodes: () => Iterable<NodeLinks>
+  readonly nodes: () => Iterable<LineNode>
   /** Names may be subscribed to on this link from now on. */
   readonly admitted: (subscriber: SubscriberLink) => void
   /** A node of a cluster has sent something elsewhere, or does not take it now. */
@@ -50,7 +56,7 @@ export class UpstreamLine implements ControlLine {
   #isOpen = false
   /** Links that came up with the channels, without names until they are admitted. */
   readonly #heldBack = new Set<SubscriberLink>()
-  #owner: NodeLinks | undefined
+  #owner: LineNode | undefined
   #pauses = 0
   #isStopped = false
 
@@ -129,12 +135,12 @@ export class UpstreamLine implements ControlLine {
 
   pause(): void {
     if (++this.#pauses > 1) return
-    for (const node of this.#host.nodes()) node.pause()
+    for (const node of this.#host.nodes()) node.liveness.pause()
   }
 
   resume(): void {
     if (this.#pauses === 0 || --this.#pauses > 0) return
-    for (const node of this.#host.nodes()) node.resume()
+    for (const node of this.#host.nodes()) node.liveness.resume()
   }
 
   cutOff(problem: string): void {
@@ -171,19 +177,19 @@ export class UpstreamLine implements ControlLine {
   }
 
   /** The links to a node are cut: it is not the right one. */
-  leave({ node }: NodeLinks, problem: string): void {
+  leave(node: Node | undefined, problem: string): void {
     const { connection } = this.#link
     if (node && isSameNode(node, connection.node)) connection.disconnect('authority', problem)
   }
 
-  subscriberUp({ subscriber }: NodeLinks): void {
+  subscriberUp(subscriber: SubscriberLink): void {
     if (subscriber !== this.#owner?.subscriber) return
     this.#heldBack.add(subscriber)
     this.#link.connection.hurry()
     this.#subscribe()
   }
 
-  subscriberDown({ subscriber }: NodeLinks): void {
+  subscriberDown(subscriber: SubscriberLink): void {
     this.#heldBack.delete(subscriber)
     if (this.#sources.some(({ link }) => link === subscriber)) this.#renew()
   }
@@ -215,7 +221,7 @@ export class UpstreamLine implements ControlLine {
   }
 
   /** The node does not take a channel. @param isTransient Not now, or it belongs elsewhere. */
-  refused(line: string, isTransient: boolean, { node }: NodeLinks): void {
+  refused(line: string, isTransient: boolean, node: Node | undefined): void {
     const { links, misplaced } = this.#host
     if (isTransient && node !== undefined) misplaced(line, node)
     links.clock.after(isTransient ? RETRY_MS : REFUSED_MS, () => this.#subscribe())

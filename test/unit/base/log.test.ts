@@ -229,7 +229,9 @@ test('parts that serve peers write no line that is not sampled, but for their ow
       'upstream/password-watch.ts',
       // Once.
       'broker/redis/native-subscriptions.ts',
-      'broker/redis/node-links.ts',
+      'broker/redis/liveness.ts',
+      'broker/redis/node-rejections.ts',
+      'broker/redis/publishing.ts',
       'upstream/topology/sentinel.ts',
     ].sort(),
   )

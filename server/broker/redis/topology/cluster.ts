@@ -128,7 +128,7 @@ export class ClusterUpstream extends SharedUpstream {
       return undefined
     }
     const owner = this.#ownerOf(slot)
-    return owner === undefined ? NOT_PUBLISHED : owner.publish(space, key, payload, done)
+    return owner === undefined ? NOT_PUBLISHED : owner.publishing.publish(space, key, payload, done)
   }
 
   protected sendAll(
@@ -143,7 +143,7 @@ export class ClusterUpstream extends SharedUpstream {
         for (const [at, index] of indexes.entries()) answers[index] = results[at] ?? NOT_PUBLISHED
       }
       const own = indexes.map((index) => messages[index] as Message)
-      const atOnce = owner.publishAll(own, (results) => {
+      const atOnce = owner.publishing.publishAll(own, (results) => {
         take(results)
         if (--missing === 0) done(answers)
       })
@@ -331,26 +331,26 @@ export class ClusterUpstream extends SharedUpstream {
     const address = nodeText(node)
     const known = this.#nodes.get(address)
     if (known) return known
-    const links = new NodeLinks(
+    const links: NodeLinks = new NodeLinks(
       this.nodeHost({
-        subscriberUp: ({ subscriber }) => {
+        subscriberUp: () => {
           this.#chooseHome()
-          this.interest.linkFound(subscriber)
+          this.interest.linkFound(links.subscriber)
         },
-        subscriberDown: (own, cause, provenMs, lost) =>
-          this.#subscriberDown(own, cause, provenMs, lost),
-        lost: (source, own) => {
-          this.#beginGaps('moved', own.provenMs, [source])
+        subscriberDown: (cause, provenMs, lost) =>
+          this.#subscriberDown(links, cause, provenMs, lost),
+        lost: (source) => {
+          this.#beginGaps('moved', links.liveness.provenMs, [source])
           this.interest.sourceLost(source)
           this.#hurryUp()
         },
-        redirected: (flight, line, own) => this.#redirected(flight, line, own),
-        misplaced: (source, line, own) => this.#misplaced(source, line, own),
+        redirected: (flight, line) => this.#redirected(flight, line, links),
+        misplaced: (source, line) => this.#misplaced(source, line, links),
         isCluster: true,
-        bus: this.#bus,
       }),
       ['shard'],
       this.#serial++,
+      this.#bus,
     )
     this.#nodes.set(address, links)
     this.#bus.add(links)
@@ -432,7 +432,7 @@ export class ClusterUpstream extends SharedUpstream {
 
   /** Has publishes to slots that leave a node wait until what was sent there before has been answered, or sent on. */
   #detour(from: NodeLinks, leaves: (slot: number) => boolean): void {
-    for (const flight of from.inFlight()) {
+    for (const flight of from.publishing.inFlight()) {
       const slot = keySlot(this.slotKeyOf(flight.space, flight.key))
       if (!leaves(slot)) continue
       const detour = this.#detours.get(slot) ?? { left: 0, queue: [] }
@@ -449,7 +449,7 @@ export class ClusterUpstream extends SharedUpstream {
     this.#learn(moved.slot, moved.node, from)
     const owner = this.#ownerOf(moved.slot)
     if (owner === undefined || owner === from) return false
-    owner.takeOver(flight)
+    owner.publishing.takeOver(flight)
     return true
   }
 

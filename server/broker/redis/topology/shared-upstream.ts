@@ -18,7 +18,8 @@ import { Interest, type InterestHost } from '../interest.ts'
 import type { LinkHost, LinkState } from '../../../upstream/connection.ts'
 import { PasswordWatch } from '../../../upstream/password-watch.ts'
 import { NativeSubscriptions } from '../native-subscriptions.ts'
-import type { NodeHost, NodeLinks, Traffic } from '../node-links.ts'
+import type { NodeHost, Traffic } from '../node-host.ts'
+import type { NodeLinks } from '../node-links.ts'
 import { nodeText, type Node } from '../../../upstream/node.ts'
 import { openSocket, type OpenSocket } from '../../../upstream/socket.ts'
 import { Cover, type Source } from '../source.ts'
@@ -248,7 +249,7 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
   protected nodeHost(
     own: Pick<
       NodeHost,
-      'subscriberUp' | 'subscriberDown' | 'lost' | 'redirected' | 'misplaced' | 'isCluster' | 'bus'
+      'subscriberUp' | 'subscriberDown' | 'lost' | 'redirected' | 'misplaced' | 'isCluster'
     >,
   ): NodeHost {
     return {

@@ -19,14 +19,14 @@ export class SingleUpstream extends SharedUpstream {
     const { interest, gaps } = this
     this.#node = new NodeLinks(
       this.nodeHost({
-        subscriberUp: ({ subscriber }) => interest.linkFound(subscriber),
-        subscriberDown: (_links, cause, provenMs, lost) => {
+        subscriberUp: () => interest.linkFound(this.#node.subscriber),
+        subscriberDown: (cause, provenMs, lost) => {
           const { certainMs } = authority
           const fromMs = cause === 'authority' ? Math.min(provenMs, certainMs) : provenMs
           gaps.begin(cause, fromMs, lost, this.holders(), undefined)
         },
-        lost: (source, { provenMs }) => {
-          gaps.begin('moved', provenMs, [source], this.holders(), undefined)
+        lost: (source) => {
+          gaps.begin('moved', this.#node.liveness.provenMs, [source], this.holders(), undefined)
           interest.sourceLost(source)
         },
         redirected: () => false,
@@ -61,14 +61,14 @@ export class SingleUpstream extends SharedUpstream {
     payload: Payload,
     done: (answer: PublishAnswer) => void,
   ): PublishAnswer | undefined {
-    return this.#node.publish(space, key, payload, done)
+    return this.#node.publishing.publish(space, key, payload, done)
   }
 
   protected sendAll(
     messages: readonly Message[],
     done: (answers: readonly PublishAnswer[]) => void,
   ): readonly PublishAnswer[] | undefined {
-    return this.#node.publishAll(messages, done)
+    return this.#node.publishing.publishAll(messages, done)
   }
 
   protected get topologyProblems(): readonly string[] {

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest'
+import { NOT_PUBLISHED, UNKNOWN } from '../../../../server/broker/redis/rejections.ts'
 import { CLOSES } from '../../../../server/client/close.ts'
 import { mayBePublished, publishBy } from '../../../../server/http/publish/answers.ts'
 import type { Caller } from '../../../../server/transport/caller.ts'
 import { connectCaller } from '../../../../server/transport/reception.ts'
 import type { PublishAnswer } from '../../../../server/broker/broker.ts'
-import { NOT_PUBLISHED, UNKNOWN } from '../../../../server/broker/redis/node-links.ts'
 import { coreWithUpstream } from '../../../support/fake-broker.ts'
 import { TestCore } from '../../../support/test-core.ts'
 
