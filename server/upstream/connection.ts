@@ -442,10 +442,11 @@ export class Connection {
     if (wasUp) {
       this.#isUp = false
       this.#sinceMs = this.#host.clock.monotonicMs()
-      this.#host.log.warn(
-        { role: this.role, cause, problem: this.#problem },
-        'upstream connection lost',
-      )
+      if (!this.#isStopped)
+        this.#host.log.warn(
+          { role: this.role, cause, problem: this.#problem },
+          'upstream connection lost',
+        )
     }
     // Before the listeners, so that the link reconnects even if one of them throws.
     this.#retryLater(wasUp || cause === 'authority')
