@@ -234,7 +234,6 @@ export class Core implements Services {
         registry,
         random,
         atEndOfTurn: (callback) => this.flusher.beforeWrites(callback),
-        subscribers: () => this.clients.all(),
       })
     this.broker = broker
     this.brokerStatus = status

@@ -270,7 +270,6 @@ export class ModelGateway {
         registry: this.core.registry,
         random,
         atEndOfTurn: turn.atEndOfTurn,
-        subscribers: () => this.core.clients.all(),
         open,
       },
       false,

@@ -51,7 +51,6 @@ class Linked {
       registry: this.core.registry,
       random: Math.random,
       atEndOfTurn,
-      subscribers: () => this.core.clients.all(),
     })
     if (controlLine === undefined) throw new Error('there is no line')
     this.upstream = broker

@@ -395,7 +395,7 @@ export class ClusterUpstream extends SharedUpstream {
   #beginGaps(cause: string, provenMs: number, lost: readonly Source[]): void {
     const { gaps } = this
     if (lost.length > MOST_NAMED) {
-      gaps.begin(cause, provenMs, lost, this.holders(), undefined)
+      gaps.begin(cause, provenMs, lost, this.holdersOf(lost), undefined)
       return
     }
     for (const source of lost) {

@@ -39,8 +39,6 @@ export interface UpstreamParts {
   /** 0 to 1. */
   readonly random: () => number
   readonly atEndOfTurn: (callback: () => void) => void
-  /** All clients that may hold a subscription. */
-  readonly subscribers: () => Iterable<Subscriber>
   /** By the network, if it is left out. */
   readonly open?: OpenSocket
 }
@@ -329,9 +327,13 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
     }
   }
 
-  /** Those who hold a subscription now. */
-  protected holders(): Subscriber[] {
-    return [...this.parts.subscribers()].filter(({ subscriptions }) => subscriptions.any)
+  /** The subscribers that get messages from any of these sources. Followers and watchers have their own connections and notices. */
+  protected holdersOf(sources: readonly Source[]): Subscriber[] {
+    const holders = new Set<Subscriber>()
+    for (const source of sources) {
+      for (const [, some] of this.holdersByName(source)) for (const one of some) holders.add(one)
+    }
+    return [...holders]
   }
 
   /** The local names (byte strings) that get their messages from a source, each with those who hold it. */

@@ -23,10 +23,16 @@ export class SingleUpstream extends SharedUpstream {
         subscriberDown: (cause, provenMs, lost) => {
           const { certainMs } = authority
           const fromMs = cause === 'authority' ? Math.min(provenMs, certainMs) : provenMs
-          gaps.begin(cause, fromMs, lost, this.holders(), undefined)
+          gaps.begin(cause, fromMs, lost, this.holdersOf(lost), undefined)
         },
         lost: (source) => {
-          gaps.begin('moved', this.#node.liveness.provenMs, [source], this.holders(), undefined)
+          gaps.begin(
+            'moved',
+            this.#node.liveness.provenMs,
+            [source],
+            this.holdersOf([source]),
+            undefined,
+          )
           interest.sourceLost(source)
         },
         redirected: () => false,
