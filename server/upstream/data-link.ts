@@ -22,6 +22,8 @@ export interface DataLinkUser {
   up(): void
   /** All subscriptions are gone, and no pending script is answered. */
   down(): void
+  /** Messages were published to another node, and lost. Called only while the link is up. */
+  readonly missed?: () => void
   /** @param payload Valid during the call. */
   message(channel: string, payload: Payload): void
 }
@@ -59,6 +61,7 @@ export class DataLink {
   #pause: Timer | undefined
   /** The node of this connection meets the requirements. */
   #isVerified = false
+  #hasMissed = false
   #verifyAgain: Timer | undefined
   /** Why a script or a subscription was last rejected, until it succeeds. */
   readonly #rejections = new Map<Attempt, Rejection>()
@@ -113,6 +116,12 @@ export class DataLink {
     this.#keyed.stop()
   }
 
+  /** Notifies the user of lost messages, at once or when the link is up again. */
+  missed(): void {
+    this.#hasMissed = !this.isUp
+    if (this.isUp) this.#user.missed?.()
+  }
+
   /** Takes effect before any later command. If the node rejects it, the link goes down. */
   subscribe(space: 'shard' | 'pattern', name: string): void {
     if (this.isUp) this.#change(space === 'shard' ? 'SSUBSCRIBE' : 'PSUBSCRIBE', name)
@@ -159,6 +168,7 @@ export class DataLink {
       this.#rejections.delete('probe')
       this.#isVerified = true
       this.#user.up()
+      if (this.#hasMissed) this.missed()
     })
   }
 

@@ -19,6 +19,7 @@ import type { HistoryRules } from '../rules.ts'
 import { UNAVAILABLE, type HistoryStore, type Need, type StoreListener } from '../store.ts'
 import { HistoryCache } from './cache.ts'
 import { senderNote } from './codec.ts'
+import { endEpoch } from './end-epoch.ts'
 import { handOver } from './handover.ts'
 import { readMembers, shouldRecord, writeMember, type SharedHistory } from './members.ts'
 import { historyNames, type HistoryNames } from './names.ts'
@@ -133,6 +134,7 @@ export class UpstreamHistoryStore implements HistoryStore {
         this.#sendCheckIn()
       },
       down: () => this.#cache.disconnected(),
+      missed: () => endEpoch(link, clock),
       message: (channel, payload) => {
         if (channel === wake) return this.#sendCheckIn()
         if (payload.length > 0) this.receivedCount++

@@ -377,7 +377,7 @@ describe('a link', () => {
       await startGateway(upstream),
       'upstream: a control plane command',
     )
-    expect(problem).toMatch(/'EVALSHA'\); the upstream lacks .* set 'upstream-control no'$/)
+    expect(problem).toMatch(/'EVAL'\); the upstream lacks .* set 'upstream-control no'$/)
     await expectToWork(await startGateway(upstream, { 'upstream-control': 'no' }))
   })
 

@@ -233,6 +233,8 @@ test('parts that serve peers write no line that is not sampled, but for their ow
       'broker/redis/node-rejections.ts',
       'broker/redis/publishing.ts',
       'upstream/topology/sentinel.ts',
+      // Every 15 seconds at most, after a failover.
+      'upstream/topology/former-master.ts',
     ].sort(),
   )
 })

@@ -327,6 +327,14 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
     }
   }
 
+  /** Reports a gap that ends now for all subscriptions and recorded channels, although no connection has broken. */
+  protected lostEverywhere(fromMs: number): void {
+    const sources = [...this.interest.sources()].filter(({ isNeeded }) => isNeeded)
+    this.gaps.begin('authority', fromMs, sources, this.holdersOf(sources), undefined)
+    for (const source of sources) if (source.state === 'in') this.gaps.settled(source)
+    for (const link of this.#dataLinks) link.missed()
+  }
+
   /** The subscribers that get messages from any of these sources. Followers and watchers have their own connections and notices. */
   protected holdersOf(sources: readonly Source[]): Subscriber[] {
     const holders = new Set<Subscriber>()

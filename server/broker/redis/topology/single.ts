@@ -1,7 +1,9 @@
 import type { Payload } from '../../../delivery/segment.ts'
 import type { PublishSpace, Message } from '../../../pubsub/registry.ts'
 import type { NodeFacts } from '../../../upstream/handshake.ts'
+import { isSameNode, nodeText, type Node } from '../../../upstream/node.ts'
 import type { Authority } from '../../../upstream/topology/authority.ts'
+import { FormerMaster } from '../../../upstream/topology/former-master.ts'
 import type { PublishAnswer } from '../../broker.ts'
 import type { LinkState } from '../../../upstream/connection.ts'
 import { NodeLinks } from '../node-links.ts'
@@ -12,6 +14,10 @@ import type { SubscriberLink } from '../subscriber-link.ts'
 export class SingleUpstream extends SharedUpstream {
   readonly #authority: Authority
   readonly #node: NodeLinks
+  /** By address. */
+  readonly #formerMasters = new Map<string, FormerMaster>()
+  /** The master that was named last, with the facts of its last handshake. */
+  #master: (Pick<NodeFacts, 'node'> & Partial<NodeFacts>) | undefined
 
   constructor(parts: UpstreamParts, isTls: boolean, authority: Authority) {
     super(parts, isTls, false)
@@ -44,7 +50,21 @@ export class SingleUpstream extends SharedUpstream {
     authority.onChange((node) => {
       this.#node.connectTo(node)
       this.followOwners()
+      if (node && !isSameNode(node, this.#master?.node)) this.#replaceMaster(node)
     })
+  }
+
+  #replaceMaster(node: Node): void {
+    const former = this.#master
+    this.#master = { node }
+    this.#formerMasters.get(nodeText(node))?.end()
+    if (former === undefined || former.role === 'replica') return
+    const address = nodeText(former.node)
+    const observer = new FormerMaster(this.linkHost, former.node, former.info?.get('run_id'), {
+      lostSince: (fromMs) => this.lostEverywhere(fromMs),
+      ended: () => void this.#formerMasters.delete(address),
+    })
+    this.#formerMasters.set(address, observer)
   }
 
   protected ownerOf(): NodeLinks {
@@ -56,7 +76,8 @@ export class SingleUpstream extends SharedUpstream {
   }
 
   protected get topologyCertainMs(): number {
-    return this.#authority.certainMs
+    const formers = [...this.#formerMasters.values()]
+    return Math.min(this.#authority.certainMs, ...formers.map(({ certainMs }) => certainMs))
   }
 
   protected misplaced(): void {}
@@ -93,6 +114,7 @@ export class SingleUpstream extends SharedUpstream {
 
   override stop(): Promise<void> {
     this.#authority.stop()
+    for (const former of this.#formerMasters.values()) former.stop()
     this.#node.stop()
     return super.stop()
   }
@@ -102,6 +124,7 @@ export class SingleUpstream extends SharedUpstream {
   }
 
   protected problemOf(facts: NodeFacts): string | undefined {
+    this.#master = facts
     return this.#authority.problemOf(facts)
   }
 }

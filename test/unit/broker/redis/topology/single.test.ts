@@ -236,7 +236,8 @@ describe('A gateway in front of one node', () => {
     const other = { host: '10.0.0.2', port: 6380 }
     tell(other)
     gateway.pass(1_000)
-    expect(gateway.node.peers.map(({ socket }) => socket.node)).toEqual([other, other])
+    // The third connection observes the former master.
+    expect(gateway.node.peers.map(({ socket }) => socket.node)).toEqual([other, other, NODE])
     expect([gateway.gaps.length, gateway.upstream.problems]).toEqual([1, []])
     gateway.node.publish('n', '2')
     gateway.settle()
