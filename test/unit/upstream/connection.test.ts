@@ -354,7 +354,7 @@ describe('A link that is up', () => {
   test('does not write again to memory that was sent', () => {
     const { network, link, up } = linkOn()
     up().isDeaf = true
-    const letters = [...'abcdefgh']
+    const letters = 'abcdefgh'.split('')
     const sent = letters.map((letter) => {
       const payload = link.publish('channel', 'n', payloadOf(Buffer.alloc(10_000, letter)))
       network.turn.end()
