@@ -19,7 +19,7 @@ import { Entry } from '../../../server/pubsub/entry.ts'
 import { WatchedRoom } from '../../../server/presence/room.ts'
 import { RENEW } from '../../../server/presence/upstream/scripts.ts'
 import {
-  UpstreamHistoryStore as PresenceStore,
+  UpstreamPresenceStore as PresenceStore,
   type UpstreamStoreParts as PresenceParts,
 } from '../../../server/presence/upstream/upstream-store.ts'
 import type { RespValue } from '../../../shared/resp/types.ts'
