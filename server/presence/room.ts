@@ -72,14 +72,17 @@ export class WatchedRoom {
     this.#count = this.#members = this.#snapshot = undefined
   }
 
+  /** Takes a snapshot. Watchers that have the list get only what differs. */
   replace(count: number, members: Iterable<readonly [string, Profile]> | undefined): void {
     const wasCounting = this.#count !== undefined
+    const before = this.#members
+    this.#isCountDue = wasCounting && (this.#isCountDue || count !== this.#count)
     this.#count = count
     this.#members = members && new Map(members)
     this.#snapshot = undefined
-    this.#changes = new Map()
     this.#hasAskedForList = false
-    this.#isCountDue = wasCounting
+    if (before && this.#members) return addDifferences(this.#changes, before, this.#members)
+    this.#changes = new Map()
     for (const watcher of !wasCounting || members ? this.#listWatchers : [])
       this.#stale.add(watcher)
     for (const watcher of wasCounting ? [] : this.#countWatchers) this.#stale.add(watcher)
@@ -151,6 +154,19 @@ export class WatchedRoom {
 
   #countFrame(): PresenceFrame {
     return new PresenceFrame(this.name, 'count', this.#count ?? 0)
+  }
+}
+
+function addDifferences(
+  changes: Map<string, Profile | undefined>,
+  before: ReadonlyMap<string, Profile>,
+  after: ReadonlyMap<string, Profile>,
+): void {
+  for (const user of before.keys()) if (!after.has(user)) changes.set(user, undefined)
+  for (const [user, profile] of after) {
+    const known = before.get(user)
+    if (!known || known.info !== profile.info || known.state !== profile.state)
+      changes.set(user, profile)
   }
 }
 

@@ -27,6 +27,12 @@ export function readMembers(reply: RespValue | undefined): [string, Profile][] {
   return members
 }
 
+/** Reports whether a message of a companion channel names this origin. */
+export function hasOrigin(bytes: Buffer, origin: string): boolean {
+  const end = `0 ${origin}`
+  return bytes.toString('latin1', bytes.length - end.length) === end
+}
+
 /** Reads a message of a companion channel. Each change comes with the count after the whole message. */
 export function* readChanges(
   bytes: Buffer,
@@ -37,7 +43,7 @@ export function* readChanges(
   const count = takeNumber()
   for (;;) {
     const [userLength, profileLength] = [takeNumber(), takeNumber()]
-    // At the end there is no number left, which reads as 0.
+    // The changes end with a 0, or with no number, which reads as 0.
     if (!(userLength > 0 && profileLength >= 0)) return
     yield [
       count,

@@ -12,10 +12,12 @@ export const BATCH_CHANGES = 200
  *
  * | key           | type       | content                                                                  |
  * | ------------- | ---------- | ------------------------------------------------------------------------ |
- * |               | hash       | format                                                                   |
+ * |               | hash       | format, origin                                                           |
  * | `:holders`    | sorted set | holders by the end of their lease                                        |
  * | `:h:<holder>` | set        | its members: `<length of the room> <room><user>`                         |
  * | `:r:<room>`   | hash       | user: `<holders, each with a comma> <profile>`                           |
+ *
+ * The origin is the newest holder. A gateway creates a holder before it reads from a node, so no earlier master has the origin that it reads.
  *
  * A profile is `<length of the info> <length of the state> <info><state>`, with `-` as the length of a missing value. The scripts write above
  * `maxmemory` too: a rejected leave would be a ghost, and members are bounded by the gateways' connections.
@@ -31,7 +33,8 @@ end
 
 /**
  * Changes to rooms. Each room's changes go out as one message on its companion channel: `<count> `, then for each user
- * `<length of the user> <length of the profile> <user><profile>`, with an empty profile for a leave.
+ * `<length of the user> <length of the profile> <user><profile>`, with an empty profile for a leave, then `0 <origin>`. Older gateways
+ * send no origin, and stop reading at the 0.
  *
  * ARGV: 1 the caller's holder, 2 the classes of events: `m` for members, `o` for occupancy.
  */
@@ -76,8 +79,9 @@ local function leave(holder, room, user)
   notify(hasOccupancy and counts[room] == 0, 'vacated', room, '')
 end
 local function publishChanges()
+  local origin = redis.call('HGET', state, 'origin') or ''
   for room, items in pairs(changes) do
-    redis.call('SPUBLISH', state .. ':c:' .. room, counts[room] .. ' ' .. table.concat(items))
+    redis.call('SPUBLISH', state .. ':c:' .. room, counts[room] .. ' ' .. table.concat(items) .. '0 ' .. origin)
   end
 end
 `
@@ -136,7 +140,7 @@ if ARGV[4] == 'new' then
     if not redis.acl_check_cmd(unpack(call)) then denied[#denied + 1] = '+' .. call[1] end
   end
   if #denied > 0 then return redis.error_reply('NOPERM presence needs ' .. table.concat(denied, ' ')) end
-  redis.call('HSET', state, 'format', '${FORMAT}')
+  redis.call('HSET', state, 'format', '${FORMAT}', 'origin', ARGV[1])
 end
 ${CHANGES}
 if ARGV[4] ~= 'new' and not isHeld then return 0 end
@@ -162,11 +166,11 @@ for at = 2, #ARGV do redis.call('ZADD', holders, 'XX', 'LT', endsAt, ARGV[at]) e
 return 1
 `)
 
-/** ARGV: the room, `presence-max-list`. @returns Its count, and users and lines unless it is larger. */
+/** ARGV: the room, `presence-max-list`. @returns Its count, the origin, and users and lines unless it is larger. */
 export const SNAPSHOT = scriptOf(`${OPENING}
-local count = redis.call('HLEN', rooms .. ARGV[1])
-if count > tonumber(ARGV[2]) then return {count} end
-return {count, redis.call('HGETALL', rooms .. ARGV[1])}
+local count, origin = redis.call('HLEN', rooms .. ARGV[1]), redis.call('HGET', state, 'origin') or ''
+if count > tonumber(ARGV[2]) then return {count, origin} end
+return {count, origin, redis.call('HGETALL', rooms .. ARGV[1])}
 `)
 
 /** ARGV: rooms. @returns The count of each. */

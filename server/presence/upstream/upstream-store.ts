@@ -24,7 +24,7 @@ import {
   type RoomListener,
   type ScanPage,
 } from '../store.ts'
-import { readChanges, readMembers } from './codec.ts'
+import { hasOrigin, readChanges, readMembers } from './codec.ts'
 import { Holder } from './holder.ts'
 import { COUNT, RELEASE, SCAN, SNAPSHOT } from './scripts.ts'
 
@@ -37,6 +37,8 @@ const MAX_READS_IN_FLIGHT = 8
  * stale replica brings them back.
  */
 const MAX_RETIRED = 64
+/** Doubtful rooms are read again at most this often: every change of an older gateway makes its room doubtful. */
+const RECHECK_MS = 500
 /** At shutdown, the longest wait for the last changes. */
 const STOP_MS = 500
 
@@ -50,7 +52,10 @@ export interface UpstreamStoreParts {
   readonly scheduler: Scheduler
 }
 
-/** The rooms of a namespace, in the upstream. Snapshots and changes arrive on one connection, so they need no versions to be joined. */
+/**
+ * The rooms of a namespace, in the upstream. Snapshots and changes arrive on one connection, so they need no versions to be joined. But the
+ * cluster bus also brings the changes of a deposed master, which the room lacks. A change of unknown origin is therefore followed by a snapshot.
+ */
 export class UpstreamPresenceStore implements PresenceStore {
   readonly #parts: UpstreamStoreParts
   readonly #key: string
@@ -58,6 +63,11 @@ export class UpstreamPresenceStore implements PresenceStore {
   readonly #watched = new Map<string, boolean>()
   /** Reads that wait for their turn: snapshots by their room, and commands. */
   readonly #reads = new Map<string | symbol, () => void>()
+  /** Rooms with a change of unknown origin, until their snapshot is requested. */
+  readonly #doubtful = new Set<string>()
+  /** As of the latest snapshot. */
+  #origin = ''
+  #recheckPause: Timer | undefined
   #readsInFlight = 0
   #link: DataLink | undefined
   #holder: Holder | undefined
@@ -105,6 +115,7 @@ export class UpstreamPresenceStore implements PresenceStore {
   /** Its members stay for their grace period, in which they can move to another gateway. */
   async stop(): Promise<void> {
     const link = this.#link
+    this.#recheckPause?.cancel()
     this.#holder?.flush()
     this.#retire()
     await new Promise<void>((resolve) => {
@@ -143,7 +154,8 @@ export class UpstreamPresenceStore implements PresenceStore {
         if (holder !== this.#holder || !this.#watched.get(room) || this.#reads.has(room)) return
         if (reply === undefined) return this.#beginLater()
         const [count = 0] = numbersOf(reply)
-        const [, members] = itemsOf(reply)
+        const [, origin, members] = itemsOf(reply)
+        this.#origin = textOf(origin)
         this.#listener?.snapshot(
           room,
           count,
@@ -157,6 +169,7 @@ export class UpstreamPresenceStore implements PresenceStore {
     if (this.#watched.get(room)) this.#link?.unsubscribe(this.#companion(room))
     this.#watched.delete(room)
     this.#reads.delete(room)
+    this.#doubtful.delete(room)
   }
 
   setState(room: string, user: string, state: string): Eventually<ErrorLine | undefined> {
@@ -227,8 +240,22 @@ export class UpstreamPresenceStore implements PresenceStore {
   }
 
   #changed(room: string, payload: Payload): void {
-    for (const [count, user, profile] of readChanges(payload.kept())) {
+    const bytes = payload.kept()
+    for (const [count, user, profile] of readChanges(bytes)) {
       this.#listener?.changed(room, count, user, profile)
+    }
+    if (hasOrigin(bytes, this.#origin) || !this.#watched.has(room)) return
+    this.#doubtful.add(room)
+    if (this.#recheckPause === undefined) this.#recheck()
+  }
+
+  #recheck(): void {
+    this.#recheckPause = undefined
+    if (this.#doubtful.size === 0 || !this.isAvailable) return
+    this.#recheckPause = this.#parts.clock.after(RECHECK_MS, () => this.#recheck())
+    for (const room of this.#doubtful) {
+      this.#doubtful.delete(room)
+      this.watch(room)
     }
   }
 
