@@ -1,3 +1,4 @@
+import type { Clock, Timer } from '../base/clock.ts'
 import type { Scheduler } from '../base/scheduler.ts'
 import type { Broker } from '../broker/broker.ts'
 import type { Client } from '../client/client.ts'
@@ -7,7 +8,14 @@ import type { ErrorLine } from '../resp/reply-writer.ts'
 import { EVENT_PREFIX } from '../../shared/event-channels.ts'
 import type { SessionChange } from '../token/session/sessions.ts'
 
+/** A denied event is sent again this often, because an unready gateway may get no other event to find out with. */
+const RETRY_MS = 1_000
+
+/** The broker's answer to a publish that the upstream's ACL denies. */
+const DENIED = /^ERR the upstream does not allow/
+
 interface EventParts {
+  readonly clock: Clock
   readonly broker: Pick<Broker, 'publish' | 'isFull'>
   readonly config: Settings
   readonly scheduler: Scheduler
@@ -19,6 +27,9 @@ export class Events {
   readonly hasOccupancy: boolean
   readonly hasSessions: boolean
   readonly #parts: EventParts
+  /** Set from a denied event until the upstream answers its repetition otherwise. */
+  #retry: Timer | undefined
+  #isStopped = false
 
   constructor(parts: EventParts) {
     const classes = parts.config.list('notify-events')
@@ -26,6 +37,16 @@ export class Events {
     this.hasMembers = classes.includes('members')
     this.hasOccupancy = classes.includes('occupancy')
     this.hasSessions = classes.includes('sessions')
+  }
+
+  get problems(): readonly string[] {
+    if (this.#retry === undefined) return []
+    return [withEventsRule(`upstream-user: the upstream denied an event on ${EVENT_PREFIX}*`)]
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    this.#retry?.cancel()
   }
 
   /** The error line if a client may not publish to a channel, because backends trust it to come from the server. */
@@ -57,14 +78,31 @@ export class Events {
 
   /** Later, because the cause may be in the middle of a delivery or a command. */
   #publish(kind: string, subject: string, payload: string): void {
-    const { broker, scheduler } = this.#parts
-    scheduler.enqueue('events', () => {
-      if (broker.isFull) return
-      const key = `${EVENT_PREFIX}${kind}:${subject}`
-      const bytes = payloadOf(Buffer.from(payload, 'latin1'))
-      broker.publish({ space: 'channel', key, payload: bytes, sender: undefined }, () => {})
-    })
+    const key = `${EVENT_PREFIX}${kind}:${subject}`
+    this.#parts.scheduler.enqueue('events', () => this.#send(key, payload, false))
   }
+
+  #send(key: string, payload: string, isRetry: boolean): void {
+    const { broker, clock } = this.#parts
+    const answered = (isDenied: boolean): void => {
+      if (isRetry) this.#retry = undefined
+      if (!isDenied || this.#isStopped) return
+      this.#retry ??= clock.after(RETRY_MS, () => this.#send(key, payload, true))
+    }
+    if (broker.isFull) return answered(isRetry)
+    const bytes = payloadOf(Buffer.from(payload, 'latin1'))
+    const message = { space: 'channel', key, payload: bytes, sender: undefined } as const
+    const answer = broker.publish(message, (later) => answered(DENIED.test(`${later}`)))
+    // An immediate error does not come from the upstream, and says nothing about its ACL.
+    if (answer !== undefined) answered(isRetry && typeof answer === 'string')
+  }
+}
+
+/** Adds the missing ACL rule to a problem that names an event channel. */
+export function withEventsRule(problem: string): string {
+  return problem.includes(EVENT_PREFIX)
+    ? `${problem}; notify-events needs &${EVENT_PREFIX}*`
+    : problem
 }
 
 function sessionJson({ id, origin }: Client, reason?: string): string {

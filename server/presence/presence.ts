@@ -49,7 +49,7 @@ export class Presence {
   }
 
   get problems(): readonly string[] {
-    return this.store.problems
+    return [...this.store.problems, ...this.events.problems]
   }
 
   /** @param room A byte string. */
@@ -62,6 +62,7 @@ export class Presence {
   }
 
   stop(): Promise<void> {
+    this.events.stop()
     this.members.stop()
     this.watchers.stop()
     return this.store.stop()

@@ -25,6 +25,8 @@ export interface HolderParts {
   readonly scheduler: Scheduler
   /** The classes of events, as the scripts take them. */
   readonly events: string
+  /** A room of each rule, for which each renewal checks the permissions. */
+  readonly sampleRooms: readonly string[]
   readonly leaseMs: () => number
   /** The upstream has created it. */
   readonly created: () => void
@@ -71,6 +73,11 @@ export class Holder {
 
   get isCreated(): boolean {
     return this.#state === 'restoring' || this.#state === 'current'
+  }
+
+  /** The upstream has accepted the members that it began with. */
+  get isCurrent(): boolean {
+    return this.#state === 'current'
   }
 
   stop(): void {
@@ -149,8 +156,8 @@ export class Holder {
   #renew(): void {
     if (this.#isRenewing) return
     this.#isRenewing = true
-    const { link, events, leaseMs, created } = this.#parts
-    const args = (): string[] => [this.id, events, `${leaseMs()}`, this.#state]
+    const { link, events, sampleRooms, leaseMs, created } = this.#parts
+    const args = (): string[] => [this.id, events, `${leaseMs()}`, this.#state, ...sampleRooms]
     runScript(link, RENEW, args, (reply) => {
       this.#isRenewing = false
       if (this.#state === 'stopped') return

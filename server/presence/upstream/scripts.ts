@@ -32,17 +32,51 @@ end
 `
 
 /**
+ * Checks permissions before the first write: a script is not rolled back, and the error of a denied call may not name what it lacks.
+ *
+ * ARGV: 1 the caller's holder, 2 the classes of events: `m` for members, `o` for occupancy.
+ */
+const PERMISSIONS = `
+local own = state .. ':h:' .. ARGV[1]
+local hasMembers, hasOccupancy = string.find(ARGV[2], 'm'), string.find(ARGV[2], 'o')
+local denied, checked = {}, {}
+
+local function need(command, target, ...)
+  if not redis.acl_check_cmd(command, target, ...) then denied[#denied + 1] = '+' .. command .. ' on ' .. target end
+end
+local function needEvent(isOn, kind, room)
+  if isOn then need('publish', '${EVENT_PREFIX}' .. kind .. ':' .. room, '') end
+end
+local function needRoom(room)
+  if checked[room] or #denied > 0 then return end
+  checked[room] = true
+  need('hset', rooms .. room, 0, 0)
+  need('spublish', state .. ':c:' .. room, '')
+  needEvent(hasMembers, 'join', room)
+  needEvent(hasMembers, 'leave', room)
+  needEvent(hasOccupancy, 'occupied', room)
+  needEvent(hasOccupancy, 'vacated', room)
+end
+local function denial()
+  return redis.error_reply('NOPERM presence needs ' .. table.concat(denied, ' '))
+end
+need('sadd', own, 0)
+need('srem', own, 0)
+need('hdel', rooms, 0)
+need('hlen', rooms)
+`
+
+/**
  * Changes to rooms. Each room's changes go out as one message on its companion channel: `<count> `, then for each user
  * `<length of the user> <length of the profile> <user><profile>`, with an empty profile for a leave, then `0 <origin>`. Older gateways
  * send no origin, and stop reading at the 0.
  *
- * ARGV: 1 the caller's holder, 2 the classes of events: `m` for members, `o` for occupancy.
+ * It follows {@link PERMISSIONS}.
  */
 const CHANGES = `
 local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
 local isHeld = (tonumber(redis.call('ZSCORE', holders, ARGV[1])) or 0) > now
-local hasMembers, hasOccupancy = string.find(ARGV[2], 'm'), string.find(ARGV[2], 'o')
 local counts, changes = {}, {}
 
 local function read(room, user)
@@ -87,14 +121,17 @@ end
 `
 
 /**
- * Applies a holder's changes. ARGV: as {@link CHANGES}, then kind, room, user and profile of each. The kinds are `join` (or new info),
+ * Applies a holder's changes. ARGV: as {@link PERMISSIONS}, then kind, room, user and profile of each. The kinds are `join` (or new info),
  * `restore` (join without replacing the info), `leave` and `state`.
  *
  * @returns 0 if the holder has lapsed and nothing was done, 1 if all was done, 2 if the user of a `state` is no member.
  */
-export const APPLY = scriptOf(`${OPENING}${CHANGES}
+export const APPLY = scriptOf(`${OPENING}${PERMISSIONS}
+for at = 4, #ARGV, 4 do needRoom(ARGV[at]) end
+if #denied > 0 then return denial() end
+${CHANGES}
 if not isHeld then return 0 end
-local holder, own, result = ARGV[1], state .. ':h:' .. ARGV[1], 1
+local holder, result = ARGV[1], 1
 for at = 3, #ARGV, 4 do
   local kind, room, user, given = ARGV[at], ARGV[at + 1], ARGV[at + 2], ARGV[at + 3]
   -- The holder's set always names more than the rooms do, so that a script that fails halfway leaves no ghost.
@@ -125,34 +162,35 @@ return result
 `)
 
 /**
- * Renews or creates a holder, and removes some members of a lapsed one. ARGV: as {@link CHANGES}, 3 lease in ms, 4 `new` to create it.
+ * Renews or creates a holder, and removes some members of a lapsed one. ARGV: as {@link PERMISSIONS}, 3 lease in ms, 4 `new` to create it,
+ * then a sample room of each rule.
  *
  * @returns 0 if the holder has lapsed, 1 if it is renewed, 2 if there is also more to remove.
  */
-export const RENEW = scriptOf(`${OPENING}
--- Before any of them is called, because the error of a denied call may not name its command.
-if ARGV[4] == 'new' then
-  local denied = {}
-  for _, call in ipairs({
-    {'sadd', state, 0}, {'srem', state, 0}, {'srandmember', state}, {'zadd', state, 0, 0}, {'zrem', state, 0}, {'zrange', state, 0, 0},
-    {'zscore', state, 0},
-  }) do
-    if not redis.acl_check_cmd(unpack(call)) then denied[#denied + 1] = '+' .. call[1] end
-  end
-  if #denied > 0 then return redis.error_reply('NOPERM presence needs ' .. table.concat(denied, ' ')) end
-  redis.call('HSET', state, 'format', '${FORMAT}', 'origin', ARGV[1])
-end
+export const RENEW = scriptOf(`${OPENING}${PERMISSIONS}
+-- All that presence needs, so that an idle gateway notices a lost permission too.
+for _, call in ipairs({
+  {'zadd', holders, 0, 0}, {'zrem', holders, 0}, {'zrange', holders, 0, 0}, {'zscore', holders, 0}, {'srandmember', own},
+  {'hgetall', rooms}, {'hscan', rooms, 0}, {'eval', 'scripts', 1, state}, {'evalsha', 'scripts', 1, state},
+  {'ssubscribe', state .. ':c:'}, {'sunsubscribe', state .. ':c:'},
+}) do need(unpack(call)) end
+for at = 5, #ARGV do needRoom(ARGV[at]) end
+if #denied > 0 then return denial() end
 ${CHANGES}
 if ARGV[4] ~= 'new' and not isHeld then return 0 end
-redis.call('ZADD', holders, now + ARGV[3], ARGV[1])
 local lapsed = redis.call('ZRANGE', holders, 0, now, 'BYSCORE', 'LIMIT', 0, 1)[1]
-if not lapsed then return 1 end
-local theirs = state .. ':h:' .. lapsed
-local items = redis.call('SRANDMEMBER', theirs, ${BATCH_CHANGES})
-for _, item in ipairs(items) do
+local theirs = state .. ':h:' .. (lapsed or '')
+local items, members = lapsed and redis.call('SRANDMEMBER', theirs, ${BATCH_CHANGES}) or {}, {}
+for at, item in ipairs(items) do
   local _, stop, length = string.find(item, '^(%d+) ')
-  leave(lapsed, string.sub(item, stop + 1, stop + length), string.sub(item, stop + length + 1))
+  members[at] = {string.sub(item, stop + 1, stop + length), string.sub(item, stop + length + 1)}
+  needRoom(members[at][1])
 end
+if #denied > 0 then return denial() end
+if ARGV[4] == 'new' then redis.call('HSET', state, 'format', '${FORMAT}', 'origin', ARGV[1]) end
+redis.call('ZADD', holders, now + ARGV[3], ARGV[1])
+if not lapsed then return 1 end
+for _, member in ipairs(members) do leave(lapsed, unpack(member)) end
 if #items > 0 then redis.call('SREM', theirs, unpack(items)) else redis.call('ZREM', holders, lapsed) end
 publishChanges()
 return 2

@@ -14,7 +14,7 @@ import type { Settings } from '../../config/settings.ts'
 import type { Control } from '../../control/control.ts'
 import type { Payload } from '../../delivery/segment.ts'
 import type { ErrorLine } from '../../resp/reply-writer.ts'
-import type { Events } from '../events.ts'
+import { withEventsRule, type Events } from '../events.ts'
 import {
   NOT_MEMBER,
   UNAVAILABLE,
@@ -59,6 +59,7 @@ export interface UpstreamStoreParts {
 export class UpstreamPresenceStore implements PresenceStore {
   readonly #parts: UpstreamStoreParts
   readonly #key: string
+  readonly #sampleRooms: readonly string[]
   /** Watched rooms, and whether the connection is subscribed to their companion channel. */
   readonly #watched = new Map<string, boolean>()
   /** Reads that wait for their turn: snapshots by their room, and commands. */
@@ -78,6 +79,9 @@ export class UpstreamPresenceStore implements PresenceStore {
   constructor(parts: UpstreamStoreParts) {
     this.#parts = parts
     this.#key = `${dataTag(parts.config.text('upstream-namespace'))}:presence`
+    this.#sampleRooms = parts.config
+      .lines('presence')
+      .flatMap(([glob = '']) => sampleOfGlob(glob) ?? [])
     parts.control.onFence((isFenced) => {
       if (!isFenced) return this.#begin()
       this.#retire()
@@ -90,9 +94,9 @@ export class UpstreamPresenceStore implements PresenceStore {
   }
 
   get problems(): readonly string[] {
-    return this.isAvailable
-      ? []
-      : [this.#link?.problem ?? 'presence: registering with the upstream']
+    // Being created is not enough: if one member is denied, each new holder gets that far.
+    if (this.#holder?.isCurrent === true) return []
+    return [withEventsRule(this.#link?.problem ?? 'presence: registering with the upstream')]
   }
 
   get #graceMs(): number {
@@ -259,17 +263,16 @@ export class UpstreamPresenceStore implements PresenceStore {
     }
   }
 
-  /** The scripts publish the events. A denied one would fail the join that causes it. */
   #eventRequirements(): Requirement[] {
-    const { config, events } = this.#parts
+    const { events } = this.#parts
     const kinds = [
       ...(events.hasMembers ? ['join', 'leave'] : []),
       ...(events.hasOccupancy ? ['occupied', 'vacated'] : []),
     ]
-    const rooms = config.lines('presence').flatMap(([glob = '']) => sampleOfGlob(glob) ?? [])
-    return rooms.flatMap((room) =>
-      kinds.map((kind): Requirement => ['publish', `${EVENT_PREFIX}${kind}:${room}`]),
-    )
+    return [
+      ...this.#sampleRooms.flatMap((room) => kinds.map((kind) => `${kind}:${room}`)),
+      ...(events.hasSessions ? ['connect:jwt:x', 'disconnect:jwt:x'] : []),
+    ].map((name) => ['publish', EVENT_PREFIX + name])
   }
 
   #companion(room: string): string {
@@ -285,6 +288,7 @@ export class UpstreamPresenceStore implements PresenceStore {
       link,
       scheduler,
       events: `${events.hasMembers ? 'm' : ''}${events.hasOccupancy ? 'o' : ''}`,
+      sampleRooms: this.#sampleRooms,
       // The clients of a dead gateway get their grace period too.
       leaseMs: () => config.seconds('upstream-lease') * 1000 + this.#graceMs,
       created: () => {

@@ -12,6 +12,7 @@ function restoring() {
   const holder: Holder = new Holder(
     {
       ...{ clock, restored, events: '', leaseMs: () => 1_000, created: () => {} },
+      sampleRooms: [],
       link: { run: (_script, _args, done) => void calls.push(done) },
       scheduler: new Scheduler(clock, () => {}),
       failed: () => holder.stop(),
