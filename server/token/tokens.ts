@@ -166,7 +166,6 @@ export function createTokens(
     catalog,
     findUser: (name) => users.get(name),
     grantOf: (client) => sessions.grantOf(client),
-    hidesEvents: config.list('notify-events').length > 0,
     revocations,
   })
   const openFiles = async (mustBeWritable: boolean, readOnly = false): Promise<void> => {

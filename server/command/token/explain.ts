@@ -61,10 +61,9 @@ export function why(context: CommandContext, request: Request): void {
   const asked = ArgumentList.of(...command.acl.name.split('|'), request.text(3))
   const denial = authorize(client.identity, client.overlay, command.acl, asked)
   const question = { entry: command.acl, request: asked }
-  const hidesEvents = server.config.list('notify-events').length > 0
   const fix =
     denial &&
-    (isHiddenEvent(denial, hidesEvents)
+    (isHiddenEvent(denial)
       ? FIX_FOR_EVENTS
       : missingRuleRemedy(server.table.catalog, client, question, denial))
   if (fix === undefined) {

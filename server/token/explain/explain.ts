@@ -143,7 +143,7 @@ function reasonOf(
     case 'user':
       return { fix: fixForGrant(subject, question) }
     case 'deny': {
-      if (isHiddenEvent(denial, subject.hidesEvents)) {
+      if (isHiddenEvent(denial)) {
         return { rule: 'notify-events', source: 'default', fix: FIX_FOR_EVENTS }
       }
       const channel = denial.object
@@ -222,8 +222,6 @@ interface ExplainerParts {
   readonly findUser: (userName: string) => User | undefined
   /** The grant of a live token session. */
   readonly grantOf: (client: Client) => CompiledGrant | undefined
-  /** `notify-events` is set. */
-  readonly hidesEvents?: boolean
   readonly revocations: RevocationView
 }
 
@@ -289,7 +287,7 @@ export class TokenExplainer {
   }
 
   #subject(grant: CompiledGrant, client: Client | undefined): ExplainedGrant {
-    const { authenticator, catalog, findUser, hidesEvents = false, revocations } = this.#parts
+    const { authenticator, catalog, findUser, revocations } = this.#parts
     const { grants } = authenticator
     const { token } = grant
     return {
@@ -298,8 +296,7 @@ export class TokenExplainer {
       sources: grants.sourcesOf(grant.token),
       omissions: grants.omissionsOf(token),
       identity: client?.identity ?? grants.identityOf(grant),
-      overlay: client ? client.overlay : new TokenOverlay(grant, revocations.channels, hidesEvents),
-      hidesEvents,
+      overlay: client ? client.overlay : new TokenOverlay(grant, revocations.channels),
       revocation: revocations.refusing(grant),
       channelRevocation: (channel, kind) => revocations.channels.find(grant, channel, kind),
       isLive: client !== undefined,

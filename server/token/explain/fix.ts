@@ -52,8 +52,6 @@ export interface ExplainedGrant {
     channel: string,
     kind: 'publish' | 'subscribe',
   ) => Revocation | undefined
-  /** `notify-events` is set, so no token may use the event channels. */
-  readonly hidesEvents: boolean
   readonly findUser: (userName: string) => User | undefined
   /** The sources as they would be if the issuer could name every role. */
   readonly unboundSources: () => readonly SourcedSelector[]
@@ -84,11 +82,11 @@ export const FIX_FOR_FAULT: Readonly<Partial<Record<FaultCode, string>>> = {
 }
 
 /** The fix for a channel that {@link isHiddenEvent}. */
-export const FIX_FOR_EVENTS = `none: while notify-events is set, tokens cannot use ${EVENT_PREFIX}* channels; subscribe as a password user`
+export const FIX_FOR_EVENTS = `none: tokens cannot use the ${EVENT_PREFIX}* channels of notify-events; subscribe as a password user`
 
-/** Reports whether a denial is of an event channel that `notify-events` hides from tokens. */
-export function isHiddenEvent({ by, object }: Denial, hidesEvents: boolean): boolean {
-  return hidesEvents && by === 'deny' && object.startsWith(EVENT_PREFIX)
+/** Reports whether a denial is of an event channel, which no token may use. */
+export function isHiddenEvent({ by, object }: Denial): boolean {
+  return by === 'deny' && object.startsWith(EVENT_PREFIX)
 }
 
 /** The fix where a ceiling is off, so that no token logs in under it. */

@@ -98,15 +98,16 @@ function applies(record: Revocation, grant: CompiledGrant, direction: Direction)
 
 const EVENT_CHANNELS = compileGlob(`${EVENT_PREFIX}*`)
 
-/** The channels that are taken away from one token session: by the claim `deny`, by revocations, and those of `notify-events`. */
+/**
+ * The channels that are taken away from one token session: by the claim `deny`, by revocations, and the event channels. Those are hidden
+ * without `notify-events` too, because any gateway on the same upstream may publish there, and history may hold earlier events.
+ */
 export class TokenOverlay implements Overlay {
   readonly #grant: CompiledGrant
   readonly #revoked: RevokedChannels
-  readonly #hidesEvents: boolean
 
   /** @param grant The grant of its login; roles and ceilings play no part. */
-  constructor(grant: CompiledGrant, revoked: RevokedChannels, hidesEvents = false) {
-    this.#hidesEvents = hidesEvents
+  constructor(grant: CompiledGrant, revoked: RevokedChannels) {
     this.#grant = grant
     this.#revoked = revoked
   }
@@ -121,13 +122,13 @@ export class TokenOverlay implements Overlay {
 
   mayDeny(pattern: Glob): boolean {
     const meter = { steps: 0 }
-    if (this.#hidesEvents && EVENT_CHANNELS.mayOverlap(pattern, meter)) return true
+    if (EVENT_CHANNELS.mayOverlap(pattern, meter)) return true
     if (this.#grant.deny.some(({ glob }) => glob.mayOverlap(pattern, meter))) return true
     return this.#revoked.mayReach(this.#grant, pattern, meter)
   }
 
   #isDenied(channel: string): boolean {
-    if (this.#hidesEvents && channel.startsWith(EVENT_PREFIX)) return true
+    if (channel.startsWith(EVENT_PREFIX)) return true
     return this.#grant.deny.length > 0 && isDenied(this.#grant, channel)
   }
 }

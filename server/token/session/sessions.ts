@@ -149,11 +149,7 @@ export class TokenSessions {
     this.#sessions.set(client, session)
     this.#index.add(client, grant)
     clients.setIdentity(client, authenticator.grants.identityOf(grant))
-    const overlay = new TokenOverlay(
-      grant,
-      this.revocations.channels,
-      config.list('notify-events').length > 0,
-    )
+    const overlay = new TokenOverlay(grant, this.revocations.channels)
     registry.regroup(client, () => (client.overlay = overlay))
     client.output.dropQueued((_kind, _name, channel) => !overlay.mayReceive(channel))
     const pushes = lostSubscriptions(client, ruleOfSession(client, catalog)).map((lost) =>
