@@ -20,18 +20,17 @@ import { applyUserChanges } from './client/lost-subscriptions.ts'
 import type { Clock } from './base/clock.ts'
 import { LOCAL_EDITS } from './command/acl/local-edits.ts'
 import { SHARED_EDITS } from './command/acl/shared-edits.ts'
-import type { UserEdits } from './command/acl/user-edits.ts'
 import { clusterView, type ClusterView } from './command/cluster/view.ts'
 import { ALL_COMMANDS } from './command/commands.ts'
-import type { Services } from './command/context.ts'
+import type { CommandSpec, Services, UserEdits } from './command/context.ts'
 import { Counters } from './stats/counters.ts'
 import { Activity } from './stats/activity.ts'
 import { Samples } from './stats/samples.ts'
-import { LatencyMonitor } from './command/diagnostics/latency.ts'
+import { LatencyMonitor } from './command/diagnostics/latency-monitor.ts'
 import { serveFleet } from './command/diagnostics/fleet.ts'
 import { serveHits } from './command/token/hits.ts'
-import { MonitorFeed } from './command/diagnostics/monitor.ts'
-import { SlowLog } from './command/diagnostics/slowlog.ts'
+import { MonitorFeed } from './command/diagnostics/monitor-feed.ts'
+import { SlowLog } from './command/diagnostics/slowlog-entries.ts'
 import { Dispatcher } from './command/dispatch.ts'
 import { Pause } from './command/client/pause.ts'
 import { ConfigFile } from './command/server/config-file.ts'
@@ -124,7 +123,7 @@ export class Core implements Services {
   readonly log: Logger
   readonly peerLog: PeerLog
   readonly counters = new Counters()
-  readonly table: CommandTable
+  readonly table: CommandTable<CommandSpec>
   readonly users: UserTable
   readonly aclLog: AclLog
   readonly aclFile: AclFile

@@ -1,8 +1,7 @@
 import type { PendingNames } from '../broker/broker.ts'
 import type { ErrorLine } from '../resp/reply-writer.ts'
-import type { CommandContext } from './context.ts'
+import type { CommandContext, Completion } from './context.ts'
 import { Deferred, type Later } from './deferred.ts'
-import type { Completion } from './spec.ts'
 
 /** Asks the broker or the history for names: see `Broker.want`. */
 type Want = (done: (failure: ErrorLine | undefined) => void) => PendingNames | ErrorLine | undefined

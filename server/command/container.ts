@@ -1,6 +1,7 @@
 import { PLAIN } from './guards/description.ts'
 import type { Command } from './table.ts'
-import type { CommandData, Handler, Reader } from './spec.ts'
+import type { CommandData } from './spec.ts'
+import type { Handler, Reader } from './context.ts'
 
 /** Common fields of the administrators' commands in the group `server`. */
 export const ADMIN = {

@@ -28,29 +28,30 @@ import type { SharedRevocations } from '../token/revoke/shared-revocations.ts'
 import type { TokenExplainer } from '../token/explain/explain.ts'
 import type { TokenSessions } from '../token/session/sessions.ts'
 import type { Broker } from '../broker/broker.ts'
-import type { UserEdits } from './acl/user-edits.ts'
 import type { ClusterView } from './cluster/view.ts'
 import type { Counters } from '../stats/counters.ts'
-import type { PreparedTransaction } from './prepare.ts'
+import type { PreparedTransaction } from './prepared.ts'
 import type { Activity } from '../stats/activity.ts'
 import type { Samples } from '../stats/samples.ts'
-import type { LatencyMonitor } from './diagnostics/latency.ts'
+import type { LatencyMonitor } from './diagnostics/latency-monitor.ts'
 import type { ConfigFile } from './server/config-file.ts'
 import type { ReadinessHost } from './server/readiness.ts'
 import type { LoadSampler } from '../stats/load-sampler.ts'
 import type { ProcessFacts } from '../stats/process-facts.ts'
-import type { MonitorFeed } from './diagnostics/monitor.ts'
+import type { MonitorFeed } from './diagnostics/monitor-feed.ts'
 import type { Pause } from './client/pause.ts'
-import type { SlowLog } from './diagnostics/slowlog.ts'
+import type { SlowLog } from './diagnostics/slowlog-entries.ts'
 import type { Command, CommandTable } from './table.ts'
-import type { Completion } from './spec.ts'
-import type { QueuedCommand } from './transaction.ts'
+import type { TableSpec } from './facts.ts'
+import type { Later } from './deferred.ts'
+import type { Refusal } from './error-texts.ts'
+import type { Request } from '../resp/request.ts'
 
 /** The context of a command: the client that sent it, the writer of its reply, and the server. */
 export interface CommandContext {
   readonly client: Client
   /** The command that runs; within EXEC the one of its turn. */
-  readonly command: Command
+  readonly command: Command<CommandSpec>
   readonly reply: ReplyWriter
   readonly server: Services
   /** The command runs within EXEC. */
@@ -81,7 +82,7 @@ export interface Services extends Pick<ReadinessHost, 'admission' | 'authenticat
   readonly log: Logger
   /** For lines that a peer can cause. */
   readonly peerLog: PeerLog
-  readonly table: CommandTable
+  readonly table: CommandTable<CommandSpec>
   readonly clients: ClientTable
   readonly guard: OutputGuard
   readonly replyRates: ReplyRates
@@ -127,4 +128,53 @@ export interface Services extends Pick<ReadinessHost, 'admission' | 'authenticat
   /** Ends the server at once, in good order (SHUTDOWN). */
   readonly shutdown: () => void
   readonly configFile: ConfigFile
+}
+
+/**
+ * Writes the reply of a command that had to wait, or a part of it, which is sent. It runs in one go, with `context` set for
+ * the client, and may have to wait again.
+ */
+export type Completion = (context: CommandContext) => void | Later<Completion>
+
+/**
+ * Executes a command: writes its reply to `context.reply` and returns, or returns the completion that writes it later: as a
+ * promise, or as a `Deferred` where it has to run within an event. Until then the connection executes no other command.
+ * It does not throw for anything that a peer did.
+ */
+export type Handler = (context: CommandContext, request: Request) => void | Later<Completion>
+
+/** Writes the reply of a {@link Reader} that had to wait. */
+export type ReadCompletion = (context: ReadContext) => void
+
+/** A handler that changes nothing and needs no client. */
+export type Reader = (context: ReadContext, request: Request) => void | Promise<ReadCompletion>
+
+/** The functions that run a command. */
+export interface Behavior {
+  /** Returns the error with which it is refused inside MULTI, if it cannot wait for EXEC. */
+  readonly refuseInMulti?: (context: CommandContext, request: Request) => Refusal | undefined
+  /** Absent for a container that does nothing by itself. */
+  readonly handler?: Handler
+  /** Runs the command for RESPCAST FLEET. Absent if FLEET may not run it. */
+  readonly read?: Reader
+  /** Reports whether a request has the form that `read` serves. Absent if every form does. */
+  readonly isRead?: (server: Services, request: Request) => boolean
+}
+
+/** A command of this server's table, with its functions. */
+export type CommandSpec = TableSpec & Behavior
+
+/** A command that waits for EXEC. */
+export interface QueuedCommand {
+  readonly command: Command<CommandSpec>
+  readonly request: Request
+}
+
+/** Carries out and answers the ACL commands that change users: on this server only, or at all gateways. */
+export interface UserEdits {
+  set(context: CommandContext, name: string, rules: readonly string[]): void | Promise<Completion>
+  delete(context: CommandContext, names: readonly string[]): void | Promise<Completion>
+  load(context: CommandContext): void | Promise<Completion>
+  /** Why such a command cannot be queued in a transaction; undefined if it can. */
+  refuseInMulti(context: CommandContext, request: Request): Refusal | undefined
 }

@@ -7,7 +7,7 @@ import type { Gate } from '../delivery/gates.ts'
 import type { Request } from '../resp/request.ts'
 import type { Reviews } from '../token/session/reviews.ts'
 import { crossesSlots, CROSS_SLOT } from './cluster/slots.ts'
-import type { CommandContext, Services } from './context.ts'
+import type { CommandContext, CommandSpec, Completion, QueuedCommand, Services } from './context.ts'
 import { afterwards, Deferred, type Later } from './deferred.ts'
 import { logDenial } from './denials.ts'
 import {
@@ -25,12 +25,12 @@ import {
 import { namesError } from './guards/names.ts'
 import { denialOf, permissionError } from './guards/permissions.ts'
 import { untilAnswered, untilRoom } from './guards/waits.ts'
-import { prepare, type PreparedTransaction } from './prepare.ts'
+import { prepare } from './prepare.ts'
+import type { PreparedTransaction } from './prepared.ts'
 import { sliceOf } from './slices.ts'
-import type { Completion } from './spec.ts'
 import { Stopwatch } from './stopwatch.ts'
 import type { Command } from './table.ts'
-import { Transaction, type QueuedCommand } from './transaction.ts'
+import { Transaction } from './transaction.ts'
 
 /** A reply of so many bytes, as a power of two, is as much work as a command is at least. */
 const REPLY_WORK_BITS = 10
@@ -39,7 +39,7 @@ const REPLY_WORK_BITS = 10
 class SharedContext implements CommandContext {
   /** Set before each use. */
   client!: Client
-  command!: Command
+  command!: Command<CommandSpec>
   readonly reply: ReplyWriter
   readonly server: Services
   inTransaction = false
@@ -218,7 +218,7 @@ export class Dispatcher {
    */
   #dispatch(
     client: Client,
-    command: Command | undefined,
+    command: Command<CommandSpec> | undefined,
     request: Request,
   ): Later<Completion> | undefined {
     const { login, pause } = this.#services
@@ -249,7 +249,12 @@ export class Dispatcher {
   }
 
   /** Queues a command for EXEC. */
-  #queue(client: Client, command: Command, request: Request, transaction: Transaction): undefined {
+  #queue(
+    client: Client,
+    command: Command<CommandSpec>,
+    request: Request,
+    transaction: Transaction,
+  ): undefined {
     const refused = command.spec.refuseInMulti?.(this.#context, request)
     if (refused !== undefined) return this.#reject(client, command, refused)
     const { maxQueuedCommands } = client.limits
@@ -262,7 +267,11 @@ export class Dispatcher {
   }
 
   /** Runs a command once there is room for its output, and EXEC once it is prepared. */
-  #runWhenReady(client: Client, command: Command, request: Request): Later<Completion> | undefined {
+  #runWhenReady(
+    client: Client,
+    command: Command<CommandSpec>,
+    request: Request,
+  ): Later<Completion> | undefined {
     const transaction = Transaction.of(client)
     const room = untilRoom(this.#services, client, command, transaction)
     if (room) return this.#hold(client, command, request, room)
@@ -271,7 +280,7 @@ export class Dispatcher {
       : this.#run(client, command, request)
   }
 
-  #refusal(client: Client, command: Command, request: Request): Refusal | undefined {
+  #refusal(client: Client, command: Command<CommandSpec>, request: Request): Refusal | undefined {
     const { spec } = command
     if (!command.accepts(request.count) || command.handler === undefined)
       return { text: wrongArity(spec.name) }
@@ -292,7 +301,7 @@ export class Dispatcher {
   /** Dispatches a request again, with all checks, after `end`. */
   #hold(
     client: Client,
-    command: Command | undefined,
+    command: Command<CommandSpec> | undefined,
     request: Request,
     end: Promise<void>,
   ): Promise<Completion> {
@@ -310,7 +319,7 @@ export class Dispatcher {
    */
   #exec(
     client: Client,
-    command: Command,
+    command: Command<CommandSpec>,
     request: Request,
     transaction: Transaction,
   ): Later<Completion> | undefined {
@@ -330,7 +339,7 @@ export class Dispatcher {
 
   #runPrepared(
     client: Client,
-    command: Command,
+    command: Command<CommandSpec>,
     request: Request,
     prepared: PreparedTransaction,
   ): Later<Completion> | undefined {
@@ -344,7 +353,7 @@ export class Dispatcher {
   }
 
   /** Answers an error; the transaction of the client will fail, or ends if it is EXEC that is refused. */
-  #reject(client: Client, command: Command | undefined, refusal: Refusal): undefined {
+  #reject(client: Client, command: Command<CommandSpec> | undefined, refusal: Refusal): undefined {
     const endsTransaction = command?.isExec === true
     if (command) command.rejectedCalls++
     const transaction = Transaction.of(client)
@@ -359,7 +368,11 @@ export class Dispatcher {
     }
   }
 
-  #run(client: Client, command: Command, request: Request): Later<Completion> | undefined {
+  #run(
+    client: Client,
+    command: Command<CommandSpec>,
+    request: Request,
+  ): Later<Completion> | undefined {
     this.#chargedErrors = this.#reply.errorCount
     const mark = this.#reply.mark()
     let waiting: void | Later<Completion> = undefined
@@ -382,7 +395,7 @@ export class Dispatcher {
   }
 
   /** Counts a call at its end, as Redis does: CONFIG RESETSTAT counts itself, and INFO does not yet. */
-  #count(command: Command): void {
+  #count(command: Command<CommandSpec>): void {
     if (command.hasLargeReply) this.#isLargeReply = true
     this.#services.counters.commandsProcessed++
     command.calls++
@@ -397,7 +410,11 @@ export class Dispatcher {
    * Resumes a command after a wait. One that reads is checked again first, since permissions and subscriptions may have changed. A
    * write has taken effect by then, and its reply has to say so.
    */
-  #resumeLater(command: Command, request: Request, waiting: Later<Completion>): Later<Completion> {
+  #resumeLater(
+    command: Command<CommandSpec>,
+    request: Request,
+    waiting: Later<Completion>,
+  ): Later<Completion> {
     const slice = this.#context.nextSlice
     return afterwards(waiting, (completion): Completion => (context) => {
       this.#context.command = command
@@ -486,7 +503,7 @@ export class Dispatcher {
    *
    * @returns The completion that writes its reply, if that waits for the disk.
    */
-  #runQueued(command: Command, request: Request): Promise<Completion> | undefined {
+  #runQueued(command: Command<CommandSpec>, request: Request): Promise<Completion> | undefined {
     const { client } = this.#context
     const mark = this.#reply.mark()
     this.#context.inTransaction = true

@@ -1,77 +1,14 @@
 import type { Client } from '../client/client.ts'
 import type { Space } from '../pubsub/subscriber.ts'
 import type { ErrorLine } from '../resp/reply-writer.ts'
-import type { Request } from '../resp/request.ts'
 import type { PublishAnswer } from '../broker/broker.ts'
-import type { Services } from './context.ts'
+import type { QueuedCommand, Services } from './context.ts'
 import { Deferred } from './deferred.ts'
 import { namesError } from './guards/names.ts'
 import { denialOf } from './guards/permissions.ts'
 import { countPublished, messageOf } from './pubsub/publish.ts'
 import type { Command } from './table.ts'
-import type { QueuedCommand } from './transaction.ts'
-
-/** Spaces that EXEC subscribes in: SSUBSCRIBE is refused there. */
-const SPACES = ['channel', 'pattern'] as const
-
-const NOT_CONFIRMED = 'TRYAGAIN the upstream does not confirm the subscription'
-
-/** What the upstream has answered before a transaction runs. */
-export class PreparedTransaction {
-  /** The answers to its publishing commands; one that was not allowed has none. */
-  readonly answers = new Map<Request, PublishAnswer>()
-  /** Its subscribing commands whose names were asked for, with the error line of those that failed. */
-  readonly wanted = new Map<Request, ErrorLine | undefined>()
-  readonly #early: Readonly<Record<Space, Set<string>>> = {
-    channel: new Set(),
-    pattern: new Set(),
-    shard: new Set(),
-  }
-
-  answerTo(request: Request): PublishAnswer {
-    return this.answers.get(request) ?? 'TRYAGAIN not published'
-  }
-
-  /** The error line of a subscribing command; undefined if its names can be subscribed to. */
-  failureOf(request: Request): ErrorLine | undefined {
-    return this.wanted.has(request) ? this.wanted.get(request) : NOT_CONFIRMED
-  }
-
-  /** Number of early subscriptions, see {@link isEarly}. */
-  get earlyCount(): number {
-    return this.#early.channel.size + this.#early.pattern.size
-  }
-
-  /**
-   * Reports whether a subscription was made for a command that has not run yet. It receives messages, since those of the same
-   * transaction may be among them, and counts for nothing else.
-   */
-  isEarly(space: Space, name: string): boolean {
-    return this.#early[space].has(name)
-  }
-
-  addEarly(space: Space, name: string): void {
-    this.#early[space].add(name)
-  }
-
-  /** The command of an early subscription has run. */
-  confirmed(space: Space, name: string): void {
-    this.#early[space].delete(name)
-  }
-
-  /** Ends the early subscriptions whose command has not confirmed them, and drops what they received. */
-  endEarly(client: Client, { broker }: Pick<Services, 'broker'>): void {
-    if (this.earlyCount === 0) return
-    const { channel, pattern } = this.#early
-    for (const space of SPACES) {
-      for (const name of this.#early[space]) broker.unsubscribe(space, client, name)
-    }
-    client.output.dropQueued((kind, name) => {
-      if (kind === 'pmessage') return pattern.has(name)
-      return kind === 'message' && channel.has(name)
-    })
-  }
-}
+import { PreparedTransaction, SPACES } from './prepared.ts'
 
 /**
  * Asks the upstream for what the commands of a transaction need: first for the names that they subscribe to, then for the

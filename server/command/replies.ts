@@ -1,7 +1,4 @@
-import type { Eventually } from '../base/eventually.ts'
-import type { ErrorLine, ReplyWriter } from '../resp/reply-writer.ts'
-import type { CommandContext } from './context.ts'
-import type { Completion } from './spec.ts'
+import type { ReplyWriter } from '../resp/reply-writer.ts'
 
 /** Value of a field; undefined is null. */
 type FieldValue = string | number | undefined
@@ -32,17 +29,4 @@ export function writeValue(reply: ReplyWriter, value: FieldValue): void {
   if (value === undefined) reply.null()
   else if (typeof value === 'number') reply.integer(value)
   else reply.bulk(value)
-}
-
-/** Writes a result or its error line, at once or when the upstream has answered. */
-export function answerWhenKnown<T extends object | number | undefined>(
-  context: CommandContext,
-  result: Eventually<T | ErrorLine>,
-  write: (reply: ReplyWriter, value: T) => void,
-): void | Promise<Completion> {
-  if (result instanceof Promise) {
-    return result.then((value) => (later) => answerWhenKnown(later, value, write))
-  }
-  if (typeof result === 'string') context.reply.error(result)
-  else write(context.reply, result)
 }

@@ -1,7 +1,6 @@
 /** Replies to changes of users and issuers: once one is sent, no session receives what the change took from it. */
 import type { ReplyWriter } from '../resp/reply-writer.ts'
-import type { CommandContext } from './context.ts'
-import type { Completion } from './spec.ts'
+import type { CommandContext, Completion } from './context.ts'
 
 /**
  * Settles when all token sessions have been judged by the changes so far. Inside EXEC they are judged now, however many they are: its

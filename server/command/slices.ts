@@ -1,7 +1,6 @@
 import { ArgumentList, type Request } from '../resp/request.ts'
-import type { CommandContext, ReadContext } from './context.ts'
+import type { CommandContext, Completion, ReadCompletion, ReadContext } from './context.ts'
 import { Deferred, type Later } from './deferred.ts'
-import type { Completion, ReadCompletion } from './spec.ts'
 
 /** Names per scheduler task. Replies are flushed and permissions are checked between two tasks of a command. */
 export const NAMES_PER_SLICE = 512

@@ -1,7 +1,7 @@
 import { CommandCatalog, withKnownCommands, type CatalogEntry } from '../acl/catalog.ts'
 import type { Request } from '../resp/request.ts'
 import { InnerRequest } from './arguments.ts'
-import type { CommandSpec, Positions } from './spec.ts'
+import type { Positions, TableSpec } from './facts.ts'
 
 /** Most spellings of command names that are cached, so that the usual ones cost one lookup. */
 const CACHED_SPELLINGS = 1_024
@@ -13,32 +13,32 @@ const LONGEST_NAME = 1_024
 const DEEPEST_WRAPPING = 2
 
 /** A command within another's arguments. */
-interface Inner {
+interface Inner<Spec extends TableSpec> {
   /** Undefined if this server has none of that name. */
-  readonly command: Command | undefined
+  readonly command: Command<Spec> | undefined
   readonly request: Request
 }
 
 /** A command in the table, with its statistics. */
-export class Command {
-  readonly spec: CommandSpec
+export class Command<Spec extends TableSpec = TableSpec> {
+  readonly spec: Spec
   // Copies of the fields that every request reads. Specs have dozens of shapes, so that the runtime looks each field up by name once
   // a server has seen five commands.
   readonly name: string
   readonly arity: number
-  readonly handler: CommandSpec['handler']
-  readonly forbidden: CommandSpec['forbidden']
+  readonly handler: Spec['handler']
+  readonly forbidden: TableSpec['forbidden']
   readonly publishes: boolean
-  readonly channels: CommandSpec['channels']
+  readonly channels: TableSpec['channels']
   readonly hasLargeReply: boolean
   /** The client needs permission for a second command too. */
   readonly actsForAnother: boolean
   /** Its reply shows channel data, so its permissions count when it answers, not only when it starts. */
   readonly reads: boolean
-  readonly table: CommandTable
+  readonly table: CommandTable<Spec>
   readonly acl: CatalogEntry
-  readonly container: Command | undefined
-  readonly subcommands = new Map<string, Command>()
+  readonly container: Command<Spec> | undefined
+  readonly subcommands = new Map<string, Command<Spec>>()
   readonly isExec: boolean
   readonly noAuth: boolean
   readonly noMulti: boolean
@@ -56,7 +56,7 @@ export class Command {
   rejectedCalls = 0
   failedCalls = 0
 
-  constructor(spec: CommandSpec, table: CommandTable, container: Command | undefined) {
+  constructor(spec: Spec, table: CommandTable<Spec>, container: Command<Spec> | undefined) {
     this.spec = spec
     this.name = spec.name
     this.arity = spec.arity
@@ -104,7 +104,7 @@ export class Command {
   }
 
   /** The command that a request wraps, if it does. */
-  innerOf(request: Request): Inner | undefined {
+  innerOf(request: Request): Inner<Spec> | undefined {
     const at = this.spec.wraps?.at(request) ?? Infinity
     if (at >= request.count) return undefined
     return { command: this.table.find(request, at), request: new InnerRequest(request, at) }
@@ -124,19 +124,19 @@ export class Command {
 }
 
 /** The name of a top-level command as a client wrote it. */
-interface Spelling {
+interface Spelling<Spec extends TableSpec> {
   readonly bytes: Buffer
-  readonly command: Command
+  readonly command: Command<Spec>
 }
 
 /** All commands of this server, by name. */
-export class CommandTable {
+export class CommandTable<Spec extends TableSpec = TableSpec> {
   /** Commands that ACL rules can name: these, and those of Redis that this server lacks. */
   readonly catalog: CommandCatalog
-  readonly #byName = new Map<string, Command>()
-  readonly #bySpelling = new Map<string, Spelling>()
+  readonly #byName = new Map<string, Command<Spec>>()
+  readonly #bySpelling = new Map<string, Spelling<Spec>>()
   /** The last command found that has no subcommands, and how it was spelled. */
-  #last: Spelling | undefined
+  #last: Spelling<Spec> | undefined
 
   /**
    * @param specs Containers before their subcommands.
@@ -144,7 +144,7 @@ export class CommandTable {
    *   keep the old name, as in Redis.
    * @throws Error Two specs have one name, or a subcommand has no container.
    */
-  constructor(specs: readonly CommandSpec[], renames: readonly (readonly string[])[] = []) {
+  constructor(specs: readonly Spec[], renames: readonly (readonly string[])[] = []) {
     this.catalog = new CommandCatalog(withKnownCommands(specs))
     for (const spec of specs) {
       const bar = spec.name.indexOf('|')
@@ -163,12 +163,12 @@ export class CommandTable {
   }
 
   /** Top-level commands in the order of the table. */
-  commands(): IterableIterator<Command> {
+  commands(): IterableIterator<Command<Spec>> {
     return this.#byName.values()
   }
 
   /** All commands, each container followed by its subcommands. */
-  *all(): IterableIterator<Command> {
+  *all(): IterableIterator<Command<Spec>> {
     for (const command of this.#byName.values()) {
       yield command
       yield* command.subcommands.values()
@@ -176,7 +176,7 @@ export class CommandTable {
   }
 
   /** Finds a command by its full name in any case: `publish`, `CLIENT|ID`. */
-  named(fullName: string): Command | undefined {
+  named(fullName: string): Command<Spec> | undefined {
     const [name = '', subcommand, ...more] = fullName.toLowerCase().split('|')
     if (more.length > 0) return undefined
     const command = this.#byName.get(name)
@@ -189,7 +189,7 @@ export class CommandTable {
    *
    * @param at Position of the command's name in the request.
    */
-  find(request: Request, at = 0): Command | undefined {
+  find(request: Request, at = 0): Command<Spec> | undefined {
     // Mostly a request names the same command as the one before it: then no name has to be decoded.
     const last = this.#last
     if (last && request.equals(at, last.bytes)) return last.command
@@ -220,7 +220,7 @@ export class CommandTable {
     if (to !== '') this.#byName.set(to, command)
   }
 
-  #spelled(name: string): Spelling | undefined {
+  #spelled(name: string): Spelling<Spec> | undefined {
     const known = this.#bySpelling.get(name)
     if (known) return known
     const command = this.#byName.get(name.toLowerCase())

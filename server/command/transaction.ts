@@ -2,16 +2,10 @@ import * as arg from './argument.ts'
 import type { Client, OpenTransaction, Tracking } from '../client/client.ts'
 import type { Request } from '../resp/request.ts'
 import { invalidateAll } from './client/tracking.ts'
-import type { CommandContext } from './context.ts'
+import type { CommandContext, CommandSpec, Completion, QueuedCommand } from './context.ts'
 import { PLAIN } from './guards/description.ts'
-import type { CommandData, CommandRecord, Completion } from './spec.ts'
+import type { CommandData, CommandRecord } from './spec.ts'
 import type { Command } from './table.ts'
-
-/** A command that waits for EXEC. */
-export interface QueuedCommand {
-  readonly command: Command
-  readonly request: Request
-}
 
 /**
  * Memory of a queued command with its first argument, and of each further argument, in bytes, beyond the bytes of the
@@ -40,7 +34,7 @@ export class Transaction implements OpenTransaction {
   }
 
   /** Queues a command; nothing is kept after EXEC is bound to fail. */
-  enqueue(command: Command, request: Request): void {
+  enqueue(command: Command<CommandSpec>, request: Request): void {
     if (this.dirty) return
     const own = request.detach()
     this.queue.push({ command, request: own })

@@ -15,11 +15,11 @@ import type { ReplyWriter } from '../../resp/reply-writer.ts'
 import type { Request } from '../../resp/request.ts'
 import { InnerRequest, parseInteger, textsFrom } from '../arguments.ts'
 import { ADMIN, CONTAINER, helpOf } from '../container.ts'
-import type { CommandContext, ReadContext } from '../context.ts'
+import type { CommandContext, Completion, ReadContext } from '../context.ts'
 import { wrongArity, NOT_AN_INTEGER, subcommandArity, type Refusal } from '../error-texts.ts'
 import { LISTING, PLAIN } from '../guards/description.ts'
 import { writeBulks, writeField } from '../replies.ts'
-import type { CommandData, Completion } from '../spec.ts'
+import type { CommandData } from '../spec.ts'
 import { answerFile } from './local-edits.ts'
 
 /** Longest part of an unknown category's name that an error repeats, in bytes. */

@@ -1,9 +1,7 @@
 import { isKept } from '../../acl/shared-users.ts'
 import type { ReplyWriter } from '../../resp/reply-writer.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext, Completion, UserEdits } from '../context.ts'
 import { answerReviewed, untilReviewed } from '../reviewed.ts'
-import type { Completion } from '../spec.ts'
-import type { UserEdits } from './user-edits.ts'
 
 /** Changes the users of this server only. */
 export const LOCAL_EDITS: UserEdits = {

@@ -6,11 +6,9 @@ import type { ErrorLine, ReplyWriter } from '../../resp/reply-writer.ts'
 import type { Request } from '../../resp/request.ts'
 import { textsFrom } from '../arguments.ts'
 import { actorOf, ALL_SOON, NOT_SYNCED, shortfallText } from '../commit.ts'
-import type { CommandContext, Services } from '../context.ts'
+import type { CommandContext, Completion, Services, UserEdits } from '../context.ts'
 import type { Refusal } from '../error-texts.ts'
-import type { Completion } from '../spec.ts'
 import { LOCAL_EDITS } from './local-edits.ts'
-import type { UserEdits } from './user-edits.ts'
 
 /** Times that an edit is made on top of others that came first. */
 const MOST_TRIES = 5

@@ -8,7 +8,7 @@ import { NOT_IN_MULTI, SYNTAX_ERROR } from '../error-texts.ts'
 import { LISTING, PLAIN } from '../guards/description.ts'
 import type { CommandData } from '../spec.ts'
 import { kill, list } from './filters.ts'
-import { pause, unblock } from './pause.ts'
+import { pause, unblock } from './pause-commands.ts'
 import { caching, noteRedirect, tracking, trackingInfo } from './tracking.ts'
 
 function getName({ client, reply }: CommandContext): void {

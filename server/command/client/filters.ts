@@ -7,10 +7,9 @@ import type { CommitOutcome } from '../../control/control.ts'
 import type { Request } from '../../resp/request.ts'
 import { noteRedirect } from './tracking.ts'
 import { actorOf, ALL_SOON, notConfirmedText } from '../commit.ts'
-import type { CommandContext, ReadContext, Services } from '../context.ts'
+import type { CommandContext, Completion, ReadContext, Services } from '../context.ts'
 import { SYNTAX_ERROR } from '../error-texts.ts'
 import { parseInteger } from '../arguments.ts'
-import type { Completion } from '../spec.ts'
 import type { ErrorLine, ReplyWriter } from '../../resp/reply-writer.ts'
 
 /** One option of CLIENT KILL: a filter, an error line, or SKIPME. */

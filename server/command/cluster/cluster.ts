@@ -3,10 +3,10 @@ import { keySlot, SLOT_COUNT } from '../../../shared/key-slot.ts'
 import type { Request } from '../../resp/request.ts'
 import { parseInteger } from '../arguments.ts'
 import { CONTAINER, helpOf } from '../container.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext, Handler } from '../context.ts'
 import { CLUSTER_DISABLED, NOT_AN_INTEGER } from '../error-texts.ts'
 import { PLAIN } from '../guards/description.ts'
-import type { CommandData, CommandRecord, Handler } from '../spec.ts'
+import type { CommandData, CommandRecord } from '../spec.ts'
 import { clusterInfoText, nodesText, writeShards, writeSlots, type ClusterView } from './view.ts'
 
 /** A handler that needs `cluster-enabled`. */

@@ -6,13 +6,13 @@ import type { Credentials, FailedLogin, LoginVerdict } from '../../auth/login.ts
 import { errorLine, type Protocol, type ErrorLine } from '../../resp/reply-writer.ts'
 import type { Request } from '../../resp/request.ts'
 import { nameError, parseInteger } from '../arguments.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext, Completion } from '../context.ts'
 import { wrongArity, NOT_AN_INTEGER, SYNTAX_ERROR, TOKEN_IN_MULTI } from '../error-texts.ts'
 import { PLAIN } from '../guards/description.ts'
 import { NEEDS_RESP3 } from '../history/follow.ts'
 import { WATCH_NEEDS_RESP3 } from '../presence/handlers.ts'
 import { inSlices } from '../slices.ts'
-import type { CommandData, CommandRecord, Completion } from '../spec.ts'
+import type { CommandData, CommandRecord } from '../spec.ts'
 
 const HELLO_NEEDS_AUTH = errorLine(
   'NOAUTH',

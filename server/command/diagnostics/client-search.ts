@@ -3,11 +3,10 @@ import { clientSummary, SUMMARY_FIELDS } from '../../client/describe.ts'
 import { ReplyWriter, type ErrorLine } from '../../resp/reply-writer.ts'
 import type { Request } from '../../resp/request.ts'
 import { parseInteger } from '../arguments.ts'
-import type { ReadContext } from '../context.ts'
+import type { ReadCompletion, ReadContext } from '../context.ts'
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../error-texts.ts'
 import { writeBulks, writeField, writeValue } from '../replies.ts'
 import { visitThenAnswer } from '../slices.ts'
-import type { ReadCompletion } from '../spec.ts'
 
 const MAX_MATCH_BYTES = 1_024
 

@@ -4,11 +4,11 @@ import type { Subscriber } from '../../pubsub/subscriber.ts'
 import type { Request } from '../../resp/request.ts'
 import * as arg from '../argument.ts'
 import { ADMIN, readOnly } from '../container.ts'
-import type { ReadContext } from '../context.ts'
+import type { ReadCompletion, ReadContext } from '../context.ts'
 import { LISTING } from '../guards/description.ts'
 import { writeField, writeFields } from '../replies.ts'
 import { visitThenAnswer } from '../slices.ts'
-import type { CommandData, ReadCompletion } from '../spec.ts'
+import type { CommandData } from '../spec.ts'
 
 const LISTED = 100
 

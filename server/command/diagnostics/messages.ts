@@ -7,14 +7,14 @@ import type { ErrorLine } from '../../resp/reply-writer.ts'
 import type { Request } from '../../resp/request.ts'
 import * as arg from '../argument.ts'
 import { ADMIN } from '../container.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext, Handler } from '../context.ts'
 import { SYNTAX_ERROR } from '../error-texts.ts'
 import { LISTING } from '../guards/description.ts'
 import { INVALID_ID } from '../history/follow-arguments.ts'
 import { ruleOf } from '../history/follow.ts'
 import { whenLoaded } from '../history/when-loaded.ts'
 import { writeField, writeFields } from '../replies.ts'
-import type { CommandData, Handler } from '../spec.ts'
+import type { CommandData } from '../spec.ts'
 
 const PAGE_MESSAGES = 20
 const PAYLOAD_BYTES = 4_096

@@ -1,8 +1,7 @@
 import type { Need } from '../../history/store.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext, Completion } from '../context.ts'
 import { whenConfirmed } from '../confirmed.ts'
 import type { Later } from '../deferred.ts'
-import type { Completion } from '../spec.ts'
 
 /** Runs a command once the history has what it needs. */
 export function whenLoaded(

@@ -2,11 +2,10 @@ import { shown } from '../../base/log.ts'
 import { MAX_STATE_BYTES, NOT_MEMBER, UNAVAILABLE, type ScanPage } from '../../presence/store.ts'
 import type { ErrorLine, ReplyWriter } from '../../resp/reply-writer.ts'
 import { parseInteger, textsFrom } from '../arguments.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext, Handler } from '../context.ts'
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../error-texts.ts'
-import { answerWhenKnown } from '../replies.ts'
+import { answerWhenKnown } from '../when-known.ts'
 import { inSlices } from '../slices.ts'
-import type { Handler } from '../spec.ts'
 
 export const WATCH_NEEDS_RESP3 = 'ERR PRESENCE WATCH needs RESP3'
 

@@ -6,8 +6,7 @@ import type { Message, PublishSpace } from '../../pubsub/registry.ts'
 import type { ReplyWriter } from '../../resp/reply-writer.ts'
 import type { Request } from '../../resp/request.ts'
 import type { PublishAnswer } from '../../broker/broker.ts'
-import type { CommandContext, Services } from '../context.ts'
-import type { Handler } from '../spec.ts'
+import type { CommandContext, Handler, Services } from '../context.ts'
 import type { Command } from '../table.ts'
 
 /** The message of PUBLISH. Its bytes lie in the request; a buffer is made only if one has to be kept. */

@@ -1,10 +1,9 @@
 import type { HeldSpace, Space } from '../../pubsub/subscriber.ts'
 import type { Request } from '../../resp/request.ts'
 import { whenConfirmed } from '../confirmed.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext, Completion, Handler } from '../context.ts'
 import type { Later } from '../deferred.ts'
 import { inNextTurn, inSlices, NAMES_PER_SLICE } from '../slices.ts'
-import type { Completion, Handler } from '../spec.ts'
 
 /** Words of the confirmations, by space. */
 const WORDS = {

@@ -3,12 +3,12 @@ import { mayHoldSecret } from '../../config/directives.ts'
 import type { Request } from '../../resp/request.ts'
 import { textsFrom } from '../arguments.ts'
 import { ADMIN, CONTAINER, helpOf } from '../container.ts'
-import type { CommandContext } from '../context.ts'
+import type { CommandContext, Completion } from '../context.ts'
 import { SYNTAX_ERROR } from '../error-texts.ts'
 import { LISTING, PLAIN } from '../guards/description.ts'
 import { writeFields } from '../replies.ts'
 import { answerReviewed } from '../reviewed.ts'
-import type { CommandData, Completion } from '../spec.ts'
+import type { CommandData } from '../spec.ts'
 
 function get({ reply, server }: CommandContext, request: Request): void {
   writeFields(reply, server.config.get(textsFrom(request, 2)))

@@ -10,10 +10,9 @@ import type { Request } from '../../resp/request.ts'
 import type { ReplyWriter } from '../../resp/reply-writer.ts'
 import { ArgumentList } from '../../resp/request.ts'
 import { InnerRequest, parseInteger } from '../arguments.ts'
-import type { CommandContext, ReadContext } from '../context.ts'
+import type { CommandContext, Completion, ReadContext } from '../context.ts'
 import { wrongArity, subcommandArity } from '../error-texts.ts'
 import { writeField } from '../replies.ts'
-import type { Completion } from '../spec.ts'
 
 /** TOKEN EXPLAIN <jwt> | CLIENT <id> [<command> <arg>...]. */
 export function explain(context: CommandContext, request: Request): void | Promise<Completion> {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { ALL_COMMANDS } from '../../../server/command/commands.ts'
 import { PLAIN } from '../../../server/command/guards/description.ts'
-import type { CommandSpec } from '../../../server/command/spec.ts'
+import type { CommandSpec } from '../../../server/command/context.ts'
 import { CommandTable } from '../../../server/command/table.ts'
 import { DIRECTIVES } from '../../../server/config/directives.ts'
 import { ArgumentList } from '../../../server/resp/request.ts'

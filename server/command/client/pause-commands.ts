@@ -1,0 +1,38 @@
+import type { Request } from '../../resp/request.ts'
+import { parseInteger, parseTimeout } from '../arguments.ts'
+import type { CommandContext } from '../context.ts'
+import { NOT_AN_INTEGER, subcommandArity } from '../error-texts.ts'
+
+/** CLIENT PAUSE milliseconds [WRITE|ALL]. */
+export function pause({ reply, server }: CommandContext, request: Request): void {
+  if (request.count > 4) {
+    reply.error(subcommandArity(request))
+    return
+  }
+  const word = request.count === 4 ? request.text(3).toLowerCase() : 'all'
+  const milliseconds = parseTimeout(request.text(2), server.clock.wallMs())
+  if (word !== 'write' && word !== 'all') {
+    reply.error('ERR CLIENT PAUSE mode must be WRITE or ALL')
+  } else if (typeof milliseconds === 'string') {
+    reply.error(milliseconds)
+  } else {
+    server.pause.begin(milliseconds, word)
+    reply.ok()
+  }
+}
+
+/** CLIENT UNBLOCK id [TIMEOUT|ERROR]: no command of this server blocks. */
+export function unblock({ reply }: CommandContext, request: Request): void {
+  if (request.count > 4) {
+    reply.error(subcommandArity(request))
+    return
+  }
+  const word = request.count === 4 ? request.text(3).toLowerCase() : 'timeout'
+  if (word !== 'timeout' && word !== 'error') {
+    reply.error('ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR')
+  } else if (parseInteger(request.text(2)) === undefined) {
+    reply.error(NOT_AN_INTEGER)
+  } else {
+    reply.integer(0)
+  }
+}
