@@ -1,5 +1,9 @@
-import type { CommandSource } from './catalog.ts'
 import { CATEGORIES, type Category } from './categories.ts'
+
+interface KnownCommand {
+  readonly name: string
+  readonly categories: readonly Category[]
+}
 
 /**
  * Commands by their ACL categories: a line of categories that ends in a colon, then the names that have just
@@ -176,10 +180,10 @@ slow scripting:
  * them (`+get`, `+@string`, `-debug`) load here and are described as they came. Containers such as `client`
  * are among them. The server's own command table overrides an entry of the same name.
  */
-export const KNOWN_COMMANDS: readonly CommandSource[] = parseTable(TABLE)
+export const KNOWN_COMMANDS: readonly KnownCommand[] = parseTable(TABLE)
 
-function parseTable(table: string): CommandSource[] {
-  const commands: CommandSource[] = []
+function parseTable(table: string): KnownCommand[] {
+  const commands: KnownCommand[] = []
   let categories: readonly Category[] = []
   for (const line of table.split('\n')) {
     if (line.endsWith(':')) {

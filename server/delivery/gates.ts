@@ -1,6 +1,5 @@
-import type { Output } from './output.ts'
 import { OutputQueue } from './output-queue.ts'
-import type { DropTest } from './segment.ts'
+import type { DropTest, ShareHolder } from './segment.ts'
 
 const NOTHING = Buffer.alloc(0)
 
@@ -29,11 +28,11 @@ export class Gate {
  * Only the queue of the last one grows, so only that one may end in an open share.
  */
 export class Gates {
-  readonly #owner: Output
+  readonly #owner: ShareHolder
   #first: Gate | undefined
   #last: Gate | undefined
 
-  constructor(owner: Output) {
+  constructor(owner: ShareHolder) {
     this.#owner = owner
   }
 

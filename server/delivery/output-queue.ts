@@ -1,6 +1,5 @@
 import { frameHeader, frameOf } from './frame.ts'
-import type { Output } from './output.ts'
-import { Segment, type DropTest, type Pinnable, type Write } from './segment.ts'
+import { Segment, type DropTest, type Pinnable, type ShareHolder, type Write } from './segment.ts'
 
 /** The end of a share that grows with its segment. */
 const OPEN = -1
@@ -34,10 +33,10 @@ export class OutputQueue {
   #rest: Item[] | undefined
   /** Bytes of all items but an open one. */
   #closedBytes = 0
-  readonly #owner: Output
+  readonly #owner: ShareHolder
 
   /** @param owner Named to a segment whose share was closed or used up, to be attached again at the next message. */
-  constructor(owner: Output) {
+  constructor(owner: ShareHolder) {
     this.#owner = owner
   }
 

@@ -1,5 +1,4 @@
 import type { ReplyWriter, Protocol } from '../resp/reply-writer.ts'
-import type { Flusher } from './flusher.ts'
 import { Gates, type Gate } from './gates.ts'
 import type { OutputLimiter } from './limiter.ts'
 import { OutputQueue } from './output-queue.ts'
@@ -36,6 +35,12 @@ export interface OutputOwner {
   readonly protocol: Protocol
 }
 
+/** What an output needs of the flusher. */
+interface WriteScheduler<Owner extends OutputOwner> {
+  add(output: Output<Owner>, first: boolean): void
+  addCut(output: Output<Owner>): void
+}
+
 /**
  * The output of one client: its queue, and the state of its socket.
  *
@@ -57,7 +62,7 @@ export class Output<Owner extends OutputOwner = OutputOwner> implements Writer {
   pacer: Pacer | undefined
   /** Set by the first command with a large reply. */
   requested: RequestedOutput | undefined
-  readonly #flusher: Pick<Flusher<Owner>, 'add' | 'addCut'>
+  readonly #flusher: WriteScheduler<Owner>
   readonly #queue = new OutputQueue(this)
   #ownPushes: OutputQueue | undefined
   /** Places of replies that come later, and what waits for them; undefined if there are none. */
@@ -77,7 +82,7 @@ export class Output<Owner extends OutputOwner = OutputOwner> implements Writer {
   /** The socket has been ended. */
   #isOver = false
 
-  constructor(client: Owner, sink: Sink, flusher: Pick<Flusher<Owner>, 'add' | 'addCut'>) {
+  constructor(client: Owner, sink: Sink, flusher: WriteScheduler<Owner>) {
     this.client = client
     this.sink = sink
     sink.writer = this

@@ -5,8 +5,13 @@ import {
   MAX_FRAME_HEADER_BYTES,
   writeFrameHeader,
 } from './frame.ts'
-import type { Output } from './output.ts'
 import type { MessageKind } from '../resp/push.ts'
+
+/** An output, as the segments that it has shares of know it. */
+export interface ShareHolder {
+  readonly client: object
+  attach(segment: Segment, start: number): void
+}
 
 /** The payload of a message, before it has a buffer of its own. */
 export interface Payload {
@@ -138,7 +143,7 @@ export class Segment {
   /** The channel, or for `pmessage` the pattern, as a byte string. */
   readonly name: string
   /** Outputs whose share was closed, or was sent whole: to be attached again at the next message. */
-  detached: Output[] | undefined
+  detached: ShareHolder[] | undefined
   /** Nothing will be appended any more, so no output has to be attached again. */
   sealed = false
   /** Places in output queues that lie in it. */
@@ -200,7 +205,7 @@ export class Segment {
   }
 
   /** Notes that an output has no open share any more. */
-  detach(output: Output): void {
+  detach(output: ShareHolder): void {
     if (this.sealed) return
     if (this.detached) this.detached.push(output)
     else this.detached = [output]

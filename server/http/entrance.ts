@@ -7,6 +7,7 @@ import { tokenOfUpgrade } from './credentials.ts'
 import { headerProblem, peerAddress } from './headers.ts'
 import { isOriginAllowed } from './origin.ts'
 import type { Tracing } from './tracing.ts'
+import type { Refusal } from './refusal.ts'
 
 /** The parts of the server that the checks of every route use. */
 type EntranceHost = Pick<HttpHost, 'admission' | 'config' | 'counters' | 'peerLog'>
@@ -36,13 +37,6 @@ export interface EntranceRequest {
   /** Behind trusted proxies: the hops, the nearest first. */
   readonly ips?: string[] | undefined
   readonly query: unknown
-}
-
-/** An HTTP answer instead of a client. */
-export interface Refusal {
-  readonly status: number
-  readonly error: string
-  readonly headers?: Readonly<Record<string, string>>
 }
 
 /** Retry-After of a client that cannot be admitted, in seconds. */

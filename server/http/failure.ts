@@ -4,7 +4,7 @@ import { fromByteString, toByteString } from '../base/byte-string.ts'
 import type { HttpHost } from './http-host.ts'
 import { KNOWN_ERRORS } from '../resp/known-errors.ts'
 import type { ErrorLine } from '../resp/reply-writer.ts'
-import type { Refusal } from './entrance.ts'
+import type { Refusal } from './refusal.ts'
 
 /**
  * A refused request: its status, and a code for programs. Replies of commands keep their code and text (`NOPERM`, `WRONGPASS`,

@@ -25,8 +25,8 @@ import {
   tokenOf,
   type Entrance,
   type EntranceRequest,
-  type Refusal,
 } from './entrance.ts'
+import type { Refusal } from './refusal.ts'
 import { headerProblem, peerAddress } from './headers.ts'
 
 /** A listener that accepts WebSockets. */

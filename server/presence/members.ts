@@ -1,5 +1,6 @@
 import { Client } from '../client/client.ts'
-import type { LeaveCause, Registry, SubscriptionEvent } from '../pubsub/registry.ts'
+import type { Registry } from '../pubsub/registry.ts'
+import type { LeaveCause, SubscriptionEvent } from '../pubsub/subscriber.ts'
 import type { CompiledGrant } from '../token/grant/grants.ts'
 import type { SessionChange, TokenSessions } from '../token/session/sessions.ts'
 import { Graces, type ClosedSubscription, type GracesParts } from './graces.ts'

@@ -1,16 +1,31 @@
-import type { PublishSpace, Registry, SubscriptionEvent } from './registry.ts'
-import type { Space, Subscriber } from './subscriber.ts'
+import type {
+  HeldSpace,
+  Space,
+  Subscriber,
+  SubscriptionEvent,
+  SubscriptionListener,
+} from './subscriber.ts'
+
+/** What a listing reads of the registry. */
+interface Index {
+  listen(listener: SubscriptionListener): void
+  channelCount(space: Exclude<HeldSpace, 'pattern'>): number
+  channelNames(space: Exclude<HeldSpace, 'pattern'>): Iterable<string>
+  countOf(space: HeldSpace, name: string): number
+  subscribersOf(space: HeldSpace, name: string): Iterable<Subscriber>
+  patterns(): Iterable<{ readonly name: string }>
+}
 
 /**
  * Subscriptions as PUBSUB, INFO and the metrics report them: a follower counts as a subscriber of its channel. Names are byte strings.
  */
 export class SubscriptionListing {
-  readonly #registry: Registry
+  readonly #registry: Index
   readonly #followers = new Set<Subscriber>()
   /** Channels that have both a plain subscriber and a follower. */
   #mixedChannels = 0
 
-  constructor(registry: Registry) {
+  constructor(registry: Index) {
     this.#registry = registry
     registry.listen({
       joined: (event) => {
@@ -33,14 +48,14 @@ export class SubscriptionListing {
   }
 
   /** Channels with an exact subscriber or a follower. */
-  channelCount(space: PublishSpace): number {
+  channelCount(space: Exclude<Space, 'pattern'>): number {
     const plain = this.#registry.channelCount(space)
     if (space === 'shard') return plain
     return plain + this.#registry.channelCount('follow') - this.#mixedChannels
   }
 
   /** Their names, each once. */
-  *channelNames(space: PublishSpace): IterableIterator<string> {
+  *channelNames(space: Exclude<Space, 'pattern'>): IterableIterator<string> {
     yield* this.#registry.channelNames(space)
     if (space === 'shard') return
     for (const name of this.#registry.channelNames('follow')) {

@@ -3,7 +3,13 @@ import { ChannelEntry, ShardEntry, type DeliveryOptions, type Entry } from './en
 import { SubscriptionListing } from './listing.ts'
 import { TrafficMeter } from './meter.ts'
 import { PatternEntry, PatternIndex } from './pattern-index.ts'
-import { HELD_SPACES, type HeldSpace, type Subscriber } from './subscriber.ts'
+import {
+  HELD_SPACES,
+  type HeldSpace,
+  type LeaveCause,
+  type Subscriber,
+  type SubscriptionListener,
+} from './subscriber.ts'
 import type { Turn } from '../delivery/turn.ts'
 
 /** The spaces for publishing. */
@@ -30,25 +36,6 @@ export interface Message {
  * message once for each of the gateway's subscriptions that it matches.
  */
 export type Audience = 'exact' | ((pattern: string) => boolean)
-
-/** A subscription that has begun or ended. */
-export interface SubscriptionEvent {
-  readonly space: HeldSpace
-  /** The channel or pattern, as a byte string. */
-  readonly name: string
-  readonly subscriber: Subscriber
-  /** The local subscribers of the name after the change. */
-  readonly count: number
-}
-
-/** Why a subscription ended: on its own, or with its connection. */
-export type LeaveCause = 'unsubscribed' | 'disconnected'
-
-/** Called synchronously after each change. It must not subscribe or unsubscribe. */
-export interface SubscriptionListener {
-  joined(event: SubscriptionEvent): void
-  left(event: SubscriptionEvent, cause: LeaveCause): void
-}
 
 /**
  * Index of subscriptions: forward indexes from name to subscribers, kept in step with each subscriber's own

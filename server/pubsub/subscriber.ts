@@ -198,3 +198,22 @@ export class Subscriptions {
     else this.#watches = table
   }
 }
+
+/** A subscription that has begun or ended. */
+export interface SubscriptionEvent {
+  readonly space: HeldSpace
+  /** The channel or pattern, as a byte string. */
+  readonly name: string
+  readonly subscriber: Subscriber
+  /** The local subscribers of the name after the change. */
+  readonly count: number
+}
+
+/** Why a subscription ended: on its own, or with its connection. */
+export type LeaveCause = 'unsubscribed' | 'disconnected'
+
+/** Called synchronously after each change. It must not subscribe or unsubscribe. */
+export interface SubscriptionListener {
+  joined(event: SubscriptionEvent): void
+  left(event: SubscriptionEvent, cause: LeaveCause): void
+}

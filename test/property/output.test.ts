@@ -1,10 +1,9 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { OutputQueue } from '../../server/delivery/output-queue.ts'
-import { payloadOf, Segment } from '../../server/delivery/segment.ts'
+import { Segment, payloadOf, type ShareHolder } from '../../server/delivery/segment.ts'
 import { messagePrefix } from '../../server/resp/push.ts'
 import { unframe } from '../support/recording-sink.ts'
-import type { Output } from '../../server/delivery/output.ts'
 import { newOutput } from '../support/new-output.ts'
 import { scaled } from '../support/scale.ts'
 
@@ -173,7 +172,7 @@ describe('An output queue', () => {
   })
 })
 
-function takeDetached(segment: Segment): Output[] {
+function takeDetached(segment: Segment): ShareHolder[] {
   const { detached = [] } = segment
   segment.detached = undefined
   return detached

@@ -1,5 +1,6 @@
 import { onTestFinished, vi } from 'vitest'
-import { createKeySet, type KeySet } from '../../server/token/verify/key-set.ts'
+import { createKeySet } from '../../server/token/verify/key-set.ts'
+import type { KeySet } from '../../server/token/verify/key-set-types.ts'
 import { systemClock } from '../../server/base/clock.ts'
 import { testIssuer } from './tokens.ts'
 

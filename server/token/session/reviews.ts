@@ -1,7 +1,7 @@
 import type { Client } from '../../client/client.ts'
 import type { Eventually } from '../../base/eventually.ts'
 import type { Scheduler } from '../../base/scheduler.ts'
-import type { Session } from './sessions.ts'
+import type { Session } from './session.ts'
 
 /** Judges a session by a change, which need not concern it. It may cut the session. @returns True if the change has hit it. */
 type Judge = (client: Client, session: Session) => boolean

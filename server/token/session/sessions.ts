@@ -1,84 +1,26 @@
-import type { CommandCatalog } from '../../acl/catalog.ts'
 import { mayGain } from '../../acl/impact.ts'
-import type { UserChange, UserTable } from '../../acl/users.ts'
+import type { UserChange } from '../../acl/users.ts'
 import { isRoleName, isTokenUserName } from '../../acl/user.ts'
-import type { Broker } from '../../broker/broker.ts'
 import type { Client } from '../../client/client.ts'
-import type { ClientTable } from '../../client/clients.ts'
 import { CLOSES, type CodedCause } from '../../client/close.ts'
 import { lostSubscriptions, ruleOfSession } from '../../client/lost-subscriptions.ts'
-import type { Clock } from '../../base/clock.ts'
-import type { Config } from '../../config/store.ts'
-import type { Logger } from '../../base/log.ts'
-import type { Registry } from '../../pubsub/registry.ts'
 import type { CompiledGrant } from '../grant/grants.ts'
-import type { DirectoryLock } from '../../storage/directory-lock.ts'
 import type { Eventually } from '../../base/eventually.ts'
-import type { Scheduler } from '../../base/scheduler.ts'
-import type { AuditLog } from '../revoke/audit.ts'
 import { TokenOverlay } from '../revoke/channels.ts'
 import { Enforcement } from '../revoke/enforcement.ts'
 import type { RevocationTable } from '../revoke/table.ts'
 import { SessionIndex } from '../revoke/targets.ts'
-import type { TokenAuthenticator } from './authenticator.ts'
-import { ExpiryWheel, type ExpiryEntry, type ExpiryListener } from './expiry.ts'
+import { ExpiryWheel } from './expiry.ts'
 import { tell, tokenPushes, unsubscribePush } from './pushes.ts'
 import { Reviews } from './reviews.ts'
+import type { SessionHost } from './host.ts'
+import { Session } from './session.ts'
 
 /** A session that has begun, has another token, or has ended. */
 export interface SessionChange {
   readonly client: Client
   readonly before: CompiledGrant | undefined
   readonly after: CompiledGrant | undefined
-}
-
-/** The parts of the server that token sessions work with. */
-export interface SessionHost {
-  readonly broker: Broker
-  readonly clients: ClientTable
-  readonly clock: Clock
-  readonly scheduler: Scheduler
-  readonly config: Config
-  readonly log: Logger
-  readonly registry: Registry
-  readonly users: UserTable
-  readonly authenticator: TokenAuthenticator
-  readonly catalog: CommandCatalog
-  readonly revocations: RevocationTable
-  readonly audit: AuditLog
-  /** Of the folders of revocations. */
-  readonly locks: readonly DirectoryLock[]
-  /** Settles when the files are no longer being opened for a first issuer that was added at runtime. */
-  readonly filesOpened: () => Promise<void>
-  /** 0 to 1. */
-  readonly random: () => number
-}
-
-/** A client that is logged in with a token. */
-export class Session implements ExpiryListener {
-  grant: CompiledGrant
-  expiry: ExpiryEntry | undefined
-  /** Number of the last review that it has had, or that was begun before it. */
-  reviewed: number
-  readonly #client: Client
-
-  constructor(client: Client, grant: CompiledGrant, reviewed: number) {
-    this.#client = client
-    this.grant = grant
-    this.reviewed = reviewed
-  }
-
-  expiring(remainingMs: number): void {
-    tell(this.#client, tokenPushes.expiring(remainingMs))
-  }
-
-  expired(graceMs: number): void {
-    tell(this.#client, tokenPushes.expired(graceMs))
-  }
-
-  end(): void {
-    this.#client.close(CLOSES.tokenExpired)
-  }
 }
 
 /**

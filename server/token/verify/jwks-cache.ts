@@ -3,7 +3,7 @@ import { RespcastError } from '../../base/errors.ts'
 import { PeriodicJob } from '../../base/periodic-job.ts'
 import { parseJwks } from './keys.ts'
 import type { KeyNames, VerificationKey } from './keys.ts'
-import type { KeySet, KeySetListener } from './key-set.ts'
+import type { KeySet, KeySetListener } from './key-set-types.ts'
 
 /** Times of a {@link JwksCache}; all in milliseconds of the monotonic clock. */
 export interface CacheTimes {

@@ -3,7 +3,6 @@ import { readFileSync, statSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import type { Clock } from '../../base/clock.ts'
 import { RespcastError } from '../../base/errors.ts'
-import type { Eventually } from '../../base/eventually.ts'
 import { normalizePem } from '../../base/pem.ts'
 import { PeriodicJob } from '../../base/periodic-job.ts'
 import { toUtf8 } from '../../base/text-encoding.ts'
@@ -16,54 +15,13 @@ import { fetchText } from './key-fetch.ts'
 import type { Fetch } from './key-fetch.ts'
 import { algorithmsOf, MAX_JWKS_BYTES, publicKey, secretKey, withoutLineEnd } from './keys.ts'
 import type { KeyNames, VerificationKey } from './keys.ts'
+import type { KeySet, KeySetListener } from './key-set-types.ts'
 
 /** Time for one request of a key set URL, first byte to last. */
 const FETCH_TIMEOUT_MS = 5000
 
 /** Longest time between two checks of a previous secret's expiry, because the wall clock may jump past it. */
 const EXPIRY_CHECK_MS = 10_000
-
-/** The keys of one issuer. */
-export interface KeySet {
-  /**
-   * Loads the keys before the first token comes.
-   *
-   * @throws RespcastError `ERR_CONFIG` if a key file cannot be used. A URL that fails is tried again later instead.
-   */
-  start(): Promise<void>
-  /**
-   * As {@link start}, in this turn: files are read at once, and URLs are fetched in the background.
-   *
-   * @throws RespcastError `ERR_CONFIG` if a key file cannot be used.
-   */
-  startNow(): void
-  /** Ids of the keys that are trusted now. */
-  ids(): readonly string[]
-  /** Names of all keys that are held, those included that are no longer or not yet trusted. */
-  names(): readonly KeyNames[]
-  /** The reason why the last attempt to load keys failed: a key that is missing may exist. */
-  readonly outage: string | undefined
-  /**
-   * Takes over the sessions that keys of a predecessor admitted, until it is known which of them are in this set: then
-   * {@link KeySetListener.removed} hears of the others. A set that is complete already takes over nothing.
-   */
-  inherit(keyIds: readonly string[]): void
-  /** The keys that may verify a token of this header; may look for new keys first. Never rejects. */
-  candidates(algorithm: string, kid: string | undefined): Eventually<readonly VerificationKey[]>
-  /** Reports whether the key that once verified a token is still trusted. */
-  holds(keyId: string): boolean
-  stop(): void
-}
-
-/** Receives the changes of a key set. */
-export interface KeySetListener {
-  /** A load failed; the sentence is for the log. */
-  failed?(detail: string): void
-  /** Keys were loaded, and verify from now on. */
-  loaded?(): void
-  /** Keys were taken out; sessions that they admitted are to end. */
-  removed?(keyIds: readonly string[]): void
-}
 
 /**
  * Builds the key set of an issuer. Files with a secret or a PEM key are read at once; a key set file is read at

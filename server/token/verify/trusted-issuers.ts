@@ -8,7 +8,7 @@ import type { CacheTimes } from './jwks-cache.ts'
 import type { Fetch } from './key-fetch.ts'
 import { createKeySet } from './key-set.ts'
 import type { KeyNames } from './keys.ts'
-import type { KeySet } from './key-set.ts'
+import type { KeySet } from './key-set-types.ts'
 import type { TrustedIssuer } from './verify.ts'
 
 /** Receives the changes of keys, for the log and for the sessions that they admitted. */

@@ -8,7 +8,7 @@ import { decodeCompact, decodeObject, parseObject, readHeader } from './compact.
 import { pinnedAlgorithms } from './issuer.ts'
 import type { Issuer, PayloadRules } from './issuer.ts'
 import type { KeyNames, VerificationKey } from './keys.ts'
-import type { KeySet } from './key-set.ts'
+import type { KeySet } from './key-set-types.ts'
 import { MAX_TOKEN_BYTES, mismatch, refuse, TokenFault } from './refusal.ts'
 import type { TokenNames, TokenRefusal } from './refusal.ts'
 import { checkRequiredClaim } from './required-claim.ts'

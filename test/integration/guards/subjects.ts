@@ -1,7 +1,7 @@
 import { SESSION_COMMANDS } from '../../../server/acl/catalog.ts'
 import type { Argument } from '../../../server/command/argument.ts'
 import { ALL_COMMANDS } from '../../../server/command/commands.ts'
-import type { CommandSpec } from '../../../server/command/spec.ts'
+import type { CommandSpec } from '../../../server/command/context.ts'
 import type { ClientRoute } from '../../../server/http/client-routes/route.ts'
 import { enabledGroups } from '../../../server/http/route-table.ts'
 import { CHANNEL_COMMANDS } from '../../../server/token/grant/token-commands.ts'

@@ -5,7 +5,7 @@ import { afterAll, describe, expect, test, vi } from 'vitest'
 import { RespcastError } from '../../../../server/base/errors.ts'
 import type { KeySource } from '../../../../server/token/verify/issuer.ts'
 import { createKeySet } from '../../../../server/token/verify/key-set.ts'
-import type { KeySet } from '../../../../server/token/verify/key-set.ts'
+import type { KeySet } from '../../../../server/token/verify/key-set-types.ts'
 import { FakeClock } from '../../../support/fake-clock.ts'
 import {
   compact,

@@ -1,6 +1,7 @@
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { createKeySet, type KeySet } from '../../../../server/token/verify/key-set.ts'
+import { createKeySet } from '../../../../server/token/verify/key-set.ts'
+import type { KeySet } from '../../../../server/token/verify/key-set-types.ts'
 import type { FaultCode } from '../../../../server/token/verify/refusal.ts'
 import type { VerifiedToken } from '../../../../server/token/verify/verify.ts'
 import { judgeAgain, looksLikeToken, verify } from '../../../../server/token/verify/verify.ts'
