@@ -113,7 +113,7 @@ export default {
     ],
     'typescript/consistent-type-imports': 'error',
     'typescript/no-explicit-any': 'error',
-    'import/no-cycle': 'error',
+    'import/no-cycle': ['error', { ignoreTypes: false }],
     'import/no-unassigned-import': ['error', { allow: ['reflect-metadata'] }],
     'typescript/consistent-return': 'off',
     'typescript/no-unsafe-type-assertion': 'off',
@@ -156,6 +156,11 @@ export default {
   },
   overrides: [
     ...Object.entries(LAYERS).flatMap(rulesFor),
+    {
+      // These still have cycles of type imports.
+      files: ['server/broker/redis/*.ts', 'server/history/*.ts', 'test/**'],
+      rules: { 'import/no-cycle': ['error', { ignoreTypes: true }] },
+    },
     {
       files: ['shared/**'],
       rules: restricted(
