@@ -42,7 +42,9 @@ local hasMembers, hasOccupancy = string.find(ARGV[2], 'm'), string.find(ARGV[2],
 local denied, checked = {}, {}
 
 local function need(command, target, ...)
-  if not redis.acl_check_cmd(command, target, ...) then denied[#denied + 1] = '+' .. command .. ' on ' .. target end
+  if redis.acl_check_cmd(command, target, ...) then return end
+  -- Each retry has another holder, whose key would make the problem new, and logged, each time.
+  denied[#denied + 1] = '+' .. command .. (target == own and '' or ' on ' .. target)
 end
 local function needEvent(isOn, kind, room)
   if isOn then need('publish', '${EVENT_PREFIX}' .. kind .. ':' .. room, '') end
