@@ -158,7 +158,7 @@ export default {
     ...Object.entries(LAYERS).flatMap(rulesFor),
     {
       // These still have cycles of type imports.
-      files: ['server/broker/redis/*.ts', 'server/history/*.ts', 'test/**'],
+      files: ['server/history/*.ts', 'test/**'],
       rules: { 'import/no-cycle': ['error', { ignoreTypes: true }] },
     },
     {

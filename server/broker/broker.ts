@@ -5,6 +5,10 @@ import type { ErrorLine } from '../resp/reply-writer.ts'
 /** The receiver count, or an error line that says whether the message may have been published. */
 export type PublishAnswer = number | ErrorLine
 
+/** The answer to a publish that the upstream's ACL denies. */
+export const PUBLISH_DENIED =
+  'ERR the upstream does not allow this gateway to publish to this channel'
+
 /** Subscriptions that the upstream has not confirmed yet. */
 export interface PendingNames {
   /** Stops waiting for them, because the client is gone. */

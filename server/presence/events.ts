@@ -1,6 +1,6 @@
 import type { Clock, Timer } from '../base/clock.ts'
 import type { Scheduler } from '../base/scheduler.ts'
-import type { Broker } from '../broker/broker.ts'
+import { type Broker, PUBLISH_DENIED } from '../broker/broker.ts'
 import type { Client } from '../client/client.ts'
 import type { Settings } from '../config/settings.ts'
 import { payloadOf } from '../delivery/segment.ts'
@@ -10,9 +10,6 @@ import type { SessionChange } from '../token/session/sessions.ts'
 
 /** A denied event is sent again this often, because an unready gateway may get no other event to find out with. */
 const RETRY_MS = 1_000
-
-/** The broker's answer to a publish that the upstream's ACL denies. */
-const DENIED = /^ERR the upstream does not allow/
 
 interface EventParts {
   readonly clock: Clock
@@ -92,7 +89,7 @@ export class Events {
     if (broker.isFull) return answered(isRetry)
     const bytes = payloadOf(Buffer.from(payload, 'latin1'))
     const message = { space: 'channel', key, payload: bytes, sender: undefined } as const
-    const answer = broker.publish(message, (later) => answered(DENIED.test(`${later}`)))
+    const answer = broker.publish(message, (later) => answered(later === PUBLISH_DENIED))
     // An immediate error does not come from the upstream, and says nothing about its ACL.
     if (answer !== undefined) answered(isRetry && typeof answer === 'string')
   }

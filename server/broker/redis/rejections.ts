@@ -1,5 +1,6 @@
 import type { ErrorLine } from '../../resp/reply-writer.ts'
 import { isTransient } from '../../upstream/replies.ts'
+import { PUBLISH_DENIED } from '../broker.ts'
 
 /** The answer to a publish that was certainly not published, and may be sent again. */
 export const NOT_PUBLISHED = 'TRYAGAIN not published'
@@ -10,8 +11,6 @@ export const UNKNOWN = 'TRYAGAIN unknown whether published'
 /** The answer to a message whose transaction failed permanently because of another command. */
 export const ABORTED = 'ERR not published: the upstream rejected another command of the transaction'
 
-const DENIED = 'ERR the upstream does not allow this gateway to publish to this channel'
-
 /** Errors of a node that is being replaced or is overloaded: a retry can succeed, but an operator should know. */
 const DEGRADED = /^(OOM|READONLY|NOREPLICAS|REDIRECT)\b/
 
@@ -19,5 +18,7 @@ const DEGRADED = /^(OOM|READONLY|NOREPLICAS|REDIRECT)\b/
 export function answerToRejection(cause: string): ErrorLine {
   if (isTransient(cause) || DEGRADED.test(cause)) return NOT_PUBLISHED
   const code = /^[A-Z]{1,32}\b/.exec(cause)?.[0] ?? 'ERR'
-  return code === 'NOPERM' ? DENIED : `ERR not published: the upstream rejected it (${code})`
+  return code === 'NOPERM'
+    ? PUBLISH_DENIED
+    : `ERR not published: the upstream rejected it (${code})`
 }
