@@ -25,6 +25,7 @@ export class Confirmations {
   /** Sessions by id of the gateway. */
   readonly #came = new Map<string, number>()
   readonly #unstored = new Set<string>()
+  readonly #stopped = new Set<string>()
   #isEnough: () => boolean = () => false
   #finish: () => void = () => {}
 
@@ -39,6 +40,12 @@ export class Confirmations {
     if (this.#isEnough()) this.#finish()
   }
 
+  /** A gateway has stopped, which counts as being fenced. */
+  stopped(node: string): void {
+    this.#stopped.add(node)
+    if (this.#isEnough()) this.#finish()
+  }
+
   /**
    * Waits until so many have confirmed or are fenced.
    *
@@ -49,7 +56,7 @@ export class Confirmations {
     const clock = this.#clock
     const needed = count === 'all' ? awaited.length : Math.min(count, awaited.length)
     const isDone = ({ id, leaseEndsMs }: Awaited): boolean =>
-      this.#came.has(id) || leaseEndsMs <= clock.monotonicMs()
+      this.#came.has(id) || this.#stopped.has(id) || leaseEndsMs <= clock.monotonicMs()
     this.#isEnough = () => awaited.filter(isDone).length >= needed
     if (!this.#isEnough() && ms > 0) {
       const endMs = clock.monotonicMs() + ms
@@ -81,7 +88,7 @@ export class Confirmations {
     const missing: MissingNode[] = []
     for (const { id, name, leaseEndsMs } of awaited) {
       if (this.#came.has(id)) confirmed.push(name)
-      else if (leaseEndsMs <= nowMs) fenced.push(name)
+      else if (this.#stopped.has(id) || leaseEndsMs <= nowMs) fenced.push(name)
       else missing.push({ name, fencedInMs: Math.ceil(leaseEndsMs - nowMs) })
     }
     let sessions = 0

@@ -37,7 +37,7 @@ export type CommitOutcome =
       /** Those of `confirmed` that could not write it to their disk. */
       readonly unstored: readonly string[]
       readonly missing: readonly MissingNode[]
-      /** Names of gateways whose lease has lapsed: they deliver nothing before they have applied it. */
+      /** Names of gateways that have stopped or whose lease has lapsed: they deliver nothing before they have applied it. */
       readonly fenced: readonly string[]
       /** As `upstream-durability` asks, and on the disk of this gateway. */
       readonly isDurable: boolean
@@ -125,6 +125,6 @@ export interface Control {
   readonly figures: ControlFigures | undefined
   /** The clock of the upstream in ms since 1970, as far as it is known; alone the wall clock. */
   readonly upstreamMs: number
-  /** Leaves the registry. */
+  /** Leaves a tombstone, so that no other gateway waits for this one. Call it only when every client's socket is closed. */
   stop(): Promise<void>
 }

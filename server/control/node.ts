@@ -34,6 +34,8 @@ export interface NodeRecord {
   /** Id of the last entry that it has applied. */
   readonly applied: string
   readonly isDraining: boolean
+  /** It has not read the shared state yet, and serves only after a heartbeat without this flag. */
+  readonly isJoining?: true | undefined
   /** SHA-256, 16 digits, of its issuers and of its settings about the ACL: gateways of one namespace have the same. */
   readonly digests: { readonly issuers: string; readonly acl: string }
   /** Kinds of entries that it can apply: prefixes of parts. */

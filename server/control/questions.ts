@@ -65,7 +65,7 @@ interface Progress {
 /** A question that waits for answers. */
 interface OpenQuestion {
   /** Gateways that are waited for. */
-  readonly expected: ReadonlySet<string>
+  readonly expected: Set<string>
   readonly answers: Map<string, Progress>
   readonly take: (answer: Answer) => void
   readonly finish: () => void
@@ -203,6 +203,13 @@ export class Questions {
     question.take(answer)
     if (isAnswered(question)) question.finish()
     return true
+  }
+
+  /** Stops waiting for a gateway that has stopped. */
+  stopped(node: string): void {
+    for (const question of this.#open.values()) {
+      if (question.expected.delete(node) && isAnswered(question)) question.finish()
+    }
   }
 
   /** Asks the other gateways. @returns True if all that were there have answered in whole, and in time. */

@@ -24,10 +24,11 @@ import {
   type LogRow,
   type Rejection,
 } from './codec.ts'
+import { controlNames } from './names.ts'
 import type { NodeRecord } from './node.ts'
 import type { Register } from './register.ts'
 import type { Script } from '../upstream/script.ts'
-import { COMMIT, FORMAT, HEARTBEAT } from './scripts.ts'
+import { COMMIT, FORMAT, HEARTBEAT, LEAVE } from './scripts.ts'
 import { NO_SIGNATURE, type Signature } from './signature.ts'
 import type {
   CommitAnswer,
@@ -39,6 +40,7 @@ import type {
   SeenNode,
   StoreFailure,
 } from './store.ts'
+import { decodeTombstone, encodeTombstone, TOMBSTONE_BYTES } from './tombstone.ts'
 
 /** Entries that are read at a time, and registers: a page is taken in one turn of the event loop. */
 const LOG_PAGE = 100
@@ -174,11 +176,17 @@ export class RedisStore implements ControlStore {
     }
   }
 
-  async heartbeat(record: NodeRecord, leaseMs: number): Promise<Heartbeat | StoreFailure> {
+  async heartbeat(
+    record: NodeRecord,
+    leaseMs: number,
+    replaces: readonly string[] = [],
+  ): Promise<Heartbeat | StoreFailure> {
+    const { namespace, signature } = this.#options
     const { id, number } = record
-    const reply = await this.#run(HEARTBEAT, [id, `${number}`, `${leaseMs}`, encodeNode(record)])
+    const args = [id, `${number}`, `${leaseMs}`, encodeNode(record), ...replaces]
+    const reply = await this.#run(HEARTBEAT, args)
     if (!Array.isArray(reply)) return { state: 'failed', problem: this.#problemOf(reply) }
-    const [state, second, timeMs, last, epoch, nodes] = reply as readonly RespValue[]
+    const [state, second, timeMs, last, epoch, nodes, tombstones] = reply as readonly RespValue[]
     switch (textOf(state)) {
       case 'beat':
         return {
@@ -187,6 +195,9 @@ export class RedisStore implements ControlStore {
           last: textOf(last),
           epoch: textOf(epoch),
           nodes: nodesOf(nodes),
+          stopped: textsOf(tombstones).flatMap(
+            (text) => decodeTombstone(namespace, signature, text) ?? [],
+          ),
         }
       case 'format':
         return { state: 'failed', problem: this.#formatProblem(textOf(second)) }
@@ -200,7 +211,19 @@ export class RedisStore implements ControlStore {
   }
 
   async leave(id: string): Promise<void> {
-    await this.#ask('HDEL', this.#nodes, id)
+    const { line, namespace, signature } = this.#options
+    const tombstone = encodeTombstone(namespace, signature, id)
+    // The message ends waits that are in flight, even if the upstream rejects writes. The stored copy is for gateways that miss it.
+    await Promise.all([
+      this.#run(LEAVE, [id, tombstone]),
+      this.#ask(line.publishCommand, controlNames(namespace).questions, tombstone),
+    ])
+  }
+
+  readTombstone(payload: Buffer): string | undefined {
+    const { namespace, signature } = this.#options
+    if (payload.length > TOMBSTONE_BYTES) return undefined
+    return decodeTombstone(namespace, signature, payload.toString('latin1'))
   }
 
   async forget(keys: readonly string[]): Promise<void> {
@@ -344,10 +367,6 @@ export class RedisStore implements ControlStore {
 
   get #state(): string {
     return this.#keys[1] as string
-  }
-
-  get #nodes(): string {
-    return this.#keys[2] as string
   }
 
   #read(row: LogRow & { readonly uuid?: string }): LoggedEntry | undefined {

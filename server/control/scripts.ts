@@ -15,6 +15,9 @@ const HIGHEST_NUMBER = 2_047
 /** Records of gateways whose lease lapsed so long ago are removed, in ms. */
 const FORGOTTEN_MS = 3_600_000
 
+/** How long a tombstone is kept for gateways that missed its message, in ms. */
+const TOMBSTONE_MS = 300_000
+
 /**
  * Scripts write although `maxmemory` is reached: a revocation that is refused for want of memory, and a lease that is not renewed, are
  * worse than some kilobytes more.
@@ -44,6 +47,20 @@ local function node(line)
   local number, ends, record = string.match(line, '^(%d+) (%d+) (.*)$')
   if number then
     return tonumber(number), tonumber(ends), record
+  end
+end
+`
+
+/**
+ * Reads the tombstones that have not expired. They are pairs of an expiry time and a text in the state's field `stopped`, which older
+ * gateways do not read.
+ */
+const TOMBSTONES = `
+local tombstones, kept = {}, {}
+for ends, tombstone in string.gmatch(redis.call('HGET', state, 'stopped') or '', '%f[%d](%d+) (%S+)') do
+  if tonumber(ends) > now then
+    tombstones[#tombstones + 1] = tombstone
+    kept[#kept + 1] = ends .. ' ' .. tombstone
   end
 end
 `
@@ -162,20 +179,24 @@ return committed(id)
 /**
  * Registers a gateway, or renews its lease.
  *
- * ARGV: 1 format, 2 epoch for a new namespace, 3 id, 4 the number that it has, 5 lease in ms, 6 record.
+ * ARGV: 1 format, 2 epoch for a new namespace, 3 id, 4 the number that it has, 5 lease in ms, 6 record, then the ids of
+ * records to remove if their lease has ended.
  *
- * @returns `beat`, number, time in ms, last id, epoch, gateways as {@link COMMIT} does; or `full`; or `format`, the other format.
+ * @returns `beat`, number, time in ms, last id, epoch, gateways as {@link COMMIT} does, tombstones; or `full`; or `format`, the other
+ *   format.
  */
-export const HEARTBEAT = script(`${OPENING}
+export const HEARTBEAT = script(`${OPENING}${TOMBSTONES}
 local own, wanted, lease, record = ARGV[3], tonumber(ARGV[4]), tonumber(ARGV[5]), ARGV[6]
 local taken, others, lapsed = {}, {}, nil
+local predecessors = {}
+for at = 7, #ARGV do predecessors[ARGV[at]] = true end
 local all = redis.call('HGETALL', nodes)
 for at = 1, #all, 2 do
   local id = all[at]
   local number, ends, text = node(all[at + 1])
   if id == own then
     wanted = number or wanted
-  elseif not number or ends < now - ${FORGOTTEN_MS} then
+  elseif not number or ends < now - ${FORGOTTEN_MS} or (predecessors[id] and ends <= now) then
     redis.call('HDEL', nodes, id)
   else
     taken[number] = id
@@ -209,7 +230,21 @@ for _, other in ipairs(others) do
   end
 end
 local facts = redis.call('HMGET', state, 'last', 'epoch')
-return {'beat', text(number), text(now), facts[1] or '', facts[2] or '', seen}
+return {'beat', text(number), text(now), facts[1] or '', facts[2] or '', seen, tombstones}
+`)
+
+/**
+ * Replaces the record of a gateway with its tombstone. It never creates the namespace.
+ *
+ * ARGV: 1 format, 2 unused, 3 id, 4 tombstone.
+ */
+export const LEAVE = script(`
+if not redis.call('HGET', KEYS[2], 'format') then return {'missing'} end
+${OPENING}${TOMBSTONES}
+kept[#kept + 1] = text(now + ${TOMBSTONE_MS}) .. ' ' .. ARGV[4]
+redis.call('HDEL', nodes, ARGV[3])
+redis.call('HSET', state, 'stopped', table.concat(kept, ' '))
+return {'left'}
 `)
 
 function script(body: string): Script {

@@ -19,16 +19,21 @@ import { Ledger } from './ledger.ts'
 import type { ControlNames } from './names.ts'
 import type { KnownNode, NodeRecord } from './node.ts'
 import type { SharedPart } from './part.ts'
+import { Predecessors } from './predecessors.ts'
 import { Questions, type LocalSubscriptions } from './questions.ts'
 import { nextVersion, seedUuid, splitKey, type Register } from './register.ts'
 import { Rejoin } from './rejoin.ts'
+import { Roster } from './roster.ts'
 import type { SharedClock } from './shared-clock.ts'
 import type { Signature } from './signature.ts'
 import { SkewWatch } from './skew-watch.ts'
 import type { CommitAnswer, ControlStore, Heartbeat, LoggedEntry, SeenNode } from './store.ts'
 
 /** What a gateway says of itself in the registry, but for what the control plane knows. */
-export type NodeFacts = Omit<NodeRecord, 'id' | 'number' | 'applied' | 'parts' | 'clockSkewMs'>
+export type NodeFacts = Omit<
+  NodeRecord,
+  'id' | 'number' | 'applied' | 'parts' | 'clockSkewMs' | 'isJoining'
+>
 
 /** Everything that the control plane of a gateway with an upstream works with. */
 interface SharedControlParts {
@@ -102,6 +107,8 @@ export class SharedControl implements Control, ControlUser {
   readonly #joining: Joining
   readonly #rejoin: Rejoin
   readonly #skew: SkewWatch
+  readonly #roster: Roster
+  readonly #predecessors = new Predecessors()
   /** Asked at each publish and each read. */
   readonly #loss: { readonly isClosed: boolean }
   readonly #acknowledgements: Acknowledgements
@@ -111,10 +118,10 @@ export class SharedControl implements Control, ControlUser {
   readonly #pending = new Map<string, ControlEntry>()
   readonly #listeners: ((isFenced: boolean) => void)[] = []
   #number: number
-  #nodes = new Map<string, KnownNode>()
   /** Digests of the others that the log has named as different. */
   readonly #differing = new Set<string>()
   #isStarted = false
+  #isJoining = true
   #isBeating = false
   #isFlushing = false
   #isFenced = true
@@ -141,17 +148,14 @@ export class SharedControl implements Control, ControlUser {
     }))
     this.#lease = new Lease(settings.seconds('upstream-lease') * 1_000)
     this.channels = [names.entries, names.acknowledgementsOf(id), names.questions]
+    this.#roster = new Roster(clock, id)
     this.questions = new Questions({
       clock,
       line,
       names,
       id,
       local: parts.local,
-      others: () => {
-        const nowMs = clock.monotonicMs()
-        const live = this.nodes.filter(({ leaseEndsMs }) => leaseEndsMs > nowMs)
-        return live.map((node) => node.id)
-      },
+      others: () => this.#roster.live.map((node) => node.id),
     })
     this.calls = new Calls({ clock, log, line, names, signature: parts.signature, id, fleet: this })
     this.#acknowledgements = new Acknowledgements({ line, names, id })
@@ -244,11 +248,12 @@ export class SharedControl implements Control, ControlUser {
       applied: this.#follower.position.id,
       parts: [...this.#shared.keys()],
       clockSkewMs: this.#parts.sharedClock.skewMs,
+      isJoining: this.#isJoining || undefined,
     }
   }
 
   get nodes(): readonly KnownNode[] {
-    return [...this.#nodes.values()].filter(({ id }) => id !== this.#id)
+    return this.#roster.all
   }
 
   get upstreamMs(): number {
@@ -403,7 +408,9 @@ export class SharedControl implements Control, ControlUser {
       return
     }
     if (channel === names.questions) {
-      this.questions.asked(payload)
+      const stopped = store.readTombstone(payload)
+      if (stopped === undefined) this.questions.asked(payload)
+      else this.#noteStopped(stopped)
       return
     }
     if (this.questions.answered(payload)) return
@@ -442,30 +449,23 @@ export class SharedControl implements Control, ControlUser {
     this.#acknowledgements.send(origin.node, { id, uuid, sessions, isStored: await isDurable })
   }
 
-  /** The gateways that may serve without the entry: those that the upstream knows, and those that the one before knew. */
+  /** The gateways that may serve without the entry. One that is still joining reads it before it serves. */
   #awaited(seen: readonly SeenNode[]): Awaited[] {
     this.#noteNodes(seen)
-    const nowMs = this.#parts.clock.monotonicMs()
-    return this.nodes.filter(({ leaseEndsMs }) => leaseEndsMs > nowMs)
+    return this.#roster.live.filter(({ isJoining }) => !isJoining)
   }
 
   #noteNodes(seen: readonly SeenNode[]): void {
-    const nowMs = this.#parts.clock.monotonicMs()
-    const nodes = new Map<string, KnownNode>()
-    for (const { record, leaseLeftMs } of seen) {
-      nodes.set(record.id, { ...record, leaseEndsMs: nowMs + leaseLeftMs })
-    }
-    // A failover loses registrations. Their gateways may serve until their leases end.
-    for (const [id, node] of this.#nodes) {
-      const known = nodes.get(id)
-      if (known === undefined) {
-        if (node.leaseEndsMs > nowMs) nodes.set(id, node)
-      } else if (known.leaseEndsMs < node.leaseEndsMs && known.applied === node.applied) {
-        nodes.set(id, { ...known, leaseEndsMs: node.leaseEndsMs })
-      }
-    }
-    this.#nodes = nodes
+    this.#roster.note(seen)
     this.#compareDigests()
+  }
+
+  /** A gateway has left a tombstone: nothing waits for it any longer. */
+  #noteStopped(id: string): void {
+    this.#roster.remove(id)
+    for (const { confirmations } of this.#works.values()) confirmations.stopped(id)
+    this.questions.stopped(id)
+    this.calls.stopped(id)
   }
 
   #compareDigests(): void {
@@ -585,9 +585,7 @@ export class SharedControl implements Control, ControlUser {
       const part = this.#shared.get(prefix)
       return part?.forgets !== true || part.valueOf(name) !== undefined
     })
-    const nowMs = this.#parts.clock.monotonicMs()
-    const live = this.nodes.filter(({ leaseEndsMs }) => leaseEndsMs > nowMs)
-    const isFirst = live.every(({ number }) => number > this.#number)
+    const isFirst = this.#roster.live.every(({ number }) => number > this.#number)
     if (forgotten.length > 0 && isFirst) await this.#parts.store.forget(forgotten)
   }
 
@@ -609,13 +607,15 @@ export class SharedControl implements Control, ControlUser {
 
   async #beat(): Promise<Heartbeat | undefined> {
     const { clock, line, store, settings } = this.#parts
-    if (!line.isUp) return undefined
+    // After the stop, a heartbeat would register this gateway again.
+    if (!this.#isStarted || !line.isUp) return undefined
     this.#isBeating = true
     const sentMs = clock.monotonicMs()
     const leaseMs = settings.seconds('upstream-lease') * 1_000
+    const { self } = this
     let answer
     try {
-      answer = await store.heartbeat(this.self, leaseMs)
+      answer = await store.heartbeat(self, leaseMs, this.#predecessors.idsFor(self))
     } finally {
       this.#isBeating = false
     }
@@ -628,11 +628,13 @@ export class SharedControl implements Control, ControlUser {
     this.#number = answer.number
     this.#parts.sharedClock.observe(answer.timeMs, sentMs, nowMs)
     this.#skew.check()
+    for (const id of answer.stopped) this.#noteStopped(id)
     this.#noteNodes(answer.nodes)
+    this.#predecessors.note(answer)
     this.checkLease()
-    if (
-      this.#rejoin.allows(answer, { isFenced: this.#isFenced, isCurrent: this.#follower.isCurrent })
-    ) {
+    const state = { isFenced: this.#isFenced, isCurrent: this.#follower.isCurrent }
+    // The others do not wait for a joining gateway, so such a heartbeat grants no lease.
+    if (this.#rejoin.allows(answer, state) && !self.isJoining) {
       this.#lease.accepted(sentMs, answer.last, this.#follower.position.id)
     }
     this.#lag = answer.last === this.#follower.position.id ? 0 : 1
@@ -642,9 +644,11 @@ export class SharedControl implements Control, ControlUser {
 
   #caughtUp(): void {
     this.#lag = 0
+    this.#isJoining = false
     const nowMs = this.#parts.clock.monotonicMs()
+    const needsLease = this.#loss.isClosed || !this.#wasServing
     if (!this.#isFenced) this.#parts.line.admit()
-    else if (nowMs < this.#lease.servesUntilMs || !this.#loss.isClosed) this.#serve()
+    else if (nowMs < this.#lease.servesUntilMs || !needsLease) this.#serve()
     else void this.#beat()
     void this.#commitPending()
   }

@@ -52,6 +52,8 @@ export interface Heartbeat {
   /** Names this incarnation of the namespace: it changes when the keys were lost and made anew. */
   readonly epoch: string
   readonly nodes: readonly SeenNode[]
+  /** Ids of the gateways that have recently left a valid tombstone. */
+  readonly stopped: readonly string[]
 }
 
 /** The tail of the log behind an entry. */
@@ -79,10 +81,20 @@ export interface StoreFailure {
  */
 export interface ControlStore {
   commit(order: CommitOrder): Promise<CommitAnswer>
-  /** Registers this gateway or renews its lease, which the caller counts from the sending. */
-  heartbeat(record: NodeRecord, leaseMs: number): Promise<Heartbeat | StoreFailure>
-  /** Takes this gateway out of the registry. */
+  /**
+   * Registers this gateway or renews its lease, which the caller counts from the sending.
+   *
+   * @param replaces Ids of records to remove if their lease has ended.
+   */
+  heartbeat(
+    record: NodeRecord,
+    leaseMs: number,
+    replaces?: readonly string[],
+  ): Promise<Heartbeat | StoreFailure>
+  /** Takes this gateway out of the registry, and stores and publishes its tombstone. */
   leave(id: string): Promise<void>
+  /** Reads a message of the channel of questions. @returns The id of the stopped gateway, if it is a valid tombstone. */
+  readTombstone(payload: Buffer): string | undefined
   /** Takes registers out of the state: nobody needs them any more, not even their deletion. */
   forget(keys: readonly string[]): Promise<void>
   /** Reads the log behind an entry (an id and its uuid, so that another entry with this id is not taken for it). */

@@ -12,6 +12,7 @@ import {
   unsignedRow,
   type LogRow,
 } from '../../server/control/codec.ts'
+import { controlNames } from '../../server/control/names.ts'
 import type { NodeRecord } from '../../server/control/node.ts'
 import { isNewer, type Register } from '../../server/control/register.ts'
 import { NO_SIGNATURE } from '../../server/control/signature.ts'
@@ -25,6 +26,7 @@ import type {
   SeenNode,
   StoreFailure,
 } from '../../server/control/store.ts'
+import { decodeTombstone, encodeTombstone } from '../../server/control/tombstone.ts'
 import type { PublishSpace } from '../../server/pubsub/registry.ts'
 import type {
   Asked,
@@ -63,10 +65,19 @@ interface Keys {
   registers: Map<string, Register>
   log: LogItem[]
   nodes: Map<string, ModelNode>
+  stopped: readonly string[]
 }
 
 function noKeys(): Keys {
-  return { epoch: '', last: '', lastUuid: '', registers: new Map(), log: [], nodes: new Map() }
+  return {
+    epoch: '',
+    last: '',
+    lastUuid: '',
+    registers: new Map(),
+    log: [],
+    nodes: new Map(),
+    stopped: [],
+  }
 }
 
 function copyOf(keys: Keys): Keys {
@@ -242,12 +253,13 @@ export class ModelServer {
   }
 
   /** The script of heartbeats. */
-  heartbeat(record: NodeRecord, leaseMs: number): Heartbeat {
+  heartbeat(record: NodeRecord, leaseMs: number, replaces: readonly string[] = []): Heartbeat {
     this.#found()
-    const { nodes, last, epoch } = this.#keys
+    const { nodes, last, epoch, stopped } = this.#keys
     const timeMs = this.#timeMs()
     for (const [id, node] of nodes) {
-      if (node.leaseEndsMs < timeMs - FORGOTTEN_MS) nodes.delete(id)
+      const isReplaced = replaces.includes(id) && node.leaseEndsMs <= timeMs
+      if (isReplaced || node.leaseEndsMs < timeMs - FORGOTTEN_MS) nodes.delete(id)
     }
     const others = [...nodes].filter(([id]) => id !== record.id)
     const taken = new Set(others.map(([, node]) => node.number))
@@ -255,7 +267,7 @@ export class ModelServer {
     let number = wanted < 2_048 && !taken.has(wanted) ? wanted : 1
     while (number < 1 || taken.has(number)) number++
     nodes.set(record.id, { number, leaseEndsMs: timeMs + leaseMs, text: encodeNode(record) })
-    return { number, timeMs, last, epoch, nodes: this.#seen() }
+    return { number, timeMs, last, epoch, nodes: this.#seen(), stopped }
   }
 
   forget(keys: readonly string[]): void {
@@ -264,6 +276,9 @@ export class ModelServer {
 
   leave(id: string): void {
     this.#keys.nodes.delete(id)
+    this.#keys.stopped = [...this.#keys.stopped, id]
+    const tombstone = encodeTombstone(NAMESPACE, NO_SIGNATURE, id)
+    this.publish(controlNames(NAMESPACE).questions, Buffer.from(tombstone))
   }
 
   readLog(after: string, uuid: string): LogTail {
@@ -431,15 +446,26 @@ export class ModelStore implements ControlStore {
     return answer
   }
 
-  async heartbeat(record: NodeRecord, leaseMs: number): Promise<Heartbeat | StoreFailure> {
+  async heartbeat(
+    record: NodeRecord,
+    leaseMs: number,
+    replaces?: readonly string[],
+  ): Promise<Heartbeat | StoreFailure> {
     return (
       this.#failure() ??
-      this.#request<Heartbeat | StoreFailure>(() => this.#server.heartbeat(record, leaseMs), LOST)
+      this.#request<Heartbeat | StoreFailure>(
+        () => this.#server.heartbeat(record, leaseMs, replaces),
+        LOST,
+      )
     )
   }
 
   forget(keys: readonly string[]): Promise<void> {
     return this.#request(() => this.#server.forget(keys), undefined)
+  }
+
+  readTombstone(payload: Buffer): string | undefined {
+    return decodeTombstone(NAMESPACE, NO_SIGNATURE, payload.toString('latin1'))
   }
 
   leave(id: string): Promise<void> {

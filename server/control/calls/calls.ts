@@ -44,7 +44,8 @@ interface CallsParts {
 export class Calls {
   readonly #parts: CallsParts
   readonly #responder: Responder
-  readonly #pending = new Map<number, (node: string, outcome: Outcome) => void>()
+  /** The outcome is undefined for a gateway that has stopped. */
+  readonly #pending = new Map<number, (node: string, outcome?: Outcome) => void>()
   /** Gateways that missed a deadline. Calls do not wait for them until they respond again, so that one stalled gateway does not slow every call. */
   #silent = new Set<string>()
   #number = 0
@@ -84,12 +85,19 @@ export class Calls {
     const collected = this.#collect(number, nodes, awaited)
     this.#publish(names.questions, text)
     const outcomes = await collected
-    return nodes.map((node) => ({
+    const known = new Set(fleet.nodes.map((node) => node.id))
+    const listed = nodes.filter((node) => known.has(node.id) || outcomes.has(node.id))
+    return listed.map((node) => ({
       node,
       ...(outcomes.get(node.id) ?? {
         failure: hasLease(node) ? 'no response' : 'its lease has expired',
       }),
     }))
+  }
+
+  /** Stops waiting for a gateway that has stopped. */
+  stopped(node: string): void {
+    for (const settle of this.#pending.values()) settle(node)
   }
 
   /** Takes a call or a response from the upstream. */
@@ -120,7 +128,7 @@ export class Calls {
         finish()
       })
       this.#pending.set(number, (node, outcome) => {
-        if (called.has(node)) outcomes.set(node, outcome)
+        if (outcome && called.has(node)) outcomes.set(node, outcome)
         if (waiting.delete(node) && waiting.size === 0) finish()
       })
     })
