@@ -28,6 +28,8 @@ export type ToPrimary =
   | CallMessage
   | { readonly type: 'ready'; readonly addresses: Announced }
   | { readonly type: 'failed'; readonly reason: string }
+  /** Answers `signal` and `drain` with the time that the worker's drain may still take. */
+  | { readonly type: 'draining'; readonly restMs: number }
   | { readonly type: 'shutdown' | 'drain' }
 
 /** One end of the requests between the primary and a worker. */

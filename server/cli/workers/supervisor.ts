@@ -1,4 +1,4 @@
-import type { Clock } from '../../base/clock.ts'
+import type { Clock, Timer } from '../../base/clock.ts'
 import type { Logger } from '../../base/log.ts'
 import type { AclRequest } from '../../base/worker-link.ts'
 import type { Announced } from '../announce.ts'
@@ -7,10 +7,15 @@ import { Calls, type ToPrimary, type ToWorker } from './messages.ts'
 
 const FIRST_IS_DOWN = 'worker 0, which writes the ACL file, is not running; try again'
 
+/** How long a worker may take to exit after its drain, in ms. It waits up to 3 s for clients and 5 s for the upstream. */
+const EXIT_MS = 10_000
+
 /** A worker process, as the supervisor controls it. */
 export interface WorkerProcess {
   readonly pid: number | undefined
   send(message: ToWorker): void
+  /** Continues it if it is suspended. */
+  resume(): void
   kill(): void
 }
 
@@ -39,10 +44,12 @@ interface Running {
   readonly backoff: Backoff
   /** Monotonic; undefined while the worker starts. */
   readyMs?: number
-  /** Why it could not start. */
+  /** Why it could not start or stop. */
   failure?: string
   /** A reload came while it started, so it may have read the older file. */
   missedReload?: boolean
+  /** Kills it if it does not stop. */
+  deadline?: Timer
 }
 
 /** Starts, restarts and stops the workers. */
@@ -53,6 +60,8 @@ export class Supervisor {
   #addresses: Announced | undefined
   #failure: string | undefined
   #hasSignal = false
+  /** The workers were told to skip the drain. */
+  #isHurried = false
 
   constructor(parts: SupervisorParts) {
     this.#parts = parts
@@ -95,6 +104,10 @@ export class Supervisor {
       case 'failed':
         worker.failure = message.reason
         return
+      case 'draining':
+        // Only the worker knows its drain settings, which CONFIG SET may have changed.
+        if (!this.#isHurried) this.#killAfter(index, worker, message.restMs + EXIT_MS)
+        return
       case 'shutdown':
       case 'drain':
         this.#stop(message)
@@ -126,6 +139,7 @@ export class Supervisor {
   #exited(index: number, worker: Running, cause: string | undefined): void {
     const { canReopenListeners, clock, log, onEnd } = this.#parts
     this.#workers.delete(index)
+    worker.deadline?.cancel()
     worker.calls.abort(FIRST_IS_DOWN)
     const reason = worker.failure ?? `worker ${index} exited with ${cause ?? 'code 0'}`
     if (this.#state === 'stopping') {
@@ -152,13 +166,29 @@ export class Supervisor {
   }
 
   #stop(message: ToWorker): void {
+    const isHurry = message.type === 'signal' ? message.isRepeated : message.type === 'shutdown'
+    const setsDeadline = this.#state !== 'stopping' || (isHurry && !this.#isHurried)
+    this.#isHurried ||= isHurry
     this.#state = 'stopping'
-    for (const { process, readyMs } of this.#workers.values()) {
+    for (const [index, worker] of this.#workers) {
+      const { process, readyMs } = worker
       // A starting worker has no clients to drain, and may be waiting for a lock or a key server.
       if (readyMs === undefined) process.kill()
-      else process.send(message)
+      else {
+        process.send(message)
+        process.resume()
+        if (setsDeadline) this.#killAfter(index, worker, EXIT_MS)
+      }
     }
     if (this.#workers.size === 0) this.#parts.onEnd(this.#failure)
+  }
+
+  #killAfter(index: number, worker: Running, delayMs: number): void {
+    worker.deadline?.cancel()
+    worker.deadline = this.#parts.clock.after(delayMs, () => {
+      worker.failure = `worker ${index} did not stop in time and was killed`
+      worker.process.kill()
+    })
   }
 
   /** Passes a request to the other workers. Only the answer of the first counts, because it owns the ACL file. */

@@ -74,6 +74,7 @@ async function serveAssignment(argv: readonly string[], assignment: Assignment):
     hasSignal = true
     shutDown(signal)
   }
+  const reportDrain = (): void => void send({ type: 'draining', restMs: core.drain.restMs })
   const reload = (): void => {
     output.reopen()
     reloadConfiguration(config, log, { env: process.env, cwd: process.cwd(), argv })
@@ -84,11 +85,13 @@ async function serveAssignment(argv: readonly string[], assignment: Assignment):
   process.on('message', (message: ToWorker) => {
     switch (message.type) {
       case 'signal':
-        return onSignal(message.signal, message.isRepeated)
+        onSignal(message.signal, message.isRepeated)
+        return reportDrain()
       case 'reload':
         return reload()
       case 'drain':
-        return core.drain.begin()
+        core.drain.begin()
+        return reportDrain()
       case 'shutdown':
         return end()
       case 'request':

@@ -182,6 +182,40 @@ describe('Workers', () => {
     expect(await group.stop()).toBe(0)
   })
 
+  test('end on the second signal even if one is suspended, and leave tombstones', async () => {
+    const group = await started('drain-grace-seconds 600')
+    const pid = group.pidOf(1)
+    group.run.child.kill('SIGTERM')
+    await waitUntil('both drain', () => group.logged('draining').length === 2)
+    process.kill(pid, 'SIGSTOP')
+    onTestFinished(() => void (group.run.child.exitCode === null && process.kill(pid, 'SIGKILL')))
+    group.run.child.kill('SIGTERM')
+    await waitUntil('the primary exits', () => group.run.child.exitCode !== null)
+    expect(await group.run.ended).toMatchObject({ code: 0, errors: '' })
+    const stopped = await askNode(
+      upstream.node,
+      'HGET',
+      `{respcast:n${group.port}}:state`,
+      'stopped',
+    )
+    expect(textOf(stopped).match(/-[0-9a-f]{16}:/g)).toHaveLength(2)
+  })
+
+  test('replace the registry entries of a killed server', async () => {
+    const group = await started('upstream-lease 3')
+    const ids = async (): Promise<string[]> => {
+      const words = await (await LineConnection.open(group.port)).ask('RESPCAST', 'NODES')
+      return words.filter((_word, at) => words[at - 1] === 'id')
+    }
+    await waitUntil('both are listed', async () => (await ids()).length === 2)
+    const killed = await ids()
+    group.run.child.kill('SIGKILL')
+    await group.run.ended
+    await group.start()
+    const isNew = async () => (await ids()).map((id) => !killed.includes(id))
+    await expect.poll(isNew, { interval: 200 }).toEqual([true, true])
+  })
+
   test('keep revocations when their number changes, even if the upstream loses them', async () => {
     const group = await WorkerGroup.create(upstream.url, ['upstream-rejoin-wait 0'])
     const tokens = [await tokenOf('ann'), await tokenOf('bob')]

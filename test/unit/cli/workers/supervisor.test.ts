@@ -24,7 +24,12 @@ function supervise(canReopenListeners = true) {
     fork: (index, _opensListeners, events) => {
       const sent: Fork['sent'] = []
       forks.push({ ...events, index, sent })
-      return { pid: 1, send: (message) => sent.push(message), kill: () => sent.push('killed') }
+      return {
+        pid: 1,
+        send: (message) => sent.push(message),
+        resume: () => {},
+        kill: () => sent.push('killed'),
+      }
     },
     onReady: () => outcomes.push('ready'),
     onEnd: (failure) => outcomes.push(failure),
@@ -78,6 +83,33 @@ describe('The supervisor', () => {
     clock.advance(60_000)
     expect(forks).toHaveLength(2)
     expect(outcomes).toEqual(['ready', undefined])
+  })
+
+  test('kills a worker that does not respond to a stop, and lets the others drain', () => {
+    const { at, clock, outcomes, ready, supervisor } = supervise()
+    ready(0, 1)
+    supervisor.signal('SIGTERM')
+    at(0).onMessage({ type: 'draining', restMs: 35_000 })
+    clock.advance(10_000)
+    expect(at(1).sent).toContain('killed')
+    clock.advance(34_999)
+    expect(at(0).sent).not.toContain('killed')
+    clock.advance(1)
+    expect(at(0).sent).toContain('killed')
+    for (const fork of [1, 0]) at(fork).onExit('SIGKILL')
+    expect(outcomes).toEqual(['ready', 'worker 1 did not stop in time and was killed'])
+  })
+
+  test.each(['a second signal', 'SHUTDOWN'])('does not wait out the drain after %s', (cause) => {
+    const { at, clock, ready, supervisor } = supervise()
+    ready(0, 1)
+    supervisor.signal('SIGTERM')
+    at(0).onMessage({ type: 'draining', restMs: 600_000 })
+    if (cause === 'SHUTDOWN') at(1).onMessage({ type: 'shutdown' })
+    else supervisor.signal('SIGTERM')
+    at(1).onMessage({ type: 'draining', restMs: 600_000 })
+    clock.advance(10_000)
+    for (const fork of [0, 1]) expect(at(fork).sent).toContain('killed')
   })
 
   test('kills a starting worker on a signal, and ends without a failure', () => {
