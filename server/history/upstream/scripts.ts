@@ -1,5 +1,6 @@
 import { scriptOf } from '../../upstream/script.ts'
 import { CHANNEL_OVERHEAD_BYTES, MESSAGE_OVERHEAD_BYTES } from '../tail.ts'
+import { AGREEMENT } from './agreement.ts'
 import { SHARES } from './shares.ts'
 
 /** The layout of the keys. A gateway leaves any other alone. */
@@ -25,7 +26,7 @@ const READ_BYTES = 262_144
  * | `:l:<name>`  | list       | messages: `<epoch> <number> <time> <length of the sender> <sender><payload>`                      |
  *
  * `broken` ends an epoch: every script then reports the epoch 0, until a recorder begins the next one. {@link SHARES} adds two keys, and the
- * fields tallied, stamp, mixed and skipped.
+ * fields tallied, stamp, mixed and skipped. {@link AGREEMENT} adds votes to `:members`, and the field agreed.
  */
 const OPENING = `
 local state = KEYS[1]
@@ -357,45 +358,29 @@ return length
 `)
 
 /**
- * Renews a gateway's membership, and replaces the rules in effect once all members have the same other ones.
+ * Renews a gateway's membership, and replaces the rules in effect once all members have the same other ones. See {@link AGREEMENT}.
  *
  * The fleet is `mixed` while a member lacks fair shares. Its scripts set a rule's floor to the last number of the channel that they evict,
  * which would lower the floor if a newer channel (`skipped`) was evicted before. A new epoch then keeps the loss from being silent.
  *
- * ARGV: 1 id, 2 lease in ms, 3 record, 4 rules, 5 digest of the globs.
+ * ARGV: 1 id, 2 lease in ms, 3 record, 4 rules, 5 digest of the globs, 6 ms since the gateway started; then from its last check-in: 7 the rules
+ * in effect, 8 the digest of their globs, 9 their rank or nothing, and the dissent.
  *
- * @returns Epoch, head, rules, memory, channels, evictions, ms since a recorder was alive, the records of all members.
+ * @returns Epoch, head, rules, memory, channels, evictions, ms since a recorder was alive, the records of all members, rank, and the dissent:
+ *   key and vote of each entry with other rules than this gateway's.
  */
-export const CHECK_IN = scriptOf(`${ALWAYS}${PERMISSIONS}
-local members, digest = state .. ':members', redis.sha1hex(ARGV[4])
-redis.call('HSET', members, ARGV[1], string.format('%d ', now + ARGV[2]) .. digest .. ' ' .. ARGV[3])
-local all, records, isAgreed, isMixed = redis.call('HGETALL', members), {}, true, false
-for at = 1, #all, 2 do
-  local endsAt, theirs, record = string.match(all[at + 1], '^(%d+) (%x+) (.*)$')
-  if endsAt and tonumber(endsAt) > now then
-    records[#records + 1], isAgreed = record, isAgreed and theirs == digest
-    isMixed = isMixed or not string.find(record, '"hasShares":true', 1, true)
-  else
-    redis.call('HDEL', members, all[at])
-  end
-end
-local more = redis.call('HMGET', state, 'rules', 'evictions', 'beat', 'skipped')
+export const CHECK_IN = scriptOf(`${ALWAYS}${PERMISSIONS}${AGREEMENT}
+if not stored[1] then redis.call('HSET', state, 'format', '${FORMAT}') end
+local more = redis.call('HMGET', state, 'evictions', 'beat', 'skipped')
 if isMixed ~= (stored[9] == '1') then redis.call('HSET', state, 'mixed', isMixed and 1 or 0) end
-if isMixed and more[4] then
-  if (tonumber(redis.call('ZRANGE', order, 0, 0, 'WITHSCORES')[2]) or head) < tonumber(more[4]) then
+if isMixed and more[3] then
+  if (tonumber(redis.call('ZRANGE', order, 0, 0, 'WITHSCORES')[2]) or head) < tonumber(more[3]) then
     live = 0
     redis.call('HSET', state, 'broken', 1)
   end
   redis.call('HDEL', state, 'skipped')
 end
-local rules = more[1]
-if rules ~= ARGV[4] and (isAgreed or not rules) then
-  rules = ARGV[4]
-  if stored[6] ~= ARGV[5] then live = 0 end
-  redis.call('HSET', state, 'format', '${FORMAT}', 'rules', rules, 'globs', ARGV[5], 'broken', live == 0 and 1 or 0)
-  redis.call('SPUBLISH', state .. ':wake', '')
-end
-return {live, head, rules, memory, redis.call('HLEN', index), tonumber(more[2]) or 0, now - (tonumber(more[3]) or 0), records}
+return {live, head, rules, memory, redis.call('HLEN', index), tonumber(more[1]) or 0, now - (tonumber(more[2]) or 0), records, rank, dissent}
 `)
 
 /**
@@ -405,7 +390,7 @@ return {live, head, rules, memory, redis.call('HLEN', index), tonumber(more[2]) 
  */
 export const CHECK_OUT = scriptOf(`${ALWAYS}
 local members, records = state .. ':members', {}
-if redis.call('HDEL', members, ARGV[1]) == 1 then redis.call('SPUBLISH', state .. ':wake', '') end
+if redis.call('HDEL', members, ARGV[1], ARGV[1] .. ':vote') > 0 then redis.call('SPUBLISH', state .. ':wake', '') end
 local all = redis.call('HGETALL', members)
 for at = 2, #all, 2 do
   local endsAt, record = string.match(all[at], '^(%d+) %x+ (.*)$')

@@ -55,7 +55,10 @@ export class UpstreamHistoryStore implements HistoryStore {
   readonly #ownPolicy: Policy
   readonly #cache: HistoryCache
   readonly #timers: Timer[] = []
+  readonly #startedMs: number
   #policy: Policy
+  /** The policy's rank and the dissent at the last check-in. The next one restores them and the policy, if the upstream has lost data. */
+  #lastSeen: readonly string[] = ['']
   #link: DataLink | undefined
   #recorder: Recorder | undefined
   #checkIn: 'idle' | 'sent' | 'again' = 'idle'
@@ -68,6 +71,7 @@ export class UpstreamHistoryStore implements HistoryStore {
   constructor(parts: UpstreamStoreParts) {
     const { config, control, line } = parts
     this.#parts = parts
+    this.#startedMs = parts.clock.monotonicMs()
     const names = historyNames(config.text('upstream-namespace'))
     this.#names = names
     this.#policy = this.#ownPolicy = Policy.of(config)
@@ -217,7 +221,9 @@ export class UpstreamHistoryStore implements HistoryStore {
     const { state, lagMs = 0 } = this.#recorder ?? {}
     const record = { id, name, host: hostname(), startedAtMs, isDraining, state, lagMs }
     const { text, globs } = this.#ownPolicy
-    return [id, `${LEASE_MS}`, writeMember({ ...record, hasShares: true }), text, globs]
+    const uptimeMs = Math.ceil(this.#parts.clock.monotonicMs() - this.#startedMs)
+    const own = [id, `${LEASE_MS}`, writeMember({ ...record, hasShares: true }), text, globs]
+    return [...own, `${uptimeMs}`, this.#policy.text, this.#policy.globs, ...this.#lastSeen]
   }
 
   #checkedIn(id: string, reply: RespValue): void {
@@ -226,6 +232,7 @@ export class UpstreamHistoryStore implements HistoryStore {
       numbersOf(reply)
     const items = itemsOf(reply)
     if (!this.#adopt(textOf(items[2]))) return
+    this.#lastSeen = [items[8], ...itemsOf(items[9])].map(textOf)
     const members = readMembers(items[7])
     const evictions = this.shared.evictions + Math.max(0, evicted - this.#storedEvictions)
     this.#storedEvictions = evicted

@@ -101,9 +101,9 @@ async function settledRoles({
   let writerName: string | undefined
   await waitUntil('one writer and one standby', async () => {
     const lines = itemsOf(await upstream.ask('HVALS', `${STATE}:members`))
-    const members = lines.map((line) => readMember(textOf(line).replace(/^\S+ \S+ /, '')))
+    const members = lines.flatMap((line) => readMember(textOf(line).replace(/^\S+ \S+ /, '')) ?? [])
     const [writer, standby] = ['writing', 'standby'].map((state) =>
-      members.find((one) => one?.state === state),
+      members.find((one) => one.state === state),
     )
     writerName = writer?.name
     return members.length === 2 && writer !== undefined && standby !== undefined
