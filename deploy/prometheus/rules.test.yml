@@ -223,6 +223,19 @@ tests:
               summary: 'a:8081 sees no working history recorder. Followers receive no messages.'
   - interval: 1m
     input_series:
+      - series: 'respcast_history_paused{job="respcast", instance="a:8081"}'
+        values: '1x30'
+      - series: 'respcast_history_paused{job="respcast", instance="b:8081"}'
+        values: '0x30'
+    alert_rule_test:
+      - alertname: RespcastHistoryPaused
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { job: 'respcast', instance: 'a:8081', severity: 'critical' }
+            exp_annotations:
+              summary: 'History is paused at a:8081: the upstream is reachable, but nothing is recorded. /readyz names the cause.'
+  - interval: 1m
+    input_series:
       - series: 'respcast_history_recorders{job="respcast", instance="a:8081"}'
         values: '1x30'
       - series: 'respcast_cluster_nodes{job="respcast", instance="a:8081"}'
@@ -358,6 +371,7 @@ tests:
       - { alertname: RespcastInternalErrors, eval_time: 20m }
       - { alertname: RespcastDrainsTooLong, eval_time: 20m }
       - { alertname: RespcastHistoryNotRecorded, eval_time: 20m }
+      - { alertname: RespcastHistoryPaused, eval_time: 20m }
       - { alertname: RespcastHistorySingleRecorder, eval_time: 20m }
       - { alertname: RespcastHistoryRecorderLag, eval_time: 20m }
       - { alertname: RespcastHistoryRulesDiffer, eval_time: 20m }

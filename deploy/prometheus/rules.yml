@@ -113,6 +113,12 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} sees no working history recorder. Followers receive no messages.'
+      - alert: RespcastHistoryPaused
+        expr: respcast_history_paused == 1
+        for: 15s
+        labels: { severity: critical }
+        annotations:
+          summary: 'History is paused at {{ $labels.instance }}: the upstream is reachable, but nothing is recorded. /readyz names the cause.'
       - alert: RespcastHistorySingleRecorder
         expr: respcast_history_recorders == 1 and respcast_cluster_nodes > 1
         for: 5m

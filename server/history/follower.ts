@@ -124,6 +124,18 @@ export class Follower implements Pacer {
     }
   }
 
+  /** Sends a gap on each channel without moving its position, so that whatever is recorded later still arrives. */
+  reportPause(): void {
+    const { store, counters } = this.#parts
+    for (const [channel, cursor] of this.#cursors) {
+      const position = this.#behind?.has(cursor)
+        ? { epoch: cursor.epoch || 0, number: cursor.after }
+        : { epoch: store.head.epoch, number: this.#liveTo(cursor) }
+      this.#queue(gapFrame(this.#subscriber.encoding, channel, position), channel)
+      counters.gaps++
+    }
+  }
+
   drained(): void {
     const { output } = this.#subscriber
     if (this.#cursors.size === 0 && output.heldBytes === 0) output.pacer = undefined

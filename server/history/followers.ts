@@ -64,6 +64,13 @@ export class Followers {
           feed.reset()
         }
       },
+      paused: () => {
+        const subscribers = new Set<Subscriber>()
+        for (const feed of this.#feeds.values()) {
+          for (const subscriber of this.#followersOf(feed)) subscribers.add(subscriber)
+        }
+        scheduler.forEach(subscribers, (subscriber) => followerOf(subscriber)?.reportPause())
+      },
       resumed: () => {
         for (const feed of this.#feeds.values()) {
           const rule = store.rules.match(feed.channel)

@@ -43,6 +43,8 @@ export interface StoreListener {
   skipped(channel: string, position: Position): void
   /** Messages stop for now. Called before the head changes. */
   interrupted(): void
+  /** Messages are being published but not recorded, possibly for long. Called once for each pause. */
+  paused(): void
   /** The log is complete again, possibly in another epoch or under other rules. */
   resumed(): void
   /** The messages that the followers of a channel still have to replay. Asked between `interrupted` and `resumed`. */

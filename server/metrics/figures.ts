@@ -712,8 +712,13 @@ const SHARED_HISTORY_FIGURES: readonly Figure[] = [
   ),
   gauge(
     'respcast_history_heartbeat_age_seconds',
-    'Time since a recorder was last known to be alive. Infinite while no epoch is running.',
+    'Time since a recorder was last known to be alive and able to write. Infinite while no epoch is running.',
     ofSharedHistory(({ recordedMs }, { clock }) => (clock.monotonicMs() - recordedMs) / 1000),
+  ),
+  gauge(
+    'respcast_history_paused',
+    '1 while the upstream is reachable but nothing is recorded, so that followers receive no messages.',
+    ofSharedHistory(({ isPaused }) => Number(isPaused)),
   ),
   gauge(
     'respcast_history_rules_differ',

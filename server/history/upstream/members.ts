@@ -16,6 +16,9 @@ export interface Member {
   readonly state?: RecorderState | undefined
   /** The age of the oldest message that it has heard and does not know to be written. */
   readonly lagMs: number
+  /** Why it cannot join or write, and for how long the upstream has rejected its writes. Earlier releases lack these fields. */
+  readonly problem?: string | undefined
+  readonly rejectedMs?: number | undefined
   /** Its scripts evict by fair shares. Earlier releases lack this field. */
   readonly hasShares?: boolean
 }
@@ -28,10 +31,12 @@ export interface SharedHistory {
   readonly channels: number
   /** Channels that the upstream has evicted since this gateway's first check-in. */
   readonly evictions: number
-  /** Monotonic time at which a recorder was last known to be alive. */
+  /** Monotonic time at which a recorder was last known to be alive and able to write. */
   readonly recordedMs: number
   /** This gateway is configured with other rules than those in effect. */
   readonly hasOtherRules: boolean
+  /** The upstream is reachable but nothing is recorded, and the followers have been notified. */
+  readonly isPaused: boolean
 }
 
 /** Reports whether a recorder has a numbering, and so could write. */

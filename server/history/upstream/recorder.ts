@@ -93,8 +93,13 @@ export class Recorder {
     return this.#writer?.lagMs ?? 0
   }
 
+  get rejectedMs(): number | undefined {
+    return this.#writer?.rejectedMs
+  }
+
+  /** Why it cannot join or write. */
   get problem(): string | undefined {
-    return this.#link.problem
+    return this.#writer && this.rejectedMs === undefined ? undefined : this.#link.problem
   }
 
   stop(): void {

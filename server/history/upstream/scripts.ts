@@ -339,8 +339,9 @@ end
 return reply
 `)
 
-/** Erases a channel's messages. ARGV: as {@link LIMITS}, then the channel. @returns How many there were. */
-export const TRIM = scriptOf(`${ALWAYS}${TAILS}${LIMITS}
+/** Erases a channel's messages. ARGV: as {@link LIMITS}, then the channel; or none, to do nothing. @returns How many there were. */
+export const TRIM = scriptOf(`${ALWAYS}
+if #ARGV == 0 then return 0 end${TAILS}${LIMITS}
 local channel, length = ARGV[rest], 0
 local line = redis.call('HGET', index, channel)
 if line then

@@ -23,15 +23,16 @@ import { endEpoch } from './end-epoch.ts'
 import { handOver } from './handover.ts'
 import { readMembers, shouldRecord, writeMember, type SharedHistory } from './members.ts'
 import { historyNames, type HistoryNames } from './names.ts'
+import { Pause, stuckMs } from './pause.ts'
 import { Policy } from './policy.ts'
 import { Recorder } from './recorder.ts'
 import { runScript } from '../../upstream/run-script.ts'
-import { CHECK_IN, TRIM } from './scripts.ts'
+import { CHECK_IN, READ, TRIM } from './scripts.ts'
 
 const CHECK_IN_MS = 1_000
 /** A gateway that has not checked in for so long is replaced as a recorder. */
 const LEASE_MS = 3_000
-/** No recorder has been alive for so long: the gateway is not ready. */
+/** No recorder has been alive and able to write for so long: the gateway is not ready. */
 const UNRECORDED_MS = 3_000
 
 export interface UpstreamStoreParts {
@@ -49,11 +50,12 @@ export interface UpstreamStoreParts {
 export class UpstreamHistoryStore implements HistoryStore {
   recordedCount = 0
   receivedCount = 0
-  shared: SharedHistory
+  #shared: Omit<SharedHistory, 'isPaused'>
   readonly #parts: UpstreamStoreParts
   readonly #names: HistoryNames
   readonly #ownPolicy: Policy
   readonly #cache: HistoryCache
+  readonly #pause = new Pause()
   readonly #timers: Timer[] = []
   readonly #startedMs: number
   #policy: Policy
@@ -67,6 +69,8 @@ export class UpstreamHistoryStore implements HistoryStore {
   #storedEvictions = Infinity
   /** A gateway that has to record serves nobody before it has joined: the epoch that it finds may be about to end. */
   #hasJoined = false
+  /** The head at the last check-in, and the monotonic time at which it was seen to move. */
+  #progress: { readonly number: number; readonly atMs: number } | undefined
 
   constructor(parts: UpstreamStoreParts) {
     const { config, control, line } = parts
@@ -75,7 +79,7 @@ export class UpstreamHistoryStore implements HistoryStore {
     const names = historyNames(config.text('upstream-namespace'))
     this.#names = names
     this.#policy = this.#ownPolicy = Policy.of(config)
-    this.shared = {
+    this.#shared = {
       recorders: [],
       memoryBytes: 0,
       maxMemoryBytes: this.#policy.maxMemory,
@@ -102,6 +106,10 @@ export class UpstreamHistoryStore implements HistoryStore {
     })
   }
 
+  get shared(): SharedHistory {
+    return { ...this.#shared, isPaused: this.#pause.isPaused }
+  }
+
   get rules(): HistoryRules {
     return this.#policy.rules
   }
@@ -121,12 +129,13 @@ export class UpstreamHistoryStore implements HistoryStore {
   get problems(): readonly string[] {
     const problem = this.#link?.problem ?? this.#policyProblem
     if (problem !== undefined) return [problem]
-    const isRecorded = this.#parts.clock.monotonicMs() - this.shared.recordedMs < UNRECORDED_MS
+    const isRecorded = this.#isRecorded()
     if (isRecorded && this.#hasJoined) {
       return this.isAvailable ? [] : ['history: loading from the upstream']
     }
     const state = isRecorded ? 'this gateway is joining the recorders' : 'no gateway is recording'
-    return [`history: ${state}`, this.#recorder?.problem].filter((one) => one !== undefined)
+    const cause = [this.#recorder, ...this.#shared.recorders].find((one) => one?.problem)?.problem
+    return [`history: ${state}`, cause].filter((one) => one !== undefined)
   }
 
   start(): void {
@@ -150,6 +159,7 @@ export class UpstreamHistoryStore implements HistoryStore {
       expireEverySecond(clock, scheduler, () => this.log),
       clock.every(CHECK_IN_MS, () => this.#sendCheckIn()),
       clock.every(CHECK_IN_MS, () => this.#cache.tick()),
+      clock.every(CHECK_IN_MS, () => this.#checkPause()),
     )
   }
 
@@ -170,7 +180,12 @@ export class UpstreamHistoryStore implements HistoryStore {
     need: Need,
     done: (failure: ErrorLine | undefined) => void,
   ): PendingNames | ErrorLine | undefined {
-    return this.#parts.control.refusal ?? this.#cache.want(need, done)
+    const isFollow = need.extents?.some((extent) => 'isLatest' in extent) === true
+    // A new follower would wait for messages without knowing of the pause.
+    const paused = (): ErrorLine | undefined =>
+      isFollow && this.#pause.isPaused ? UNAVAILABLE : undefined
+    const refusal = this.#parts.control.refusal ?? paused()
+    return refusal ?? this.#cache.want(need, (failure) => done(failure ?? paused()))
   }
 
   trim(channel: string, rule: HistoryRule): Promise<number | ErrorLine> | ErrorLine {
@@ -183,6 +198,17 @@ export class UpstreamHistoryStore implements HistoryStore {
         resolve(typeof reply === 'number' ? reply : UNAVAILABLE)
       })
     })
+  }
+
+  #isRecorded(): boolean {
+    return this.#parts.clock.monotonicMs() - this.#shared.recordedMs < UNRECORDED_MS
+  }
+
+  #checkPause(): void {
+    // Before its first join it has no followers, and has seen no heartbeat that could be overdue.
+    if (!this.#hasJoined || !this.#pause.check(this.#isRecorded(), this.#link?.problem)) return
+    this.#parts.log.warn({ problems: this.problems }, 'history: paused; followers get a gap')
+    this.#cache.listener?.paused()
   }
 
   #noteFor(message: Message): Message | undefined {
@@ -211,6 +237,8 @@ export class UpstreamHistoryStore implements HistoryStore {
         this.#checkIn = 'idle'
         if (reply === undefined || link !== this.#link) return
         this.#checkedIn(this.#parts.control.self.id, reply)
+        // The link reports a rejection until the same script succeeds, and no client may need these again.
+        if (link.problem) for (const script of [READ, TRIM]) link.run(script, [], () => {})
         if (isDue) this.#sendCheckIn()
       },
     )
@@ -218,11 +246,12 @@ export class UpstreamHistoryStore implements HistoryStore {
 
   #checkInArguments(): string[] {
     const { id, name, startedAtMs, isDraining } = this.#parts.control.self
-    const { state, lagMs = 0 } = this.#recorder ?? {}
+    const { state, lagMs = 0, problem, rejectedMs } = this.#recorder ?? {}
     const record = { id, name, host: hostname(), startedAtMs, isDraining, state, lagMs }
     const { text, globs } = this.#ownPolicy
     const uptimeMs = Math.ceil(this.#parts.clock.monotonicMs() - this.#startedMs)
-    const own = [id, `${LEASE_MS}`, writeMember({ ...record, hasShares: true }), text, globs]
+    const member = writeMember({ ...record, problem, rejectedMs, hasShares: true })
+    const own = [id, `${LEASE_MS}`, member, text, globs]
     return [...own, `${uptimeMs}`, this.#policy.text, this.#policy.globs, ...this.#lastSeen]
   }
 
@@ -231,20 +260,26 @@ export class UpstreamHistoryStore implements HistoryStore {
     const [epoch = 0, number = 0, , memoryBytes = 0, channels = 0, evicted = 0, idleMs = 0] =
       numbersOf(reply)
     const items = itemsOf(reply)
-    if (!this.#adopt(textOf(items[2]))) return
+    if (!this.#adopt(textOf(items[2]))) return this.#pause.answered(false)
     this.#lastSeen = [items[8], ...itemsOf(items[9])].map(textOf)
     const members = readMembers(items[7])
-    const evictions = this.shared.evictions + Math.max(0, evicted - this.#storedEvictions)
+    const evictions = this.#shared.evictions + Math.max(0, evicted - this.#storedEvictions)
     this.#storedEvictions = evicted
-    this.shared = {
+    const nowMs = clock.monotonicMs()
+    this.#progress ??= { number, atMs: -Infinity }
+    if (number !== this.#progress.number) this.#progress = { number, atMs: nowMs }
+    // The heartbeat continues above `maxmemory`, where messages are rejected.
+    const stalledMs = Math.min(stuckMs(members), nowMs - this.#progress.atMs)
+    this.#shared = {
       memoryBytes,
       maxMemoryBytes: this.#policy.maxMemory,
       channels,
       evictions,
       recorders: members.filter(({ state }) => state !== undefined),
-      recordedMs: epoch === 0 ? -Infinity : clock.monotonicMs() - idleMs,
+      recordedMs: epoch === 0 ? -Infinity : nowMs - Math.max(idleMs, stalledMs),
       hasOtherRules: this.#policy.text !== this.#ownPolicy.text,
     }
+    this.#pause.answered(this.#isRecorded())
     this.#record(shouldRecord(id, members))
     this.#cache.see({ epoch, number })
     this.#hasJoined ||= this.#recorder?.state !== 'joining'

@@ -71,6 +71,7 @@ export class Writer {
   #headMovedMs: number
   #calls = 0
   #calledMs = -Infinity
+  #rejectedSinceMs: number | undefined
   #isFlushDue = false
   #isSweeping = false
   #isStopped = false
@@ -97,6 +98,12 @@ export class Writer {
   get lagMs(): number {
     const oldest = this.#queue.get(this.#first)
     return oldest ? this.#parts.clock.monotonicMs() - oldest.atMs : 0
+  }
+
+  /** For how long its calls have failed; undefined if the last one succeeded. */
+  get rejectedMs(): number | undefined {
+    const sinceMs = this.#rejectedSinceMs
+    return sinceMs === undefined ? undefined : this.#parts.clock.monotonicMs() - sinceMs
   }
 
   add(message: Heard): void {
@@ -169,10 +176,12 @@ export class Writer {
       this.#calls--
       if (this.#isStopped) return
       if (reply === undefined) {
+        this.#rejectedSinceMs ??= this.#parts.clock.monotonicMs()
         this.#standBy()
         this.#probeAfter(ERROR_MS)
         return
       }
+      this.#rejectedSinceMs = undefined
       const [epoch = 0, head = 0, count = 0] = numbersOf(reply)
       written(count)
       if (!this.#reached(epoch, head)) return

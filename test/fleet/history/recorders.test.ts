@@ -77,11 +77,13 @@ describe('recorders', () => {
     // The recorder hears and answers, but cannot write.
     await fleet.upstream.ask('CONFIG', 'SET', 'maxmemory', '1')
     await publish('lost')
-    const b = await fleet.add('b', ROOMS)
-    const follower = await follow(b, start)
+    const b = await fleet.add('b', { ...ROOMS, isUnready: true })
+    await eventually(() => b.metric('respcast_history_recorders')).toBe(2)
     await members[0].stop()
     await publish('kept')
     await fleet.upstream.ask('CONFIG', 'SET', 'maxmemory', '0')
+    await b.ready()
+    const follower = await follow(b, start)
     await eventually(() => follower.events[0]).toBe('gap')
     await eventually(async () => ((await b.ask('XRANGE room:1 - +')) as string[]).flat(2)).toEqual([
       expect.any(String),
