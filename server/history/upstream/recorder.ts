@@ -12,6 +12,7 @@ import type { RecorderState } from './members.ts'
 import type { HistoryNames } from './names.ts'
 import type { Policy } from './policy.ts'
 import { runScript } from '../../upstream/run-script.ts'
+import { Reindexer } from './reindex.ts'
 import { BEGIN, JOIN } from './scripts.ts'
 import { bytesOf, Writer, type Heard } from './writer.ts'
 
@@ -59,6 +60,7 @@ interface Attempt {
 export class Recorder {
   readonly #parts: RecorderParts
   readonly #link: DataLink
+  readonly #reindexer: Reindexer
   #attempt: Attempt | undefined
   #writer: Writer | undefined
   #retry: Timer | undefined
@@ -82,6 +84,7 @@ export class Recorder {
         else this.#hear(channel, payload)
       },
     })
+    this.#reindexer = new Reindexer(this.#link)
   }
 
   get state(): RecorderState {
@@ -187,6 +190,7 @@ export class Recorder {
       written,
       link: this.#link,
       limits: () => policy().limits,
+      outdated: () => this.#reindexer.start(policy()),
       ended: () => this.#join(),
       hole: (head: Position) => this.#bridge(head),
     }

@@ -18,7 +18,7 @@ const READ_BYTES = 262_144
  *
  * | key          | type       | content                                                                                           |
  * | ------------ | ---------- | ------------------------------------------------------------------------------------------------- |
- * |              | hash       | format, epoch, head, broken, rules, globs, memory, evictions, beat, and `floor:<rule>`            |
+ * |              | hash       | format, epoch, head, broken, rules, globs, indexed, memory, evictions, beat, and `floor:<rule>`   |
  * | `:members`   | hash       | gateway id: `<end of lease> <digest of its rules> <record>`                                       |
  * | `:index`     | hash       | channel: `<floor> <last number> <length> <payload bytes> <memory> <rule>`                         |
  * | `:order`     | sorted set | channels by their last number, for eviction                                                       |
@@ -216,12 +216,13 @@ return {live, head, count}
 /**
  * Expires and evicts a bounded amount, and notes that a recorder is alive. ARGV: as {@link LIMITS}.
  *
- * @returns Epoch, head, 1 if work is left.
+ * @returns Epoch, head, 1 if work is left, or 2 if nothing expires before {@link REINDEX} has run.
  */
 export const SWEEP = scriptOf(`${ALWAYS}${TAILS}${LIMITS}
 if live ~= tonumber(ARGV[1]) then return {live, head, 0} end
 local budget = ${EXPIRED_MESSAGES}
-local due = redis.call('ZRANGE', expiry, 0, now, 'BYSCORE', 'LIMIT', 0, ${EXPIRED_CHANNELS})
+local inEffect, indexed = unpack(redis.call('HMGET', state, 'rules', 'indexed'))
+local due = inEffect ~= indexed and {} or redis.call('ZRANGE', expiry, 0, now, 'BYSCORE', 'LIMIT', 0, ${EXPIRED_CHANNELS})
 for _, channel in ipairs(due) do
   if budget == 0 then break end
   local line, endsAt = redis.call('HGET', index, channel), nil
@@ -231,6 +232,7 @@ for _, channel in ipairs(due) do
     if redis.call('LLEN', lists .. channel) ~= tail.length then clear(channel, tail) end
     while tail.length > 0 do
       endsAt = string.match(redis.call('LINDEX', lists .. channel, 0), '^%d+ %d+ (%d+)') + limit(tail.rule, 2)
+      if tail.length > limit(tail.rule, 0) or tail.bytes > limit(tail.rule, 1) then endsAt = now end
       if endsAt > now or budget == 0 then break end
       shift(channel, tail)
       budget, endsAt = budget - 1, nil
@@ -243,7 +245,35 @@ end
 local hasMore = evict()
 saveShares()
 redis.call('HSET', state, 'beat', now, 'memory', math.max(memory, 0))
-return {live, head, (budget == 0 or #due == ${EXPIRED_CHANNELS} or hasMore) and 1 or 0}
+return {live, head, inEffect ~= indexed and 2 or (budget == 0 or #due == ${EXPIRED_CHANNELS} or hasMore) and 1 or 0}
+`)
+
+/**
+ * One step of assigning all channels to the rules in effect. The index names a rule by its position, and `:expiry` has times from its age,
+ * so both are outdated by any change. `indexed` has the rules for which they are right.
+ *
+ * ARGV: 1 the caller's rules, 2 the last number of the previous step or -1, then each channel of that step and its rule.
+ *
+ * @returns The channels of the next step, each with its last number; none at the end, or if other rules are in effect.
+ */
+export const REINDEX = scriptOf(`${ALWAYS}${TAILS}
+if redis.call('HGET', state, 'rules') ~= ARGV[1] then return {} end
+for at = 3, #ARGV, 2 do
+  local line = redis.call('HGET', index, ARGV[at])
+  local tail = line and tailOf(line)
+  if tail and tail.rule ~= tonumber(ARGV[at + 1]) then
+    tail.rule = tonumber(ARGV[at + 1])
+    redis.call('HSET', index, ARGV[at], lineOf(tail))
+    -- The shares are kept by rule, so they are tallied again.
+    redis.call('HDEL', state, 'stamp')
+  end
+  if tail and tail.length > 0 then redis.call('ZADD', expiry, 0, ARGV[at]) end
+end
+local found = redis.call('ZRANGE', order, '(' .. ARGV[2], '+inf', 'BYSCORE', 'LIMIT', 0, ${EXPIRED_CHANNELS}, 'WITHSCORES')
+-- Channels that are written meanwhile come up again, so the pass ends with the first step that is not full.
+if #found > 0 and (#ARGV == 2 or #ARGV == 2 + 2 * ${EXPIRED_CHANNELS}) then return found end
+redis.call('HSET', state, 'indexed', ARGV[1])
+return {}
 `)
 
 /**

@@ -46,6 +46,8 @@ export interface WriterParts {
   /** The policy's limits, as script arguments. */
   readonly limits: () => readonly string[]
   readonly written: (count: number) => void
+  /** The stored channels are assigned to other rules than those in effect. */
+  readonly outdated: () => void
   /** The epoch has ended, so the numbers mean nothing any more. */
   readonly ended: () => void
   /** The head stands still below the first message held here: the recorder that had the missing ones is gone. */
@@ -233,6 +235,7 @@ export class Writer {
       if (!this.#reached(epoch, head)) return
       this.#continue()
       if (hasMore === 1) this.#sweep()
+      if (hasMore === 2) this.#parts.outdated()
     })
   }
 }
