@@ -58,6 +58,8 @@ interface Attempt {
  * Messages on the marks channel: `mark <id> <globs>`, `answer <id> <position or ->`, `epoch <id>`, `sender <digest> <user>`.
  */
 export class Recorder {
+  /** It has left out a notification that a recorder without fair shares would number. */
+  hasSkipped = false
   readonly #parts: RecorderParts
   readonly #link: DataLink
   readonly #reindexer: Reindexer
@@ -243,6 +245,7 @@ export class Recorder {
     const { rules } = this.#parts.policy()
     const rule = channel.startsWith(RESERVED_PREFIX) ? undefined : rules.match(channel)
     if (rule === undefined) return
+    if (isOwnNotification(channel, payload)) return void (this.hasSkipped = true)
     let body = ''
     if (payload.length <= rule.bytes) {
       const text = byteStringOf(payload)
@@ -264,4 +267,10 @@ export class Recorder {
     this.#parts.log.warn('history: messages arrive faster than the upstream records them')
     this.#join()
   }
+}
+
+/** Reports whether a message is a keyspace notification about a key of the gateways. Recording it would cause the next one. */
+function isOwnNotification(channel: string, payload: Payload): boolean {
+  if (!/^__(sub)?key\w+@\d+__:/.test(channel)) return false
+  return channel.includes(RESERVED_PREFIX) || byteStringOf(payload).includes(RESERVED_PREFIX)
 }

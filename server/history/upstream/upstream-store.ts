@@ -69,6 +69,7 @@ export class UpstreamHistoryStore implements HistoryStore {
   #storedEvictions = Infinity
   /** A gateway that has to record serves nobody before it has joined: the epoch that it finds may be about to end. */
   #hasJoined = false
+  #wasMixed = false
   /** The head at the last check-in, and the monotonic time at which it was seen to move. */
   #progress: { readonly number: number; readonly atMs: number } | undefined
 
@@ -280,10 +281,19 @@ export class UpstreamHistoryStore implements HistoryStore {
       hasOtherRules: this.#policy.text !== this.#ownPolicy.text,
     }
     this.#pause.answered(this.#isRecorded())
+    this.#checkNumbering(members.some(({ hasShares }) => !hasShares))
     this.#record(shouldRecord(id, members))
     this.#cache.see({ epoch, number })
     this.#hasJoined ||= this.#recorder?.state !== 'joining'
     this.#cache.setOpen(this.#hasJoined && control.refusal === undefined)
+  }
+
+  /** Recorders that number different messages would lose some silently, so the epoch ends while an older release may have recorded. */
+  #checkNumbering(isMixed: boolean): void {
+    const recorder = this.#recorder
+    if (recorder?.hasSkipped && (isMixed || this.#wasMixed)) this.#link?.missed()
+    if (recorder) recorder.hasSkipped = false
+    this.#wasMixed = isMixed
   }
 
   /** Switches to the policy that the upstream has. @returns False if it cannot be read. */
