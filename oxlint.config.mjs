@@ -157,8 +157,8 @@ export default {
   overrides: [
     ...Object.entries(LAYERS).flatMap(rulesFor),
     {
-      // These still have cycles of type imports.
-      files: ['server/history/*.ts', 'test/**'],
+      // A tail and its place in a share's list refer to each other.
+      files: ['server/history/{shares,tail}.ts', 'test/**'],
       rules: { 'import/no-cycle': ['error', { ignoreTypes: true }] },
     },
     {

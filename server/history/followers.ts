@@ -6,9 +6,9 @@ import type { Registry } from '../pubsub/registry.ts'
 import type { Subscriber } from '../pubsub/subscriber.ts'
 import { Feed, type FeedParts } from './feed.ts'
 import { Follower, type FollowerCounters, type FollowerParts } from './follower.ts'
-import { cursorAt, type Cursor, type Start } from './replay.ts'
+import { cursorAt, type Cursor } from './replay.ts'
 import { SortedList } from '../base/sorted-list.ts'
-import type { FollowExtent, HistoryStore } from './store.ts'
+import type { FollowExtent, HistoryStore, Start } from './store.ts'
 
 /** One channel of an XSUBSCRIBE. */
 export interface FollowRequest {

@@ -4,14 +4,11 @@ import type { Subscriber } from '../pubsub/subscriber.ts'
 import type { Feed } from './feed.ts'
 import { gapFrame, messageFrame } from './frames.ts'
 import { SortedList } from '../base/sorted-list.ts'
-import type { HistoryStore } from './store.ts'
+import type { HistoryStore, Start } from './store.ts'
 import type { Tail } from './tail.ts'
 
 /** Bytes of one step of a replay. A larger message is sent alone. */
 export const REPLAY_BYTES = 262_144
-
-/** Where XSUBSCRIBE starts: after a position, or with the last so many messages. */
-export type Start = Position | { readonly last: number }
 
 /** One followed channel of one client. The cursor fields are only current while it is behind. */
 export interface Cursor {

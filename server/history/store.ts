@@ -5,10 +5,12 @@ import type { HistoryRule } from '../config/history-rules.ts'
 import type { ErrorLine } from '../resp/reply-writer.ts'
 import type { HistoryLog } from './log.ts'
 import type { RangeQuery } from './range.ts'
-import type { Start } from './replay.ts'
 import type { HistoryRules } from './rules.ts'
 import type { Recorded } from './tail.ts'
 import type { SharedHistory } from './upstream/members.ts'
+
+/** Where XSUBSCRIBE starts: after a position, or with the last so many messages. */
+export type Start = Position | { readonly last: number }
 
 export const UNAVAILABLE = 'TRYAGAIN history is not available'
 

@@ -43,8 +43,7 @@ type Attempt = Script | 'subscribe' | 'probe'
 
 interface Rejection {
   readonly problem: string
-  /** NOPERM names what is denied, so it is reported first: Redis 7.0's error from inside a script does not. */
-  readonly isNoperm: boolean
+  readonly line: string
 }
 
 /**
@@ -98,8 +97,16 @@ export class DataLink {
   /** One sentence if it is down, or if the node rejects something. */
   get problem(): string | undefined {
     const rejections = [...this.#rejections.values()]
-    const rejection = (rejections.find(({ isNoperm }) => isNoperm) ?? rejections[0])?.problem
+    // NOPERM names what is denied, so it comes first: Redis 7.0's error from inside a script does not.
+    const rejection = (rejections.find(({ line }) => line.startsWith('NOPERM')) ?? rejections[0])
+      ?.problem
     return this.#pause ? rejection : (this.#connection.problem ?? rejection)
+  }
+
+  /** The node is reachable, and rejects something until an operator acts. */
+  get isRejected(): boolean {
+    if (!this.#pause && !this.#connection.isUp) return false
+    return [...this.#rejections.values()].some(({ line }) => !isTransient(line))
   }
 
   /** Moves to the node that owns the key, or to none. */
@@ -222,7 +229,7 @@ export class DataLink {
           line,
         )
     if (this.#rejections.get(what)?.problem !== problem) links.log.warn({ role: 'data' }, problem)
-    this.#rejections.set(what, { problem, isNoperm: line.startsWith('NOPERM') })
+    this.#rejections.set(what, { problem, line })
     // A demoted master can resynchronize, and miss messages, without closing its connections.
     if (line.includes('READONLY')) this.#connection.disconnect('authority', problem)
   }

@@ -1,5 +1,5 @@
 import { parsePosition } from '../../../shared/position.ts'
-import type { Start } from '../../history/replay.ts'
+import type { Start } from '../../history/store.ts'
 import type { ErrorLine } from '../../resp/reply-writer.ts'
 import { ArgumentList, type Request } from '../../resp/request.ts'
 import { parseInteger } from '../arguments.ts'

@@ -1,4 +1,3 @@
-import { isTransient } from '../../upstream/replies.ts'
 import { isWorking, type Member } from './members.ts'
 
 /** A recorder that is this far behind while the head stands still cannot write. */
@@ -12,12 +11,6 @@ export function stuckMs(recorders: readonly Member[]): number {
   const isStuck = working.every(({ lagMs, problem }) => problem !== undefined || lagMs >= STUCK_MS)
   if (!isStuck) return 0
   return Math.max(0, ...working.map(({ lagMs, rejectedMs = 0 }) => Math.max(lagMs, rejectedMs)))
-}
-
-/** Reports whether a link's problem is an error reply that needs an operator. */
-function isRejection(problem = ''): boolean {
-  const [, line] = /(?:denied access|rejected a command for \S+) \((.*)/.exec(problem) ?? []
-  return line !== undefined && !isTransient(line)
 }
 
 /**
@@ -38,8 +31,8 @@ export class Pause {
   }
 
   /** Called once a second. @returns True if a pause begins. */
-  check(isRecorded: boolean, linkProblem: string | undefined): boolean {
-    const isBlocked = !isRecorded && (this.#hasAnswer || isRejection(linkProblem))
+  check(isRecorded: boolean, isRejected: boolean): boolean {
+    const isBlocked = !isRecorded && (this.#hasAnswer || isRejected)
     this.#hasAnswer = false
     this.#blockedChecks = isBlocked ? this.#blockedChecks + 1 : 0
     if (this.isPaused || this.#blockedChecks < BLOCKED_CHECKS) return false

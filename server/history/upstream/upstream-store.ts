@@ -207,7 +207,8 @@ export class UpstreamHistoryStore implements HistoryStore {
 
   #checkPause(): void {
     // Before its first join it has no followers, and has seen no heartbeat that could be overdue.
-    if (!this.#hasJoined || !this.#pause.check(this.#isRecorded(), this.#link?.problem)) return
+    if (!this.#hasJoined || !this.#pause.check(this.#isRecorded(), this.#link?.isRejected === true))
+      return
     this.#parts.log.warn({ problems: this.problems }, 'history: paused; followers get a gap')
     this.#cache.listener?.paused()
   }

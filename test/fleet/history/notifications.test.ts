@@ -5,7 +5,7 @@ import { eventually, RealFleet } from '../../support/real-fleet.ts'
 test.each([
   ['__keyspace@0__:*', '__keyspace@0__:key', 'set', 1],
   ['__keyevent@0__:*', '__keyevent@0__:set', 'key', 1],
-  ['*', '__keyspace@0__:key', 'set', 2],
+  ['__key*', '__keyspace@0__:key', 'set', 2],
 ])(
   'the rule %s records notifications, but none about the keys of gateways',
   async (glob, channel, payload, perWrite) => {

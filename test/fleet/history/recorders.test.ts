@@ -180,3 +180,12 @@ describe('recorders', () => {
     expect(await fleet.upstream.ask('HLEN', STATE)).toBe(1)
   })
 })
+
+test('PUBLISH counts a recorder on all channels with the literal start of a rule', async () => {
+  const gateway = await (await RealFleet.start()).add('a', rules('doc:*:chat'))
+  const counts = []
+  for (const channel of ['doc:1:chat', 'doc:1:cursor', 'news'])
+    counts.push(await gateway.ask(`PUBLISH ${channel} x`))
+  expect(counts).toEqual([1, 1, 0])
+  expect(await gateway.ask('PUBSUB NUMSUB doc:1:cursor')).toEqual(['doc:1:cursor', 0])
+})
