@@ -14,6 +14,7 @@ import { ADMIN, startProcess, type Server } from '../../compatibility/support/se
 import { mint, outcomeOf, stateOf, type StoredState } from '../../compatibility/support/state.ts'
 import { newDirectory } from '../../compatibility/support/test-servers.ts'
 import { upstreamForTest } from '../../compatibility/support/upstream.ts'
+import { Backend, Member } from './load.ts'
 
 const REVOKED = '-WRONGPASS token revoked'
 const WAIT_ALL = ['WAIT', 'ALL', '20000']
@@ -21,6 +22,13 @@ const PATIENCE = { timeout: 30_000, interval: 50 }
 
 /** Releases that apply a channel revocation to every token, whatever its BEFORE. */
 const IGNORE_CHANNEL_CUTOFF = new Set(['751e8b6'])
+
+const UNDER_LOAD = [
+  'history room:* count 100000 age 3600',
+  'presence room:*',
+  'drain-grace-seconds 0',
+  'drain-seconds 0',
+]
 
 interface Gateway {
   readonly name: string
@@ -85,6 +93,13 @@ async function expectRecorders({ server }: Gateway, count: number): Promise<void
   await expect
     .poll(() => server.run('INFO', 'history'), PATIENCE)
     .toContain(`history_recorders:${count}\r`)
+}
+
+/** Waits until either of two gateways can take over the recording of history. */
+async function expectStandby({ server }: Gateway): Promise<void> {
+  const states = async () =>
+    ((await server.run('INFO', 'history')) as string).match(/state=(writing|standby)/g)
+  await expect.poll(states, PATIENCE).toHaveLength(2)
 }
 
 async function expectMessage(from: Gateway, to: Gateway): Promise<void> {
@@ -303,6 +318,71 @@ for (const { name, commit, hasHistory } of releases().filter(({ hasGateways }) =
     }, 180_000)
 
     if (!hasHistory) return
+
+    test('loses nothing under load during an upgrade, a rolling restart and a rollback', async ({
+      annotate,
+    }) => {
+      const start = gatewaysOf(await upstreamForTest())
+      const slotOf = async (node: string) => {
+        const dir = newDirectory({ signed: true })
+        appendFileSync(join(dir, 'respcast.conf'), `${UNDER_LOAD.join('\n')}\n`)
+        return { dir, gateway: await start(node, dir, oldRoot) }
+      }
+      const [a, b] = [await slotOf('a'), await slotOf('b')]
+      await expectStandby(a.gateway)
+      const members = [
+        await new Member('ann').connect(a.gateway.server),
+        await new Member('bob').connect(b.gateway.server),
+      ]
+      const backend = new Backend()
+
+      /** Restarts both gateways in turn. @returns The backend's errors. */
+      const roll = async (phase: string, root: string, waitMs: number): Promise<string[]> => {
+        for (const [slot, { gateway: peer }] of [
+          [a, b],
+          [b, a],
+        ] as const) {
+          backend.start(peer.server, waitMs)
+          await slot.gateway.server.stop()
+          for (const member of members) {
+            if (member.connection?.raw.isClosed) await member.connect(peer.server)
+          }
+          slot.gateway = await start(slot.gateway.name, slot.dir, root)
+          await expectStandby(slot.gateway)
+          const banned = await new Member(`banned-${phase}-${peer.name}`).connect(
+            slot.gateway.server,
+          )
+          await expect.poll(() => members[0]?.sees, PATIENCE).toContain(`jwt:${banned.sub}`)
+          await backend.revoke(peer.server, banned.sub, waitMs)
+          await banned.connection?.raw.closed
+          await backend.stop()
+        }
+        for (const member of members) {
+          await expect.poll(() => member.events, PATIENCE).toEqual(backend.published)
+          await expect.poll(() => member.sees, PATIENCE).toEqual(['jwt:ann', 'jwt:bob'])
+        }
+        for (const { gateway } of [a, b]) {
+          const targets = async () =>
+            (await sharedState(gateway)).revocations
+              .map(({ target }) => target as string)
+              .toSorted()
+          await expect.poll(targets, PATIENCE).toEqual(backend.revoked.toSorted())
+        }
+        const { published, revoked, errors } = backend
+        await annotate(
+          `${phase}: ${errors.length} errors; so far ${published.length} messages, ${revoked.length} revocations`,
+        )
+        return errors.splice(0)
+      }
+
+      // A release without tombstones is waited for until its lease ends, and waits for others likewise.
+      const onlyUnconfirmed = (errors: string[]) => errors.every((each) => each === 'unconfirmed')
+      expect(await roll('upgrade', ROOT, 50)).toSatisfy(onlyUnconfirmed)
+      await expectMembers([a.gateway, b.gateway])
+      // Long enough for a busy machine, and shorter than the rest of a stopped gateway's lease.
+      expect(await roll('restart', ROOT, 5_000)).toEqual([])
+      expect(await roll('rollback', oldRoot, 50)).toSatisfy(onlyUnconfirmed)
+    }, 180_000)
 
     test('shares history and presence between both versions, and resumes without a gap', async () => {
       const start = gatewaysOf(await upstreamForTest())
