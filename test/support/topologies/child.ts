@@ -10,7 +10,11 @@ process.on('exit', () => {
 
 /** A program of which one process runs at a time, and whose output goes to a file. */
 export class Child {
-  readonly #command: readonly string[]
+  /** Applies from the next start on. */
+  command: readonly string[]
+  /** Of the last process; null if a signal ended it. */
+  exitCode: number | null = null
+  isPaused = false
   readonly #options: { readonly cwd: string; readonly env: NodeJS.ProcessEnv }
   readonly #logFile: string
   #child: ChildProcess | undefined
@@ -21,7 +25,7 @@ export class Child {
     options: { readonly cwd: string; readonly env: NodeJS.ProcessEnv },
     logFile: string,
   ) {
-    this.#command = command
+    this.command = command
     this.#options = options
     this.#logFile = logFile
   }
@@ -36,23 +40,25 @@ export class Child {
   }
 
   get pid(): number {
-    if (this.#child?.pid === undefined) throw new Error(`${this.#command[0]} does not run`)
+    if (this.#child?.pid === undefined) throw new Error(`${this.command[0]} does not run`)
     return this.#child.pid
   }
 
   /** @param moreEnv Additional environment variables for this process only. */
   spawn(moreEnv: NodeJS.ProcessEnv = {}): void {
-    if (this.#child) throw new Error(`${this.#command[0]} runs already`)
-    const [program = '', ...args] = this.#command
+    if (this.#child) throw new Error(`${this.command[0]} runs already`)
+    const [program = '', ...args] = this.command
     const log = openSync(this.#logFile, 'a')
     const env = { ...this.#options.env, ...moreEnv }
     const child = spawn(program, args, { ...this.#options, env, stdio: ['ignore', log, log] })
     closeSync(log)
     living.add(child)
     this.#child = child
+    this.isPaused = false
     this.#ended = new Promise((resolve) => {
       const end = (): void => {
         living.delete(child)
+        this.exitCode = child.exitCode
         if (this.#child === child) this.#child = undefined
         resolve()
       }
@@ -70,10 +76,12 @@ export class Child {
   /** SIGSTOP: it keeps its connections, and does nothing. */
   pause(): void {
     process.kill(this.pid, 'SIGSTOP')
+    this.isPaused = true
   }
 
   /** SIGCONT. */
   resume(): void {
     process.kill(this.pid, 'SIGCONT')
+    this.isPaused = false
   }
 }

@@ -70,10 +70,10 @@ export async function startCluster(options: NodeOptions = {}): Promise<Cluster> 
     const row = (await slotMap(view)).find(([from, to]) => from <= slot && slot <= to)
     return row && byPort(row[2])
   }
-  /** Asks nodes that live, one after another, until one answers. */
+  /** Asks nodes that run, one after another, until one answers. */
   const anyView = async <T>(ask: (node: Node) => Promise<T>): Promise<T> => {
     let problem: unknown = new Error('no node lives')
-    for (const node of living()) {
+    for (const node of living().filter(({ isPaused }) => !isPaused)) {
       try {
         return await ask(node)
       } catch (error) {

@@ -33,6 +33,9 @@ export interface GatewayOptions {
   readonly warmsUp?: boolean
 }
 
+/** What may change between two starts of a gateway. */
+export type Setup = Required<Pick<GatewayOptions, 'dist' | 'directives'>>
+
 /** An answer of `/readyz`. */
 export interface Readiness {
   readonly isReady: boolean
@@ -48,6 +51,10 @@ export class GatewayProcess {
   readonly adminPort: number
   /** The offset of its wall clock from the next start on, in ms. */
   clockSkewMs = 0
+  /** Applies from the next start on. */
+  setup: Setup
+  /** The part of its command line that never changes. */
+  readonly #args: readonly string[]
   readonly #acl: string | undefined
   readonly #readyUrl: string
   readonly #child: Child
@@ -57,9 +64,17 @@ export class GatewayProcess {
     ports: readonly [number, number, number],
     dir: string,
     child: Child,
-    acl: string | undefined,
+    { upstream, directives = [], acl, dist = join(ROOT, 'dist') }: GatewayOptions,
   ) {
     const [resp, http, admin] = ports
+    this.setup = { dist, directives }
+    this.#args = [
+      ...['--bind', '127.0.0.1', '--http-bind', '127.0.0.1', '--admin-bind', '127.0.0.1'],
+      ...['--port', `${resp}`, '--http-port', `${http}`, '--admin-port', `${admin}`],
+      ...['--dir', dir],
+      ...(upstream === undefined ? [] : ['--upstream', upstream]),
+      ...(acl === undefined ? [] : ['--aclfile', join(dir, ACL_FILE)]),
+    ]
     this.port = resp
     this.wsUrl = `ws://127.0.0.1:${http}/ws`
     this.adminPort = admin
@@ -72,20 +87,9 @@ export class GatewayProcess {
   /** Needs a build. @throws Error It ended, or is not ready within a minute. */
   static async start(options: GatewayOptions = {}): Promise<GatewayProcess> {
     const ports = [await freePort(), await freePort(), await freePort()] as const
-    const [resp, http, admin] = ports
     const dir = mkdtempSync(join(tmpdir(), 'respcast-gateway-'))
-    const { upstream, directives = [], acl, dist = join(ROOT, 'dist') } = options
     const child = new Child(
-      [
-        process.execPath,
-        join(dist, 'server/main.js'),
-        ...['--bind', '127.0.0.1', '--http-bind', '127.0.0.1', '--admin-bind', '127.0.0.1'],
-        ...['--port', `${resp}`, '--http-port', `${http}`, '--admin-port', `${admin}`],
-        ...['--dir', dir],
-        ...(upstream === undefined ? [] : ['--upstream', upstream]),
-        ...(acl === undefined ? [] : ['--aclfile', join(dir, ACL_FILE)]),
-        ...directives,
-      ],
+      [],
       {
         cwd: dir,
         env: {
@@ -98,7 +102,7 @@ export class GatewayProcess {
       },
       join(dir, LOG_FILE),
     )
-    const gateway = new GatewayProcess(ports, dir, child, acl)
+    const gateway = new GatewayProcess(ports, dir, child, options)
     gateway.wipeDisk()
     try {
       await gateway.start(options.isUnready)
@@ -111,6 +115,11 @@ export class GatewayProcess {
 
   get isAlive(): boolean {
     return this.#child.isAlive
+  }
+
+  /** Of its last process; null if a signal ended that. */
+  get exitCode(): number | null {
+    return this.#child.exitCode
   }
 
   get log(): string {
@@ -135,6 +144,13 @@ export class GatewayProcess {
 
   /** Starts it, also again on its ports. @param isUnready Does not wait for `/readyz`, only for an answer of it. */
   async start(isUnready = false): Promise<void> {
+    const { dist, directives } = this.setup
+    this.#child.command = [
+      process.execPath,
+      join(dist, 'server/main.js'),
+      ...this.#args,
+      ...directives,
+    ]
     this.#child.spawn(skewedClockEnv(this.clockSkewMs))
     try {
       await waitUntil(

@@ -73,6 +73,10 @@ export class Node {
     return this.#child.isAlive
   }
 
+  get isPaused(): boolean {
+    return this.#child.isPaused
+  }
+
   get log(): string {
     return this.#child.log
   }
