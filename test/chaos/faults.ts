@@ -63,7 +63,7 @@ export async function settled({ upstream }: Stage): Promise<void> {
   if (upstream.kind !== 'standalone') await upstream.servers.settled()
 }
 
-const EVERYWHERE = ['standalone', 'sentinel', 'cluster'] as const
+export const EVERYWHERE = ['standalone', 'sentinel', 'cluster'] as const
 
 /** The network loses what goes in one direction. */
 function oneWay(direction: Direction): Fault {

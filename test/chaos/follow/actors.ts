@@ -3,6 +3,7 @@ import { formatPosition, parsePosition, type Position } from '../../../shared/po
 import { isError, type RespValue } from '../../../shared/resp/types.ts'
 import type { Dice } from '../../support/dice.ts'
 import type { GatewayProcess } from '../../support/topologies/gateway.ts'
+import type { Node } from '../../support/topologies/node.ts'
 import { startActor, type Actor, type Play } from '../actors.ts'
 import type { Stage } from '../stage.ts'
 import { advance } from './checker.ts'
@@ -58,6 +59,18 @@ export function settle(publish: Publish, reply: RespValue | undefined): void {
   publish.repliedMs = now()
   if (!isError(reply)) publish.outcome = 'accepted'
   else if (!reply.message.includes('unknown whether')) publish.outcome = 'rejected'
+}
+
+/** Publishes at an upstream node. @throws Error It was not accepted. */
+export async function publishAt(
+  node: Node,
+  trace: Trace,
+  channel: string,
+  text = '',
+): Promise<Publish> {
+  const publish = trace.publish({ publisher: 'operator', sender: undefined }, channel, text)
+  settle(publish, await node.ask('PUBLISH', channel, publish.payload))
+  return publish
 }
 
 /** Starts all publishers, followers and plain subscribers. */
@@ -126,9 +139,11 @@ function follower({ trace }: Cast, name: string): Play<Connection> {
   return {
     begin: (connection) => {
       isSubscribed = false
+      connection.onClose = () => trace.interruptedMs.set(name, now())
       connection.onPush = (words) => {
         const [kind, first, second] = words
         const atMs = now()
+        if (kind === 'error' || kind === 'xgap') trace.interruptedMs.set(name, atMs)
         if (kind === 'error') isSubscribed = false
         if (kind === 'xmessage') record(first, deliveryOf(words))
         if (kind === 'xgap') record(first, { kind: 'gap', atMs, position: positionOf(second) })
@@ -150,7 +165,13 @@ function plain({ trace }: Cast, name: string, ...command: string[]): Play<Connec
   return {
     begin: (connection) => {
       const record: Trace['plain'][number] = {
-        ...{ name, pushes: [], subscribedMs: Infinity, closedMs: Infinity },
+        ...{
+          name,
+          isNative: name === 'native',
+          pushes: [],
+          subscribedMs: Infinity,
+          closedMs: Infinity,
+        },
       }
       trace.plain.push(record)
       connection.onClose = () => (record.closedMs = now())

@@ -1,7 +1,7 @@
 import { comparePositions, formatPosition, type Position } from '../../../shared/position.ts'
 import type { Delivery, Followed, PlainConnection, Publish, Trace } from './trace.ts'
 
-/** The guarantees of docs/history.md that a run checks. */
+/** The guarantees of history and of planned operations that a run checks. */
 export type Guarantee =
   | 'exactly once, in order'
   | 'stable positions'
@@ -10,6 +10,11 @@ export type Guarantee =
   | 'plain subscribers are unaffected'
   | 'revocation stops replay'
   | 'unforgeable sender'
+  | 'rules change by agreement'
+  | 'kept messages survive'
+  | 'gateways follow a takeover'
+  | 'paused recording is reported'
+  | 'a clean stop blocks no revocation'
 
 /** A broken guarantee. */
 export interface Violation {
@@ -21,6 +26,9 @@ export interface Violation {
 
 /** A gateway disconnects a TCP subscriber within this time instead of sending it a gap. */
 const TCP_GAP_MS = 2_000
+
+/** The times in a gap are whole milliseconds of another process's clock. */
+const CLOCK_MS = 5
 
 /** Channels of Sentinel, liveness probes, the control plane and member events, which exist without history too. */
 const INFRASTRUCTURE = /^__sentinel__:hello$|^__respcast__:(join|leave):|^\{respcast:(?!.*:history)/
@@ -43,7 +51,11 @@ export function check(trace: Trace): Violation[] {
       ...checkLosses(trace, followed),
       ...checkGaps(trace, followed),
     ]),
-    ...trace.plain.flatMap((connection) => [...checkPlain(trace, connection)]),
+    ...trace.plain.flatMap((connection) => [
+      ...checkPlain(trace, connection),
+      ...checkPlainLosses(trace, connection),
+    ]),
+    ...trace.findings,
     ...checkRevocations(trace),
   ].toSorted((a, b) => a.atMs - b.atMs)
 }
@@ -188,6 +200,33 @@ function* checkPlain(trace: Trace, connection: PlainConnection): Generator<Viola
       if (!channels.has(channel) || received.has(publish)) continue
       yield { guarantee, atMs: sentMs, text: `${name} missed ${nameOf(publish)}` }
     }
+  }
+}
+
+/** At a gateway, an accepted publish arrives, or a gap names its time, or the connection closes, before the next recovery is complete. */
+function* checkPlainLosses(trace: Trace, connection: PlainConnection): Generator<Violation> {
+  const { name, isNative, pushes, subscribedMs, closedMs } = connection
+  if (isNative) return
+  const rooms = new Set(trace.followed.map(({ channel }) => channel))
+  const received = new Set(pushes.map(({ words }) => words.at(-1)))
+  const gaps = pushes.filter(({ words }) => words[0] === 'gap')
+  for (const publish of trace.publishes) {
+    const { outcome, channel, payload, sentMs, repliedMs } = publish
+    if (outcome !== 'accepted' || sentMs < subscribedMs || sentMs > closedMs) continue
+    if (!rooms.has(channel) || received.has(payload)) continue
+    const round = trace.rounds.find(({ steadyMs }) => steadyMs > repliedMs)
+    if (!round) continue
+    const dueMs = Math.max(round.endedMs, round.steadyMs + TCP_GAP_MS)
+    const isCovered = gaps.some(
+      ({ atMs, words: [, scope = '', from, to] }) =>
+        atMs <= dueMs &&
+        (scope === channel || !rooms.has(scope)) &&
+        Number(from) <= repliedMs + CLOCK_MS &&
+        Number(to) >= sentMs - CLOCK_MS,
+    )
+    if (isCovered || closedMs <= dueMs) continue
+    const text = `${name} missed ${nameOf(publish)} of ${publish.publisher} without a gap`
+    yield { guarantee: 'no silent loss', atMs: sentMs, text }
   }
 }
 

@@ -5,7 +5,8 @@ import { textOf, waitUntil } from '../../support/topologies/ask-node.ts'
 import type { GatewayProcess } from '../../support/topologies/gateway.ts'
 import type { Node } from '../../support/topologies/node.ts'
 import type { TcpProxy } from '../../support/topologies/tcp-proxy.ts'
-import { FAULTS, replaced, type Fault } from '../faults.ts'
+import { EVERYWHERE, FAULTS, replaced, type Fault } from '../faults.ts'
+import type { PresenceRun } from '../presence/presence-run.ts'
 import { LAPSE_MS, type Disturbance } from '../presence/trace.ts'
 import type { Stage } from '../stage.ts'
 import type { Cast } from './actors.ts'
@@ -16,6 +17,9 @@ import { now, type Impact } from './trace.ts'
 /** The state in which a fault strikes. */
 export interface Scene extends Cast {
   readonly roles: Roles
+  readonly presence: PresenceRun | undefined
+  /** The built program of the previous release. */
+  readonly previous: string | undefined
 }
 
 /** A failure that is over when its promise settles. */
@@ -23,6 +27,8 @@ export interface HistoryFault {
   readonly impact: Impact
   /** All by default. */
   readonly topologies?: Fault['topologies']
+  /** The topologies on which it takes so long that a mixed run draws it less often. */
+  readonly slowOn?: Fault['topologies']
   /** The gateways that it disturbs; all by default. */
   readonly targets?: Targets
   /** What it means for presence; `delay` by default. A `failover` is a `loss` where there is a replica. */
@@ -36,7 +42,7 @@ type Targets = readonly (keyof Roles)[]
 export const ISOLATION_MS = LAPSE_MS + 500
 
 const RECORDERS: Targets = ['writer', 'standby']
-const REPLICATED = ['sentinel', 'cluster'] as const
+export const REPLICATED = ['sentinel', 'cluster'] as const
 
 /** Ends gateways with a signal, and starts them again. */
 function restart(signal: NodeJS.Signals, targets: Targets): HistoryFault {
@@ -105,15 +111,19 @@ function cut(targets: Targets, isSilent: boolean): HistoryFault {
   }
 }
 
-/** Keeps the spare from the upstream beyond its lease: by losing what it sends, or else by suspending it. */
-async function isolateSpare({ stage, roles: { spare } }: Scene): Promise<void> {
-  const proxy = stage.proxies[stage.gateways.indexOf(spare)]
+/** Keeps a gateway from the upstream until a promise resolves: by losing what it sends, or else by suspending it. */
+export async function isolate(
+  stage: Stage,
+  gateway: GatewayProcess,
+  until: Promise<unknown>,
+): Promise<void> {
+  const proxy = stage.proxies[stage.gateways.indexOf(gateway)]
   if (proxy) proxy.hold('up')
-  else spare.pause()
-  await wait(ISOLATION_MS)
+  else gateway.pause()
+  await until
   proxy?.cutAll()
   if (proxy) proxy.release()
-  else spare.resume()
+  else gateway.resume()
 }
 
 /** One of the delivery faults, aimed at the history's master or at another one. */
@@ -200,14 +210,15 @@ export const HISTORY_FAULTS: Readonly<Record<string, HistoryFault>> = {
     impact: 'connections',
     targets: ['spare'],
     effect: 'isolation',
-    run: isolateSpare,
+    slowOn: EVERYWHERE,
+    run: ({ stage, roles }) => isolate(stage, roles.spare, wait(ISOLATION_MS)),
   },
   'client-kill': atMaster('kill-subscribers'),
   'script-flush': command('nothing', 'SCRIPT', 'FLUSH'),
   flushall: { ...command('recording', 'FLUSHALL'), effect: 'loss' },
   'kill-upstream': { ...atMaster('kill'), effect: 'loss' },
   'pause-upstream': { ...atMaster('pause'), effect: 'failover' },
-  failover: { ...atMaster('failover'), effect: 'failover' },
+  failover: { ...atMaster('failover'), effect: 'failover', slowOn: ['sentinel'] },
   'kill-other-master': atMaster('kill', 'other'),
   'lose-tail': { impact: 'recording', topologies: REPLICATED, effect: 'loss', run: loseTail },
   'move-slot': { impact: 'recording', topologies: ['cluster'], run: moveSlot },

@@ -5,9 +5,10 @@ import { checkPresence, type PresenceViolation } from '../presence/checker.ts'
 import { PresenceRun } from '../presence/presence-run.ts'
 import type { PresenceTrace } from '../presence/trace.ts'
 import type { StageOptions } from '../stage.ts'
-import { startActors, type Cast } from './actors.ts'
+import { startActors } from './actors.ts'
 import { check, type Violation } from './checker.ts'
-import { HISTORY_FAULTS, type HistoryFault } from './faults.ts'
+import type { HistoryFault, Scene } from './faults.ts'
+import { faultOf } from './mix.ts'
 import { raceRevocation } from './revocations.ts'
 import { RECOVERY_MS, startHistoryStage, steady, type Roles } from './stage.ts'
 import { now, Trace } from './trace.ts'
@@ -15,8 +16,10 @@ import { now, Trace } from './trace.ts'
 /** The plan of a run. */
 export interface HistoryChaosOptions extends Pick<StageOptions, 'topology' | 'program' | 'dist'> {
   readonly seed: number
-  /** Names of {@link HISTORY_FAULTS}, in the order in which they strike. */
+  /** Names of faults and operations, in the order in which they strike. */
   readonly faults: readonly string[]
+  /** The built program for `previous-release`. */
+  readonly previous?: string | undefined
   /** Adds members and watchers, and some seconds to each round. */
   readonly hasPresence?: boolean
   /** Gets a line of progress after each fault. */
@@ -38,31 +41,10 @@ export interface HistoryChaosReport {
 /** The last round, which gives the messages of the one before time to arrive. */
 const CALM: HistoryFault = { impact: 'nothing', run: () => Promise.resolve() }
 
-/** Picks faults that a topology supports, in shuffled passes, so that each strikes about equally often. */
-export function mixFaults(
-  topology: StageOptions['topology'],
-  count: number,
-  seed: number,
-): string[] {
-  const dice = new Dice(seed)
-  const plan: string[] = []
-  while (plan.length < count) {
-    const left = Object.keys(HISTORY_FAULTS).filter((name) => supports(topology, name))
-    while (left.length > 0) plan.push(...left.splice(dice.below(left.length), 1))
-  }
-  return plan.slice(0, count)
-}
-
-function supports(topology: StageOptions['topology'], name: string): boolean {
-  const fault = HISTORY_FAULTS[name]
-  return fault !== undefined && (fault.topologies?.includes(topology) ?? true)
-}
-
 /** Injects one fault after another, each once all followers have recovered from the last, and checks what the clients saw. */
 export async function historyChaos(options: HistoryChaosOptions): Promise<HistoryChaosReport> {
-  const { topology, faults, seed, log } = options
-  const unknown = faults.find((name) => !supports(topology, name))
-  if (unknown !== undefined) throw new Error(`the ${topology} topology has no fault '${unknown}'`)
+  const { topology, faults, seed, previous, log } = options
+  const plan = faults.map((name) => ({ name, fault: faultOf(topology, name) }))
   const stage = await startHistoryStage(options)
   const trace = new Trace()
   try {
@@ -70,15 +52,15 @@ export async function historyChaos(options: HistoryChaosOptions): Promise<Histor
     let roles = await steady(stage, 0)
     const actors = startActors({ stage, trace, dice: new Dice(seed) })
     const presence = options.hasPresence ? new PresenceRun(stage, new Dice(seed + 2)) : undefined
-    const cast = { stage, trace, presence, dice: new Dice(seed + 1) }
+    const cast = { stage, trace, presence, previous, dice: new Dice(seed + 1) }
     let failure: unknown
     try {
       await caughtUp(trace, now())
       await presence?.settle()
       roles = await steady(stage, now())
-      for (const [at, name] of faults.entries()) {
+      for (const [at, { name, fault }] of plan.entries()) {
         const startedMs = now()
-        roles = await playRound(cast, roles, name, HISTORY_FAULTS[name] as HistoryFault)
+        roles = await playRound(cast, roles, name, fault)
         log?.(`${at + 1} ${name}: ${Math.round(now() - startedMs)} ms`)
       }
       await playRound(cast, roles, 'none', CALM)
@@ -101,7 +83,7 @@ export async function historyChaos(options: HistoryChaosOptions): Promise<Histor
 
 /** @returns The roles after the recovery. */
 async function playRound(
-  cast: Cast & { readonly presence: PresenceRun | undefined },
+  cast: Omit<Scene, 'roles'>,
   roles: Roles,
   name: string,
   fault: HistoryFault,

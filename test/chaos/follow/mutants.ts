@@ -1,12 +1,14 @@
 import type { Mutant } from '../mutants.ts'
 import type { Guarantee } from './checker.ts'
 
-/** A change to the built server that breaks a guarantee under some faults of a standalone upstream. */
+/** A change to the built server that breaks a guarantee under some faults or operations. */
 export interface HistoryMutant extends Pick<
   Mutant,
   'name' | 'file' | 'search' | 'replace' | 'faults'
 > {
   readonly breaks: Guarantee
+  /** `standalone` by default. */
+  readonly topology?: Mutant['topology']
 }
 
 /** The checker has to report each under the guarantee that it breaks. */

@@ -1,7 +1,7 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import { askNode, waitUntil } from '../../support/topologies/ask-node.ts'
 import type { GatewayProcess } from '../../support/topologies/gateway.ts'
-import { accessTo, deliveryOf, settle, type Cast } from './actors.ts'
+import { accessTo, deliveryOf, publishAt, type Cast } from './actors.ts'
 import { Connection } from './connection.ts'
 import { dataNode, ROOMS, VAULT } from './stage.ts'
 import { now, type Publish, type Revocation } from './trace.ts'
@@ -69,11 +69,7 @@ export async function raceRevocation(cast: Cast): Promise<Connection | undefined
 export async function revokeStalledReplay(cast: Cast): Promise<void> {
   const { stage, trace } = cast
   const node = await dataNode(stage)
-  const store = async (text: string): Promise<Publish> => {
-    const publish = trace.publish({ publisher: 'vault', sender: undefined }, VAULT, text)
-    settle(publish, await node.ask('PUBLISH', VAULT, publish.payload))
-    return publish
-  }
+  const store = (text: string): Promise<Publish> => publishAt(node, trace, VAULT, text)
   for (let count = 1; count < VAULT_MESSAGES; count++) await store(VAULT_TEXT)
   const last = await store(VAULT_TEXT)
   const victim = await replay(cast, VAULT)

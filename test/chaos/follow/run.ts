@@ -1,20 +1,24 @@
 /**
- * Injects faults into three gateways and their upstream, and checks the guarantees of history and presence. Exits with 1 if one is
+ * Injects faults and planned operations into three gateways and their upstream, and checks the guarantees of history and presence. Exits with 1 if one is
  * violated, or if the followers do not recover.
  *
  * `npm run chaos -- history [--topology standalone|sentinel|cluster --program redis-server|valkey-server --faults N --fault NAMES
- * --seed N --dist FOLDER --dump FILE]`. docs/testing.md describes the faults.
+ * --seed N --dist FOLDER --previous FOLDER --dump FILE]`. docs/fault-checkers.md describes the faults.
  *
  * `npm run chaos -- history --mutants [--only TEXT]` removes one safeguard at a time, and exits with 1 if the checker misses that.
  */
-import { writeFileSync } from 'node:fs'
+import { rmSync, writeFileSync } from 'node:fs'
+import { dirname, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { buildMutant, removeMutants } from '../mutants.ts'
+import { buildMutant } from '../mutants.ts'
 import { planOf } from '../plan.ts'
 import { presenceFigures } from '../presence/figures.ts'
 import { PRESENCE_MUTANTS } from '../presence/mutants.ts'
-import { historyChaos, mixFaults, type HistoryChaosReport } from './history-chaos.ts'
+import { historyChaos, type HistoryChaosReport } from './history-chaos.ts'
+import { mixFaults } from './mix.ts'
 import { HISTORY_MUTANTS } from './mutants.ts'
+import { buildPreviousRelease } from './previous-release.ts'
+import type { Round } from './trace.ts'
 
 const { values } = parseArgs({
   options: {
@@ -24,13 +28,15 @@ const { values } = parseArgs({
     fault: { type: 'string' },
     seed: { type: 'string', default: '1' },
     dist: { type: 'string' },
+    previous: { type: 'string' },
     dump: { type: 'string' },
     mutants: { type: 'boolean', default: false },
     only: { type: 'string', default: '' },
   },
 })
 
-const MOST_SHOWN = 30
+/** For each guarantee and fault. */
+const MOST_SHOWN = 4
 
 const topology = oneOf('topology', ['standalone', 'sentinel', 'cluster'])
 const program = oneOf('program', ['valkey-server', 'redis-server'])
@@ -58,11 +64,17 @@ async function run(): Promise<boolean> {
     fault === undefined ? mixFaults(topology, wholeNumber('faults'), seed) : planOf(fault)
   const report = await historyChaos({
     ...{ topology, program, seed, faults, hasPresence: true, log: console.log },
-    ...(dist === undefined ? {} : { dist }),
+    ...(dist === undefined ? {} : { dist: resolve(dist) }),
+    previous: await previousFor(faults),
   })
   print(report)
   if (dump !== undefined) writeFileSync(dump, JSON.stringify(report, abridge))
   return report.violations.length === 0 && report.failure === undefined
+}
+
+async function previousFor(faults: readonly string[]): Promise<string | undefined> {
+  if (!faults.includes('previous-release')) return undefined
+  return values.previous === undefined ? buildPreviousRelease() : resolve(values.previous)
 }
 
 function abridge(key: string, value: unknown): unknown {
@@ -89,8 +101,15 @@ function print({ trace, presence, violations, failure, version }: HistoryChaosRe
   console.log(`${topology}, ${version}, seed ${seed}`)
   for (const [name, figure] of Object.entries(figures))
     console.log(`${String(figure).padStart(9)} ${name}`)
-  for (const { guarantee, atMs, text } of violations.slice(0, MOST_SHOWN)) {
+  printKinds(rounds.filter(({ fault, endedMs }) => fault !== 'none' && endedMs < Infinity))
+  // One loss repeats for every message and client, and would hide the other violations.
+  const counts = new Map<string, number>()
+  for (const { guarantee, atMs, text } of violations) {
     const round = roundAt(atMs)
+    const group = `${guarantee} ${round?.startedMs}`
+    const count = counts.get(group) ?? 0
+    counts.set(group, count + 1)
+    if (count >= MOST_SHOWN) continue
     const when =
       round &&
       `${Math.round(atMs - round.startedMs)} ms into ${rounds.indexOf(round) + 1} ${round.fault}`
@@ -101,26 +120,41 @@ function print({ trace, presence, violations, failure, version }: HistoryChaosRe
   console.log(`${violations.length} violations`)
 }
 
+/** Prints how often each kind of fault struck, and its mean time with the recovery. */
+function printKinds(rounds: readonly Round[]): void {
+  const all = 'of all kinds'
+  for (const name of [...new Set(rounds.map(({ fault }) => fault).toSorted()), all]) {
+    const own = rounds.filter(({ fault }) => name === all || fault === name)
+    if (own.length === 0) continue
+    const totalMs = own.reduce((sum, { startedMs, endedMs }) => sum + endedMs - startedMs, 0)
+    console.log(
+      `${String(own.length).padStart(9)} ${name}, ${(totalMs / own.length / 1_000).toFixed(1)} s each`,
+    )
+  }
+}
+
 /** @returns True if the checker caught every mutant. */
 async function tryMutants(): Promise<boolean> {
   let survivors = 0
   for (const [serial, mutant] of [...HISTORY_MUTANTS, ...PRESENCE_MUTANTS].entries()) {
     const { name, breaks, faults } = mutant
     if (!name.includes(values.only)) continue
-    const dist = buildMutant(mutant, serial)
+    // A folder of this process, which parallel runs leave alone.
+    const dist = buildMutant(mutant, process.pid)
     const { violations } = await historyChaos({
-      topology: 'standalone',
+      topology: mutant.topology ?? 'standalone',
       program,
       seed,
       faults,
       dist,
+      previous: await previousFor(faults),
       hasPresence: serial >= HISTORY_MUTANTS.length,
     })
+    rmSync(dirname(dist), { recursive: true })
     const isCaught = violations.some(({ guarantee }) => guarantee === breaks)
     if (!isCaught) survivors++
     console.log(`${isCaught ? 'caught' : 'SURVIVES'}: ${name} (${breaks})`)
   }
-  removeMutants()
   console.log(`${survivors} mutants survive`)
   return survivors === 0
 }

@@ -3,7 +3,7 @@ import { historyNames } from '../../../server/history/upstream/names.ts'
 import { keySlot } from '../../../shared/key-slot.ts'
 import type { RespValue } from '../../../shared/resp/types.ts'
 import { textOf, waitUntil } from '../../support/topologies/ask-node.ts'
-import type { GatewayProcess } from '../../support/topologies/gateway.ts'
+import type { GatewayProcess, Setup } from '../../support/topologies/gateway.ts'
 import type { Node } from '../../support/topologies/node.ts'
 import { GRACE_MS, LEASE_MS as UPSTREAM_LEASE_MS } from '../presence/trace.ts'
 import { startStage, type Stage, type StageOptions } from '../stage.ts'
@@ -14,6 +14,8 @@ export const NAMES = historyNames('default')
 export const ROOMS = ['room:1', 'room:2', 'room:3'] as const
 /** A channel with more kept bytes than a socket's buffers hold. */
 export const VAULT = 'vault:1'
+/** A channel whose rule operations change. */
+export const NOTES = 'notes:1'
 /** The name and password of a user without a token. */
 export const BACKEND = ['backend', 'chaos-password'] as const
 
@@ -25,6 +27,27 @@ export const RECOVERY_MS = 60_000
 /** The gateways by their part in the recording. */
 export type Roles = Readonly<Record<'writer' | 'standby' | 'spare', GatewayProcess>>
 
+/** The two sets of rules between which a run changes. They have the same globs, so a change begins no epoch. */
+export const RULE_SETS = [ruleSet(2_000, 5), ruleSet(1_500, 8)] as const
+
+function ruleSet(roomCount: number, noteCount: number) {
+  const rules = [
+    `room:* count ${roomCount} age 3600 sender yes`,
+    'vault:* count 128 age 3600 bytes 16mb',
+    `notes:* count ${noteCount} age 3600`,
+  ]
+  return { rules, noteCount }
+}
+
+/** A gateway's setup with other history rules. They end its command line. */
+export function withRules({ dist, directives }: Setup, rules: readonly string[]): Setup {
+  const others = directives.slice(0, directives.indexOf('--history'))
+  return {
+    dist,
+    directives: [...others, ...rules.flatMap((rule) => ['--history', ...rule.split(' ')])],
+  }
+}
+
 /** Starts an upstream and three gateways whose limits no follower of a run exceeds. */
 export function startHistoryStage(
   options: Pick<StageOptions, 'topology' | 'program' | 'dist'>,
@@ -35,11 +58,10 @@ export function startHistoryStage(
     outputLimitKb: 32_768,
     acl: `user default on nopass &* +@all\nuser ${BACKEND[0]} on >${BACKEND[1]} &* +@all\n`,
     directives: [
-      '--history room:* count 2000 age 3600 sender yes',
-      '--history vault:* count 128 age 3600 bytes 16mb',
       `--presence lobby:* --presence-grace ${GRACE_MS / 1_000} --notify-events members`,
       `--upstream-lease ${UPSTREAM_LEASE_MS / 1_000}`,
       '--drain-grace-seconds 0 --drain-seconds 0',
+      ...RULE_SETS[0].rules.map((rule) => `--history ${rule}`),
     ].flatMap((line) => line.split(' ')),
   })
 }

@@ -1,4 +1,5 @@
 import type { Position } from '../../../shared/position.ts'
+import type { Violation } from './checker.ts'
 
 /** The time of all records: Unix milliseconds that never go back. */
 export function now(): number {
@@ -45,6 +46,8 @@ export interface Followed {
 /** One connection that uses SUBSCRIBE or PSUBSCRIBE, at a gateway or at the upstream. */
 export interface PlainConnection {
   readonly name: string
+  /** It is connected to the upstream, which reports no gaps. */
+  readonly isNative: boolean
   /** Its pushes after the confirmation. */
   readonly pushes: { readonly atMs: number; readonly words: readonly string[] }[]
   subscribedMs: number
@@ -84,6 +87,10 @@ export class Trace {
   readonly plain: PlainConnection[] = []
   readonly revocations: Revocation[] = []
   readonly rounds: Round[] = []
+  /** By follower, the last time at which it got a gap or an error, or lost its connection. */
+  readonly interruptedMs = new Map<string, number>()
+  /** Violations that operations saw in the replies to their own requests. */
+  readonly findings: Violation[] = []
 
   /** Records a publish that is about to be sent, and makes its payload unique. */
   publish(who: Pick<Publish, 'publisher' | 'sender'>, channel: string, text: string): Publish {

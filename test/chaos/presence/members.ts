@@ -45,6 +45,19 @@ export class Members {
     for (const user of this.#tabs.keys()) this.#closeAll(user)
   }
 
+  /** New users join every room at every gateway, and unsubscribe when a promise resolves. */
+  async passThrough(until: Promise<unknown>): Promise<void> {
+    const visit = async (gateway: number, room: string): Promise<void> => {
+      // A gap closes a TCP subscriber, which would then stay for the grace period.
+      const [tab] = await Promise.all([
+        this.#open(this.#newUser('passer', room), gateway, true),
+        until,
+      ])
+      if (tab) await this.#unsubscribe(tab)
+    }
+    await Promise.all(this.#stage.gateways.flatMap((_, at) => ROOMS.map((room) => visit(at, room))))
+  }
+
   async #repeat(life: () => Promise<void>): Promise<void> {
     while (await this.#pause(RETRY_MS)) await life()
   }
@@ -108,10 +121,10 @@ export class Members {
     return this.#open(user, step === 'reload' ? tab.record.gateway : anywhere)
   }
 
-  #newUser(kind: string): User {
+  #newUser(kind: string, room: string = this.#dice.pick(ROOMS)): User {
     const { users } = this.#trace
     const user: User = {
-      ...{ name: `jwt:${kind}${users.length}`, room: this.#dice.pick(ROOMS), tabs: [], writes: [] },
+      ...{ name: `jwt:${kind}${users.length}`, room, tabs: [], writes: [] },
       ...{ revokingMs: Infinity, revokedMs: Infinity },
     }
     users.push(user)
@@ -128,11 +141,15 @@ export class Members {
   }
 
   /** @returns Undefined if the gateway is unavailable. */
-  async #open(user: User, gateway: number): Promise<OpenTab | undefined> {
+  async #open(
+    user: User,
+    gateway: number,
+    isWebSocket = this.#dice.oneIn(2),
+  ): Promise<OpenTab | undefined> {
     const target = this.#stage.gateways[gateway] as GatewayProcess
     const { port, wsUrl } = target
     const token = await target.mint(subjectOf(user), GRANTS)
-    const access = this.#dice.oneIn(2) ? { wsUrl, token } : { port, auth: ['jwt', token] as const }
+    const access = isWebSocket ? { wsUrl, token } : { port, auth: ['jwt', token] as const }
     const connection = await Connection.open(access).catch(() => undefined)
     if (this.#isStopped) connection?.close()
     if (connection?.isOpen !== true) return undefined

@@ -1,5 +1,6 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import type { Dice } from '../../support/dice.ts'
+import type { GatewayProcess } from '../../support/topologies/gateway.ts'
 import type { Actor } from '../actors.ts'
 import { ISOLATION_MS, type HistoryFault } from '../follow/faults.ts'
 import type { Roles } from '../follow/stage.ts'
@@ -16,9 +17,9 @@ const CURRENT_MS = 300
 /** The members, watchers and backend that take part in a history chaos run. */
 export class PresenceRun {
   readonly trace = new PresenceTrace()
+  readonly members: Members
   readonly #stage: Stage
   readonly #dice: Dice
-  readonly #members: Members
   readonly #watchers: readonly Watcher[]
   readonly #listener: Actor
 
@@ -29,12 +30,12 @@ export class PresenceRun {
     this.#watchers = stage.gateways.flatMap((_, gateway) =>
       ROOMS.map((room) => startWatcher(stage, this.trace, gateway, room)),
     )
-    this.#members = new Members(stage, this.trace, dice)
+    this.members = new Members(stage, this.trace, dice)
   }
 
   /** Notes a fault that is about to strike. */
   disturb({ impact, targets, effect = 'delay' }: HistoryFault, roles: Roles): void {
-    if (impact === 'nothing') return
+    if (impact === 'nothing' || targets?.length === 0) return
     const { gateways, upstream } = this.#stage
     const startedMs = now()
     const lossOr = upstream.kind === 'standalone' ? 'delay' : 'loss'
@@ -47,19 +48,27 @@ export class PresenceRun {
     this.trace.disturbances.push(disturbance)
   }
 
+  /** Notes a step of an operation. @returns The record, which the caller ends when the gateways are ready again. */
+  disturbSome(kind: Disturbance['kind'], some: readonly GatewayProcess[]): Disturbance {
+    const gateways = some.map((gateway) => this.#stage.gateways.indexOf(gateway))
+    const disturbance = { gateways, kind, startedMs: now(), endedMs: Infinity }
+    this.trace.disturbances.push(disturbance)
+    return disturbance
+  }
+
   /** Notes that all gateways are ready, lets the watchers catch up, and takes a census of each room. */
   async settle(): Promise<void> {
     const last = this.trace.disturbances.at(-1)
     if (last?.endedMs === Infinity) last.endedMs = now()
     await wait(SLACK_MS + CURRENT_MS)
-    this.#members.isResting = true
+    this.members.isResting = true
     this.trace.censuses.push(...(await Promise.all(ROOMS.map((room) => this.#census(room)))))
-    this.#members.isResting = false
+    this.members.isResting = false
   }
 
   async stop(): Promise<void> {
     this.trace.endedMs = now()
-    this.#members.stop()
+    this.members.stop()
     await Promise.all([this.#listener, ...this.#watchers].map((actor) => actor.stop()))
   }
 

@@ -42,10 +42,12 @@ function correctRun() {
   )
   const push = (...words: string[]) => ({ atMs: 200, words })
   const pushes = [0, 1, 2].map((id) => push('message', CHANNEL, `#${id}`))
-  trace.plain.push({ name: 'plain', pushes, subscribedMs: 0, closedMs: Infinity })
+  pushes.push({ ...push('gap', '', '390', '450'), atMs: 450 }, push('message', CHANNEL, '#4'))
+  const plain = { name: 'plain', isNative: false, pushes, subscribedMs: 0, closedMs: Infinity }
+  trace.plain.push(plain)
   const revocation = { user: 'victim', deliveries: [message(0, 1, 1)], repliedMs: 150 }
   trace.revocations.push(revocation)
-  return { trace, a, b, pushes, push, revocation }
+  return { trace, a, b, plain, pushes, push, revocation }
 }
 
 type Change = (run: ReturnType<typeof correctRun>) => unknown
@@ -66,6 +68,10 @@ test.each<[string, Change]>([
       (trace.publish({ publisher: 'p', sender: undefined }, CHANNEL, '').repliedMs = 1),
   ],
   [
+    'a disconnect instead of a gap',
+    ({ plain, pushes }) => Object.assign(plain, { pushes: pushes.slice(0, 3), closedMs: 450 }),
+  ],
+  [
     'a liveness probe at a native subscriber',
     ({ pushes, push }) => pushes.push(push('pmessage', '*', '{respcast:g:1}:beacon', '7')),
   ],
@@ -73,7 +79,7 @@ test.each<[string, Change]>([
   expect(brokenBy(change)).toEqual([])
 })
 
-const BROKEN: Readonly<Record<Guarantee, Readonly<Record<string, Change>>>> = {
+const BROKEN: Partial<Record<Guarantee, Readonly<Record<string, Change>>>> = {
   'exactly once, in order': {
     'a duplicate': ({ a }) => a.splice(2, 0, message(0, 1, 1)),
     'swapped messages': ({ a }) => a.splice(1, 2, message(1, 1, 3), message(0, 1, 1)),
@@ -93,6 +99,11 @@ const BROKEN: Readonly<Record<Guarantee, Readonly<Record<string, Change>>>> = {
     'a new epoch without a gap': ({ a }) => (a[4] = marker('position', 450, 2, 5)),
     'a gap before the lost message was sent': ({ a }) => (a[4] = marker('gap', 390, 2, 5)),
     'a gap after the recovery': ({ a }) => (a[4] = marker('gap', 700, 2, 5)),
+    'a plain subscriber without a gap': ({ pushes }) => pushes.splice(3, 1),
+    'a plain gap that ends before the loss': ({ pushes, push }) =>
+      (pushes[3] = push('gap', '', '350', '380')),
+    'a plain gap that begins after the loss': ({ pushes, push }) =>
+      (pushes[3] = push('gap', '', '420', '450')),
   },
   'no needless gap': {
     'a gap in a harmless fault': ({ a }) => a.splice(2, 0, marker('gap', 150, 1, 1)),
@@ -109,6 +120,10 @@ const BROKEN: Readonly<Record<Guarantee, Readonly<Record<string, Change>>>> = {
     'a later message': ({ revocation }) => revocation.deliveries.push(message(1, 1, 3)),
     'a replay that finishes': ({ trace, revocation }) =>
       Object.assign(revocation, { unreached: trace.publishes[0] }),
+  },
+  'kept messages survive': {
+    'the finding of an operation': ({ trace }) =>
+      trace.findings.push({ guarantee: 'kept messages survive', atMs: 1, text: '' }),
   },
   'unforgeable sender': {
     'a removed sender': ({ a }) => (a[1] = message(0, 1, 1, { sender: undefined })),
