@@ -232,17 +232,7 @@ async function fullUpstream(scene: Scene): Promise<void> {
 async function rollingRestart(scene: Scene): Promise<void> {
   const { stage, dice } = scene
   const revokeAt = async (gateway: GatewayProcess): Promise<undefined> => {
-    // Enough for a running gateway on a busy machine, and well below the lease of a stopped one.
-    await askNode(
-      gateway,
-      'TOKEN',
-      'REVOKE',
-      'SUB',
-      `unused${Math.round(now())}`,
-      'WAIT',
-      'ALL',
-      '3000',
-    )
+    await askNode(gateway, 'TOKEN', 'REVOKE', 'SUB', `unused${Math.round(now())}`)
   }
   // A process that an earlier fault killed is rightly waited for until its lease ends.
   await waitUntil(
