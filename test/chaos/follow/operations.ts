@@ -152,6 +152,9 @@ async function manualFailover(scene: Scene): Promise<void> {
 async function pausedMasterReturns(scene: Scene): Promise<void> {
   const { stage, presence } = scene
   const master = await dataNode(stage)
+  // A gateway has one write in flight, so other members rest to let the joins be that one.
+  if (presence) presence.members.isResting = true
+  await wait(700)
   master.pause()
   try {
     const takeover = replaced(stage, master).then(() =>
@@ -167,6 +170,7 @@ async function pausedMasterReturns(scene: Scene): Promise<void> {
     await wait(500)
   } finally {
     master.resume()
+    if (presence) presence.members.isResting = false
   }
 }
 
