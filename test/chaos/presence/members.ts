@@ -6,7 +6,7 @@ import type { GatewayProcess } from '../../support/topologies/gateway.ts'
 import { Connection } from '../follow/connection.ts'
 import { now } from '../follow/trace.ts'
 import type { Stage } from '../stage.ts'
-import { ROOMS, type PresenceTrace, type Tab, type User } from './trace.ts'
+import { BUSY_ROOMS, QUIET_ROOM, type PresenceTrace, type Tab, type User } from './trace.ts'
 
 const MAX_TABS = 3
 const GRANTS = { channels: ['*'], presence: ['*'] }
@@ -45,17 +45,17 @@ export class Members {
     for (const user of this.#tabs.keys()) this.#closeAll(user)
   }
 
-  /** New users join every room at every gateway, and unsubscribe when a promise resolves. */
+  /** A new user joins the quiet room at each gateway, and unsubscribes when a promise resolves. */
   async passThrough(until: Promise<unknown>): Promise<void> {
-    const visit = async (gateway: number, room: string): Promise<void> => {
+    const visit = async (gateway: number): Promise<void> => {
       // A gap closes a TCP subscriber, which would then stay for the grace period.
       const [tab] = await Promise.all([
-        this.#open(this.#newUser('passer', room), gateway, true),
+        this.#open(this.#newUser('passer', QUIET_ROOM), gateway, true),
         until,
       ])
       if (tab) await this.#unsubscribe(tab)
     }
-    await Promise.all(this.#stage.gateways.flatMap((_, at) => ROOMS.map((room) => visit(at, room))))
+    await Promise.all([...this.#stage.gateways.keys()].map(visit))
   }
 
   async #repeat(life: () => Promise<void>): Promise<void> {
@@ -121,7 +121,7 @@ export class Members {
     return this.#open(user, step === 'reload' ? tab.record.gateway : anywhere)
   }
 
-  #newUser(kind: string, room: string = this.#dice.pick(ROOMS)): User {
+  #newUser(kind: string, room: string = this.#dice.pick(BUSY_ROOMS)): User {
     const { users } = this.#trace
     const user: User = {
       ...{ name: `jwt:${kind}${users.length}`, room, tabs: [], writes: [] },

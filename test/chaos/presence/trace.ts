@@ -6,7 +6,10 @@ export const SLACK_MS = 3_000
 /** The members of a dead or cut-off gateway are gone after this time. */
 export const LAPSE_MS = LEASE_MS + GRACE_MS + SLACK_MS
 
-export const ROOMS = ['lobby:1', 'lobby:2'] as const
+export const BUSY_ROOMS = ['lobby:1', 'lobby:2'] as const
+/** Only operations use it. In a busy room, the next change makes a gateway notice a wrong list. */
+export const QUIET_ROOM = 'lobby:quiet'
+export const ROOMS = [...BUSY_ROOMS, QUIET_ROOM] as const
 
 /** One connection's subscription to its user's room. A time is Infinity if that did not happen. */
 export interface Tab {
