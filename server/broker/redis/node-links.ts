@@ -106,16 +106,16 @@ export class NodeLinks implements NodeConnections {
    * Waits until everything that was published through these nodes before has passed by here: the bus of a cluster keeps the order
    * of each node. A mark goes out at each, and comes back on this subscriber link.
    *
-   * @param others Nodes that can publish.
    * @param leastMs Longer, at least, where other nodes cannot be asked.
    */
-  rinse(others: readonly NodeLinks[], leastMs: number, done: () => void): void {
+  rinse(nodes: () => Iterable<NodeLinks>, leastMs: number, done: () => void): void {
     this.#rinse?.cancel()
     const rinse = new Rinse(this.#host.clock, this.#rinses++, leastMs, done, (mark) => {
-      for (const [at, { command }] of others.entries()) {
-        command.ask(NO_REPLY, ['PUBLISH', this.liveness.source.name, `${mark}${at}`])
+      const reachable = [...nodes()].filter(({ command }) => command.isUp)
+      for (const { command } of reachable) {
+        command.ask(NO_REPLY, ['PUBLISH', this.liveness.source.name, mark + command.state.address])
       }
-      return others.length
+      return reachable.length
     })
     this.#rinse = rinse
     if (this.liveness.source.state === 'in') rinse.begin()

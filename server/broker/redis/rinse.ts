@@ -21,10 +21,11 @@ export class Rinse {
   #missing: number | undefined
   #limit: Timer | undefined
   #rest: Timer | undefined
+  #again: Timer | undefined
 
   /**
    * @param serial Unique on its link.
-   * @param send Sends a mark through each node, with a number behind it, and answers how many.
+   * @param send Sends a mark through each node, with its address behind it, and answers how many.
    */
   constructor(
     clock: Clock,
@@ -44,13 +45,19 @@ export class Rinse {
   /** Sends the marks: they are heard from now on. */
   begin(): void {
     if (this.#missing !== undefined) return
-    this.#missing = this.#send(this.#mark)
-    this.#check()
+    const send = (): void => {
+      this.#missing = this.#send(this.#mark)
+      this.#check()
+    }
+    // The only nodes that could be asked may never answer, as a suspended master does not.
+    this.#again = this.#clock.every(MOST_MS, send)
+    send()
   }
 
   came(text: string): void {
     if (!text.startsWith(this.#mark)) return
     this.#seen.add(text)
+    this.#again?.cancel()
     this.#limit ??= this.#clock.after(MOST_MS, () => this.#end())
     this.#check()
   }
@@ -58,6 +65,7 @@ export class Rinse {
   cancel(): void {
     this.#limit?.cancel()
     this.#rest?.cancel()
+    this.#again?.cancel()
   }
 
   #check(): void {

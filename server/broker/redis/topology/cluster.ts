@@ -208,14 +208,16 @@ export class ClusterUpstream extends SharedUpstream {
       return
     }
     // What was published before now reaches every node on its own way, and may have come from the home before.
-    const all = [...this.#nodes.values()]
-    const others = all.filter(({ command }) => command.isUp)
-    const isAny = others.length < all.length
-    home.rinse(others, isAny ? LEAST_RINSE_MS : 0, () => {
-      if (this.#home !== home) return
-      this.#isHomeClear = true
-      this.interest.linkFound(home.subscriber)
-    })
+    const isAny = [...this.nodes].some(({ command }) => !command.isUp)
+    home.rinse(
+      () => this.nodes,
+      isAny ? LEAST_RINSE_MS : 0,
+      () => {
+        if (this.#home !== home) return
+        this.#isHomeClear = true
+        this.interest.linkFound(home.subscriber)
+      },
+    )
   }
 
   #tick(): void {

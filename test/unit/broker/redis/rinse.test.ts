@@ -66,3 +66,12 @@ test('waits for the first mark as long as its node stands still, and does not en
   clock.advance(60_000)
   expect(ends()).toBe(0)
 })
+
+test('sends its marks again each second until one has come', () => {
+  const { clock, sent, own } = rinse(2)
+  own.begin()
+  clock.advance(2_000)
+  own.came(`${MARK}7/0`)
+  clock.advance(60_000)
+  expect(sent).toHaveLength(6)
+})
