@@ -94,7 +94,11 @@ test('a starting gateway is not waited for, and has the change before it serves'
   // Without HSCAN it can register, but cannot read the shared state.
   await acl('on', 'nopass', '~*', '&*', '+@all', '-hscan')
   const b = await fleet.add('b')
-  const directives = { ...LONG_LEASE, 'upstream-user': 'late' }
+  const directives = {
+    ...LONG_LEASE,
+    'upstream-user': 'late',
+    'upstream-password-file': join(folderWith({ password: 'any' }), 'password'),
+  }
   const a = await fleet.add('a', { directives, isUnready: true })
   await eventually(() => idsAt(b)).toHaveLength(2)
   const token = await tokenOf('x', 5_000)
