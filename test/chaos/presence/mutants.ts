@@ -49,4 +49,13 @@ export const PRESENCE_MUTANTS: readonly PresenceMutant[] = [
     replace: "notify(stored and kind == 'restore', 'join', room, user) if profile ~= stored then",
     faults: ['cut-spare'],
   },
+  {
+    name: "presence trusts a deposed master's changes",
+    breaks: 'watchers agree with the room',
+    file: 'server/presence/upstream/upstream-store.js',
+    search: 'this.#doubtful.add(room);',
+    replace: '',
+    topology: 'cluster',
+    faults: ['paused-master-returns', 'paused-master-returns'],
+  },
 ]
