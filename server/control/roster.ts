@@ -2,6 +2,9 @@ import type { Clock } from '../base/clock.ts'
 import type { KnownNode } from './node.ts'
 import type { SeenNode } from './store.ts'
 
+/** A gateway whose lease ended this long ago is not listed. The upstream reserves its number for longer. */
+const LISTED_MS = 300_000
+
 /** Stopped gateways that are remembered. */
 const MOST_STOPPED = 4_096
 
@@ -34,6 +37,7 @@ export class Roster {
     const nodes = new Map<string, KnownNode>()
     for (const { record, leaseLeftMs } of seen) {
       if (record.id === this.#ownId || this.#stopped.has(record.id)) continue
+      if (leaseLeftMs < -LISTED_MS) continue
       nodes.set(record.id, { ...record, leaseEndsMs: nowMs + leaseLeftMs })
     }
     // A failover loses registrations and renewals. Their gateways may serve until their leases end.

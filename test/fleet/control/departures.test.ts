@@ -11,7 +11,7 @@ import {
   type Member,
   type Reply,
 } from '../../support/real-fleet.ts'
-import { askNode } from '../../support/topologies/ask-node.ts'
+import { askNode, textOf } from '../../support/topologies/ask-node.ts'
 
 const TAG = '{respcast:default}'
 
@@ -133,5 +133,25 @@ describe('the entry of a crashed gateway', () => {
     for (const gateway of [a, b]) {
       await eventually(async () => (await idsAt(gateway)).toSorted()).toEqual(expected)
     }
+  })
+
+  test('ages out five minutes after its lease has ended', async () => {
+    const fleet = await RealFleet.start()
+    const [a, b] = [await fleet.add('a'), await fleet.add('b')]
+    const id = await idOf(a)
+    await crash(a)
+    const line = textOf(await askNode(fleet.upstream, 'HGET', `${TAG}:nodes`, id))
+    const endedAgo = (ms: number) =>
+      askNode(
+        fleet.upstream,
+        'HSET',
+        `${TAG}:nodes`,
+        id,
+        line.replace(/ \d+/, ` ${Date.now() - ms}`),
+      )
+    await endedAgo(200_000)
+    await eventually(async () => (await b.nodes())['a']?.['fenced']).toBe(1)
+    await endedAgo(301_000)
+    await eventually(() => idsAt(b)).toEqual([await idOf(b)])
   })
 })
