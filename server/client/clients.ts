@@ -1,7 +1,7 @@
 import type { Identity } from '../acl/authorize.ts'
 import type { Clock } from '../base/clock.ts'
 import type { Scheduler } from '../base/scheduler.ts'
-import { idBase } from '../control/node.ts'
+import { idBase } from '../control/membership/node.ts'
 import type { Client, ClientHost } from './client.ts'
 import { ClientIndex } from './client-index.ts'
 import { CLOSES, type CloseCause } from './close.ts'

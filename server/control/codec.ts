@@ -1,6 +1,6 @@
 import { asciiJson } from '../base/ascii-json.ts'
 import type { ControlEntry } from './entry.ts'
-import type { NodeRecord } from './node.ts'
+import type { NodeRecord } from './membership/node.ts'
 import type { Register } from './register.ts'
 import { UNSIGNED, type Mac, type Signature } from './signature.ts'
 import type { LoggedEntry } from './store.ts'

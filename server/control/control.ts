@@ -1,4 +1,4 @@
-import type { KnownNode, NodeRecord } from './node.ts'
+import type { KnownNode, NodeRecord } from './membership/node.ts'
 import type { Edit, SharedPart } from './part.ts'
 import type { Calls } from './calls/calls.ts'
 import type { Questions } from './questions.ts'

@@ -25,7 +25,7 @@ import {
   type Rejection,
 } from './codec.ts'
 import { controlNames } from './names.ts'
-import type { NodeRecord } from './node.ts'
+import type { NodeRecord } from './membership/node.ts'
 import type { Register } from './register.ts'
 import type { Script } from '../upstream/script.ts'
 import { COMMIT, FORMAT, HEARTBEAT, LEAVE } from './scripts.ts'
@@ -40,7 +40,7 @@ import type {
   SeenNode,
   StoreFailure,
 } from './store.ts'
-import { decodeTombstone, encodeTombstone, TOMBSTONE_BYTES } from './tombstone.ts'
+import { decodeTombstone, encodeTombstone, TOMBSTONE_BYTES } from './membership/tombstone.ts'
 
 /** Entries that are read at a time, and registers: a page is taken in one turn of the event loop. */
 const LOG_PAGE = 100

@@ -1,5 +1,5 @@
 import type { ControlEntry } from './entry.ts'
-import type { NodeRecord } from './node.ts'
+import type { NodeRecord } from './membership/node.ts'
 import type { Register } from './register.ts'
 
 /** An entry with its place in the log. */

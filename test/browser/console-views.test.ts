@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Control } from '../../server/control/control.ts'
-import type { KnownNode, NodeRecord } from '../../server/control/node.ts'
+import type { KnownNode, NodeRecord } from '../../server/control/membership/node.ts'
 import { LOCAL_STATUS, type BrokerStatus } from '../../server/broker/status.ts'
 import { FakeControl, nodeRecord } from '../support/fake-control.ts'
 import { SOME_FIGURES, SOME_LINKS, upstreamStatus } from '../support/upstream-state.ts'

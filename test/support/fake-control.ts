@@ -4,7 +4,7 @@ import type {
   Control,
   ControlFigures,
 } from '../../server/control/control.ts'
-import type { KnownNode, NodeRecord } from '../../server/control/node.ts'
+import type { KnownNode, NodeRecord } from '../../server/control/membership/node.ts'
 import type { SharedPart } from '../../server/control/part.ts'
 import { splitKey } from '../../server/control/register.ts'
 import { silentLog } from '../../server/base/log.ts'

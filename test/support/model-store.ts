@@ -13,7 +13,7 @@ import {
   type LogRow,
 } from '../../server/control/codec.ts'
 import { controlNames } from '../../server/control/names.ts'
-import type { NodeRecord } from '../../server/control/node.ts'
+import type { NodeRecord } from '../../server/control/membership/node.ts'
 import { isNewer, type Register } from '../../server/control/register.ts'
 import { NO_SIGNATURE } from '../../server/control/signature.ts'
 import type {
@@ -26,7 +26,7 @@ import type {
   SeenNode,
   StoreFailure,
 } from '../../server/control/store.ts'
-import { decodeTombstone, encodeTombstone } from '../../server/control/tombstone.ts'
+import { decodeTombstone, encodeTombstone } from '../../server/control/membership/tombstone.ts'
 import type { PublishSpace } from '../../server/pubsub/registry.ts'
 import type {
   Asked,

@@ -1,4 +1,4 @@
-import type { NodeRecord } from '../../control/node.ts'
+import type { NodeRecord } from '../../control/membership/node.ts'
 import { ReplyWriter, type ErrorLine, type Protocol } from '../../resp/reply-writer.ts'
 import { ArgumentList, type Request } from '../../resp/request.ts'
 import * as arg from '../argument.ts'

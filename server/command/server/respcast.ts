@@ -1,7 +1,7 @@
 import * as arg from '../argument.ts'
 import { hasCommand } from '../../acl/user.ts'
 import { CLOSES } from '../../client/close.ts'
-import type { KnownNode, NodeRecord } from '../../control/node.ts'
+import type { KnownNode, NodeRecord } from '../../control/membership/node.ts'
 import type { AuditEntry } from '../../token/revoke/audit.ts'
 import { checkRoleRules } from '../../token/grant/role-check.ts'
 import type { ReplyWriter } from '../../resp/reply-writer.ts'

@@ -1,6 +1,5 @@
-import type { DataLink } from '../../upstream/data-link.ts'
+import { type DataLink, runScript } from '../../upstream/data-link.ts'
 import { itemsOf, textOf } from '../../upstream/replies.ts'
-import { runScript } from '../../upstream/run-script.ts'
 import type { Policy } from './policy.ts'
 import { REINDEX } from './scripts.ts'
 

@@ -1,8 +1,7 @@
 import type { Position } from '../../../shared/position.ts'
 import type { Clock, Timer } from '../../base/clock.ts'
-import type { DataLink } from '../../upstream/data-link.ts'
+import { type DataLink, runScript } from '../../upstream/data-link.ts'
 import { numbersOf } from '../../upstream/replies.ts'
-import { runScript } from '../../upstream/run-script.ts'
 import { APPEND, SWEEP } from './scripts.ts'
 
 /** Limits of one call, which keep the script short. */

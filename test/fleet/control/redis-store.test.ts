@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import type { ControlEntry } from '../../../server/control/entry.ts'
-import type { NodeRecord } from '../../../server/control/node.ts'
+import type { NodeRecord } from '../../../server/control/membership/node.ts'
 import { RedisStore } from '../../../server/control/redis-store.ts'
 import { isNewer, type Register } from '../../../server/control/register.ts'
 import { NO_SIGNATURE, signatureBy, type Signature } from '../../../server/control/signature.ts'

@@ -15,7 +15,7 @@ import {
   unsignedRow,
 } from '../../../server/control/codec.ts'
 import type { ControlEntry } from '../../../server/control/entry.ts'
-import type { NodeRecord } from '../../../server/control/node.ts'
+import type { NodeRecord } from '../../../server/control/membership/node.ts'
 import type { Register } from '../../../server/control/register.ts'
 import { NO_SIGNATURE, signatureBy } from '../../../server/control/signature.ts'
 

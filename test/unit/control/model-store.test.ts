@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { ControlEntry } from '../../../server/control/entry.ts'
-import type { NodeRecord } from '../../../server/control/node.ts'
+import type { NodeRecord } from '../../../server/control/membership/node.ts'
 import type { CommitAnswer, LoggedEntry } from '../../../server/control/store.ts'
 import { FakeClock } from '../../support/fake-clock.ts'
 import { ENTRIES, ModelServer, type ModelGateway } from '../../support/model-store.ts'

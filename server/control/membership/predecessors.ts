@@ -1,5 +1,5 @@
 import type { NodeRecord } from './node.ts'
-import type { Heartbeat } from './store.ts'
+import type { Heartbeat } from '../store.ts'
 
 /**
  * Finds the records that crashed runs of this gateway left in the registry. They have its name and addresses, and were last renewed

@@ -1,6 +1,6 @@
-import type { Logger } from '../base/log.ts'
-import type { LocalState } from './journal.ts'
-import type { SharedClock } from './shared-clock.ts'
+import type { Logger } from '../../base/log.ts'
+import type { LocalState } from '../journal.ts'
+import type { SharedClock } from '../shared-clock.ts'
 
 /** Smaller differences between two clocks are normal, in ms. */
 const TOLERANCE_MS = 2_000

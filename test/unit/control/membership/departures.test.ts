@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import { decodeNode } from '../../../server/control/codec.ts'
-import { Predecessors } from '../../../server/control/predecessors.ts'
-import { Roster } from '../../../server/control/roster.ts'
-import { Fleet, type FleetGateway } from '../../support/control-fleet.ts'
-import { FakeClock } from '../../support/fake-clock.ts'
+import { decodeNode } from '../../../../server/control/codec.ts'
+import { Predecessors } from '../../../../server/control/membership/predecessors.ts'
+import { Roster } from '../../../../server/control/membership/roster.ts'
+import { Fleet, type FleetGateway } from '../../../support/control-fleet.ts'
+import { FakeClock } from '../../../support/fake-clock.ts'
 
 const recordOf = (id: string, fields: object = {}) =>
   decodeNode(id, 1, JSON.stringify({ name: 'a', addresses: { resp: 'host:6379' }, ...fields }))

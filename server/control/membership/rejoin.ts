@@ -1,8 +1,8 @@
-import type { Clock } from '../base/clock.ts'
-import type { Settings } from '../config/settings.ts'
-import type { Logger } from '../base/log.ts'
-import type { LocalState } from './journal.ts'
-import type { Heartbeat, SeenNode } from './store.ts'
+import type { Clock } from '../../base/clock.ts'
+import type { Settings } from '../../config/settings.ts'
+import type { Logger } from '../../base/log.ts'
+import type { LocalState } from '../journal.ts'
+import type { Heartbeat, SeenNode } from '../store.ts'
 
 const EPOCH_KEY = 'peers-epoch'
 const NAMES_KEY = 'peers'

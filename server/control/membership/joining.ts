@@ -1,10 +1,10 @@
-import type { Clock } from '../base/clock.ts'
-import type { Settings } from '../config/settings.ts'
-import type { Logger } from '../base/log.ts'
-import type { Scheduler } from '../base/scheduler.ts'
-import type { Ledger } from './ledger.ts'
-import type { SharedPart } from './part.ts'
-import { nextVersion, splitKey, type Register } from './register.ts'
+import type { Clock } from '../../base/clock.ts'
+import type { Settings } from '../../config/settings.ts'
+import type { Logger } from '../../base/log.ts'
+import type { Scheduler } from '../../base/scheduler.ts'
+import type { Ledger } from '../ledger.ts'
+import type { SharedPart } from '../part.ts'
+import { nextVersion, splitKey, type Register } from '../register.ts'
 
 /** Prefix of the registers that record which parts have been seeded. */
 const MARKS = 's'

@@ -1,6 +1,6 @@
-import type { Clock } from '../base/clock.ts'
+import type { Clock } from '../../base/clock.ts'
 import type { KnownNode } from './node.ts'
-import type { SeenNode } from './store.ts'
+import type { SeenNode } from '../store.ts'
 
 /** A gateway whose lease ended this long ago is not listed. The upstream reserves its number for longer. */
 const LISTED_MS = 300_000
