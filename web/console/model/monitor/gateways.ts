@@ -192,8 +192,10 @@ export function stateOf(gateway: WatchedGateway): {
 
 /** All gateways together: `3 gateways, 1,204 clients, 1,190 sessions`. */
 export function totalsOf(gateways: readonly Gateway[]): string {
+  // The counts of a gateway without a lease are those of its last heartbeat.
+  const current = gateways.filter(({ isSelf, isFenced }) => isSelf || !isFenced)
   const sum = (key: 'clients' | 'sessions'): number =>
-    gateways.reduce((total, { [key]: count }) => total + count, 0)
+    current.reduce((total, { [key]: count }) => total + count, 0)
   return [
     plural(gateways.length, 'gateway'),
     plural(sum('clients'), 'client'),

@@ -179,6 +179,11 @@ test('Totals count all gateways', () => {
   expect(totalsOf([ONE, TWO])).toBe('2 gateways, 1,201 clients, 2,200 sessions')
 })
 
+test('Totals leave out the clients of a gateway that is fenced or down', () => {
+  const down = { ...TWO, isSelf: false, isFenced: true }
+  expect(totalsOf([ONE, down])).toBe(totalsOf([ONE, { ...TWO, clients: 0, sessions: 0 }]))
+})
+
 describe('The console of another gateway', () => {
   const here = { protocol: 'http:', hostname: '127.0.0.1' }
   const there = { protocol: 'https:', hostname: 'console.test' }
