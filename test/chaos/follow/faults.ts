@@ -154,8 +154,16 @@ function command(impact: Impact, ...args: string[]): HistoryFault {
 
 /** Promotes a replica that lacks the newest recorded messages. */
 async function loseTail({ stage }: Scene): Promise<void> {
-  const master = await dataNode(stage)
-  const [, , replicas] = (await master.ask('ROLE')) as [RespValue, RespValue, RespValue[][]]
+  let master = await dataNode(stage)
+  let replicas: RespValue[][] = []
+  // A failover that an earlier pause set off may still be in progress.
+  const hasReplica = async (): Promise<boolean> => {
+    master = await dataNode(stage)
+    const role = (await master.ask('ROLE')) as [RespValue, RespValue, RespValue[][]]
+    replicas = textOf(role[0]) === 'master' ? role[2] : []
+    return replicas.length > 0
+  }
+  await waitUntil('a master with a replica', hasReplica, RECOVERY_MS)
   const replica = stage.upstream.servers.nodes.find(
     ({ port }) => `${port}` === textOf(replicas[0]?.[1]),
   )
