@@ -22,7 +22,7 @@ export interface DataLinkUser {
   up(): void
   /** All subscriptions are gone, and no pending script is answered. */
   down(): void
-  /** Messages were published to another node, and lost. Called only while the link is up. */
+  /** Messages that were published at another node may be lost. Called only while the link is up. */
   readonly missed?: () => void
   /** @param payload Valid during the call. */
   message(channel: string, payload: Payload): void

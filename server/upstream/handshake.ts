@@ -4,7 +4,7 @@ import type { Argument } from './command-buffer.ts'
 import { nodeText, type Node } from './node.ts'
 import { authOf } from './reauthentication.ts'
 import {
-  helloFields,
+  fieldsOf,
   infoFields,
   isDenied,
   isTransient,
@@ -132,7 +132,7 @@ export function explainFailure({ code = '', message }: NodeJS.ErrnoException, no
 }
 
 function factsOf(node: Node, hello: RespValue, info: RespValue): NodeFacts {
-  const fields = helloFields(hello)
+  const fields = fieldsOf(hello)
   const lines = infoFields(info)
   return {
     node,

@@ -1,9 +1,9 @@
 import { byteString } from '../../shared/bytes.ts'
 import { isTagged, type RespValue } from '../../shared/resp/types.ts'
 
-/** The fields of a reply to HELLO 3; none for any other reply. */
-export function helloFields(hello: RespValue): Map<string, string> {
-  const entries = isTagged(hello) && hello.type === 'map' ? hello.entries : []
+/** The fields of a map, such as the reply to HELLO 3; none for any other reply. */
+export function fieldsOf(reply: RespValue): Map<string, string> {
+  const entries = isTagged(reply) && reply.type === 'map' ? reply.entries : []
   return new Map(entries.map(([name, value]) => [textOf(name), textOf(value)]))
 }
 

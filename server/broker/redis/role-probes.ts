@@ -1,5 +1,5 @@
 import type { RespValue } from '../../../shared/resp/types.ts'
-import { helloFields, infoFields, textOf } from '../../upstream/replies.ts'
+import { fieldsOf, infoFields, textOf } from '../../upstream/replies.ts'
 
 /** A command that reveals the replication role of a node. */
 export interface RoleProbe {
@@ -17,7 +17,7 @@ const INFO: RoleProbe = {
 
 const HELLO: RoleProbe = {
   command: ['HELLO', '3'],
-  roleOf: (reply) => helloFields(reply).get('role'),
+  roleOf: (reply) => fieldsOf(reply).get('role'),
   fallback: INFO,
 }
 

@@ -3,7 +3,7 @@ import type { Timer } from '../../base/clock.ts'
 import { Connection, type LinkHost } from '../connection.ts'
 import type { NodeFacts } from '../handshake.ts'
 import { nodeText, type Node } from '../node.ts'
-import { helloFields } from '../replies.ts'
+import { fieldsOf } from '../replies.ts'
 import { onAnswer } from '../reply-queue.ts'
 
 const POLL_MS = 250
@@ -79,7 +79,7 @@ export class FormerMaster {
     const [pending] = this.#connection.pending
     if (pending) return
     this.#connection.ask(
-      onAnswer((reply) => this.#answered(helloFields(reply).get('role'))),
+      onAnswer((reply) => this.#answered(fieldsOf(reply).get('role'))),
       ['HELLO', '3'],
     )
   }

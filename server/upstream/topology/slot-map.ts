@@ -5,6 +5,8 @@ import { textOf } from '../replies.ts'
 
 /** The masters of a cluster, by slot. */
 export class SlotMap {
+  /** The node ids of the masters, as of the last CLUSTER SLOTS. */
+  readonly masterIds = new Set<string>()
   readonly #owners: (Node | undefined)[] = []
 
   /** The owner of a slot. */
@@ -60,12 +62,13 @@ export function readSlots(value: RespValue, asked: Node): SlotMap | undefined {
     const [first, last, master] = range as readonly RespValue[]
     if (typeof first !== 'number' || typeof last !== 'number' || !Array.isArray(master))
       return undefined
-    const [host, port] = master as readonly RespValue[]
+    const [host, port, id] = master as readonly RespValue[]
     if (typeof port !== 'number') return undefined
     const name = textOf(host)
     // `cluster-preferred-endpoint-type unknown-endpoint` sends nil, and a node that has not met others an empty text or `?`.
     const node = { host: name === '' || name === '?' ? asked.host : name, port }
     for (let slot = first; slot <= last && slot < SLOT_COUNT; slot++) map.set(slot, node)
+    map.masterIds.add(textOf(id))
     isAny = true
   }
   return isAny ? map : undefined

@@ -2,9 +2,10 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { keySlot } from '../../../shared/key-slot.ts'
 import { LineConnection } from '../../support/line-connection.ts'
 import { eventually, tokenOf } from '../../support/real-fleet.ts'
-import { askNode } from '../../support/topologies/ask-node.ts'
+import { askNode, textOf } from '../../support/topologies/ask-node.ts'
 import { startStableCluster } from '../../support/topologies/cluster.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'
+import type { Node } from '../../support/topologies/node.ts'
 import { startStableTrio } from '../../support/topologies/sentinel.ts'
 import type { Topology } from '../../support/topologies/topology.ts'
 
@@ -38,6 +39,25 @@ describe('history continues in a new epoch', () => {
     const trio = await startStableTrio()
     onTestFinished(() => trio.stop())
     expect(await survives(trio, () => trio.failOver())).toEqual(['native', 'signed', 'after'])
+  })
+
+  test('after a bus link to its master has broken', async () => {
+    const cluster = await startStableCluster()
+    onTestFinished(() => cluster.stop())
+    const owner = await cluster.ownerOf(SLOT)
+    const other = (await cluster.masters()).find((node) => node !== owner) as Node
+    const polls = async () =>
+      textOf(await owner.ask('INFO', 'commandstats')).match(/cluster\|links:calls=(\d+)/)?.[1]
+    const breakLinks = async () => {
+      // Both gateways have to know the links from before.
+      await eventually(async () => Number(await polls())).toBeGreaterThanOrEqual(3)
+      await other.ask('CONFIG', 'SET', 'cluster-link-sendbuf-limit', '1')
+      await eventually(async () => textOf(await other.ask('CLUSTER', 'INFO'))).toMatch(
+        /limit_exceeded:[1-9]/,
+      )
+      await other.ask('CONFIG', 'SET', 'cluster-link-sendbuf-limit', '0')
+    }
+    expect((await survives(cluster, breakLinks)).slice(0, 2)).toEqual(['native', 'signed'])
   })
 
   test('after a failover in a cluster', async () => {

@@ -8,6 +8,7 @@ import type { PublishSpace, Message } from '../../../pubsub/registry.ts'
 import type { NodeFacts } from '../../../upstream/handshake.ts'
 import { isTransient, withRemedy, infoFields, isDenied } from '../../../upstream/replies.ts'
 import { onAnswer } from '../../../upstream/reply-queue.ts'
+import { BusLinks } from '../../../upstream/topology/bus-links.ts'
 import type { PublishAnswer } from '../../broker.ts'
 import type { Flight } from '../flight.ts'
 import { type DownCause, type LinkState, Connection } from '../../../upstream/connection.ts'
@@ -58,6 +59,8 @@ export class ClusterUpstream extends SharedUpstream {
   readonly #id: string
   readonly #bus = new BusWatch<NodeLinks>(this.parts.clock, (sinceMs) => this.#lostOnBus(sinceMs))
   #map = new SlotMap()
+  /** Of the nodes at which this gateway receives global messages. */
+  #busLinks = new Map<NodeLinks, BusLinks>()
   #epoch = 0
   /** Answers in a row with an older epoch. */
   #older = 0
@@ -227,10 +230,33 @@ export class ClusterUpstream extends SharedUpstream {
     if (!this.#scout.isUp && nowMs - sinceMs > SCOUT_MS) this.#scoutElsewhere()
     else this.#refresh()
     this.#home?.probeBus(this.#nodes.values())
+    this.#pollBusLinks()
     const { uncovered } = this.#map
     if (uncovered > 0 && this.#nodes.size > 0) {
       this.#problem = `upstream: ${uncovered} cluster slots are unassigned`
     }
+  }
+
+  #pollBusLinks(): void {
+    const before = this.#busLinks
+    this.#busLinks = new Map()
+    for (const node of [this.#home, ...[...this.dataLinks].map(({ key }) => this.ownerOf(key))]) {
+      if (node === undefined || this.#busLinks.has(node)) continue
+      const onReset = (peer: string, sinceMs: number): void =>
+        this.#busLinkReset(node, peer, sinceMs)
+      this.#busLinks.set(
+        node,
+        before.get(node) ?? new BusLinks(this.parts.clock, node.command, onReset),
+      )
+    }
+    for (const links of this.#busLinks.values()) links.poll()
+  }
+
+  /** Only masters count, or every restart of a replica would be a gap. */
+  #busLinkReset(node: NodeLinks, peer: string, sinceMs: number): void {
+    if (!this.#map.masterIds.has(peer)) return
+    if (node === this.#home) this.#lostOnBus(Math.min(sinceMs, this.#bus.provenMs))
+    for (const link of this.dataLinks) if (this.ownerOf(link.key) === node) link.missed()
   }
 
   /** Asks another node for the map: one that is known, or a seed. */

@@ -70,7 +70,7 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
   readonly #limits: { readonly maxInFlight: number }
   readonly #gatewayId = randomBytes(8).toString('hex')
   readonly #reconnects = new Map<string, number>()
-  readonly #dataLinks = new Set<DataLink>()
+  protected readonly dataLinks = new Set<DataLink>()
   #routing: PublishRouting | undefined
   #waitingForRoom: (() => void)[] = []
 
@@ -125,7 +125,7 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
           links: this.linkHost,
           subscriptions: new NativeSubscriptions({
             nodes: () => this.nodes,
-            dataLinks: this.#dataLinks,
+            dataLinks: this.dataLinks,
             interest: this.interest,
             log,
           }),
@@ -184,10 +184,10 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
     const host = {
       links: this.linkHost,
       misplaced: (line: string, from: Node) => this.misplaced(line, from),
-      stopped: (link: DataLink) => void this.#dataLinks.delete(link),
+      stopped: (link: DataLink) => void this.dataLinks.delete(link),
     }
     const link = new DataLink(host, key, user)
-    this.#dataLinks.add(link)
+    this.dataLinks.add(link)
     link.follow(this.ownerOf(key)?.node)
     return link
   }
@@ -205,7 +205,7 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
   /** Keys may have another owner: moves the connections that follow one. */
   protected followOwners(): void {
     this.control?.follow()
-    for (const link of this.#dataLinks) link.follow(this.ownerOf(link.key)?.node)
+    for (const link of this.dataLinks) link.follow(this.ownerOf(link.key)?.node)
   }
 
   get problems(): readonly string[] {
@@ -332,7 +332,7 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
     const sources = [...this.interest.sources()].filter(({ isNeeded }) => isNeeded)
     this.gaps.begin('authority', fromMs, sources, this.holdersOf(sources), undefined)
     for (const source of sources) if (source.state === 'in') this.gaps.settled(source)
-    for (const link of this.#dataLinks) link.missed()
+    for (const link of this.dataLinks) link.missed()
   }
 
   /** The subscribers that get messages from any of these sources. Followers and watchers have their own connections and notices. */
