@@ -1,6 +1,8 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import { keySlot } from '../../shared/key-slot.ts'
+import type { RespValue } from '../../shared/resp/types.ts'
 import type { Dice } from '../support/dice.ts'
+import { textOf, waitUntil } from '../support/topologies/ask-node.ts'
 import type { Node } from '../support/topologies/node.ts'
 import type { Direction } from '../support/topologies/tcp-proxy.ts'
 import type { Stage } from './stage.ts'
@@ -60,7 +62,16 @@ export async function replaced({ upstream }: Stage, node: Node): Promise<void> {
 }
 
 export async function settled({ upstream }: Stage): Promise<void> {
+  // Sentinels may still act on an outage that is over, and that failover belongs to the same fault.
+  if (upstream.kind === 'sentinel')
+    await waitUntil('no failover is due', () => isCalm(upstream.servers.sentinels), 60_000)
   if (upstream.kind !== 'standalone') await upstream.servers.settled()
+}
+
+async function isCalm(sentinels: readonly Node[]): Promise<boolean> {
+  const replies = await Promise.all(sentinels.map((one) => one.ask('SENTINEL', 'MASTERS')))
+  const words = replies.flat(2).map((word) => textOf(word as RespValue))
+  return !words.some((word) => /s_down|o_down|failover_in_progress/.test(word))
 }
 
 export const EVERYWHERE = ['standalone', 'sentinel', 'cluster'] as const

@@ -123,8 +123,8 @@ export const HISTORY_MUTANTS: readonly HistoryMutant[] = [
     name: 'a tombstone is ignored',
     breaks: 'a clean stop blocks no revocation',
     file: 'server/control/shared-control.js',
-    search: 'this.#roster.remove(id);',
-    replace: '',
+    search: '#noteStopped(id) {',
+    replace: '#noteStopped(id) { return;',
     faults: ['rolling-restart'],
   },
 ]

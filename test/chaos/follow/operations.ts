@@ -247,7 +247,11 @@ async function rollingRestart(scene: Scene): Promise<void> {
   for (const gateway of stage.gateways) {
     const other = dice.pick(stage.gateways.filter((one) => one !== gateway))
     const probe = () =>
-      gateway.exitCode === 0 ? revokeAt(other) : `SIGTERM gave the exit code ${gateway.exitCode}`
+      gateway.exitCode === 0
+        ? revokeAt(other).catch(
+            (error) => `after the stop of g${stage.gateways.indexOf(gateway)}: ${error}`,
+          )
+        : `SIGTERM gave the exit code ${gateway.exitCode}`
     await redeploy(scene, gateway, gateway.setup, () =>
       demand(scene, 'a clean stop blocks no revocation', 0, probe),
     )
