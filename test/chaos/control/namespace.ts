@@ -37,9 +37,10 @@ export async function revokeUnheard(
   { sub, label }: { readonly sub: string; readonly label: string },
 ): Promise<boolean> {
   const line = new DirectLine(port, isCluster ? 'SPUBLISH' : 'PUBLISH', host)
-  const deaf: Pick<DirectLine, 'ask' | 'publishCommand'> = {
+  const deaf: Pick<DirectLine, 'ask' | 'script' | 'publishCommand'> = {
     publishCommand: line.publishCommand,
     ask: (reply, ...args) => line.ask(reply, ...args.map(elsewhere)),
+    script: (...call) => line.script.apply(deaf, call),
   }
   const signature = signatureOf(hasKey)
   const store = new RedisStore({ line: deaf, namespace: NAMESPACE, signature, user: 'default' })
