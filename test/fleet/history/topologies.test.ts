@@ -1,5 +1,6 @@
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { keySlot } from '../../../shared/key-slot.ts'
+import type { RespValue } from '../../../shared/resp/types.ts'
 import { LineConnection } from '../../support/line-connection.ts'
 import { eventually, tokenOf } from '../../support/real-fleet.ts'
 import { askNode, textOf } from '../../support/topologies/ask-node.ts'
@@ -51,10 +52,18 @@ describe('history continues in a new epoch', () => {
     const breakLinks = async () => {
       // Both gateways have to know the links from before.
       await eventually(async () => Number(await polls())).toBeGreaterThanOrEqual(3)
+      const id = textOf(await other.ask('CLUSTER', 'MYID'))
+      const created = async () => {
+        const links = (await owner.ask('CLUSTER', 'LINKS')) as RespValue[][]
+        return links.find((link) => textOf(link[1]) === 'from' && textOf(link[3]) === id)?.[5]
+      }
+      const before = await created()
       await other.ask('CONFIG', 'SET', 'cluster-link-sendbuf-limit', '1')
-      await eventually(async () => textOf(await other.ask('CLUSTER', 'INFO'))).toMatch(
-        /limit_exceeded:[1-9]/,
-      )
+      await eventually(async () => {
+        // Redis 7.0 frees only a link that has something to send.
+        await other.ask('PUBLISH', 'filler', 'x'.repeat(100_000))
+        return created()
+      }).not.toBe(before)
       await other.ask('CONFIG', 'SET', 'cluster-link-sendbuf-limit', '0')
     }
     expect((await survives(cluster, breakLinks)).slice(0, 2)).toEqual(['native', 'signed'])
