@@ -1,6 +1,5 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import { keySlot } from '../../shared/key-slot.ts'
-import type { RespValue } from '../../shared/resp/types.ts'
 import type { Dice } from '../support/dice.ts'
 import { textOf, waitUntil } from '../support/topologies/ask-node.ts'
 import type { Node } from '../support/topologies/node.ts'
@@ -70,7 +69,7 @@ export async function settled({ upstream }: Stage): Promise<void> {
 
 async function isCalm(sentinels: readonly Node[]): Promise<boolean> {
   const replies = await Promise.all(sentinels.map((one) => one.ask('SENTINEL', 'MASTERS')))
-  const words = replies.flat(2).map((word) => textOf(word as RespValue))
+  const words = replies.flat(2).map(textOf)
   return !words.some((word) => /s_down|o_down|failover_in_progress/.test(word))
 }
 
