@@ -5,10 +5,31 @@ export type Requirement = readonly [command: string, channel?: string]
 
 const HASHES = 'hget hset hdel hlen hgetall'
 
-/** The commands that each feature's scripts call, by the last segment of its key. Each list starts as in docs/scaling.md. */
+/** The commands that each feature needs, by the last segment of its key. Each list starts as in docs/scaling.md. */
 const COMMANDS: Readonly<Record<string, string>> = {
   history: `hincrby rpush lpop llen lindex lrange zadd zrem zrange unlink hmget ${HASHES}`,
   presence: `sadd srem srandmember zadd zrem zrange zscore hscan ${HASHES}`,
+}
+
+/** Lua: `check(command, target)` reports whether the ACL allows a command, or nil if the command is unknown. */
+const CHECK = `
+-- Any argument may count as a key or channel, so all are the target. An error means an unknown command or, on some servers, the wrong arity.
+local function check(command, target)
+  local call = string.sub(command, 1, 4) == 'eval' and {command, 0, 1, target} or {command, target, target, target}
+  for count = #call, 1, -1 do
+    local isKnown, isAllowed = pcall(redis.acl_check_cmd, unpack(call, 1, count))
+    if isKnown then return isAllowed end
+  end
+end
+`
+
+/** Lua: adds to the list `denied` the commands of a feature, and any more, that the ACL denies on the script's key. */
+export function findDenied(feature: 'history' | 'presence', ...more: string[]): string {
+  return `${CHECK}
+for command in string.gmatch('${[COMMANDS[feature], ...more].join(' ')}', '%S+') do
+  if check(command, KEYS[1]) == false then denied[#denied + 1] = '+' .. command end
+end
+`
 }
 
 /**
@@ -17,14 +38,7 @@ const COMMANDS: Readonly<Record<string, string>> = {
  */
 export const CHECK_REQUIREMENTS = scriptOf(`#!lua flags=no-writes,allow-oom
 local key, missing, denied = KEYS[1], {}, {}
--- Any argument may count as a key or channel, so all are the target. An error means an unknown command or, on some servers, the wrong arity.
-local function check(command, target)
-  local call = command == 'evalsha' and {command, 0, 1, key} or {command, target, target, target}
-  for count = #call, 1, -1 do
-    local isKnown, isAllowed = pcall(redis.acl_check_cmd, unpack(call, 1, count))
-    if isKnown then return isAllowed end
-  end
-end
+${CHECK}
 for at = 2, #ARGV, 2 do
   local command, channel = ARGV[at], ARGV[at + 1]
   local isAllowed = check(command, channel == '' and key or channel)

@@ -1,3 +1,4 @@
+import { findDenied } from '../../upstream/requirements.ts'
 import { scriptOf } from '../../upstream/script.ts'
 import { CHANNEL_OVERHEAD_BYTES, MESSAGE_OVERHEAD_BYTES } from '../tail.ts'
 import { AGREEMENT } from './agreement.ts'
@@ -125,17 +126,12 @@ end
 `
 
 /**
- * Fails if the user lacks a command that only history needs. Otherwise the denial would show only when a message is written, by ending the
+ * Fails if the user lacks a command that history needs. Otherwise the denial would show only when a message is written, by ending the
  * epoch, and Redis 7.0 would not name the command.
  */
 const PERMISSIONS = `
 local denied = {}
-for _, call in ipairs({
-  {'hincrby', state, 0, 0}, {'rpush', state, 0}, {'lpop', state}, {'llen', state}, {'lindex', state, 0}, {'lrange', state, 0, 0},
-  {'zadd', state, 0, 0}, {'zrem', state, 0}, {'zrange', state, 0, 0}, {'unlink', state},
-}) do
-  if not redis.acl_check_cmd(unpack(call)) then denied[#denied + 1] = '+' .. call[1] end
-end
+${findDenied('history')}
 if #denied > 0 then return redis.error_reply('NOPERM history needs ' .. table.concat(denied, ' ')) end
 `
 

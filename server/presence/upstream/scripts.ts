@@ -1,4 +1,5 @@
 import { EVENT_PREFIX } from '../../../shared/event-channels.ts'
+import { findDenied } from '../../upstream/requirements.ts'
 import { scriptOf } from '../../upstream/script.ts'
 
 /** The layout of the keys. A gateway leaves any other alone. */
@@ -171,11 +172,9 @@ return result
  */
 export const RENEW = scriptOf(`${OPENING}${PERMISSIONS}
 -- All that presence needs, so that an idle gateway notices a lost permission too.
-for _, call in ipairs({
-  {'zadd', holders, 0, 0}, {'zrem', holders, 0}, {'zrange', holders, 0, 0}, {'zscore', holders, 0}, {'srandmember', own},
-  {'hgetall', rooms}, {'hscan', rooms, 0}, {'eval', 'scripts', 1, state}, {'evalsha', 'scripts', 1, state},
-  {'ssubscribe', state .. ':c:'}, {'sunsubscribe', state .. ':c:'},
-}) do need(unpack(call)) end
+if #denied == 0 then ${findDenied('presence', 'eval', 'evalsha')} end
+need('ssubscribe', state .. ':c:')
+need('sunsubscribe', state .. ':c:')
 for at = 5, #ARGV do needRoom(ARGV[at]) end
 if #denied > 0 then return denial() end
 ${CHANGES}
