@@ -23,4 +23,9 @@ export class HistoryRules {
     for (const [glob, rule] of this.#globs) if (glob.matches(channel)) return rule
     return undefined
   }
+
+  /** The index by which the upstream's scripts know a rule. Without a rule it lies past the last one, where nothing is kept. */
+  indexOf(rule: HistoryRule | undefined): number {
+    return rule ? this.all.indexOf(rule) : this.all.length
+  }
 }

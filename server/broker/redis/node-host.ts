@@ -38,10 +38,10 @@ export interface NodeHost {
    * The subscriber link has ended.
    *
    * @param provenMs Monotonic milliseconds until which nothing was lost.
-   * @param lost Its sources that were in force.
+   * @param lost Its sources that were in effect.
    */
   readonly subscriberDown: (cause: DownCause, provenMs: number, lost: readonly Source[]) => void
-  /** A source is in force again, or will not be. */
+  /** A source is in effect again, or will not be. */
   readonly settled: (source: Source) => void
   /** The node refuses a source, for good as it seems. */
   readonly refused: (source: Source) => void

@@ -407,7 +407,7 @@ export class HistoryCache {
     const { start, end, count, isReversed, maxFloor } = demand.next(suffix, this.head)
     return [
       channel.name,
-      policy().rules.all.indexOf(rule),
+      policy().rules.indexOf(rule),
       rule.count,
       rule.ageMs,
       start.epoch ?? '',

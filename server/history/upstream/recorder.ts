@@ -252,7 +252,7 @@ export class Recorder {
       body = entryBody(text, isNoted ? note.sender : undefined)
     }
     const atMs = this.#parts.clock.monotonicMs()
-    this.#keep({ channel, rule: rules.all.indexOf(rule), body, atMs })
+    this.#keep({ channel, rule: rules.indexOf(rule), body, atMs })
   }
 
   #keep(message: Heard): void {

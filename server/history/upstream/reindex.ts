@@ -22,11 +22,10 @@ export class Reindexer {
   /** @param found Channels, each followed by its last number. */
   #step(policy: Policy, found: readonly string[]): void {
     const { rules, text } = policy
-    const assigned = (channel: string): string[] => {
-      const rule = rules.match(channel)
-      // A position past the last rule keeps nothing.
-      return [channel, `${rule ? rules.all.indexOf(rule) : rules.all.length}`]
-    }
+    const assigned = (channel: string): string[] => [
+      channel,
+      `${rules.indexOf(rules.match(channel))}`,
+    ]
     const args = (): string[] => [
       text,
       found.at(-1) ?? '-1',

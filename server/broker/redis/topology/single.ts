@@ -124,6 +124,7 @@ export class SingleUpstream extends SharedUpstream {
   }
 
   protected problemOf(facts: NodeFacts): string | undefined {
+    // Also for a handshake that is rejected: a node that was a replica needs no observer later.
     this.#master = facts
     return this.#authority.problemOf(facts)
   }
