@@ -7,7 +7,8 @@ import { type DataLink, runScript } from '../../upstream/data-link.ts'
 import { byteStringOf, type Payload } from '../../delivery/segment.ts'
 import { RESERVED_PREFIX } from '../../upstream/names.ts'
 import { numbersOf } from '../../upstream/replies.ts'
-import { digestOf, entryBody } from './codec.ts'
+import { entryBody } from './codec.ts'
+import { SenderNotes } from './sender-notes.ts'
 import type { RecorderState } from './members.ts'
 import type { HistoryNames } from './names.ts'
 import type { Policy } from './policy.ts'
@@ -67,8 +68,7 @@ export class Recorder {
   #retry: Timer | undefined
   /** The id under which it began its last epoch. */
   #ownMark = ''
-  /** Applies only to the very next message. */
-  #note: { readonly digest: string; readonly sender: string } | undefined
+  #notes = new SenderNotes()
 
   constructor(parts: RecorderParts) {
     const { line, names, policy } = parts
@@ -115,7 +115,8 @@ export class Recorder {
     this.#retry?.cancel()
     this.#attempt?.timer?.cancel()
     this.#writer?.stop()
-    this.#attempt = this.#writer = this.#note = undefined
+    this.#attempt = this.#writer = undefined
+    this.#notes = new SenderNotes()
   }
 
   #newAttempt(): Attempt {
@@ -204,16 +205,16 @@ export class Recorder {
   /** Continues after lost messages: what is held here goes into a new epoch. */
   #bridge(head: Position): void {
     const heard = [...(this.#writer?.stop() ?? [])]
-    const note = this.#note
+    const notes = this.#notes
     const attempt = this.#newAttempt()
     attempt.heard = heard
-    this.#note = note
+    this.#notes = notes
     this.#begin(attempt, head)
   }
 
   #signal(text: string): void {
     const [kind, id = '', rest = ''] = /^(\w+) (\S+) ?(.*)$/s.exec(text)?.slice(1) ?? []
-    this.#note = kind === 'sender' ? { digest: id, sender: rest } : undefined
+    if (kind === 'sender') return this.#notes.add(id, rest, this.#parts.clock.monotonicMs())
     const attempt = this.#attempt
     if (kind === 'epoch' && id !== this.#ownMark) this.#join()
     else if (kind === 'mark' && id !== attempt?.mark) this.#answer(id, rest)
@@ -239,19 +240,17 @@ export class Recorder {
   }
 
   #hear(channel: string, payload: Payload): void {
-    const note = this.#note
-    this.#note = undefined
     const { rules } = this.#parts.policy()
     const rule = channel.startsWith(RESERVED_PREFIX) ? undefined : rules.match(channel)
     if (rule === undefined) return
     if (isOwnNotification(channel, payload)) return void (this.hasSkipped = true)
+    const atMs = this.#parts.clock.monotonicMs()
     let body = ''
     if (payload.length <= rule.bytes) {
       const text = byteStringOf(payload)
-      const isNoted = note && rule.hasSender && note.digest === digestOf(channel, text)
-      body = entryBody(text, isNoted ? note.sender : undefined)
+      const sender = this.#notes.take(channel, text, atMs)
+      body = entryBody(text, rule.hasSender ? sender : undefined)
     }
-    const atMs = this.#parts.clock.monotonicMs()
     this.#keep({ channel, rule: rules.indexOf(rule), body, atMs })
   }
 
