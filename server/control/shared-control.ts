@@ -159,7 +159,14 @@ export class SharedControl implements Control, ControlUser {
     })
     this.calls = new Calls({ clock, log, line, names, signature: parts.signature, id, fleet: this })
     this.#acknowledgements = new Acknowledgements({ line, names, id })
-    this.#rejoin = new Rejoin({ clock, log, settings, state: journal.local, id })
+    this.#rejoin = new Rejoin({
+      clock,
+      log,
+      settings,
+      state: journal.local,
+      id,
+      isReplaced: (peer) => this.#predecessors.isReplaced(peer, this.self),
+    })
     this.#skew = new SkewWatch(parts.sharedClock, journal.local, log)
     this.#joining = new Joining({
       clock: parts.sharedClock,

@@ -130,6 +130,7 @@ export class Fleet {
   async add(
     options: {
       readonly disk?: FakeDisk
+      readonly name?: string
       readonly users?: Readonly<Record<string, string>>
       readonly directives?: Directives
       readonly isConnected?: boolean
@@ -156,7 +157,7 @@ export class Fleet {
       signature: options.signature ?? NO_SIGNATURE,
       id: serial.toString(16).padStart(16, '0'),
       describe: () => ({
-        name: `gateway-${serial}`,
+        name: options.name ?? `gateway-${serial}`,
         version: '1.0.0',
         addresses: { resp: '', http: '', admin: '' },
         startedAtMs: 0,

@@ -14,6 +14,8 @@ interface RejoinParts {
   readonly state: LocalState
   /** The id of this gateway. */
   readonly id: string
+  /** Reports whether a record is a crashed run of a gateway that is running again. Waiting for it would be in vain. */
+  readonly isReplaced: (id: string) => boolean
 }
 
 interface Wait {
@@ -77,7 +79,9 @@ export class Rejoin {
     if (this.#wait !== undefined && !this.#isOver(this.#wait, beat, peers)) return false
     this.#wait = undefined
     if (gateway.isCurrent) this.#wasDisconnected = false
-    const names = peers.map(({ record }) => record.name).toSorted()
+    const names = peers
+      .flatMap(({ record }) => (this.#parts.isReplaced(record.id) ? [] : record.name))
+      .toSorted()
     void this.#parts.state.set(
       new Map([
         [EPOCH_KEY, beat.epoch],

@@ -59,3 +59,21 @@ test('a gateway that stayed connected through a FLUSHALL has missed nothing, and
   await fleet.pass(15_000)
   expect(two!.fences).toEqual([false])
 })
+
+test.each([
+  ['do not wait for the crashed run of a gateway that is back', true, [false]],
+  ['wait for a second gateway of the same name', false, [false, true]],
+])('after a loss of state, gateways %s', async (_name, isCrashed, fences) => {
+  const fleet = new Fleet()
+  const [earlier, other] = [await fleet.add({ name: 'a' }), await fleet.add()]
+  await fleet.pass(2_000)
+  if (isCrashed) earlier.model.cut()
+  const later = await fleet.add({ name: 'a' })
+  await fleet.pass(5_000)
+  for (const { model } of [earlier, later, other]) model.cut()
+  fleet.server.flush()
+  await fleet.pass(1_000)
+  for (const { model } of [later, other]) model.connect(false)
+  await fleet.pass(9_500)
+  expect([other.fences, later.fences]).toEqual([fences, fences])
+})
