@@ -70,7 +70,12 @@ export async function settled({ upstream }: Stage): Promise<void> {
 async function isCalm(sentinels: readonly Node[]): Promise<boolean> {
   const replies = await Promise.all(sentinels.map((one) => one.ask('SENTINEL', 'MASTERS')))
   const words = replies.flat(2).map(textOf)
-  return !words.some((word) => /s_down|o_down|failover_in_progress/.test(word))
+  // A sentinel that has not reached the master since its outage can still declare it down.
+  return !words.some(
+    (word, at) =>
+      /s_down|o_down|failover_in_progress|disconnected/.test(word) ||
+      (word === 'last-ping-sent' && words[at + 1] !== '0'),
+  )
 }
 
 export const EVERYWHERE = ['standalone', 'sentinel', 'cluster'] as const

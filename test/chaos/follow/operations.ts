@@ -236,12 +236,12 @@ async function fullUpstream(scene: Scene): Promise<void> {
 async function rollingRestart(scene: Scene): Promise<void> {
   const { stage, dice } = scene
   const revokeAt = async (gateway: GatewayProcess): Promise<undefined> => {
-    await askNode(gateway, 'TOKEN', 'REVOKE', 'SUB', `unused${Math.round(now())}`)
+    await askNode(gateway, 'TOKEN', 'REVOKE', 'SUB', `unused${gateway.port}-${Math.round(now())}`)
   }
-  // A process that an earlier fault killed is rightly waited for until its lease ends.
+  // A process that was killed, or ran the previous release, left no tombstone. Each gateway that knew it waits until its lease ends.
   await waitUntil(
-    'all gateways confirm a revocation',
-    () => revokeAt(scene.roles.spare).then(() => true),
+    'a revocation is confirmed at every gateway',
+    () => Promise.all(stage.gateways.map(revokeAt)).then(() => true),
     RECOVERY_MS,
   )
   for (const gateway of stage.gateways) {
