@@ -377,7 +377,8 @@ describe('a link', () => {
       await startGateway(upstream),
       'upstream: a control plane command',
     )
-    expect(problem).toMatch(/'EVAL'\); the upstream lacks .* set 'upstream-control no'$/)
+    // Both are missing, and the problem names the one that was rejected last.
+    expect(problem).toMatch(/'EVAL(SHA)?'\); the upstream lacks .* set 'upstream-control no'$/)
     await expectToWork(await startGateway(upstream, { 'upstream-control': 'no' }))
   })
 
