@@ -159,14 +159,7 @@ export class SharedControl implements Control, ControlUser {
     })
     this.calls = new Calls({ clock, log, line, names, signature: parts.signature, id, fleet: this })
     this.#acknowledgements = new Acknowledgements({ line, names, id })
-    this.#rejoin = new Rejoin({
-      clock,
-      log,
-      settings,
-      state: journal.local,
-      id,
-      isReplaced: (peer) => this.#predecessors.isReplaced(peer, this.self),
-    })
+    this.#rejoin = new Rejoin({ clock, log, settings, state: journal.local, id })
     this.#skew = new SkewWatch(parts.sharedClock, journal.local, log)
     this.#joining = new Joining({
       clock: parts.sharedClock,
@@ -640,8 +633,9 @@ export class SharedControl implements Control, ControlUser {
     this.#predecessors.note(answer)
     this.checkLease()
     const state = { isFenced: this.#isFenced, isCurrent: this.#follower.isCurrent }
+    const isReplaced = (id: string): boolean => this.#predecessors.isReplaced(id, self)
     // The others do not wait for a joining gateway, so such a heartbeat grants no lease.
-    if (this.#rejoin.allows(answer, state) && !self.isJoining) {
+    if (this.#rejoin.allows(answer, state, isReplaced) && !self.isJoining) {
       this.#lease.accepted(sentMs, answer.last, this.#follower.position.id)
     }
     this.#lag = answer.last === this.#follower.position.id ? 0 : 1

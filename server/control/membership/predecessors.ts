@@ -47,7 +47,8 @@ export class Predecessors {
   /** Reports whether a record is a crashed run of any gateway, and that gateway has been running again for a while. */
   isReplaced(id: string, self: NodeRecord): boolean {
     const earlier = this.#observed.get(id)
-    if (earlier === undefined) return false
+    // Nearly every record is being renewed, and needs no search.
+    if (earlier === undefined || this.#nowMs - earlier.renewedMs < RENEWAL_MS) return false
     const own = { record: self, firstMs: this.#firstMs ?? this.#nowMs, renewedMs: this.#nowMs }
     return [own, ...this.#observed.values()].some(
       ({ record, firstMs, renewedMs }) =>

@@ -14,8 +14,6 @@ interface RejoinParts {
   readonly state: LocalState
   /** The id of this gateway. */
   readonly id: string
-  /** Reports whether a record is a crashed run of a gateway that is running again. Waiting for it would be in vain. */
-  readonly isReplaced: (id: string) => boolean
 }
 
 interface Wait {
@@ -69,8 +67,16 @@ export class Rejoin {
     this.#wait?.positions.add(position)
   }
 
-  /** Reports whether this heartbeat may renew the lease. */
-  allows(beat: Heartbeat, gateway: { isFenced: boolean; isCurrent: boolean }): boolean {
+  /**
+   * Reports whether this heartbeat may renew the lease.
+   *
+   * @param isReplaced Reports whether a record is a crashed run of a gateway that is running again. Waiting for it would be in vain.
+   */
+  allows(
+    beat: Heartbeat,
+    gateway: { isFenced: boolean; isCurrent: boolean },
+    isReplaced: (id: string) => boolean,
+  ): boolean {
     const peers = beat.nodes.filter(
       ({ record, leaseLeftMs }) => record.id !== this.#parts.id && leaseLeftMs > 0,
     )
@@ -80,7 +86,7 @@ export class Rejoin {
     this.#wait = undefined
     if (gateway.isCurrent) this.#wasDisconnected = false
     const names = peers
-      .flatMap(({ record }) => (this.#parts.isReplaced(record.id) ? [] : record.name))
+      .flatMap(({ record }) => (isReplaced(record.id) ? [] : record.name))
       .toSorted()
     void this.#parts.state.set(
       new Map([
