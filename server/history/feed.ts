@@ -6,7 +6,7 @@ import type { MeteredKind, Turn } from '../delivery/turn.ts'
 import { Entry, type DeliveryOptions } from '../pubsub/entry.ts'
 import type { Encoding, Subscriber } from '../pubsub/subscriber.ts'
 import type { MessageKind } from '../resp/push.ts'
-import { messageFrame } from './frames.ts'
+import { messageFrame, type FollowMode } from './frames.ts'
 import type { SortedList } from '../base/sorted-list.ts'
 import type { Recorded } from './tail.ts'
 
@@ -25,12 +25,12 @@ export interface FeedParts {
 
 /** Live followers that share the encoded messages of a channel. */
 class LiveEntry extends Entry {
-  readonly #isLatest: boolean
+  readonly mode: FollowMode
   #message: Recorded | undefined
 
-  constructor(channel: string, isLatest: boolean) {
+  constructor(channel: string, { isLatest, hasTime }: FollowMode) {
     super(channel)
-    this.#isLatest = isLatest
+    this.mode = { isLatest, hasTime }
   }
 
   protected get kind(): MessageKind {
@@ -38,7 +38,7 @@ class LiveEntry extends Entry {
   }
 
   protected override get meteredKind(): MeteredKind {
-    return this.#isLatest ? 'latest' : 'xmessage'
+    return this.mode.isLatest ? 'latest' : 'xmessage'
   }
 
   protected override get fullSegmentBytes(): number {
@@ -53,7 +53,7 @@ class LiveEntry extends Entry {
   }
 
   protected override append(segment: Segment, encoding: Encoding): void {
-    const frame = messageFrame(encoding, this.name, this.#message as Recorded, this.#isLatest)
+    const frame = messageFrame(encoding, this.name, this.#message as Recorded, this.mode)
     segment.appendWhole(frame, undefined, LIVE_SEGMENT_BYTES)
   }
 }
@@ -74,14 +74,14 @@ export class Feed {
   /** Live or behind. */
   followerCount = 0
   readonly #parts: FeedParts
-  #all: LiveEntry | undefined
-  #latest: LiveEntry | undefined
+  /** One for each mode that a follower has asked for. */
+  readonly #entries: LiveEntry[] = []
   /** Runs during the `conflate` interval after a delivery. */
   #window: Timer | undefined
   /** The newest message of the current window, delivered at its end. */
   #held: Recorded | undefined
-  /** `LATEST` followers that got the held message by replay. They join `#latest` once it is sent or replaced. */
-  #ahead: Set<Subscriber> | undefined
+  /** `LATEST` followers that got the held message by replay. They join their entry once it is sent or replaced. */
+  #ahead: Map<Subscriber, FollowMode> | undefined
 
   constructor(channel: string, rule: HistoryRule, parts: FeedParts) {
     this.channel = channel
@@ -95,15 +95,13 @@ export class Feed {
   }
 
   /** Makes a follower live. It must have everything up to the head. */
-  join(subscriber: Subscriber, isLatest: boolean): void {
-    if (!isLatest) (this.#all ??= new LiveEntry(this.channel, false)).add(subscriber)
-    else if (this.#held) (this.#ahead ??= new Set()).add(subscriber)
-    else (this.#latest ??= new LiveEntry(this.channel, true)).add(subscriber)
+  join(subscriber: Subscriber, mode: FollowMode): void {
+    if (mode.isLatest && this.#held) (this.#ahead ??= new Map()).set(subscriber, mode)
+    else this.#entryOf(mode).add(subscriber)
   }
 
   leave(subscriber: Subscriber): void {
-    this.#all?.delete(subscriber)
-    this.#latest?.delete(subscriber)
+    for (const entry of this.#entries) entry.delete(subscriber)
     this.#ahead?.delete(subscriber)
   }
 
@@ -113,7 +111,7 @@ export class Feed {
   }
 
   deliver(message: Recorded): void {
-    if (this.#all) this.#send(this.#all, message)
+    for (const entry of this.#entries) if (!entry.mode.isLatest) this.#send(entry, message)
     this.#hold(undefined)
     if (this.#window) this.#hold(message)
     else this.#sendLatest(message)
@@ -122,9 +120,7 @@ export class Feed {
   /** Reports a message that is too large for history to every live follower. */
   skip(position: Position): void {
     this.#sendHeld()
-    for (const entry of [this.#all, this.#latest]) {
-      if (entry) this.#warn(entry, position, Infinity)
-    }
+    for (const entry of this.#entries) this.#warn(entry, position, Infinity)
   }
 
   /** Called when no follower is live any more. */
@@ -134,13 +130,22 @@ export class Feed {
     this.#window = this.#held = undefined
   }
 
+  #entryOf(wanted: FollowMode): LiveEntry {
+    const known = this.#entries.find(
+      ({ mode }) => mode.isLatest === wanted.isLatest && mode.hasTime === wanted.hasTime,
+    )
+    const entry = known ?? new LiveEntry(this.channel, wanted)
+    if (known === undefined) this.#entries.push(entry)
+    return entry
+  }
+
   #hold(message: Recorded | undefined): void {
     if (this.#held) this.#parts.holding.delete(this)
     this.#held = message
     if (message) this.#parts.holding.add(this)
     const ahead = this.#ahead
     this.#ahead = undefined
-    for (const subscriber of ahead ?? []) this.join(subscriber, true)
+    for (const [subscriber, mode] of ahead ?? []) this.join(subscriber, mode)
   }
 
   #sendHeld(): void {
@@ -149,10 +154,10 @@ export class Feed {
   }
 
   #sendLatest(message: Recorded): void {
-    if (this.#latest === undefined) return
+    if (!this.#entries.some(({ mode }) => mode.isLatest)) return
     // Before the delivery, so that the interval ends even if that throws.
     if (this.rule.conflateMs > 0) this.#openWindow()
-    this.#send(this.#latest, message)
+    for (const entry of this.#entries) if (entry.mode.isLatest) this.#send(entry, message)
   }
 
   #openWindow(): void {

@@ -71,8 +71,15 @@ export class Follower implements Pacer {
     if (this.#behind?.delete(cursor) && this.#behind.size === 0) this.#clearBehind()
     if (this.#announced === undefined || this.#subscriber.output.isClosed) return
     // A revocation drops the channel's queued messages, so a queued `xposition` would claim too much.
-    this.#subscriber.output.dropQueued((kind, name) => kind === 'xmessage' && name === NO_CHANNEL)
+    let isDropped = false
+    this.#subscriber.output.dropQueued((kind, name) => {
+      const isPosition = kind === 'xmessage' && name === NO_CHANNEL
+      isDropped ||= isPosition
+      return isPosition
+    })
     this.#announced = undefined
+    // It may have marked the end of another channel's replay. Later, because the same revocation may remove more channels.
+    if (isDropped) this.#parts.scheduler.enqueue('replay', () => this.checkpoint())
   }
 
   /** Undefined while the channel is live. */
@@ -97,7 +104,7 @@ export class Follower implements Pacer {
     counters.gaps += step.gaps
     counters.replayedMessages += step.messages
     if (!isDone) return
-    for (const { feed, isLatest } of behind.cursors()) feed.join(this.#subscriber, isLatest)
+    for (const cursor of behind.cursors()) cursor.feed.join(this.#subscriber, cursor)
     this.#clearBehind()
     this.#announced = undefined
     this.checkpoint()

@@ -6,16 +6,18 @@ import type { Registry } from '../pubsub/registry.ts'
 import type { Subscriber } from '../pubsub/subscriber.ts'
 import { Feed, type FeedParts } from './feed.ts'
 import { Follower, type FollowerCounters, type FollowerParts } from './follower.ts'
-import { cursorAt, type Cursor } from './replay.ts'
+import type { FollowMode } from './frames.ts'
+import { bookmarkAt, type Cursor } from './replay.ts'
 import { SortedList } from '../base/sorted-list.ts'
 import type { FollowExtent, HistoryStore, Start } from './store.ts'
 
 /** One channel of an XSUBSCRIBE. */
-export interface FollowRequest {
+export interface FollowRequest extends FollowMode {
   readonly channel: string
   readonly rule: HistoryRule
   readonly start: Start
-  readonly isLatest: boolean
+  /** Starts over if the channel is followed already. */
+  readonly replaces: boolean
 }
 
 interface FollowersParts {
@@ -97,18 +99,22 @@ export class Followers {
   }
 
   /**
-   * Subscribes, unless the channel is followed already. Nothing is sent before {@link catchUp}.
+   * Subscribes. A channel that is followed already stays as it is, unless the request replaces it. Nothing is sent before {@link catchUp}.
    *
    * @param owner The user whose permissions allowed it.
    */
   add(subscriber: Subscriber, request: FollowRequest, owner: string): void {
-    const { channel, rule, start, isLatest } = request
-    if (!this.#registry.subscribe('follow', subscriber, channel, owner)) return
+    const { channel, rule, start, isLatest, hasTime, replaces } = request
+    const isNew = this.#registry.subscribe('follow', subscriber, channel, owner)
+    if (!isNew && !replaces) return
     const feed = this.#feeds.get(channel) ?? new Feed(channel, rule, this.#feedParts)
-    if (feed.followerCount++ === 0) this.#feeds.set(channel, feed)
+    if (isNew && feed.followerCount++ === 0) this.#feeds.set(channel, feed)
     const follower = followerOf(subscriber) ?? new Follower(subscriber, this.#followerParts)
     subscriber.output.pacer = follower
-    follower.add(cursorAt(this.#followerParts.store, feed, start, isLatest))
+    follower.remove(feed)
+    const { log, head } = this.#followerParts.store
+    const { after, epoch, forgiven } = bookmarkAt(start, log.read(channel, feed.rule), head)
+    follower.add({ feed, isLatest, hasTime, after, epoch, forgiven })
   }
 
   /** Starts the replay of the channels that were added. */

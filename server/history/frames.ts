@@ -4,23 +4,36 @@ import type { Encoding } from '../pubsub/subscriber.ts'
 import { bulkText, encodePush } from '../resp/push.ts'
 import type { Recorded } from './tail.ts'
 
+/** The options of XSUBSCRIBE that shape a follower's messages. */
+export interface FollowMode {
+  /**
+   * A `LATEST` follower can get a message before an older one that conflation holds back. Its events have no id, so that `Last-Event-ID`
+   * never skips the older one.
+   */
+  readonly isLatest: boolean
+  readonly hasTime: boolean
+}
+
 /**
  * Encodes `xmessage`, or its server-sent event.
  *
- * @param isLatest A `LATEST` follower can get this message before an older one that conflation holds back. Its event has no id, so that
- *   `Last-Event-ID` never skips the older one.
+ * @param epoch The current one. A message that was kept from an earlier epoch is resumed from in this one: its own position is a gap.
  */
 export function messageFrame(
   encoding: Encoding,
   channel: string,
   message: Recorded,
-  isLatest: boolean,
+  { isLatest, hasTime }: FollowMode,
+  epoch = message.epoch,
 ): Buffer | string {
-  const { payload, sender } = message
+  const { payload, sender, timeMs } = message
   const position = formatPosition(message)
+  const resume =
+    epoch === message.epoch ? undefined : formatPosition({ epoch, number: message.number })
   if (encoding !== 'events') {
     // A byte string, which a segment takes without a buffer in between.
-    return `>5\r\n$8\r\nxmessage\r\n${bulkText(channel)}${bulkText(payload)}${bulkText(position)}${bulkText(sender)}`
+    const items = `$8\r\nxmessage\r\n${bulkText(channel)}${bulkText(payload)}${bulkText(position)}${bulkText(sender)}`
+    return hasTime ? `>7\r\n${items}:${timeMs}\r\n${bulkText(resume)}` : `>5\r\n${items}`
   }
   const fields = [
     field('channel', channel),
@@ -28,7 +41,10 @@ export function messageFrame(
     `"position":"${position}"`,
     sender === undefined ? '"sender":null' : field('sender', sender),
   ]
-  return Buffer.from(`${isLatest ? '' : `id: ${position}\n`}data: {${fields.join(',')}}\n\n`)
+  if (hasTime) fields.push(`"time":${timeMs}`)
+  if (hasTime && resume) fields.push(`"resume":"${resume}"`)
+  const id = isLatest ? '' : `id: ${resume ?? position}\n`
+  return Buffer.from(`${id}data: {${fields.join(',')}}\n\n`)
 }
 
 /** Encodes `xposition`, or its server-sent event. */

@@ -82,6 +82,7 @@ export class MemoryHistoryStore implements HistoryStore {
         payload: byteStringOf(payload),
         sender: rule.hasSender ? sender : undefined,
         atMs: this.#parts.clock.monotonicMs(),
+        timeMs: Math.floor(this.#parts.clock.wallMs()),
       }
       followers = this.#listener?.recorded(key, message) ?? 0
       this.log.append(key, rule, message)

@@ -2,7 +2,7 @@ import { comparePositions, type Position } from '../../shared/position.ts'
 import { Segment } from '../delivery/segment.ts'
 import type { Subscriber } from '../pubsub/subscriber.ts'
 import type { Feed } from './feed.ts'
-import { gapFrame, messageFrame } from './frames.ts'
+import { gapFrame, messageFrame, type FollowMode } from './frames.ts'
 import { SortedList } from '../base/sorted-list.ts'
 import type { HistoryStore, Start } from './store.ts'
 import type { Tail } from './tail.ts'
@@ -10,10 +10,8 @@ import type { Tail } from './tail.ts'
 /** Bytes of one step of a replay. A larger message is sent alone. */
 export const REPLAY_BYTES = 262_144
 
-/** One followed channel of one client. The cursor fields are only current while it is behind. */
-export interface Cursor {
-  readonly feed: Feed
-  readonly isLatest: boolean
+/** Where a reader stands in one channel. */
+export interface Bookmark {
   /** The client has, or does not want, everything up to this number. */
   after: number
   /** The epoch that `after` belongs to. Any other than the current one is a gap. */
@@ -22,20 +20,23 @@ export interface Cursor {
   forgiven: number
 }
 
-export function cursorAt(store: HistoryStore, feed: Feed, start: Start, isLatest: boolean): Cursor {
-  const { head, log } = store
+/** One followed channel of one client. Its bookmark is only current while it is behind. */
+export interface Cursor extends Bookmark, FollowMode {
+  readonly feed: Feed
+}
+
+export function bookmarkAt(start: Start, tail: Tail, head: Position): Bookmark {
   if ('epoch' in start) {
     const epoch = start.epoch === head.epoch && start.number > head.number ? NaN : start.epoch
-    return { feed, isLatest, after: start.number, epoch, forgiven: 0 }
+    return { after: start.number, epoch, forgiven: 0 }
   }
-  const tail = log.read(feed.channel, feed.rule)
   const first = tail.at(Math.max(0, tail.length - start.last))
   const after = first === undefined ? head.number : first.number - 1
-  return { feed, isLatest, after, epoch: head.epoch, forgiven: tail.floor }
+  return { after, epoch: head.epoch, forgiven: tail.floor }
 }
 
 /** Reports whether a message after the cursor may be missing from the tail. */
-export function hasGap(cursor: Cursor, tail: Tail, head: Position): boolean {
+export function hasGap(cursor: Bookmark, tail: Tail, head: Position): boolean {
   return cursor.epoch !== head.epoch || tail.floor > Math.max(cursor.after, cursor.forgiven)
 }
 
@@ -197,7 +198,7 @@ export class ReplayStep {
         this.#gap(cursor, head)
         reading.index = tail.length
       } else if (isDue) {
-        const frame = messageFrame(encoding, tail.channel, next, cursor.isLatest)
+        const frame = messageFrame(encoding, tail.channel, next, cursor, head.epoch)
         const { length } = this.#segment
         if (length === 0 ? !admits(frame.length) : length + frame.length > REPLAY_BYTES)
           return false

@@ -21,7 +21,7 @@ export const NEWEST: Position = { epoch: Infinity, number: Infinity }
 export interface FollowExtent {
   readonly start: Start
   readonly isLatest: boolean
-  /** See `Cursor.forgiven`. */
+  /** See `Bookmark.forgiven`. */
   readonly forgiven?: number
 }
 

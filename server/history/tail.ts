@@ -11,6 +11,8 @@ export interface Recorded extends Position {
   readonly sender: string | undefined
   /** Monotonic milliseconds. */
   readonly atMs: number
+  /** When it was recorded, in Unix milliseconds. With an upstream, by the upstream's clock. */
+  readonly timeMs: number
 }
 
 /** What a message and a channel count against `history-max-memory`, besides their own bytes. */

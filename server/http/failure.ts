@@ -49,6 +49,7 @@ const BY_CODE: ReadonlyMap<string, Status> = new Map([
   ['NOHISTORY', { status: 404 }],
   ['NOPRESENCE', { status: 404 }],
   ['NOTMEMBER', { status: 409 }],
+  ['GAP', { status: 410 }],
 ])
 
 /** HTTP statuses of replies whose code is only `ERR`. */

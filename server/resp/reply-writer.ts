@@ -17,6 +17,7 @@ type ReplyCode =
   | 'CROSSSLOT'
   | 'EXECABORT'
   | 'MISCONF'
+  | 'GAP'
   | 'NOAUTH'
   | 'NOHISTORY'
   | 'NOPERM'

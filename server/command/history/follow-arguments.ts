@@ -10,25 +10,37 @@ export const INVALID_ID = 'ERR Invalid stream ID specified as stream command arg
 /** One XSUBSCRIBE runs in one step, so that its channels can be merged. This bounds that step. */
 const MAX_CHANNELS = 4_096
 
-/** `XSUBSCRIBE [LATEST] [COUNT n] STREAMS channel ... id ...`. */
-export interface FollowArguments {
-  readonly isLatest: boolean
-  readonly count: number
+/** The options of XSUBSCRIBE. */
+interface FollowOptions {
+  isLatest: boolean
+  hasTime: boolean
+  replaces: boolean
+  count: number
+}
+
+/** `XSUBSCRIBE [LATEST] [WITHTIME] [REPLACE] [COUNT n] STREAMS channel ... id ...`. */
+export interface FollowArguments extends Readonly<FollowOptions> {
   /** Byte strings. */
   readonly channels: readonly string[]
   readonly ids: readonly string[]
 }
 
+/** An option's name in lower case. A longer argument is none, and is not copied. */
+export function optionAt(request: Request, at: number): string {
+  return request.length(at) > 'withtime'.length ? '' : request.text(at).toLowerCase()
+}
+
 export function readFollowArguments(request: Request): FollowArguments | ErrorLine {
-  let isLatest = false
-  let count = 1
+  const options = { isLatest: false, hasTime: false, replaces: false, count: 1 }
   for (let at = 1; at < request.count; at++) {
-    const word = request.length(at) > 'streams'.length ? '' : request.text(at).toLowerCase()
-    if (word === 'streams') return readStreams(request, at + 1, isLatest, count)
-    if (word === 'latest') isLatest = true
+    const word = optionAt(request, at)
+    if (word === 'streams') return readStreams(request, at + 1, options)
+    if (word === 'latest') options.isLatest = true
+    else if (word === 'withtime') options.hasTime = true
+    else if (word === 'replace') options.replaces = true
     else if (word === 'count' && at + 1 < request.count) {
-      count = parseInteger(request.text(++at)) ?? -1
-      if (count < 0) return NOT_AN_INTEGER
+      options.count = parseInteger(request.text(++at)) ?? -1
+      if (options.count < 0) return NOT_AN_INTEGER
     } else break
   }
   return SYNTAX_ERROR
@@ -37,8 +49,7 @@ export function readFollowArguments(request: Request): FollowArguments | ErrorLi
 function readStreams(
   request: Request,
   first: number,
-  isLatest: boolean,
-  count: number,
+  options: FollowOptions,
 ): FollowArguments | ErrorLine {
   const length = (request.count - first) / 2
   if (length === 0 || !Number.isInteger(length)) {
@@ -47,7 +58,7 @@ function readStreams(
   if (length > MAX_CHANNELS) return `ERR at most ${MAX_CHANNELS} channels in one XSUBSCRIBE`
   const texts = (from: number): string[] =>
     Array.from({ length }, (_, index) => request.text(from + index))
-  return { isLatest, count, channels: texts(first), ids: texts(first + length) }
+  return { ...options, channels: texts(first), ids: texts(first + length) }
 }
 
 /** Reads an id as XREAD does. @returns Undefined if it is malformed. */

@@ -44,14 +44,14 @@ function readRequests(context: CommandContext, request: Request): FollowRequest[
   if (context.client.protocol !== 3) return NEEDS_RESP3
   const read = readFollowArguments(request)
   if (typeof read === 'string') return read
-  const { channels, ids, count, isLatest } = read
+  const { channels, ids, count, isLatest, hasTime, replaces } = read
   const requests: FollowRequest[] = []
   for (const [index, channel] of channels.entries()) {
     const start = readStart(ids[index] ?? '', count)
     if (start === undefined) return INVALID_ID
     const rule = ruleOf(context.server, channel)
     if (typeof rule === 'string') return rule
-    requests.push({ channel, rule, start, isLatest })
+    requests.push({ channel, rule, start, isLatest, hasTime, replaces })
   }
   return requests
 }

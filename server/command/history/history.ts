@@ -4,7 +4,8 @@ import { unsubscribe } from '../pubsub/subscribe.ts'
 import type { CommandData, CommandRecord } from '../spec.ts'
 import { splitFollow } from './follow-arguments.ts'
 import { follow } from './follow.ts'
-import { position, range, trim } from './read.ts'
+import { range } from './range.ts'
+import { position, trim } from './read.ts'
 
 const OWN = {
   flags: ['noscript', 'loading', 'stale'],
@@ -32,15 +33,20 @@ const READER = {
 
 const CHANNEL = arg.string('channel')
 const COUNT = arg.integer('count', { token: 'COUNT', optional: true })
+const WITHTIME = arg.word('WITHTIME', { optional: true })
+const RANGE_OPTIONS = [COUNT, WITHTIME, arg.word('STRICT', { optional: true })]
 
 /** Commands of the group `stream`. They take channels where Redis takes keys. */
 export const HISTORY_COMMANDS: CommandRecord = {
   xsubscribe: {
     ...OWN,
     arity: -4,
-    syntax: '[LATEST] [COUNT <count>] STREAMS <channel> [<channel> ...] <id> [<id> ...]',
+    syntax:
+      '[LATEST] [WITHTIME] [REPLACE] [COUNT <count>] STREAMS <channel> [<channel> ...] <id> [<id> ...]',
     arguments: [
       arg.word('LATEST', { optional: true }),
+      WITHTIME,
+      arg.word('REPLACE', { optional: true }),
       COUNT,
       arg.block(
         'streams',
@@ -66,15 +72,15 @@ export const HISTORY_COMMANDS: CommandRecord = {
   },
   xrange: {
     ...READER,
-    syntax: '<channel> <start> <end> [COUNT <count>]',
-    arguments: [CHANNEL, arg.string('start'), arg.string('end'), COUNT],
+    syntax: '<channel> <start> <end> [COUNT <count>] [WITHTIME] [STRICT]',
+    arguments: [CHANNEL, arg.string('start'), arg.string('end'), ...RANGE_OPTIONS],
     summary: 'Returns kept messages of a channel, oldest first.',
     handler: range(false),
   },
   xrevrange: {
     ...READER,
-    syntax: '<channel> <end> <start> [COUNT <count>]',
-    arguments: [CHANNEL, arg.string('end'), arg.string('start'), COUNT],
+    syntax: '<channel> <end> <start> [COUNT <count>] [WITHTIME] [STRICT]',
+    arguments: [CHANNEL, arg.string('end'), arg.string('start'), ...RANGE_OPTIONS],
     summary: 'Returns kept messages of a channel, newest first.',
     handler: range(true),
   },

@@ -32,6 +32,7 @@ export function readEntry(
     payload: bytes.toString('latin1', start),
     sender: start === header.length ? undefined : bytes.toString('latin1', header.length, start),
     atMs: localMs(Number(atMs)),
+    timeMs: Number(atMs),
   }
 }
 

@@ -6,7 +6,7 @@ interface Start {
   readonly options: readonly string[]
 }
 
-const NAMES = ['follow', 'after', 'last', 'latest', 'starts'] as const
+const NAMES = ['follow', 'after', 'last', 'latest', 'starts', 'time'] as const
 
 /**
  * Translates the `follow` parameters of an event stream into the arguments of XSUBSCRIBE commands, which validate the positions.
@@ -21,19 +21,20 @@ export function readFollows(query: string, lastEventId = ''): string[][] | strin
   if (typeof read === 'string') return read
   const { follow = [], after: [after] = [], last: [last] = [], latest: [latest] = [] } = read
   const [starts] = read.starts ?? []
+  const shared = read.time ? ['WITHTIME'] : []
   if (starts !== undefined) {
     if ((after ?? last ?? latest) !== undefined || lastEventId !== '') {
       return 'starts cannot be combined with after, last, latest or Last-Event-ID'
     }
     const each = starts.split(',').map(readStart)
     if (each.length !== follow.length) return 'starts needs one entry for each follow'
-    return commandsOf(follow, (index) => each[index] as Start)
+    return commandsOf(follow, shared, (index) => each[index] as Start)
   }
   if (after !== undefined && last !== undefined) return 'after cannot be combined with last'
   if (last !== undefined && !isCount(last)) return 'last must be a non-negative integer'
   if (latest !== undefined && latest !== '') return 'latest takes no value'
   const start = startOf(lastEventId === '' ? after : lastEventId, last, latest !== undefined)
-  return commandsOf(follow, () => start)
+  return commandsOf(follow, shared, () => start)
 }
 
 /** An entry of `starts`: `[latest:]<position>` or `[latest:]last:<n>`. */
@@ -49,11 +50,18 @@ function startOf(after: string | undefined, last: string | undefined, isLatest: 
 }
 
 /** One command for each set of options. */
-function commandsOf(channels: readonly string[], startAt: (index: number) => Start): string[][] {
+function commandsOf(
+  channels: readonly string[],
+  shared: readonly string[],
+  startAt: (index: number) => Start,
+): string[][] {
   const groups = new Map<string, { readonly head: string[]; readonly ids: string[] }>()
   for (const [index, channel] of channels.entries()) {
     const { id, options } = startAt(index)
-    const group = groups.get(options.join()) ?? { head: [...options, 'STREAMS'], ids: [] }
+    const group = groups.get(options.join()) ?? {
+      head: [...shared, ...options, 'STREAMS'],
+      ids: [],
+    }
     groups.set(options.join(), group)
     group.head.push(channel)
     group.ids.push(id)

@@ -19,19 +19,18 @@ export interface PageQuery {
   readonly end: string | undefined
   readonly count: string
   readonly isOldestFirst: boolean
+  readonly hasTime: boolean
+  readonly isStrict: boolean
 }
 
 type Slicer = Pick<Scheduler, 'enqueue'>
 
 /** An entry of an XRANGE reply. */
-type Entry = readonly [
-  position: Uint8Array,
-  fields: readonly [name: Uint8Array, payload: Uint8Array, name?: Uint8Array, sender?: Uint8Array],
-]
+type Entry = readonly [position: Uint8Array, fields: readonly Uint8Array[]]
 
 /** Reads the query string of a history request. @returns The reason why it cannot be served, as a sentence for the peer. */
 export function readPageQuery(channel: string, query: string): PageQuery | string {
-  const read = readParameters(query, ['before', 'count', 'start', 'end', 'order'])
+  const read = readParameters(query, ['before', 'count', 'start', 'end', 'order', 'time', 'strict'])
   if (typeof read === 'string') return read
   const { before: [before] = [], start: [start = '-'] = [], end: [end] = [] } = read
   const { count: [count = String(DEFAULT_COUNT)] = [], order: [order = 'desc'] = [] } = read
@@ -39,7 +38,15 @@ export function readPageQuery(channel: string, query: string): PageQuery | strin
   if (!isCount(count)) return 'count must be a non-negative integer'
   if (order !== 'asc' && order !== 'desc') return 'order must be asc or desc'
   const isOldestFirst = order === 'asc'
-  return { channel, start, end: before === undefined ? end : `(${before}`, count, isOldestFirst }
+  return {
+    channel,
+    start,
+    end: before === undefined ? end : `(${before}`,
+    count,
+    isOldestFirst,
+    hasTime: read.time !== undefined,
+    isStrict: read.strict !== undefined,
+  }
 }
 
 /**
@@ -61,9 +68,11 @@ export async function readPage(
   const range = query.isOldestFirst
     ? ['XRANGE', channel, start, end]
     : ['XREVRANGE', channel, end, start]
+  if (query.hasTime) range.push('WITHTIME')
+  if (query.isStrict) range.push('STRICT')
   const entries = await timeSliced(scheduler, () => caller.call(...range, 'COUNT', count))
   if (isError(entries)) return failureOfReply(entries.message)
-  return timeSliced(scheduler, () => pageOf(position, channel, entries as readonly RespValue[]))
+  return timeSliced(scheduler, () => pageOf(position, query, entries as readonly RespValue[]))
 }
 
 /** A page takes milliseconds to read and to encode, so many at once would stall every other client. */
@@ -79,7 +88,11 @@ function timeSliced<T>(scheduler: Slicer, work: () => T | Promise<T>): Promise<T
   })
 }
 
-function pageOf(position: string, channel: string, entries: readonly RespValue[]): string {
+function pageOf(
+  position: string,
+  { channel, isStrict }: PageQuery,
+  entries: readonly RespValue[],
+): string {
   const name = jsonField('channel', Buffer.from(channel, 'latin1'))
   const messages: string[] = []
   let bytes = 0
@@ -90,16 +103,22 @@ function pageOf(position: string, channel: string, entries: readonly RespValue[]
     if (bytes > MAX_RANGE_BYTES && messages.length > 0) break
     messages.push(message)
   }
-  return `{"position":"${position}","messages":[${messages.join(',')}]}`
+  // An older server ignores the parameter, and so promises nothing.
+  const strict = isStrict ? '"strict":true,' : ''
+  return `{"position":"${position}",${strict}"messages":[${messages.join(',')}]}`
 }
 
 /** The same object as the data of a followed message's event. */
-function messageOf(channelField: string, [position, [, payload, , sender]]: Entry): string {
+function messageOf(channelField: string, [position, pairs]: Entry): string {
+  const valueOf = (name: string): Uint8Array | undefined =>
+    pairs.find((_, at) => at % 2 === 1 && byteString(pairs[at - 1] as Uint8Array) === name)
+  const [payload = [], sender, time] = ['payload', 'sender', 'time'].map(valueOf)
   const fields = [
     channelField,
     jsonField('payload', Buffer.from(payload)),
     `"position":"${byteString(position)}"`,
     sender === undefined ? '"sender":null' : jsonField('sender', Buffer.from(sender)),
   ]
+  if (time) fields.push(`"time":${byteString(time)}`)
   return `{${fields.join(',')}}`
 }

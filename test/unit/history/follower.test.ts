@@ -41,7 +41,7 @@ test('a follower is sent a message that is larger than its output limit', () => 
   expect(follower.client.client.closed).toBe(false)
 })
 
-test('a revocation drops the queued replay of its channel, and the position behind it', async () => {
+test('a revocation drops the queued replay of its channel, and moves the position behind its notice', async () => {
   const bed = new HistoryBed({ history: [RULE], 'ws-revocation': 'unsubscribe' })
   for (const channel of ['room:1', 'room:2', 'room:1']) bed.publish(channel, 'a')
   const follower = await page(bed)
@@ -52,7 +52,13 @@ test('a revocation drops the queued replay of its channel, and the position behi
   await bed.publisher.sendAndWait('TOKEN', 'REVOKE', 'CHANNEL', 'room:1', 'PERSIST')
   sink.blocks = false
   sink.writer?.onWritable()
-  expect(follower.read().slice(2, -1)).toEqual(['xmessage room:2 a 2', 'xunsubscribe room:1 1'])
+  expect(follower.read().slice(2)).toEqual([
+    'xmessage room:2 a 2',
+    'xunsubscribe room:1 1',
+    'token revoked room:1 channel revoked',
+    // It marks the end of the other channel's replay.
+    'xposition 3',
+  ])
 })
 
 test('a drain sends the position before the close', async () => {
