@@ -3,7 +3,7 @@ import type { ErrorLine, ReplyWriter } from '../resp/reply-writer.ts'
 import type { CommandContext, Completion } from './context.ts'
 
 /** Writes a result or its error line, at once or when the upstream has answered. */
-export function answerWhenKnown<T extends object | number | undefined>(
+export function answerWhenKnown<T extends object | number | boolean | undefined>(
   context: CommandContext,
   result: Eventually<T | ErrorLine>,
   write: (reply: ReplyWriter, value: T) => void,

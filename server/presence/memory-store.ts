@@ -1,6 +1,8 @@
+import type { Clock } from '../base/clock.ts'
 import { SortedList } from '../base/sorted-list.ts'
 import type { ErrorLine } from '../resp/reply-writer.ts'
 import type { Events } from './events.ts'
+import { Expiries } from './expiries.ts'
 import {
   NOT_MEMBER,
   type LocalMember,
@@ -8,6 +10,7 @@ import {
   type PresenceStore,
   type RoomListener,
   type ScanPage,
+  type StateWrite,
 } from './store.ts'
 
 /** A smaller room is scanned from its start, which saves the memory of an index. */
@@ -22,17 +25,20 @@ export class MemoryPresenceStore implements PresenceStore {
   readonly #maxList: number
   /** The members of large rooms by serial, so that a scan finds its cursor. */
   readonly #indexes = new Map<string, SortedList<LocalMember>>()
+  readonly #expiries: Expiries
   #listener: RoomListener | undefined
 
-  constructor(local: LocalRooms, events: Events, maxList: number) {
+  constructor(local: LocalRooms, events: Events, maxList: number, clock: Clock) {
     this.#local = local
     this.#events = events
     this.#maxList = maxList
+    this.#expiries = new Expiries(clock, (member) => this.#changeState(member, undefined))
   }
 
   start(): void {}
 
   stop(): Promise<void> {
+    this.#expiries.stop()
     return Promise.resolve()
   }
 
@@ -51,6 +57,7 @@ export class MemoryPresenceStore implements PresenceStore {
   remove(member: LocalMember): void {
     const { room, user } = member
     const count = this.#countOf(room)
+    this.#expiries.set(member, undefined)
     if (count < INDEXED_MEMBERS / 2) this.#indexes.delete(room)
     this.#indexes.get(room)?.delete(member)
     this.#listener?.changed(room, count, user, undefined)
@@ -65,13 +72,13 @@ export class MemoryPresenceStore implements PresenceStore {
 
   unwatch(): void {}
 
-  setState(room: string, user: string, state: string): ErrorLine | undefined {
+  setState(room: string, user: string, write: StateWrite): boolean | ErrorLine {
     const member = this.#local.room(room)?.get(user)
     if (member === undefined) return NOT_MEMBER
-    if (member.state === state) return undefined
-    member.state = state
-    this.put(member, false)
-    return undefined
+    if (write.onlyIfUnset && member.state !== undefined) return false
+    this.#expiries.set(member, write.ttlMs)
+    this.#changeState(member, write.state)
+    return true
   }
 
   count(rooms: readonly string[]): readonly number[] {
@@ -90,6 +97,12 @@ export class MemoryPresenceStore implements PresenceStore {
       last = member.serial
     }
     return { cursor: '0', members }
+  }
+
+  #changeState(member: LocalMember, state: string | undefined): void {
+    if (member.state === state) return
+    member.state = state
+    this.put(member, false)
   }
 
   #index(member: LocalMember, count: number): void {

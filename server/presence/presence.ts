@@ -38,7 +38,7 @@ export class Presence {
     this.store =
       line && this.isShared
         ? new UpstreamPresenceStore({ ...parts, events, line, local })
-        : new MemoryPresenceStore(local, events, maxList)
+        : new MemoryPresenceStore(local, events, maxList, parts.clock)
     this.watchers = new Watchers({ ...parts, store: this.store, maxList })
     if (this.#rules.length > 0) local.track(this.store)
     if (events.hasSessions) tokens.onChange((change) => events.sessionChanged(change))

@@ -2,6 +2,14 @@ import type { Eventually } from '../base/eventually.ts'
 import type { ErrorLine } from '../resp/reply-writer.ts'
 
 export const MAX_STATE_BYTES = 512
+/** One day. */
+export const MAX_STATE_TTL_MS = 86_400_000
+/** For errors. */
+export const STATE_TTL_RANGE = `an integer from 1 to ${MAX_STATE_TTL_MS} (milliseconds)`
+
+export function isStateTtl(ms: number): boolean {
+  return ms >= 1 && ms <= MAX_STATE_TTL_MS
+}
 
 export const NOT_MEMBER = 'NOTMEMBER subscribe first'
 export const UNAVAILABLE = 'TRYAGAIN presence is not available'
@@ -21,6 +29,15 @@ export interface LocalMember extends Profile {
   state: string | undefined
   /** Rises with each member of this server, so it orders a room. */
   readonly serial: number
+}
+
+/** What PRESENCE SET asks for. */
+export interface StateWrite {
+  readonly state: string
+  /** Undefined keeps the state until it is replaced or the user leaves. */
+  readonly ttlMs: number | undefined
+  /** NX: a member that has a state keeps it, and its TTL. */
+  readonly onlyIfUnset: boolean
 }
 
 /** The members of this server. */
@@ -66,8 +83,8 @@ export interface PresenceStore {
   /** Reports a room to the listener, beginning with a snapshot. Calling it again asks for another snapshot. */
   watch(room: string): void
   unwatch(room: string): void
-  /** @returns Undefined if the state is set. */
-  setState(room: string, user: string, state: string): Eventually<ErrorLine | undefined>
+  /** @returns Whether the state is set. */
+  setState(room: string, user: string, write: StateWrite): Eventually<boolean | ErrorLine>
   count(rooms: readonly string[]): Eventually<readonly number[] | ErrorLine>
   scan(room: string, cursor: string, count: number): Eventually<ScanPage | ErrorLine>
 }

@@ -1,6 +1,15 @@
 import { shown } from '../../base/log.ts'
-import { MAX_STATE_BYTES, NOT_MEMBER, UNAVAILABLE, type ScanPage } from '../../presence/store.ts'
+import {
+  isStateTtl,
+  MAX_STATE_BYTES,
+  NOT_MEMBER,
+  STATE_TTL_RANGE,
+  UNAVAILABLE,
+  type ScanPage,
+  type StateWrite,
+} from '../../presence/store.ts'
 import type { ErrorLine, ReplyWriter } from '../../resp/reply-writer.ts'
+import type { Request } from '../../resp/request.ts'
 import { parseInteger, textsFrom } from '../arguments.ts'
 import type { CommandContext, Handler } from '../context.ts'
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../error-texts.ts'
@@ -45,19 +54,37 @@ export const unwatch: Handler = (context, request) => {
   })
 }
 
-/** PRESENCE SET channel state. The member is the session's user, on whichever connection it subscribed. */
+/** As in SET, an option may repeat, and the last PX counts. */
+function readSetOptions(request: Request): Omit<StateWrite, 'state'> | ErrorLine {
+  let ttlMs: number | undefined
+  let onlyIfUnset = false
+  for (let at = 4; at < request.count; at++) {
+    const option = request.text(at).toLowerCase()
+    if (option === 'nx') onlyIfUnset = true
+    else if (option === 'px' && ++at < request.count) {
+      ttlMs = parseInteger(request.text(at))
+      if (ttlMs === undefined || !isStateTtl(ttlMs)) return `ERR PX must be ${STATE_TTL_RANGE}`
+    } else return SYNTAX_ERROR
+  }
+  return { ttlMs, onlyIfUnset }
+}
+
+/** PRESENCE SET channel state [PX ms] [NX]. The member is the session's user, on whichever connection it subscribed. */
 export const set: Handler = (context, request) => {
   const { client, reply, server } = context
   const { token, user } = client.identity
   const room = request.text(2)
+  const options = readSetOptions(request)
+  if (typeof options === 'string') return reply.error(options)
   const error = ruleError(context, [room])
   if (error !== undefined) return reply.error(error)
   if (request.length(3) > MAX_STATE_BYTES) {
     return reply.error(`ERR state is larger than ${MAX_STATE_BYTES} bytes`)
   }
   if (token === undefined) return reply.error(NOT_MEMBER)
-  const result = server.presence.store.setState(room, user.name, request.text(3))
-  return answerWhenKnown(context, result, (to) => to.ok())
+  const write = { ...options, state: request.text(3) }
+  const result = server.presence.store.setState(room, user.name, write)
+  return answerWhenKnown(context, result, (to, isSet) => (isSet ? to.ok() : to.null()))
 }
 
 /** PRESENCE COUNT channel [channel ...]. */

@@ -50,11 +50,16 @@ export const presence: CommandData = {
     },
     set: {
       ...COMMON,
-      arity: 4,
-      syntax: '<channel> <state>',
-      arguments: [CHANNEL, arg.string('state')],
+      arity: -4,
+      syntax: '<channel> <state> [PX <milliseconds>] [NX]',
+      arguments: [
+        CHANNEL,
+        arg.string('state'),
+        arg.integer('milliseconds', { token: 'PX', optional: true }),
+        arg.word('NX', { optional: true }),
+      ],
       summary: "Sets the user's state in a channel that it is a member of.",
-      complexity: 'O(1)',
+      complexity: 'O(log N) with N states that have a TTL.',
       // Other users see it, so a revocation with ONLY PUBLISH covers it.
       guards: { ...PLAIN, channels: { ...ONE_ROOM, kind: 'publish' } },
       refuseInMulti,

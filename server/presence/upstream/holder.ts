@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import type { Clock, Timer } from '../../base/clock.ts'
 import type { Scheduler } from '../../base/scheduler.ts'
 import { type DataLink, runScript } from '../../upstream/data-link.ts'
-import type { LocalMember } from '../store.ts'
+import type { LocalMember, StateWrite } from '../store.ts'
 import { writeProfile } from './codec.ts'
 import { APPLY, BATCH_CHANGES, RENEW } from './scripts.ts'
 
@@ -12,6 +12,9 @@ const MAX_CALLS_IN_FLIGHT = 4
 /** The results of {@link APPLY} and {@link RENEW}. */
 const LAPSED = 0
 const DONE = 1
+/** Further results of {@link APPLY}, for a state that it has not set. */
+export const NO_MEMBER = 2
+export const HAS_STATE = 3
 
 interface Change {
   readonly kind: 'join' | 'restore' | 'leave'
@@ -118,13 +121,14 @@ export class Holder {
     this.#parts.restored()
   }
 
-  /** @param done Gets whether the user is a member; undefined if the call failed. */
+  /** @param done Gets the result of {@link APPLY}; undefined if the call failed. */
   setState(
     target: Pick<LocalMember, 'room' | 'user'>,
-    state: string,
-    done: (isMember: boolean | undefined) => void,
+    { state, ttlMs = 0, onlyIfUnset }: StateWrite,
+    done: (result: number | undefined) => void,
   ): void {
-    const change = ['state', target.room, target.user, writeProfile({ info: undefined, state })]
+    const kind = `state ${ttlMs} ${onlyIfUnset ? 'nx' : ''}`
+    const change = [kind, target.room, target.user, writeProfile({ info: undefined, state })]
     this.#apply([...this.#take(keyOf(target)), ...change], done)
   }
 
@@ -138,7 +142,7 @@ export class Holder {
     return [kind, member.room, member.user, kind === 'leave' ? '' : writeProfile(member)]
   }
 
-  #apply(changes: readonly string[], done: (isMember: boolean | undefined) => void): void {
+  #apply(changes: readonly string[], done: (result: number | undefined) => void): void {
     const { link, events } = this.#parts
     this.#sent++
     this.mayHoldMembers = true
@@ -146,7 +150,7 @@ export class Holder {
     runScript(link, APPLY, args, (reply) => {
       this.#answered++
       const hasFailed = reply === undefined || reply === LAPSED
-      done(hasFailed ? undefined : reply === DONE)
+      done(hasFailed ? undefined : Number(reply))
       if (hasFailed) this.#fail()
       else this.flush()
     })

@@ -17,6 +17,10 @@ export const BATCH_CHANGES = 200
  * | `:holders`    | sorted set | holders by the end of their lease                                        |
  * | `:h:<holder>` | set        | its members: `<length of the room> <room><user>`                         |
  * | `:r:<room>`   | hash       | user: `<holders, each with a comma> <profile>`                           |
+ * | `:deadlines`  | sorted set | members whose state has a TTL, named as in a holder's set, by its end    |
+ * | `:expiring`   | hash       | member: the state that its deadline belongs to, as a profile             |
+ *
+ * Older gateways replace states and remove members without updating the last two keys, so a deadline counts only while its state is stored.
  *
  * The origin is the newest holder. A gateway creates a holder before it reads from a node, so no earlier master has the origin that it reads.
  *
@@ -26,6 +30,7 @@ export const BATCH_CHANGES = 200
 const OPENING = `#!lua flags=allow-oom
 local state = KEYS[1]
 local holders, rooms = state .. ':holders', state .. ':r:'
+local deadlines, expiring = state .. ':deadlines', state .. ':expiring'
 local format = redis.call('HGET', state, 'format')
 if format and format ~= '${FORMAT}' then
   return redis.error_reply('ERR presence has format ' .. format .. ', and this gateway supports only format ${FORMAT}: upgrade it')
@@ -104,12 +109,21 @@ local function combine(withInfo, withState)
   local _, stateLength, _, value = split(withState)
   return infoLength .. ' ' .. stateLength .. ' ' .. info .. value
 end
+local function itemOf(room, user) return #room .. ' ' .. room .. user end
+local function stateOf(profile) return combine('- - ', profile) end
+local function dropDeadline(item)
+  if redis.call('ZREM', deadlines, item) == 1 then redis.call('HDEL', expiring, item) end
+end
+local function isExpiring(item, profile)
+  return redis.call('HGET', expiring, item) == stateOf(profile)
+end
 local function leave(holder, room, user)
   local held, profile = read(room, user)
   if not held then return end
   held = string.gsub(held, holder .. ',', '')
   if held ~= '' then return redis.call('HSET', rooms .. room, user, held .. ' ' .. profile) end
   redis.call('HDEL', rooms .. room, user)
+  dropDeadline(itemOf(room, user))
   counts[room] = counts[room] - 1
   report(room, user, '')
   notify(hasMembers, 'leave', room, user)
@@ -125,29 +139,48 @@ end
 
 /**
  * Applies a holder's changes. ARGV: as {@link PERMISSIONS}, then kind, room, user and profile of each. The kinds are `join` (or new info),
- * `restore` (join without replacing the info), `leave` and `state`.
+ * `restore` (join without replacing the info), `leave` and `state <TTL in ms, or 0> <nx, or nothing>`.
  *
- * @returns 0 if the holder has lapsed and nothing was done, 1 if all was done, 2 if the user of a `state` is no member.
+ * @returns 0 if the holder has lapsed and nothing was done, 1 if all was done, 2 if the user of a `state` is no member, 3 if `nx`
+ *   found a state.
  */
 export const APPLY = scriptOf(`${OPENING}${PERMISSIONS}
+need('zadd', deadlines, 0, 0)
+need('zrem', deadlines, 0)
 for at = 4, #ARGV, 4 do needRoom(ARGV[at]) end
 if #denied > 0 then return denial() end
 ${CHANGES}
 if not isHeld then return 0 end
 local holder, result = ARGV[1], 1
+-- A state past its deadline counts as none, although no renewal has cleared it yet.
+local function hasState(item, profile)
+  if stateOf(profile) == '- - ' then return false end
+  local deadline = tonumber(redis.call('ZSCORE', deadlines, item))
+  return not (deadline and deadline <= now and isExpiring(item, profile))
+end
+local function setDeadline(item, ttl, given)
+  if ttl == '0' then return dropDeadline(item) end
+  redis.call('ZADD', deadlines, now + ttl, item)
+  redis.call('HSET', expiring, item, given)
+end
 for at = 3, #ARGV, 4 do
   local kind, room, user, given = ARGV[at], ARGV[at + 1], ARGV[at + 2], ARGV[at + 3]
+  local item = itemOf(room, user)
+  local ttl, condition = string.match(kind, '^state (%d+) (.*)$')
   -- The holder's set always names more than the rooms do, so that a script that fails halfway leaves no ghost.
   if kind == 'leave' then
     leave(holder, room, user)
-    redis.call('SREM', own, #room .. ' ' .. room .. user)
+    redis.call('SREM', own, item)
   else
     local held, stored = read(room, user)
     local profile = stored or given
-    if kind == 'state' then
+    if condition == 'nx' and stored and hasState(item, stored) then
+      result = 3
+    elseif ttl then
       profile = stored and combine(stored, given)
+      if stored then setDeadline(item, ttl, given) end
     else
-      redis.call('SADD', own, #room .. ' ' .. room .. user)
+      redis.call('SADD', own, item)
       if stored and kind == 'join' then profile = combine(given, stored) end
       if not string.find(held or '', holder, 1, true) then held = (held or '') .. holder .. ',' end
     end
@@ -165,8 +198,8 @@ return result
 `)
 
 /**
- * Renews or creates a holder, and removes some members of a lapsed one. ARGV: as {@link PERMISSIONS}, 3 lease in ms, 4 `new` to create it,
- * then a sample room of each rule.
+ * Renews or creates a holder, clears some expired states, and removes some members of a lapsed holder. ARGV: as {@link PERMISSIONS},
+ * 3 lease in ms, 4 `new` to create it, then a sample room of each rule.
  *
  * @returns 0 if the holder has lapsed, 1 if it is renewed, 2 if there is also more to remove.
  */
@@ -181,20 +214,36 @@ ${CHANGES}
 if ARGV[4] ~= 'new' and not isHeld then return 0 end
 local lapsed = redis.call('ZRANGE', holders, 0, now, 'BYSCORE', 'LIMIT', 0, 1)[1]
 local theirs = state .. ':h:' .. (lapsed or '')
-local items, members = lapsed and redis.call('SRANDMEMBER', theirs, ${BATCH_CHANGES}) or {}, {}
-for at, item in ipairs(items) do
-  local _, stop, length = string.find(item, '^(%d+) ')
-  members[at] = {string.sub(item, stop + 1, stop + length), string.sub(item, stop + length + 1)}
-  needRoom(members[at][1])
+local function checkedMembers(items)
+  local members = {}
+  for at, item in ipairs(items) do
+    local _, stop, length = string.find(item, '^(%d+) ')
+    members[at] = {string.sub(item, stop + 1, stop + length), string.sub(item, stop + length + 1)}
+    needRoom(members[at][1])
+  end
+  return members
 end
+local function expire(room, user)
+  local item, held, stored = itemOf(room, user), read(room, user)
+  if stored and isExpiring(item, stored) then
+    local profile = combine(stored, '- - ')
+    redis.call('HSET', rooms .. room, user, held .. ' ' .. profile)
+    report(room, user, profile)
+  end
+  dropDeadline(item)
+end
+local items = lapsed and redis.call('SRANDMEMBER', theirs, ${BATCH_CHANGES}) or {}
+local members = checkedMembers(items)
+local due = checkedMembers(redis.call('ZRANGE', deadlines, 0, now, 'BYSCORE', 'LIMIT', 0, ${BATCH_CHANGES}))
 if #denied > 0 then return denial() end
 if ARGV[4] == 'new' then redis.call('HSET', state, 'format', '${FORMAT}', 'origin', ARGV[1]) end
 redis.call('ZADD', holders, now + ARGV[3], ARGV[1])
-if not lapsed then return 1 end
+if not lapsed and #due == 0 then return 1 end
+for _, member in ipairs(due) do expire(unpack(member)) end
 for _, member in ipairs(members) do leave(lapsed, unpack(member)) end
-if #items > 0 then redis.call('SREM', theirs, unpack(items)) else redis.call('ZREM', holders, lapsed) end
+if #items > 0 then redis.call('SREM', theirs, unpack(items)) elseif lapsed then redis.call('ZREM', holders, lapsed) end
 publishChanges()
-return 2
+return (lapsed or #due == ${BATCH_CHANGES}) and 2 or 1
 `)
 
 /** Shortens the leases of holders. ARGV: ms that they have left at most, then the holders. */

@@ -23,9 +23,10 @@ import {
   type PresenceStore,
   type RoomListener,
   type ScanPage,
+  type StateWrite,
 } from '../store.ts'
 import { hasOrigin, readChanges, readMembers } from './codec.ts'
-import { Holder } from './holder.ts'
+import { HAS_STATE, Holder, NO_MEMBER } from './holder.ts'
 import { COUNT, RELEASE, SCAN, SNAPSHOT } from './scripts.ts'
 
 /** The wait before a new holder after a failure. */
@@ -176,16 +177,18 @@ export class UpstreamPresenceStore implements PresenceStore {
     this.#doubtful.delete(room)
   }
 
-  setState(room: string, user: string, state: string): Eventually<ErrorLine | undefined> {
+  setState(room: string, user: string, write: StateWrite): Eventually<boolean | ErrorLine> {
     const holder = this.#holder
     if (holder?.isCreated !== true) return UNAVAILABLE
     return new Promise((resolve) => {
-      holder.setState({ room, user }, state, (isMember) => {
-        if (isMember !== true) return resolve(isMember === false ? NOT_MEMBER : UNAVAILABLE)
-        // Kept for a new holder, in case the upstream loses the room.
+      holder.setState({ room, user }, write, (result) => {
+        if (result === undefined) return resolve(UNAVAILABLE)
+        if (result === NO_MEMBER) return resolve(NOT_MEMBER)
+        if (result === HAS_STATE) return resolve(false)
+        // Kept for a new holder, in case the upstream loses the room. One with a TTL is not, because it would return without it.
         const member = this.#parts.local.room(room)?.get(user)
-        if (member) member.state = state
-        resolve(undefined)
+        if (member) member.state = write.ttlMs === undefined ? write.state : undefined
+        resolve(true)
       })
     })
   }

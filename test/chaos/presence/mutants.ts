@@ -37,8 +37,8 @@ export const PRESENCE_MUTANTS: readonly PresenceMutant[] = [
     name: 'presence keeps the members of a lapsed gateway',
     breaks: 'no ghosts',
     file: 'server/presence/upstream/scripts.js',
-    search: 'if not lapsed then return 1 end',
-    replace: 'if true then return 1 end',
+    search: 'local lapsed = ',
+    replace: 'local lapsed = nil and ',
     faults: ['isolate-spare'],
   },
   {

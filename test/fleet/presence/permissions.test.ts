@@ -32,6 +32,7 @@ describe('an upstream user that loses a permission', () => {
     [`${WITHOUT_EVENTS} &__respcast__:*:room:x`, '+publish on __respcast__:join:room:1'],
     ['-spublish', '+spublish'],
     ['-srem', '+srem'],
+    ['-zrem', '+zrem'],
   ])('%s: no change is half applied, and /readyz names %s', async (rules, missing) => {
     const { fleet, gateway, setRules, logIn, expectProblem } = await start(directives)
     const [ann, bob] = [await logIn('ann'), await logIn('bob')]

@@ -85,6 +85,17 @@ describe('presence', () => {
     },
   )
 
+  test.each([
+    ['a state with a TTL, nor the one that it replaced', 'typing PX 86400000', null],
+    ['a state that NX did not set', 'typing NX', 'away'],
+  ])('does not restore %s', async (_name, write, restored) => {
+    const { fleet, ann, bob, members } = await room()
+    await ann.ask('PRESENCE', 'SET', 'room:1', ...write.split(' '))
+    await fleet.upstream.ask('FLUSHALL')
+    bob.raw.command('UNSUBSCRIBE')
+    await eventually(members).toEqual({ 'jwt:ann': [null, restored] })
+  })
+
   // As after a flush, until the watcher's gateway renews its lease and notices.
   test('sends a snapshot instead of a change to a room that the upstream has lost', async () => {
     const { fleet, a, join, watcher, members } = await room()

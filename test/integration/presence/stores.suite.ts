@@ -63,6 +63,50 @@ export function testPresenceStore(launch: Launch): void {
     ])
   })
 
+  test('clears a state after its TTL, unless a later write has replaced the TTL', async () => {
+    const { ports, watcher, join } = await bed()
+    const members = () => watcher.view('room:1').members
+    const writes = {
+      removed: ['a PX 3000', 'a'],
+      extended: ['b px 3000', 'b PX 86400000'],
+      shortened: ['c PX 86400000', 'c PX 3000'],
+      expired: ['away', 'd PX 3000'],
+    }
+    for (const [sub, states] of Object.entries(writes)) {
+      const member = await join(sub, ports.first, 1)
+      for (const state of states) {
+        expect(await member.ask('PRESENCE', 'SET', 'room:1', ...state.split(' '))).toEqual(['OK'])
+      }
+    }
+    const expected = {
+      'jwt:removed': ['1', 'a'],
+      'jwt:extended': ['1', 'b'],
+      'jwt:shortened': ['1', null],
+      'jwt:expired': ['1', null],
+    }
+    // A change, so that the states are not null merely because the watcher has not seen them yet.
+    await (await join('last')).ask('PRESENCE', 'SET', 'room:1', 'e')
+    await eventually(members).toEqual({ ...expected, 'jwt:last': [null, 'e'] })
+  })
+
+  test('sets a state with NX only if the member has none', async () => {
+    const { ports, watcher, join } = await bed()
+    const [first, second] = [await join('ann', ports.first), await join('ann', ports.second)]
+    const set = async (tab: LineConnection, ...args: string[]) =>
+      (await tab.ask('PRESENCE', 'SET', 'room:1', ...args))[0] === 'OK'
+    expect(await set(first, 'a', 'nx', 'PX', '1')).toBe(true)
+    await eventually(() => set(second, '', 'NX')).toBe(true)
+    expect(await set(first, 'b', 'PX', '1', 'NX')).toBe(false)
+    // Expires after the TTL that was not set would have.
+    await set(await join('bob'), 'c', 'PX', '1')
+    await set(await join('cy'), 'd')
+    await eventually(() => watcher.view('room:1').members).toEqual({
+      'jwt:ann': [null, ''],
+      'jwt:bob': [null, null],
+      'jwt:cy': [null, 'd'],
+    })
+  })
+
   test('shows nothing of a reload, and a leave after the grace period', async () => {
     const { ports, join, users, events } = await bed({ 'presence-grace': '3' })
     const before = await join('ann', ports.first)
@@ -134,6 +178,17 @@ export function testPresenceStore(launch: Launch): void {
       [ann, 'PRESENCE SET room:2 x', 'NOTMEMBER subscribe first'],
       [watcher, 'PRESENCE SET room:1 x', 'NOTMEMBER subscribe first'],
       [ann, `PRESENCE SET room:1 ${'x'.repeat(513)}`, 'ERR state is larger than 512 bytes'],
+      [ann, 'PRESENCE SET room:2 x PX 1 NX', 'NOTMEMBER subscribe first'],
+      [ann, 'PRESENCE SET room:1 x PX', 'ERR syntax error'],
+      [ann, 'PRESENCE SET room:1 x XX', 'ERR syntax error'],
+      ...['0', '-1', '1.5', 'NX', '86400001'].map(
+        (ms) =>
+          [
+            ann,
+            `PRESENCE SET room:1 x PX ${ms}`,
+            'ERR PX must be an integer from 1 to 86400000 (milliseconds)',
+          ] as const,
+      ),
       [watcher, 'PRESENCE WATCH news', "NOPRESENCE no presence rule matches 'news'"],
       [ann, 'PRESENCE COUNT room:1 user:1', 'NOPERM No permissions to access a channel'],
       [watcher, 'PRESENCE SCAN room:1 x', 'ERR invalid cursor'],
