@@ -1,7 +1,7 @@
 import fastifySwagger from '@fastify/swagger'
 import type { FastifyInstance, FastifySchema } from 'fastify'
 import { RESPCAST_VERSION } from '../base/version.ts'
-import { MAX_STATE_BYTES } from '../presence/store.ts'
+import { MAX_STATE_BYTES, MAX_STATE_TTL_MS } from '../presence/store.ts'
 import { DEFAULT_COUNT } from './history/page.ts'
 import { MOST_MESSAGES } from './publish/messages.ts'
 
@@ -194,10 +194,29 @@ export const SET_STATE: FastifySchema = {
   operationId: 'setPresenceState',
   summary: "Sets the user's state in a channel that it is a member of, as PRESENCE SET does.",
   params: CHANNEL_PARAMETER,
+  querystring: objectOf({
+    ttlMs: {
+      description: 'The state becomes null after this many milliseconds.',
+      type: 'integer',
+      minimum: 1,
+      maximum: MAX_STATE_TTL_MS,
+    },
+    nx: {
+      description: 'Sets the state only if the member has none.',
+      type: 'string',
+      maxLength: 0,
+    },
+  }),
   consumes: ['*/*'],
   body: { description: `The state (binary-safe), at most ${MAX_STATE_BYTES} bytes.` },
   response: {
-    204: { description: 'The state is set.', type: 'null' },
+    200: jsonOf('With ttlMs or nx. set is false if nx found a state.', {
+      type: 'object',
+      required: ['set'],
+      properties: { set: { type: 'boolean' } },
+      additionalProperties: false,
+    }),
+    204: { description: 'Without ttlMs and nx. The state is set.', type: 'null' },
     ...failuresOf({
       ...POST_FAILURES,
       400: 'The request is malformed, or the state is too large (BADREQUEST, ERR).',

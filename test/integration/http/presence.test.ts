@@ -116,6 +116,43 @@ describe('POST /presence', () => {
     }
   })
 
+  test('takes ttlMs and nx, and then reports whether it set the state', async () => {
+    const { ann } = await bed()
+    const source = await ann.stream('channel=room:7&presence=room:7')
+    const post = async (query: string, state: string) => {
+      const { status, json } = await ann.http.post(`/presence/room:7?${query}`, state)
+      return [status, json]
+    }
+    const expectState = (state: string | null) =>
+      eventually(() => presenceOf(source).at(-1)).toMatchObject({
+        members: { 'jwt:ann': { state } },
+      })
+    expect(await post('nx&ttlMs=86400000', 'a')).toEqual([200, { set: true }])
+    expect(await post('nx=', 'b')).toEqual([200, { set: false }])
+    await expectState('a')
+    expect(await post('ttlMs=1', 'c')).toEqual([200, { set: true }])
+    await expectState(null)
+    expect(await post('other=1', 'd')).toEqual([204, undefined])
+    expect((await ann.http.post('/presence/room:8?nx', 'e')).status).toBe(409)
+  })
+
+  test('rejects a bad ttlMs or nx', async () => {
+    const { ann } = await bed()
+    const range = 'ttlMs must be an integer from 1 to 86400000 (milliseconds)'
+    for (const [query, message] of [
+      ...['', '0', '-1', '1.5', '1e3', '86400001'].map((ms) => [`ttlMs=${ms}`, range]),
+      ['ttlMs=1&ttlMs=2', 'ttlMs may occur only once'],
+      ['nx=false', 'nx takes no value'],
+    ]) {
+      const { status, json } = await ann.http.post(`/presence/room:7?${query}`, 'x')
+      expect([query, status, json]).toEqual([
+        query,
+        400,
+        { error: { code: 'BADREQUEST', message } },
+      ])
+    }
+  })
+
   test('shares the login and the rate of publishing', async () => {
     const directives = { ...RULES, 'http-publish-rate-per-user': '2' }
     const server = await open.server({ directives, clock: new FakeClock(Date.now()) })
