@@ -9,7 +9,7 @@ import { rejectionRefusal, type Entrance } from './entrance.ts'
 import { EVENT_HEADERS } from './events-retry.ts'
 import { badRequest, failureOf, failureOfReply, type Failure } from './failure.ts'
 import { readFollows } from './history/follow-query.ts'
-import { queryOf } from './history/query.ts'
+import { queryOf, readParameters } from './history/query.ts'
 import type { HttpHost } from './http-host.ts'
 import { EVENTS } from './openapi.ts'
 import { percentDecoded } from './percent.ts'
@@ -20,6 +20,9 @@ const RETRY_MS = 3_000
 
 /** Opens a stream that follows channels. A server without history ignores `follow`, and clients detect that by its absence. */
 const FOLLOWING = ': following\n'
+
+/** EventSource polyfills send one of these instead of `Last-Event-ID`, which would need a CORS preflight. */
+const ID_PARAMETERS = ['lastEventId', 'evs_last_event_id'] as const
 
 /** The names that a stream subscribes to, as byte strings. */
 export interface EventNames {
@@ -76,13 +79,10 @@ export function eventsRoutes(entrance: EventsEntrance, path: string): ClientRout
   return [route]
 }
 
-function readStreamRequest(
-  query: string,
-  lastEventId: string | undefined,
-): StreamRequest | Failure {
+function readStreamRequest(query: string, idHeader: string | undefined): StreamRequest | Failure {
   const names = readEventNames(query)
   if (typeof names === 'string') return badRequest(names)
-  const follows = readFollows(query, lastEventId)
+  const follows = readResumedFollows(query, idHeader)
   if (typeof follows === 'string') return badRequest(follows)
   const watches = readWatches(query)
   if (typeof watches === 'string') return badRequest(watches)
@@ -98,6 +98,17 @@ function readStreamRequest(
     isFollowing: follows.length > 0,
     reportsProgress: /(^|&)progress=?(&|$)/.test(query),
   }
+}
+
+/** Reads the follows with the last event id of the header, or else of the query string. */
+function readResumedFollows(query: string, idHeader = ''): ReturnType<typeof readFollows> {
+  if (idHeader !== '') return readFollows(query, idHeader)
+  const read = readParameters(query, ID_PARAMETERS, ID_PARAMETERS)
+  // A stream that follows nothing ignores the id, even a malformed one.
+  if (typeof read === 'string') return readFollows(query).length > 0 ? read : []
+  // A polyfill appends its id to a URL that may already have one.
+  const ids = ID_PARAMETERS.flatMap((name) => read[name]?.findLast((id) => id !== '') ?? [])
+  return readFollows(query, ids[0])
 }
 
 async function serve(

@@ -149,6 +149,11 @@ export const EVENTS: FastifySchema = {
       type: 'integer',
       minimum: 0,
     },
+    lastEventId: {
+      description: 'As the Last-Event-ID header, which overrides it. For EventSource polyfills.',
+      type: 'string',
+    },
+    evs_last_event_id: { description: 'As lastEventId, which overrides it.', type: 'string' },
     latest: {
       description: 'Skips to the newest message of a followed channel when behind.',
       type: 'string',

@@ -83,6 +83,14 @@ describe('GET /events?follow', () => {
     ['&last=2&latest', undefined, ['c', 'd']],
     ['&after=0', '@2', ['c', 'd']],
     ['&last=2', '@3', ['d']],
+    ['&lastEventId=@2', undefined, ['c', 'd']],
+    ['&after=0&evs_last_event_id=@2', undefined, ['c', 'd']],
+    ['&last=2&lastEventId=@3', undefined, ['d']],
+    ['&lastEventId=@1&evs_last_event_id=%', '@3', ['d']],
+    ['&lastEventId=@3', '', ['d']],
+    ['&lastEventId=@1&lastEventId=@3&evs_last_event_id=@2', undefined, ['d']],
+    ['&lastEventId=&evs_last_event_id=@3', undefined, ['d']],
+    ['&last=1&lastEventId=&evs_last_event_id', undefined, ['c', 'd']],
     ['&after=1-1', undefined, ['gap room:7', 'gap room:8']],
     ['&starts=@1,@4', undefined, ['c']],
     ['&starts=last:2,latest:0', undefined, ['a', 'c', 'd']],
@@ -113,6 +121,9 @@ describe('GET /events?follow', () => {
     ['follow=room:7&latest=no', 400, 'BADREQUEST', /^latest takes no value$/],
     ['follow=room:7&starts=0,0', 400, 'BADREQUEST', /^starts needs one entry for each follow$/],
     ['follow=room:7&starts=0&latest', 400, 'BADREQUEST', /^starts cannot be combined/],
+    ['follow=room:7&starts=0&lastEventId=0', 400, 'BADREQUEST', /^starts cannot be combined/],
+    ['follow=room:7&lastEventId=soon', 400, 'ERR', /^Invalid stream ID/],
+    ['follow=room:7&lastEventId=%', 400, 'BADREQUEST', /^invalid percent-encoding in lastEventId$/],
     ['follow=%', 400, 'BADREQUEST', /^invalid percent-encoding in follow$/],
   ])('rejects %s with %d %s', async (query, status, code, message) => {
     const { server, http } = await bed()
@@ -127,6 +138,7 @@ describe('GET /events?follow', () => {
   test('ignores Last-Event-ID on a stream that follows nothing', async () => {
     const { stream } = await bed()
     expect((await stream('channel=room:7&after=x', { 'last-event-id': 'x' })).status).toBe(200)
+    expect((await stream('channel=room:7&lastEventId=%')).status).toBe(200)
   })
 })
 
