@@ -65,7 +65,7 @@ const REFUSALS = {
     reason: 'token-expired',
   },
   revoked: {
-    reply: 'WRONGPASS token revoked',
+    reply: KNOWN_ERRORS.tokenRevoked,
     cause: CLOSES.tokenRevoked,
     reason: 'token-revoked',
   },

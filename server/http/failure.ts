@@ -1,8 +1,9 @@
 import type { FastifyReply } from 'fastify'
+import { REASON_HEADER, REJECTION_REASONS } from '../../shared/rejection-reason.ts'
 import { isTemporaryError } from '../../shared/temporary-error.ts'
 import { fromByteString, toByteString } from '../base/byte-string.ts'
 import type { HttpHost } from './http-host.ts'
-import { KNOWN_ERRORS } from '../resp/known-errors.ts'
+import { isTooManyNames, KNOWN_ERRORS } from '../resp/known-errors.ts'
 import type { ErrorLine } from '../resp/reply-writer.ts'
 import type { Refusal } from './refusal.ts'
 
@@ -86,7 +87,14 @@ export function failureOfLine(line: ErrorLine): Failure {
   const code = line.slice(0, space)
   const message = fromByteString(line.slice(space + 1))
   const other = isTemporaryError(line) ? { status: 503, headers: RETRY_AFTER } : { status: 400 }
-  return { code, message, ...(BY_CODE.get(code) ?? BY_ERROR.get(line) ?? other) }
+  const failure: Failure = { code, message, ...(BY_CODE.get(code) ?? BY_ERROR.get(line) ?? other) }
+  const reason = reasonOf(line)
+  return reason ? { ...failure, headers: { ...failure.headers, [REASON_HEADER]: reason } } : failure
+}
+
+function reasonOf(line: ErrorLine): string | undefined {
+  if (line === KNOWN_ERRORS.tokenRevoked) return REJECTION_REASONS.revoked
+  return isTooManyNames(line) ? REJECTION_REASONS.tooManyNames : undefined
 }
 
 /** The same for an error reply that a RESP reader has decoded as UTF-8. */

@@ -25,7 +25,7 @@ const RECEIVERS = { $ref: 'Receivers#' }
 /** Statuses that both kinds of requests have, with their meanings. */
 const FAILURES = {
   400: 'The request is malformed, or a channel name or pattern is too long or reserved (BADREQUEST, ERR).',
-  401: 'Credentials are missing or invalid (NOAUTH, WRONGPASS).',
+  401: 'Credentials are missing or invalid (NOAUTH, WRONGPASS). A revoked token has the header Respcast-Reason: revoked.',
   403: 'Permission denied, or the origin is not allowed (NOPERM, FORBIDDEN).',
   429: 'Rate limit or connection limit exceeded (TOOFAST, ERR). See Retry-After for when to retry.',
   503: 'The server is at capacity, or the upstream is unreachable (NOROOM, TRYAGAIN).',
@@ -189,6 +189,7 @@ export const EVENTS: FastifySchema = {
     },
     ...failuresOf({
       ...FAILURES,
+      400: `${FAILURES[400]} Too many names for one stream have the header Respcast-Reason: too-many-names.`,
       404: 'No history rule or presence rule matches a channel (NOHISTORY, NOPRESENCE).',
     }),
   },

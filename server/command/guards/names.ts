@@ -1,6 +1,7 @@
 import { namesOf } from '../../acl/authorize.ts'
 import type { ClientLimits } from '../../client/limits.ts'
 import type { HeldSpace } from '../../pubsub/subscriber.ts'
+import { tooManyNames } from '../../resp/known-errors.ts'
 import type { ErrorLine } from '../../resp/reply-writer.ts'
 import type { Request } from '../../resp/request.ts'
 import type { CommandContext } from '../context.ts'
@@ -69,7 +70,7 @@ function countError(
   const added = new Set(names.filter((name) => !held.has(name)))
   if (space === 'pattern') {
     if (held.size + added.size > limits.maxPatterns) {
-      return `ERR at most ${limits.maxPatterns} patterns are allowed on this connection`
+      return tooManyNames(limits.maxPatterns, 'patterns')
     }
     let distinct = server.registry.meteredPatternCount
     for (const name of added) if (server.registry.countOf('pattern', name) === 0) distinct++
@@ -78,5 +79,5 @@ function countError(
   }
   const subscribed = subscriptions.total - subscriptions.names('pattern').size
   if (subscribed + added.size <= limits.maxSubscriptions) return undefined
-  return `ERR at most ${limits.maxSubscriptions} subscriptions are allowed on this connection`
+  return tooManyNames(limits.maxSubscriptions, 'subscriptions')
 }
