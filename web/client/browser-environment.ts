@@ -1,5 +1,5 @@
 import { adaptWebSocket } from './connection/web-socket.ts'
-import type { Environment } from './environment.ts'
+import type { ClientClock, Environment } from './environment.ts'
 import { SetupError } from './errors.ts'
 import type { WebSocketConstructor } from './options.ts'
 
@@ -13,6 +13,15 @@ const surroundings = globalThis as Partial<
   }
 >
 
+export const systemClock: ClientClock = {
+  wallMs: () => Date.now(),
+  monotonicMs: () => performance.now(),
+  after(delayMs, callback) {
+    const handle = setTimeout(callback, delayMs)
+    return { cancel: () => clearTimeout(handle) }
+  },
+}
+
 /**
  * The environment of a page, a worker, or Node.js.
  *
@@ -20,14 +29,7 @@ const surroundings = globalThis as Partial<
  */
 export function environmentOf(WebSocketClass?: WebSocketConstructor): Environment {
   return {
-    clock: {
-      wallMs: () => Date.now(),
-      monotonicMs: () => performance.now(),
-      after(delayMs, callback) {
-        const handle = setTimeout(callback, delayMs)
-        return { cancel: () => clearTimeout(handle) }
-      },
-    },
+    clock: systemClock,
     random: () => Math.random(),
     openSocket: (url, protocols, listener) =>
       adaptWebSocket(new (required(WebSocketClass))(url, [...protocols]), listener),
@@ -37,15 +39,31 @@ export function environmentOf(WebSocketClass?: WebSocketConstructor): Environmen
       const visible = (): void => {
         if (surroundings.document?.visibilityState === 'visible') callback()
       }
-      const listen = (method: 'addEventListener' | 'removeEventListener'): void => {
-        for (const name of ['online', 'offline', 'pageshow', 'resume'])
-          surroundings[method]?.(name, callback)
-        surroundings.document?.[method]('visibilitychange', visible)
+      return listen(
+        { online: callback, offline: callback, pageshow: callback },
+        { resume: callback, visibilitychange: visible },
+      )
+    },
+    onSuspend(callback) {
+      // Only Chromium has `freeze`.
+      const hidden = (event: Event): void => {
+        if ((event as PageTransitionEvent).persisted) callback()
       }
-      listen('addEventListener')
-      return () => listen('removeEventListener')
+      return listen({ pagehide: hidden }, { freeze: callback })
     },
   }
+}
+
+type Listeners = Readonly<Record<string, (event: Event) => void>>
+
+/** @returns A function that removes the listeners. */
+function listen(onWindow: Listeners, onDocument: Listeners): () => void {
+  const apply = (method: 'addEventListener' | 'removeEventListener'): void => {
+    for (const entry of Object.entries(onWindow)) surroundings[method]?.(...entry)
+    for (const entry of Object.entries(onDocument)) surroundings.document?.[method](...entry)
+  }
+  apply('addEventListener')
+  return () => apply('removeEventListener')
 }
 
 /** @throws {SetupError} */

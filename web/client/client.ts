@@ -1,5 +1,4 @@
 import { byteString } from '../../shared/bytes.ts'
-import { isTagged } from '../../shared/resp/types.ts'
 import type { RespValue } from '../../shared/resp/types.ts'
 import { argumentOf, bytesOf, payloadOf, warnIfPattern } from './arguments.ts'
 import { bindMembers } from './bind-members.ts'
@@ -21,28 +20,36 @@ import {
   SetupError,
 } from './errors.ts'
 import type { Settings } from './options.ts'
+import { Rooms } from './presence/rooms.ts'
 import type { PresenceOptions, PresenceRoom } from './presence/types.ts'
+import type { RegistryParts } from './registry/registry.ts'
+import { Renewals } from './registry/renewals.ts'
+import type { Schema } from './schema.ts'
+import type { From } from './subscription/cursor.ts'
 import { startPulse } from './connection/pulse.ts'
 import type { TokenReason } from './connection/token-source.ts'
 import { readPage } from './subscription/history.ts'
-import type { HistoryOptions, RecordedMessage } from './subscription/history.ts'
+import type { HistoryOptions } from './subscription/history.ts'
 import { textOf } from './subscription/pushes.ts'
 import { tokenRefresh } from './connection/refresh.ts'
 import type { Refresh } from './connection/refresh.ts'
 import type { SubscribeOptions } from './subscription/subscriber.ts'
-import { decoded } from './subscription/subscriber.ts'
+import { decoderOf } from './subscription/decoder.ts'
 import { Subscriptions } from './subscription/subscriptions.ts'
 import type {
   Binary,
   Bytes,
   ClientEvents,
   ConnectionState,
+  FollowedSubscription,
   Identity,
   MessageHandler,
+  RecordedMessage,
   Subscription,
   SubscriptionKind,
   Verdict,
 } from './types.ts'
+import { verdictOf } from './verdict.ts'
 
 /** Commands that would change the state of the connection. */
 const RESERVED =
@@ -53,6 +60,10 @@ type Arguments<Data> =
   | readonly [options?: SubscribeOptions]
   | readonly [handler: MessageHandler<Data>, options?: SubscribeOptions]
 
+type AnyArguments =
+  | readonly [options?: SubscribeOptions]
+  | readonly [handler: (message: never) => void, options?: SubscribeOptions]
+
 /** Options that name a codec. */
 type WithCodec<Choice> = SubscribeOptions & { readonly codec: Choice }
 
@@ -60,6 +71,21 @@ type WithCodec<Choice> = SubscribeOptions & { readonly codec: Choice }
 type CodedArguments<Choice extends CodecName | AnyCodec> =
   | readonly [options: WithCodec<Choice>]
   | readonly [handler: MessageHandler<DataOf<Choice>>, options: WithCodec<Choice>]
+
+/** Data that a schema has validated. */
+type SchemaArguments<Data> =
+  | readonly [options: SubscribeOptions & { readonly schema: Schema<Data> }]
+  | readonly [
+      handler: MessageHandler<NoInfer<Data>>,
+      options: SubscribeOptions & { readonly schema: Schema<Data> },
+    ]
+
+/** Options with which every message has a position. */
+type Following = SubscribeOptions & ({ readonly from: From } | { readonly latest: true })
+
+type FollowArguments<Data, Options = unknown> =
+  | readonly [options: Following & Options]
+  | readonly [handler: (message: RecordedMessage<Data>) => void, options: Following & Options]
 
 /**
  * A client of a Respcast server: one WebSocket, kept alive, and the subscriptions on it.
@@ -76,6 +102,8 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
   readonly #connection: Connection
   readonly #refresh: Refresh
   readonly #subscriptions: Subscriptions
+  readonly #rooms: Rooms
+  readonly #registries: readonly [Subscriptions, Rooms]
   readonly #abort = (): void => this.close()
   /** Pending calls of `connect`. */
   readonly #waiters: (() => void)[] = []
@@ -91,26 +119,42 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     bindMembers(this)
     this.#environment = environment
     this.#settings = settings
-    this.#subscriptions = new Subscriptions(settings, environment, this.#events, {
+    const parts: RegistryParts = {
+      environment,
+      events: this.#events,
       joined: () => this.#serve(),
-      renew:
+      renewals:
         settings.askWhenDenied && typeof settings.token === 'function'
-          ? () => this.#renew('denied')
+          ? new Renewals(environment.clock, this.#events, {
+              isOnline: () => this.#connection.online !== undefined,
+              wasAskedFor: (channel) => this.#connection.tokens.wasAskedFor(channel),
+              renew: () => this.#renew('denied'),
+            })
           : undefined,
-    })
+    }
+    this.#subscriptions = new Subscriptions(parts, settings, (key) => this.#rooms.subscribed(key))
+    this.#rooms = new Rooms(parts, (key) => this.#subscriptions.isJoining(key))
+    this.#registries = [this.#subscriptions, this.#rooms]
     this.#connection = new Connection(url, settings, environment, this.#events, {
       state: (state) => this.#enter(state),
       online: () => this.#online(),
       offline: () => {
         this.#refresh.stop()
-        this.#subscriptions.offline()
+        for (const registry of this.#registries) registry.offline()
       },
-      channels: () => [...new Set([...this.#subscriptions.channels, ...this.#sharedChannels])],
+      channels: () => [
+        ...new Set([
+          ...this.#subscriptions.channels,
+          ...this.#rooms.channels,
+          ...this.#sharedChannels,
+        ]),
+      ],
       pushed: (kind, items) => {
         const [, name, first = null, second = null] = items
         if (!(name instanceof Uint8Array)) return
-        if (kind === 'token') this.#noticed(byteString(name), first, second)
-        else this.#subscriptions.pushed(kind, items, byteString(name))
+        const key = byteString(name)
+        if (kind === 'token') this.#noticed(key, first, second)
+        else for (const registry of this.#registries) registry.pushed(kind, items, key)
       },
     })
     this.#refresh = tokenRefresh(this.#connection, environment, this.#events)
@@ -141,19 +185,33 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
   }
 
   /** Subscribes to a channel. May be called at any time; the subscription survives reconnects. Redis `SUBSCRIBE`. */
+  subscribe<Data>(
+    channel: Bytes,
+    ...args: FollowArguments<NoInfer<Data>, { readonly schema: Schema<Data> }>
+  ): FollowedSubscription<Data>
+  subscribe<Data>(channel: Bytes, ...args: SchemaArguments<Data>): Subscription<Data>
+  subscribe<Choice extends CodecName | AnyCodec>(
+    channel: Bytes,
+    ...args: FollowArguments<DataOf<Choice>, { readonly codec: Choice }>
+  ): FollowedSubscription<DataOf<Choice>>
   subscribe<Choice extends CodecName | AnyCodec>(
     channel: Bytes,
     ...args: CodedArguments<Choice>
   ): Subscription<DataOf<Choice>>
   subscribe<Name extends NameIn<Channels>>(
     channel: Name | Binary,
+    ...args: FollowArguments<DataIn<Channels, Name>>
+  ): FollowedSubscription<DataIn<Channels, Name>>
+  subscribe<Name extends NameIn<Channels>>(
+    channel: Name | Binary,
     ...args: Arguments<DataIn<Channels, Name>>
   ): Subscription<DataIn<Channels, Name>>
-  subscribe(channel: Bytes, ...args: Arguments<never>): unknown {
+  subscribe(channel: Bytes, ...args: AnyArguments): unknown {
     return this.#add('channel', channel, args)
   }
 
   /** Subscribes to all channels that match a glob pattern. Redis `PSUBSCRIBE`. */
+  psubscribe<Data>(pattern: Bytes, ...args: SchemaArguments<Data>): Subscription<Data>
   psubscribe<Choice extends CodecName | AnyCodec>(
     pattern: Bytes,
     ...args: CodedArguments<Choice>
@@ -162,11 +220,12 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     pattern: Pattern | Binary,
     ...args: Arguments<PatternDataIn<Channels, Pattern>>
   ): Subscription<PatternDataIn<Channels, Pattern>>
-  psubscribe(pattern: Bytes, ...args: Arguments<never>): unknown {
+  psubscribe(pattern: Bytes, ...args: AnyArguments): unknown {
     return this.#add('pattern', pattern, args)
   }
 
   /** Subscribes to a shard channel. Redis `SSUBSCRIBE`. */
+  ssubscribe<Data>(channel: Bytes, ...args: SchemaArguments<Data>): Subscription<Data>
   ssubscribe<Choice extends CodecName | AnyCodec>(
     channel: Bytes,
     ...args: CodedArguments<Choice>
@@ -175,7 +234,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     channel: Name | Binary,
     ...args: Arguments<DataIn<Channels, Name>>
   ): Subscription<DataIn<Channels, Name>>
-  ssubscribe(channel: Bytes, ...args: Arguments<never>): unknown {
+  ssubscribe(channel: Bytes, ...args: AnyArguments): unknown {
     return this.#add('shard', channel, args)
   }
 
@@ -187,13 +246,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
    */
   presence<Info = unknown>(channel: Bytes, options?: PresenceOptions<Info>): PresenceRoom<Info>
   presence(channel: Bytes, options: PresenceOptions = {}): unknown {
-    return this.#subscriptions.add(
-      'channel',
-      channel,
-      undefined,
-      options,
-      Boolean(options.countOnly),
-    )
+    return this.#rooms.add(channel, options)
   }
 
   /**
@@ -251,15 +304,21 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
   }
 
   /**
-   * Returns kept messages of a channel, newest first. A message that the codec cannot read is reported and left out. `XREVRANGE`.
+   * Returns kept messages of a channel, newest first. A message that the codec or the schema rejects is reported and left out. `XREVRANGE`.
    *
    * @throws {RespcastError} As `publish`; the prefix is `NOHISTORY` for a channel without a history rule.
    */
-  async history<Name extends NameIn<Channels>>(
+  history<Data>(
+    channel: Bytes,
+    options: HistoryOptions & { readonly schema: Schema<Data> },
+  ): Promise<RecordedMessage<Data>[]>
+  history<Name extends NameIn<Channels>>(
     channel: Name | Binary,
-    options: HistoryOptions = {},
-  ): Promise<RecordedMessage<DataIn<Channels, Name>>[]> {
-    const { before, count } = options
+    options?: HistoryOptions,
+  ): Promise<RecordedMessage<DataIn<Channels, Name>>[]>
+  async history(channel: Bytes, options: HistoryOptions = {}): Promise<unknown[]> {
+    const { before, count, schema } = options
+    const decode = decoderOf(this.#settings.codec, schema, this.#events)
     const name = bytesOf(channel, 'A channel')
     warnIfPattern(name)
     const page = await readPage(
@@ -268,11 +327,8 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
       before ? `(${before}` : '+',
       count,
     )
-    const codec = codecOf(this.#settings.codec)
-    // The channel map determines the type of the data.
-    return page.flatMap((raw) => decoded(raw, codec, this.#events) ?? []) as RecordedMessage<
-      DataIn<Channels, Name>
-    >[]
+    const messages = await Promise.all(page.map(async (raw) => decode(raw)))
+    return messages.filter((message) => message !== undefined)
   }
 
   /**
@@ -307,6 +363,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
 
   /** Closes the connection until `connect()`. Subscriptions stay, and report the pause as a gap. */
   disconnect(): void {
+    this.#rooms.signedIn(undefined)
     this.#connection.stop({ status: 'idle', cause: ownCause('disconnected', '', 1000) })
   }
 
@@ -356,7 +413,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     })
   }
 
-  #add(kind: SubscriptionKind, name: Bytes, args: Arguments<never>): unknown {
+  #add(kind: SubscriptionKind, name: Bytes, args: AnyArguments): unknown {
     const [handler, options] =
       typeof args[0] === 'function' ? [args[0], args[1]] : [undefined, args[0]]
     // The codec, or the channel map, determines the type of the handler.
@@ -373,7 +430,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     if (this.#isUnused) this.#connection.start()
     const { state } = this
     if (state.status === 'denied' || state.status === 'closed')
-      this.#subscriptions.reject(errorOf(state))
+      for (const registry of this.#registries) registry.reject(errorOf(state))
   }
 
   async #publish(
@@ -421,7 +478,11 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
 
   #online(): Promise<void> {
     if (this.#settings.login && this.#identity) this.#events.emit('accepted', this.#identity)
-    return this.#subscriptions.online(this.#connection.online)
+    return this.#askAll()
+  }
+
+  async #askAll(): Promise<void> {
+    await Promise.all(this.#registries.map((registry) => registry.online(this.#connection.online)))
   }
 
   /**
@@ -436,6 +497,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
       if (this.#settings.login) return
       const expiresAtMs = this.#environment.clock.wallMs() + Number(second)
       this.#identity = { user: textOf(first), expiresAtMs }
+      this.#rooms.signedIn(this.#identity.user)
       this.#connection.tokens.lasts(expiresAtMs)
       this.#connection.accepted()
       this.#events.emit(name, this.#identity)
@@ -443,7 +505,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
       this.#sharedChannels = first.map(textOf)
     } else if (name === 'granted') {
       this.#events.emit(name, undefined)
-      void this.#subscriptions.online(this.#connection.online)
+      void this.#askAll()
     } else if (name === 'expiring') {
       this.#events.emit(name, { leftMs: Number(first) })
       this.#refresh.start(name)
@@ -480,14 +542,4 @@ function errorOf(state: ConnectionState): RespcastError {
       ? `Not signed in: ${text}`
       : `Connection denied: ${text === '' ? name : `${name}: ${text}`}`
   return new DeniedError('ERR_DENIED', why, prefix)
-}
-
-/**
- * Reads the reply of `TOKEN WHY`: a string, or a map whose first value is that string.
- *
- * @returns The obstacle, or `ok`. A newer server may have other words.
- */
-function verdictOf(reply: RespValue): Verdict {
-  const value = isTagged(reply) && reply.type === 'map' ? (reply.entries[0]?.[1] ?? '') : reply
-  return (typeof value === 'string' ? value : textOf(value)) as Verdict
 }

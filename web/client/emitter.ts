@@ -49,6 +49,11 @@ export class Emitter {
     }
   }
 
+  /** Emits an error that is not the application's own. Without a listener it is printed. */
+  report(error: unknown): void {
+    if (!this.emit('error', error)) console.error(error)
+  }
+
   /** Emits an error. Without a listener it becomes an uncaught error. */
   failed(error: unknown): void {
     if (!this.emit('error', error)) rethrow(error)

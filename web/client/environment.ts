@@ -95,4 +95,10 @@ export interface Environment {
    * @returns A function that ends it.
    */
   onWake(callback: () => void): () => void
+  /**
+   * Calls `callback` before the page is frozen, as in the back/forward cache. {@link Environment.onWake} reports its return.
+   *
+   * @returns A function that ends it.
+   */
+  onSuspend?(callback: () => void): () => void
 }

@@ -1,4 +1,5 @@
 import { isTemporaryError } from '../../shared/temporary-error.ts'
+import type { SchemaIssue } from './schema.ts'
 
 /**
  * - `ERR_NOT_ONLINE`: nothing was sent, since there is no connection; commands are never queued for a later one.
@@ -9,7 +10,7 @@ import { isTemporaryError } from '../../shared/temporary-error.ts'
  * - `ERR_COMMAND`: the command would change what the connection is, and is left to the client's own methods.
  * - `ERR_TIMEOUT`: the server did not answer a command in time; it may have carried it out.
  * - `ERR_SETUP`: the client cannot work here: there is no WebSocket, or the address is none.
- * - `ERR_DECODE`: a codec could not read a payload; the message was not delivered.
+ * - `ERR_DECODE`: a codec could not read a payload, or a schema rejected it; the message was not delivered.
  * - `ERR_LIMIT`: the server does not take a command of this size; it was not sent.
  * - `ERR_OVERFLOW`: a subscription that was told to end rather than to lose messages was not read fast enough.
  */
@@ -60,6 +61,11 @@ export class ReplyError extends RespcastError {
   }
 }
 
+/** Reports whether an error may mean that an older server lacks a command or an option. */
+export function mayBeUnsupported(error: unknown): boolean {
+  return error instanceof ReplyError && error.prefix === 'ERR' && !error.isTemporary
+}
+
 /** A subscription, or the client as a whole, was refused (`ERR_DENIED`). */
 export class DeniedError extends RespcastError {
   override readonly name = 'DeniedError'
@@ -80,14 +86,17 @@ export class LimitError extends RespcastError {
   override readonly name = 'LimitError'
 }
 
-/** A payload that a codec could not read (`ERR_DECODE`); `cause` is what the codec threw. */
+/** A payload that a codec could not read or a schema rejected (`ERR_DECODE`); `cause` is what the codec threw. */
 export class DecodeError extends RespcastError {
   override readonly name = 'DecodeError'
   override readonly cause: unknown
+  /** The findings of the schema, if it rejected the message. */
+  readonly issues?: readonly SchemaIssue[] | undefined
 
-  constructor(channel: string, cause: unknown) {
+  constructor(channel: string, cause: unknown, issues?: readonly SchemaIssue[]) {
     super('ERR_DECODE', `Cannot decode message on ${channel}: ${String(cause)}`)
     this.cause = cause
+    this.issues = issues
   }
 }
 

@@ -83,9 +83,11 @@ export {
   SignedOutError,
 } from './errors.ts'
 export type { RespcastErrorCode } from './errors.ts'
+export { comparePositions } from './positions.ts'
 export type * from './presence/types.ts'
+export type { Schema, SchemaIssue, SchemaResult } from './schema.ts'
 export type { From } from './subscription/cursor.ts'
-export type { HistoryOptions, RecordedMessage } from './subscription/history.ts'
+export type { HistoryOptions } from './subscription/history.ts'
 export type { BufferOptions, OverflowPolicy } from './subscription/message-buffer.ts'
 export type {
   CommonOptions,

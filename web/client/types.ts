@@ -34,13 +34,20 @@ export interface Message<Data = Uint8Array> {
   readonly payload: Uint8Array
   /** The payload as the subscription's codec reads it. */
   readonly data: Data
-  /** Its place in the channel's history, if the subscription follows one. Pass it as `from` to continue after it. */
+  /** Its position in the channel's history, if the subscription follows one. To resume later, store the subscription's `position`. */
   readonly position?: string | undefined
+  /** When the server recorded it, in milliseconds since 1970. Only messages with a position have it, and older servers send none. */
+  readonly time?: number | undefined
+  /** True if it was read from the history, before the subscription caught up. Only messages of a followed channel have it. */
+  readonly replayed?: boolean | undefined
   /** The verified user that published it (`jwt:42`), under a history rule with `sender yes`. */
   readonly sender?: string | undefined
   /** The payload read as UTF-8; bytes that are not UTF-8 become U+FFFD. */
   text(): string
 }
+
+/** A message of a channel that has a history rule. */
+export type RecordedMessage<Data = Uint8Array> = Message<Data> & { readonly position: string }
 
 /** Called for each message. An error that it throws becomes an `error` event, and affects nothing else. */
 export type MessageHandler<Data = Uint8Array> = (message: Message<Data>) => void
@@ -65,6 +72,8 @@ export interface SubscriptionEvents<Data = Uint8Array> {
   readonly paused: Pause
   /** The buffer was full: total number of messages dropped by this subscription. */
   readonly drop: number
+  /** A replay has ended, and further messages are live: at the start, after a reconnect, and after a slow loop has fallen behind. */
+  readonly caughtUp?: undefined
 }
 
 /**
@@ -84,8 +93,13 @@ export interface Subscription<Data = Uint8Array> extends AsyncIterable<Message<D
    */
   readonly ready: Promise<void>
   /**
-   * The position up to which it has received every message, if it follows a history. It also advances while the channel is quiet.
-   * Messages in the buffer count as received, so a `for await` loop should store `message.position` instead.
+   * Resolves at the first `caughtUp` event, and rejects if the subscription ends before. Need not be awaited. A replay that is larger
+   * than the buffer ends only while a loop reads it.
+   */
+  readonly caughtUp?: Promise<void>
+  /**
+   * The position up to which the application has taken every message, if it follows a history. Store it, and pass it as `from` to
+   * resume. It also advances while the channel is quiet.
    */
   readonly position?: string | undefined
   /** Number of messages that did not fit into the buffer. */
@@ -116,6 +130,20 @@ export interface Subscription<Data = Uint8Array> extends AsyncIterable<Message<D
   [Symbol.asyncDispose](): Promise<void>
 }
 
+/** A subscription with `from` or `latest`: each of its messages has a position. */
+export interface FollowedSubscription<Data = Uint8Array> extends Subscription<Data> {
+  readonly caughtUp: Promise<void>
+  [Symbol.asyncIterator](): AsyncIterator<RecordedMessage<Data>>
+  addEventListener: MessageListeners<Data> & Subscription<Data>['addEventListener']
+  removeEventListener: MessageListeners<Data> & Subscription<Data>['removeEventListener']
+}
+
+type MessageListeners<Data> = (
+  name: 'message',
+  listener: (event: CustomEvent<RecordedMessage<Data>>) => void,
+  options?: boolean | { once?: boolean; signal?: AbortSignal },
+) => void
+
 /** Cause of the end of a connection, or of a failed attempt. */
 export interface Cause {
   /** The WebSocket close code, if there was a close. */
@@ -123,7 +151,7 @@ export interface Cause {
   /**
    * A name of shared/close-codes.ts (`permissions-changed`, `draining`, ...), or one of the client's own: `lost`, `timeout`,
    * `protocol-error`, `bad-address`, `token-failed`, `signed-out`, `wrong-password`, `login-refused`, `lazy`,
-   * `disconnected`, `closed`.
+   * `suspended`, `disconnected`, `closed`.
    */
   readonly name: string
   /** The code of the error reply that refused a login by password (`WRONGPASS`). */
@@ -209,6 +237,6 @@ export interface ClientEvents {
    * server tells of together.
    */
   readonly gap: Gap
-  /** A handler, a listener, a codec or the token provider failed. */
+  /** A handler, a listener or the token provider failed, a message was invalid, or the server rejected a command that no call waits for. */
   readonly error: unknown
 }

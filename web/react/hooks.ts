@@ -12,11 +12,17 @@ import { bytesOf } from '../client/arguments.ts'
 import type { DataIn, NameIn } from '../client/channels.ts'
 import type { RespcastClient } from '../client/client.ts'
 import type { AnyCodec, CodecName, DataOf } from '../client/codec.ts'
-import type { Binary, Bytes, ConnectionState, Message } from '../client/types.ts'
+import type { Schema } from '../client/schema.ts'
+import type { Binary, Bytes, ConnectionState, Message, RecordedMessage } from '../client/types.ts'
 import { ChannelStore } from '../store/channel-store.ts'
-import type { AnyClient, ChannelOptions, ChannelState } from '../store/channel-store.ts'
+import type {
+  AnyClient,
+  ChannelOptions,
+  ChannelSnapshot,
+  FollowOptions,
+} from '../store/channel-store.ts'
 import { PresenceStore } from '../store/presence-store.ts'
-import type { PresenceState, PresenceStoreOptions } from '../store/presence-store.ts'
+import type { PresenceSnapshot, PresenceStoreOptions } from '../store/presence-store.ts'
 
 const ClientContext = createContext<AnyClient | undefined>(undefined)
 
@@ -84,7 +90,23 @@ type CodedOptions<Choice extends CodecName | AnyCodec, Value> = ChannelOptions<
 export function useChannel<Data = never, Value = Message<Data> | undefined>(
   name: string extends Data ? Bytes | null | undefined : never,
   options?: ChannelOptions<NoInfer<Data>, Value>,
-): ChannelState<Value>
+): ChannelSnapshot<Value>
+/** With a `schema`, the data has its type. With `from` or `latest`, each message has a position. */
+export function useChannel<Data, Value = RecordedMessage<Data> | undefined>(
+  name: Bytes | null | undefined,
+  options: FollowOptions<Data, Value> & { readonly schema: Schema<Data> },
+): ChannelSnapshot<Value>
+export function useChannel<Data, Value = Message<Data> | undefined>(
+  name: Bytes | null | undefined,
+  options: ChannelOptions<Data, Value> & { readonly schema: Schema<Data> },
+): ChannelSnapshot<Value>
+export function useChannel<
+  Choice extends CodecName | AnyCodec,
+  Value = RecordedMessage<DataOf<Choice>> | undefined,
+>(
+  name: Bytes | null | undefined,
+  options: FollowOptions<DataOf<Choice>, Value> & { readonly codec: Choice },
+): ChannelSnapshot<Value>
 /**
  * Hears a channel as long as the component is mounted, and renders it again when something comes.
  *
@@ -105,42 +127,50 @@ export function useChannel<Data = never, Value = Message<Data> | undefined>(
 export function useChannel<
   Choice extends CodecName | AnyCodec,
   Value = Message<DataOf<Choice>> | undefined,
->(name: Bytes | null | undefined, options: CodedOptions<Choice, Value>): ChannelState<Value>
+>(name: Bytes | null | undefined, options: CodedOptions<Choice, Value>): ChannelSnapshot<Value>
+export function useChannel<
+  Name extends NameIn<RegisteredChannels>,
+  Value = RecordedMessage<DataIn<RegisteredChannels, Name>> | undefined,
+>(
+  name: Name | Binary | null | undefined,
+  options: FollowOptions<DataIn<RegisteredChannels, Name>, Value>,
+): ChannelSnapshot<Value>
 export function useChannel<
   Name extends NameIn<RegisteredChannels>,
   Value = Message<DataIn<RegisteredChannels, Name>> | undefined,
 >(
   name: Name | Binary | null | undefined,
   options?: ChannelOptions<DataIn<RegisteredChannels, Name>, Value>,
-): ChannelState<Value>
+): ChannelSnapshot<Value>
 /** `useChannel<Data>(name)`: you state the type of the data. */
 export function useChannel<Data, Value = Message<Data> | undefined>(
   name: NameIn<RegisteredChannels> | Binary | null | undefined,
   options?: ChannelOptions<NoInfer<Data>, Value>,
-): ChannelState<Value>
+): ChannelSnapshot<Value>
 export function useChannel(
   name: Bytes | null | undefined,
-  options: ChannelOptions<never, unknown> = {},
-): ChannelState<unknown> {
+  options: ChannelOptions<unknown, unknown> = {},
+): ChannelSnapshot<unknown> {
   const client = useAnyClient()
-  const { kind = 'channel', codec, from, latest, initial, enabled = true } = options
+  const { kind = 'channel', codec, schema, from, latest, initial, enabled = true } = options
   const wanted = enabled ? name : undefined
   const key = keyOf(wanted)
   // An object may be made anew at each rendering: it changes nothing but the reading of messages.
   const choice = typeof codec === 'object' ? 'own' : codec
   const store = useMemo(
     () =>
-      new ChannelStore<never, unknown>(
+      new ChannelStore<unknown, unknown>(
         client,
-        { kind, name: wanted, codec, from, latest },
+        { kind, name: wanted, codec, schema, from, latest },
         initial,
       ),
     // `name` counts by its bytes, and `initial` and `from` once.
-    [client, kind, key, choice, latest],
+    [client, kind, key, choice, latest, schema === undefined],
   )
   useEffect(() => {
     store.reaction = options
     store.codec = codec
+    store.schema = schema
   })
   return useSyncExternalStore(store.subscribe, store.snapshot, store.snapshot)
 }
@@ -156,7 +186,7 @@ export function useChannel(
 export function usePresence<Info = unknown>(
   name: Bytes | null | undefined,
   { enabled = true, countOnly = false }: PresenceStoreOptions = {},
-): PresenceState<Info> {
+): PresenceSnapshot<Info> {
   const client = useAnyClient()
   const wanted = enabled ? name : undefined
   const key = keyOf(wanted)

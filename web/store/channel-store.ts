@@ -1,12 +1,12 @@
+import { systemClock } from '../client/browser-environment.ts'
 import type { RespcastClient } from '../client/client.ts'
 import { codecOf } from '../client/codec.ts'
 import type { AnyCodec, CodecName } from '../client/codec.ts'
+import { elapsedMs } from '../client/elapsed.ts'
+import type { BindingOptions } from '../client/registry/handle.ts'
+import type { Schema } from '../client/schema.ts'
 import type { From } from '../client/subscription/cursor.ts'
-import type {
-  BindingOptions,
-  SubscribeOptions,
-  Subscriber,
-} from '../client/subscription/subscriber.ts'
+import type { SubscribeOptions, Subscriber } from '../client/subscription/subscriber.ts'
 import type {
   Bytes,
   Denial,
@@ -14,6 +14,7 @@ import type {
   Message,
   MessageHandler,
   Pause,
+  RecordedMessage,
   SubscriptionKind,
   SubscriptionStatus,
 } from '../client/types.ts'
@@ -29,6 +30,7 @@ export interface ChannelSource {
   readonly name: Bytes | null | undefined
   /** Undefined: the client's. */
   readonly codec: CodecName | AnyCodec | undefined
+  readonly schema?: Schema | undefined
   readonly from?: From | undefined
   readonly latest?: boolean | undefined
 }
@@ -49,6 +51,14 @@ export interface ChannelState<Value> {
   readonly retry: () => void
 }
 
+/** The {@link ChannelState} that the bindings return. */
+export interface ChannelSnapshot<Value> extends ChannelState<Value> {
+  /** True until the channel has caught up for the first time, or was denied. An empty value then means an empty channel. */
+  readonly loading: boolean
+  /** The position that `value` is complete up to, if the channel is followed. Store it with the value, and pass it as `from` to resume. */
+  readonly position: string | undefined
+}
+
 /** Reaction to messages and gaps. */
 export interface ChannelReaction<Data, Value> {
   /** Makes the next value of the last one and a message. Without it the value is the last message. */
@@ -65,6 +75,8 @@ export interface ChannelOptions<Data, Value> extends ChannelReaction<Data, Value
   readonly kind?: SubscriptionKind
   /** Instead of the client's. */
   readonly codec?: CodecName | AnyCodec
+  /** Validates each message and gives it its type, as in `client.subscribe`. */
+  readonly schema?: Schema<Data> | undefined
   /** Starts in the channel's history, as in `client.subscribe`. Taken when the channel begins. */
   readonly from?: From | undefined
   /** Lets the server skip to the newest message, as in `client.subscribe`. */
@@ -73,17 +85,22 @@ export interface ChannelOptions<Data, Value> extends ChannelReaction<Data, Value
   readonly initial?: Value
 }
 
+/** {@link ChannelOptions} with `from` or `latest`, so that every message has a position. */
+export type FollowOptions<Data, Value> = Omit<ChannelOptions<Data, Value>, 'reduce'> & {
+  reduce?(value: Value, message: RecordedMessage<Data>): Value
+} & ({ readonly from: From } | { readonly latest: true })
+
 /** Makes the store of a channel. @param name Undefined or null: not known yet. */
 export function channelStore<Data, Value>(
   client: AnyClient,
   name: Bytes | null | undefined,
   options: ChannelOptions<Data, Value>,
 ): ChannelStore<Data, Value> {
-  const { kind = 'channel', codec, from, latest, initial, enabled = true } = options
+  const { kind = 'channel', codec, schema, from, latest, initial, enabled = true } = options
   // Without an initial value the type of the value has undefined.
   const store = new ChannelStore<Data, Value>(
     client,
-    { kind, name: enabled ? name : undefined, codec, from, latest },
+    { kind, name: enabled ? name : undefined, codec, schema, from, latest },
     initial as Value,
   )
   store.reaction = options
@@ -109,15 +126,16 @@ const METHODS = { channel: 'subscribe', pattern: 'psubscribe', shard: 'ssubscrib
  *
  * The bindings of React, Vue and Svelte are made of it.
  */
-export class ChannelStore<Data, Value> extends LingeringStore<ChannelState<Value>> {
+export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Value>> {
   reaction: ChannelReaction<Data, Value> = {}
   /** Codec of the messages to come; undefined: the client's. */
   codec: CodecName | AnyCodec | undefined
+  schema: Schema | undefined
   readonly #client: AnyClient
   readonly #source: ChannelSource
   #subscription: Subscriber | undefined
   #endRetries: () => void = () => undefined
-  /** Start of the gap since the last component left, by `performance.now()`. */
+  /** Start of the gap since the last component left, by `elapsedMs`. */
   #stoppedMs: number | undefined
   /** Where the last subscription stopped, if it followed a history. The next one continues there. */
   #position: string | undefined
@@ -126,6 +144,8 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelState<Value
     super({
       status: 'pending',
       value: initial,
+      loading: true,
+      position: undefined,
       denial: undefined,
       gap: undefined,
       retry: () => void this.#subscription?.retry(),
@@ -133,6 +153,7 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelState<Value
     this.#client = client
     this.#source = source
     this.codec = source.codec
+    this.schema = source.schema
   }
 
   protected start(): void {
@@ -145,12 +166,14 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelState<Value
       (message: Message<Data>) => this.#take(message),
       {
         ...this.#options,
+        schema: this.#schema,
         from: this.#position ?? from,
         latest,
         showsDenial: this.showsDenial,
         on: {
           status: (status) => this.#status(status),
-          denied: (denial) => this.change({ denial }),
+          denied: (denial) => this.change({ denial, loading: false }),
+          caughtUp: () => this.change({ loading: false, position: this.#subscription?.position }),
           paused: (paused) => this.change({ paused }),
           gap: (gap) => this.#gap(gap),
         },
@@ -173,8 +196,17 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelState<Value
     }
   }
 
+  /** Looked up at each message, as the codec is. */
+  get #schema(): Schema | undefined {
+    const { schema } = this
+    // The client rejects a value that is no schema.
+    if (!schema?.['~standard']) return schema
+    const validate = (value: unknown) => (this.schema ?? schema)['~standard'].validate(value)
+    return { '~standard': { version: 1, validate } }
+  }
+
   #gap(gap: Gap): void {
-    this.change({ gap })
+    this.change({ gap, position: gap.position })
     this.reaction.onGap?.(gap)
   }
 
@@ -183,7 +215,8 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelState<Value
     this.#subscription = undefined
     this.#endRetries()
     this.#position = subscription?.position
-    if (!this.#position) this.#stoppedMs ??= performance.now() - (subscription?.uncertainMs ?? 0)
+    if (!this.#position)
+      this.#stoppedMs ??= elapsedMs(systemClock) - (subscription?.uncertainMs ?? 0)
     void subscription?.unsubscribe()
   }
 
@@ -193,7 +226,7 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelState<Value
     const value = reaction.reduce
       ? reaction.reduce(this.state.value, message)
       : (message as unknown as Value)
-    this.change({ value })
+    this.change({ value, position: this.#subscription?.position })
   }
 
   #status(status: SubscriptionStatus): void {
@@ -202,8 +235,10 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelState<Value
       this.change({ status, denial: undefined })
       // A component that is shown again still has its old value, followed by a gap.
       if (this.#stoppedMs !== undefined)
-        this.#gap({ spanMs: Math.ceil(performance.now() - this.#stoppedMs) })
+        this.#gap({ spanMs: Math.ceil(elapsedMs(systemClock) - this.#stoppedMs) })
       this.#stoppedMs = undefined
     } else if (status !== 'ended' || this.state.status !== 'denied') this.change({ status })
+    // The client was closed or denied, so nothing is on its way.
+    if (status === 'ended' && this.#subscription) this.change({ loading: false })
   }
 }

@@ -1,5 +1,5 @@
 import type { RespcastClient } from '../client/client.ts'
-import type { Subscriber } from '../client/subscription/subscriber.ts'
+import type { Handle } from '../client/registry/handle.ts'
 
 /**
  * Time that a channel stays subscribed after the last component stopped showing it. Milliseconds.
@@ -84,7 +84,7 @@ export abstract class LingeringStore<State extends DenialState> {
  */
 export function retryWhenAllowed(
   client: Pick<RespcastClient, 'on'>,
-  current: () => Subscriber | undefined,
+  current: () => Handle | undefined,
 ): () => void {
   const retry = (): void => {
     const subscriber = current()

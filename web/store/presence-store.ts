@@ -1,7 +1,7 @@
 import type { RespcastClient } from '../client/client.ts'
 import type { Room } from '../client/presence/room.ts'
-import type { PresenceMember, PresenceOptions } from '../client/presence/types.ts'
-import type { BindingOptions } from '../client/subscription/subscriber.ts'
+import type { PresenceMember, PresenceOptions, StateOptions } from '../client/presence/types.ts'
+import type { BindingOptions } from '../client/registry/handle.ts'
 import type { Bytes, Denial, Pause, SubscriptionStatus } from '../client/types.ts'
 import type { AnyClient } from './channel-store.ts'
 import { LingeringStore, retryWhenAllowed } from './lingering-store.ts'
@@ -17,10 +17,16 @@ export interface PresenceState<Info = unknown> {
   readonly denial: Denial | undefined
   /** The temporary error that keeps the room `pending`. */
   readonly paused: Pause | undefined
-  /** Sets the user's state, as `PresenceRoom.setState` does. Rejects while the room is not watched. */
-  readonly setState: (state: string) => Promise<void>
+  /** Sets the user's state, as `PresenceRoom.setState` does. Rejects without a name, or with `enabled: false`. */
+  readonly setState: (state: string, options?: StateOptions) => Promise<void>
   /** Asks again for a room that is `denied`. The outcome shows in `status`. */
   readonly retry: () => void
+}
+
+/** The {@link PresenceState} that the bindings return. */
+export interface PresenceSnapshot<Info = unknown> extends PresenceState<Info> {
+  /** True until the first list or count has arrived, or the room was denied. */
+  readonly loading: boolean
 }
 
 /** Options of a room, as the bindings take them. */
@@ -32,11 +38,13 @@ export interface PresenceStoreOptions {
 }
 
 /** The members of one channel as a store, for the bindings of React, Vue and Svelte. */
-export class PresenceStore<Info> extends LingeringStore<PresenceState<Info>> {
+export class PresenceStore<Info> extends LingeringStore<PresenceSnapshot<Info>> {
   readonly #client: AnyClient
   readonly #name: Bytes | null | undefined
   readonly #countOnly: boolean
   #room: Room | undefined
+  /** A state that was set before the room was watched. */
+  #early: string | undefined
   #endRetries: () => void = () => undefined
 
   /** @param name Undefined or null: not known yet. */
@@ -51,9 +59,8 @@ export class PresenceStore<Info> extends LingeringStore<PresenceState<Info>> {
       count: 0,
       denial: undefined,
       paused: undefined,
-      setState: (state) =>
-        this.#room?.setState(state) ??
-        Promise.reject(new Error('Cannot set a state: the room is not being watched')),
+      loading: true,
+      setState: (state, options) => this.#setState(state, options),
       retry: () => void this.#room?.retry(),
     })
     this.#client = client
@@ -68,9 +75,9 @@ export class PresenceStore<Info> extends LingeringStore<PresenceState<Info>> {
       countOnly: this.#countOnly,
       showsDenial: this.showsDenial,
       on: {
-        change: ({ members, count }) => this.change({ members, count }),
+        change: ({ members, count }) => this.change({ members, count, loading: false }),
         status: (status) => this.#status(status),
-        denied: (denial) => this.change({ denial }),
+        denied: (denial) => this.change({ denial, loading: false }),
         paused: (paused) => this.change({ paused }),
       },
     }
@@ -78,17 +85,33 @@ export class PresenceStore<Info> extends LingeringStore<PresenceState<Info>> {
     // Only the class has the `retry` that causes no token request.
     this.#room = room as unknown as Room
     this.#status(room.status)
+    const early = this.#early
+    this.#early = undefined
+    // Its caller has had its answer.
+    if (early !== undefined) this.#setState(early).catch((error: unknown) => console.error(error))
+  }
+
+  async #setState(state: string, options?: StateOptions): Promise<void> {
+    if (this.#name === null || this.#name === undefined)
+      throw new Error('Cannot set a state: the room is not being watched')
+    // The effects of a child run before those of its parent, which watch the room and subscribe.
+    await Promise.resolve()
+    if (this.#room) return this.#room.setState(state, options)
+    // A state with a TTL would be shown at the wrong time.
+    this.#early = options?.ttlMs === undefined ? state : undefined
   }
 
   protected stop(): void {
     this.#endRetries()
-    void this.#room?.close()
+    const room = this.#room
     this.#room = undefined
+    void room?.close()
   }
 
   #status(status: SubscriptionStatus): void {
     if (status !== 'pending') this.change({ paused: undefined })
     if (status === 'live') this.change({ status, denial: undefined })
     else if (status !== 'ended' || this.state.status !== 'denied') this.change({ status })
+    if (status === 'ended' && this.#room) this.change({ loading: false })
   }
 }

@@ -1,9 +1,14 @@
-import type { Bytes, ConnectionState, Message } from '../client/types.ts'
+import type { Bytes, ConnectionState, Message, RecordedMessage } from '../client/types.ts'
 import { channelStore } from '../store/channel-store.ts'
-import type { AnyClient, ChannelOptions, ChannelState } from '../store/channel-store.ts'
+import type {
+  AnyClient,
+  ChannelOptions,
+  ChannelSnapshot,
+  FollowOptions,
+} from '../store/channel-store.ts'
 import type { DenialState, LingeringStore } from '../store/lingering-store.ts'
 import { PresenceStore } from '../store/presence-store.ts'
-import type { PresenceState, PresenceStoreOptions } from '../store/presence-store.ts'
+import type { PresenceSnapshot, PresenceStoreOptions } from '../store/presence-store.ts'
 
 /**
  * A store of Svelte that can be read.
@@ -15,9 +20,22 @@ export interface ReadableStore<Value> {
   subscribe(run: (value: Value) => void): () => void
 }
 
+type MaybeStore<Value> = Value | ReadableStore<Value>
+
+/** Undefined or null: not known yet. */
+type Name = MaybeStore<Bytes | null | undefined>
+
+/** With `from` or `latest`, each message has a position. */
+export function channel<Data = unknown, Value = RecordedMessage<Data> | undefined>(
+  client: AnyClient,
+  name: Name,
+  options: MaybeStore<FollowOptions<Data, Value>>,
+): ReadableStore<ChannelSnapshot<Value>>
 /**
  * A channel as a store: subscribed while somebody subscribes to the store, and a second longer.
  *
+ * @param name May be a store: another name starts over with the initial value.
+ * @param options May be a store, which is read whenever a name begins, or `enabled` changes.
  * @example
  * const news = channel(client, 'news', {
  *   codec: 'text',
@@ -28,10 +46,15 @@ export interface ReadableStore<Value> {
  */
 export function channel<Data = unknown, Value = Message<Data> | undefined>(
   client: AnyClient,
-  name: Bytes,
-  options: ChannelOptions<Data, Value> = {},
-): ReadableStore<ChannelState<Value>> {
-  return readable(client, channelStore(client, name, options))
+  name: Name,
+  options?: MaybeStore<ChannelOptions<Data, Value>>,
+): ReadableStore<ChannelSnapshot<Value>>
+export function channel(
+  client: AnyClient,
+  name: Name,
+  options: MaybeStore<ChannelOptions<unknown, unknown>> = {},
+): ReadableStore<ChannelSnapshot<unknown>> {
+  return readable(client, name, options, (...args) => channelStore(client, ...args))
 }
 
 /**
@@ -45,25 +68,67 @@ export function channel<Data = unknown, Value = Message<Data> | undefined>(
  */
 export function presence<Info = unknown>(
   client: AnyClient,
-  name: Bytes,
-  options: PresenceStoreOptions = {},
-): ReadableStore<PresenceState<Info>> {
-  return readable(client, new PresenceStore<Info>(client, name, options))
+  name: Name,
+  options: MaybeStore<PresenceStoreOptions> = {},
+): ReadableStore<PresenceSnapshot<Info>> {
+  return readable(client, name, options, (...args) => new PresenceStore<Info>(client, ...args))
 }
 
-function readable<State extends DenialState>(
+/** The state of the store for the current name. */
+function readable<State extends DenialState, Options extends { readonly enabled?: boolean }>(
   client: AnyClient,
-  store: LingeringStore<State>,
+  name: Name,
+  options: MaybeStore<Options>,
+  storeOf: (name: Bytes | null | undefined, options: Options) => LingeringStore<State>,
 ): ReadableStore<State> {
+  let current: { readonly name: unknown; readonly store: LingeringStore<State> } | undefined
+  const currentStore = (): LingeringStore<State> => {
+    const given = valueOf(options)
+    const wanted = given.enabled === false ? undefined : valueOf(name)
+    if (!current || current.name !== wanted)
+      current = { name: wanted, store: storeOf(wanted, given) }
+    return current.store
+  }
   return {
     subscribe: (run) => {
-      // Svelte subscribes to stores while it renders on a server, too. That must not start a lazy client.
-      const isOnServer = !('window' in globalThis) && client.state.status === 'idle'
-      const end = isOnServer ? () => undefined : store.subscribe(() => run(store.snapshot()))
-      run(store.snapshot())
-      return end
+      let store: LingeringStore<State> | undefined
+      let endStore = (): void => undefined
+      let isEnded = false
+      const follow = (): void => {
+        const next = isEnded ? store : currentStore()
+        if (!next || next === store) return
+        store = next
+        endStore()
+        // Svelte subscribes to stores while it renders on a server, too. That must not start a lazy client.
+        const isOnServer = !('window' in globalThis) && client.state.status === 'idle'
+        if (!isOnServer) endStore = next.subscribe(() => run(next.snapshot()))
+        run(next.snapshot())
+      }
+      follow()
+      // Later, so that a name and options that are set one after the other begin together.
+      const ends = [name, options].map((input) =>
+        isStore(input) ? input.subscribe(() => queueMicrotask(follow)) : undefined,
+      )
+      return () => {
+        isEnded = true
+        endStore()
+        for (const end of ends) end?.()
+      }
     },
   }
+}
+
+function isStore<Value>(input: MaybeStore<Value>): input is ReadableStore<Value> {
+  return (
+    typeof (input as Partial<ReadableStore<Value>> | null | undefined)?.subscribe === 'function'
+  )
+}
+
+function valueOf<Value>(input: MaybeStore<Value>): Value {
+  if (!isStore(input)) return input
+  let current!: Value
+  input.subscribe((value) => void (current = value))()
+  return current
 }
 
 /** The state of the connection as a store. */
@@ -80,6 +145,12 @@ export type {
   AnyClient,
   ChannelOptions,
   ChannelReaction,
+  ChannelSnapshot,
   ChannelState,
+  FollowOptions,
 } from '../store/channel-store.ts'
-export type { PresenceState, PresenceStoreOptions } from '../store/presence-store.ts'
+export type {
+  PresenceSnapshot,
+  PresenceState,
+  PresenceStoreOptions,
+} from '../store/presence-store.ts'

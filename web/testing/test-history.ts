@@ -16,6 +16,8 @@ export interface TestRecord {
   readonly position: Position
   readonly payload: Uint8Array
   readonly sender: string | undefined
+  /** Milliseconds since 1970. */
+  readonly time: number
 }
 
 /** The kept messages of a channel, oldest first, and the number of the newest one that was removed. */
@@ -48,7 +50,12 @@ export class TestHistory {
     const rule = this.ruleOf(channel)
     if (!rule) return undefined
     this.head = { epoch: EPOCH, number: this.head.number + 1 }
-    const record = { position: this.head, payload, sender: rule.sender ? user : undefined }
+    const record = {
+      position: this.head,
+      payload,
+      sender: rule.sender ? user : undefined,
+      time: Date.now(),
+    }
     this.#tailOf(channel).records.push(record)
     this.trim(channel, rule.count ?? 100)
     return record
@@ -90,6 +97,14 @@ export class TestHistory {
       ({ position }) =>
         comparePositions(from, position) <= 0 && comparePositions(position, to) <= 0,
     )
+  }
+
+  /** Reports whether `STRICT` rejects a lower bound, because a subscription from there would get a gap. */
+  hasGap(channel: string, start: string): boolean {
+    const from = boundOf(start, 1)
+    if (!from || from.epoch === 0) return false
+    const position = { ...from, number: Math.max(from.number - 1, 0) }
+    return this.replay(channel, { position, last: 0, isLatest: false }).gap !== undefined
   }
 
   #tailOf(channel: string): Tail {

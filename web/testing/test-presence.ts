@@ -1,6 +1,13 @@
 import { bytesOfString, byteString, utf8Bytes } from '../../shared/bytes.ts'
 import { compileGlob, type Glob } from '../../shared/glob.ts'
 import type { RespValue } from '../../shared/resp/types.ts'
+import type { Command } from '../client/imitation/commands.ts'
+
+interface State {
+  readonly bytes: Uint8Array
+  /** Ends its TTL. */
+  readonly timer: ReturnType<typeof setTimeout> | undefined
+}
 
 /** The presence of a `TestServer`: its members are read from the sessions, without a grace period. Channels are byte strings. */
 export class TestPresence {
@@ -8,7 +15,7 @@ export class TestPresence {
   readonly #usersOf: (channel: string) => readonly string[]
   readonly #infoOf: (user: string) => unknown
   /** By channel and user. */
-  readonly #states = new Map<string, Map<string, Uint8Array>>()
+  readonly #states = new Map<string, Map<string, State>>()
 
   /** @param usersOf Returns the user of each token session that is subscribed to a channel. */
   constructor(
@@ -29,11 +36,18 @@ export class TestPresence {
     return this.hasRule(channel) ? [...new Set(this.#usersOf(channel))] : []
   }
 
-  /** @returns False if the user is not a member. */
-  setState(channel: string, user: string, state: Uint8Array): boolean {
-    if (!this.members(channel).includes(user)) return false
-    const states = this.#states.get(channel) ?? new Map<string, Uint8Array>()
-    this.#states.set(channel, states.set(user, state))
+  /** Sets the state of a member. @param expired Called once its TTL has cleared it. @returns False if `NX` kept another. */
+  setState(command: Command<'setState'>, user: string, expired: () => void): boolean {
+    const { channel, state, ttlMs, ifUnset } = command
+    const states = this.#states.get(channel) ?? new Map<string, State>()
+    if (ifUnset && states.has(user)) return false
+    clear(states, user)
+    const expire = (): void => {
+      clear(states, user)
+      expired()
+    }
+    const timer = ttlMs === undefined ? undefined : setTimeout(expire, ttlMs)
+    this.#states.set(channel, states.set(user, { bytes: state, timer }))
     return true
   }
 
@@ -41,7 +55,7 @@ export class TestPresence {
   prune(): void {
     for (const [channel, states] of this.#states) {
       const members = this.members(channel)
-      for (const user of states.keys()) if (!members.includes(user)) states.delete(user)
+      for (const user of states.keys()) if (!members.includes(user)) clear(states, user)
     }
   }
 
@@ -50,7 +64,7 @@ export class TestPresence {
     const members = this.members(channel)
     const entries = (countOnly ? [] : members).map((user) => {
       const info = this.#infoOf(user)
-      const state = this.#states.get(channel)?.get(user) ?? null
+      const state = this.#states.get(channel)?.get(user)?.bytes ?? null
       const profile = [info === undefined ? null : utf8Bytes(JSON.stringify(info)), state]
       return [utf8Bytes(user), profile] as const
     })
@@ -58,4 +72,9 @@ export class TestPresence {
     const head = [utf8Bytes('presence'), bytesOfString(channel), type, members.length]
     return { type: 'push', items: [...head, { type: 'map', entries }] }
   }
+}
+
+function clear(states: Map<string, State>, user: string): void {
+  clearTimeout(states.get(user)?.timer)
+  states.delete(user)
 }

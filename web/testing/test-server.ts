@@ -38,7 +38,7 @@ export interface TestServerOptions {
 }
 
 /**
- * A Respcast server in memory, for tests of what uses the client: no network, no process, no timers. It knows subscriptions,
+ * A Respcast server in memory, for tests of what uses the client: no network, no process, and no timer but for `ttlMs`. It knows subscriptions,
  * publishing, history, presence, logins, denials, closes and gaps, as RESP3 in WebSocket messages; it has no permissions but {@link deny}.
  *
  * Whatever it sends arrives in a microtask: `await client.publish(...)` or `await subscription.ready` is all the waiting there is.

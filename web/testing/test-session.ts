@@ -5,7 +5,9 @@ import { RespReader } from '../../shared/resp/reader.ts'
 import type { RespValue } from '../../shared/resp/types.ts'
 import { encodeValue } from '../../shared/resp/writer.ts'
 import { readSubprotocols } from '../../shared/subprotocol.ts'
-import { readFollow } from '../client/subscription/cursor.ts'
+import { commandOf, dispatch, INVALID_ID } from '../client/imitation/commands.ts'
+import type { Command, Handlers } from '../client/imitation/commands.ts'
+import { messagePush, rangeEntry, type Recorded } from '../client/imitation/replies.ts'
 import type { SubscriptionKind } from '../client/types.ts'
 import type { TestHistory, TestRecord } from './test-history.ts'
 import type { TestPresence } from './test-presence.ts'
@@ -31,9 +33,6 @@ interface SessionHost {
   closed(): void
 }
 
-/** Kinds of subscriptions, by the first letter of the command. */
-const KINDS = { '': 'channel', P: 'pattern', S: 'shard' } as const
-
 const MAX_STATE_BYTES = 512
 
 /** One connection of a client, as the server sees it. */
@@ -44,16 +43,41 @@ export class TestSession {
   readonly #host: SessionHost
   readonly #reader = new RespReader()
   #hasHeard = false
-  /** Only a token session is a verified sender. */
   #hasPassword = false
   /** What is subscribed, by names as byte strings. */
   readonly #names = {
     channel: new Set<string>(),
     pattern: new Map<string, Glob>(),
     shard: new Set<string>(),
-    follow: new Set<string>(),
+    follow: new Map<string, { readonly hasTime: boolean }>(),
     /** `sent` is the last push, as a byte string. */
     watch: new Map<string, { readonly countOnly: boolean; sent?: string }>(),
+  }
+  readonly #handlers: Handlers<void> = {
+    subscribe: (command) => this.#subscribe(command),
+    follow: (command) => this.#follow(command),
+    unsubscribe: (command) => this.#unsubscribe(command),
+    watch: ({ channel, countOnly }) => {
+      if (!this.#hasPresence(channel)) return
+      this.#names.watch.set(channel, { countOnly })
+      this.#write('OK')
+    },
+    unwatch: ({ names }) => {
+      if (names.length === 0) this.#names.watch.clear()
+      for (const name of names) this.#names.watch.delete(name)
+      this.#write('OK')
+    },
+    setState: (command) => this.#setState(command),
+    range: (command) => this.#range(command),
+    position: () => this.#write(utf8Bytes(this.#position)),
+    publish: ({ space, channel, payload }) => {
+      if (this.#host.isDenied(channel)) return this.#refuse(NO_CHANNEL)
+      this.#write(this.#host.published(space, bytesOfString(channel), payload, this.#tokenUser))
+    },
+    auth: (command) => this.#authenticate(command),
+    ping: () => this.#write('PONG'),
+    other: (command) => this.#runOther(command),
+    invalid: ({ error }) => this.#refuse(error),
   }
 
   constructor(socket: TestSocket, host: SessionHost) {
@@ -90,7 +114,7 @@ export class TestSession {
   /** Reports missed messages of a channel, or of all if it is empty. */
   gap(spanMs: number, channel: string): void {
     this.push('gap', channel, 0, spanMs)
-    for (const key of this.#names.follow) {
+    for (const key of this.#names.follow.keys()) {
       if (channel === '' || key === byteString(utf8Bytes(channel)))
         this.push('xgap', bytesOfString(key), this.#position)
     }
@@ -106,7 +130,7 @@ export class TestSession {
   /** The user, if this session makes it a member of a channel. */
   memberOf(name: string): string | undefined {
     const isSubscribed = this.#names.channel.has(name) || this.#names.follow.has(name)
-    return isSubscribed && !this.#hasPassword ? this.user : undefined
+    return isSubscribed ? this.#tokenUser : undefined
   }
 
   /** Sends the watched rooms that differ from what it last sent. */
@@ -166,36 +190,22 @@ export class TestSession {
     this.#reader.push(bytes)
     for (let value = this.#reader.next(); value !== undefined; value = this.#reader.next()) {
       const args = Array.isArray(value) ? (value as readonly RespValue[]) : []
-      const [command, ...rest] = args.map((arg) =>
-        arg instanceof Uint8Array ? arg : new Uint8Array(),
+      const command = commandOf(
+        args.map((arg) => (arg instanceof Uint8Array ? arg : new Uint8Array())),
       )
-      this.#run(utf8Text(command ?? new Uint8Array()).toUpperCase(), rest)
+      if (this.user !== undefined || command.type === 'auth') dispatch(this.#handlers, command)
+      else this.#refuse('NOAUTH Authentication required.')
       this.#host.changed()
     }
   }
 
-  #run(command: string, args: readonly Uint8Array[]): void {
-    if (command === 'AUTH') this.#authenticate(args)
-    else if (this.user === undefined) this.#refuse('NOAUTH Authentication required.')
-    else if (command === 'PING') this.#write('PONG')
-    else if (command === 'XPOSITION') this.#write(utf8Bytes(this.#position))
-    else if (command === 'PRESENCE') this.#runPresence(args.map((arg) => byteString(arg)))
-    else if (command === 'XSUBSCRIBE') this.#follow(args.map((arg) => byteString(arg)))
-    else if (command === 'XUNSUBSCRIBE') this.#unsubscribe(command, 'follow', args)
-    else if (/^X(REV)?RANGE$/.test(command))
-      this.#range(
-        command === 'XREVRANGE',
-        args.map((arg) => byteString(arg)),
-      )
-    else if (command === 'TOKEN') {
-      const [, , channel] = args
-      const isDenied = channel !== undefined && this.#host.isDenied(byteString(channel))
-      this.#write(isDenied ? 'channel' : 'ok')
-    } else this.#runPubSub(command, args)
+  /** Only a token session is a verified sender, or a member. */
+  get #tokenUser(): string | undefined {
+    return this.#hasPassword ? undefined : this.user
   }
 
-  #authenticate(args: readonly Uint8Array[]): void {
-    const [name = '', secret = ''] = args.map((arg) => utf8Text(arg))
+  #authenticate({ words }: Command<'auth'>): void {
+    const [, name = '', secret = ''] = words.map((word) => utf8Text(word))
     const user = this.#host.login(secret, name === 'jwt' ? undefined : name)
     if (user === undefined) {
       this.#refuse('WRONGPASS invalid username-password pair or user is disabled.')
@@ -206,47 +216,30 @@ export class TestSession {
     this.#write('OK')
   }
 
-  #runPubSub(command: string, args: readonly Uint8Array[]): void {
-    const [, letter = '', verb = ''] =
-      /^([PS]?)(SUBSCRIBE|UNSUBSCRIBE|PUBLISH)$/.exec(command) ?? []
-    const kind = KINDS[letter as keyof typeof KINDS]
-    const [channel, payload] = args
-    if (verb === 'SUBSCRIBE') this.#subscribe(command, kind, args)
-    else if (verb === 'UNSUBSCRIBE') this.#unsubscribe(command, kind, args)
-    else if (verb === 'PUBLISH' && letter !== 'P' && channel && payload) {
-      if (this.#host.isDenied(byteString(channel))) this.#refuse(NO_CHANNEL)
-      else
-        this.#write(
-          this.#host.published(kind, channel, payload, this.#hasPassword ? undefined : this.user),
-        )
-    } else this.#refuse(`ERR unknown command '${command}'`)
+  #runOther({ name, words }: Command<'other'>): void {
+    const [, , ...args] = words.map((word) => byteString(word))
+    if (name === 'TOKEN') {
+      const [, channel] = args
+      this.#write(channel !== undefined && this.#host.isDenied(channel) ? 'channel' : 'ok')
+    } else if (name === 'PRESENCE COUNT') {
+      if (args.every((key) => this.#hasPresence(key)))
+        this.#write(args.map((key) => this.#host.presence.members(key).length))
+    } else {
+      const [, subcommand] = name.split(' ')
+      this.#refuse(`ERR unknown ${subcommand ? 'sub' : ''}command '${subcommand ?? name}'`)
+    }
   }
 
-  #runPresence([word = '', ...args]: readonly string[]): void {
+  #setState(command: Command<'setState'>): void {
     const { presence } = this.#host
-    const [key = '', value = ''] = args
-    const subcommand = word.toUpperCase()
-    if (subcommand === 'UNWATCH') {
-      for (const name of args) this.#names.watch.delete(name)
-      this.#write('OK')
-    } else if (subcommand === 'COUNT') {
-      if (args.every((name) => this.#hasPresence(name)))
-        this.#write(args.map((name) => presence.members(name).length))
-    } else if (subcommand === 'WATCH') {
-      if (!this.#hasPresence(key)) return
-      this.#names.watch.set(key, { countOnly: value.toUpperCase() === 'COUNT' })
-      this.#write('OK')
-    } else if (subcommand === 'SET') {
-      if (this.#hasPresence(key)) this.#setState(key, bytesOfString(value))
-    } else this.#refuse(`ERR unknown subcommand '${subcommand}'`)
-  }
-
-  #setState(key: string, state: Uint8Array): void {
-    const user = this.#hasPassword ? undefined : this.user
+    const { channel, state } = command
+    const user = this.#tokenUser
+    if (!this.#hasPresence(channel)) return
     if (state.length > MAX_STATE_BYTES)
       this.#refuse(`ERR state is larger than ${MAX_STATE_BYTES} bytes`)
-    else if (user !== undefined && this.#host.presence.setState(key, user, state)) this.#write('OK')
-    else this.#refuse('NOTMEMBER subscribe first')
+    else if (user === undefined || !presence.members(channel).includes(user))
+      this.#refuse('NOTMEMBER subscribe first')
+    else this.#write(presence.setState(command, user, () => this.#host.changed()) ? 'OK' : null)
   }
 
   /** Reports whether the presence of a channel can be used, and replies with the error if not. */
@@ -258,25 +251,21 @@ export class TestSession {
   }
 
   /** All of them, or none: as with Redis' own check. */
-  #subscribe(command: string, kind: SubscriptionKind, names: readonly Uint8Array[]): void {
-    if (names.some((name) => this.#host.isDenied(byteString(name)))) {
-      this.#refuse(NO_CHANNEL)
-      return
-    }
-    for (const name of names) {
-      const key = byteString(name)
-      if (kind === 'pattern') this.#names.pattern.set(key, compileGlob(key))
-      else this.#names[kind].add(key)
-      this.push(command.toLowerCase(), name, this.#count)
+  #subscribe({ name, space, names }: Command<'subscribe'>): void {
+    if (names.some((key) => this.#host.isDenied(key))) return this.#refuse(NO_CHANNEL)
+    for (const key of names) {
+      if (space === 'pattern') this.#names.pattern.set(key, compileGlob(key))
+      else this.#names[space].add(key)
+      this.push(name.toLowerCase(), bytesOfString(key), this.#count)
     }
   }
 
-  #follow(args: readonly string[]): void {
-    const cursors = [...readFollow(args)]
-    if (!cursors.every(([key]) => this.#mayRead(key))) return
-    const added = cursors.filter(([key]) => !this.#names.follow.has(key))
-    for (const [key] of cursors) {
-      this.#names.follow.add(key)
+  #follow({ cursors, hasTime, replaces }: Command<'follow'>): void {
+    if (![...cursors.keys()].every((key) => this.#mayRead(key))) return
+    const { follow } = this.#names
+    const added = new Map([...cursors].filter(([key]) => replaces || !follow.has(key)))
+    for (const key of cursors.keys()) {
+      if (added.has(key)) follow.set(key, { hasTime })
       this.push('xsubscribe', bytesOfString(key), this.#count)
     }
     for (const [key, cursor] of added) {
@@ -284,31 +273,18 @@ export class TestSession {
       if (gap) this.push('xgap', bytesOfString(key), formatPosition(gap))
       for (const record of records) this.#pushRecord(key, record)
     }
-    this.push('xposition', this.#position)
+    if (added.size > 0) this.push('xposition', this.#position)
   }
 
-  #range(
-    isReversed: boolean,
-    [key = '', first = '', second = '', , count = '1000']: readonly string[],
-  ): void {
-    if (!this.#mayRead(key)) return
+  #range({ channel, start, end, count, isReversed, hasTime, isStrict }: Command<'range'>): void {
+    if (!this.#mayRead(channel)) return
     const { history } = this.#host
-    const records = isReversed
-      ? history.range(key, second, first)?.reverse()
-      : history.range(key, first, second)
-    if (!records) return this.#refuse('ERR Invalid stream ID specified as stream command argument')
-    this.#write(
-      records
-        .slice(0, Number(count))
-        .map(({ position, payload, sender }) => [
-          utf8Bytes(formatPosition(position)),
-          [
-            utf8Bytes('payload'),
-            payload,
-            ...(sender === undefined ? [] : ['sender', sender].map((text) => utf8Bytes(text))),
-          ],
-        ]),
-    )
+    const records = history.range(channel, start, end)
+    if (!records) return this.#refuse(INVALID_ID)
+    if (isStrict && history.hasGap(channel, start))
+      return this.#refuse('GAP messages in this range are missing')
+    if (isReversed) records.reverse()
+    this.#write(records.slice(0, count).map((record) => rangeEntry(recordedOf(record, hasTime))))
   }
 
   /** Reports whether the history of a channel can be read, and replies with the error if not. */
@@ -319,23 +295,23 @@ export class TestSession {
     return false
   }
 
-  #pushRecord(key: string, { payload, position, sender }: TestRecord): void {
-    this.push('xmessage', bytesOfString(key), payload, formatPosition(position), sender ?? null)
+  #pushRecord(key: string, record: TestRecord): void {
+    const hasTime = this.#names.follow.get(key)?.hasTime === true
+    const recorded = recordedOf(record, hasTime)
+    this.#write(messagePush(key, recorded, hasTime ? recorded.position : undefined))
   }
 
   get #position(): string {
     return formatPosition(this.#host.history.head)
   }
 
-  #unsubscribe(
-    command: string,
-    kind: SubscriptionKind | 'follow',
-    names: readonly Uint8Array[],
-  ): void {
-    for (const name of names) {
-      this.#names[kind].delete(byteString(name))
-      this.push(command.toLowerCase(), name, this.#count)
+  #unsubscribe({ name, space, names }: Command<'unsubscribe'>): void {
+    const keys = names.length > 0 ? names : [...this.#names[space].keys()]
+    for (const key of keys) {
+      this.#names[space].delete(key)
+      this.push(name.toLowerCase(), bytesOfString(key), this.#count)
     }
+    if (keys.length === 0) this.push(name.toLowerCase(), null, this.#count)
   }
 
   get #count(): number {
@@ -348,6 +324,15 @@ export class TestSession {
 
   #write(value: RespValue): void {
     this.#socket.deliver(encodeValue(value))
+  }
+}
+
+function recordedOf({ payload, position, sender, time }: TestRecord, hasTime: boolean): Recorded {
+  return {
+    payload,
+    position: formatPosition(position),
+    sender: sender === undefined ? undefined : utf8Bytes(sender),
+    time: hasTime ? time : undefined,
   }
 }
 

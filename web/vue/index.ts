@@ -1,12 +1,13 @@
-import { inject, onScopeDispose, shallowRef, ssrContextKey, toValue, watch } from 'vue'
-import type { InjectionKey, MaybeRefOrGetter, Plugin, ShallowRef } from 'vue'
+import { inject, onScopeDispose, shallowRef, ssrContextKey, toValue, unref, watch } from 'vue'
+import type { InjectionKey, MaybeRefOrGetter, Plugin, Ref, ShallowRef } from 'vue'
 import type { RespcastClient } from '../client/client.ts'
-import type { Bytes, ConnectionState, Message } from '../client/types.ts'
+import type { From } from '../client/subscription/cursor.ts'
+import type { Bytes, ConnectionState, Message, RecordedMessage } from '../client/types.ts'
 import { channelStore } from '../store/channel-store.ts'
-import type { AnyClient, ChannelOptions, ChannelState } from '../store/channel-store.ts'
+import type { AnyClient, ChannelOptions, ChannelSnapshot } from '../store/channel-store.ts'
 import type { DenialState, LingeringStore } from '../store/lingering-store.ts'
 import { PresenceStore } from '../store/presence-store.ts'
-import type { PresenceState, PresenceStoreOptions } from '../store/presence-store.ts'
+import type { PresenceSnapshot, PresenceStoreOptions } from '../store/presence-store.ts'
 
 const CLIENT: InjectionKey<AnyClient> = Symbol('respcast')
 
@@ -38,14 +39,25 @@ function isOnServer(): boolean {
   return inject(ssrContextKey, undefined) !== undefined
 }
 
-/** {@link ChannelOptions} whose `enabled` may be a ref or a getter. */
+/** {@link ChannelOptions} with refs and getters. `from`, `latest` and `initial` are read whenever a name begins. */
 export interface VueChannelOptions<Data, Value> extends Omit<
   ChannelOptions<Data, Value>,
-  'enabled'
+  'enabled' | 'from' | 'latest' | 'initial'
 > {
   readonly enabled?: MaybeRefOrGetter<boolean>
+  readonly from?: MaybeRefOrGetter<From | undefined>
+  readonly latest?: MaybeRefOrGetter<boolean | undefined>
+  /** A function is the value itself. To compute the value, pass a `computed`. */
+  readonly initial?: Value | Readonly<Ref<Value>>
 }
 
+/** With `from` or `latest`, each message has a position. */
+export function useChannel<Data = unknown, Value = RecordedMessage<Data> | undefined>(
+  name: MaybeRefOrGetter<Bytes | null | undefined>,
+  options: Omit<VueChannelOptions<Data, Value>, 'reduce'> & {
+    reduce?(value: Value, message: RecordedMessage<Data>): Value
+  } & ({ readonly from: MaybeRefOrGetter<From> } | { readonly latest: true }),
+): Readonly<ShallowRef<ChannelSnapshot<Value>>>
 /**
  * Hears a channel as long as the component, or the scope, lives, and a second longer.
  *
@@ -56,10 +68,25 @@ export interface VueChannelOptions<Data, Value> extends Omit<
  */
 export function useChannel<Data = unknown, Value = Message<Data> | undefined>(
   name: MaybeRefOrGetter<Bytes | null | undefined>,
-  { enabled = true, ...options }: VueChannelOptions<Data, Value> = {},
-): Readonly<ShallowRef<ChannelState<Value>>> {
+  options?: VueChannelOptions<Data, Value>,
+): Readonly<ShallowRef<ChannelSnapshot<Value>>>
+export function useChannel(
+  name: MaybeRefOrGetter<Bytes | null | undefined>,
+  options: VueChannelOptions<unknown, unknown> = {},
+): Readonly<ShallowRef<ChannelSnapshot<unknown>>> {
   const client = anyClient()
-  return useStore(name, enabled, (of) => channelStore(client, of, options))
+  return useStore(
+    name,
+    () => toValue(options.enabled) ?? true,
+    (of) =>
+      channelStore(client, of, {
+        ...options,
+        enabled: true,
+        from: toValue(options.from),
+        latest: toValue(options.latest),
+        initial: unref(options.initial),
+      }),
+  )
 }
 
 /** {@link PresenceStoreOptions} whose `enabled` may be a ref or a getter. */
@@ -77,7 +104,7 @@ export interface VuePresenceOptions extends Omit<PresenceStoreOptions, 'enabled'
 export function usePresence<Info = unknown>(
   name: MaybeRefOrGetter<Bytes | null | undefined>,
   { enabled = true, ...options }: VuePresenceOptions = {},
-): Readonly<ShallowRef<PresenceState<Info>>> {
+): Readonly<ShallowRef<PresenceSnapshot<Info>>> {
   const client = anyClient()
   return useStore(name, enabled, (of) => new PresenceStore<Info>(client, of, options))
 }
@@ -122,6 +149,12 @@ export type {
   AnyClient,
   ChannelOptions,
   ChannelReaction,
+  ChannelSnapshot,
   ChannelState,
+  FollowOptions,
 } from '../store/channel-store.ts'
-export type { PresenceState, PresenceStoreOptions } from '../store/presence-store.ts'
+export type {
+  PresenceSnapshot,
+  PresenceState,
+  PresenceStoreOptions,
+} from '../store/presence-store.ts'

@@ -142,7 +142,7 @@ describe('XSUBSCRIBE', () => {
 
   test.each([
     ['STREAMS room:1 soon', /^ERR Invalid stream ID/],
-    ['STREAMS room:1', /^ERR syntax error/],
+    ['STREAMS room:1', /^ERR wrong number of arguments/],
     ['STREAMS other $', /^NOPERM /],
   ])('%s fails and keeps the connection', async (args, error) => {
     const [, peer] = await bed()
@@ -185,7 +185,7 @@ test('XRANGE, XREVRANGE and XPOSITION reply as on a WebSocket', async () => {
   expect(await peer.call(`XRANGE room:1 (${at(1)} ${at(2)}`)).toEqual([b])
   expect(await peer.call('XREVRANGE room:1 + - COUNT 2')).toEqual([c, b])
   await expect(peer.call('XRANGE news - +')).rejects.toThrow(/^NOHISTORY no history rule/)
-  await expect(peer.call('XRANGE room:1 -')).rejects.toThrow(/^ERR syntax error/)
+  await expect(peer.call('XRANGE room:1 -')).rejects.toThrow(/^ERR wrong number of arguments/)
   const plain = await open.server()
   const other = await Peer.of(plain.wsUrl, await plain.mint('42', GRANTS))
   await expect(other.call('XPOSITION')).rejects.toThrow(/^NOHISTORY /)

@@ -17,6 +17,9 @@ const MAX_WAIT_MS = 3_600_000
 /** Number of tokens in a row that may be refused before the client stops: a provider that makes wrong ones makes more of them. */
 const MAX_REFUSED_TOKENS = 3
 
+/** Timers stand still in a frozen page, so this wait ends only in one that runs on without a wake-up event. Milliseconds. */
+const SUSPENDED_MS = 20_000
+
 /** The platform tells no reason. */
 const NO_CONNECTION = 'server unreachable or origin not allowed'
 
@@ -136,6 +139,18 @@ export class Connection {
     this.#link?.drop()
     this.#lost()
     this.#wait(cause)
+  }
+
+  /** Closes the link until the page wakes up. The browser would keep it open, and with it the user in its rooms. */
+  suspend(): void {
+    if (this.isStopped || this.#isWaiting) return
+    this.#link?.drop(1000, '')
+    this.#lost()
+    // A listener may have stopped the client.
+    if (this.isStopped) return
+    this.#arm(SUSPENDED_MS, () => void this.#connect())
+    const cause = ownCause('suspended', '', 1000)
+    this.#enter({ status: 'waiting', retryInMs: SUSPENDED_MS, cause })
   }
 
   /** Ends the connection and all attempts. @param state `idle`, or `closed` for good. */

@@ -6,6 +6,7 @@ import type { CommandArgument } from '../../../shared/resp/command.ts'
 import { RespReader } from '../../../shared/resp/reader.ts'
 import { isError, isPush, isTagged } from '../../../shared/resp/types.ts'
 import type { RespPush, RespValue } from '../../../shared/resp/types.ts'
+import { elapsedMs } from '../elapsed.ts'
 import type { ClientClock, ClientSocket, OpenSocket } from '../environment.ts'
 import { ConnectionError, LimitError, ReplyError } from '../errors.ts'
 
@@ -52,7 +53,7 @@ export class Link {
   #ended = false
   /** The push `token limits`: kind, name, bytes of a command, its arguments. */
   #limits: readonly RespValue[] = []
-  /** When the last byte arrived, in milliseconds of the monotonic clock. */
+  /** When the last byte arrived, by `elapsedMs`. */
   lastReceivedMs: number
   /** When the last answered `PING` was sent, on the same clock. All output that the server had queued by then has arrived. */
   checkpointMs: number
@@ -71,7 +72,7 @@ export class Link {
   ) {
     this.#clock = clock
     this.#listener = listener
-    this.checkpointMs = this.lastReceivedMs = this.#clock.monotonicMs()
+    this.checkpointMs = this.lastReceivedMs = elapsedMs(this.#clock)
     this.#socket = openSocket(url, protocols, {
       opened: () => {
         if (!this.#ended) listener.opened()
@@ -115,12 +116,14 @@ export class Link {
    *
    * @param names Byte strings, for a command that pushes confirm. Each is deleted as it is confirmed.
    * @param confirmed Called as a confirmation is read, so before anything that follows it. Without `names` the reply confirms.
+   * @param rejected The same for an error reply.
    * @throws {RespcastError} `ERR_REPLY` for an error reply, `ERR_LOST` if the link ends first.
    */
   call(
     args: readonly CommandArgument[],
     names?: Set<string>,
     confirmed?: (name?: string) => void,
+    rejected?: () => void,
   ): Promise<RespValue> {
     return new Promise((resolve, reject) => {
       this.send(args, {
@@ -130,9 +133,10 @@ export class Link {
           if (names?.size === 0) resolve(push)
         },
         replied: (value) => {
-          if (isError(value))
+          if (isError(value)) {
+            rejected?.()
             reject(new ReplyError('ERR_REPLY', value.message, errorPrefix(value.message)))
-          else {
+          } else {
             if (!names) confirmed?.()
             resolve(value)
           }
@@ -150,7 +154,7 @@ export class Link {
    * @returns Resolves on any answer, or when the link ends.
    */
   async ping(): Promise<void> {
-    const sentMs = this.#clock.monotonicMs()
+    const sentMs = elapsedMs(this.#clock)
     try {
       await this.call(['PING', LAG_PING])
       this.deliveredMs = sentMs - this.#lagMs
@@ -170,7 +174,7 @@ export class Link {
 
   #receive(bytes: Uint8Array): void {
     if (this.#ended) return
-    this.lastReceivedMs = this.#clock.monotonicMs()
+    this.lastReceivedMs = elapsedMs(this.#clock)
     this.#reader.push(bytes)
     // A listener may end the link: then nothing more is read.
     while (!this.#ended) {

@@ -1,5 +1,6 @@
 import { ownCause } from './connection.ts'
 import type { Connection } from './connection.ts'
+import { elapsedMs } from '../elapsed.ts'
 import type { ClientTimer, Environment } from '../environment.ts'
 import type { Link } from './link.ts'
 
@@ -60,7 +61,7 @@ export function startPulse(
   }
 
   function silenceOf(link: Link | undefined): number {
-    return link ? clock.monotonicMs() - link.lastReceivedMs : 0
+    return link ? elapsedMs(clock) - link.lastReceivedMs : 0
   }
 
   /** The page may have slept, or the network changed: ends a wait, and probes the link. */
@@ -93,7 +94,7 @@ export function startPulse(
   async function checkpoint(): Promise<void> {
     const link = connection.online
     if (!link || link === probed || link === checked) return
-    if (clock.monotonicMs() - link.checkpointMs < settings.heartbeatMs) return
+    if (elapsedMs(clock) - link.checkpointMs < settings.heartbeatMs) return
     checked = link
     await ping(link)
     if (link === checked) checked = undefined
@@ -106,9 +107,11 @@ export function startPulse(
   }
 
   const endWake = environment.onWake(wake)
+  const endSuspend = environment.onSuspend?.(() => connection.suspend())
   beat()
   return () => {
     timer.cancel()
     endWake()
+    endSuspend?.()
   }
 }

@@ -47,6 +47,7 @@ export class TokenSource {
   #pending: Promise<string> | undefined
   #abort: ((error: Error) => void) | undefined
   #reason: TokenReason = 'initial'
+  #asked: ReadonlySet<string> = new Set()
 
   /** @param token A fixed token, a provider, or undefined where a cookie or a password logs in. */
   constructor(
@@ -63,6 +64,11 @@ export class TokenSource {
   /** Reports whether a refused token can be replaced. */
   get canRefresh(): boolean {
     return this.#provider !== undefined
+  }
+
+  /** Reports whether the last request to the provider named a channel. */
+  wasAskedFor(channel: string): boolean {
+    return this.#asked.has(channel)
   }
 
   /** The token to connect with: the one in use while it is valid, else a fresh one. */
@@ -149,6 +155,7 @@ export class TokenSource {
           controller.abort(error)
         }
         const request = { reason, signal: controller.signal, channels: this.#channels() }
+        this.#asked = new Set(request.channels)
         Promise.resolve(this.#provider?.(request)).then(resolve, reject)
       })
       if (typeof token !== 'string' || token === '')

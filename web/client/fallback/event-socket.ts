@@ -1,13 +1,16 @@
-import { bytesOfString, byteString } from '../../../shared/bytes.ts'
 import { closeReason, type CloseName, closeNamed } from '../../../shared/close-codes.ts'
+import { REJECTION_REASONS } from '../../../shared/rejection-reason.ts'
 import { RespReader } from '../../../shared/resp/reader.ts'
 import type { RespValue } from '../../../shared/resp/types.ts'
 import { encodeValue } from '../../../shared/resp/writer.ts'
 import { readSubprotocols } from '../../../shared/subprotocol.ts'
 import { isTemporaryError } from '../../../shared/temporary-error.ts'
+import { elapsedMs } from '../elapsed.ts'
 import type { ClientClock, ClientSocket, OpenSocket, SocketListener } from '../environment.ts'
+import { commandOf, dispatch, type Command, type Handlers } from '../imitation/commands.ts'
+import { pushOf, type Item } from '../imitation/replies.ts'
 import { blocksOf, linesOf } from './event-blocks.ts'
-import { Follows, readFollows, type Follow } from './follows.ts'
+import { Follows } from './follows.ts'
 import { historyReply, historyTarget } from './history.ts'
 import {
   field,
@@ -17,7 +20,7 @@ import {
   type EventData,
   type Refusal,
 } from './http-format.ts'
-import { presencePush, readWatch, stateReply, watchQuery, type Watch } from './presence.ts'
+import { presencePush, stateReply, stateTarget, watchQuery, type Watch } from './presence.ts'
 
 /** The code of a connection that broke (RFC 6455 section 7.4.1). */
 const LOST = 1006
@@ -40,23 +43,6 @@ const URL_TOO_LONG: Refusal = {
   message: 'the URL of the event stream is too long: use fewer or shorter names',
   retryMs: undefined,
   isForeign: false,
-}
-
-/** The server's errors for too many names, whichever they are. */
-const TOO_MANY = /^at most \d+ .* on this connection$/
-
-const WATCH = 'PRESENCE WATCH'
-
-/** The commands that change subscriptions: kind of names, and whether they are taken or given up. */
-const CHANGES: Readonly<Record<string, readonly [space: Space, isWanted: boolean]>> = {
-  SUBSCRIBE: ['channel', true],
-  PSUBSCRIBE: ['pattern', true],
-  UNSUBSCRIBE: ['channel', false],
-  PUNSUBSCRIBE: ['pattern', false],
-  XSUBSCRIBE: ['follow', true],
-  XUNSUBSCRIBE: ['follow', false],
-  [WATCH]: ['presence', true],
-  'PRESENCE UNWATCH': ['presence', false],
 }
 
 /** Each is a query parameter, and a member of the events that confirm it. */
@@ -93,11 +79,8 @@ const surroundings = globalThis as {
 
 type Space = (typeof SPACES)[number]
 
-/** A command as byte strings; its arguments as they were. */
-interface Command {
-  readonly name: string
-  readonly args: readonly Uint8Array[]
-}
+/** A command that needs another stream. */
+type Addition = Command<'subscribe' | 'follow' | 'watch'>
 
 /** A limit that a request has run into. Requests that are no smaller need not be sent. */
 interface Limit {
@@ -124,7 +107,7 @@ class EventSocket implements ClientSocket {
   #authorization: string | undefined
   /** Byte strings. */
   readonly #names = { channel: new Set<string>(), pattern: new Set<string>() }
-  readonly #follows = new Follows((...items) => this.#push(...items))
+  readonly #follows = new Follows((push) => this.#reply(push))
   /** The server has ignored `follow`. */
   #lacksHistory = false
   /** Watched channels, and whether each is for counts only. */
@@ -138,10 +121,29 @@ class EventSocket implements ClientSocket {
   #isRunning = false
   #isOver = false
   #heardMs = 0
-  /** When the stream in use was requested, in milliseconds of the monotonic clock. `progress` comments count from here. */
+  /** When the stream in use was requested, by `elapsedMs`. `progress` comments count from here. */
   #requestedMs = 0
   /** Every message published before this time has arrived, on the same clock. */
   #deliveredMs = 0
+  readonly #handlers: Handlers<Promise<unknown> | void> = {
+    subscribe: (command) => this.#subscribe(command),
+    follow: (command) => this.#subscribe(command),
+    watch: (command) => this.#subscribe(command),
+    unsubscribe: (command) =>
+      command.space === 'shard'
+        ? this.#unavailable(command)
+        : this.#unsubscribe(command, command.space),
+    unwatch: (command) => this.#unsubscribe(command, 'presence'),
+    setState: (command) => this.#setState(command),
+    range: (command) => this.#history(command),
+    position: (command) => this.#history(command),
+    publish: (command) =>
+      command.space === 'shard' ? this.#unavailable(command) : this.#publish(command),
+    auth: (command) => this.#authenticate(command),
+    ping: () => this.#ping(),
+    other: (command) => this.#unavailable(command),
+    invalid: ({ error }) => this.#error(error),
+  }
 
   constructor(
     clock: ClientClock,
@@ -179,7 +181,7 @@ class EventSocket implements ClientSocket {
       this.#listener.opened()
       await new Promise<void>((resolve) => this.#clock.after(0, resolve))
       const [first] = this.#commands
-      if (first?.name === 'AUTH') {
+      if (first?.type === 'auth') {
         this.#commands.shift()
         const refusal = await this.#authenticate(first)
         if (refusal === undefined) void this.#run()
@@ -199,17 +201,11 @@ class EventSocket implements ClientSocket {
     await Promise.resolve()
     for (let command = this.#commands.shift(); command; command = this.#commands.shift()) {
       if (this.#isOver) return
-      const change = CHANGES[command.name]
-      if (change?.[1]) await this.#subscribe(command)
-      else if (change) this.#unsubscribe(command, change[0])
-      else if (/^X(RANGE|REVRANGE|POSITION)$/.test(command.name)) await this.#history(command)
-      else if (command.name === 'PUBLISH') await this.#publish(command)
-      else if (command.name === 'PRESENCE SET') await this.#setState(command)
-      else if (command.name === 'AUTH') await this.#authenticate(command)
-      else if (command.name === 'PING') this.#ping()
-      else this.#error(`ERR ${command.name} is not available over server-sent events`)
+      await dispatch(this.#handlers, command)
       // Changes in a row share one new stream.
-      const isChanging = CHANGES[this.#commands[0]?.name ?? ''] !== undefined
+      const [next] = this.#commands
+      const isChanging =
+        next && (isAddition(next) || ['unsubscribe', 'unwatch'].includes(next.type))
       if (!isChanging && this.#isMemberOfOthers) await this.#reopen()
     }
     this.#isRunning = false
@@ -225,7 +221,7 @@ class EventSocket implements ClientSocket {
   }
 
   #ping(): void {
-    if (this.#clock.monotonicMs() - this.#heardMs > LONGEST_SILENCE_MS)
+    if (elapsedMs(this.#clock) - this.#heardMs > LONGEST_SILENCE_MS)
       this.#closed(LOST, STREAM_TIMED_OUT)
     // This reply did not pass through the stream, so it proves nothing about the stream's backlog.
     this.#push('lag', this.#lagMs)
@@ -234,18 +230,23 @@ class EventSocket implements ClientSocket {
 
   /** The time for which messages may still be in flight. */
   get #lagMs(): number {
-    return Math.ceil(this.#clock.monotonicMs() - this.#deliveredMs)
+    return Math.ceil(elapsedMs(this.#clock) - this.#deliveredMs)
   }
 
   /** The stream goes on with these names until the next one; what comes for them is dropped. */
-  #unsubscribe({ name: command, args }: Command, space: Space): void {
+  #unsubscribe(command: Command<'unsubscribe' | 'unwatch'>, space: Space): void {
     const held = this.#held(space)
-    const names = args.length === 0 ? [...held.keys()] : args.map(byteString)
+    const names = command.names.length === 0 ? [...held.keys()] : command.names
     for (const name of names) {
       held.delete(name)
-      if (space !== 'presence') this.#confirm(command, name)
+      if (space !== 'presence') this.#confirm(command.name, name)
     }
     if (space === 'presence') this.#reply('OK')
+    else if (names.length === 0) this.#confirm(command.name, null)
+  }
+
+  #unavailable(command: Command): void {
+    this.#error(unavailable(command))
   }
 
   #held(space: Space): Set<string> | Map<string, boolean> | Follows {
@@ -253,13 +254,14 @@ class EventSocket implements ClientSocket {
     return space === 'follow' ? this.#follows : this.#names[space]
   }
 
-  async #subscribe(first: Command): Promise<void> {
+  async #subscribe(first: Addition): Promise<void> {
     const rejection = this.#rejection(first)
     if (rejection !== undefined) return this.#error(rejection)
     const commands = [first]
     for (let [next] = this.#commands; next; [next] = this.#commands) {
-      if (!CHANGES[next.name]?.[1] || this.#rejection(next) !== undefined) break
-      commands.push(this.#commands.shift() as Command)
+      if (!isAddition(next) || this.#rejection(next) !== undefined) break
+      commands.push(next)
+      this.#commands.shift()
     }
     await this.#add(commands, [])
     await this.#restore()
@@ -270,7 +272,7 @@ class EventSocket implements ClientSocket {
    *
    * @param limits Collects the limits that this bisection finds.
    */
-  async #add(commands: readonly Command[], limits: Limit[]): Promise<void> {
+  async #add(commands: readonly Addition[], limits: Limit[]): Promise<void> {
     const url = this.#streamUrl(commands)
     const known = limits.find((limit) => limit.isReachedBy(url))
     const refusal = known?.refusal ?? (await this.#open(commands))
@@ -288,14 +290,10 @@ class EventSocket implements ClientSocket {
   }
 
   /** The error of a command that needs no request to fail. */
-  #rejection(command: Command): string | undefined {
-    if (command.name === WATCH) {
-      if (this.#lacksPresence) return NO_PRESENCE
-      return watchesOf(command).length === 0 ? 'ERR syntax error' : undefined
-    }
-    if (command.name !== 'XSUBSCRIBE') return undefined
-    if (this.#lacksHistory) return NO_XSUBSCRIBE
-    return followsOf(command).size === 0 ? 'ERR syntax error' : undefined
+  #rejection(command: Addition): string | undefined {
+    if (command.type === 'watch') return this.#lacksPresence ? NO_PRESENCE : undefined
+    if (command.type === 'follow') return this.#lacksHistory ? NO_XSUBSCRIBE : undefined
+    return command.space === 'shard' ? unavailable(command) : undefined
   }
 
   /** Answers commands whose stream was rejected. */
@@ -318,43 +316,45 @@ class EventSocket implements ClientSocket {
     if (refusal) this.#refused(refusal)
   }
 
-  #streamUrl(commands: readonly Command[]): string {
+  #streamUrl(commands: readonly Addition[]): string {
     return `${this.#at('events')}?${this.#query(commands)}`
   }
 
   /** The query string for the names that are held, and those of these commands. */
-  #query(commands: readonly Command[]): string {
+  #query(commands: readonly Addition[]): string {
     const parts = (['channel', 'pattern'] as const).flatMap((space) => {
-      const added = commands.filter(({ name }) => CHANGES[name]?.[0] === space)
-      const names = new Set([...this.#names[space], ...added.flatMap(namesOf)])
+      const added = commands.flatMap((command) =>
+        command.type === 'subscribe' && command.space === space ? command.names : [],
+      )
+      const names = new Set([...this.#names[space], ...added])
       return [...names].map((name) => `${space}=${percentEncoded(name)}`)
     })
     // With `login`, a server that ignores `follow` or `presence` accepts the request too.
     if (parts.length === 0) parts.push('login')
     const watches = watchQuery([...this.#watches, ...commands.flatMap(watchesOf)])
-    return [...parts, ...this.#follows.query(commands.map(followsOf)), ...watches, 'progress'].join(
-      '&',
-    )
+    const follows = this.#follows.query(commands.filter((command) => command.type === 'follow'))
+    return [...parts, ...follows, ...watches, 'progress'].join('&')
   }
 
   /** Holds and confirms the names of a command whose stream is open. */
-  #accept(command: Command): void {
-    const [space = 'channel'] = CHANGES[command.name] ?? []
-    if (space === 'presence') {
-      if (this.#lacksPresence) return this.#error(NO_PRESENCE)
-      for (const watch of watchesOf(command)) this.#watches.set(...watch)
-      return this.#reply('OK')
-    }
-    if (space === 'follow' && this.#lacksHistory) return this.#error(NO_XSUBSCRIBE)
-    this.#follows.add(followsOf(command))
-    for (const name of namesOf(command)) {
-      if (space !== 'follow') this.#names[space].add(name)
-      this.#confirm(command.name, name)
+  #accept(command: Addition): void {
+    const rejection = this.#rejection(command)
+    if (rejection !== undefined) this.#error(rejection)
+    else if (command.type === 'watch') {
+      this.#watches.set(command.channel, command.countOnly)
+      this.#reply('OK')
+    } else if (command.type === 'follow') {
+      this.#follows.add(command)
+      for (const name of command.cursors.keys()) this.#confirm(command.name, name)
+    } else {
+      for (const name of command.names) {
+        this.#names[command.space === 'pattern' ? 'pattern' : 'channel'].add(name)
+        this.#confirm(command.name, name)
+      }
     }
   }
 
-  async #authenticate({ args }: Command): Promise<Refusal | undefined> {
-    const [user = '', secret = ''] = args.map(byteString)
+  async #authenticate({ user, secret }: Command<'auth'>): Promise<Refusal | undefined> {
     const before = this.#authorization
     this.#authorization = user === 'jwt' ? `Bearer ${secret}` : `Basic ${btoa(`${user}:${secret}`)}`
     const refusal = await this.#open()
@@ -369,13 +369,13 @@ class EventSocket implements ClientSocket {
     return refusal
   }
 
-  async #publish({ args: [channel = new Uint8Array(), payload] }: Command): Promise<void> {
+  async #publish({ channel, payload }: Command<'publish'>): Promise<void> {
     try {
-      const response = await fetch(this.#at('publish', percentEncoded(byteString(channel))), {
+      const response = await fetch(`${this.#at('publish')}/${percentEncoded(channel)}`, {
         method: 'POST',
         headers: this.#headers,
         credentials: this.#credentials,
-        body: (payload ?? null) as Uint8Array<ArrayBuffer> | null,
+        body: payload as Uint8Array<ArrayBuffer>,
       })
       if (response.ok) {
         const { receivers } = (await response.json()) as { receivers: number }
@@ -390,35 +390,37 @@ class EventSocket implements ClientSocket {
     }
   }
 
-  async #setState({ args }: Command): Promise<void> {
-    const [channel, state] = args
-    if (!channel || !state || args.length > 2) return this.#error('ERR syntax error')
-    try {
-      const response = await fetch(this.#at('presence', percentEncoded(byteString(channel))), {
+  async #setState(command: Command<'setState'>): Promise<void> {
+    const post = (state: Uint8Array): Promise<Response> =>
+      fetch(this.#at('presence') + stateTarget(command), {
         method: 'POST',
         headers: this.#headers,
         credentials: this.#credentials,
         body: state as Uint8Array<ArrayBuffer>,
       })
-      this.#reply(await stateReply(response))
+    try {
+      const response = await post(command.state)
+      if (response.status !== 204 || command.ttlMs === undefined)
+        return this.#reply(await stateReply(response))
+      // An older server has ignored the TTL, and would keep the state for good.
+      await post(new Uint8Array())
+      this.#error('ERR the server does not support a TTL for states')
     } catch {
       // Also a server without this route, if it is of another origin. The stream is unaffected.
       this.#error(`ERR PRESENCE SET failed: no valid response from ${this.#at('presence')}`)
     }
   }
 
-  async #history({ name, args }: Command): Promise<void> {
-    const target = historyTarget(name, args.map(byteString))
-    if (target === undefined) return this.#error('ERR syntax error')
+  async #history(command: Command<'range' | 'position'>): Promise<void> {
     try {
-      const response = await fetch(this.#at('history') + target, {
+      const response = await fetch(this.#at('history') + historyTarget(command), {
         headers: this.#headers,
         credentials: this.#credentials,
       })
-      this.#reply(await historyReply(response))
+      this.#reply(await historyReply(command, response))
     } catch {
       // Also a server without this route, if it is of another origin. The stream is unaffected.
-      this.#error(`ERR ${name} failed: no valid response from ${this.#at('history')}`)
+      this.#error(`ERR ${command.name} failed: no valid response from ${this.#at('history')}`)
     }
   }
 
@@ -427,11 +429,11 @@ class EventSocket implements ClientSocket {
    *
    * @returns The refusal, if there is one: then there is no stream.
    */
-  async #open(commands: readonly Command[] = []): Promise<Refusal | undefined> {
+  async #open(commands: readonly Addition[] = []): Promise<Refusal | undefined> {
     await this.#follows.resumable()
     if (this.#isOver) return undefined
     const url = this.#streamUrl(commands)
-    const requestedMs = this.#clock.monotonicMs()
+    const requestedMs = elapsedMs(this.#clock)
     const isAnother = this.#stream !== undefined
     this.#stream?.abort()
     const stream = new AbortController()
@@ -488,7 +490,7 @@ class EventSocket implements ClientSocket {
       this.#lost(stream)
       return undefined
     }
-    this.#heardMs = this.#clock.monotonicMs()
+    this.#heardMs = elapsedMs(this.#clock)
     if (isAnother) {
       // The backlog of the previous stream was lost with it.
       if (isHeld) this.#gap('', 0)
@@ -507,7 +509,7 @@ class EventSocket implements ClientSocket {
     try {
       for await (const block of blocks) {
         if (stream !== this.#stream) return
-        this.#heardMs = this.#clock.monotonicMs()
+        this.#heardMs = elapsedMs(this.#clock)
         this.#event(block)
       }
     } catch {
@@ -516,11 +518,11 @@ class EventSocket implements ClientSocket {
     this.#lost(stream)
   }
 
-  /** @param elapsedMs The server's time since it got the request, up to which it has sent all messages. */
-  #progress(elapsedMs: number): void {
+  /** @param serverMs The server's time since it got the request, up to which it has sent all messages. */
+  #progress(serverMs: number): void {
     // Corrects for a server clock that runs faster than this one.
-    this.#requestedMs = Math.min(this.#requestedMs, this.#clock.monotonicMs() - elapsedMs)
-    this.#deliveredMs = this.#requestedMs + elapsedMs
+    this.#requestedMs = Math.min(this.#requestedMs, elapsedMs(this.#clock) - serverMs)
+    this.#deliveredMs = this.#requestedMs + serverMs
   }
 
   #event(block: string): void {
@@ -588,17 +590,13 @@ class EventSocket implements ClientSocket {
     this.#push('gap', name, 0, spanMs + this.#lagMs)
   }
 
-  #confirm(command: string, name: string): void {
+  #confirm(command: string, name: string | null): void {
     const { channel, pattern } = this.#names
     this.#push(command.toLowerCase(), name, channel.size + pattern.size + this.#follows.size)
   }
 
-  /** @param items Byte strings, numbers and nulls. */
-  #push(...items: readonly (string | number | null)[]): void {
-    this.#reply({
-      type: 'push',
-      items: items.map((item) => (typeof item === 'string' ? bytesOfString(item) : item)),
-    })
+  #push(...items: readonly Item[]): void {
+    this.#reply(pushOf(...items))
   }
 
   #error(message: string): void {
@@ -609,9 +607,8 @@ class EventSocket implements ClientSocket {
     if (!this.#isOver) this.#listener.received(encodeValue(value))
   }
 
-  #refused({ status, message, retryMs, isForeign }: Refusal): void {
-    const isRevoked = message === 'token revoked'
-    const name = isRevoked ? 'revoked' : CLOSES[status]
+  #refused({ status, message, retryMs, isForeign, reason }: Refusal): void {
+    const name = reason === REJECTION_REASONS.revoked ? 'revoked' : CLOSES[status]
     // Only the server can deny a login. From anything else, it is a failure of this transport.
     if (name === undefined || (isForeign && [401, 403].includes(status)))
       this.#closed(LOST, message)
@@ -638,34 +635,22 @@ class EventSocket implements ClientSocket {
   }
 
   /** Beside the WebSocket. */
-  #at(name: string, ...below: readonly string[]): string {
-    return [new URL(name, this.#url).href, ...below].join('/')
+  #at(name: string): string {
+    return new URL(name, this.#url).href
   }
 }
 
-/** Splits a request. The name of a PRESENCE command includes its subcommand. */
-function commandOf(words: readonly Uint8Array[]): Command {
-  const nameOf = (length: number): string =>
-    words.slice(0, length).map(byteString).join(' ').toUpperCase()
-  const length = nameOf(1) === 'PRESENCE' ? 2 : 1
-  return { name: nameOf(length), args: words.slice(length) }
+function isAddition(command: Command): command is Addition {
+  return ['subscribe', 'follow', 'watch'].includes(command.type)
+}
+
+function unavailable({ name }: Command): string {
+  return `ERR ${name} is not available over server-sent events`
 }
 
 /** The watch of a PRESENCE WATCH; none for any other command. */
-function watchesOf({ name, args }: Command): Watch[] {
-  const watch = name === WATCH ? readWatch(args.map(byteString)) : undefined
-  return watch ? [watch] : []
-}
-
-/** The channels of an XSUBSCRIBE; none for any other command. */
-function followsOf({ name, args }: Command): ReadonlyMap<string, Follow> {
-  return readFollows(name === 'XSUBSCRIBE' ? args.map(byteString) : [])
-}
-
-/** The names that a command subscribes to, as byte strings. */
-function namesOf(command: Command): string[] {
-  const { name, args } = command
-  return name === 'XSUBSCRIBE' ? [...followsOf(command).keys()] : args.map(byteString)
+function watchesOf(command: Addition): Watch[] {
+  return command.type === 'watch' ? [[command.channel, command.countOnly]] : []
 }
 
 /** Reports whether a stream was refused for its names, and not for who asks. */
@@ -679,7 +664,7 @@ function isOfNames(refusal: Refusal): boolean {
 function limitsOf(rejected: string, refusal: Refusal): Limit[] {
   if (refusal === URL_TOO_LONG)
     return [{ refusal, isReachedBy: (url) => url.length >= rejected.length }]
-  if (!TOO_MANY.test(refusal.message)) return []
+  if (refusal.reason !== REJECTION_REASONS.tooManyNames) return []
   const count = (url: string, space: Space): number =>
     url.split(new RegExp(`[?&]${space}[=-]`)).length
   const isReachedBy = (url: string): boolean =>

@@ -1,33 +1,19 @@
 import { parsePosition, type Position } from '../../../shared/position.ts'
-import { field, has, percentEncoded, type EventData } from './http-format.ts'
+import type { RespValue } from '../../../shared/resp/types.ts'
+import type { Command } from '../imitation/commands.ts'
+import { messagePush, pushOf } from '../imitation/replies.ts'
+import { idOf } from '../subscription/cursor.ts'
+import { field, has, percentEncoded, recordedOf, type EventData } from './http-format.ts'
 
 /** One channel of an XSUBSCRIBE. */
-export interface Follow {
+interface Follow {
   /** Where the next stream starts: a position, `0` or `last:<n>`. */
   start: string
   readonly isLatest: boolean
+  readonly hasTime: boolean
 }
 
-type Push = (...items: readonly (string | null)[]) => void
-
-/** Reads `[LATEST] [COUNT n] STREAMS channel ... id ...`, as byte strings. @returns No channels if it is malformed. */
-export function readFollows(args: readonly string[]): Map<string, Follow> {
-  const follows = new Map<string, Follow>()
-  const rest = [...args]
-  let isLatest = false
-  let count = '1'
-  for (let word; (word = rest.shift()?.toUpperCase()) !== 'STREAMS';) {
-    if (word === 'LATEST') isLatest = true
-    else if (word === 'COUNT') count = rest.shift() ?? ''
-    else return follows
-  }
-  if (rest.length % 2 === 1) return follows
-  for (const [index, id] of rest.splice(rest.length / 2).entries()) {
-    const start = id === '$' ? 'last:0' : id === '+' ? `last:${count}` : id
-    follows.set(rest[index] as string, { start, isLatest })
-  }
-  return follows
-}
+type Push = (push: RespValue) => void
 
 /** The followed channels of a socket. Turns their events into pushes, and keeps the positions at which another stream continues. */
 export class Follows {
@@ -53,10 +39,13 @@ export class Follows {
     return this.#follows.keys()
   }
 
-  /** A channel that is held keeps its position. */
-  add(follows: ReadonlyMap<string, Follow>): void {
-    for (const [channel, follow] of follows) {
-      if (!this.#follows.has(channel)) this.#follows.set(channel, follow)
+  /** A channel that is held keeps its position, unless the command replaces it. */
+  add({ cursors, hasTime, replaces }: Command<'follow'>): void {
+    for (const [channel, cursor] of cursors) {
+      if (this.#follows.has(channel) && !replaces) continue
+      const id = idOf(cursor)
+      const start = id === '$' || id === '+' ? `last:${cursor.last}` : id
+      this.#follows.set(channel, { start, isLatest: cursor.isLatest, hasTime })
     }
   }
 
@@ -81,9 +70,10 @@ export class Follows {
   }
 
   /** The query parameters for the channels that are held, and for those to be added. */
-  query(added: readonly ReadonlyMap<string, Follow>[]): string[] {
+  query(added: readonly Command<'follow'>[]): string[] {
     const all = new Follows(this.#push)
-    for (const follows of [this.#follows, ...added]) all.add(follows)
+    for (const entry of this.#follows) all.#follows.set(...entry)
+    for (const command of added) all.add(command)
     if (all.size === 0) return []
     const starts = [...all.#follows.values()].map(
       ({ start, isLatest }) => (isLatest ? 'latest:' : '') + start,
@@ -92,6 +82,8 @@ export class Follows {
       ...[...all.keys()].map((channel) => `follow=${percentEncoded(channel)}`),
       // Colons stay as they are, because servers limit the length of a URL.
       `starts=${starts.map(percentEncoded).join().replaceAll('%3a', ':')}`,
+      // Also for the position to resume from, which comes with the time.
+      'time',
     ]
   }
 
@@ -106,17 +98,16 @@ export class Follows {
 
   message(data: EventData): void {
     const channel = field(data, 'channel')
-    const position = field(data, 'position')
-    const sender = has(data, 'sender') ? field(data, 'sender') : null
-    if (this.#move(channel, position)) {
-      this.#push('xmessage', channel, field(data, 'payload'), position, sender)
-    }
+    const resume = field(data, has(data, 'resume') ? 'resume' : 'position')
+    const follow = this.#move(channel, resume)
+    if (follow)
+      this.#push(messagePush(channel, recordedOf(data), follow.hasTime ? resume : undefined))
   }
 
   gap(data: EventData): void {
     const channel = field(data, 'channel')
     const position = field(data, 'position')
-    if (this.#move(channel, position)) this.#push('xgap', channel, position)
+    if (this.#move(channel, position)) this.#push(pushOf('xgap', channel, position))
   }
 
   position(data: EventData): void {
@@ -129,16 +120,15 @@ export class Follows {
       if (held?.epoch !== position.epoch || held.number < position.number) follow.start = text
     }
     this.#check()
-    this.#push('xposition', text)
+    this.#push(pushOf('xposition', text))
   }
 
-  /** @returns False for a channel that was given up, though the stream still has it. */
-  #move(channel: string, position: string): boolean {
+  /** @returns Undefined for a channel that was given up, though the stream still has it. */
+  #move(channel: string, position: string): Follow | undefined {
     const follow = this.#follows.get(channel)
-    if (follow === undefined) return false
-    follow.start = position
+    if (follow) follow.start = position
     this.#check()
-    return true
+    return follow
   }
 
   #check(): void {

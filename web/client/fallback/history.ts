@@ -1,27 +1,25 @@
 import { bytesOfString } from '../../../shared/bytes.ts'
 import type { RespValue } from '../../../shared/resp/types.ts'
-import { field, has, percentEncoded, refusalOf, type EventData } from './http-format.ts'
+import type { Command } from '../imitation/commands.ts'
+import { rangeEntry } from '../imitation/replies.ts'
+import { percentEncoded, recordedOf, refusalOf, type EventData } from './http-format.ts'
 
-/** The most entries that XRANGE returns. */
-const MAX_COUNT = '1000'
+type Read = Command<'range' | 'position'>
 
-/**
- * Translates XPOSITION, XRANGE or XREVRANGE into the part of a URL that follows `/history`.
- *
- * @param args Byte strings.
- * @returns Undefined for a syntax error.
- */
-export function historyTarget(command: string, args: readonly string[]): string | undefined {
-  if (command === 'XPOSITION') return args.length === 0 ? '' : undefined
-  const [channel, from, to, word = 'COUNT', count = MAX_COUNT] = args.map(percentEncoded)
-  if (![3, 5].includes(args.length) || word.toUpperCase() !== 'COUNT') return undefined
-  const range =
-    command === 'XRANGE' ? `start=${from}&end=${to}&order=asc` : `start=${to}&end=${from}`
-  return `/${channel}?${range}&count=${count}`
+/** Translates XPOSITION, XRANGE or XREVRANGE into the part of a URL that follows `/history`. */
+export function historyTarget(command: Read): string {
+  if (command.type === 'position') return ''
+  const { channel, start, end, count, isReversed, hasTime, isStrict } = command
+  const query = [`start=${percentEncoded(start)}`, `end=${percentEncoded(end)}`]
+  if (!isReversed) query.push('order=asc')
+  query.push(`count=${count}`)
+  if (hasTime) query.push('time')
+  if (isStrict) query.push('strict')
+  return `/${percentEncoded(channel)}?${query.join('&')}`
 }
 
 /** Translates the response into the command's reply. @throws If its body is not the expected JSON. */
-export async function historyReply(response: Response): Promise<RespValue> {
+export async function historyReply(command: Read, response: Response): Promise<RespValue> {
   if (!response.ok) {
     const { status, code, message } = await refusalOf(response)
     // The route exists only on a server that has a rule.
@@ -29,15 +27,13 @@ export async function historyReply(response: Response): Promise<RespValue> {
     const line = isMissing ? 'NOHISTORY the server has no history endpoint' : `${code} ${message}`
     return { type: 'error', message: line }
   }
-  const { position, messages } = (await response.json()) as {
+  const { position, strict, messages } = (await response.json()) as {
     position: string
+    strict?: boolean
     messages?: readonly EventData[]
   }
-  return messages?.map(entryOf) ?? bytesOfString(position)
-}
-
-function entryOf(data: EventData): RespValue {
-  const names = has(data, 'sender') ? ['payload', 'sender'] : ['payload']
-  const fields = names.flatMap((name) => [name, field(data, name)])
-  return [bytesOfString(field(data, 'position')), fields.map((text) => bytesOfString(text))]
+  // An older server ignores the parameter. On a WebSocket it rejects the option.
+  if (command.type === 'range' && command.isStrict && !strict)
+    return { type: 'error', message: 'ERR syntax error' }
+  return messages?.map((data) => rangeEntry(recordedOf(data))) ?? bytesOfString(position)
 }

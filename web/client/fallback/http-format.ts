@@ -1,4 +1,6 @@
 import { byteString, utf8Bytes } from '../../../shared/bytes.ts'
+import { REASON_HEADER, REJECTION_REASONS } from '../../../shared/rejection-reason.ts'
+import type { Recorded } from '../imitation/replies.ts'
 
 /** A refusal of the server: `{"error":{"code","message"}}`. */
 export interface Refusal {
@@ -8,6 +10,8 @@ export interface Refusal {
   readonly retryMs: number | undefined
   /** The response is not in that format: it is from a proxy or another server. */
   readonly isForeign: boolean
+  /** The `Respcast-Reason` header, which tells causes with the same code apart. */
+  readonly reason?: string | undefined
 }
 
 /** The JSON of an event, or of a message in a history response. */
@@ -22,10 +26,19 @@ export async function refusalOf(response: Response): Promise<Refusal> {
     error?: { code?: unknown; message?: unknown } | null
   } | null
   const { code, message } = body?.error ?? {}
+  const reason = response.headers.get(REASON_HEADER) ?? releasedReasonOf(String(message))
   if (typeof code === 'string' && typeof message === 'string')
-    return { status, code, message, retryMs, isForeign: false }
+    return { status, code, message, retryMs, isForeign: false, reason }
   const ownCode = [429, 502, 503, 504].includes(status) ? 'TRYAGAIN' : 'ERR'
   return { status, code: ownCode, message: `HTTP ${status}`, retryMs, isForeign: true }
+}
+
+/** Servers without the header are released, so their texts cannot change. */
+function releasedReasonOf(message: string): string | undefined {
+  if (message === 'token revoked') return REJECTION_REASONS.revoked
+  return /^at most \d+ .* on this connection$/.test(message)
+    ? REJECTION_REASONS.tooManyNames
+    : undefined
 }
 
 /** The bytes of a member of an event, as a byte string; empty if it is not there. */
@@ -46,4 +59,15 @@ export function percentEncoded(bytes: string): string {
 /** Reports whether an event has a member, as text or in base64. */
 export function has(data: EventData, name: string): boolean {
   return typeof (data[name] ?? data[`b64${name}`]) === 'string'
+}
+
+/** Reads a message of a followed channel, or of a history response. */
+export function recordedOf(data: EventData): Recorded {
+  const { time } = data
+  return {
+    payload: field(data, 'payload'),
+    position: field(data, 'position'),
+    sender: has(data, 'sender') ? field(data, 'sender') : undefined,
+    time: typeof time === 'number' ? time : undefined,
+  }
 }

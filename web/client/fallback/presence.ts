@@ -1,16 +1,10 @@
 import { bytesOfString, utf8Bytes } from '../../../shared/bytes.ts'
 import type { RespValue } from '../../../shared/resp/types.ts'
+import type { Command } from '../imitation/commands.ts'
 import { field, has, percentEncoded, refusalOf, type EventData } from './http-format.ts'
 
 /** One PRESENCE WATCH. The channel is a byte string. */
 export type Watch = readonly [channel: string, isCountOnly: boolean]
-
-/** Reads `channel [COUNT]`, as byte strings. @returns Undefined if it is malformed. */
-export function readWatch([channel, ...rest]: readonly string[]): Watch | undefined {
-  const isCountOnly = rest.length === 1 && rest[0]?.toUpperCase() === 'COUNT'
-  if (channel === undefined || (rest.length > 0 && !isCountOnly)) return undefined
-  return [channel, isCountOnly]
-}
 
 /** The query parameters of watches. The last watch of a channel sets its mode. */
 export function watchQuery(watches: readonly Watch[]): string[] {
@@ -42,9 +36,16 @@ function profileOf(data: EventData): RespValue {
   )
 }
 
-/** Translates the response of `POST /presence` into the reply of PRESENCE SET. */
+/** Translates PRESENCE SET into the part of a URL that follows `/presence`. */
+export function stateTarget({ channel, ttlMs, ifUnset }: Command<'setState'>): string {
+  const query = [...(ttlMs === undefined ? [] : [`ttlMs=${ttlMs}`]), ...(ifUnset ? ['nx'] : [])]
+  return `/${percentEncoded(channel)}${query.length > 0 ? '?' : ''}${query.join('&')}`
+}
+
+/** Translates the response of `POST /presence` into the reply of PRESENCE SET. @throws If its body is not the expected JSON. */
 export async function stateReply(response: Response): Promise<RespValue> {
   if (response.status === 204) return 'OK'
+  if (response.ok) return ((await response.json()) as { set: boolean }).set ? 'OK' : null
   const { status, code, message } = await refusalOf(response)
   // The route exists only on a server that has a rule.
   const isMissing = status === 404 && code !== 'NOPRESENCE'

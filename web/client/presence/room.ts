@@ -1,18 +1,18 @@
-import { Subscriber } from '../subscription/subscriber.ts'
-import type { SubscriberParts } from '../subscription/subscriber.ts'
-import type { PresenceMember } from './types.ts'
+import { Handle } from '../registry/handle.ts'
+import type { HandleParts } from '../registry/handle.ts'
+import type { PresenceMember, PresenceRoom } from './types.ts'
 import type { Watch } from './watch.ts'
 
-/** A `PresenceRoom`. It is a subscriber so that the registry retries, denies and ends it like one. */
-export class Room extends Subscriber {
+/** A `PresenceRoom`, with the methods that the registry calls. */
+export class Room extends Handle {
   readonly countOnly: boolean
-  readonly setState: (state: string) => Promise<void>
+  readonly setState: PresenceRoom['setState']
   members: Watch['members']
   count = 0
   /** The last list, which outlasts a time in which the room is only counted. */
   #listed: NonNullable<Watch['members']> = new Map()
 
-  constructor(parts: SubscriberParts, countOnly: boolean, setState: Room['setState']) {
+  constructor(parts: HandleParts, countOnly: boolean, setState: Room['setState']) {
     super(parts)
     this.countOnly = countOnly
     this.setState = setState

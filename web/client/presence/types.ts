@@ -44,6 +44,12 @@ export interface PresenceOptions<Info = unknown> {
   readonly on?: PresenceListeners<Info>
 }
 
+/** Options of `setState`. */
+export interface StateOptions {
+  /** The server clears the state after this many milliseconds, even if the page is gone by then. */
+  readonly ttlMs?: number | undefined
+}
+
 /** A live view of the members of a channel. Unless it is `live`, `members` and `count` are the last known values. */
 export interface PresenceRoom<Info = unknown> {
   /** The channel, read as UTF-8 for display. */
@@ -55,12 +61,12 @@ export interface PresenceRoom<Info = unknown> {
   /** Resolves with the first list or count; rejects with a `DeniedError` or `ClosedError`. Need not be awaited. */
   readonly ready: Promise<void>
   /**
-   * Sets the user's state, at most 512 bytes. It is sent again whenever the client subscribes to the channel anew, as after a
-   * reconnect. Without a connection it is only kept for then. `PRESENCE SET`.
+   * Sets the user's state, at most 512 bytes. Without a connection, or while the subscription is pending, it is kept for then. If the
+   * server forgets it with the member, it is sent again, unless another page of the user has replaced it. `PRESENCE SET`.
    *
    * @throws {RespcastError} `ReplyError` (`NOTMEMBER` without a subscription); `ClosedError` if the room has ended.
    */
-  setState(state: string): Promise<void>
+  setState(state: string, options?: StateOptions): Promise<void>
   /** Stops watching. The user stays a member while subscribed. Never rejects. */
   close(): Promise<void>
   /** Asks again after a denial. @returns `ready`, which a new request renews. */

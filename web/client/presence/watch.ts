@@ -10,12 +10,6 @@ export interface Watch {
   members?: ReadonlyMap<string, PresenceMember> | undefined
   /** Undefined until the snapshot or count that follows the reply. */
   count?: number | undefined
-  /** The page's own state. */
-  state?: string | undefined
-  /** The last state that the server did not reject. */
-  kept?: string
-  /** Restoring the state got a temporary error, and is retried. */
-  isDue?: boolean
 }
 
 /** Applies a push. @param items `presence channel snapshot|change|count count members` */

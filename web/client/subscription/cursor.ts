@@ -1,4 +1,4 @@
-import { formatPosition, parsePosition } from '../../../shared/position.ts'
+import { comparePositions, formatPosition, parsePosition } from '../../../shared/position.ts'
 import type { Position } from '../../../shared/position.ts'
 
 /** Start of a subscription: `'now'`, `'start'` (all that is kept), the last so many messages, or everything after a position. */
@@ -37,23 +37,12 @@ export function idOf({ position, last }: Cursor): string {
   return last === 0 ? '$' : last < Infinity ? '+' : '0'
 }
 
-/**
- * Reads the arguments of an `XSUBSCRIBE` as this client sends them.
- *
- * @param args Byte strings, without the command.
- * @returns The cursor of each channel.
- * @throws {TypeError} For a malformed id.
- */
-export function readFollow(args: readonly string[]): Map<string, Cursor> {
-  const options = args.slice(0, args.indexOf('STREAMS'))
-  const streams = args.slice(options.length + 1)
-  const last = options.includes('COUNT') ? Number(options.at(-1)) : 1
-  const ids = streams.splice(streams.length / 2)
-  return new Map(
-    streams.map((channel, at) => {
-      const id = ids[at] ?? ''
-      const from = id === '$' ? 'now' : id === '+' ? { last } : id
-      return [channel, cursorOf(from, options.includes('LATEST'))]
-    }),
-  )
+/** Any position is after none. */
+export function isAfter(a: Position | undefined, b: Position | undefined): boolean {
+  return a !== undefined && (!b || comparePositions(a, b) > 0)
+}
+
+/** The position from which the message at a position is the next one. */
+export function justBefore({ epoch, number }: Position): Position {
+  return { epoch, number: number - 1 }
 }

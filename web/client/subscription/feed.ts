@@ -1,173 +1,230 @@
-import { comparePositions, formatPosition, parsePosition } from '../../../shared/position.ts'
+import { fullJitter } from '../../../shared/backoff.ts'
+import { parsePosition } from '../../../shared/position.ts'
 import type { Position } from '../../../shared/position.ts'
 import type { RespValue } from '../../../shared/resp/types.ts'
 import type { Link } from '../connection/link.ts'
+import type { ClientTimer, Environment } from '../environment.ts'
 import { ConnectionError } from '../errors.ts'
-import { idOf } from './cursor.ts'
+import { RETRY } from '../registry/registry.ts'
+import type { RecordedMessage } from '../types.ts'
+import { idOf, isAfter, justBefore } from './cursor.ts'
 import type { Cursor } from './cursor.ts'
-import { readPage, recordedOf } from './history.ts'
-import type { RecordedMessage } from './history.ts'
+import { recordedOf } from './history.ts'
+import { Past } from './past.ts'
+import type { Part, Seen, Step } from './past.ts'
 import { textOf } from './pushes.ts'
 
 /** A consumer of a {@link Feed}: a subscription, or a tab. The feed advances its cursor before each call. */
 export interface Reader {
   readonly cursor: Cursor
+  /** The number of messages that it can take. Once it has refused one, it gets none until {@link Feed.resume}. */
+  room(): number
   /** Its start is settled. Called before its first message. */
   joined(): void
   deliver(message: RecordedMessage): void
   /** Messages up to its position are missing. */
   gap(): void
+  /** It has everything that the server had, and further messages are live. */
+  caughtUp(): void
 }
 
-/** A message or a gap; with neither, the channel is merely complete up to the position. */
-type Step = readonly [position: Position, content?: RecordedMessage | 'gap' | undefined]
+/** A push, with the position that the feed had before it. */
+type Pushed = readonly [step: Step, before: Position | undefined]
+
+interface Progress {
+  readonly reader: Reader
+  /** Only an `attached` reader takes pushes. They wait in an array while it reads its past; otherwise it reads them later. */
+  route: 'attached' | 'full' | 'detached' | Pushed[]
+  retry?: ClientTimer
+  isJoined?: boolean
+  isCaughtUp: boolean
+  /** False for a reader that starts now, until it falls behind. */
+  hasPast: boolean
+}
 
 /**
- * One confirmed `XSUBSCRIBE` of one channel, shared by readers that may start at different positions.
+ * One confirmed `XSUBSCRIBE` of one channel, shared by readers that may stand at different positions.
  *
- * A reader that starts elsewhere than the subscription reads its past with `XREVRANGE`. Its pushes are held meanwhile, and
- * positions remove the overlap.
+ * A reader that starts elsewhere than the subscription, or that cannot keep up with it, reads its past from the history. Positions remove
+ * the overlap with the pushes.
  */
 export class Feed {
   /** The cursor that the server was given. */
   readonly start: Cursor
-  /** Each reader, with its held pushes while it reads its past. */
-  readonly readers = new Map<Reader, Step[] | undefined>()
-  /** The server has finished its replay, so the newest pushed position is "now". */
-  isCurrent = false
-  readonly #link: Link
   readonly #channel: Uint8Array
-  /** The newest position that was pushed. */
-  #position: Position | undefined
-  /** The feed has seen every message after this position. `#first` and `#newest` are the ends of what it saw. */
-  #since: Position | undefined
-  #first: Position | undefined
-  #newest: Position | undefined
-  /** The last gap. `XREVRANGE` does not show one that an oversized message left. */
-  #gap: Position | undefined
+  readonly #environment: Pick<Environment, 'clock' | 'random'>
+  readonly #past: Past
+  readonly #readers = new Map<Reader, Progress>()
+  #seen: Seen
 
-  constructor(link: Link, channel: Uint8Array, start: Cursor) {
-    this.#link = link
-    this.#channel = channel
+  constructor(
+    link: Link,
+    channel: Uint8Array,
+    start: Cursor,
+    environment: Pick<Environment, 'clock' | 'random'>,
+  ) {
     this.start = start
-    this.#since = start.position
+    this.#channel = channel
+    this.#environment = environment
+    this.#past = new Past((args) => link.call(args), channel)
+    this.#seen = { since: start.position }
   }
 
   /** Adds a reader. One that needs every message cannot use a feed that was started with `LATEST`. */
   add(reader: Reader): void {
     const { cursor } = reader
-    const isSame = idOf(cursor) === idOf(this.start) && cursor.last === this.start.last
-    if (this.#position || !isSame) return void this.#catchUp(reader)
-    this.readers.set(reader, undefined)
-    reader.joined()
+    const hasPast = cursor.position !== undefined || cursor.last > 0
+    const progress: Progress = { reader, route: 'attached', isCaughtUp: false, hasPast }
+    this.#readers.set(reader, progress)
+    const isSame =
+      idOf(cursor) === idOf(this.start) &&
+      (cursor.position !== undefined || cursor.last === this.start.last)
+    if (isSame && !this.#seen.position) join(progress)
+    else if (hasPast || !this.#seen.isCurrent) void this.#catchUp(progress)
+    else {
+      cursor.position = this.#seen.position
+      join(progress)
+      // Later, so that the caller can add listeners first.
+      queueMicrotask(() => this.#announce(progress))
+    }
+  }
+
+  delete(reader: Reader): void {
+    const progress = this.#readers.get(reader)
+    if (!progress) return
+    progress.route = 'detached'
+    progress.retry?.cancel()
+    this.#readers.delete(reader)
+  }
+
+  clear(): void {
+    for (const reader of this.#readers.keys()) this.delete(reader)
+  }
+
+  /** A reader has room again. */
+  resume(reader: Reader): void {
+    const progress = this.#readers.get(reader)
+    if (progress?.route === 'full') void this.#catchUp(progress)
+  }
+
+  isCaughtUp(reader: Reader): boolean {
+    return this.#readers.get(reader)?.isCaughtUp === true
   }
 
   /** Takes `xmessage`, `xgap` or `xposition`. @param items The kind first. */
   pushed(word: string, items: readonly RespValue[]): void {
     const isMessage = word === 'xmessage'
-    const position = parsePosition(textOf(items.at(isMessage ? 3 : -1) ?? null))
+    // A message of an earlier epoch comes with a second position, which is the one to resume from.
+    const position = parsePosition(
+      textOf((isMessage ? (items[6] ?? items[3]) : items.at(-1)) ?? null),
+    )
     if (!position) return
-    const before = this.#position ?? this.start.position
+    const seen = this.#seen
+    const before = seen.position ?? this.start.position
+    const since = seen.since ?? position
     let content: Step[1]
     if (isMessage) {
-      content = recordedOf(this.#channel, items[2], items[3], items[4])
-      this.#first ??= position
-      this.#newest = position
+      content = recordedOf(this.#channel, items.slice(2))
+      this.#seen = { ...seen, position, since, first: seen.first ?? position, newest: position }
     } else if (word === 'xgap') {
       content = 'gap'
-      this.#gap = position
-      this.#since = this.#first = this.#newest = undefined
-    } else this.isCurrent = true
-    this.#since ??= position
-    this.#position = content || isAfter(position, before) ? position : before
+      this.#seen = { position, isCurrent: seen.isCurrent === true, since: position, gap: position }
+    } else {
+      const newer = isAfter(position, before) ? position : before
+      this.#seen = { ...seen, position: newer, isCurrent: true, since }
+    }
     // A handler may add readers, which start after this push.
-    for (const [reader, held] of Array.from(this.readers)) {
-      const { cursor } = reader
-      if (held) held.push([position, content])
-      else if (content !== 'gap') this.#take(reader, [position, content])
-      // Skipping is no gap for this reader, but it needs the newest message.
-      else if (cursor.isLatest && !this.start.isLatest) {
-        if (this.readers.has(reader)) void this.#catchUp(reader)
-      } else {
-        // A position that the server does not know may be beyond that of its gap.
-        if (!isAfter(cursor.position, before)) cursor.position = undefined
-        this.#take(reader, [position, content])
+    for (const progress of Array.from(this.#readers.values())) {
+      this.#route(progress, [[position, content], before])
+      this.#announce(progress)
+    }
+  }
+
+  #route(progress: Progress, pushed: Pushed): void {
+    const { route, reader } = progress
+    if (Array.isArray(route)) route.push(pushed)
+    if (route !== 'attached') return
+    const [step, before] = pushed
+    const { position, isLatest } = reader.cursor
+    const isInStep =
+      !isAfter(position, before) && !isAfter(before, position) && isLatest === this.start.isLatest
+    // The feed's gap says nothing about a reader that stands elsewhere, or that needs only the newest message.
+    if (step[1] === 'gap' && !isInStep) void this.#catchUp(progress)
+    else take(progress, step)
+  }
+
+  async #catchUp(progress: Progress, attempt = 0): Promise<void> {
+    const { reader } = progress
+    progress.hasPast ||= progress.isJoined === true
+    progress.isCaughtUp = false
+    for (let isLast = false; !isLast;) {
+      if (reader.room() <= 0) {
+        progress.route = 'full'
+        return join(progress)
       }
-    }
-  }
-
-  #take(reader: Reader, [position, content]: Step): void {
-    if (!this.readers.has(reader) || !isAfter(position, reader.cursor.position)) return
-    reader.cursor.position = position
-    if (content === 'gap') reader.gap()
-    else if (content) reader.deliver(content)
-  }
-
-  async #catchUp(reader: Reader): Promise<void> {
-    const { cursor } = reader
-    const held: Step[] = []
-    this.readers.set(reader, held)
-    let head = this.#position
-    let past: Step[] | undefined = []
-    try {
-      if (cursor.position || !this.isCurrent)
-        head = parsePosition(textOf(await this.#link.call(['XPOSITION'])))
-      if (head && (cursor.position || cursor.last > 0)) past = await this.#read(cursor, head)
-    } catch (error) {
-      // The next connection starts over.
-      if (error instanceof ConnectionError) return
-      past = undefined
-    }
-    if (this.readers.get(reader) !== held) return
-    const isGap = !past || past[0]?.[1] === 'gap'
-    // A reader that wants nothing old has its position by the time it is ready.
-    if (!cursor.position && past?.length === 0) cursor.position = head
-    reader.joined()
-    if (isGap && head) cursor.position = undefined
-    if (!past && head) past = [[head, 'gap']]
-    else if (!past) reader.gap()
-    for (const step of past ?? []) this.#take(reader, step)
-    for (const step of held) this.#take(reader, step)
-    if (this.readers.has(reader)) this.readers.set(reader, undefined)
-  }
-
-  /** The steps that take a cursor to the head, oldest first. A past that may be incomplete is a gap. */
-  async #read({ position, last, isLatest }: Cursor, head: Position): Promise<Step[]> {
-    const isKnown = position?.epoch === head.epoch && !isAfter(position, head)
-    const gap: Step[] = [[head, 'gap']]
-    const since = this.#since
-    const first = this.#first
-    const isCovered = isKnown && since !== undefined && !isAfter(since, position)
-    // Nothing that it needs has passed yet.
-    if (isCovered && !isAfter(this.#newest, position)) return []
-    if (position && !isLatest && (!isKnown || isAfter(this.#gap, position))) return gap
-    const wanted = isLatest ? 1 : position ? Infinity : last
-    const past: Step[] = []
-    let isComplete = !position
-    let end = formatPosition(head)
-    for (let isDone = false; !isDone && past.length < wanted;) {
-      const count = Math.min(wanted - past.length, 100)
-      const page = await readPage((args) => this.#link.call(args), this.#channel, end, count)
-      isDone = page.length === 0
-      for (const message of page) {
-        const at = parsePosition(message.position) as Position
-        const isOld = isKnown && !isAfter(at, position)
-        // History loses its oldest messages first, so everything after a kept message is kept too.
-        isComplete ||= isOld || (isKnown && isLatest) || (isCovered && !isAfter(at, first))
-        if (isOld) isDone = true
-        else past.push([at, message])
-        end = `(${message.position}`
+      const held: Pushed[] = (progress.route = [])
+      let part: Part
+      try {
+        part = await this.#past.read(reader.cursor, this.#seen, reader.room())
+      } catch (error) {
+        // The next connection starts over.
+        if (progress.route === held && !(error instanceof ConnectionError))
+          this.#retryLater(progress, attempt)
+        return
       }
+      if (progress.route !== held) return
+      // A reader that wants nothing old has its position by the time it is ready.
+      if (part.steps.length === 1 && !part.steps[0]?.[1])
+        reader.cursor.position ??= part.steps[0]?.[0]
+      join(progress)
+      for (const step of part.steps) if (progress.route === held) take(progress, step)
+      if (progress.route !== held) return
+      isLast = part.isLast
+      if (isLast) this.#attach(progress, held)
     }
-    if (isComplete) return [...past.reverse(), [head]]
-    const [newest] = past
-    if (!isLatest || !newest) return gap
-    // As the server does for `LATEST`: the newest kept message follows the gap.
-    return [[{ ...newest[0], number: newest[0].number - 1 }, 'gap'], newest, [head]]
+  }
+
+  #attach(progress: Progress, held: readonly Pushed[]): void {
+    progress.route = 'attached'
+    for (const pushed of held) this.#route(progress, pushed)
+    this.#announce(progress)
+  }
+
+  #retryLater(progress: Progress, attempt: number): void {
+    const environment = this.#environment
+    const waitMs = fullJitter(attempt, RETRY, () => environment.random())
+    progress.route = 'detached'
+    progress.retry = environment.clock.after(waitMs, () => {
+      void this.#catchUp(progress, attempt + 1)
+    })
+  }
+
+  #announce(progress: Progress): void {
+    if (progress.isCaughtUp || progress.route !== 'attached' || !this.#seen.isCurrent) return
+    progress.isCaughtUp = true
+    progress.reader.caughtUp()
   }
 }
 
-/** Any position is after none. */
-function isAfter(a: Position | undefined, b: Position | undefined): boolean {
-  return a !== undefined && (!b || comparePositions(a, b) > 0)
+function join(progress: Progress): void {
+  if (progress.isJoined) return
+  progress.isJoined = true
+  progress.reader.joined()
+}
+
+function take(progress: Progress, [position, content]: Step): void {
+  const { reader } = progress
+  const { cursor } = reader
+  // A position that the server does not know may be beyond that of its gap.
+  if (content !== 'gap' && !isAfter(position, cursor.position)) return
+  if (typeof content === 'object' && reader.room() <= 0) {
+    cursor.position ??= justBefore(position)
+    progress.route = 'full'
+    progress.isCaughtUp = false
+    return
+  }
+  cursor.position = position
+  if (content === 'gap') reader.gap()
+  else if (content)
+    reader.deliver({ ...content, replayed: progress.hasPast && !progress.isCaughtUp })
 }

@@ -1,3 +1,4 @@
+import type { Position } from '../../../shared/position.ts'
 import type { RespcastError } from '../errors.ts'
 import type { Message } from '../types.ts'
 
@@ -13,77 +14,99 @@ export interface BufferOptions {
   readonly messages?: number
   /** Bytes of payload; default 8 MiB. One message always fits. */
   readonly bytes?: number
-  /** Default `drop-oldest`. */
+  /**
+   * By default a subscription that follows a history falls behind, and reads the rest from the history once its loop has emptied the
+   * buffer. Others, and those with `latest` or a buffer of one message, use `drop-oldest`.
+   */
   readonly overflow?: OverflowPolicy
 }
 
-type Result<Data> = IteratorResult<Message<Data>, undefined>
+/** A message that the application has not taken yet. */
+export interface Waiting {
+  readonly message: Message<unknown>
+  /** The position to resume from after it, if the channel is followed. */
+  readonly position: Position | undefined
+}
+
+type Result = IteratorResult<Message<unknown>, undefined>
 
 /** Bounded queue between arriving messages and an iterator. */
-export class MessageBuffer<Data> {
+export class MessageBuffer {
   readonly #limits: Required<BufferOptions>
-  #messages: Message<Data>[] = []
+  readonly #emptied: () => void
+  #items: Waiting[] = []
   #bytes = 0
   /** Iterators that found nothing. */
-  readonly #waiting: ((result: Promise<Result<Data>>) => void)[] = []
+  readonly #waiting: ((result: Promise<Result>) => void)[] = []
   #ended = false
   #error: RespcastError | undefined
 
-  constructor(options: BufferOptions = {}) {
-    this.#limits = { messages: 1000, bytes: 8_388_608, overflow: 'drop-oldest', ...options }
+  /** @param emptied Called when an iterator has taken the last message. */
+  constructor(options: BufferOptions | undefined, emptied: () => void) {
+    const { messages = 1000, bytes = 8_388_608, overflow = 'drop-oldest' } = options ?? {}
+    this.#limits = { messages, bytes, overflow }
+    this.#emptied = emptied
+  }
+
+  get first(): Waiting | undefined {
+    return this.#items[0]
+  }
+
+  /** The number of further messages within the limits, which is at least one while it is empty. */
+  get room(): number {
+    const { messages, bytes } = this.#limits
+    const { length } = this.#items
+    if (length === 0) return Math.max(1, messages)
+    return this.#bytes < bytes ? messages - length : 0
   }
 
   /**
    * Hands a message to a waiting iterator, or buffers it.
    *
-   * @returns How many messages were dropped; undefined if the policy is to end.
+   * @param mayDrop False if the caller heeds {@link room}.
+   * @returns The messages that were dropped; undefined if the policy is to end.
    */
-  push(message: Message<Data>): number | undefined {
+  push(item: Waiting, mayDrop: boolean): Waiting[] | undefined {
     const { overflow } = this.#limits
-    let dropped = 0
-    while (this.#messages.length > 0 && !this.#fits(message)) {
+    const dropped: Waiting[] = []
+    const isOver = (): boolean => mayDrop && this.#items.length > 0 && !this.#fits(item)
+    while (isOver()) {
       if (overflow === 'end') return undefined
-      dropped++
-      if (overflow === 'drop-newest') return dropped
-      this.#shift()
+      if (overflow === 'drop-newest') return [item]
+      dropped.push(this.shift() as Waiting)
     }
-    this.#messages.push(message)
-    this.#bytes += message.payload.length
+    this.#items.push(item)
+    this.#bytes += item.message.payload.length
     this.#waiting.shift()?.(this.next())
     return dropped
   }
 
   /** The next message, as soon as there is one. @throws {RespcastError} What `end` was given. */
-  async next(): Promise<Result<Data>> {
-    const value = this.#shift()
-    if (value) return { done: false, value }
+  async next(): Promise<Result> {
+    const item = this.shift()
+    if (item && this.#items.length === 0) this.#emptied()
+    if (item) return { done: false, value: item.message }
     if (this.#error) throw this.#error
-    if (this.#ended) return { done: true, value }
+    if (this.#ended) return { done: true, value: undefined }
     return new Promise((resolve) => this.#waiting.push(resolve))
-  }
-
-  /** Drops the buffered messages. */
-  clear(): void {
-    this.#messages = []
-    this.#bytes = 0
   }
 
   /** Ends iterators, or makes them throw the error. With an error, buffered messages are still delivered first. */
   end(error?: RespcastError): void {
     this.#ended = true
     this.#error = error
-    if (!error) this.clear()
+    if (!error) this.#items = []
     for (const resolve of this.#waiting.splice(0)) resolve(this.next())
   }
 
-  #fits({ payload }: Message<Data>): boolean {
+  #fits({ message }: Waiting): boolean {
     const { messages, bytes } = this.#limits
-    return this.#messages.length < messages && this.#bytes + payload.length <= bytes
+    return this.#items.length < messages && this.#bytes + message.payload.length <= bytes
   }
 
-  #shift(): Message<Data> | undefined {
-    const message = this.#messages.shift()
-    if (message) this.#bytes -= message.payload.length
-    return message
+  shift(): Waiting | undefined {
+    const item = this.#items.shift()
+    if (item) this.#bytes -= item.message.payload.length
+    return item
   }
 }

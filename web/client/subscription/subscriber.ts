@@ -1,38 +1,40 @@
 import { formatPosition } from '../../../shared/position.ts'
-import { bindMembers } from '../bind-members.ts'
-import { codecOf } from '../codec.ts'
-import type { AnyCodec, Codec, CodecName } from '../codec.ts'
-import type { Emitter } from '../emitter.ts'
-import { ClosedError, DecodeError, DeniedError, OverflowError } from '../errors.ts'
+import type { Position } from '../../../shared/position.ts'
+import type { AnyCodec, CodecName } from '../codec.ts'
+import { ClosedError, OverflowError } from '../errors.ts'
 import type { RespcastError } from '../errors.ts'
-import type { PresenceEvents } from '../presence/types.ts'
+import { deferred, Handle } from '../registry/handle.ts'
+import type { BindingOptions, HandleParts } from '../registry/handle.ts'
+import type { Schema } from '../schema.ts'
+import { isAfter, justBefore } from './cursor.ts'
 import type { Cursor, From } from './cursor.ts'
+import type { Decoder } from './decoder.ts'
+import type { Reader } from './feed.ts'
 import { MessageBuffer } from './message-buffer.ts'
-import type { BufferOptions } from './message-buffer.ts'
+import type { BufferOptions, Waiting } from './message-buffer.ts'
+import { Sequence } from './sequence.ts'
 import type {
+  Gap,
   Message,
   MessageHandler,
   Subscription,
   SubscriptionEvents,
   SubscriptionKind,
-  SubscriptionStatus,
 } from '../types.ts'
 
 /** Listeners to the events of a subscription other than its messages. */
 export type SubscriptionListeners = {
-  readonly [Name in Notice]?: (detail: SubscriptionEvents[Name]) => void
+  readonly [Name in Exclude<keyof SubscriptionEvents, 'message'>]?: (
+    detail: SubscriptionEvents[Name],
+  ) => void
 }
-
-type Notice = Exclude<keyof SubscriptionEvents, 'message'>
-
-/** The events of subscriptions and of rooms, other than messages. */
-type Notices = Pick<SubscriptionEvents, Notice> & PresenceEvents
-type Listeners = { readonly [Name in keyof Notices]?: (detail: Notices[Name]) => void }
 
 /** Options of one subscription. */
 export interface SubscribeOptions {
   /** Instead of the client's codec. */
   readonly codec?: CodecName | AnyCodec
+  /** Validates the data of each message, and gives it its type. An invalid message is reported as an `error` of the client, and skipped. */
+  readonly schema?: Schema | undefined
   /** Starts in the channel's history, and resumes after a reconnect. The channel needs a history rule. */
   readonly from?: From | undefined
   /** Lets the server skip to the newest message when the client is behind, or the rule has `conflate`. */
@@ -45,99 +47,80 @@ export interface SubscribeOptions {
   readonly on?: SubscriptionListeners
 }
 
-/** Options that only the framework bindings pass. */
-export interface BindingOptions {
-  /** Reports whether the application shows denials. A binding always listens, so its listeners prove nothing. */
-  readonly showsDenial?: () => boolean
-}
-
 /** Parts of a subscriber. */
-export interface SubscriberParts {
+export interface SubscriberParts extends HandleParts {
   readonly kind: SubscriptionKind
-  readonly name: string
   readonly handler: MessageHandler<unknown> | undefined
   readonly options: SubscribeOptions & BindingOptions
-  readonly codec: CodecName | AnyCodec | undefined
+  readonly decode: Decoder
   readonly cursor: Cursor
-  /** Removes it from the registry. @returns Resolves when the server has confirmed. */
-  leave(error: RespcastError): Promise<void>
-  /** Adds it to the registry, which asks the server for its name. */
-  join(): void
   /** See {@link Subscriber.uncertainMs}. */
   uncertainMs(): number
-  /** Takes errors of handlers and codecs. */
-  readonly events: Emitter
+  /** Messages of its followed channel are missing. */
+  missed(): void
+  /** The application has taken all that it was given. */
+  drained(): void
 }
 
 /** A subscription but for the types of its events, which `EventTarget` does not know. */
 type Untyped = Omit<Subscription<unknown>, 'addEventListener' | 'removeEventListener'>
 
-/** Some platforms have no events: then handlers and loops work, and there is nothing to add a listener to. */
-const HAS_EVENTS = typeof EventTarget === 'function' && typeof CustomEvent === 'function'
-const Target = HAS_EVENTS ? EventTarget : (Object as unknown as typeof EventTarget)
-
 /** A {@link Subscription}, with the methods that the registry calls. */
-export class Subscriber extends Target implements Untyped {
+export class Subscriber extends Handle implements Untyped {
   readonly kind: SubscriptionKind
-  readonly name: string
-  /** Rejects `ready`, if it is pending. */
-  reject!: (error: RespcastError) => void
-  /** `ready` was resolved once: a later refusal is reported, and does not end the subscription. */
-  wasReady = false
-  /** It got a temporary error, and has not been live or denied since. */
-  isPaused = false
-  /** A denial may cost a token request: none has been made for it since it was started or live. */
-  mayAsk = true
+  readonly reader: Reader
+  /** It has `from` or `latest`, so a plain subscription is no substitute. */
+  readonly needsHistory: boolean
+  /** The start of the gap that it would have, while it is behind the other subscribers of its channel. By `elapsedMs`. */
+  behindSinceMs: number | undefined
   readonly #parts: SubscriberParts
-  readonly #codec: Codec<unknown>
-  #buffer: MessageBuffer<unknown>
-  readonly #abort = (): void => void this.unsubscribe()
-  #ready!: Promise<void>
-  #resolve!: () => void
-  /** The application has taken `ready` or an iterator. Both throw a denial that comes before the first confirmation. */
-  #isAwaited = false
-  /** The events that `addEventListener` was called for. */
-  readonly #listened = new Set<string>()
-  /** The error that ended it. */
-  #error: RespcastError | undefined
+  readonly #sequence = new Sequence()
+  #buffer: MessageBuffer
+  #caughtUp = deferred()
   /** Messages are buffered for an iterator: no handler or listener takes them. */
   #keeps: boolean
-  #status: SubscriptionStatus = 'pending'
   #dropped = 0
+  /** The position of the last message, or of the start. */
+  #delivered: Position | undefined
+  /** The last gap for dropped messages covers those up to here. */
+  #droppedTo: Position | undefined
 
   constructor(parts: SubscriberParts) {
-    super()
-    bindMembers(this)
+    super(parts)
+    const { cursor, options } = parts
     this.#parts = parts
     this.kind = parts.kind
-    this.name = parts.name
-    this.#codec = codecOf(parts.options.codec ?? parts.codec)
-    this.#buffer = new MessageBuffer(parts.options.buffer)
+    this.needsHistory = Boolean(options.from) || cursor.isLatest
+    this.#buffer = this.#newBuffer()
     this.#keeps = !parts.handler
+    this.#delivered = cursor.position
+    this.reader = {
+      cursor,
+      room: () => (this.#canWait ? this.#buffer.room - this.#sequence.length : Infinity),
+      joined: () => this.enter('live'),
+      deliver: (message) => this.deliver(message),
+      gap: () => parts.missed(),
+      caughtUp: () =>
+        this.#inOrder(cursor.position, () => {
+          this.#caughtUp.resolve()
+          this.emit('caughtUp', undefined)
+        }),
+    }
   }
 
-  get ready(): Promise<void> {
-    this.#isAwaited = true
-    return this.#ready
-  }
-
-  /** The application learns of a denial through this subscription. */
-  get isHandled(): boolean {
-    const { on, showsDenial } = this.#parts.options
-    return (
-      showsDenial?.() ??
-      ((this.#isAwaited && !this.wasReady) ||
-        (['denied', 'status'] as const).some((name) => on?.[name] ?? this.#listened.has(name)))
-    )
-  }
-
-  get status(): SubscriptionStatus {
-    return this.#status
+  get caughtUp(): Promise<void> {
+    this.isAwaited = true
+    return this.#caughtUp.promise
   }
 
   get position(): string | undefined {
-    const { position } = this.#parts.cursor
+    const position = this.#taken
     return position && formatPosition(position)
+  }
+
+  /** Messages have arrived that the application has not taken. */
+  get hasBacklog(): boolean {
+    return this.#buffer.first !== undefined || this.#sequence.length > 0
   }
 
   get dropped(): number {
@@ -149,30 +132,20 @@ export class Subscriber extends Target implements Untyped {
     return this.#parts.uncertainMs()
   }
 
-  unsubscribe(): Promise<void> {
-    return this.#parts.leave(new ClosedError('ERR_CLOSED', 'The subscription was closed'))
-  }
-
-  /** @param mayAsk False for an automatic retry, which must not cause a token request. */
-  retry(mayAsk = true): Promise<void> {
-    if (this.#status === 'denied' || this.#error instanceof DeniedError) {
-      this.mayAsk = mayAsk
-      this.start()
-    }
-    return this.ready
-  }
-
   override addEventListener(...args: Parameters<EventTarget['addEventListener']>): void {
-    if (args[0] === 'message' && !this.#listened.has('message')) {
-      this.#keeps = false
-      this.#buffer.clear()
-    }
-    this.#listened.add(args[0])
+    const replacesBuffer = args[0] === 'message' && !this.listened.has('message')
     super.addEventListener(...args)
+    if (!replacesBuffer) return
+    this.#keeps = false
+    for (let item = this.#buffer.shift(); item; item = this.#buffer.shift()) {
+      // Dropping a followed message would be a silent loss.
+      if (item.position) this.dispatch('message', item.message)
+    }
+    this.#noteRoom()
   }
 
   [Symbol.asyncIterator](): AsyncIterator<Message<unknown>, undefined> {
-    this.#keeps = this.#isAwaited = true
+    this.#keeps = this.isAwaited = true
     return {
       next: () => this.#buffer.next(),
       // Leaving a loop does not wait for the server.
@@ -183,93 +156,92 @@ export class Subscriber extends Target implements Untyped {
     }
   }
 
-  // On a platform without the symbol this is a method named `undefined`, which nobody calls.
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.unsubscribe()
+  override start(): void {
+    if (this.error) {
+      this.#buffer = this.#newBuffer()
+      this.#caughtUp = deferred()
+    }
+    super.start()
   }
 
-  /** Asks for the name, for the first time or again. */
-  start(): void {
-    const { buffer, signal } = this.#parts.options
-    if (this.#error) this.#buffer = new MessageBuffer(buffer)
-    this.#error = undefined
-    this.#ready = new Promise<void>((resolve, reject) => {
-      this.#resolve = resolve
-      this.reject = reject
-    })
-    // A page that ignores `ready` learns of a refusal by the `denied` event, or in the console.
-    this.#ready.catch(() => undefined)
-    signal?.addEventListener('abort', this.#abort)
-    if (signal?.aborted) this.#abort()
-    else this.#parts.join()
-  }
-
-  /** Delivers a message: to the handler, the listeners, then the buffer. */
+  /** Delivers a message once it is decoded: to the handler, the listeners, then the buffer. */
   deliver(raw: Message): void {
-    const message = decoded(raw, this.#codec, this.#parts.events)
-    if (!message) return
-    this.#parts.events.guard(() => this.#parts.handler?.(message))
-    if (this.#listened.has('message')) this.#dispatch('message', message)
-    if (this.#keeps) this.#keep(message)
+    const { cursor, decode, events, handler } = this.#parts
+    const position = (this.#delivered = cursor.position)
+    this.#sequence.run(decode(raw), position && justBefore(position), (message) => {
+      if (message) {
+        events.guard(() => handler?.(message))
+        if (this.listened.has('message')) this.dispatch('message', message)
+        if (this.#keeps && !this.error) this.#keep({ message, position })
+      }
+      this.#noteRoom()
+    })
   }
 
-  /** Changes the status. */
-  enter(status: SubscriptionStatus): void {
-    if (this.#status === status || (this.#error && status !== 'ended')) return
-    this.#status = status
-    if (status !== 'pending') this.isPaused = false
-    if (status === 'live') {
-      this.wasReady = this.mayAsk = true
-      this.#resolve()
-    }
-    this.emit('status', status)
+  /** Reports a gap that ends at its cursor. */
+  gap(spanMs: number): void {
+    const { position } = this.#parts.cursor
+    const gap: Gap = position ? { spanMs, position: formatPosition(position) } : { spanMs }
+    this.#inOrder(this.#delivered, () => this.emit('gap', gap))
   }
 
-  /** Ends the subscription: `ready` rejects if it is pending, and iterators end. After a refusal they throw the error. */
-  end(error: RespcastError): void {
-    this.#error = error
-    this.reject(error)
-    this.#parts.options.signal?.removeEventListener('abort', this.#abort)
-    this.#buffer.end(error instanceof ClosedError ? undefined : error)
-    this.enter('ended')
+  /** Iterators end too. After a denial or an overflow they throw the error. */
+  override end(error: RespcastError): void {
+    const isClosed = error instanceof ClosedError
+    const { cursor } = this.#parts
+    // Its position stays before the messages that the application will never get.
+    cursor.position = isClosed ? this.#taken : (this.#sequence.position ?? cursor.position)
+    this.#sequence.clear()
+    this.#caughtUp.reject(error)
+    this.#buffer.end(isClosed ? undefined : error)
+    super.end(error)
   }
 
-  #keep(message: Message<unknown>): void {
-    const dropped = this.#buffer.push(message)
+  get #taken(): Position | undefined {
+    const buffered = this.#buffer.first?.position
+    return buffered
+      ? justBefore(buffered)
+      : (this.#sequence.position ?? this.#parts.cursor.position)
+  }
+
+  /** It may fall behind its channel instead of dropping messages. A loop must not hold up a handler or listener. */
+  get #canWait(): boolean {
+    const { cursor, handler, options } = this.#parts
+    if (!this.#keeps) return true
+    const { overflow, messages } = options.buffer ?? {}
+    const isShared = handler !== undefined || this.listened.has('message')
+    return !isShared && !cursor.isLatest && overflow === undefined && messages !== 1
+  }
+
+  #newBuffer(): MessageBuffer {
+    return new MessageBuffer(this.#parts.options.buffer, () => this.#noteRoom())
+  }
+
+  #noteRoom(): void {
+    if (!this.hasBacklog) this.#parts.drained()
+  }
+
+  #inOrder(position: Position | undefined, notify: () => void): void {
+    this.#sequence.run(undefined, position, () => {
+      notify()
+      this.#noteRoom()
+    })
+  }
+
+  #keep(item: Waiting): void {
+    const { cursor } = this.#parts
+    const dropped = this.#buffer.push(item, !item.position || !this.#canWait)
     if (dropped === undefined) {
-      void this.#parts.leave(
-        new OverflowError('ERR_OVERFLOW', `Buffer overflow on ${this.name}: slow consumer`),
-      )
-    } else if (dropped > 0) {
-      this.#dropped += dropped
-      this.emit('drop', this.#dropped)
+      this.#sequence.clear()
+      cursor.position = item.position && justBefore(item.position)
+      const message = `Buffer overflow on ${this.name}: slow consumer`
+      return void this.#parts.leave(new OverflowError('ERR_OVERFLOW', message))
     }
-  }
-
-  /** Tells the listeners of an event. */
-  emit<Name extends keyof Notices>(name: Name, detail: Notices[Name]): void {
-    const on: Listeners | undefined = this.#parts.options.on
-    this.#parts.events.guard(() => on?.[name]?.(detail))
-    this.#dispatch(name, detail)
-  }
-
-  #dispatch(name: string, detail: unknown): void {
-    if (HAS_EVENTS) this.dispatchEvent(new CustomEvent(name, { detail }))
-  }
-}
-
-/** Applies a codec to a message. @returns Undefined if the codec throws; the error is reported. */
-export function decoded(
-  raw: Message,
-  codec: Codec<unknown>,
-  events: Emitter,
-): Message<unknown> | undefined {
-  try {
-    return { ...raw, data: codec.decode(raw.payload) }
-  } catch (cause) {
-    // Never uncaught: any publisher can send such a payload to every page of a room.
-    const error = new DecodeError(raw.channel, cause)
-    if (!events.emit('error', error)) console.error(error)
-    return undefined
+    if (dropped.length === 0) return
+    this.#dropped += dropped.length
+    this.emit('drop', this.#dropped)
+    if (cursor.isLatest || !isAfter(dropped.at(-1)?.position, this.#droppedTo)) return
+    this.#droppedTo = cursor.position
+    this.#parts.missed()
   }
 }

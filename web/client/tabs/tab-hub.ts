@@ -7,14 +7,13 @@ import { encodeValue } from '../../../shared/resp/writer.ts'
 import { BEARER_PREFIX } from '../../../shared/subprotocol.ts'
 import type { ClientClock, OpenSocket } from '../environment.ts'
 import { Link } from '../connection/link.ts'
-import { readFollow } from '../subscription/cursor.ts'
+import { commandOf, dispatch } from '../imitation/commands.ts'
+import type { Command, Handlers, Space } from '../imitation/commands.ts'
+import { pushOf } from '../imitation/replies.ts'
 import { COMMANDS, FOLLOW, KINDS } from '../subscription/pushes.ts'
-import type { SubscriptionKind } from '../types.ts'
 import { TabFeeds } from './tab-feeds.ts'
 import { TabWatches } from './tab-watches.ts'
 
-/** The kinds of subscriptions, and followed channels. */
-type Space = SubscriptionKind | 'follow'
 const SPACES: readonly Space[] = [...KINDS, 'follow']
 const FAMILIES = { ...COMMANDS, follow: FOLLOW }
 
@@ -103,14 +102,15 @@ export class TabHub {
       follow: new Set<string>(),
     }
     const tab: Tab = { port, reader: new RespReader(), names, isOpen: false, untakenBytes: 0 }
+    const handlers = this.#handlersOf(tab)
     port.post({ type: 'hello', lock: this.#lock })
     return {
-      request: (request) => this.#take(tab, request),
+      request: (request) => this.#take(tab, handlers, request),
       gone: () => this.#leave(tab),
     }
   }
 
-  #take(tab: Tab, request: TabRequest): void {
+  #take(tab: Tab, handlers: Handlers<void>, request: TabRequest): void {
     if (request.type === 'open') {
       this.#open(tab, request.url, request.protocols)
     } else if (!this.#tabs.has(tab)) {
@@ -118,7 +118,7 @@ export class TabHub {
     } else if (request.type === 'send') {
       tab.reader.push(request.bytes)
       for (let value = tab.reader.next(); value !== undefined; value = tab.reader.next()) {
-        if (isCommand(value)) this.#command(tab, value)
+        if (isCommand(value)) dispatch(handlers, commandOf(value))
       }
     } else if (request.type === 'taken') {
       tab.untakenBytes -= request.bytes
@@ -146,8 +146,8 @@ export class TabHub {
     try {
       this.#upstream = this.#connect(tab, url, protocols)
       this.#watches = new TabWatches(this.#upstream)
-      this.#feeds = new TabFeeds(this.#upstream, {
-        push: (to, items) => this.#answer(to, { type: 'push', items }),
+      this.#feeds = new TabFeeds(this.#upstream, this.#clock, {
+        push: (to, push) => this.#answer(to, push),
         failed: () => this.#abandon(),
       })
     } catch {
@@ -209,75 +209,91 @@ export class TabHub {
     })
   }
 
-  #command(tab: Tab, args: readonly Uint8Array[]): void {
-    const [first, ...names] = args
-    const word = first ? byteString(first).toUpperCase() : ''
-    for (const kind of SPACES) {
-      const { subscribe, unsubscribe } = FAMILIES[kind]
-      if (word === subscribe) this.#subscribe(tab, kind, names)
-      else if (word === unsubscribe) for (const name of names) this.#unsubscribe(tab, kind, name)
-      else continue
-      this.#announce()
-      return
+  #handlersOf(tab: Tab): Handlers<void> {
+    const replied = (reply: RespValue): void => this.#answer(tab, reply)
+    const forward = ({ words }: Command): void => this.#upstream?.send(words, { replied })
+    return {
+      subscribe: (command) => this.#subscribe(tab, command.space, command.names, command),
+      follow: (command) => this.#subscribe(tab, 'follow', [...command.cursors.keys()], command),
+      unsubscribe: ({ space, names }) => {
+        const keys = names.length > 0 ? names : [...tab.names[space]]
+        for (const key of keys) this.#unsubscribe(tab, space, key)
+        if (keys.length === 0) this.#confirmInOrder(tab, space, null)
+        this.#announce()
+      },
+      watch: ({ channel, countOnly }) => {
+        this.#watches?.add(tab, channel, countOnly, replied)
+        this.#announce()
+      },
+      unwatch: ({ names }) => {
+        let failure: RespValue | undefined
+        for (const key of names.length > 0 ? names : this.#watchedBy(tab)) {
+          this.#watches?.remove(tab, key, (error) => (failure = error))
+        }
+        this.#inOrder(() => replied(failure ?? 'OK'))
+        this.#announce()
+      },
+      auth: (command) => {
+        this.#owner = tab
+        forward(command)
+      },
+      setState: forward,
+      range: forward,
+      position: forward,
+      publish: forward,
+      ping: forward,
+      other: forward,
+      invalid: ({ error }) => this.#inOrder(() => replied({ type: 'error', message: error })),
     }
-    if (word === 'PRESENCE' && this.#presence(tab, names)) return this.#announce()
-    if (word === 'AUTH') this.#owner = tab
-    this.#upstream?.send(args, { replied: (reply) => this.#answer(tab, reply) })
   }
 
-  /** Runs `PRESENCE WATCH` or `UNWATCH`. @returns False for other subcommands, which need no sharing. */
-  #presence(tab: Tab, args: readonly Uint8Array[]): boolean {
-    const [word = '', ...keys] = args.map((arg) => byteString(arg))
-    const [key, mode] = keys
-    if (key === undefined) return false
-    if (word === 'WATCH') {
-      this.#watches?.add(tab, key, mode === 'COUNT', (reply) => this.#answer(tab, reply))
-    } else if (word === 'UNWATCH') {
-      this.#watches?.remove(tab, key)
-      // As in `#unsubscribe`, a PING keeps the reply in its place.
-      this.#upstream?.send(['PING'], { replied: () => this.#answer(tab, 'OK') })
-    } else return false
-    return true
+  /** An answer of the hub's own must not overtake those that a tab still waits for, so it takes the place of a PONG. */
+  #inOrder(answer: () => void): void {
+    this.#upstream?.send(['PING'], { replied: answer })
+  }
+
+  #confirmInOrder(tab: Tab, kind: Space, key: string | null): void {
+    const word = FAMILIES[kind].unsubscribe.toLowerCase()
+    this.#inOrder(() => this.#answer(tab, pushOf(word, key, 0)))
   }
 
   #watchedBy(tab: Tab): string[] {
     return this.#watches?.keysOf(tab) ?? []
   }
 
-  #subscribe(tab: Tab, kind: Space, args: readonly Uint8Array[]): void {
-    const words = args.map((arg) => byteString(arg))
-    const cursors = kind === 'follow' ? readFollow(words) : undefined
-    const keys = new Set(cursors?.keys() ?? words)
-    for (const key of keys) tab.names[kind].add(key)
-    this.#upstream?.send([FAMILIES[kind].subscribe, ...args], {
-      names: keys,
+  #subscribe(
+    tab: Tab,
+    kind: Space,
+    names: readonly string[],
+    command: Command<'subscribe' | 'follow'>,
+  ): void {
+    const added = names.filter((key) => !tab.names[kind].has(key))
+    for (const key of added) tab.names[kind].add(key)
+    const [, ...args] = command.words
+    // `REPLACE` is about the tab's subscription. The server's is shared with the other tabs.
+    const optionCount = kind === 'follow' ? args.findIndex((arg) => isWord(arg, 'STREAMS')) : 0
+    const shared = args.filter((arg, at) => at >= optionCount || !isWord(arg, 'REPLACE'))
+    this.#upstream?.send([command.name, ...shared], {
+      names: new Set(names),
       confirmed: (key, push) => {
         this.#answer(tab, push)
-        const cursor = cursors?.get(key)
         const isWanted = this.#tabs.has(tab) && tab.names.follow.has(key)
-        if (cursor) this.#feeds?.confirmed(key, cursor, isWanted ? tab : undefined)
+        if (command.type === 'follow')
+          this.#feeds?.confirmed(key, command, isWanted ? tab : undefined)
       },
       replied: (reply) => {
-        if (isError(reply)) for (const key of keys) tab.names[kind].delete(key)
+        if (isError(reply)) for (const key of added) tab.names[kind].delete(key)
         this.#answer(tab, reply)
       },
     })
+    this.#announce()
   }
 
-  #unsubscribe(tab: Tab, kind: Space, name: Uint8Array): void {
-    const key = byteString(name)
+  #unsubscribe(tab: Tab, kind: Space, key: string): void {
     tab.names[kind].delete(key)
     if (kind === 'follow') this.#feeds?.remove(tab, key)
-    if (!this.#isWanted(kind, key)) {
-      this.#leaveNames(kind, [name], (push) => this.#answer(tab, push))
-      return
-    }
-    // A confirmation must not overtake the answers that the tab still waits for: a PING takes its turn, and the tab gets the
-    // confirmation instead of the PONG.
-    const word = utf8Bytes(FAMILIES[kind].unsubscribe.toLowerCase())
-    this.#upstream?.send(['PING'], {
-      replied: () => this.#answer(tab, { type: 'push', items: [word, name, 0] }),
-    })
+    if (this.#isWanted(kind, key)) this.#confirmInOrder(tab, kind, key)
+    else this.#leaveNames(kind, [bytesOfString(key)], (push) => this.#answer(tab, push))
   }
 
   #leaveNames(
@@ -389,6 +405,7 @@ export class TabHub {
   #lost(code: number, reason: string): void {
     const owner = this.#owner
     const isByToken = classifyClose(code, parseCloseReason(reason)?.name).action === 'new-token'
+    this.#feeds?.clear()
     this.#upstream = undefined
     this.#accepted = undefined
     this.#owner = undefined
@@ -402,6 +419,10 @@ export class TabHub {
       tab.port.close()
     }
   }
+}
+
+function isWord(bytes: Uint8Array, word: string): boolean {
+  return byteString(bytes).toUpperCase() === word
 }
 
 function isCommand(value: RespValue): value is readonly Uint8Array[] {

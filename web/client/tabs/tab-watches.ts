@@ -39,14 +39,16 @@ export class TabWatches<Tab> {
     })
   }
 
-  /** A tab stops watching a channel. */
-  remove(tab: Tab, key: string): void {
+  /** A tab stops watching a channel. @param failed Takes the server's error, if it was asked to end the watch. */
+  remove(tab: Tab, key: string, failed?: (error: RespValue) => void): void {
     const tabs = this.#rooms.get(key)
     const wasCountOnly = this.#isCountOnly(key)
     if (!tabs?.delete(tab)) return
     if (tabs.size === 0) {
       this.#rooms.delete(key)
-      this.#link.send(['PRESENCE', 'UNWATCH', bytesOfString(key)], { replied: () => undefined })
+      this.#link.send(['PRESENCE', 'UNWATCH', bytesOfString(key)], {
+        replied: (reply) => isError(reply) && failed?.(reply),
+      })
     } else if (!wasCountOnly && this.#isCountOnly(key)) {
       // If this fails the lists keep coming, and they have the count too.
       this.#watch(key, () => undefined)

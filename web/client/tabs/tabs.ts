@@ -21,7 +21,13 @@ export async function shareTabs(
   mayFallBack = false,
 ): Promise<OpenSocket | undefined> {
   if (typeof SharedWorker !== 'function' || !globalThis.navigator?.locks) return undefined
-  const name = JSON.stringify(['respcast', url, subjectOf(token), ...(mayFallBack ? ['sse'] : [])])
+  // The worker of an older page would pass a tab's `REPLACE` on, and so move the other tabs' subscription.
+  const name = JSON.stringify([
+    'respcast 2',
+    url,
+    subjectOf(token),
+    ...(mayFallBack ? ['sse'] : []),
+  ])
   // Bundlers recognise this very expression, and make the worker a file of its own. The comment is for the build of this library
   // alone, which leaves it out.
   const worker = script

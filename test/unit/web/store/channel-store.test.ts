@@ -73,6 +73,7 @@ describe('a channel as a store', () => {
     expect(told()).toBe(2)
     expect(store.snapshot()).toEqual({
       status: 'live',
+      loading: false,
       value: ['a', 'b', 'c'],
       retry: expect.any(Function),
       denial: undefined,

@@ -179,6 +179,6 @@ describe("a room's own state", () => {
     await expect(room.setState({} as string)).rejects.toThrow('state must be a string')
     await reconnect()
     server.socket.confirm('subscribe', 'room')
-    expect(server.socket.commands().at(-1)).toEqual(setOf('good'))
+    expect(server.socket.commands().at(-1)).toEqual([...setOf('good'), 'NX'])
   })
 })

@@ -21,7 +21,9 @@ describe('a subscription that resumes', () => {
     server.socket.push('xmessage', 'a', 'one', '7-9', 'jwt:1')
     server.socket.push('xposition', '7-8')
     await reconnect(server, client)
-    expect(server.socket.commands()).toEqual([['XSUBSCRIBE', 'STREAMS', 'a', 'b', '7-9', '7-8']])
+    expect(server.socket.commands()).toEqual([
+      ['XSUBSCRIBE', 'WITHTIME', 'REPLACE', 'STREAMS', 'a', 'b', '7-9', '7-8'],
+    ])
     expect(seen).toEqual(['a one'])
   })
 
@@ -45,18 +47,24 @@ describe('a subscription that resumes', () => {
     expect([gaps, room.position]).toMatchObject([[{ position: '7-5' }], '7-5'])
   })
 
-  test.each([
-    "ERR unknown command 'XSUBSCRIBE', with args beginning with: 'STREAMS'",
-    "NOPERM User jwt:1 has no permissions to run the 'xsubscribe' command",
-  ])('falls back after %s, but not with from', async (line) => {
-    const { server, client } = await online(RESUME)
-    client.subscribe('a')
-    const { ready } = client.subscribe('b', { from: 'now' })
-    server.socket.commands()
-    server.socket.receive(`-${line}\r\n-${line}\r\n`)
-    await expect(ready).rejects.toThrow(line)
-    expect(server.socket.commands()).toEqual([['SUBSCRIBE', 'a']])
-  })
+  test.each(['ERR', 'NOPERM', 'NOHISTORY'])(
+    'falls back after %s whatever its text, but not with from',
+    async (code) => {
+      const { server, client } = await online(RESUME)
+      client.subscribe('a')
+      const { ready } = client.subscribe('b', { from: 'now' })
+      const others: string[][] = []
+      for (let round = 0; round < 3; round++) {
+        for (const command of server.socket.commands()) {
+          if (command[0] === 'XSUBSCRIBE') server.socket.receive(`-${code} reworded\r\n`)
+          else others.push(command)
+        }
+        await settle()
+      }
+      await expect(ready).rejects.toThrow(`${code} reworded`)
+      expect(others).toEqual([['SUBSCRIBE', 'a']])
+    },
+  )
 
   test('rejects a malformed start, and history for a pattern', async () => {
     const { client } = await online()
@@ -82,16 +90,23 @@ describe('askWhenDenied', () => {
     return { ...made, requests }
   }
 
-  test('asks once for names denied together, and again only after retry()', async () => {
+  const whyOf = (name: string): string[] => ['TOKEN', 'WHY', 'SUBSCRIBE', name]
+
+  test('asks once for new names before it subscribes, and again only after retry()', async () => {
     const { server, client, requests } = await asking()
     const [a, b] = [client.subscribe('a'), client.subscribe('b')]
-    server.socket.receive(NOPERM + NOPERM)
+    expect(server.socket.commands()).toEqual([whyOf('a'), whyOf('b')])
+    server.socket.receive('+channel\r\n+channel\r\n')
     await settle()
     await server.pass(20)
-    await settle()
     expect([requests, a.status, b.status]).toEqual([[['a', 'b']], 'pending', 'pending'])
     server.socket.receive('+OK\r\n')
     await settle()
+    expect(server.socket.commands()).toEqual([
+      ['AUTH', 'jwt', 'new'],
+      ['SUBSCRIBE', 'a'],
+      ['SUBSCRIBE', 'b'],
+    ])
     server.socket.confirm('subscribe', 'a')
     server.socket.receive(NOPERM)
     await expect(b.ready).rejects.toMatchObject({ prefix: 'NOPERM' })
@@ -101,8 +116,16 @@ describe('askWhenDenied', () => {
     server.socket.receive(NOPERM)
     await settle()
     await server.pass(20)
-    await settle()
     expect(requests).toHaveLength(2)
+  })
+
+  test('lets a name that the token grants pass one that waits for a token', async () => {
+    const { server, client, requests } = await asking()
+    for (const name of ['a', 'b']) client.subscribe(name)
+    server.socket.commands()
+    server.socket.receive('+channel\r\n+ok\r\n')
+    await settle()
+    expect([server.socket.commands(), requests]).toEqual([[['SUBSCRIBE', 'b']], []])
   })
 
   test('denies the name and stays online if the request fails', async () => {
@@ -113,9 +136,10 @@ describe('askWhenDenied', () => {
     const errors: unknown[] = []
     client.on('error', (error) => errors.push(error))
     const { ready } = client.subscribe('a')
-    server.socket.receive(NOPERM)
+    server.socket.receive('+channel\r\n')
     await settle()
     await server.pass(20)
+    server.socket.receive(NOPERM)
     await expect(ready).rejects.toMatchObject({ prefix: 'NOPERM' })
     expect([errors, client.state.status]).toEqual([[failure], 'online'])
   })

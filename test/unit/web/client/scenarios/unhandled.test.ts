@@ -139,7 +139,7 @@ describe('a payload that the codec cannot read', () => {
     await server.online()
     const page = json.history('news')
     const entry = (position: string, payload: string): string =>
-      `*2\r\n${bulk(position)}*2\r\n${bulk('message')}${bulk(payload)}`
+      `*2\r\n${bulk(position)}*2\r\n${bulk('payload')}${bulk(payload)}`
     server.socket.receive(`*2\r\n${entry('5-2', '{')}${entry('5-1', '1')}`)
     expect([(await page).map(({ data }) => data), printed]).toEqual([[1], UNREADABLE])
     json.close()

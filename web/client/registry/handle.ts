@@ -1,0 +1,165 @@
+import { bindMembers } from '../bind-members.ts'
+import type { Emitter } from '../emitter.ts'
+import { ClosedError, DeniedError } from '../errors.ts'
+import type { RespcastError } from '../errors.ts'
+import type { PresenceEvents } from '../presence/types.ts'
+import type { SubscriptionEvents, SubscriptionStatus } from '../types.ts'
+
+/** The events of subscriptions and of rooms, other than messages. */
+type Notices = Omit<SubscriptionEvents, 'message'> & PresenceEvents
+
+/** Options that only the framework bindings pass. */
+export interface BindingOptions {
+  /** Reports whether the application shows denials. A binding always listens, so its listeners prove nothing. */
+  readonly showsDenial?: () => boolean
+}
+
+export interface HandleParts {
+  readonly name: string
+  readonly options: BindingOptions & {
+    readonly signal?: AbortSignal
+    readonly on?: { readonly [Name in keyof Notices]?: (detail: Notices[Name]) => void }
+  }
+  /** Adds it to its registry, which asks the server for its name. */
+  join(): void
+  /** Removes it from its registry. @returns Resolves when the server has answered. */
+  leave(error: RespcastError): Promise<void>
+  /** Takes errors of the application's callbacks. */
+  readonly events: Emitter
+}
+
+/** A promise with the functions that settle it. */
+export interface Deferred {
+  readonly promise: Promise<void>
+  resolve(): void
+  reject(error: RespcastError): void
+}
+
+/** Its rejection is never unhandled: a page that ignores it learns of a denial by the `denied` event, or in the console. */
+export function deferred(): Deferred {
+  let settlers!: Omit<Deferred, 'promise'>
+  const promise = new Promise<void>((resolve, reject) => {
+    settlers = { resolve, reject }
+  })
+  promise.catch(() => undefined)
+  return { promise, ...settlers }
+}
+
+/** Some platforms have no events: then handlers and loops work, and there is nothing to add a listener to. */
+const HAS_EVENTS = typeof EventTarget === 'function' && typeof CustomEvent === 'function'
+const Target = HAS_EVENTS ? EventTarget : (Object as unknown as typeof EventTarget)
+
+/** The application's hold on a name: the status, events and retries that subscriptions and rooms have in common. */
+export class Handle extends Target {
+  readonly name: string
+  /** `ready` was resolved once: a later denial is reported, and does not end it. */
+  wasReady = false
+  /** It got a temporary error, and has not been live or denied since. */
+  isPaused = false
+  /** A denial may cost a token request: none has been made for it since it was started or live. */
+  mayAsk = true
+  /** The application has taken a promise or an iterator, which throws a denial that comes before the first confirmation. */
+  protected isAwaited = false
+  /** The events that `addEventListener` was called for. */
+  protected readonly listened = new Set<string>()
+  /** The error that ended it. */
+  protected error: RespcastError | undefined
+  readonly #parts: HandleParts
+  readonly #abort = (): void => void this.unsubscribe()
+  #ready = deferred()
+  #status: SubscriptionStatus = 'pending'
+
+  constructor(parts: HandleParts) {
+    super()
+    bindMembers(this)
+    this.#parts = parts
+    this.name = parts.name
+  }
+
+  get ready(): Promise<void> {
+    this.isAwaited = true
+    return this.#ready.promise
+  }
+
+  /** The application learns of a denial through this handle. */
+  get isHandled(): boolean {
+    const { on, showsDenial } = this.#parts.options
+    return (
+      showsDenial?.() ??
+      ((this.isAwaited && !this.wasReady) ||
+        (['denied', 'status'] as const).some((name) => on?.[name] ?? this.listened.has(name)))
+    )
+  }
+
+  get status(): SubscriptionStatus {
+    return this.#status
+  }
+
+  unsubscribe(): Promise<void> {
+    return this.#parts.leave(new ClosedError('ERR_CLOSED', 'The subscription was closed'))
+  }
+
+  /** @param mayAsk False for an automatic retry, which must not cause a token request. */
+  retry(mayAsk = true): Promise<void> {
+    if (this.#status === 'denied' || this.error instanceof DeniedError) {
+      this.mayAsk = mayAsk
+      this.#ready = deferred()
+      this.start()
+    }
+    return this.ready
+  }
+
+  override addEventListener(...args: Parameters<EventTarget['addEventListener']>): void {
+    this.listened.add(args[0])
+    super.addEventListener(...args)
+  }
+
+  // On a platform without the symbol this is a method named `undefined`, which is never called.
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.unsubscribe()
+  }
+
+  /** Asks for the name, for the first time or again. */
+  start(): void {
+    const { signal } = this.#parts.options
+    this.error = undefined
+    signal?.addEventListener('abort', this.#abort)
+    if (signal?.aborted) this.#abort()
+    else this.#parts.join()
+  }
+
+  /** Changes the status. */
+  enter(status: SubscriptionStatus): void {
+    if (this.#status === status || (this.error && status !== 'ended')) return
+    this.#status = status
+    if (status !== 'pending') this.isPaused = false
+    if (status === 'live') {
+      this.wasReady = this.mayAsk = true
+      this.#ready.resolve()
+    }
+    this.emit('status', status)
+  }
+
+  /** Rejects `ready`, if it is pending. */
+  reject(error: RespcastError): void {
+    this.#ready.reject(error)
+  }
+
+  end(error: RespcastError): void {
+    this.error = error
+    this.reject(error)
+    this.#parts.options.signal?.removeEventListener('abort', this.#abort)
+    this.enter('ended')
+  }
+
+  /** Notifies the listeners of an event. */
+  emit<Name extends keyof Notices>(name: Name, detail: Notices[Name]): void {
+    const listener = this.#parts.options.on?.[name] as ((detail: unknown) => void) | undefined
+    this.#parts.events.guard(() => listener?.call(this.#parts.options.on, detail))
+    this.dispatch(name, detail)
+  }
+
+  protected dispatch(name: string, detail: unknown): void {
+    if (HAS_EVENTS) this.dispatchEvent(new CustomEvent(name, { detail }))
+  }
+}

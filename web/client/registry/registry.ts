@@ -1,0 +1,319 @@
+import { fullJitter } from '../../../shared/backoff.ts'
+import { utf8Text } from '../../../shared/bytes.ts'
+import type { Link } from '../connection/link.ts'
+import { elapsedMs } from '../elapsed.ts'
+import type { Emitter } from '../emitter.ts'
+import type { ClientTimer, Environment } from '../environment.ts'
+import { ClosedError, ConnectionError, DeniedError, ReplyError, RespcastError } from '../errors.ts'
+import { COMMANDS } from '../subscription/pushes.ts'
+import type { Denial, SubscriptionKind } from '../types.ts'
+import type { Handle } from './handle.ts'
+import type { Renewals } from './renewals.ts'
+
+/** Waits before the retry of a command that got a temporary error. */
+export const RETRY = { baseMs: 500, maxMs: 5000 }
+
+/** One name with all its handles. */
+export interface Entry<Held extends Handle> {
+  readonly kind: SubscriptionKind
+  readonly bytes: Uint8Array
+  /** Byte string. */
+  readonly key: string
+  /** Its key in the registry. */
+  readonly id: string
+  readonly handles: Set<Held>
+  /** `idle`: no connection, or waiting for a retry. `preparing`: waiting for a token. `asked`: sent, not confirmed. */
+  state: 'idle' | 'preparing' | 'asked' | 'live' | 'denied'
+  /** The server holds the name, possibly in a mode that is no longer wanted. */
+  isOnServer?: boolean
+  /** When the name was last sent to the server, by `elapsedMs`. */
+  askedMs: number
+}
+
+export interface RegistryParts {
+  readonly environment: Environment
+  readonly events: Emitter
+  /** Undefined if denials are final. */
+  readonly renewals: Renewals | undefined
+  /** A handle was added or retried. */
+  joined(): void
+}
+
+/**
+ * Keeps names on the server across reconnects: asks for them, retries temporary errors, and reports denials.
+ *
+ * A name is live only once the current connection confirmed it. Handles of one name share it on the server.
+ */
+export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
+  protected readonly entries = new Map<string, Name>()
+  protected readonly parts: RegistryParts
+  protected link: Link | undefined
+  /** The ids of entries whose denial was printed, and that have not been live since. */
+  readonly #printed = new Set<string>()
+  #retry: ClientTimer | undefined
+  /** Retries in a row that left a name waiting. */
+  #attempt = 0
+
+  constructor(parts: RegistryParts) {
+    this.parts = parts
+  }
+
+  /** The wanted channels and shard channels. A name may occur twice. */
+  get channels(): string[] {
+    return this.all().flatMap(({ kind, bytes }) => (kind === 'pattern' ? [] : utf8Text(bytes)))
+  }
+
+  /**
+   * Asks for all names that are not live.
+   *
+   * @returns Resolves when every name was confirmed or denied, or the link has ended.
+   */
+  online(link: Link | undefined): Promise<void> {
+    this.link = link
+    return this.askAll(this.all())
+  }
+
+  /** The connection ended: no name is live. */
+  offline(): void {
+    this.link = undefined
+    this.#retry?.cancel()
+    this.#retry = undefined
+    for (const entry of this.all()) {
+      entry.isOnServer = false
+      this.release(entry, 'idle')
+      for (const handle of entry.handles) handle.enter('pending')
+    }
+  }
+
+  /** Ends the handles that were never ready; with a `ClosedError`, all. */
+  reject(error: RespcastError): void {
+    for (const entry of this.all()) {
+      for (const handle of entry.handles) {
+        if (error instanceof ClosedError || !handle.wasReady) this.drop(entry, handle, error)
+      }
+    }
+  }
+
+  /** Groups names that can share a command. */
+  protected abstract batchesOf(entries: readonly Name[]): Name[][]
+
+  /** Sends the command of a batch, and calls {@link confirmed} for each name. @throws {RespcastError} */
+  protected abstract request(link: Link, batch: readonly Name[]): Promise<unknown>
+
+  /** Sends the command that gives a name up. @throws {RespcastError} */
+  protected abstract withdraw(link: Link, entry: Name): Promise<unknown>
+
+  /** Asks for those names that the server does not hold. @param others Further requests: the backoff starts over only if they succeed too. */
+  protected async askAll(entries: readonly Name[], others: Promise<void>[] = []): Promise<void> {
+    const wanted = entries.filter((entry) => !isHeld(entry) && entry.state !== 'preparing')
+    const doubtful = new Set(
+      wanted.filter((entry) => this.#renewalsFor(entry)?.isDoubtful(entry.bytes)),
+    )
+    await Promise.all([
+      this.#askInBatches(wanted.filter((entry) => !doubtful.has(entry))),
+      this.#prepare([...doubtful]),
+      ...others,
+    ])
+    if (!this.#retry) this.#attempt = 0
+  }
+
+  protected async ask(entries: readonly Name[]): Promise<void> {
+    const { link } = this
+    const [first] = entries
+    if (!link || !first) return
+    for (const entry of entries) {
+      entry.state = 'asked'
+      entry.askedMs = this.nowMs
+    }
+    try {
+      await this.request(link, entries)
+    } catch (error) {
+      if (link !== this.link || !(error instanceof RespcastError)) return
+      const wanted = entries.filter(isAwaited)
+      if (error instanceof ReplyError && error.isTemporary) {
+        for (const entry of wanted) this.pause(entry, error)
+        // One shard may be down while others work. In sequence, since the server takes seconds to give up on each.
+        if (first.kind === 'shard' && entries.length > 1) {
+          for (const entry of wanted)
+            if (link === this.link && isAwaited(entry)) await this.ask([entry])
+        } else if (link === this.link) this.retryLater(wanted)
+      } else if (entries.length > 1) {
+        // An error names no channel: the names of a batch are retried one by one.
+        await Promise.all(wanted.map((entry) => this.ask([entry])))
+      } else if (wanted.length > 0) await this.rejected(first, error)
+    }
+  }
+
+  protected confirmed(entry: Name): void {
+    entry.state = 'live'
+    entry.isOnServer = true
+    this.#printed.delete(entry.id)
+  }
+
+  /** Handles a permanent error for one name: asks for a token, or denies the name. */
+  protected async rejected(entry: Name, error: RespcastError): Promise<void> {
+    const { link } = this
+    if (this.mayRenew(entry, error)) {
+      const isRenewed = await this.parts.renewals?.request(entry.bytes)
+      if (link !== this.link || !isAwaited(entry)) return
+      for (const handle of entry.handles) handle.mayAsk = false
+      this.release(entry, 'idle')
+      if (isRenewed) return this.ask([entry])
+    }
+    this.deny(entry, error)
+  }
+
+  protected mayRenew(entry: Name, { prefix }: RespcastError): boolean {
+    return prefix === 'NOPERM' && this.#renewalsFor(entry) !== undefined
+  }
+
+  /** Notifies each handle once of a temporary error. */
+  protected pause(entry: Name, { prefix = 'ERR', message }: ReplyError): void {
+    const pause = this.denialOf(entry, prefix, message)
+    const unaware = [...entry.handles].filter(({ isPaused }) => !isPaused)
+    for (const handle of unaware) {
+      handle.isPaused = true
+      handle.emit('paused', pause)
+    }
+    if (unaware.length > 0) this.parts.events.emit('paused', pause)
+  }
+
+  protected retryLater(entries: readonly Name[]): void {
+    const { environment } = this.parts
+    for (const entry of entries) entry.state = 'idle'
+    const waitMs = fullJitter(this.#attempt, RETRY, () => environment.random())
+    this.#retry ??= environment.clock.after(waitMs, () => {
+      this.#retry = undefined
+      this.#attempt++
+      const idle = this.all().filter(({ state }) => state === 'idle')
+      void this.askAll(idle, this.retryOthers())
+    })
+  }
+
+  /** Repeats other commands that got a temporary error. */
+  protected retryOthers(): Promise<void>[] {
+    return []
+  }
+
+  /** The server has taken a name away. */
+  protected lose(entry: Name): void {
+    entry.isOnServer = false
+    this.deny(entry, { prefix: 'LOST', message: 'the server ended the subscription' })
+  }
+
+  /**
+   * Reports a denial. Handles that were never ready end; the others are retried later.
+   *
+   * @param only Handles that end while the others keep the name.
+   */
+  protected deny(
+    entry: Name,
+    { prefix = 'ERR', message: text }: Pick<RespcastError, 'prefix' | 'message'>,
+    only?: readonly Held[],
+  ): void {
+    if (!only) this.release(entry, 'denied')
+    const message = prefix === 'NOHISTORY' ? `${text}: add a history directive on the server` : text
+    const denial = this.denialOf(entry, prefix, message)
+    const error = new DeniedError('ERR_DENIED', `${denial.name}: ${message}`, prefix)
+    // A listener may retry, which adds its handle again.
+    const handles = only ?? [...entry.handles]
+    for (const handle of handles) {
+      handle.reject(error)
+      handle.enter('denied')
+      handle.emit('denied', denial)
+      if ((only || !handle.wasReady) && handle.status === 'denied') this.drop(entry, handle, error)
+    }
+    if (this.parts.events.emit('denied', denial)) return
+    // Deferred: a denial within `subscribe` precedes the caller's listeners.
+    queueMicrotask(() => {
+      if (this.#printed.has(entry.id) || handles.some((each) => each.isHandled)) return
+      this.#printed.add(entry.id)
+      console.error(error)
+    })
+  }
+
+  protected denialOf({ kind, bytes }: Name, code: string, message: string): Denial {
+    return { kind, name: utf8Text(bytes), nameBytes: bytes, code, message }
+  }
+
+  /** Records that the name is not live. */
+  protected release(entry: Name, state: 'idle' | 'denied'): void {
+    entry.state = state
+  }
+
+  /** Ends a handle, and gives its name up if it was the last. If the connection ends first, the name ends with it. */
+  protected async remove(id: string, handle: Held, error: RespcastError): Promise<void> {
+    const { link } = this
+    const entry = this.entries.get(id)
+    if (!entry?.handles.has(handle)) return handle.end(error)
+    const isLast = entry.handles.size === 1 && (isHeld(entry) || entry.isOnServer)
+    const left = link && isLast ? this.giveUp(link, entry) : undefined
+    this.drop(entry, handle, error)
+    await left
+  }
+
+  /** Never rejects, but reports a failure: the server still holds the name, and so keeps the user in its room. */
+  protected async giveUp(link: Link, entry: Name): Promise<void> {
+    try {
+      await this.withdraw(link, entry)
+    } catch (error) {
+      if (!(error instanceof ConnectionError)) this.parts.events.report(error)
+    }
+  }
+
+  protected drop(entry: Name, handle: Held, error: RespcastError): void {
+    if (entry.handles.delete(handle) && entry.handles.size === 0) this.entries.delete(entry.id)
+    handle.end(error)
+  }
+
+  protected get nowMs(): number {
+    return elapsedMs(this.parts.environment.clock)
+  }
+
+  protected all(): Name[] {
+    return [...this.entries.values()]
+  }
+
+  /** Undefined if a name may not cause a token request. */
+  #renewalsFor({ kind, handles }: Name): Renewals | undefined {
+    const { renewals } = this.parts
+    return renewals && kind !== 'pattern' && [...handles].some(({ mayAsk }) => mayAsk)
+      ? renewals
+      : undefined
+  }
+
+  /** Asks for names once the token is known to have been requested for them, or to grant them. */
+  async #prepare(entries: readonly Name[]): Promise<void> {
+    const { link } = this
+    if (!link || entries.length === 0) return
+    const ready: Name[] = []
+    await Promise.all(
+      entries.map(async (entry) => {
+        entry.state = 'preparing'
+        const command = COMMANDS[entry.kind].subscribe
+        const wasAsked = await this.parts.renewals?.prepare(link, command, entry.bytes)
+        if (link !== this.link) return
+        if (wasAsked) for (const handle of entry.handles) handle.mayAsk = false
+        // Names that get ready together share commands, and none waits for the token of another.
+        if (ready.push(entry) > 1) return
+        await Promise.resolve()
+        const batch = ready.splice(0).filter(({ handles }) => handles.size > 0)
+        if (link === this.link) await this.#askInBatches(batch)
+      }),
+    )
+  }
+
+  #askInBatches(entries: readonly Name[]): Promise<unknown> {
+    return Promise.all(this.batchesOf(entries).map((batch) => this.ask(batch)))
+  }
+}
+
+/** Reports whether the server holds the name as it is wanted, or has been asked to. */
+export function isHeld({ state }: Entry<Handle>): boolean {
+  return state === 'live' || state === 'asked'
+}
+
+/** Reports whether a handle still waits for the server's answer. */
+export function isAwaited({ handles, state }: Entry<Handle>): boolean {
+  return handles.size > 0 && state === 'asked'
+}
