@@ -88,6 +88,12 @@ export const PROGRAMS = {
       file: 'test/chaos/follow/run.ts',
     },
     {
+      name: 'client',
+      summary: 'the client library against a model of its contract',
+      file: 'test/property/client-model/run.ts',
+      steps: [],
+    },
+    {
       name: 'rolling-restart',
       summary: 'restarting gateways behind a load balancer',
       file: 'test/chaos/restart/run.ts',

@@ -392,7 +392,7 @@ class EventSocket implements ClientSocket {
 
   async #setState(command: Command<'setState'>): Promise<void> {
     const post = (state: Uint8Array): Promise<Response> =>
-      fetch(this.#at('presence') + stateTarget(command), {
+      this.#fetchTwice(this.#at('presence') + stateTarget(command), {
         method: 'POST',
         headers: this.#headers,
         credentials: this.#credentials,
@@ -413,7 +413,7 @@ class EventSocket implements ClientSocket {
 
   async #history(command: Command<'range' | 'position'>): Promise<void> {
     try {
-      const response = await fetch(this.#at('history') + historyTarget(command), {
+      const response = await this.#fetchTwice(this.#at('history') + historyTarget(command), {
         headers: this.#headers,
         credentials: this.#credentials,
       })
@@ -422,6 +422,11 @@ class EventSocket implements ClientSocket {
       // Also a server without this route, if it is of another origin. The stream is unaffected.
       this.#error(`ERR ${command.name} failed: no valid response from ${this.#at('history')}`)
     }
+  }
+
+  /** For idempotent requests. A pooled connection may have broken, and the client would take the failure for the server's answer. */
+  #fetchTwice(url: string, init: RequestInit): Promise<Response> {
+    return fetch(url, init).catch(() => fetch(url, init))
   }
 
   /**
