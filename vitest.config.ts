@@ -1,4 +1,5 @@
 import { availableParallelism } from 'node:os'
+import { fileURLToPath } from 'node:url'
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config'
 import { PLATFORM_TAGS } from './test/support/tier-reporter.ts'
 
@@ -35,6 +36,22 @@ const alone = (groupOrder: number, maxWorkers: number) => ({ maxWorkers, sequenc
 /** All files share one browser, each with its own contexts. */
 const IN_CHROMIUM = { globalSetup: [PREPARE, 'test/browser/shared-chromium.ts'] }
 
+/** The client's tests that use only its exports, with the built files in place of the sources. */
+const BUILT_CLIENT = project('standalone:built', [], {
+  include: [
+    'test/unit/web/client/{scenarios,subscription,presence,fallback}/*.test.ts',
+    'test/unit/web/client/connection/{connection,refresh}.test.ts',
+    'test/integration/client-{resume,follow,presence}.test.ts',
+  ],
+  setupFiles: 'test/support/assert-built-client.ts',
+  alias: Object.entries({ '(index|errors)': 'client', 'fallback/fallback': 'fallback' }).map(
+    ([source, built]) => ({
+      find: new RegExp(`^.*/web/client/${source}\\.ts$`),
+      replacement: fileURLToPath(new URL(`dist/client/${built}.js`, import.meta.url)),
+    }),
+  ),
+})
+
 export default defineConfig({
   test: {
     // Console output, such as errors that the client logs by design, is shown for failed tests only.
@@ -46,6 +63,7 @@ export default defineConfig({
     },
     projects: [
       project('standalone', ['unit', 'property', 'integration', 'compatibility']),
+      BUILT_CLIENT,
 
       project('fleet:gateways', ['fleet']),
       project('fleet:conformance', ['conformance']),

@@ -1,8 +1,11 @@
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
 import { describe, expect, test } from 'vitest'
-import { RespcastClient } from '../../web/client/client.ts'
-import { settingsOf, type ConnectOptions } from '../../web/client/options.ts'
+import {
+  connect as connectClient,
+  type ConnectOptions,
+  type RespcastClient,
+} from '../../web/client/index.ts'
 import type { PresenceOptions } from '../../web/client/presence/types.ts'
 import { ENVIRONMENT } from '../support/browser-client.ts'
 import { opener } from '../support/opened.ts'
@@ -36,8 +39,8 @@ async function bed(directives: Record<string, string> = {}) {
     server.mint(sub, { channels: ['*'], presence, info: { name: `${sub}é` } })
   const client = async (sub: string, options: ConnectOptions = {}): Promise<RespcastClient> => {
     const token = await tokenOf(sub)
-    const settings = settingsOf({ token, reconnect: { baseMs: 10, maxMs: 30 }, ...options })
-    const made = new RespcastClient(url, settings, environment)
+    const settings = { token, reconnect: { baseMs: 10, maxMs: 30 }, ...options }
+    const made = connectClient(url, settings, environment)
     open.onEnd(() => made.close())
     return made
   }

@@ -1,60 +1,12 @@
-import { once } from 'node:events'
-import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
 import { describe, expect, test } from 'vitest'
-import { RespcastClient } from '../../web/client/client.ts'
-import { settingsOf, type ConnectOptions } from '../../web/client/options.ts'
-import type { SubscribeOptions } from '../../web/client/subscription/subscriber.ts'
-import { ENVIRONMENT } from '../support/browser-client.ts'
+import type { ConnectOptions, RespcastClient } from '../../web/client/index.ts'
+import { connectBrowser } from '../support/browser-client.ts'
+import { connectByEvents } from '../support/fallback-client.ts'
+import { historyBed, numbers, watch } from '../support/client-bed.ts'
 import { opener } from '../support/opened.ts'
-import { openerOf } from '../unit/web/client/support/fake-tabs.ts'
 
 const open = opener()
-
-/** A server with history behind a proxy that can drop its connections. */
-async function bed(rule = 'room:* count 500 sender yes') {
-  const server = await open.server({ directives: { history: rule } })
-  const sockets: Socket[] = []
-  const proxy = createServer((client) => {
-    const target = connect(server.httpPort, '127.0.0.1')
-    client.pipe(target).pipe(client)
-    for (const socket of [client, target]) sockets.push(socket.on('error', () => undefined))
-  })
-  await once(proxy.listen(0, '127.0.0.1'), 'listening')
-  const drop = (): void => {
-    for (const socket of sockets.splice(0)) socket.destroy()
-  }
-  open.onEnd(() => {
-    drop()
-    proxy.close()
-  })
-  const url = `ws://127.0.0.1:${(proxy.address() as AddressInfo).port}/ws`
-  const token = await server.mint('42', { channels: ['*'] })
-  const shared = openerOf(ENVIRONMENT.clock, ENVIRONMENT.openSocket)
-  const environment = { ...ENVIRONMENT, shareTabs: () => Promise.resolve(shared) }
-  const client = (options: ConnectOptions = {}): RespcastClient => {
-    const settings = settingsOf({ token, reconnect: { baseMs: 10, maxMs: 30 }, ...options })
-    const made = new RespcastClient(url, settings, environment)
-    open.onEnd(() => made.close())
-    return made
-  }
-  const publish = async (channel: string, ...texts: string[]): Promise<void> => {
-    for (const text of texts)
-      await server.core.publish('channel', Buffer.from(channel), Buffer.from(text))
-  }
-  return { server, client, publish, drop }
-}
-
-/** Subscribes, and collects texts and gaps in order. */
-function watch(client: RespcastClient, channel: string, options: SubscribeOptions = {}) {
-  const seen: string[] = []
-  const subscription = client.subscribe(channel, (message) => void seen.push(message.text()), {
-    ...options,
-    on: { gap: () => void seen.push('GAP') },
-  })
-  return { seen, subscription, has: (...texts: string[]) => expect.poll(() => seen).toEqual(texts) }
-}
-
-const numbers = (count: number): string[] => Array.from({ length: count }, (_, at) => `${at}`)
+const bed = (rule?: string) => historyBed(open, rule)
 
 describe('A client with resume', () => {
   test('gets every message of 70 channels once, in order, while its connection keeps dropping', async () => {
@@ -156,6 +108,28 @@ describe.each(['one client', 'shared tabs'])('A later subscriber in %s', (where)
     expect(after.subscription.position).toBe(await first.position())
   })
 
+  test('gets every kept message after a position, although the connection has resumed since', async () => {
+    const { first, later, publish, drop } = await pair()
+    await first.connect()
+    const from = await first.position()
+    const early = watch(first, 'room:1', { from })
+    await publish('room:1', ...numbers(5))
+    await early.has(...numbers(5))
+    drop()
+    await publish('room:1', '5', '6', '7')
+    await early.has(...numbers(8))
+    await watch(later, 'room:1', { from }).has(...numbers(8))
+  })
+
+  test('keeps the user in its room while it ends the conflation', async () => {
+    const { first, later, server } = await pair('room:* conflate 10000')
+    await watch(first, 'room:1', { latest: true }).subscription.caughtUp
+    const member = server.core.presence.members.room('room:1')?.get('jwt:42')
+    await watch(later, 'room:1', { from: 'now' }).subscription.caughtUp
+    expect(member).toBeDefined()
+    expect(server.core.presence.members.room('room:1')?.get('jwt:42')).toBe(member)
+  })
+
   test('gets a gap of its own for a past that is gone', async () => {
     const { first, later, publish } = await pair('room:* count 2')
     await first.connect()
@@ -223,6 +197,32 @@ describe('A client with askWhenDenied', () => {
     const { subscription } = watch(client, 'room:1')
     await expect.poll(() => subscription.position).toBeDefined()
     expect(requests).toEqual(['initial 0', 'denied 1'])
+  })
+
+  test.each([
+    ['a WebSocket', connectBrowser],
+    ['server-sent events', connectByEvents],
+  ])('gets one token for twenty new rooms on %s, and causes no denial', async (_name, connect) => {
+    const { server } = await bed()
+    const requests: number[] = []
+    const client = connect(server.wsUrl, {
+      askWhenDenied: true,
+      token: ({ channels }) => {
+        requests.push(channels.length)
+        return server.mint('42', { channels: [...channels], presence: [...channels] })
+      },
+    })
+    open.onEnd(() => client.close())
+    await client.connect()
+    const names = numbers(20).map((id) => `room:${id}`)
+    const handles = [
+      ...names.map((name) => client.subscribe(name, { from: 'now' })),
+      ...names.map((name) => client.presence(name)),
+    ]
+    await Promise.all(handles.map(({ ready }) => ready))
+    const admin = await open.tcp(server)
+    admin.command('ACL', 'LOG')
+    expect([requests, await admin.takeLine()]).toEqual([[0, 20], '*0'])
   })
 
   test('asks for the channels of all tabs that share its token', async () => {

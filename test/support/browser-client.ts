@@ -1,9 +1,8 @@
 import { WebSocket } from 'ws'
 import { systemClock } from '../../server/base/clock.ts'
-import { RespcastClient } from '../../web/client/client.ts'
+import { connect, type ConnectOptions, type RespcastClient } from '../../web/client/index.ts'
 import { adaptWebSocket } from '../../web/client/connection/web-socket.ts'
 import type { Environment } from '../../web/client/environment.ts'
-import { settingsOf, type ConnectOptions } from '../../web/client/options.ts'
 
 /** What the client library has in a browser, of Node.js and the package `ws`. */
 export const ENVIRONMENT: Environment = {
@@ -21,5 +20,5 @@ export const ENVIRONMENT: Environment = {
 
 /** Connects the client library to a real server, as `connect` does in a page. */
 export function connectBrowser(url: string, options: ConnectOptions): RespcastClient {
-  return new RespcastClient(url, settingsOf(options), ENVIRONMENT)
+  return connect(url, options, ENVIRONMENT)
 }

@@ -166,6 +166,80 @@ describe("a room's own state", () => {
     expect(server.socket.commands()).toEqual([setOf('away')])
   })
 
+  /** A member whose state `away` the server has accepted. */
+  async function away(options?: { ttlMs: number }) {
+    const made = await watching()
+    const { server, client, room } = made
+    await hearing(server, client, 'room')
+    const set = room.setState('away', options)
+    server.socket.receive(OK)
+    await set
+    /** Confirms the subscription of a new connection. @returns The commands that this causes. */
+    const confirm = (): string[][] => {
+      server.socket.commands()
+      server.socket.confirm('subscribe', 'room')
+      return server.socket.commands()
+    }
+    return { ...made, confirm }
+  }
+
+  test('is restored without replacing another, or plainly if the server cannot do that', async () => {
+    const { server, reconnect, confirm } = await away()
+    await reconnect()
+    expect(confirm()).toEqual([[...setOf('away'), 'NX']])
+    server.socket.receive(`${OK}-ERR wrong number of arguments\r\n`)
+    await settle()
+    expect(server.socket.commands()).toEqual([setOf('away')])
+  })
+
+  test('is not restored once another page of the user has replaced it', async () => {
+    const { server, reconnect, confirm } = await away()
+    pushPresence(server, 'change', 2, { 'jwt:42': [undefined, 'active'] })
+    await reconnect()
+    expect(confirm()).toEqual([])
+  })
+
+  test.each([
+    [3000, [[...setOf('away'), 'PX', '2000', 'NX']]],
+    [1000, []],
+  ])('is restored for the rest of its TTL of %d ms', async (ttlMs, commands) => {
+    const { reconnect, confirm } = await away({ ttlMs })
+    await reconnect()
+    expect(confirm()).toEqual(commands)
+  })
+
+  test.each([
+    ['before the disconnect', false, []],
+    ['after the disconnect', true, [setOf('hello')]],
+  ])(
+    'reaches the next user only if it was set for no other: %s',
+    async (_when, isNew, commands) => {
+      const { server, client, room, confirm } = await away()
+      client.disconnect()
+      if (isNew) await room.setState('hello')
+      client.retry()
+      await server.online('jwt:43')
+      expect(confirm()).toEqual(commands)
+    },
+  )
+
+  test('waits for a subscription that has to fall back to SUBSCRIBE', async () => {
+    const { server, client } = await online({ token: 'a.b.c', resume: true })
+    client.subscribe('room')
+    const set = client.presence('room').setState('viewing')
+    server.socket.commands()
+    server.socket.receive(`-NOHISTORY no rule\r\n${OK}-NOTMEMBER subscribe first\r\n`)
+    await set
+    await settle()
+    server.socket.confirm('subscribe', 'room')
+    expect(server.socket.commands()).toEqual([['SUBSCRIBE', 'room'], setOf('viewing')])
+  })
+
+  test.each([0, -1, Number.NaN, '5'])('rejects the TTL %s', async (ttlMs) => {
+    const { room } = await watching()
+    await expect(room.setState('a', { ttlMs } as never)).rejects.toThrow('ttlMs must be a positive')
+  })
+
   test('is not kept if it is rejected', async () => {
     const { server, client, room, reconnect } = await watching()
     await hearing(server, client, 'room')

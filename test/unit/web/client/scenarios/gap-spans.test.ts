@@ -37,6 +37,26 @@ describe.each<[string, ConnectOptions]>([
     return { server, client, gaps, receive, reconnect }
   }
 
+  test('covers a sleep, in which only the wall clock runs', async () => {
+    const { server, gaps, reconnect } = await receiving(0)
+    server.clock.stepWall(12_000)
+    await reconnect()
+    expect(gaps).toEqual([{ spanMs: 12_000 }])
+  })
+
+  test('covers the time in which its page is frozen, with the connection closed', async () => {
+    const { server, client, gaps } = await receiving(0)
+    server.suspend()
+    expect(server.socket.closed?.[0]).toBe(1000)
+    expect(client.state).toMatchObject({ status: 'waiting', cause: { name: 'suspended' } })
+    await server.pass(5000)
+    server.wake()
+    await server.online()
+    server.socket.confirm('subscribe', 'news')
+    await settle()
+    expect([server.sockets.length, gaps]).toEqual([2, [{ spanMs: 5000 }]])
+  })
+
   test.each([
     [1000, ''],
     [1006, ''],

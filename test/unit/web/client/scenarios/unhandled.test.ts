@@ -145,3 +145,19 @@ describe('a payload that the codec cannot read', () => {
     json.close()
   })
 })
+
+describe.each([
+  ['UNSUBSCRIBE', () => client.subscribe('news').unsubscribe()],
+  ['XUNSUBSCRIBE', () => client.subscribe('news', { from: 'now' }).unsubscribe()],
+  ['PRESENCE UNWATCH', () => client.presence('news').close()],
+])('an error reply to %s', (command, leave) => {
+  test.each([true, false])('is reported (listener: %s)', async (hasListener) => {
+    const errors = hasListener ? record(client, 'error') : printed
+    const left = leave()
+    if (command === 'PRESENCE UNWATCH') server.socket.receive('+OK\r\n')
+    else server.socket.confirm(command.replace('UN', '').toLowerCase(), 'news')
+    server.socket.receive('-NOPERM not allowed\r\n')
+    await left
+    expect(errors.map(String)).toEqual(['ReplyError: NOPERM not allowed'])
+  })
+})

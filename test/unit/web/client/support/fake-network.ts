@@ -1,9 +1,11 @@
 import { onTestFinished, vi } from 'vitest'
-import { RespcastClient } from '../../../../../web/client/client.ts'
+import {
+  connect,
+  type ConnectOptions,
+  type RespcastClient,
+} from '../../../../../web/client/index.ts'
 import type { OpenSocket } from '../../../../../web/client/environment.ts'
 import { fallBack } from '../../../../../web/client/fallback/fallback.ts'
-import { settingsOf } from '../../../../../web/client/options.ts'
-import type { ConnectOptions } from '../../../../../web/client/options.ts'
 import { FakeClock } from '../../../../support/fake-clock.ts'
 import { FakeSocket, settle } from './fake-server.ts'
 
@@ -65,8 +67,8 @@ export class FakeNetwork {
   }
 
   client(options: ConnectOptions = { token: 'a.b.c' }, random = () => 0.5): RespcastClient {
-    const settings = settingsOf({ transports: ['websocket', 'sse'], ...options })
-    const client = new RespcastClient(`ws://fake-${++networks}/ws`, settings, {
+    const settings = { transports: ['websocket', 'sse'], ...options }
+    const client = connect(`ws://fake-${++networks}/ws`, settings, {
       clock: this.clock,
       random,
       openSocket: this.#openSocket,

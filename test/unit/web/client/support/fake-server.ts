@@ -13,15 +13,17 @@
  */
 import type { RespValue } from '../../../../../shared/resp/types.ts'
 import { RespReader } from '../../../../../shared/resp/reader.ts'
-import { RespcastClient } from '../../../../../web/client/client.ts'
+import {
+  connect,
+  type ConnectOptions,
+  type RespcastClient,
+} from '../../../../../web/client/index.ts'
 import type {
   ClientSocket,
   Environment,
   OpenSocket,
   SocketListener,
 } from '../../../../../web/client/environment.ts'
-import { settingsOf } from '../../../../../web/client/options.ts'
-import type { ConnectOptions } from '../../../../../web/client/options.ts'
 import type { ClientEvents } from '../../../../../web/client/types.ts'
 import { FakeClock } from '../../../../support/fake-clock.ts'
 
@@ -101,6 +103,8 @@ export class FakeServer {
   readonly sockets: FakeSocket[] = []
   /** Fires the wake-up events of the page. */
   wake: () => void = () => undefined
+  /** Fires the event of a page that is about to be frozen. */
+  suspend: () => void = () => undefined
   /** The device says that it has no network. */
   isOffline = false
   randomValue = 0
@@ -121,6 +125,10 @@ export class FakeServer {
     openSocket: this.openSocket,
     shareTabs: () => Promise.resolve(this.shared),
     isOffline: () => this.isOffline,
+    onSuspend: (callback) => {
+      this.suspend = callback
+      return () => undefined
+    },
     onWake: (callback) => {
       this.wake = callback
       return () => {
@@ -131,8 +139,8 @@ export class FakeServer {
 
   client(options: ConnectOptions = { token: 'a.b.c' }, url = 'ws://fake/ws'): RespcastClient {
     // Where a test is not about heartbeats none is due.
-    const settings = settingsOf({ heartbeatMs: Infinity, ...options })
-    return new RespcastClient(url, settings, this.#environment)
+    const settings = { heartbeatMs: Infinity, ...options }
+    return connect(url, settings, this.#environment)
   }
 
   /** The newest socket. */
