@@ -174,7 +174,8 @@ export class Rooms extends Registry<Room, Watched> {
         return this.#send(entry, own, false)
       })
     } catch (error) {
-      if (link !== this.link || entry.own !== own) return
+      // The subscription has ended meanwhile, and the next one sends the state again.
+      if (link !== this.link || entry.own !== own || isNotMember(error)) return
       own.isDue = error instanceof ReplyError && error.isTemporary
       if (own.isDue) return this.retryLater([])
       entry.own = undefined
@@ -199,10 +200,13 @@ export class Rooms extends Registry<Room, Watched> {
       own.phase = 'applied'
     } catch (error) {
       if (error instanceof ConnectionError) own.isInFlight = false
-      else if (!(isEarly && error instanceof ReplyError && error.prefix === 'NOTMEMBER'))
-        throw error
+      else if (!(isEarly && isNotMember(error))) throw error
     }
   }
+}
+
+function isNotMember(error: unknown): boolean {
+  return error instanceof ReplyError && error.prefix === 'NOTMEMBER'
 }
 
 function isCountOnly({ handles }: Watched): boolean {

@@ -192,6 +192,20 @@ describe("a room's own state", () => {
     expect(server.socket.commands()).toEqual([setOf('away')])
   })
 
+  test.each([
+    ['NOTMEMBER', 0, [[...setOf('away'), 'NX']]],
+    ['NOPERM', 1, []],
+  ])('whose restore gets %s causes %d errors', async (code, errorCount, later) => {
+    const { server, client, reconnect, confirm } = await away()
+    const errors = record(client, 'error')
+    await reconnect()
+    confirm()
+    server.socket.receive(`${OK}-${code} no\r\n`)
+    await settle()
+    await reconnect()
+    expect([errors.length, confirm()]).toEqual([errorCount, later])
+  })
+
   test('is not restored once another page of the user has replaced it', async () => {
     const { server, reconnect, confirm } = await away()
     pushPresence(server, 'change', 2, { 'jwt:42': [undefined, 'active'] })
