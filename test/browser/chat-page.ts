@@ -17,6 +17,8 @@ export async function openChat(browser: Browser, port: number, personId: string)
 
   const click = (name: string) => page.getByRole('button', { name }).click()
   const online = () => page.locator('[aria-label=Online] .name').allTextContents()
+  const rooms = async () =>
+    (await page.locator('nav > button').allTextContents()).map((label) => label.trim())
   const messages = () =>
     page.evaluate<string[]>(
       `Array.from(document.querySelectorAll('[role=log] li'), (item) =>
@@ -32,6 +34,8 @@ export async function openChat(browser: Browser, port: number, personId: string)
       await click('Send')
     },
     expectOnline: (...names: string[]) => expect.poll(online, PATIENCE).toEqual(names),
+    /** Waits for exactly these room buttons, each as `# <room>` followed by its unread badge, if any. */
+    expectRooms: (...labels: string[]) => expect.poll(rooms, PATIENCE).toEqual(labels),
     /** Waits for exactly these messages, each as `<author>: <text>`. */
     expectMessages: (...lines: string[]) => expect.poll(messages, PATIENCE).toEqual(lines),
   }

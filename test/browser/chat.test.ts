@@ -1,19 +1,35 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { connectBrowser } from '../support/browser-client.ts'
 import { connectRaw } from '../support/resp-client.ts'
-import { CLEO, openChat } from './chat-page.ts'
+import { TcpProxy } from '../support/topologies/tcp-proxy.ts'
+import { ANN, BOB, CLEO, openChat } from './chat-page.ts'
 import { describeInChromium } from './chromium.ts'
 import { PATIENCE, screenshot, startExample } from './example.ts'
 
+const messageOf = (text: string) => JSON.stringify({ text })
+
+/** Starts the chat behind a proxy, with a terminal on its RESP port. */
+async function startChat() {
+  const { port, respPort } = await startExample('chat')
+  const proxy = await TcpProxy.start(port)
+  onTestFinished(() => proxy.stop())
+  const terminal = await connectRaw(respPort)
+  onTestFinished(() => terminal.destroy())
+  /** Runs commands. @returns The raw replies. */
+  async function run(...commands: string[][]): Promise<string> {
+    for (const command of [...commands, ['PING']]) terminal.command(...command)
+    return (await terminal.takeUntil('+PONG\r\n')).replace('+PONG\r\n', '')
+  }
+  const publish = (room: string, ...payloads: string[]) =>
+    run(...payloads.map((payload) => ['PUBLISH', `chat:${room}`, payload]))
+  return { port, proxy, run, publish }
+}
+
 describeInChromium('the chat in Chromium', (browser) => {
   test('starts standalone, shows the last 50 messages, and opens a room on invitation', async () => {
-    const { port, respPort } = await startExample('chat')
-    const terminal = await connectRaw(respPort)
-    onTestFinished(() => terminal.destroy())
+    const { port, publish } = await startChat()
     const numbers = Array.from({ length: 60 }, (_, index) => `${index}`)
-    for (const number of numbers) terminal.command('PUBLISH', 'chat:general', number)
-    terminal.command('PING')
-    await terminal.takeUntil('+PONG\r\n')
+    await publish('general', ...numbers.map(messageOf))
 
     const cleo = await openChat(browser(), port, 'cleo')
     await cleo.say('Hello')
@@ -32,16 +48,18 @@ describeInChromium('the chat in Chromium', (browser) => {
     const claims: unknown = JSON.parse(
       Buffer.from(token.split('.')[1] ?? '', 'base64url').toString(),
     )
-    expect(claims).toMatchObject({ respcast: { presence: ['chat:launch'] } })
+    expect(claims).toMatchObject({ respcast: { presence: ['here:launch'] } })
     expect((await as('cleo', 'PUT', '/rooms/design/members/cleo')).status).toBe(403)
 
     // A client that ignores its inbox and keeps its token loses the room too.
     const client = connectBrowser(`ws://127.0.0.1:${port}/ws`, { token })
     onTestFinished(() => client.close())
-    const launch = client.subscribe('chat:launch')
-    await launch.ready
+    const launch = [client.subscribe('chat:launch'), client.subscribe('here:launch')]
+    await Promise.all(launch.map(({ ready }) => ready))
     expect((await as('bob', 'DELETE', '/rooms/launch/members/cleo')).status).toBe(204)
-    await expect.poll(() => launch.status, PATIENCE).toBe('denied')
+    await expect
+      .poll(() => launch.map(({ status }) => status), PATIENCE)
+      .toEqual(['denied', 'denied'])
 
     expect((await as('ann', 'PUT', '/rooms/design/members/cleo')).status).toBe(204)
     await cleo.click('# design')
@@ -54,5 +72,116 @@ describeInChromium('the chat in Chromium', (browser) => {
     await cleo.page.getByText('Who are you?').waitFor()
     await screenshot(cleo.page, 'chat-sign-in')
     expect(cleo.complaints).toEqual([])
+  })
+
+  test('tells a room that is loading from an empty one', async () => {
+    const { proxy } = await startChat()
+    const ann = await openChat(browser(), proxy.port, 'ann')
+    const log = ann.page.getByRole('log')
+    await log.getByText('No messages yet.').waitFor()
+
+    proxy.hold('down')
+    await ann.click('# design')
+    await ann.page.getByRole('heading', { name: '# design' }).waitFor()
+    expect(await log.textContent()).toBe('Loading messages…')
+    await screenshot(ann.page, 'chat-loading')
+    proxy.release()
+    await log.getByText('No messages yet.').waitFor()
+    expect(ann.complaints).toEqual([])
+  })
+
+  test('shows the time at which the server recorded each message', async () => {
+    const { port, run, publish } = await startChat()
+    await publish('general', messageOf('Replayed'))
+    const ann = await openChat(browser(), port, 'ann')
+    await ann.say('Live')
+    await ann.expectMessages('System: Replayed', `${ANN}: Live`)
+
+    const history = await run(['XRANGE', 'chat:general', '-', '+', 'WITHTIME'])
+    const recorded = [...history.matchAll(/time\r\n(?:\$\d+\r\n|:)(\d+)/g)]
+    const times = await ann.page.locator('time').all()
+    expect(times).toHaveLength(2)
+    expect(await Promise.all(times.map((time) => time.getAttribute('datetime')))).toEqual(
+      recorded.map(([, ms]) => new Date(Number(ms)).toISOString()),
+    )
+    expect(await times[0]?.textContent()).toMatch(/\d:\d\d/)
+  })
+
+  test('clears the typing indicator of a closed tab, while its user stays online', async () => {
+    const { port } = await startChat()
+    const ann = await openChat(browser(), port, 'ann')
+    await openChat(browser(), port, 'bob')
+    const bob = await openChat(browser(), port, 'bob')
+    const indicator = ann.page.getByText(`${BOB} is typing`)
+
+    await bob.input.fill('Never sent')
+    await indicator.waitFor()
+    await bob.page.close()
+    await indicator.waitFor({ state: 'detached' })
+    await ann.expectOnline(ANN, BOB)
+  })
+
+  test('counts unread messages across an outage and a reload, without joining their rooms', async () => {
+    const { port, proxy, run, publish } = await startChat()
+    const ann = await openChat(browser(), port, 'ann')
+    const bob = await openChat(browser(), proxy.port, 'bob')
+    await ann.click('# design')
+    await ann.say('The new logo is ready.')
+    await bob.expectRooms('# general', '# design 1', '# launch')
+    await ann.expectOnline(ANN)
+    expect(await run(['PRESENCE', 'COUNT', 'here:launch'])).toBe('*1\r\n:0\r\n')
+
+    await proxy.stop()
+    await ann.say('Do you like it?')
+    await ann.expectMessages(`${ANN}: The new logo is ready.`, `${ANN}: Do you like it?`)
+    await publish('launch', messageOf('The build has passed.'))
+    await proxy.accept()
+    await bob.expectRooms('# general', '# design 2', '# launch 1')
+
+    await bob.click('# design')
+    await ann.expectOnline(ANN, BOB)
+    await bob.say('Very much. Can we use it for the launch?')
+    await bob.page.getByRole('log').getByText('Very much').waitFor()
+    await ann.input.fill('Yes, I will')
+    await bob.page.getByText(`${ANN} is typing`).waitFor()
+    await screenshot(bob.page, 'chat')
+    await bob.click('# general')
+    await ann.expectOnline(ANN)
+    await ann.say('Yes, I will send you the files.')
+    await bob.expectRooms('# general', '# design 1', '# launch 1')
+    await bob.page.reload()
+    await bob.expectRooms('# general', '# design 1', '# launch 1')
+
+    // The history does not reach back to the stored position.
+    await run(['XTRIM', 'chat:design', 'MAXLEN', '0'])
+    await bob.page.reload()
+    await bob.expectRooms('# general', '# design ?', '# launch 1')
+  })
+
+  test('skips malformed messages in the open room, in its history and in the badges', async () => {
+    const { port, publish } = await startChat()
+    const malformed = ['plain text', 'null', '{}', '{"text":{"a":1}}', messageOf('x'.repeat(1001))]
+    const open = await openChat(browser(), port, 'cleo')
+    await open.page.getByText('No messages yet.').waitFor()
+    for (const room of ['general', 'launch']) await publish(room, ...malformed, messageOf('Valid'))
+    const later = await openChat(browser(), port, 'cleo')
+
+    for (const cleo of [open, later]) {
+      await cleo.expectMessages('System: Valid')
+      await cleo.expectRooms('# general', '# launch 1')
+      await expect
+        .poll(() => cleo.complaints, PATIENCE)
+        .toEqual([...malformed, ...malformed].map(() => expect.stringContaining('DecodeError')))
+    }
+  })
+
+  test('offers to load the rooms again after the backend fails', async () => {
+    const { port } = await startChat()
+    const { page, click, expectRooms } = await openChat(browser(), port, 'ann')
+    await page.route('**/rooms', (route) => route.abort(), { times: 1 })
+    await page.reload()
+    await click('Try again')
+    await expectRooms('# general', '# design')
+    expect(await page.getByRole('alert').count()).toBe(0)
   })
 })

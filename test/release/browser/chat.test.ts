@@ -19,11 +19,12 @@ async function joinWithoutPage(variables: Awaited<ReturnType<typeof startCompose
     sub: 'eve',
     info: { name: MARKUP },
     channels: ['chat:general'],
-    presence: ['chat:general'],
+    subscribe: ['here:general'],
+    presence: ['here:general'],
   })
   const client = connectBrowser(`${variables.RESPCAST_URL.replace('http', 'ws')}/ws`, { token })
   onTestFinished(() => client.close())
-  await client.subscribe('chat:general').ready
+  await client.subscribe('here:general').ready
   return client
 }
 
@@ -91,20 +92,24 @@ describeInChromium('the chat on the Compose deployment', (browser) => {
     await bob.page.emulateMedia({ colorScheme: 'dark' })
     await screenshot(bob.page, 'chat-phone')
 
-    // Markup, a forged name and invalid UTF-8 stay text.
+    // Markup stays text, a forged name is ignored, and malformed messages are skipped.
     const eve = await joinWithoutPage(variables)
-    await eve.call('PRESENCE', 'SET', 'chat:general', Uint8Array.of(0xff, 0x7b))
-    for (const payload of [MARKUP, '{"name":"Ann', Uint8Array.of(0xff)]) {
+    await eve.call('PRESENCE', 'SET', 'here:general', Uint8Array.of(0xff, 0x7b))
+    const malformed = ['{"name":"Ann', Uint8Array.of(0xff)]
+    for (const payload of [...malformed, JSON.stringify({ text: MARKUP, name: ANN })]) {
       await eve.publish('chat:general', payload)
     }
-    log.push(`jwt:eve: ${MARKUP}`, 'jwt:eve: {"name":"Ann', 'jwt:eve: \uFFFD')
+    log.push(`jwt:eve: ${MARKUP}`)
     await ann.expectOnline(MARKUP, ANN, BOB, CLEO)
     await ann.expectMessages(...log)
     await say(ann, ANN, 'Still here.')
     expect(await ann.page.locator('img').count()).toBe(0)
     await screenshot(ann.page, 'chat-markup')
-    // Chromium logs each failed connection to the killed gateway.
-    const complaints = [ann, bob, cleo].flatMap((user) => user.complaints)
-    expect(complaints.filter((text) => !text.startsWith('WebSocket connection'))).toEqual([])
+    for (const user of [ann, bob, cleo]) {
+      await user.expectMessages(...log)
+      // Chromium logs each failed connection to the killed gateway.
+      const complaints = user.complaints.filter((text) => !text.startsWith('WebSocket connection'))
+      expect(complaints).toEqual(malformed.map(() => expect.stringContaining('DecodeError')))
+    }
   }, 180_000)
 })

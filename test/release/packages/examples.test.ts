@@ -112,7 +112,7 @@ describe('on the packed packages', () => {
       )
       .filter(([name]) => !name.startsWith('respcast'))
       .map((entry) => entry.join('@'))
-    const chat = pinned('@redis/client', 'react', 'react-dom', 'vite')
+    const chat = pinned('@redis/client', 'react', 'react-dom', 'valibot', 'vite')
     await installPacked(folder, [...new Set([...others, ...chat])])
     cpSync(join(folder, 'node_modules/respcast/web/examples'), folder, { recursive: true })
     writeFileSync(join(folder, 'jwt-secret'), MINTING_SECRET, { mode: 0o600 })

@@ -16,13 +16,19 @@ const redis = await connectRedis(redisUrl)
 const gateway = await connectRedis(gatewayUrl)
 
 const channelOf = (room) => `chat:${room.id}`
+// Presence has its own channel, so that counting unread messages does not make a user online.
+const hereOf = (room) => `here:${room.id}`
 const inboxOf = (personId) => `inbox:${personId}`
 
 // `user` is the name that Respcast gives a token's subject, as a sender and as a member.
 app.get('/people', () => people.map((person) => ({ ...person, user: `jwt:${person.id}` })))
 
 app.get('/rooms', (request) =>
-  roomsOf(signedIn(request).id).map((room) => ({ ...room, channel: channelOf(room) })),
+  roomsOf(signedIn(request).id).map((room) => ({
+    ...room,
+    channel: channelOf(room),
+    here: hereOf(room),
+  })),
 )
 
 const wantedChannels = { body: { type: 'array', items: { type: 'string' } } }
@@ -32,16 +38,14 @@ app.post('/token', { schema: wantedChannels }, (request, reply) => {
   // Take the time before the query, so that a removal in between also revokes this token.
   const issuedAtMs = Date.now()
   // The page chooses the names, so grant only those that are in the database.
-  const channels = roomsOf(id)
-    .map(channelOf)
-    .filter((channel) => request.body.includes(channel))
+  const rooms = roomsOf(id).filter((room) => request.body.includes(channelOf(room)))
   reply.header('Cache-Control', 'no-store')
   return minter.mint({
     sub: id,
     info: { name },
-    subscribe: [inboxOf(id)],
-    channels,
-    presence: channels,
+    subscribe: [inboxOf(id), ...rooms.map(hereOf)],
+    channels: rooms.map(channelOf),
+    presence: rooms.map(hereOf),
     issuedAtMs,
   })
 })
@@ -56,9 +60,7 @@ app.put('/rooms/:room/members/:person', async (request, reply) => {
 app.delete('/rooms/:room/members/:person', async (request, reply) => {
   const { room, person } = membershipToEdit(request)
   removeMember(room, person.id)
-  // Only tokens issued until now lose the room, so a later invitation works at once.
-  const tokens = ['FOR', 'SUB', person.id, 'BEFORE', String(Date.now())]
-  await gateway.sendCommand(['TOKEN', 'REVOKE', 'CHANNEL', channelOf(room), ...tokens])
+  await Promise.all([channelOf(room), hereOf(room)].map((channel) => revoke(channel, person.id)))
   await notify([...room.members, person.id])
   return reply.code(204).send()
 })
@@ -76,6 +78,17 @@ function membershipToEdit(request) {
   const person = findPerson(request.params.person) ?? fail(404, 'No such person')
   if (person.id === id) fail(400, 'The owner is always a member')
   return { room, person }
+}
+
+/** Only tokens issued until now lose the channel, so a later invitation works at once. */
+async function revoke(channel, personId) {
+  const tokens = ['FOR', 'SUB', personId, 'BEFORE', String(Date.now())]
+  try {
+    await gateway.sendCommand(['TOKEN', 'REVOKE', 'CHANNEL', channel, ...tokens])
+  } catch (error) {
+    // The revocation holds, although another gateway is down or late.
+    if (!error.message.startsWith('NOREPLICAS durable,')) throw error
+  }
 }
 
 /** Tells the pages of these people to load their rooms again. */

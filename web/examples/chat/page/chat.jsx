@@ -1,16 +1,16 @@
-import { useEffect, useState } from 'react'
+import { useEffect, useReducer, useState } from 'react'
 import { useChannel, useConnection } from 'respcast/react'
 import { api } from './api.js'
 import { Avatar } from './avatar.jsx'
 import { Room } from './room.jsx'
+import { Unread } from './unread.jsx'
 
 const LABELS = { online: 'Live', waiting: 'Reconnecting', offline: 'Offline', denied: 'Denied' }
-const RETRY_MS = 2000
 
 /** The list of rooms, and the open one. */
 export function Chat({ me, people }) {
   const { status } = useConnection()
-  const rooms = useRooms(me)
+  const { rooms, problem, reload } = useRooms(me)
   const [openId, setOpenId] = useState('general')
   const room = rooms?.find(({ id }) => id === openId)
 
@@ -21,11 +21,16 @@ export function Chat({ me, people }) {
         <p id="status" role="status" data-status={status}>
           {LABELS[status] ?? 'Connecting'}
         </p>
-        {rooms?.map(({ id }) => (
-          <button key={id} aria-current={id === openId} onClick={() => setOpenId(id)}>
-            # {id}
+        {rooms?.map((each) => (
+          <button key={each.id} aria-current={each === room} onClick={() => setOpenId(each.id)}>
+            # {each.id} {each !== room && <Unread room={each} me={me} />}
           </button>
         ))}
+        {problem && (
+          <p role="alert">
+            Cannot load the rooms. <button onClick={reload}>Try again</button>
+          </p>
+        )}
         <a href="/" title="Switch user">
           <Avatar name={me.name} /> {me.name}
         </a>
@@ -40,21 +45,19 @@ export function Chat({ me, people }) {
 function useRooms(me) {
   const { status, value, gap } = useChannel(`inbox:${me.id}`)
   const [rooms, setRooms] = useState()
+  const [problem, setProblem] = useState()
+  const [attempt, reload] = useReducer((count) => count + 1, 0)
 
   useEffect(() => {
     if (status !== 'live') return undefined
     const controller = new AbortController()
     const { signal } = controller
-    async function load() {
-      try {
-        setRooms(await (await api('GET', '/rooms', { signal })).json())
-      } catch {
-        if (!signal.aborted) setTimeout(() => void load(), RETRY_MS)
-      }
-    }
-    void load()
+    setProblem(undefined)
+    api('GET', '/rooms', { signal })
+      .then((response) => response.json())
+      .then(setRooms, (error) => signal.aborted || setProblem(error))
     return () => controller.abort()
-  }, [status, value, gap])
+  }, [status, value, gap, attempt])
 
-  return rooms
+  return { rooms, problem, reload }
 }

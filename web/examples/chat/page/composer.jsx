@@ -1,5 +1,6 @@
-import { useEffect, useState } from 'react'
+import { useState } from 'react'
 import { useRespcast } from 'respcast/react'
+import { MAX_LENGTH } from './messages.js'
 
 const TYPING_MS = 4000
 
@@ -7,26 +8,20 @@ const TYPING_MS = 4000
 export function Composer({ channel, isLive, setState }) {
   const client = useRespcast()
   const [text, setText] = useState('')
-  const [isTyping, setIsTyping] = useState(false)
   const [problem, setProblem] = useState('')
 
-  useEffect(() => {
-    setIsTyping(text !== '')
-    const timer = setTimeout(() => setIsTyping(false), TYPING_MS)
-    return () => clearTimeout(timer)
-  }, [text])
-
-  // State outlives a reload, so it is also set when the room goes live. A failure only costs the indicator.
-  useEffect(() => {
-    if (isLive) setState(isTyping ? 'typing' : '').catch(() => {})
-  }, [isLive, isTyping, setState])
+  function edit(next) {
+    setText(next)
+    // The server clears the state, even if this tab is closed. A failure only costs the indicator.
+    setState(next === '' ? '' : 'typing', { ttlMs: TYPING_MS }).catch(console.warn)
+  }
 
   async function send(event) {
     event.preventDefault()
-    setText('')
+    edit('')
     setProblem('')
     try {
-      await client.publish(channel, text)
+      await client.publish(channel, JSON.stringify({ text }))
     } catch (error) {
       setText((typedSince) => text + typedSince)
       setProblem(`The message may not have been sent: ${error.message}`)
@@ -39,9 +34,9 @@ export function Composer({ channel, isLive, setState }) {
       <input
         aria-label="Message"
         placeholder="Write a message"
-        maxLength={1000}
+        maxLength={MAX_LENGTH}
         value={text}
-        onChange={(event) => setText(event.target.value)}
+        onChange={(event) => edit(event.target.value)}
       />
       <button disabled={!isLive || text.trim() === ''}>Send</button>
     </form>

@@ -12,8 +12,6 @@ const me = people.find(({ id }) => id === myId)
 
 const client = connect(url, {
   lazy: true,
-  // Messages are plain text, so there is nothing that a member could send malformed.
-  codec: 'text',
   // Opening a room that the token lacks fetches a token for all channels that the page wants.
   askWhenDenied: true,
   token: async ({ channels, signal }) =>

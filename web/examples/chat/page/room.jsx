@@ -3,23 +3,32 @@ import { useChannel, usePresence } from 'respcast/react'
 import { Avatar } from './avatar.jsx'
 import { Composer } from './composer.jsx'
 import { Members } from './members.jsx'
+import { readKey, schema } from './messages.js'
 
 const SHOWN_MESSAGES = 50
+const CLOCK = new Intl.DateTimeFormat(undefined, { timeStyle: 'short' })
 
-/** The messages and members of a room. Subscribing to its channel is what makes you online in it. */
+/** The messages and members of a room. */
 export function Room({ room, me, people }) {
-  const { status, value, gap, retry } = useChannel(room.channel, {
+  const { status, loading, value, position, gap, retry } = useChannel(room.channel, {
+    schema,
     from: { last: SHOWN_MESSAGES },
     initial: [],
     reduce: (messages, message) => [...messages, message].slice(-SHOWN_MESSAGES),
   })
-  const { members, setState, denial } = usePresence(room.channel)
+  // This subscription is what makes you online in the room.
+  const here = useChannel(room.here)
+  const presence = usePresence(room.here)
+
+  useEffect(() => {
+    if (position) localStorage.setItem(readKey(room), position)
+  }, [room, position])
 
   // A removal and a new invitation can both happen between two loads of the rooms.
   useEffect(() => retry(), [room, retry])
 
   // `members` is undefined in a room above `presence-max-list`, which has only a count.
-  const online = [...(members?.values() ?? [])].map(({ user, info, state }) => ({
+  const online = [...(presence.members?.values() ?? [])].map(({ user, info, state }) => ({
     user,
     name: typeof info?.name === 'string' ? info.name : user,
     isTyping: state === 'typing',
@@ -33,27 +42,32 @@ export function Room({ room, me, people }) {
       <main>
         <h2># {room.id}</h2>
         <div className="messages" role="log" aria-label="Messages" tabIndex={0}>
-          {status === 'live' && value.length === 0 && <p className="empty">No messages yet.</p>}
+          {value.length === 0 && status !== 'denied' && (
+            <p className="empty">{loading ? 'Loading messages…' : 'No messages yet.'}</p>
+          )}
           <ol>
-            {value.map(({ position, sender, data }) => (
-              <li key={position}>
+            {value.map(({ position: key, sender, time, data }) => (
+              <li key={key}>
                 <Avatar name={nameOf(sender)} />
                 <b>{nameOf(sender)}</b>
-                <p>{data}</p>
+                {time && <time dateTime={new Date(time).toISOString()}>{CLOCK.format(time)}</time>}
+                <p>{data.text}</p>
               </li>
             ))}
           </ol>
         </div>
         {gap && <p role="alert">Some messages may be missing.</p>}
         {status === 'denied' && <p role="alert">You have no access to this room.</p>}
-        {denial && status === 'live' && <p className="empty">You cannot see who is online.</p>}
+        {(here.denial ?? presence.denial) && status === 'live' && (
+          <p className="empty">Presence is not available.</p>
+        )}
         <p className="typing">
           {typing.length > 0 &&
             `${typing.map(({ name }) => name).join(', ')} ${typing.length > 1 ? 'are' : 'is'} typing…`}
         </p>
-        <Composer channel={room.channel} isLive={status === 'live'} setState={setState} />
+        <Composer channel={room.channel} isLive={status === 'live'} setState={presence.setState} />
       </main>
-      <Members room={room} me={me} people={people} online={online} />
+      {!presence.loading && <Members room={room} me={me} people={people} online={online} />}
     </>
   )
 }

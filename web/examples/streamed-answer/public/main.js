@@ -27,7 +27,8 @@ async function ask() {
 function follow() {
   const subscription = client.subscribe(
     answer.channel,
-    ({ data, position }) => {
+    ({ data }) => {
+      const { position } = subscription
       update({ position, text: answer.text + (data.word ?? ''), done: data.done === true })
       if (answer.done) void subscription.unsubscribe()
     },
