@@ -36,6 +36,8 @@ const SURROUNDINGS = `
     }
     interface Channels {
       'room:*': { text: string; by: string }
+      'chat:*': string
+      'here:*': never
       ticker: number
     }
   }

@@ -1,0 +1,71 @@
+import { runInNewContext } from 'node:vm'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { connectBrowser } from '../../support/browser-client.ts'
+import { blockUnder } from '../../support/doc-block.ts'
+import { opener } from '../../support/opened.ts'
+import { eventually } from '../../support/real-fleet.ts'
+
+const PAGE = 'docs/history.md'
+
+const open = opener()
+
+/** Starts a server with the guide's rules, and a backend that has taken the position before the first chunk. */
+async function startAnswer() {
+  const rules = blockUnder(PAGE, 'Turn history on').trim().split('\n')
+  const history = rules.map((line) => line.split(' ').slice(1))
+  const server = await open.server({ directives: { history } })
+  const backend = await open.tcp(server)
+  const token = await server.mint('42', { subscribe: ['answer:9'] })
+  backend.command('XPOSITION')
+  await backend.takeLine()
+  const position = (await backend.takeLine()).trim()
+  const storage = new Map<string, string>()
+
+  async function publish(...chunks: string[]): Promise<void> {
+    for (const chunk of chunks) backend.command('PUBLISH', 'answer:9', chunk)
+    backend.command('PING')
+    await backend.takeUntil('+PONG\r\n')
+  }
+
+  /** Runs the snippet as a page does that has just loaded. */
+  async function load() {
+    const client = connectBrowser(server.wsUrl, { token })
+    onTestFinished(() => client.close())
+    const page = { text: '', reloads: [] as string[] }
+    await runInNewContext(`(async () => {${blockUnder(PAGE, 'Continue after a reload')}})()`, {
+      client,
+      fetch: () => Response.json({ position }),
+      sessionStorage: { getItem: storage.get.bind(storage), setItem: storage.set.bind(storage) },
+      show: (text: string) => (page.text = text),
+      reload: (name: string) => page.reloads.push(name),
+    })
+    return { page, client }
+  }
+  return { publish, load }
+}
+
+describe('the streamed answer of docs/history.md', () => {
+  test('shows every chunk once across a reload', async () => {
+    const { publish, load } = await startAnswer()
+    await publish('a', 'b')
+    const first = await load()
+    await eventually(() => first.page.text).toBe('ab')
+    first.client.close()
+
+    await publish('c')
+    const { page } = await load()
+    await publish('d')
+    await eventually(() => page).toEqual({ text: 'abcd', reloads: [] })
+  })
+
+  test('reports a gap, and shows no later chunk, if the first chunks are gone', async () => {
+    const { publish, load } = await startAnswer()
+    await publish(...Array.from({ length: 10_050 }, () => 'x'))
+    const { page, client } = await load()
+    await eventually(() => page.reloads).toEqual(['answer:9'])
+
+    await publish('later')
+    await client.call('PING')
+    expect(page.text).toBe('')
+  })
+})
