@@ -78,14 +78,17 @@ export function useChannel(
   return useStore(
     name,
     () => toValue(options.enabled) ?? true,
-    (of) =>
-      channelStore(client, of, {
+    (of) => {
+      // A getter may depend on the data that brings the name.
+      const hasName = of !== undefined && of !== null
+      return channelStore(client, of, {
         ...options,
         enabled: true,
-        from: toValue(options.from),
-        latest: toValue(options.latest),
+        from: hasName ? toValue(options.from) : undefined,
+        latest: hasName ? toValue(options.latest) : undefined,
         initial: unref(options.initial),
-      }),
+      })
+    },
   )
 }
 

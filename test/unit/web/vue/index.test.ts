@@ -1,6 +1,8 @@
-import { createApp, effectScope, reactive, ref } from 'vue'
+import { computed, createApp, createSSRApp, effectScope, nextTick, reactive, ref } from 'vue'
 import type { EffectScope } from 'vue'
+import { renderToString } from 'vue/server-renderer'
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import { z } from 'zod'
 import type { RespcastClient } from '../../../../web/client/client.ts'
 import {
   respcast,
@@ -17,7 +19,7 @@ let client: RespcastClient
 let scope: EffectScope
 
 beforeEach(() => {
-  server = new TestServer({ presence: ['room:*'] })
+  server = new TestServer({ presence: ['room:*'], history: { 'room:*': {} } })
   client = memoryClient(server.WebSocket)
   scope = effectScope()
 })
@@ -92,6 +94,70 @@ test('presence is a ref that follows the name', async () => {
   await expect.poll(() => room.value.members?.has('jwt:test')).toBe(true)
   name.value = 'room:2'
   await expect.poll(() => room.value).toMatchObject({ status: 'live', count: 0 })
+})
+
+/** What a page has loaded of a room. */
+interface Loaded {
+  readonly name: string
+  readonly from: string
+  readonly lines: string[]
+}
+
+test.each(['getters', 'refs'])('options that are %s are read when a name begins', async (kind) => {
+  const page = ref<Loaded>()
+  const input = <T>(read: () => T) => (kind === 'refs' ? computed(read) : read)
+  const room = setup(() =>
+    useChannel(
+      input(() => page.value?.name),
+      {
+        schema: z.string(),
+        // Both throw until the page has loaded.
+        from: input(() => (page.value as Loaded).from),
+        latest: input(() => (page.value as Loaded).name === 'room:2'),
+        initial: computed(() => page.value?.lines ?? []),
+        reduce: (lines, { data }) => [...lines, data],
+      },
+    ),
+  )
+  expect(room.value).toMatchObject({ loading: true, value: [] })
+  for (const [name, value] of [
+    ['room:1', ['loaded', 'a', 'b', 'c']],
+    ['room:2', ['loaded', 'c']],
+  ] as const) {
+    server.publish(name, '"loaded"')
+    const from = server.position
+    for (const line of ['a', 'b', 'c']) server.publish(name, JSON.stringify(line))
+    page.value = { name, from, lines: ['loaded'] }
+    await expect.poll(() => room.value).toMatchObject({ loading: false, value, gap: undefined })
+  }
+})
+
+test('storing the position in the ref of `from` does not start over', async () => {
+  server.publish('room:1', 'a')
+  const from = ref('start')
+  const room = setup(() => useChannel('room:1', { from, initial: 0, reduce: (count) => count + 1 }))
+  await expect.poll(() => room.value).toMatchObject({ value: 1, position: server.position })
+  from.value = server.position
+  await nextTick()
+  expect(room.value).toMatchObject({ loading: false, value: 1 })
+})
+
+test('an initial value that is a function is not called', () => {
+  const initial = (): string => 'called'
+  expect(setup(() => useChannel('news', { initial })).value.value).toBe(initial)
+})
+
+test('a server renders the initial value as loading, and subscribes to nothing', async () => {
+  const app = createSSRApp({
+    setup() {
+      const room = useChannel(() => 'room:1', { from: () => 'start', initial: ref('initial') })
+      const members = usePresence('room:1')
+      return () => `${room.value.value} ${room.value.loading} ${members.value.loading}`
+    },
+  })
+  expect(await renderToString(app.use(respcast(client)))).toBe('initial true true')
+  await client.subscribe('other').ready
+  expect(server.subscribers('room:1')).toBe(0)
 })
 
 /** A store that wraps every object, also those that Vue leaves alone, such as an `EventTarget`. */
