@@ -104,11 +104,12 @@ function readable<State extends DenialState, Options extends { readonly enabled?
         if (!isOnServer) endStore = next.subscribe(() => run(next.snapshot()))
         run(next.snapshot())
       }
-      follow()
       // Later, so that a name and options that are set one after the other begin together.
       const ends = [name, options].map((input) =>
         isStore(input) ? input.subscribe(() => queueMicrotask(follow)) : undefined,
       )
+      // After the inputs are held, so that reading one does not start and stop it.
+      follow()
       return () => {
         isEnded = true
         endStore()
