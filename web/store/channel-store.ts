@@ -215,7 +215,9 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
     this.#subscription = undefined
     this.#endRetries()
     this.#position = subscription?.position
-    if (!this.#position)
+    // A start in the history is still valid if nothing was read from it.
+    const { from = 'now' } = this.#source
+    if (!this.#position && (from === 'now' || (typeof from === 'object' && from.last === 0)))
       this.#stoppedMs ??= elapsedMs(systemClock) - (subscription?.uncertainMs ?? 0)
     void subscription?.unsubscribe()
   }

@@ -34,7 +34,7 @@ export abstract class LingeringStore<State extends DenialState> {
     clearTimeout(this.#linger)
     this.start()
     return () => {
-      this.#listeners.delete(listener)
+      if (!this.#listeners.delete(listener)) return
       if (this.#listeners.size === 0) this.#linger = setTimeout(() => this.stop(), LINGER_MS)
     }
   }

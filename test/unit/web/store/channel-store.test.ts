@@ -53,6 +53,17 @@ describe('a channel as a store', () => {
     expect(server.socket.commands()).toEqual([['SUBSCRIBE', 'news']])
   })
 
+  test('stays subscribed for a new listener after another one was removed twice', () => {
+    const store = new ChannelStore(client, NEWS, undefined)
+    const end = store.subscribe(() => undefined)
+    server.socket.confirm('subscribe', 'news')
+    end()
+    end()
+    store.subscribe(() => undefined)
+    vi.advanceTimersByTime(10 * LINGER_MS)
+    expect(server.socket.commands()).toEqual([['SUBSCRIBE', 'news']])
+  })
+
   test('does not flap where one component takes the place of another', () => {
     const end = new ChannelStore(client, NEWS, undefined).subscribe(() => undefined)
     server.socket.confirm('subscribe', 'news')

@@ -44,3 +44,50 @@ test('A disabled presence store watches nothing', async () => {
   expect(store.snapshot()).toMatchObject({ status: 'pending', count: 0 })
   await expect(store.snapshot().setState('away')).rejects.toThrow('not being watched')
 })
+
+test.each<[string, PresenceStoreOptions]>([
+  ['list', {}],
+  ['count', { countOnly: true }],
+])('A presence store is loading until its first %s, even an empty one', async (_name, options) => {
+  const { server, store } = bed(options)
+  const seen: string[] = []
+  store.subscribe(() => seen.push(`${store.snapshot().status} ${store.snapshot().loading}`))
+  expect(store.snapshot().loading).toBe(true)
+  await expect.poll(store.snapshot).toMatchObject({ status: 'live', loading: false, count: 0 })
+  expect(seen).not.toContain('live true')
+  server.stop()
+  await expect.poll(store.snapshot).toMatchObject({ status: 'pending', loading: false })
+})
+
+test.each<[string, (parts: ReturnType<typeof bed>) => void]>([
+  ['denied', ({ server }) => server.deny('room:*')],
+  ['ended', ({ client }) => client.close()],
+])('A presence store that is %s is not loading', async (status, prepare) => {
+  const parts = bed()
+  prepare(parts)
+  parts.store.subscribe(() => undefined)
+  await expect.poll(parts.store.snapshot).toMatchObject({ status, loading: false })
+})
+
+test.each([
+  [{}, 'away'],
+  [{ ttlMs: 60_000 }, undefined],
+])('A state with %j that is set before the store is shown becomes %s', async (options, state) => {
+  const { client, store } = bed()
+  await client.subscribe('room:1').ready
+  await store.snapshot().setState('away', options)
+  store.subscribe(() => undefined)
+  await expect.poll(() => store.snapshot().loading).toBe(false)
+  await client.call('PING')
+  const { members } = store.snapshot()
+  expect([...(members?.values() ?? [])].map((member) => member.state)).toEqual([state])
+})
+
+test('A state with ttlMs clears itself', async () => {
+  const { client, store } = bed()
+  const states: unknown[] = []
+  store.subscribe(() => states.push(store.snapshot().members?.get('jwt:test')?.state))
+  await client.subscribe('room:1').ready
+  await store.snapshot().setState('typing', { ttlMs: 20 })
+  await expect.poll(() => states.slice(-2)).toEqual(['typing', undefined])
+})
