@@ -55,17 +55,20 @@ import { verdictOf } from './verdict.ts'
 const RESERVED =
   /^(AUTH|HELLO|RESET|QUIT|MULTI|EXEC|DISCARD|MONITOR|[PSX]?(UN)?SUBSCRIBE|PRESENCE (UN)?WATCH)$/i
 
+/** Only the overloads for a schema accept one. The others would allow a handler that does not fit it. */
+type Options = Omit<SubscribeOptions, 'schema'>
+
 /** Arguments of `subscribe` after the name: a handler, or options, or both. */
 type Arguments<Data> =
-  | readonly [options?: SubscribeOptions]
-  | readonly [handler: MessageHandler<Data>, options?: SubscribeOptions]
+  | readonly [options?: Options]
+  | readonly [handler: MessageHandler<Data>, options?: Options]
 
 type AnyArguments =
   | readonly [options?: SubscribeOptions]
   | readonly [handler: (message: never) => void, options?: SubscribeOptions]
 
 /** Options that name a codec. */
-type WithCodec<Choice> = SubscribeOptions & { readonly codec: Choice }
+type WithCodec<Choice> = Options & { readonly codec: Choice }
 
 /** Data made by the codec of one subscription instead of the client's. */
 type CodedArguments<Choice extends CodecName | AnyCodec> =
@@ -81,11 +84,11 @@ type SchemaArguments<Data> =
     ]
 
 /** Options with which every message has a position. */
-type Following = SubscribeOptions & ({ readonly from: From } | { readonly latest: true })
+type Following = Options & ({ readonly from: From } | { readonly latest: true })
 
-type FollowArguments<Data, Options = unknown> =
-  | readonly [options: Following & Options]
-  | readonly [handler: (message: RecordedMessage<Data>) => void, options: Following & Options]
+type FollowArguments<Data, More = unknown> =
+  | readonly [options: Following & More]
+  | readonly [handler: (message: RecordedMessage<Data>) => void, options: Following & More]
 
 /**
  * A client of a Respcast server: one WebSocket, kept alive, and the subscriptions on it.
