@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
@@ -28,8 +28,14 @@ function errorsOf(program: string): string {
     skipLibCheck: true,
     moduleResolution: 'bundler',
     types: [],
-    paths: { client: [join(TYPES, 'client/index.d.ts')], hooks: [join(TYPES, 'react/index.d.ts')] },
+    paths: {
+      client: [join(TYPES, 'client/index.d.ts')],
+      hooks: [join(TYPES, 'react/index.d.ts')],
+      composables: [join(TYPES, 'vue/index.d.ts')],
+      stores: [join(TYPES, 'svelte/index.d.ts')],
+    },
   }
+  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'), 'junction')
   writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions }))
   writeFileSync(join(folder, 'program.ts'), IMPORTS + program)
   const tsc = spawnSync(process.execPath, [TSC, '-p', folder], { encoding: 'utf8' })
@@ -65,6 +71,19 @@ test('useChannel infers the type of the data, or takes a codec or a name as a ty
   expect(errors).toBe('')
 })
 
+test('options of the exported types can be passed on', () => {
+  const errors = errorsOf(`
+    declare const options: import('client').SubscribeOptions
+    const client = connect('/ws')
+    client.subscribe('a', ({ data }) => typeOf(data).is<Uint8Array>(true), options)
+    client.psubscribe('a*', { ...options, codec: 'text' })
+    function useValue<Data, Value>(given: import('hooks').ChannelOptions<Data, Value>): Value {
+      useChannel('a', { ...given, enabled: false })
+      return useChannel<Data, Value>('a', given).value
+    }`)
+  expect(errors).toBe('')
+})
+
 test('an interface can extend ConnectOptions', () => {
   const errors = errorsOf(`
     interface Options extends ConnectOptions { room: string }
@@ -89,5 +108,135 @@ test('Bytes has a length, holds any buffer or view, and names a channel', () => 
     client.ssubscribe(name, ({ data }) => void data.length)
     void client.publish(name, name)
     void client.spublish(name, name)`)
+  expect(errors).toBe('')
+})
+
+const BINDINGS = `
+  import { computed, ref } from 'vue'
+  import * as vue from 'composables'
+  import { usePresence } from 'hooks'
+  import * as svelte from 'stores'
+  declare function storeOf<Value>(value: Value): svelte.ReadableStore<Value>
+  declare function get<Value>(store: svelte.ReadableStore<Value>): Value
+  const client = connect('/ws')
+`
+
+/** Repeats statements for each binding. `STATE(options)`, which must end its statement, is the state of a channel with these options. */
+function inBindings(statements: string): string {
+  const calls = [
+    "useChannel('a', $1)",
+    "vue.useChannel('a', $1).value",
+    "get(svelte.channel(client, 'a', $1))",
+  ]
+  return calls.map((call) => `{${statements.replaceAll(/STATE\((.*)\)$/gm, call)}}`).join('\n')
+}
+
+// Each schema turns a string into a number, so that its input and output types differ.
+test.each([
+  [
+    'Zod',
+    `import { z } from 'zod'
+     const schema = z.object({ size: z.string().transform(Number) })`,
+  ],
+  [
+    'Valibot',
+    `import * as v from 'valibot'
+     const schema = v.object({ size: v.pipe(v.string(), v.transform(Number)) })`,
+  ],
+  [
+    'ArkType',
+    `import { type } from 'arktype'
+     const schema = type({ size: 'string.numeric.parse' })`,
+  ],
+])('a schema of %s gives the data its output type', (_library, schema) => {
+  const errors = errorsOf(`${BINDINGS}${schema}
+    type Data = { size: number }
+    const typed = connect<{ a: Chat }>('/ws', { codec: 'json' })
+    typed.subscribe('a', ({ data }) => typeOf(data).is<Data>(true), { schema })
+    client.subscribe('a', ({ data }) => typeOf(data).is<Data>(true), { schema })
+    client.subscribe('a', ({ data }) => typeOf(data).is<Data>(true), { schema, codec: 'text' })
+    client.subscribe('a', ({ data }) => typeOf(data).is<Data>(true), { schema, from: 'start' })
+    client.psubscribe('a*', ({ data }) => typeOf(data).is<Data>(true), { schema })
+    client.ssubscribe('a', ({ data }) => typeOf(data).is<Data>(true), { schema })
+    for await (const { data } of client.subscribe('a', { schema })) typeOf(data).is<Data>(true)
+    for await (const { data } of client.subscribe('a', { schema, latest: true })) typeOf(data).is<Data>(true)
+    for await (const { data } of client.psubscribe('a*', { schema })) typeOf(data).is<Data>(true)
+    for (const { data } of await client.history('a', { schema, count: 1 })) typeOf(data).is<Data>(true)
+    // @ts-expect-error The handler takes other data.
+    client.subscribe('a', (message: Message<Chat>) => {}, { schema })
+    // @ts-expect-error The schema, not the codec, determines the data.
+    client.subscribe('a', (message: Message<string>) => {}, { schema, codec: 'text', from: 'start' })
+    // @ts-expect-error The data are not bytes.
+    client.psubscribe('a*', (message: Message) => {}, { schema })
+    // @ts-expect-error The schema, not the channel map, determines the data.
+    typed.subscribe('a', (message: Message<Chat>) => {}, { schema })
+    ${inBindings(`
+      const last = STATE({ schema })
+      typeOf(last.value?.data).is<Data | undefined>(true)
+      const coded = STATE({ schema, codec: 'text', from: 'start' })
+      typeOf(coded.value?.data).is<Data | undefined>(true)
+      const sum = STATE({ schema, initial: 0, reduce: (sum, { data }) => (typeOf(data).is<Data>(true), sum + data.size) })
+      typeOf(sum.value).is<number>(true)
+      const all = STATE({ schema, from: 'start', initial: [] as Data[], reduce: (all, { data }) => (typeOf(data).is<Data>(true), [...all, data]) })
+      typeOf(all.value).is<Data[]>(true)
+      // @ts-expect-error The reducer takes other data.
+      STATE({ schema, initial: 0, reduce: (sum: number, message: Message<Chat>) => sum })
+      // @ts-expect-error The same with a codec and a start.
+      STATE({ schema, codec: 'json', from: 'start', initial: 0, reduce: (sum: number, message: Message<Chat>) => sum })
+    `)}
+    typeOf(get(svelte.channel(client, storeOf('a'), storeOf({ schema }))).value?.data).is<Data | undefined>(true)`)
+  expect(errors).toBe('')
+})
+
+test.each([
+  ["from: 'start'", 'string'],
+  ['from: stored', 'string'],
+  ['from: { last: 5 }', 'string'],
+  ['latest: true', 'string'],
+  ['', 'string | undefined'],
+  ['from: perhapsStored', 'string | undefined'],
+  ['latest: flag', 'string | undefined'],
+])('with { %s }, the position of a message is %s', (start, type) => {
+  const check = `typeOf(message.position).is<${type}>(true)`
+  const uses = ['', "codec: 'text',", 'schema,'].map((reading) => {
+    const options = `${reading} ${start}`
+    return `
+      client.subscribe('a', (message) => ${check}, { ${options} })
+      for await (const message of client.subscribe('a', { ${options} })) ${check}
+      client.subscribe('a', { ${options} }).addEventListener('message', ({ detail: message }) => ${check})
+      client.subscribe('a', { ${options} }).addEventListener('gap', ({ detail }) => detail.spanMs)
+      ${inBindings(`
+        const count = STATE({ initial: 0, reduce: (count, message) => (${check}, count + 1), ${options} })
+        typeOf(count.value).is<number>(true)
+        const { value: message } = STATE({ ${options} })
+        if (message) ${check}
+      `)}`
+  })
+  const errors = errorsOf(`${BINDINGS}
+    declare const schema: import('client').Schema<Chat>
+    declare const stored: string, perhapsStored: string | undefined, flag: boolean
+    ${uses.join('')}`)
+  expect(errors).toBe('')
+})
+
+test('the bindings type loading, position, and options that are refs, getters or stores', () => {
+  const errors = errorsOf(`${BINDINGS}
+    ${inBindings(`
+      const { loading, position } = STATE({})
+      typeOf(loading).is<boolean>(true)
+      typeOf(position).is<string | undefined>(true)
+    `)}
+    typeOf(usePresence('a').loading).is<boolean>(true)
+    typeOf(vue.usePresence('a').value.loading).is<boolean>(true)
+    typeOf(get(svelte.presence(client, storeOf('a'), storeOf({ countOnly: true }))).loading).is<boolean>(true)
+
+    typeOf(vue.useChannel('a', { from: ref('start') }).value.value!.position).is<string>(true)
+    typeOf(vue.useChannel('a', { from: () => 'start' }).value.value!.position).is<string>(true)
+    typeOf(vue.useChannel('a', { from: ref<string>() }).value.value!.position).is<string | undefined>(true)
+    typeOf(vue.useChannel('a', { latest: ref(true) }).value.value!.position).is<string | undefined>(true)
+    typeOf(vue.useChannel('a', { initial: ref(0), reduce: (n) => n + 1 }).value.value).is<number>(true)
+    typeOf(vue.useChannel('a', { from: 'start', initial: computed(() => ['']), reduce: (all, { position }) => [...all, position] }).value.value).is<string[]>(true)
+    typeOf(get(svelte.channel(client, 'a', storeOf({ from: 'start' }))).value!.position).is<string>(true)
+    typeOf(get(svelte.channel(client, 'a', storeOf({ initial: 0, reduce: (n: number) => n + 1 }))).value).is<number>(true)`)
   expect(errors).toBe('')
 })

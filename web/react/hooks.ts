@@ -77,10 +77,12 @@ function useAnyClient(): AnyClient {
   return client
 }
 
+/** Only the overloads for a schema accept one. The others would allow a `reduce` that does not fit it. */
+type NoSchema<Options> = Options extends unknown ? Omit<Options, 'schema'> : never
+
 /** {@link ChannelOptions} that name a codec, which makes the data. */
-type CodedOptions<Choice extends CodecName | AnyCodec, Value> = ChannelOptions<
-  DataOf<Choice>,
-  Value
+type CodedOptions<Choice extends CodecName | AnyCodec, Value> = NoSchema<
+  ChannelOptions<DataOf<Choice>, Value>
 > & { readonly codec: Choice }
 
 /**
@@ -105,7 +107,7 @@ export function useChannel<
   Value = RecordedMessage<DataOf<Choice>> | undefined,
 >(
   name: Bytes | null | undefined,
-  options: FollowOptions<DataOf<Choice>, Value> & { readonly codec: Choice },
+  options: NoSchema<FollowOptions<DataOf<Choice>, Value>> & { readonly codec: Choice },
 ): ChannelSnapshot<Value>
 /**
  * Hears a channel as long as the component is mounted, and renders it again when something comes.
@@ -133,19 +135,19 @@ export function useChannel<
   Value = RecordedMessage<DataIn<RegisteredChannels, Name>> | undefined,
 >(
   name: Name | Binary | null | undefined,
-  options: FollowOptions<DataIn<RegisteredChannels, Name>, Value>,
+  options: NoSchema<FollowOptions<DataIn<RegisteredChannels, Name>, Value>>,
 ): ChannelSnapshot<Value>
 export function useChannel<
   Name extends NameIn<RegisteredChannels>,
   Value = Message<DataIn<RegisteredChannels, Name>> | undefined,
 >(
   name: Name | Binary | null | undefined,
-  options?: ChannelOptions<DataIn<RegisteredChannels, Name>, Value>,
+  options?: NoSchema<ChannelOptions<DataIn<RegisteredChannels, Name>, Value>>,
 ): ChannelSnapshot<Value>
 /** `useChannel<Data>(name)`: you state the type of the data. */
 export function useChannel<Data, Value = Message<Data> | undefined>(
   name: NameIn<RegisteredChannels> | Binary | null | undefined,
-  options?: ChannelOptions<NoInfer<Data>, Value>,
+  options?: NoSchema<ChannelOptions<NoInfer<Data>, Value>>,
 ): ChannelSnapshot<Value>
 export function useChannel(
   name: Bytes | null | undefined,
