@@ -1,6 +1,7 @@
 import { chromium } from 'playwright-core'
 import type { Browser, BrowserContext, BrowserServer, LaunchOptions, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, inject } from 'vitest'
+import { freePort } from '../support/free-port.ts'
 import { findChromium } from '../support/programs.ts'
 
 /** Playwright's default viewport. */
@@ -11,6 +12,31 @@ export const PHONE = { width: 390, height: 844 }
 export async function launchChromium(...args: readonly string[]): Promise<Browser> {
   const options = chromiumOptions()
   return chromium.launch({ ...options, args: [...(options.args ?? []), ...args] })
+}
+
+/**
+ * Starts a Chromium that can suspend the pages of `context`. Close it, whatever happens.
+ *
+ * By default Playwright turns the back/forward cache off, and keeps every page visible, so that a request to freeze one does nothing.
+ */
+export async function launchSuspendingChromium(): Promise<{
+  browser: Browser
+  context: BrowserContext
+}> {
+  const options = chromiumOptions()
+  const port = await freePort()
+  const browser = await chromium.launch({
+    ...options,
+    args: [...(options.args ?? []), `--remote-debugging-port=${port}`],
+    ignoreDefaultArgs: ['--disable-back-forward-cache'],
+  })
+  try {
+    const plain = await chromium.connectOverCDP(`http://127.0.0.1:${port}`, { noDefaults: true })
+    return { browser, context: plain.contexts()[0] as BrowserContext }
+  } catch (error) {
+    await browser.close()
+    throw error
+  }
 }
 
 /** Starts a Chromium that several processes share. Close it, whatever happens. */

@@ -125,19 +125,6 @@ describeInChromium('the client library in Chromium, when', (browser) => {
     expect(await bed.publish('news', 'again')).toBe(1)
   })
 
-  test('the page is frozen in the background: it finds out when it wakes up', async () => {
-    page = await open(['news'])
-    const session = await context.newCDPSession(page)
-    await session.send('Page.setWebLifecycleState', { state: 'frozen' })
-    await bed.command('CLIENT', 'KILL', 'TYPE', 'pubsub')
-    expect(await bed.publish('news', 'missed')).toBe(0)
-    await session.send('Page.setWebLifecycleState', { state: 'active' })
-    await expectUntil(`app.notes.gaps.length === 1 && app.notes.statuses.news === 'live'`)
-    expect(await bed.publish('news', 'heard')).toBe(1)
-    await expectUntil(`app.notes.heard.length === 1`)
-    expect((await notes()).heard).toEqual(['news heard'])
-  })
-
   test('the page is busy for long: it is cut off instead of filling the server, and tells of the gap', async () => {
     await bed.stop()
     await serve({ 'client-output-buffer-limit': 'websocket 256kb 128kb 1' })

@@ -1,10 +1,9 @@
 import { fileURLToPath } from 'node:url'
 import type { Page } from 'playwright-core'
-import { build } from 'vite'
-import type { Plugin, Rolldown } from 'vite'
 import { afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
 import { Bed } from './bed.ts'
 import { describeInChromium } from './chromium.ts'
+import { bundle } from './client-page.ts'
 
 const WEB = fileURLToPath(new URL('../../web/', import.meta.url))
 
@@ -70,37 +69,13 @@ const APP = `
   }
 `
 
-/** Bundles the page: one script. */
-async function bundle(): Promise<string> {
-  const virtual: Plugin = {
-    name: 'app',
-    resolveId: (id) => (id === 'app' ? '\0app.js' : undefined),
-    load: (id) => (id === '\0app.js' ? APP : undefined),
-  }
-  const result = (await build({
-    root: WEB,
-    configFile: false,
-    logLevel: 'error',
-    plugins: [virtual],
-    // Development: only there StrictMode mounts everything twice.
-    mode: 'development',
-    define: { 'process.env.NODE_ENV': '"development"' },
-    build: {
-      write: false,
-      minify: false,
-      rolldownOptions: { input: 'app', output: { format: 'iife', codeSplitting: false } },
-    },
-  })) as Rolldown.RolldownOutput
-  return result.output[0].code
-}
-
 describeInChromium('the hooks in React, in StrictMode', (browser) => {
   let bed: Bed
   let page: Page
   let script: string
 
   beforeAll(async () => {
-    script = await bundle()
+    script = await bundle(APP)
   })
 
   beforeEach(async () => {
