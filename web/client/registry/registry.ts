@@ -106,8 +106,10 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
   /** Asks for those names that the server does not hold. @param others Further requests: the backoff starts over only if they succeed too. */
   protected async askAll(entries: readonly Name[], others: Promise<void>[] = []): Promise<void> {
     const wanted = entries.filter((entry) => !isHeld(entry) && entry.state !== 'preparing')
+    // A name that has been live is no news to the token, so a reconnect needs no checks.
+    const isNew = ({ handles }: Name): boolean => ![...handles].some(({ wasReady }) => wasReady)
     const doubtful = new Set(
-      wanted.filter((entry) => this.#renewalsFor(entry)?.isDoubtful(entry.bytes)),
+      wanted.filter((entry) => this.#renewalsFor(entry)?.isDoubtful(entry.bytes) && isNew(entry)),
     )
     await Promise.all([
       this.#askInBatches(wanted.filter((entry) => !doubtful.has(entry))),

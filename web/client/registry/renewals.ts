@@ -8,6 +8,9 @@ import { verdictOf } from '../verdict.ts'
 /** Channels that need a token within this time share one request. Milliseconds. */
 const WINDOW_MS = 20
 
+/** Further new channels get a token unchecked, because the server limits the rate of commands. */
+const MAX_CHECKS = 32
+
 interface RenewalsHost {
   isOnline(): boolean
   /** Reports whether the last token request named a channel. */
@@ -25,6 +28,8 @@ export class Renewals {
   #current: Promise<boolean> | undefined
   /** The provider has not been called for it yet. */
   #isCollecting = false
+  /** `TOKEN WHY` commands in flight. */
+  #checks = 0
 
   constructor(clock: ClientClock, events: Emitter, host: RenewalsHost) {
     this.#clock = clock
@@ -44,9 +49,13 @@ export class Renewals {
    */
   async prepare(link: Link, command: string, channel: Uint8Array): Promise<boolean> {
     try {
-      if (verdictOf(await link.call(['TOKEN', 'WHY', command, channel])) === 'ok') return false
+      if (++this.#checks <= MAX_CHECKS) {
+        if (verdictOf(await link.call(['TOKEN', 'WHY', command, channel])) === 'ok') return false
+      }
     } catch (error) {
       if (error instanceof ConnectionError) return false
+    } finally {
+      this.#checks--
     }
     if (this.isDoubtful(channel)) await this.request(channel)
     return true

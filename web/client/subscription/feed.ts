@@ -17,8 +17,8 @@ import { textOf } from './pushes.ts'
 /** A consumer of a {@link Feed}: a subscription, or a tab. The feed advances its cursor before each call. */
 export interface Reader {
   readonly cursor: Cursor
-  /** The number of messages that it can take. Once it has refused one, it gets none until {@link Feed.resume}. */
-  room(): number
+  /** Once it has had no room for a message, it gets none until {@link Feed.resume}. */
+  hasRoom(): boolean
   /** Its start is settled. Called before its first message. */
   joined(): void
   deliver(message: RecordedMessage): void
@@ -35,6 +35,8 @@ interface Progress {
   readonly reader: Reader
   /** Only an `attached` reader takes pushes. They wait in an array while it reads its past; otherwise it reads them later. */
   route: 'attached' | 'full' | 'detached' | Pushed[]
+  /** The rest of a part that it had no room for. Reading only what fits would exceed the server's command rate with a small buffer. */
+  unread?: Part | undefined
   retry?: ClientTimer
   isJoined?: boolean
   isCaughtUp: boolean
@@ -158,14 +160,14 @@ export class Feed {
     progress.hasPast ||= progress.isJoined === true
     progress.isCaughtUp = false
     for (let isLast = false; !isLast;) {
-      if (reader.room() <= 0) {
+      if (!reader.hasRoom()) {
         progress.route = 'full'
         return join(progress)
       }
       const held: Pushed[] = (progress.route = [])
       let part: Part
       try {
-        part = await this.#past.read(reader.cursor, this.#seen, reader.room())
+        part = await (progress.unread ?? this.#past.read(reader.cursor, this.#seen))
       } catch (error) {
         // The next connection starts over.
         if (progress.route === held && !(error instanceof ConnectionError))
@@ -177,7 +179,13 @@ export class Feed {
       if (part.steps.length === 1 && !part.steps[0]?.[1])
         reader.cursor.position ??= part.steps[0]?.[0]
       join(progress)
-      for (const step of part.steps) if (progress.route === held) take(progress, step)
+      progress.unread = undefined
+      for (const [at, step] of part.steps.entries()) {
+        if (progress.route === held) take(progress, step)
+        if (progress.route === held) continue
+        progress.unread = { steps: part.steps.slice(at), isLast: false }
+        break
+      }
       if (progress.route !== held) return
       isLast = part.isLast
       if (isLast) this.#attach(progress, held)
@@ -217,7 +225,7 @@ function take(progress: Progress, [position, content]: Step): void {
   const { cursor } = reader
   // A position that the server does not know may be beyond that of its gap.
   if (content !== 'gap' && !isAfter(position, cursor.position)) return
-  if (typeof content === 'object' && reader.room() <= 0) {
+  if (typeof content === 'object' && !reader.hasRoom()) {
     cursor.position ??= justBefore(position)
     progress.route = 'full'
     progress.isCaughtUp = false

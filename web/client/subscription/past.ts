@@ -48,17 +48,16 @@ export class Past {
   /**
    * Reads the next part after a cursor. A past that is incomplete, or cannot be read, is a gap.
    *
-   * @param room The number of messages that the reader can take.
    * @throws {RespcastError} A `ConnectionError`, or a temporary error.
    */
-  async read(cursor: Cursor, seen: Seen, room: number): Promise<Part> {
+  async read(cursor: Cursor, seen: Seen): Promise<Part> {
     const { position, isLatest } = cursor
     try {
       if (!position) return await this.#readLast(cursor, seen)
       if (isCovered(position, seen) && !isAfter(seen.newest, position))
         return last([seen.position ?? position])
       const newest = isLatest ? await this.#readNewest(position, seen) : undefined
-      return newest ?? (await this.#readAfter(position, seen, Math.min(room, PAGE_COUNT)))
+      return newest ?? (await this.#readAfter(position, seen))
     } catch (error) {
       rethrowIfPassing(error)
       const head = await this.#head().catch(rethrowIfPassing)
@@ -97,9 +96,9 @@ export class Past {
     return last([justBefore(step[0]), 'gap'], step, [head])
   }
 
-  async #readAfter(position: Position, seen: Seen, count: number): Promise<Part> {
+  async #readAfter(position: Position, seen: Seen): Promise<Part> {
     const range = ['XRANGE', this.#channel, `(${formatPosition(position)}`, '+']
-    const command = [...range, 'COUNT', `${count}`]
+    const command = [...range, 'COUNT', `${PAGE_COUNT}`]
     let messages: RecordedMessage[]
     try {
       messages = entriesOf(this.#channel, await this.#call([...command, 'WITHTIME', 'STRICT']))

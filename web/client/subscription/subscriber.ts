@@ -96,7 +96,7 @@ export class Subscriber extends Handle implements Untyped {
     this.#delivered = cursor.position
     this.reader = {
       cursor,
-      room: () => (this.#canWait ? this.#buffer.room - this.#sequence.length : Infinity),
+      hasRoom: () => !this.#canWait || this.#buffer.room > this.#sequence.length,
       joined: () => this.enter('live'),
       deliver: (message) => this.deliver(message),
       gap: () => parts.missed(),

@@ -328,7 +328,7 @@ function isFollowed(entry: Subscribed): boolean {
 function startOf({ handles }: Subscribed): Cursor {
   const readers = [...handles].map(({ reader }) => reader)
   const complete = readers.filter(({ cursor }) => !cursor.isLatest)
-  const chosen = complete.find((reader) => reader.room() > 0) ?? complete[0] ?? readers[0]
+  const chosen = complete.find((reader) => reader.hasRoom()) ?? complete[0] ?? readers[0]
   return { ...(chosen?.cursor as Cursor) }
 }
 

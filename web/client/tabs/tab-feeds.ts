@@ -117,7 +117,7 @@ export class TabFeeds<Tab> {
     const resume = (): string => formatPosition(cursor.position as Position)
     return {
       cursor,
-      room: () => Infinity,
+      hasRoom: () => true,
       joined: () => undefined,
       deliver: (message) => {
         const { payload, position, sender, time } = message

@@ -27,7 +27,7 @@ function page(...numbers: number[]): string {
 }
 
 describe('a follower whose buffer is full', () => {
-  const READ = ['XRANGE', 'a', '(7-2', '+', 'COUNT', '2', 'WITHTIME', 'STRICT']
+  const READ = ['XRANGE', 'a', '(7-2', '+', 'COUNT', '1000', 'WITHTIME', 'STRICT']
 
   test.each([
     [{ buffer: { messages: 2, overflow: 'drop-oldest' } }, ['7-3'], '4'],
@@ -61,8 +61,10 @@ describe('a follower whose buffer is full', () => {
     await settle()
     await server.pass(250)
     expect(server.socket.commands()).toEqual([READ])
-    server.socket.receive(page(3, 4))
+    server.socket.receive(page(3, 4, 5))
     expect([await next(), await next(), gaps]).toEqual(['3', '4', []])
+    // The rest of the page needs no command.
+    expect([server.socket.commands(), await next()]).toEqual([[], '5'])
   })
 
   test('reports a gap if it may not read the history', async () => {
