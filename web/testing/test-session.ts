@@ -75,7 +75,7 @@ export class TestSession {
       this.#write(this.#host.published(space, bytesOfString(channel), payload, this.#tokenUser))
     },
     auth: (command) => this.#authenticate(command),
-    ping: () => this.#write('PONG'),
+    ping: ({ echo }) => this.#write(echo ?? 'PONG'),
     other: (command) => this.#runOther(command),
     invalid: ({ error }) => this.#refuse(error),
   }
@@ -268,11 +268,13 @@ export class TestSession {
       if (added.has(key)) follow.set(key, { hasTime })
       this.push('xsubscribe', bytesOfString(key), this.#count)
     }
-    for (const [key, cursor] of added) {
+    const replay = [...added].flatMap(([key, cursor]) => {
       const { gap, records } = this.#host.history.replay(key, cursor)
       if (gap) this.push('xgap', bytesOfString(key), formatPosition(gap))
-      for (const record of records) this.#pushRecord(key, record)
-    }
+      return records.map((record) => ({ key, record }))
+    })
+    replay.sort((a, b) => a.record.position.number - b.record.position.number)
+    for (const { key, record } of replay) this.#pushRecord(key, record)
     if (added.size > 0) this.push('xposition', this.#position)
   }
 

@@ -45,7 +45,7 @@ export interface Commands {
     readonly payload: Uint8Array
   }
   auth: { readonly user: string; readonly secret: string }
-  ping: object
+  ping: { readonly echo: Uint8Array | undefined }
   /** A command that is not in the table. */
   other: object
   /** The server's error for the arguments. */
@@ -71,6 +71,13 @@ export type Handlers<Result> = {
 const SYNTAX_ERROR = invalid('ERR syntax error')
 const NOT_AN_INTEGER = invalid('ERR value is not an integer or out of range')
 export const INVALID_ID = 'ERR Invalid stream ID specified as stream command argument'
+const UNBALANCED = invalid(
+  "ERR Unbalanced 'xsubscribe' list of streams: for each channel an ID or '$' must be specified.",
+)
+
+/** The longest `PX` of a state. */
+const MAX_TTL_MS = 86_400_000
+const INVALID_TTL = invalid(`ERR PX must be an integer from 1 to ${MAX_TTL_MS} (milliseconds)`)
 
 /** The most entries that XRANGE returns. */
 const MAX_COUNT = 1000
@@ -121,7 +128,7 @@ const TABLE = new Map<string, Row>([
   ['PUBLISH', publish('channel')],
   ['SPUBLISH', publish('shard')],
   ['AUTH', [1, 2, ([user = '', secret = '']) => ({ type: 'auth', user, secret })]],
-  ['PING', [0, 1, () => ({ type: 'ping' })]],
+  ['PING', [0, 1, (_, [echo]) => ({ type: 'ping', echo })]],
 ])
 
 /** Reads a request. */
@@ -167,7 +174,7 @@ function readOptions(
 }
 
 function integerOf(text: string): number {
-  return /^-?\d{1,15}$/.test(text) ? Number(text) : Number.NaN
+  return /^(0|-?[1-9]\d{0,17})$/.test(text) ? Number(text) : Number.NaN
 }
 
 function readFollow(args: readonly string[]): Parsed {
@@ -177,7 +184,7 @@ function readFollow(args: readonly string[]): Parsed {
   const last = integerOf(options.get('COUNT') ?? '1')
   if (!(last >= 0)) return NOT_AN_INTEGER
   const channels = args.slice(at + 1)
-  if (channels.length === 0 || channels.length % 2 === 1) return SYNTAX_ERROR
+  if (channels.length === 0 || channels.length % 2 === 1) return UNBALANCED
   const ids = channels.splice(channels.length / 2)
   if (!ids.every((id) => /^([$+]|\d{1,20}(-\d{1,20})?)$/.test(id))) return invalid(INVALID_ID)
   const cursors = new Map(
@@ -205,7 +212,7 @@ function readState([channel = '', text = '', ...rest]: readonly string[]): Parse
   if (!options) return SYNTAX_ERROR
   const ttl = options.get('PX')
   const ttlMs = ttl === undefined ? undefined : integerOf(ttl)
-  if (ttlMs !== undefined && !(ttlMs > 0)) return NOT_AN_INTEGER
+  if (ttlMs !== undefined && !(ttlMs > 0 && ttlMs <= MAX_TTL_MS)) return INVALID_TTL
   return {
     type: 'setState',
     channel,
