@@ -140,7 +140,7 @@ class EventSocket implements ClientSocket {
     publish: (command) =>
       command.space === 'shard' ? this.#unavailable(command) : this.#publish(command),
     auth: (command) => this.#authenticate(command),
-    ping: () => this.#ping(),
+    ping: (command) => this.#ping(command),
     other: (command) => this.#unavailable(command),
     invalid: ({ error }) => this.#error(error),
   }
@@ -220,12 +220,12 @@ class EventSocket implements ClientSocket {
     return this.#names.channel.has(channel) || this.#follows.has(channel)
   }
 
-  #ping(): void {
+  #ping({ echo }: Command<'ping'>): void {
     if (elapsedMs(this.#clock) - this.#heardMs > LONGEST_SILENCE_MS)
       this.#closed(LOST, STREAM_TIMED_OUT)
     // This reply did not pass through the stream, so it proves nothing about the stream's backlog.
     this.#push('lag', this.#lagMs)
-    this.#reply('PONG')
+    this.#reply(echo ?? 'PONG')
   }
 
   /** The time for which messages may still be in flight. */
