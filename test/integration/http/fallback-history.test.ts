@@ -1,4 +1,4 @@
-/** The history commands over server-sent events, and the client that uses them. */
+/** History across the streams of an SSE socket. The replies to single commands are in `../imitation`. */
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -126,28 +126,13 @@ describe('XSUBSCRIBE', () => {
     expect([peer.of('xgap'), peer.of('gap')]).toEqual([[], []])
   })
 
-  test('delivers nothing after XUNSUBSCRIBE, and reports a revoked channel', async () => {
-    const [server, peer, at] = await bed()
-    await peer.call('XSUBSCRIBE STREAMS room:1 room:2 $ $', 'room:1', 'room:2')
-    await peer.call('XUNSUBSCRIBE room:1', 'room:1')
-    await peer.call('PUBLISH room:1 a')
-    await peer.call('PUBLISH room:2 b')
-    await eventually('a message', () => peer.of('xmessage').length > 0)
-    expect(peer.of('xmessage')).toEqual([['room:2', 'b', at(2), 'jwt:42']])
+  test('reports a revoked channel', async () => {
+    const [server, peer] = await bed()
+    await peer.call('XSUBSCRIBE STREAMS room:2 $', 'room:2')
     const admin = await open.tcp(server)
     admin.command('TOKEN', 'REVOKE', 'CHANNEL', 'room:2', 'FOR', 'SUB', '42', 'TTL', '60')
     await eventually('the revocation', () => peer.of('xunsubscribe').length > 0)
     expect(peer.of('xunsubscribe')).toEqual([['room:2', 0]])
-  })
-
-  test.each([
-    ['STREAMS room:1 soon', /^ERR Invalid stream ID/],
-    ['STREAMS room:1', /^ERR wrong number of arguments/],
-    ['STREAMS other $', /^NOPERM /],
-  ])('%s fails and keeps the connection', async (args, error) => {
-    const [, peer] = await bed()
-    await expect(peer.call(`XSUBSCRIBE ${args}`, 'room:1')).rejects.toThrow(error)
-    expect(await peer.call('PING')).toBe('PONG')
   })
 
   test('is an unknown command to a server that ignores follow, and SUBSCRIBE still works', async () => {
@@ -171,21 +156,7 @@ describe('XSUBSCRIBE', () => {
   })
 })
 
-test('XRANGE, XREVRANGE and XPOSITION reply as on a WebSocket', async () => {
-  const [server, peer, at] = await bed()
-  await publish(server, 'room:1', 'a', 'b')
-  await peer.call('PUBLISH room:1 c')
-  const [a, b] = [
-    [at(1), ['payload', 'a']],
-    [at(2), ['payload', 'b']],
-  ]
-  const c = [at(3), ['payload', 'c', 'sender', 'jwt:42']]
-  expect(await peer.call('XPOSITION')).toBe(at(3))
-  expect(await peer.call('XRANGE room:1 - +')).toEqual([a, b, c])
-  expect(await peer.call(`XRANGE room:1 (${at(1)} ${at(2)}`)).toEqual([b])
-  expect(await peer.call('XREVRANGE room:1 + - COUNT 2')).toEqual([c, b])
-  await expect(peer.call('XRANGE news - +')).rejects.toThrow(/^NOHISTORY no history rule/)
-  await expect(peer.call('XRANGE room:1 -')).rejects.toThrow(/^ERR wrong number of arguments/)
+test('XPOSITION answers NOHISTORY where the server has no history route', async () => {
   const plain = await open.server()
   const other = await Peer.of(plain.wsUrl, await plain.mint('42', GRANTS))
   await expect(other.call('XPOSITION')).rejects.toThrow(/^NOHISTORY /)

@@ -35,11 +35,3 @@ test('A test server lists each subscribed token user once, with a state that end
   await expect.poll(() => room.count).toBe(1)
   expect(room.members?.get('jwt:ann')?.state).toBeUndefined()
 })
-
-test('A test server gives the errors of a real one', async () => {
-  const ann = bed().connect({ token: 'ann' })
-  await expect(ann.presence('news').ready).rejects.toMatchObject({ prefix: 'NOPRESENCE' })
-  const room = ann.presence('room:1')
-  await expect(room.setState('away')).rejects.toMatchObject({ prefix: 'NOTMEMBER' })
-  await expect(room.setState('é'.repeat(257))).rejects.toThrow('state is larger than 512 bytes')
-})

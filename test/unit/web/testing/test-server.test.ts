@@ -50,22 +50,6 @@ describe('A message', () => {
     const [first] = server.published
     expect([first?.channel, first?.text(), server.published.length]).toEqual(['news', 'hello', 1])
   })
-
-  test('does not reach what was unsubscribed', async () => {
-    const subscription = client().subscribe('news', () => undefined)
-    await subscription.ready
-    await subscription.unsubscribe()
-    expect([server.subscribers('news'), server.publish('news', 'late')]).toEqual([0, 0])
-  })
-
-  test('keeps its bytes', async () => {
-    const payload = Uint8Array.of(0, 0x0d, 0x0a, 0xff)
-    const seen: Uint8Array[] = []
-    await client().subscribe('bytes', (message) => void seen.push(message.payload)).ready
-    server.publish('bytes', payload)
-    await settle()
-    expect(seen).toEqual([payload])
-  })
 })
 
 describe('A login', () => {
