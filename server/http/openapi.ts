@@ -34,6 +34,7 @@ const FAILURES = {
 const HISTORY_FAILURES = {
   ...FAILURES,
   404: 'No history rule matches the channel (NOHISTORY).',
+  410: 'With strict: messages in the range are missing (GAP).',
 } as const
 
 const CHANNEL_PARAMETER = objectOf({
@@ -45,6 +46,12 @@ const CHANNEL_PARAMETER = objectOf({
 })
 
 const POSITION_TEXT = { type: 'string', pattern: '^\\d+-\\d+$' }
+
+/** It accepts any value, because a URL may have a `time` parameter to defeat caches. */
+const TIME_PARAMETER = {
+  description: 'Adds time to each recorded message. Its value is ignored.',
+  type: 'string',
+}
 
 const POST_FAILURES = {
   ...FAILURES,
@@ -164,6 +171,7 @@ export const EVENTS: FastifySchema = {
         'One comma-separated entry for each follow: a position or last:<n>, optionally prefixed by latest:.',
       type: 'string',
     },
+    time: TIME_PARAMETER,
     login: {
       description:
         'Opens a stream without subscriptions, which reports authentication events only.',
@@ -248,6 +256,12 @@ export const HISTORY: FastifySchema = {
     start: { description: 'Lower bound, as in XRANGE.', type: 'string' },
     end: { description: 'Upper bound, as in XRANGE. Excludes before.', type: 'string' },
     order: { type: 'string', enum: ['desc', 'asc'], default: 'desc' },
+    time: TIME_PARAMETER,
+    strict: {
+      description: 'Responds with 410 instead of skipping missing messages, as STRICT in XRANGE.',
+      type: 'string',
+      maxLength: 0,
+    },
   }),
   response: {
     200: jsonOf('The messages, by default newest first.', {
@@ -255,6 +269,7 @@ export const HISTORY: FastifySchema = {
       required: ['position', 'messages'],
       properties: {
         position: POSITION_TEXT,
+        strict: { description: 'Confirms the strict parameter.', type: 'boolean', enum: [true] },
         messages: { type: 'array', items: { $ref: 'MessageEvent#' } },
       },
       additionalProperties: false,
@@ -318,6 +333,15 @@ const SCHEMAS = {
       ...textOrBytes('pattern', 'channel', 'payload', 'sender'),
       sender: { type: ['string', 'null'] },
       position: POSITION_TEXT,
+      time: {
+        description: 'With the time parameter: when it was recorded, in Unix milliseconds.',
+        type: 'integer',
+      },
+      resume: {
+        description:
+          'With the time parameter, on a stream: the position to resume from after a message of an earlier epoch.',
+        ...POSITION_TEXT,
+      },
     },
     oneOf: eitherOf('channel', 'payload'),
     additionalProperties: false,

@@ -62,9 +62,13 @@ function readAfter(
   query: RangeQuery,
 ): readonly Recorded[] | undefined {
   if (hasGap(bookmarkAt(after, tail, head), tail, head)) return undefined
-  // Numbers continue across epochs, so the first message may be of an earlier epoch than the position.
-  const start = tail.at(tail.search(({ number }) => number > after.number))
-  return start ? readRange(tail, { ...query, start }) : []
+  // Numbers continue across epochs, so a bound of the current epoch may stand for a message of an earlier one.
+  const firstAfter = (bound: Position): Recorded | undefined =>
+    tail.at(tail.search(({ number }) => number > bound.number))
+  const start = firstAfter(after)
+  const beyond = query.end.epoch === head.epoch ? firstAfter(query.end) : undefined
+  const end = beyond ? { epoch: beyond.epoch, number: beyond.number - 1 } : query.end
+  return start ? readRange(tail, { ...query, start, end }) : []
 }
 
 function readOptions(request: Request): RangeOptions | ErrorLine {

@@ -37,6 +37,7 @@ export function readPageQuery(channel: string, query: string): PageQuery | strin
   if (before !== undefined && end !== undefined) return 'before cannot be combined with end'
   if (!isCount(count)) return 'count must be a non-negative integer'
   if (order !== 'asc' && order !== 'desc') return 'order must be asc or desc'
+  if (read.strict?.[0]) return 'strict takes no value'
   const isOldestFirst = order === 'asc'
   return {
     channel,

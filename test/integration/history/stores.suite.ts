@@ -114,6 +114,11 @@ export function testHistoryStore(launch: Launch): void {
         const cases = [
           () => [read('XRANGE', channel, start, end), within.slice(0, count)],
           () => [read('XREVRANGE', channel, end, start), within.toReversed().slice(0, count)],
+          () => [
+            read('XRANGE', channel, start, end, 'STRICT'),
+            // The error line has no payload.
+            from < total - 40 ? [] : within.slice(0, count),
+          ],
           () => [replay('+', 'COUNT', `${count}`), kept.slice(Math.max(0, kept.length - count))],
           () => [replay(start), from + 1 < total - 40 ? ['gap'] : missed],
           () => [replay(start, 'LATEST'), missed.slice(-1)],
@@ -193,6 +198,119 @@ export function testHistoryStore(launch: Launch): void {
     for (const id of [`${epoch}-1`, '5-0', '99999999999999-0']) {
       expect((await follow('room:1', id)).events).toEqual(['gap'])
     }
+  })
+
+  test('gives a message the same time live, in a replay and in a range, on any server', async () => {
+    const { ports, reader, publish, follow } = await bed('room:*')
+    const live = await LineConnection.follow(ports.first, 'room:1', '$', 'WITHTIME')
+    const beforeMs = Date.now()
+    await publish('room:1', 'a')
+    const afterMs = Date.now()
+    await eventually(() => live.events).toEqual(['a'])
+    const [, , , id = '', time] = live.pushes('xmessage')[0] ?? []
+    expect(Number(time)).toBeGreaterThanOrEqual(beforeMs)
+    expect(Number(time)).toBeLessThanOrEqual(afterMs)
+    for (const options of [[], ['LATEST']]) {
+      const replayed = await follow('room:1', '0', 'WITHTIME', ...options)
+      expect(replayed.pushes('xmessage')).toEqual([['xmessage', 'room:1', 'a', id, time]])
+    }
+    const entry = [id, 'payload', 'a', 'time', time]
+    expect(await reader.ask('XRANGE', 'room:1', '-', '+', 'WITHTIME')).toEqual(entry)
+    expect(await reader.ask('XREVRANGE', 'room:1', '+', '-', 'WITHTIME')).toEqual(entry)
+  })
+
+  /** `@` is the epoch, and `^` the one before it. */
+  const STRICT_RANGES = {
+    // Whole: 1 and 2.
+    'XRANGE room:whole (@-0 +': 'a b',
+    'XRANGE room:whole @-0 +': 'a b',
+    'XRANGE room:whole @ @': 'a b',
+    'XRANGE room:whole @-2 +': 'b',
+    'XRANGE room:whole (@-0 (@-2': 'a',
+    'XRANGE room:whole (@-0 + COUNT 1': 'a',
+    'XRANGE room:whole (@-0 + COUNT 0': '',
+    'XRANGE room:whole (@-11 +': '',
+    'XREVRANGE room:whole + (@-0 COUNT 1': 'b',
+    'XRANGE room:whole (@-12 +': 'GAP',
+    'XRANGE room:whole (^-1 +': 'GAP',
+    'XRANGE room:whole (99999999999999-0 +': 'GAP',
+    'XRANGE room:never (@-0 +': '',
+    // Trimmed by its rule: 3 is gone, 4 to 6 are kept.
+    'XRANGE room:full (@-3 +': 'd e f',
+    'XRANGE room:full @-4 +': 'd e f',
+    'XRANGE room:full @-3 +': 'GAP',
+    'XRANGE room:full (@-2 +': 'GAP',
+    'XRANGE room:full @-0 +': 'GAP',
+    'XRANGE room:full - +': 'd e f',
+    'XRANGE room:full 0 +': 'd e f',
+    'XREVRANGE room:full + (@-3': 'f e d',
+    'XREVRANGE room:full + (@-2 COUNT 1': 'GAP',
+    'XREVRANGE room:full (@-6 -': 'e d',
+    // Erased: 7 is gone, 8 is kept.
+    'XRANGE room:erased (@-6 +': 'GAP',
+    'XRANGE room:erased (@-7 +': 'h',
+    'XRANGE room:erased - +': 'h',
+    // 10 was too large for its rule.
+    'XRANGE room:holed (@-9 +': 'GAP',
+    'XRANGE room:holed (@-10 +': 'k',
+    'XRANGE room:holed - +': 'i k',
+  }
+
+  test.each([
+    ['followed', false],
+    ['unused', true],
+  ])('answers a STRICT range of a channel that is %s with GAP or all of it', async (_, isCold) => {
+    const { ports, reader, position, publish, follow } = await bed('room:* count 3 bytes 10')
+    const [epoch = 0] = (await position()).split('-').map(Number)
+    const rows = Object.entries(STRICT_RANGES)
+    const second = await LineConnection.open(ports.second)
+    if (!isCold)
+      for (const name of ['whole', 'full', 'erased', 'holed']) await follow(`room:${name}`)
+    await publish('room:whole', 'a', 'b')
+    await publish('room:full', 'c', 'd', 'e', 'f')
+    await publish('room:erased', 'g')
+    await reader.ask('XTRIM', 'room:erased', 'MAXLEN', '0')
+    await publish('room:erased', 'h')
+    await publish('room:holed', 'i', 'far too large', 'k')
+    const answers: Record<string, string> = {}
+    // The order decides how much of a channel a gateway has loaded.
+    for (const [line] of isCold ? rows.toReversed() : rows) {
+      const words = line.replaceAll('@', `${epoch}`).replaceAll('^', `${epoch - 1}`)
+      const reply = await second.ask(...words.split(' '), 'STRICT')
+      const isGap = reply[0] === 'GAP messages in this range are missing'
+      answers[line] = isGap ? 'GAP' : reply.filter((_word, at) => at % 3 === 2).join(' ')
+    }
+    expect(answers).toEqual(STRICT_RANGES)
+  })
+
+  test('restarts a subscription with REPLACE, without a lost message or a leave', async () => {
+    const { ports, reader, publish } = await bed('room:* count 1000', {
+      presence: 'room:*',
+      'presence-grace': '0',
+    })
+    const session = await LineConnection.open(
+      ports.second,
+      await tokenOf('ann', 0, { presence: ['*'] }),
+    )
+    await session.follow('room:1')
+    await session.ask('PRESENCE', 'SET', 'room:1', 'away')
+    await reader.ask('PRESENCE', 'WATCH', 'room:1')
+    await eventually(() => reader.view('room:1').members).toEqual({ 'jwt:ann': [null, 'away'] })
+    const sent: string[] = []
+    for (let round = 0; round < 5; round++) {
+      const payloads = Array.from({ length: 20 }, (_, at) => `${round}.${at}`)
+      sent.push(...payloads)
+      await Promise.all([publish('room:1', ...payloads), session.follow('room:1', '0', 'REPLACE')])
+      const sinceConfirmation = (): unknown[] => {
+        const pushes = session.pushes('xsubscribe', 'xmessage', 'xgap')
+        const start = pushes.findLastIndex(([kind]) => kind === 'xsubscribe')
+        return pushes.slice(start + 1).map(([, , payload]) => payload)
+      }
+      await eventually(sinceConfirmation).toEqual(sent)
+    }
+    // A leave would have erased the state.
+    expect(await session.ask('PRESENCE', 'SET', 'room:1', 'new', 'NX')).toEqual([])
+    expect(reader.view('room:1').members).toEqual({ 'jwt:ann': [null, 'away'] })
   })
 
   test('names the sender to followers only', async () => {

@@ -1,6 +1,8 @@
 import { describe, expect, test } from 'vitest'
+import { systemClock, type Clock } from '../../../server/base/clock.ts'
 import { formatPosition } from '../../../shared/position.ts'
 import { openEvents, type EventSource } from '../../support/event-source.ts'
+import { FakeClock } from '../../support/fake-clock.ts'
 import { HttpClient } from '../../support/http-client.ts'
 import { eventually, opener } from '../../support/opened.ts'
 import type { TestGateway } from '../../support/server.ts'
@@ -18,8 +20,9 @@ interface Bed {
   readonly stream: (query: string, headers?: Record<string, string>) => Promise<EventSource>
 }
 
-async function bed(directives: Directives = {}): Promise<Bed> {
+async function bed(directives: Directives = {}, clock: Clock = systemClock): Promise<Bed> {
   const server = await open.server({
+    clock,
     directives: { history: [['room:*', 'count', '3', 'sender', 'yes'], ['big:*']], ...directives },
   })
   const token = await server.mint('42', { channels: ['room:*', 'big:*', 'new*'] })
@@ -104,6 +107,25 @@ describe('GET /events?follow', () => {
     expect(await replayOf(source, at(4))).toEqual(expected)
   })
 
+  test.each(['after=0&time', 'starts=0&time=123', 'last=1&latest&time'])(
+    'adds the recorded time with %s',
+    async (query) => {
+      const clock = new FakeClock(Date.now())
+      const { stream, publish, at } = await bed({}, clock)
+      const message = (payload: string, number: number): object => {
+        const time = clock.wallMs()
+        return { channel: 'room:7', payload, position: at(number), sender: null, time }
+      }
+      await publish('room:7 a')
+      const replayed = message('a', 1)
+      clock.advance(5)
+      const source = await stream(`follow=room:7&${query}`)
+      expect((await source.take(4))[2]?.data).toEqual(replayed)
+      await publish('room:7 b')
+      expect((await source.take(1))[0]?.data).toEqual(message('b', 2))
+    },
+  )
+
   test('replays more than the socket takes at once', async () => {
     const { stream, publish, at } = await bed()
     const payloads = Array.from({ length: 90 }, (_, index) => `${index}`.padEnd(10_000, '.'))
@@ -178,6 +200,29 @@ describe('GET /history', () => {
     expect(await read(`end=${at(2)}`)).toEqual(['b', 'a'])
   })
 
+  test('adds times, and with strict confirms a whole range or answers 410', async () => {
+    const clock = new FakeClock(Date.now())
+    const { http, publish, at } = await bed({}, clock)
+    await publish('room:7 a', 'room:7 b', 'room:7 c')
+    await http.post('/publish/room:7', 'd')
+    const read = (query: string) => http.send(`/history/room:7?${query}`)
+    const d = { channel: 'room:7', payload: 'd', position: at(4), sender: 'jwt:42' }
+    expect((await read('count=1&time')).json).toEqual({
+      position: at(4),
+      messages: [{ ...d, time: clock.wallMs() }],
+    })
+    expect((await read(`count=1&start=(${at(1)}&strict`)).json).toEqual({
+      position: at(4),
+      strict: true,
+      messages: [d],
+    })
+    expect(payloadsOf((await read(`start=(${at(0)}`)).json)).toEqual(['d', 'c', 'b'])
+    expect(await read(`start=(${at(0)}&order=asc&strict`)).toMatchObject({
+      status: 410,
+      json: { error: { code: 'GAP', message: 'messages in this range are missing' } },
+    })
+  })
+
   test('returns a large page whole', async () => {
     const { http, publish } = await bed()
     const payloads = Array.from({ length: 90 }, (_, index) => `${index}`.padEnd(10_000, '.'))
@@ -203,6 +248,7 @@ describe('GET /history', () => {
     ['room:7?before=1&end=1', {}, 400, 'BADREQUEST'],
     ['room:7?count=1.5', {}, 400, 'BADREQUEST'],
     ['room:7?order=up', {}, 400, 'BADREQUEST'],
+    ['room:7?strict=false', {}, 400, 'BADREQUEST'],
     ['', {}, 400, 'BADREQUEST'],
   ])('rejects /history/%s with %j: %d %s', async (path, headers, status, code) => {
     const { server, http } = await bed()

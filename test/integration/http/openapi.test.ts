@@ -124,6 +124,8 @@ describe('The OpenAPI document', () => {
     for (const [path, status] of [
       ['', 200],
       ['/room:7', 200],
+      ['/room:7?time&strict', 200],
+      ['/room:7?start=1-1&strict', 410],
       ['/room:7?count=x', 400],
       ['/room:8', 403],
       ['/news', 404],

@@ -115,3 +115,51 @@ test('falling behind on one channel ends the open share of another', () => {
   follower.client.sink.writer?.onWritable()
   expect(follower.read().map((line) => line.split(' ').at(-1))).toEqual(['1', '2', '3', '4', '4'])
 })
+
+test('a follower that falls behind keeps WITHTIME, and REPLACE restarts only its own channel', async () => {
+  const bed = new HistoryBed({ history: [RULE] })
+  const follower = await page(bed)
+  const { sink } = follower.client
+  follower.send('XSUBSCRIBE', 'WITHTIME', 'STREAMS', 'room:1', 'room:2', '$', '$')
+  sink.blocks = true
+  for (let i = 0; i < 100; i++) bed.publish(`room:${1 + (i % 2)}`, 'x'.repeat(10_000))
+  expect(bed.core.followers.counters.behind).toBe(1)
+  const lines = follower.send('XSUBSCRIBE', 'REPLACE', 'STREAMS', 'room:2', bed.at(96))
+  sink.blocks = false
+  sink.drain()
+  sink.writer?.onWritable()
+  lines.push(...follower.read())
+  const ends = (from: readonly string[], channel: string): string[] =>
+    from.flatMap((line) =>
+      line.startsWith(`xmessage ${channel}`) ? (line.split('xx ')[1] ?? '') : [],
+    )
+  const timeMs = bed.core.clock.wallMs()
+  expect(ends(lines, 'room:1')).toEqual(
+    Array.from({ length: 50 }, (_, at) => `${2 * at + 1} ${timeMs}`),
+  )
+  expect(ends(lines.slice(lines.indexOf('xsubscribe room:2 2')), 'room:2')).toEqual(['98', '100'])
+  expect([lines.at(-1), bed.core.followers.counters.behind]).toEqual(['xposition 100', 0])
+})
+
+test('REPLACE works at the subscription limit, and is no join, leave or second follower', async () => {
+  const bed = new HistoryBed({
+    presence: 'room:*',
+    'presence-grace': '0',
+    'notify-events': 'members',
+    'ws-max-subscriptions': '1',
+  })
+  const events = bed.follower()
+  events.send('PSUBSCRIBE', '__respcast__:*')
+  const follower = await page(bed)
+  for (let round = 0; round < 3; round++) {
+    expect(follower.send('XSUBSCRIBE', 'REPLACE', 'STREAMS', 'room:1', '$')).toEqual([
+      'xsubscribe room:1 1',
+      'xposition 0',
+    ])
+    bed.core.clock.advance(1_000)
+  }
+  expect(events.read().map((line) => line.split(' ')[2])).toEqual(['__respcast__:join:room:1'])
+  expect(bed.publish('room:1', 'a')).toBe(':1\r\n')
+  expect(follower.send('XUNSUBSCRIBE')).toEqual(['xmessage room:1 a 1', 'xunsubscribe room:1 0'])
+  expect(bed.core.followers.channelCount).toBe(0)
+})

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { HistoryBed } from '../../../support/history-bed.ts'
+import { tokenFor } from '../../../support/tokens.ts'
 
 function filled(...payloads: string[]) {
   const bed = new HistoryBed({ history: [['room:*', 'count', '5000', 'bytes', '16mb']] })
@@ -41,6 +42,23 @@ test('a range holds at most 1,000 messages and 1 MB, or one larger message', () 
   expect(count(filled('a'.repeat(2_000_000), 'b'))).toBe('*1')
 })
 
+test.each([
+  ['XRANGE - +', '1 payload a 3 payload c'],
+  ['XRANGE - + STRICT', 'GAP messages in this range are missing'],
+  ['XRANGE (@0 + STRICT', 'GAP messages in this range are missing'],
+  ['XREVRANGE + - strict COUNT 2', 'GAP messages in this range are missing'],
+  ['XRANGE (@0 + COUNT 1 STRICT', '1 payload a'],
+  ['XRANGE (@2 + STRICT', '3 payload c'],
+])('%s around a message that is too large for the client: %s', async (line, expected) => {
+  const bed = new HistoryBed({ 'ws-max-message-out': '1kb' })
+  for (const payload of ['a', 'b'.repeat(1_025), 'c']) bed.publish('room:7', payload)
+  const page = bed.follower({ transport: 'websocket', token: tokenFor({ channels: ['room:7'] }) })
+  await page.client.settled()
+  page.read()
+  const [name = '', ...args] = line.replace(/@(\d)/, (_, n) => bed.at(Number(n))).split(' ')
+  expect(page.send(name, 'room:7', ...args)).toEqual([expected])
+})
+
 test('XTRIM erases a channel, and a resume across it is a gap', () => {
   const bed = filled('a', 'b')
   const client = bed.follower()
@@ -55,6 +73,9 @@ test.each([
   ['XTRIM news MAXLEN 0', "NOHISTORY no history rule matches 'news'"],
   ['XRANGE room:7 x +', 'ERR Invalid stream ID specified as stream command argument'],
   ['XRANGE room:7 - + LIMIT 1', 'ERR syntax error'],
+  ['XRANGE room:7 - + STRICT COUNT', 'ERR syntax error'],
+  ['XRANGE room:7 - + COUNT 1 COUNT 2', 'ERR syntax error'],
+  ['XRANGE room:7 - + REPLACE', 'ERR syntax error'],
   ['XRANGE room:7 - + COUNT x', 'ERR value is not an integer or out of range'],
   ['XTRIM room:7 MAXLEN 5', 'ERR XTRIM supports only MAXLEN 0'],
 ])('%s is rejected, and nothing is lost', (line, error) => {
