@@ -24,13 +24,14 @@ export function readWatches(query: string): string[][] | string {
 
 /**
  * The comments about presence that open a stream. A server without presence ignores watches, which clients detect by the absence of
- * `watching`. Each `member` names a channel that the user leaves only when the stream ends.
+ * `watching`. An older one ignores `ttlMs` and sets the state for good, so clients look for `state-ttl` before they send it. Each
+ * `member` names a channel that the user leaves only when the stream ends.
  */
 export function presenceComments(
   { identity, subscriptions }: Client,
   presence: Pick<Presence, 'hasRule'>,
 ): string {
-  const watching = subscriptions.names('watch').size > 0 ? ': watching\n' : ''
+  const watching = subscriptions.names('watch').size > 0 ? ': watching\n: state-ttl\n' : ''
   if (identity.token === undefined) return watching
   const channels = new Set([
     ...subscriptions.names('channel').keys(),

@@ -1,10 +1,11 @@
-/** The PRESENCE commands over server-sent events, and the client that uses them. */
+/** Presence across the streams of an SSE socket. The replies to single commands are in `../imitation`. */
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { text } from 'node:stream/consumers'
 import { describe, expect, test } from 'vitest'
 import { systemClock, type Clock } from '../../../server/base/clock.ts'
-import { byteString, utf8Bytes } from '../../../shared/bytes.ts'
+import { byteString } from '../../../shared/bytes.ts'
 import type { RespValue } from '../../../shared/resp/types.ts'
 import { offerSubprotocols } from '../../../shared/subprotocol.ts'
 import { Link } from '../../../web/client/connection/link.ts'
@@ -73,59 +74,6 @@ async function bed(more: Directives = {}, clock: Clock = systemClock) {
 }
 
 describe('PRESENCE over server-sent events', () => {
-  test('watches, sets any text as state, switches to counts and unwatches', async () => {
-    const { server, admin } = await bed()
-    const { call, view, countOf } = await peerOf(server.wsUrl)
-    const [, watched] = await Promise.all([
-      call('SUBSCRIBE room:7', 'room:7'),
-      call('presence watch room:7'),
-    ])
-    expect(watched).toBe('OK')
-    const state = 'ä\n\u2028event:\u2029'
-    expect(await call(`PRESENCE SET room:7 ${state}`)).toBe('OK')
-    await eventually(() => view.members).toEqual({
-      'jwt:ann': [null, byteString(utf8Bytes(state))],
-    })
-    expect(await call('PRESENCE WATCH room:7 COUNT')).toBe('OK')
-    await eventually(() => [view.count, view.members]).toEqual([1, undefined])
-    await call('PRESENCE WATCH room:7')
-    await eventually(() => view.types.at(-1)).toBe('snapshot')
-    await admin.ask('PRESENCE', 'WATCH', 'room:7')
-    expect(await call('PRESENCE UNWATCH')).toBe('OK')
-    const before = countOf('presence')
-    await call('PRESENCE SET room:7 gone')
-    await eventually(() => admin.view('room:7').members).toEqual({ 'jwt:ann': [null, 'gone'] })
-    await call('PUBLISH room:7 after')
-    await eventually(() => countOf('message')).toBe(1)
-    expect(countOf('presence')).toBe(before)
-  })
-
-  test('replies to each rejected command, and keeps the other watches', async () => {
-    const { server } = await bed()
-    const { call, view } = await peerOf(server.wsUrl)
-    const commands = [
-      'WATCH news',
-      'WATCH room:7',
-      'WATCH secret:1',
-      'WATCH room:7 x',
-      'SET room:7 x',
-      'SET news x',
-      `SET room:7 ${'x'.repeat(513)}`,
-      'COUNT room:7',
-    ]
-    expect(await Promise.all(commands.map((command) => call(`PRESENCE ${command}`)))).toEqual([
-      "-NOPRESENCE no presence rule matches 'news'",
-      'OK',
-      expect.stringMatching(/^-NOPERM /),
-      '-ERR syntax error',
-      '-NOTMEMBER subscribe first',
-      "-NOPRESENCE no presence rule matches 'news'",
-      '-ERR state is larger than 512 bytes',
-      '-ERR PRESENCE COUNT is not available over server-sent events',
-    ])
-    await eventually(() => view.members).toEqual({})
-  })
-
   test('keeps the member and its state while streams are replaced', async () => {
     const { server, events } = await bed()
     const { call, view } = await peerOf(server.wsUrl)
@@ -168,6 +116,30 @@ describe('PRESENCE over server-sent events', () => {
     await call('UNSUBSCRIBE news', 'news')
     await call('PING')
     expect(countOf('gap')).toBe(gaps)
+  })
+
+  test.each([
+    ['sends nothing', ': watching\n', []],
+    ['clears the state', ': watching\n: state-ttl\n', ['typing', '']],
+  ])('%s if PX meets a server that ignores it, behind %j', async (_name, comments, expected) => {
+    const states: string[] = []
+    const old = createServer((request, response) => {
+      if (request.method === 'GET') response.write(`retry: 3000\n${comments}\n`)
+      else {
+        void text(request).then((state) => {
+          states.push(state)
+          return response.writeHead(204).end()
+        })
+      }
+    })
+    await once(old.listen(0, '127.0.0.1'), 'listening')
+    open.onEnd(() => old.close().closeAllConnections())
+    const { call } = await peerOf(`ws://127.0.0.1:${(old.address() as AddressInfo).port}/ws`)
+    await call('PRESENCE WATCH room:7')
+    expect(await call('PRESENCE SET room:7 typing PX 3000')).toBe(
+      '-ERR the server does not support a TTL for states',
+    )
+    expect(states).toEqual(expected)
   })
 
   test('reports a server that has no presence', async () => {

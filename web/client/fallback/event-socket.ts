@@ -61,6 +61,8 @@ const NO_XSUBSCRIBE = "ERR unknown command 'XSUBSCRIBE'"
 /** The same for a server without presence. */
 const NO_PRESENCE = "ERR unknown command 'PRESENCE'"
 
+const NO_TTL = 'ERR the server does not support a TTL for states'
+
 /** The close that an answer of HTTP stands for, where it refuses a stream. */
 const CLOSES: Readonly<Record<number, CloseName>> = {
   401: 'unauthorized',
@@ -114,6 +116,8 @@ class EventSocket implements ClientSocket {
   readonly #watches = new Map<string, boolean>()
   /** The server has ignored `presence`. */
   #lacksPresence = false
+  /** The server of the stream in use would ignore `ttlMs`. */
+  #lacksTtl = false
   /** The channels that the stream in use makes its user a member of. */
   #rooms = new Set<string>()
   /** Ends the stream in use. */
@@ -391,6 +395,7 @@ class EventSocket implements ClientSocket {
   }
 
   async #setState(command: Command<'setState'>): Promise<void> {
+    if (command.ttlMs !== undefined && this.#lacksTtl) return this.#error(NO_TTL)
     const post = (state: Uint8Array): Promise<Response> =>
       this.#fetchTwice(this.#at('presence') + stateTarget(command), {
         method: 'POST',
@@ -402,9 +407,9 @@ class EventSocket implements ClientSocket {
       const response = await post(command.state)
       if (response.status !== 204 || command.ttlMs === undefined)
         return this.#reply(await stateReply(response))
-      // An older server has ignored the TTL, and would keep the state for good.
+      // An older server than the stream's has ignored the TTL, and would keep the state for good.
       await post(new Uint8Array())
-      this.#error('ERR the server does not support a TTL for states')
+      this.#error(NO_TTL)
     } catch {
       // Also a server without this route, if it is of another origin. The stream is unaffected.
       this.#error(`ERR PRESENCE SET failed: no valid response from ${this.#at('presence')}`)
@@ -487,6 +492,7 @@ class EventSocket implements ClientSocket {
     const comments = linesOf(first, ': ')
     this.#lacksHistory ||= /[?&]follow=/.test(url) && !comments.includes('following')
     this.#lacksPresence ||= /&presence(-count)?=/.test(url) && !comments.includes('watching')
+    this.#lacksTtl = comments.includes('watching') && !comments.includes('state-ttl')
     if (
       (this.#lacksHistory && this.#follows.size > 0) ||
       (this.#lacksPresence && this.#watches.size > 0)
