@@ -1,9 +1,8 @@
+import { MAX_STATE_BYTES, MAX_STATE_TTL_MS } from '../../shared/state-limits.ts'
 import type { Eventually } from '../base/eventually.ts'
 import type { ErrorLine } from '../resp/reply-writer.ts'
 
-export const MAX_STATE_BYTES = 512
-/** One day. */
-export const MAX_STATE_TTL_MS = 86_400_000
+export { MAX_STATE_BYTES, MAX_STATE_TTL_MS }
 /** For errors. */
 export const STATE_TTL_RANGE = `an integer from 1 to ${MAX_STATE_TTL_MS} (milliseconds)`
 

@@ -4,6 +4,7 @@ import { formatPosition } from '../../shared/position.ts'
 import { RespReader } from '../../shared/resp/reader.ts'
 import type { RespValue } from '../../shared/resp/types.ts'
 import { encodeValue } from '../../shared/resp/writer.ts'
+import { MAX_STATE_BYTES } from '../../shared/state-limits.ts'
 import { readSubprotocols } from '../../shared/subprotocol.ts'
 import { commandOf, dispatch, INVALID_ID } from '../client/imitation/commands.ts'
 import type { Command, Handlers } from '../client/imitation/commands.ts'
@@ -32,8 +33,6 @@ interface SessionHost {
   ): number
   closed(): void
 }
-
-const MAX_STATE_BYTES = 512
 
 /** One connection of a client, as the server sees it. */
 export class TestSession {

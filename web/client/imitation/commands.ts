@@ -1,4 +1,5 @@
 import { bytesOfString, byteString } from '../../../shared/bytes.ts'
+import { MAX_STATE_TTL_MS } from '../../../shared/state-limits.ts'
 import { cursorOf } from '../subscription/cursor.ts'
 import type { Cursor } from '../subscription/cursor.ts'
 import type { SubscriptionKind } from '../types.ts'
@@ -75,9 +76,9 @@ const UNBALANCED = invalid(
   "ERR Unbalanced 'xsubscribe' list of streams: for each channel an ID or '$' must be specified.",
 )
 
-/** The longest `PX` of a state. */
-const MAX_TTL_MS = 86_400_000
-const INVALID_TTL = invalid(`ERR PX must be an integer from 1 to ${MAX_TTL_MS} (milliseconds)`)
+const INVALID_TTL = invalid(
+  `ERR PX must be an integer from 1 to ${MAX_STATE_TTL_MS} (milliseconds)`,
+)
 
 /** The most entries that XRANGE returns. */
 const MAX_COUNT = 1000
@@ -212,7 +213,7 @@ function readState([channel = '', text = '', ...rest]: readonly string[]): Parse
   if (!options) return SYNTAX_ERROR
   const ttl = options.get('PX')
   const ttlMs = ttl === undefined ? undefined : integerOf(ttl)
-  if (ttlMs !== undefined && !(ttlMs > 0 && ttlMs <= MAX_TTL_MS)) return INVALID_TTL
+  if (ttlMs !== undefined && !(ttlMs > 0 && ttlMs <= MAX_STATE_TTL_MS)) return INVALID_TTL
   return {
     type: 'setState',
     channel,

@@ -1,4 +1,7 @@
+import { utf8Bytes } from '../../../shared/bytes.ts'
 import type { CommandArgument } from '../../../shared/resp/command.ts'
+import { MAX_STATE_BYTES, MAX_STATE_TTL_MS } from '../../../shared/state-limits.ts'
+import { mayBeUnsupported, ReplyError } from '../errors.ts'
 import type { StateOptions } from './types.ts'
 
 /** The state that this page last set in a room. It is kept because the server forgets it with the member. */
@@ -27,8 +30,8 @@ export function ownStateOf(
   nowMs: number,
 ): OwnState {
   if (typeof text !== 'string') throw new TypeError('state must be a string')
-  if (ttlMs !== undefined && !(Number.isFinite(ttlMs) && ttlMs > 0))
-    throw new TypeError('ttlMs must be a positive number of milliseconds')
+  if (ttlMs !== undefined && !(Number.isFinite(ttlMs) && ttlMs > 0 && ttlMs <= MAX_STATE_TTL_MS))
+    throw new TypeError('ttlMs must be a positive number of milliseconds, at most one day')
   return { text, untilMs: nowMs + (ttlMs ?? Infinity), user, phase: 'kept' }
 }
 
@@ -41,4 +44,12 @@ export function setCommand(
 ): CommandArgument[] {
   const expiry = untilMs < Infinity ? ['PX', `${Math.max(1, Math.round(untilMs - nowMs))}`] : []
   return ['PRESENCE', 'SET', channel, text, ...expiry, ...(isRestore ? ['NX'] : [])]
+}
+
+/** Names the cause if a valid state with a TTL is rejected: an older server complains only about the number of arguments. */
+export function explained(error: unknown, { text, untilMs }: OwnState): unknown {
+  const isValid = untilMs < Infinity && utf8Bytes(text).length <= MAX_STATE_BYTES
+  if (!isValid || !mayBeUnsupported(error)) return error
+  const { message } = error as ReplyError
+  return new ReplyError('ERR_REPLY', `${message} (an older server does not support a TTL)`, 'ERR')
 }

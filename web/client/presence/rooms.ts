@@ -7,7 +7,7 @@ import type { RespcastError } from '../errors.ts'
 import { isHeld, Registry } from '../registry/registry.ts'
 import type { Entry, RegistryParts } from '../registry/registry.ts'
 import type { Bytes, Denial } from '../types.ts'
-import { ownStateOf, setCommand } from './own-state.ts'
+import { explained, ownStateOf, setCommand } from './own-state.ts'
 import type { OwnState } from './own-state.ts'
 import { Room } from './room.ts'
 import type { PresenceOptions, StateOptions } from './types.ts'
@@ -200,7 +200,7 @@ export class Rooms extends Registry<Room, Watched> {
       own.phase = 'applied'
     } catch (error) {
       if (error instanceof ConnectionError) own.isInFlight = false
-      else if (!(isEarly && isNotMember(error))) throw error
+      else if (!(isEarly && isNotMember(error))) throw explained(error, own)
     }
   }
 }

@@ -249,7 +249,7 @@ describe("a room's own state", () => {
     expect(server.socket.commands()).toEqual([['SUBSCRIBE', 'room'], setOf('viewing')])
   })
 
-  test.each([0, -1, Number.NaN, '5'])('rejects the TTL %s', async (ttlMs) => {
+  test.each([0, -1, Number.NaN, '5', 86_400_001])('rejects the TTL %s', async (ttlMs) => {
     const { room } = await watching()
     await expect(room.setState('a', { ttlMs } as never)).rejects.toThrow('ttlMs must be a positive')
   })
