@@ -85,6 +85,7 @@ describe.each(['a WebSocket', 'server-sent events', 'shared tabs'])('A follower 
       from: 'start',
     })
     await reading.caughtUp
+    expect(stored).toEqual([1, 2].map((number) => `${head.epoch + 1}-${number}`))
     first.close()
     await publish('room:1', 'c')
     const second = client()

@@ -118,7 +118,9 @@ describe.each(['one client', 'shared tabs'])('A later subscriber in %s', (where)
     drop()
     await publish('room:1', '5', '6', '7')
     await early.has(...numbers(8))
-    await watch(later, 'room:1', { from }).has(...numbers(8))
+    const late = watch(later, 'room:1', { from })
+    await late.subscription.caughtUp
+    expect(late.seen).toEqual(numbers(8))
   })
 
   test('keeps the user in its room while it ends the conflation', async () => {

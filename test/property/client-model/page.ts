@@ -30,9 +30,9 @@ export interface PageParts {
   readonly url: string
   readonly transport: Transport
   readonly resume: boolean
-  mint(user: string): Promise<string>
+  readonly mint: (user: string) => Promise<string>
   /** The worker that the tabs of a user share. */
-  hubOf(user: string): Client.OpenSocket
+  readonly hubOf: (user: string) => Client.OpenSocket
 }
 
 /** One client in an environment that can sleep. */

@@ -63,7 +63,8 @@ export class World {
     const parts = {
       library,
       url: stage.url,
-      mint: (user: string) => stage.server.mint(user, { channels: ['room:*'], presence: ['room:*'] }),
+      mint: (user: string) =>
+        stage.server.mint(user, { channels: ['room:*'], presence: ['room:*'] }),
       hubOf: (user: string) => hubs.get(user)!,
     }
     this.pages = setups.map((setup, at) => new Page({ ...parts, ...setup }, this.#users[at >> 1]))
@@ -146,14 +147,18 @@ export class World {
     })
     for (const reader of awake) reader.take(0)
     await this.#until(async () => {
-      const pings = this.pages.map(({ client, isAsleep }) => isAsleep || client.call('PING'))
+      const pings = this.pages.flatMap(({ client, isAsleep }) =>
+        isAsleep ? [] : client.call('PING'),
+      )
       const results = await Promise.allSettled(pings)
       if (results.some(({ status }) => status === 'rejected')) return 'a page is not online'
       if (awake.some(({ isLive }) => !isLive)) return 'a reader is not live'
       if (this.#users.some((user) => this.#isBetweenConnections(user))) return 'a page is away'
       // Only now, so that no grace period ends during a reconnect.
       this.#stage.clock.advance(500)
-      return this.#users.map((user) => this.#wrongMembership(user) ?? this.#wrongState(user)).find(Boolean)
+      return this.#users
+        .map((user) => this.#wrongMembership(user) ?? this.#wrongState(user))
+        .find(Boolean)
     })
     for (const user of this.#users) this.#noteMember(user)
     this.#wasCut = false
@@ -218,7 +223,9 @@ export class World {
   #isBetweenConnections(user: string): boolean {
     const { clients } = this.#stage.server.core
     const isSubscribed = [...clients.ofUser(`jwt:${user}`)].some(({ subscriptions }) =>
-      (['channel', 'follow'] as const).some((space) => subscriptions.names(space).has(this.channels[0].name)),
+      (['channel', 'follow'] as const).some((space) =>
+        subscriptions.names(space).has(this.channels[0].name),
+      ),
     )
     return !isSubscribed && this.#holdersOf(user).length > 0
   }
@@ -238,7 +245,9 @@ export class World {
     const stayed = this.#stayed(user)
     if (stayed && serial !== stayed.serial) return `${user} left and joined again`
     const isRight = stayed?.state ? state === stayed.state : (state ?? user).startsWith(user)
-    return isRight ? undefined : `${user} has the state ${state}, expected ${stayed?.state ?? 'its own'}`
+    return isRight
+      ? undefined
+      : `${user} has the state ${state}, expected ${stayed?.state ?? 'its own'}`
   }
 
   #noteMember(user: string): void {

@@ -16,7 +16,8 @@ describe.each([
 ])('a schema of %s', (_name, schema) => {
   function expectReports(errors: unknown[]): void {
     expect(errors.every((error) => error instanceof DecodeError)).toBe(true)
-    expect(errors.map(({ message, issues }) => [message, issues?.length]).sort()).toEqual([
+    const sorted = errors.toSorted((a, b) => a.message.localeCompare(b.message))
+    expect(sorted.map(({ message, issues }) => [message, issues?.length])).toEqual([
       [expect.stringMatching(/^Cannot decode message on news: SyntaxError/), undefined],
       [expect.stringMatching(/^Cannot decode message on news: text: /), 1],
     ])
