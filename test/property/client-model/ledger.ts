@@ -36,12 +36,7 @@ export class Ledger {
   /** The epoch in which it first subscribed. */
   readonly #firstEpoch: number
 
-  constructor(
-    channel: Channel,
-    timeline: Timeline,
-    from: Position | undefined,
-    isLatest: boolean,
-  ) {
+  constructor(channel: Channel, timeline: Timeline, from: Position | undefined, isLatest: boolean) {
     this.#channel = channel
     this.#timeline = timeline
     this.#isLatest = isLatest
