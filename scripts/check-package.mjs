@@ -59,7 +59,7 @@ function pathsOf({ bin = {}, exports, unpkg, jsdelivr, sideEffects = [] }) {
 function importsOf(file) {
   const text = readFileSync(file, 'utf8').replaceAll(/\/\*[^]*?\*\/|^\s*\/\/.*$/gm, '')
   return [
-    ...text.matchAll(/(?:\bfrom|\bimport\(|^import|declare module)\s*['"]([^'"]+)['"]/gm),
+    ...text.matchAll(/(?:(?<!['"])\bfrom|\bimport\(|^import|declare module)\s*['"]([^'"]+)['"]/gm),
   ].map((match) => match[1])
 }
 
