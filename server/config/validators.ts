@@ -71,7 +71,9 @@ export function addValidators(config: Config): void {
       return `there are ${length} presence rules, and the limit is ${MAX_PRESENCE_RULES}`
     }
     if (length === 0) {
-      const needy = settings.list('notify-events').find((name) => name !== 'sessions')
+      const needy = settings
+        .list('notify-events')
+        .find((name) => name === 'members' || name === 'occupancy')
       return needy && `notify-events ${needy} requires a presence rule, as in: presence room:*`
     }
     if (settings.text('upstream') === '' || settings.boolean('upstream-control')) return undefined

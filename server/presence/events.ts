@@ -1,11 +1,13 @@
+import { toByteString } from '../base/byte-string.ts'
 import type { Clock, Timer } from '../base/clock.ts'
 import type { Scheduler } from '../base/scheduler.ts'
 import { type Broker, PUBLISH_DENIED } from '../broker/broker.ts'
 import type { Client } from '../client/client.ts'
 import type { Settings } from '../config/settings.ts'
+import { jsonField } from '../delivery/event.ts'
 import { payloadOf } from '../delivery/segment.ts'
 import type { ErrorLine } from '../resp/reply-writer.ts'
-import { EVENT_PREFIX } from '../../shared/event-channels.ts'
+import { EVENT_FEED, EVENT_PREFIX } from '../../shared/event-channels.ts'
 import type { SessionChange } from '../token/session/sessions.ts'
 
 /** A denied event is sent again this often, because an unready gateway may get no other event to find out with. */
@@ -23,6 +25,7 @@ export class Events {
   readonly hasMembers: boolean
   readonly hasOccupancy: boolean
   readonly hasSessions: boolean
+  readonly hasFeed: boolean
   readonly #parts: EventParts
   /** Set from a denied event until the upstream answers its repetition otherwise. */
   #retry: Timer | undefined
@@ -34,6 +37,7 @@ export class Events {
     this.hasMembers = classes.includes('members')
     this.hasOccupancy = classes.includes('occupancy')
     this.hasSessions = classes.includes('sessions')
+    this.hasFeed = classes.includes('feed')
   }
 
   get problems(): readonly string[] {
@@ -55,27 +59,39 @@ export class Events {
 
   /** @param count The members of the room with this one. */
   joined(room: string, user: string, count: number): void {
-    if (this.hasOccupancy && count === 1) this.#publish('occupied', room, '')
-    if (this.hasMembers) this.#publish('join', room, user)
+    if (this.hasOccupancy && count === 1) this.#ofRoom('occupied', room)
+    if (this.hasMembers) this.#ofRoom('join', room, user)
   }
 
   /** @param count The members of the room without this one. */
   left(room: string, user: string, count: number): void {
-    if (this.hasMembers) this.#publish('leave', room, user)
-    if (this.hasOccupancy && count === 0) this.#publish('vacated', room, '')
+    if (this.hasMembers) this.#ofRoom('leave', room, user)
+    if (this.hasOccupancy && count === 0) this.#ofRoom('vacated', room)
   }
 
   /** A refreshed token is the same session, and an HTTP request is none. */
   sessionChanged({ client, before, after }: SessionChange): void {
     if (before?.userName === after?.userName || client.origin.transport === 'http') return
     const reason = client.closeCause?.name ?? 'logged-out'
-    if (before) this.#publish('disconnect', before.userName, sessionJson(client, reason))
-    if (after) this.#publish('connect', after.userName, sessionJson(client))
+    if (before) this.#ofSession('disconnect', before.userName, sessionJson(client, reason))
+    if (after) this.#ofSession('connect', after.userName, sessionJson(client))
+  }
+
+  #ofRoom(type: string, room: string, user?: string): void {
+    this.#publish(`${EVENT_PREFIX}${type}:${room}`, user ?? '')
+    if (!this.hasFeed) return
+    const member = user === undefined ? '' : `,${field('user', user)}`
+    this.#publish(EVENT_FEED, `{"type":"${type}",${field('channel', room)}${member}}`)
+  }
+
+  #ofSession(type: string, user: string, json: string): void {
+    this.#publish(`${EVENT_PREFIX}${type}:${user}`, json)
+    if (!this.hasFeed) return
+    this.#publish(EVENT_FEED, `{"type":"${type}",${field('user', user)},${json.slice(1)}`)
   }
 
   /** Later, because the cause may be in the middle of a delivery or a command. */
-  #publish(kind: string, subject: string, payload: string): void {
-    const key = `${EVENT_PREFIX}${kind}:${subject}`
+  #publish(key: string, payload: string): void {
     this.#parts.scheduler.enqueue('events', () => this.#send(key, payload, false))
   }
 
@@ -100,6 +116,11 @@ export function withEventsRule(problem: string): string {
   return problem.includes(EVENT_PREFIX)
     ? `${problem}; notify-events needs &${EVENT_PREFIX}*`
     : problem
+}
+
+/** A member of a JSON object. Both the value and the result are byte strings. */
+function field(name: string, value: string): string {
+  return toByteString(jsonField(name, Buffer.from(value, 'latin1')))
 }
 
 function sessionJson({ id, origin }: Client, reason?: string): string {

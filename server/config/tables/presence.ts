@@ -23,13 +23,17 @@ export const PRESENCE = {
   ),
   'notify-events': list(
     '',
-    'Classes of events that are published on `__respcast__:*` channels for backends: `members`, `occupancy`, `sessions`.',
+    'Classes of events that are published on `__respcast__:*` channels for backends: `members`, `occupancy`, `sessions`. With `feed`, they are also published as JSON on `__respcast__:events`.',
     {
       ...AT_START,
       check: (words) => {
-        const unknown = words.find((word) => !['members', 'occupancy', 'sessions'].includes(word))
-        if (unknown === undefined) return undefined
-        return `unknown class '${shown(unknown)}', expected members, occupancy or sessions`
+        const unknown = words.find(
+          (word) => !['members', 'occupancy', 'sessions', 'feed'].includes(word),
+        )
+        if (unknown !== undefined)
+          return `unknown class '${shown(unknown)}', expected members, occupancy, sessions or feed`
+        if (words.length === 0 || words.some((word) => word !== 'feed')) return undefined
+        return 'feed only repeats other classes, as in: notify-events sessions feed'
       },
     },
   ),

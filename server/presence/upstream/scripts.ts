@@ -1,6 +1,7 @@
-import { EVENT_PREFIX } from '../../../shared/event-channels.ts'
+import { EVENT_FEED, EVENT_PREFIX } from '../../../shared/event-channels.ts'
 import { findDenied } from '../../upstream/requirements.ts'
 import { scriptOf } from '../../upstream/script.ts'
+import { JSON_FIELD } from './json-field.ts'
 
 /** The layout of the keys. A gateway leaves any other alone. */
 export const FORMAT = '1'
@@ -40,11 +41,12 @@ end
 /**
  * Checks permissions before the first write: a script is not rolled back, and the error of a denied call may not name what it lacks.
  *
- * ARGV: 1 the caller's holder, 2 the classes of events: `m` for members, `o` for occupancy.
+ * ARGV: 1 the caller's holder, 2 the classes of events: `m` for members, `o` for occupancy, `f` for the feed.
  */
 const PERMISSIONS = `
 local own = state .. ':h:' .. ARGV[1]
 local hasMembers, hasOccupancy = string.find(ARGV[2], 'm'), string.find(ARGV[2], 'o')
+local hasFeed = (hasMembers or hasOccupancy) and string.find(ARGV[2], 'f')
 local denied, checked = {}, {}
 
 local function need(command, target, ...)
@@ -72,6 +74,7 @@ need('sadd', own, 0)
 need('srem', own, 0)
 need('hdel', rooms, 0)
 need('hlen', rooms)
+if hasFeed then need('publish', '${EVENT_FEED}', '') end
 `
 
 /**
@@ -96,8 +99,13 @@ local function report(room, user, profile)
   changes[room] = changes[room] or {}
   table.insert(changes[room], #user .. ' ' .. #profile .. ' ' .. user .. profile)
 end
-local function notify(isOn, kind, room, payload)
-  if isOn then redis.call('PUBLISH', '${EVENT_PREFIX}' .. kind .. ':' .. room, payload) end
+${JSON_FIELD}
+local function notify(isOn, kind, room, user)
+  if not isOn then return end
+  redis.call('PUBLISH', '${EVENT_PREFIX}' .. kind .. ':' .. room, user or '')
+  if not hasFeed then return end
+  local member = user and ',' .. jsonField('user', user) or ''
+  redis.call('PUBLISH', '${EVENT_FEED}', '{"type":"' .. kind .. '",' .. jsonField('channel', room) .. member .. '}')
 end
 local function split(profile)
   local _, stop, infoLength, stateLength = string.find(profile, '^(%S+) (%S+) ')
@@ -127,7 +135,7 @@ local function leave(holder, room, user)
   counts[room] = counts[room] - 1
   report(room, user, '')
   notify(hasMembers, 'leave', room, user)
-  notify(hasOccupancy and counts[room] == 0, 'vacated', room, '')
+  notify(hasOccupancy and counts[room] == 0, 'vacated', room)
 end
 local function publishChanges()
   local origin = redis.call('HGET', state, 'origin') or ''
@@ -188,7 +196,7 @@ for at = 3, #ARGV, 4 do
     if profile ~= stored then report(room, user, profile) end
     if profile and not stored then
       counts[room] = counts[room] + 1
-      notify(hasOccupancy and counts[room] == 1, 'occupied', room, '')
+      notify(hasOccupancy and counts[room] == 1, 'occupied', room)
       notify(hasMembers, 'join', room, user)
     end
   end

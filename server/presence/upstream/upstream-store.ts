@@ -275,6 +275,7 @@ export class UpstreamPresenceStore implements PresenceStore {
     return [
       ...this.#sampleRooms.flatMap((room) => kinds.map((kind) => `${kind}:${room}`)),
       ...(events.hasSessions ? ['connect:jwt:x', 'disconnect:jwt:x'] : []),
+      ...(events.hasFeed ? ['events'] : []),
     ].map((name) => ['publish', EVENT_PREFIX + name])
   }
 
@@ -290,7 +291,7 @@ export class UpstreamPresenceStore implements PresenceStore {
       clock,
       link,
       scheduler,
-      events: `${events.hasMembers ? 'm' : ''}${events.hasOccupancy ? 'o' : ''}`,
+      events: `${events.hasMembers ? 'm' : ''}${events.hasOccupancy ? 'o' : ''}${events.hasFeed ? 'f' : ''}`,
       sampleRooms: this.#sampleRooms,
       // The clients of a dead gateway get their grace period too.
       leaseMs: () => config.seconds('upstream-lease') * 1000 + this.#graceMs,

@@ -17,7 +17,8 @@ test.each([
     'requires upstream-control yes',
   ],
   ['presence-max-list 0\n', 'presence-max-list'],
-  ['notify-events joins\n', "unknown class 'joins', expected members, occupancy or sessions"],
+  ['notify-events joins\n', "unknown class 'joins', expected members, occupancy, sessions or feed"],
+  ['notify-events feed\n', 'feed only repeats other classes'],
   ['notify-events sessions occupancy\n', 'notify-events occupancy requires a presence rule'],
 ])('rejects a bad presence or notify-events directive (%#)', (text, cause) => {
   expect(() => check(text)).toThrow(cause)
