@@ -27,9 +27,10 @@ export const LAYERS = {
   client: [],
   token: ['jose', 'node:crypto', 'node:fs', 'node:util', 'node:zlib', 'undici'],
   presence: ['node:crypto'],
+  hook: ['node:crypto', 'node:util', 'undici'],
   auth: [],
   stats: ['node:crypto', 'node:os', 'node:v8'],
-  command: ['node:crypto', 'node:fs'],
+  command: ['node:buffer', 'node:crypto', 'node:fs'],
   transport: ['node:crypto', 'node:fs', 'node:http', 'node:net', 'node:stream', 'node:tls', 'ws'],
   metrics: ['prom-client'],
   http: [

@@ -46,9 +46,11 @@ import { idOffset } from './control/membership/node.ts'
 import { SharedClock } from './control/shared-clock.ts'
 import { ArenaPool, type Arenas } from './delivery/arenas.ts'
 import { Flusher } from './delivery/flusher.ts'
+import { BlockedReads } from './history/blocked-reads.ts'
 import { Followers } from './history/followers.ts'
 import { createHistory } from './history/create.ts'
 import type { HistoryStore } from './history/store.ts'
+import { PublishHooks } from './hook/hooks.ts'
 import { deliveryOptions } from './pubsub/options.ts'
 import { OutputGuard } from './client/output-limits.ts'
 import { ReplyRates } from './client/reply-rates.ts'
@@ -136,6 +138,8 @@ export class Core implements Services {
   readonly control: Control
   readonly history: HistoryStore
   readonly followers: Followers
+  readonly blockedReads: BlockedReads
+  readonly hooks: PublishHooks
   readonly presence: Presence
   readonly clients: ClientTable
   readonly limits: TransportLimits
@@ -339,7 +343,9 @@ export class Core implements Services {
       control: this.control,
       line: dataLine,
     })
+    this.blockedReads = new BlockedReads(this.history)
     this.followers = new Followers({
+      blockedReads: this.blockedReads,
       clock,
       registry,
       scheduler,
@@ -359,6 +365,8 @@ export class Core implements Services {
       line: dataLine,
       tokens: tokens.sessions,
     })
+
+    this.hooks = new PublishHooks({ clock, config, peerLog })
 
     this.login = new Login({
       aclLog,
@@ -461,6 +469,7 @@ export class Core implements Services {
       this.aclFile.close(),
       this.configFile.settled(),
       this.broker.stop(),
+      this.hooks.stop(),
     ])
   }
 

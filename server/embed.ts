@@ -13,7 +13,8 @@ import { respcastPlugin } from './http/plugin.ts'
 import { ROUTE_NAMES, type RespcastRoute } from './http/route-names.ts'
 import { silentLog, type Logger } from './base/log.ts'
 
-export type { RespcastHandle } from './http/handle.ts'
+export type { PublishHook, PublishHookAnswer, PublishHookMessage } from './hook/types.ts'
+export type { RespcastDecorator, RespcastHandle } from './http/handle.ts'
 export type { RespcastRoute }
 
 /** Options of an application that embeds the server. */
@@ -61,6 +62,9 @@ export const respcast: FastifyPluginAsync<EmbedOptions> = async (app, options) =
   checkRoutes(config, routes)
   checkHttpTls(config, app)
   const gateway = gatewayFor(app, config, options)
+  // The RESP port opens before the application can call `onPublish`.
+  const endRegistration = gateway.core.hooks.beginRegistration()
+  app.addHook('onReady', async () => endRegistration())
   await gateway.start()
   // Before Fastify closes the server, which waits for open WebSockets and streams.
   app.addHook('preClose', () => gateway.stop())

@@ -35,6 +35,10 @@ export interface CommandSource {
   readonly channels?: ChannelUse | undefined
   readonly keys?: KeyUse | undefined
   readonly firstArguments?: readonly string[] | undefined
+  /** It is allowed exactly where this command is, and is no entry of its own: a rule that names it means that command. */
+  readonly authorizedAs?: string | undefined
+  /** It is allowed where this command is, unless a rule tells the two apart. */
+  readonly follows?: string | undefined
 }
 
 /** Commands that every user may run regardless of its rules: Redis' flag `no_auth`. */
@@ -79,6 +83,10 @@ export class CommandCatalog {
   readonly all: readonly CatalogEntry[]
   /** Commands beyond Redis' Pub/Sub that read or write a channel, each with its counterpart: SUBSCRIBE or PUBLISH. */
   readonly extensions: readonly (readonly [entry: CatalogEntry, counterpart: CatalogEntry])[]
+  /** See `CommandSource.follows`. */
+  readonly leaders = new Map<CatalogEntry, CatalogEntry>()
+  /** See `CommandSource.authorizedAs`. */
+  readonly aliases = new Map<string, string>()
   readonly #byName = new Map<string, MutableEntry>()
   readonly #byCategory = new Map<Category, CatalogEntry[]>()
 
@@ -88,7 +96,13 @@ export class CommandCatalog {
    */
   constructor(commands: Iterable<CommandSource>) {
     const all: MutableEntry[] = []
-    for (const { name, categories, channels, keys, firstArguments } of commands) {
+    const following: [MutableEntry, string][] = []
+    for (const command of commands) {
+      const { name, categories, channels, keys, firstArguments, authorizedAs, follows } = command
+      if (authorizedAs !== undefined) {
+        this.aliases.set(name, authorizedAs)
+        continue
+      }
       if (this.#byName.has(name)) throw new Error(`Command '${name}' is in the catalog twice`)
       const entry: MutableEntry = {
         id: all.length,
@@ -103,6 +117,7 @@ export class CommandCatalog {
         subcommands: [],
       }
       all.push(entry)
+      if (follows !== undefined) following.push([entry, follows])
       this.#byName.set(name, entry)
       for (const category of categories) {
         const members = this.#byCategory.get(category)
@@ -119,6 +134,7 @@ export class CommandCatalog {
       parent.subcommands.push(entry)
     }
     this.all = all
+    for (const [entry, leader] of following) this.leaders.set(entry, this.get(leader))
     this.extensions = all.flatMap((entry) => {
       const kind = entry.channels?.kind ?? 'none'
       if (kind === 'none' || entry.categories.includes('pubsub')) return []

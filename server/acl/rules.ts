@@ -473,6 +473,12 @@ class CommandRules {
       )
       if (!isNamed) this.#set(entry, false)
     }
+    for (const [entry, leader] of this.#catalog.leaders) {
+      const own = entry.categories.filter((name) => !leader.categories.includes(name))
+      const names = [entry.name, ...own.map((name) => `@${name}`)]
+      if (names.some((name) => this.rules.has(name)) || this.firstArguments.has(entry.id)) continue
+      this.#set(entry, hasCommand(rules, leader.id))
+    }
     return this.#allowed
   }
 
@@ -493,7 +499,10 @@ class CommandRules {
    */
   apply(rule: string): string | undefined {
     const allow = rule.startsWith('+')
-    const name = asciiLower(rule.slice(1))
+    const name = asciiLower(rule.slice(1)).replace(
+      /^[^|]+/,
+      (command) => this.#catalog.aliases.get(command) ?? command,
+    )
     if (name.startsWith('@')) return this.#applyCategory(name, allow)
     if (allow && name.includes('|')) return this.#allowAfterBar(name)
 

@@ -198,6 +198,7 @@ export const PEER_LINES = {
     level: 'warn',
     text: 'upstream-max-covers: widening of upstream patterns started or stopped',
   },
+  hookFailed: { level: 'warn', text: 'publish hook failed; the message was not published' },
   clientClosed: { level: 'debug', text: 'client closed' },
 } as const satisfies Record<string, PeerLine>
 

@@ -1,9 +1,11 @@
 import type { Audience, Message, Registry } from '../pubsub/registry.ts'
 import type { HeldSpace, Space, Subscriber } from '../pubsub/subscriber.ts'
 import type { ErrorLine } from '../resp/reply-writer.ts'
+import type { PublishAnswer } from './answer.ts'
+import { MemoryIds } from './once/memory-ids.ts'
+import type { Once } from './once/once.ts'
 
-/** The receiver count, or an error line that says whether the message may have been published. */
-export type PublishAnswer = number | ErrorLine
+export type { PublishAnswer }
 
 /** The answer to a publish that the upstream's ACL denies. */
 export const PUBLISH_DENIED =
@@ -36,6 +38,7 @@ export abstract class Broker {
   /** See {@link record}. */
   protected recorder: ((message: Message) => number) | undefined
   readonly #registry: Registry
+  readonly #ids = new MemoryIds()
 
   constructor(registry: Registry) {
     this.#registry = registry
@@ -49,6 +52,20 @@ export abstract class Broker {
     message: Message,
     done: (answer: PublishAnswer) => void,
   ): PublishAnswer | undefined
+
+  /** Publishes to a global channel, unless that was done under the same id. Otherwise as {@link publish}. */
+  publishOnce(
+    message: Message,
+    once: Once,
+    done: (answer: PublishAnswer) => void,
+  ): PublishAnswer | undefined {
+    return this.#ids.once(once, (later) => this.publish(message, later), done)
+  }
+
+  /** Every server that a client may reconnect to knows the ids of {@link publishOnce}. */
+  get sharesIds(): boolean {
+    return true
+  }
 
   /**
    * Publishes the messages of a transaction with nothing between them. A broker that answers {@link publish} later needs this, because EXEC

@@ -90,6 +90,16 @@ export interface OpenTransaction {
   readonly bytes: number
 }
 
+/** An XREAD that waits for a message. Both functions act after the current event. */
+export interface BlockedRead {
+  /** Byte strings. */
+  readonly channels: readonly string[]
+  /** Has it authorized and tried again. */
+  wake(): void
+  /** Ends it as a timeout does, or with an error. */
+  end(isError: boolean): void
+}
+
 /** CLIENT REPLY. */
 type ReplyMode = 'on' | 'off' | 'skip-next' | 'skip-this'
 
@@ -146,8 +156,13 @@ export class Client implements Subscriber {
   noTouch = false
   /** It watches all commands (MONITOR). */
   isMonitor = false
-  /** Its command waits for the end of CLIENT PAUSE, or for the upstream. */
+  /** Its command waits for the end of CLIENT PAUSE, the upstream, a publish hook or a message. */
   isHeld = false
+  blocked: BlockedRead | undefined
+  /** A publish hook is deciding about its message. */
+  awaitsHook = false
+  /** The peer sends nothing more. */
+  hasEnded = false
   /** What it has sent waits: for the answer to a command, the end of a throttle, or its next turn. */
   isWaiting = false
   /** READONLY, in a cluster. */

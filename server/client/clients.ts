@@ -13,6 +13,8 @@ type ClosedListener = (client: Client, cause: CloseCause) => void
 
 /** All clients, in the order in which they connected, and by the name of their user. */
 export class ClientTable implements ClientHost {
+  /** Clients that have a `blocked` read. */
+  readonly blocked = new Set<Client>()
   readonly #nodeNumber: () => number
   readonly #idOffset: number
   readonly #byId = new Map<number, Client>()
@@ -101,6 +103,7 @@ export class ClientTable implements ClientHost {
   /** Gives a client another identity. */
   setIdentity(client: Client, identity: Identity): void {
     if (client.closed) return
+    client.blocked?.wake()
     if (identity.token) this.#ofStoredUsers.delete(client)
     else this.#ofStoredUsers.add(client)
     if (client.identity.user.name === identity.user.name) {

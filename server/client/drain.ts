@@ -193,6 +193,8 @@ function mustLeave({ origin }: Client): boolean {
 
 /** Reports whether everything that a client has sent is executed and answered, and nothing more seems to be on its way. */
 function isQuiet(client: Client, nowMs: number): boolean {
+  // It would wait for a message that the client can read elsewhere.
+  if (client.blocked) return true
   const { inFlight, isWaiting, lastHeardMs, queryBytes, transaction } = client
   return (
     !isWaiting &&

@@ -17,8 +17,10 @@ import type { Flusher } from '../delivery/flusher.ts'
 import type { Logger, PeerLog } from '../base/log.ts'
 import type { Scheduler } from '../base/scheduler.ts'
 import type { WorkerLink } from '../base/worker-link.ts'
+import type { BlockedReads } from '../history/blocked-reads.ts'
 import type { Followers } from '../history/followers.ts'
 import type { HistoryStore } from '../history/store.ts'
+import type { PublishHooks } from '../hook/hooks.ts'
 import type { Presence } from '../presence/presence.ts'
 import type { Registry } from '../pubsub/registry.ts'
 import type { ReplyWriter } from '../resp/reply-writer.ts'
@@ -92,6 +94,8 @@ export interface Services extends Pick<ReadinessHost, 'admission' | 'authenticat
   readonly flusher: Pick<Flusher, 'isFull' | 'whenRoom'>
   readonly history: HistoryStore
   readonly followers: Followers
+  readonly blockedReads: BlockedReads
+  readonly hooks: PublishHooks
   readonly presence: Presence
   /** What gateways agree on. */
   readonly control: Control

@@ -22,11 +22,13 @@ import {
   unknownSubcommand,
   wrongArity,
 } from './error-texts.ts'
+import { askHook, hookErrorInMulti, hookOf } from './guards/hook.ts'
 import { namesError } from './guards/names.ts'
 import { denialOf, permissionError } from './guards/permissions.ts'
 import { untilAnswered, untilRoom } from './guards/waits.ts'
 import { prepare } from './prepare.ts'
 import type { PreparedTransaction } from './prepared.ts'
+import { PublishRequest } from './pubsub/publish-request.ts'
 import { sliceOf } from './slices.ts'
 import { Stopwatch } from './stopwatch.ts'
 import type { Command } from './table.ts'
@@ -255,7 +257,9 @@ export class Dispatcher {
     request: Request,
     transaction: Transaction,
   ): undefined {
-    const refused = command.spec.refuseInMulti?.(this.#context, request)
+    const refused = command.publishes
+      ? hookErrorInMulti(this.#context, request)
+      : command.spec.refuseInMulti?.(this.#context, request)
     if (refused !== undefined) return this.#reject(client, command, refused)
     const { maxQueuedCommands } = client.limits
     if (transaction.queue.length >= maxQueuedCommands && !transaction.dirty) {
@@ -266,7 +270,7 @@ export class Dispatcher {
     return undefined
   }
 
-  /** Runs a command once there is room for its output, and EXEC once it is prepared. */
+  /** Runs a command once there is room for its output and its hook has decided, and EXEC once it is prepared. */
   #runWhenReady(
     client: Client,
     command: Command<CommandSpec>,
@@ -275,6 +279,11 @@ export class Dispatcher {
     const transaction = Transaction.of(client)
     const room = untilRoom(this.#services, client, command, transaction)
     if (room) return this.#hold(client, command, request, room)
+    const hook = command.publishes ? hookOf(this.#context, request) : undefined
+    if (hook && namesError(this.#context, command, request) === undefined) {
+      const own = PublishRequest.from(request)
+      return this.#hold(client, command, own, askHook(this.#context, hook, own))
+    }
     return transaction && command.isExec && !transaction.dirty
       ? this.#exec(client, command, request, transaction)
       : this.#run(client, command, request)

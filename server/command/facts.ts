@@ -95,7 +95,10 @@ export interface CommandFacts {
   readonly firstArguments?: readonly string[]
   /** Shard channels, which a cluster routes like keys. */
   readonly shardChannels?: Positions
-  /** The space that it publishes to, with the arguments of PUBLISH. */
+  /** See `CommandSource`. */
+  readonly authorizedAs?: string
+  readonly follows?: string
+  /** The space that it publishes to. Its last two arguments are the channel and the payload. */
   readonly publishes?: PublishSpace
   /** A pause of writes holds it although it writes no key: Redis would tell its replicas. */
   readonly mayReplicate?: boolean

@@ -68,7 +68,10 @@ export class Command<Spec extends TableSpec = TableSpec> {
     this.actsForAnother = spec.reveals !== undefined || spec.wraps?.runs === true
     this.reads = this.actsForAnother || ['subscribe', 'pattern'].includes(spec.channels?.kind ?? '')
     this.table = table
-    this.acl = table.catalog.get(spec.name)
+    this.acl =
+      spec.authorizedAs === undefined
+        ? table.catalog.get(spec.name)
+        : { ...table.catalog.get(spec.authorizedAs), channels: spec.channels }
     this.container = container
     this.isExec = spec.name === 'exec'
     this.noAuth = spec.flags.includes('no_auth')
@@ -155,6 +158,11 @@ export class CommandTable<Spec extends TableSpec = TableSpec> {
       else throw new Error(`Subcommand '${spec.name}' stands before its container`)
     }
     for (const [from = '', to = ''] of renames) this.#rename(from.toLowerCase(), to.toLowerCase())
+    // A command that was renamed to hide it must not stay reachable through a newer one that does the same.
+    for (const { name, authorizedAs, follows } of specs) {
+      const other = authorizedAs ?? follows
+      if (other !== undefined && !this.#byName.has(other)) this.#byName.delete(name)
+    }
   }
 
   /** Number of top-level commands. */

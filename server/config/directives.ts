@@ -14,6 +14,7 @@ import { LIMITS, LISTENERS, TLS } from './tables/network.ts'
 import { PLAYGROUND } from './tables/playground.ts'
 import { PRESENCE } from './tables/presence.ts'
 import { PROCESS, PROCESS_WITHOUT_EFFECT } from './tables/process.ts'
+import { PUBLISHING } from './tables/publishing.ts'
 import { TOKENS } from './tables/tokens.ts'
 import { UPSTREAM } from './tables/upstream.ts'
 import { HTTP, HTTP_MESSAGES, WEBSOCKET } from './tables/websocket.ts'
@@ -25,6 +26,7 @@ export const SECTIONS = [
   { title: 'HTTP listeners', table: { ...HTTP, ...PLAYGROUND } },
   { title: 'WebSocket', table: WEBSOCKET },
   { title: 'HTTP publishing and server-sent events', table: HTTP_MESSAGES },
+  { title: 'Publish hooks and ids', table: PUBLISHING },
   { title: 'Tokens', table: TOKENS },
   { title: 'ACL', table: ACL },
   { title: 'History', table: HISTORY },
@@ -48,6 +50,7 @@ type Tables = typeof LISTENERS &
   typeof PLAYGROUND &
   typeof WEBSOCKET &
   typeof HTTP_MESSAGES &
+  typeof PUBLISHING &
   typeof TOKENS &
   typeof ACL &
   typeof HISTORY &

@@ -4,6 +4,7 @@ import type { HistoryRule } from '../config/history-rules.ts'
 import type { Turn } from '../delivery/turn.ts'
 import type { Registry } from '../pubsub/registry.ts'
 import type { Subscriber } from '../pubsub/subscriber.ts'
+import type { BlockedReads } from './blocked-reads.ts'
 import { Feed, type FeedParts } from './feed.ts'
 import { Follower, type FollowerCounters, type FollowerParts } from './follower.ts'
 import type { FollowMode } from './frames.ts'
@@ -21,6 +22,8 @@ export interface FollowRequest extends FollowMode {
 }
 
 interface FollowersParts {
+  /** They are woken by the same events. */
+  readonly blockedReads: BlockedReads
   readonly clock: Clock
   readonly registry: Registry
   readonly scheduler: Scheduler
@@ -41,7 +44,15 @@ export class Followers {
   readonly #feedParts: FeedParts
   readonly #followerParts: FollowerParts
 
-  constructor({ clock, registry, scheduler, store, turn, unrecorded }: FollowersParts) {
+  constructor({
+    blockedReads,
+    clock,
+    registry,
+    scheduler,
+    store,
+    turn,
+    unrecorded,
+  }: FollowersParts) {
     this.#registry = registry
     const holding = new SortedList<Feed>((a, b) => a.heldNumber - b.heldNumber)
     this.#followerParts = { store, scheduler, holding, counters: this.counters }
@@ -55,11 +66,15 @@ export class Followers {
     }
     store.listen({
       recorded: (channel, message) => {
+        blockedReads.wake(channel)
         const feed = this.#feeds.get(channel)
         feed?.deliver(message)
         return feed?.followerCount ?? 0
       },
-      skipped: (channel, position) => this.#feeds.get(channel)?.skip(position),
+      skipped: (channel, position) => {
+        blockedReads.wake(channel)
+        this.#feeds.get(channel)?.skip(position)
+      },
       interrupted: () => {
         for (const feed of this.#feeds.values()) {
           for (const subscriber of this.#followersOf(feed)) followerOf(subscriber)?.fallBehind()
@@ -67,6 +82,7 @@ export class Followers {
         }
       },
       paused: () => {
+        blockedReads.wakeAll()
         const subscribers = new Set<Subscriber>()
         for (const feed of this.#feeds.values()) {
           for (const subscriber of this.#followersOf(feed)) subscribers.add(subscriber)
@@ -74,6 +90,7 @@ export class Followers {
         scheduler.forEach(subscribers, (subscriber) => followerOf(subscriber)?.reportPause())
       },
       resumed: () => {
+        blockedReads.wakeAll()
         for (const feed of this.#feeds.values()) {
           const rule = store.rules.match(feed.channel)
           feed.rule = rule ?? feed.rule

@@ -63,6 +63,10 @@ export class MemoryHistoryStore implements HistoryStore {
     return undefined
   }
 
+  retain(): () => void {
+    return () => {}
+  }
+
   trim(channel: string, rule: HistoryRule): number {
     return this.log.trim(channel, rule)
   }

@@ -81,6 +81,8 @@ export interface HistoryStore {
     need: Need,
     done: (failure: ErrorLine | undefined) => void,
   ): PendingNames | ErrorLine | undefined
+  /** Keeps channels current in the log although they have no follower. @returns A function that ends this. */
+  retain(channels: readonly string[]): () => void
   /** XTRIM. @returns The number of messages removed. */
   trim(channel: string, rule: HistoryRule): Eventually<number | ErrorLine>
 }

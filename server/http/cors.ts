@@ -1,5 +1,6 @@
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import { REASON_HEADER } from '../../shared/rejection-reason.ts'
+import { RETRY_WINDOW_HEADER } from '../../shared/retry-window.ts'
 import type { HttpHost } from './http-host.ts'
 import { refusalOfPlace, type Entrance } from './entrance.ts'
 import { fail, failureOf } from './failure.ts'
@@ -10,7 +11,7 @@ const MAX_AGE_SECONDS = 600
 /** Request headers that every preflight allows, so that the browser can reuse its result. */
 const HEADERS = 'authorization, content-type, idempotency-key, last-event-id'
 
-const EXPOSED_HEADERS = `retry-after, idempotent-replayed, www-authenticate, ${REASON_HEADER}`
+const EXPOSED_HEADERS = `retry-after, idempotent-replayed, www-authenticate, ${REASON_HEADER}, ${RETRY_WINDOW_HEADER}`
 
 /** Lets the page of a request, whose origin was allowed, read the answer (Fetch standard, CORS protocol). */
 export function allowPage(

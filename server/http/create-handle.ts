@@ -1,13 +1,14 @@
 import type { HttpHost } from './http-host.ts'
 import { RespcastError } from '../base/errors.ts'
-import type { RespcastHandle } from './handle.ts'
+import { toByteString } from '../base/byte-string.ts'
+import type { RespcastDecorator, RespcastHandle } from './handle.ts'
 import type { Tracing } from './tracing.ts'
 
 /** `app.respcast` of a core. */
 export function handleOf(
-  core: Pick<HttpHost, 'publish'>,
+  core: Pick<HttpHost, 'hooks' | 'publish'>,
   tracing: Tracing | undefined,
-): RespcastHandle {
+): RespcastDecorator {
   const method =
     (name: keyof RespcastHandle, space: 'channel' | 'shard') =>
     (channel: string | Uint8Array, payload: string | Uint8Array): Promise<number> => {
@@ -21,7 +22,18 @@ export function handleOf(
       const promise = tracing ? tracing.publish(name, message, undefined, run) : run()
       return withCount(promise, count)
     }
-  return { publish: method('publish', 'channel'), spublish: method('spublish', 'shard') }
+  return {
+    publish: method('publish', 'channel'),
+    spublish: method('spublish', 'shard'),
+    onPublish: (pattern, hook) => {
+      if (typeof pattern !== 'string' || pattern === '' || typeof hook !== 'function') {
+        throw new TypeError(
+          "onPublish needs a channel pattern and a function, as in onPublish('room:*', hook)",
+        )
+      }
+      core.hooks.add(toByteString(pattern), 'onPublish', hook)
+    },
+  }
 }
 
 /** Gives a promise the conversions and methods of a number. @param count Undefined if the upstream has yet to answer. */

@@ -54,7 +54,7 @@ export function readEventNames(query: string): EventNames | string {
 }
 
 export interface EventsEntrance extends Entrance<
-  EventStreamHost & Pick<HttpHost, 'presence' | 'scheduler'>
+  EventStreamHost & Pick<HttpHost, 'broker' | 'presence' | 'scheduler'>
 > {
   readonly keepAlive: KeepAlive
 }

@@ -51,6 +51,8 @@ const BY_CODE: ReadonlyMap<string, Status> = new Map([
   ['NOPRESENCE', { status: 404 }],
   ['NOTMEMBER', { status: 409 }],
   ['GAP', { status: 410 }],
+  ['KEYREUSED', { status: 422 }],
+  ['REJECTED', { status: 422 }],
 ])
 
 /** HTTP statuses of replies whose code is only `ERR`. */

@@ -1,3 +1,5 @@
+import type { PublishHook } from '../hook/types.ts'
+
 /** The `this` type of an overload that applies only where the caller expects a number. */
 type OnlyAsNumber<Expected> = [Expected] extends [number | undefined] ? unknown : never
 
@@ -22,8 +24,9 @@ interface Publish {
   ): [Expected] extends [number] ? Expected : Promise<number>
 }
 
-/** `app.respcast`: Pub/Sub from within an application that embeds the server. */
-export interface RespcastHandle {
+/** The publishing methods of `app.respcast`: Pub/Sub from within an application that embeds the server. */
+// Not an interface: only a type literal matches the index signature of `TestDouble`.
+export type RespcastHandle = {
   /**
    * PUBLISH. Texts are encoded as UTF-8.
    *
@@ -34,8 +37,25 @@ export interface RespcastHandle {
   spublish: Publish
 }
 
+/** All of `app.respcast`. */
+export interface RespcastDecorator extends RespcastHandle {
+  /**
+   * Has a function decide about each message that a token session publishes to the channels of a glob. The first matching hook applies;
+   * those of `publish-hook` come first.
+   *
+   * @throws TypeError The pattern is empty, or the hook is not a function.
+   */
+  onPublish(pattern: string, hook: PublishHook): void
+}
+
+/**
+ * What a test may pass to `decorate('respcast', ...)`, which takes the type of `app.respcast`. Its index signature lets it lack `onPublish`
+ * without making that method optional.
+ */
+type TestDouble = RespcastHandle & { [name: `onPublish${string}`]: RespcastDecorator['onPublish'] }
+
 declare module 'fastify' {
   interface FastifyInstance {
-    readonly respcast: RespcastHandle
+    readonly respcast: RespcastDecorator | TestDouble
   }
 }

@@ -109,6 +109,12 @@ export class Registry {
     return this.#known(space, name)?.size ?? 0
   }
 
+  /** Subscriptions that match a global channel, by its name or by a pattern. */
+  countReceivers(channel: string): number {
+    const patterns = this.#patterns.size === 0 ? [] : this.#patterns.matching(channel)
+    return patterns.reduce((sum, { size }) => sum + size, this.countOf('channel', channel))
+  }
+
   /** The subscribers of a name; for a pattern those of the pattern itself. Subscribing meanwhile is not allowed. */
   subscribersOf(space: HeldSpace, name: string): Iterable<Subscriber> {
     return this.#known(space, name)?.subscribers() ?? []

@@ -18,6 +18,7 @@ type ReplyCode =
   | 'EXECABORT'
   | 'MISCONF'
   | 'GAP'
+  | 'KEYREUSED'
   | 'NOAUTH'
   | 'NOHISTORY'
   | 'NOPERM'
@@ -25,7 +26,9 @@ type ReplyCode =
   | 'NOPROTO'
   | 'NOTMEMBER'
   | 'NOREPLICAS'
+  | 'REJECTED'
   | 'TRYAGAIN'
+  | 'UNBLOCKED'
   | 'WRONGPASS'
 
 /** The line of an error reply, without `-`. */
@@ -181,6 +184,12 @@ export class ReplyWriter {
   null(): void {
     if (this.protocol === 2) this.#header(0x24, -1)
     else this.#line(0x5f, '')
+  }
+
+  /** No list: `_` in RESP3, a null array in RESP2. */
+  nullArray(): void {
+    if (this.protocol === 2) this.#header(0x2a, -1)
+    else this.null()
   }
 
   /** A number with a fraction: RESP3 double, RESP2 bulk string; the shortest text that reads back the same. */

@@ -19,6 +19,10 @@ export class Counters {
   commandsProcessed = 0
   bytesIn = 0
   messagesPublished = 0
+  /** Publishes that got the answer of an earlier one with their id. */
+  publishRepeats = 0
+  /** Ids that were evicted before their window ended. */
+  publishIdsEvicted = 0
   messagesDelivered = 0
   outputLimitDisconnections = 0
   /** Clients closed for `maxmemory-clients`. */

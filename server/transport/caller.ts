@@ -67,14 +67,16 @@ export class Caller {
    * @returns Its reply, which may be an error. For an event stream it is an error or null.
    */
   call(...args: readonly (string | Buffer)[]): Promise<RespValue> {
+    const bytes = args.map((arg) => (typeof arg === 'string' ? Buffer.from(arg, 'latin1') : arg))
+    return this.send(new ArgumentList(bytes))
+  }
+
+  /** The same for a request that is ready. */
+  send(request: ArgumentList): Promise<RespValue> {
     if (this.client.closed) return Promise.resolve(NOT_RUN)
     return new Promise((resolve) => {
       this.#unanswered.push(resolve)
-      this.#waiting.push(
-        new ArgumentList(
-          args.map((arg) => (typeof arg === 'string' ? Buffer.from(arg, 'latin1') : arg)),
-        ),
-      )
+      this.#waiting.push(request)
       if (!this.client.isWaiting) this.#run()
     })
   }

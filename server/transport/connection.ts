@@ -49,6 +49,9 @@ const OVERDRAWN_PART = 5 / 4
 /** Input of so many bytes, as a power of two, is as much work as a command is at least: it is copied. */
 const INPUT_WORK_BITS = 12
 
+/** The socket of a blocked XREAD is read until so many bytes wait behind it. */
+const BLOCKED_INPUT_BYTES = 16_384
+
 /** Longest time that the rest of a command on a WebSocket may take to come, in ms: each message starts it anew. */
 const UNFINISHED_MS = 10_000
 
@@ -71,8 +74,6 @@ export class Connection {
   #hasYielded = false
   /** Its budget is renewed at the end of this turn. */
   #isRenewing = false
-  /** The peer sends nothing more. */
-  #hasEnded = false
   #bytesBeforeLogin = 0
   #commandsBeforeLogin = 0
   #throttledSinceMs: number | undefined
@@ -134,6 +135,7 @@ export class Connection {
     if (this.client.closed) return
     // What has come may hold no whole command.
     if (!this.client.isWaiting) this.#throttle()
+    else if (this.#parser().pendingBytes > BLOCKED_INPUT_BYTES) this.client.output.sink.pause()
     if (this.client.closed) return
     this.#settle()
     this.#watchUnfinished()
@@ -221,7 +223,8 @@ export class Connection {
 
   /** The peer sends nothing more. Its requests are still answered. */
   peerEnded(): void {
-    this.#hasEnded = true
+    this.client.hasEnded = true
+    this.client.blocked?.end(false)
     if (!this.client.isWaiting) this.#endInput()
   }
 
@@ -344,7 +347,7 @@ export class Connection {
 
   #hold(): void {
     this.client.isWaiting = true
-    this.client.output.sink.pause()
+    if (this.client.blocked === undefined) this.client.output.sink.pause()
   }
 
   #release(): void {
@@ -355,7 +358,7 @@ export class Connection {
     if (this.client.isWaiting || this.client.closed) return
     this.#checkQueryBuffer()
     if (this.client.closed) return
-    if (this.#hasEnded) this.#endInput()
+    if (this.client.hasEnded) this.#endInput()
     else this.client.output.sink.resume()
     this.#watchUnfinished()
     this.#releaseParser()

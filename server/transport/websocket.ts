@@ -210,7 +210,9 @@ class WebSocketLink implements Pingable {
   }
 
   lastHeardMs(): number {
-    const { isHeld, output } = this.#connection.client
+    const { awaitsHook, isHeld, output } = this.#connection.client
+    // Its pongs are not read, and it is the backend that is slow.
+    if (awaitsHook) return (this.#heardMs = this.#host.nowMs())
     // While a command waits behind large replies, pongs are not read. That the peer takes those replies shows that it is alive.
     return isHeld && output.requested ? Math.max(this.#heardMs, output.lastWriteMs) : this.#heardMs
   }

@@ -262,6 +262,7 @@ describe("The plugin's options", () => {
     const directives = {
       ...ISSUER,
       ...Object.fromEntries(secrets.map((name) => [name, `${SECRET}-${name}`])),
+      'publish-hook-secret': `whsec_${'A'.repeat(32)}`,
       'jwt-previous-secret-until': 4_000_000_000,
       issuer: ['shop issuer s', 'shop audience a', `shop secret ${SECRET}`],
       upstream: `redis://127.0.0.1:${await freePort()}`,

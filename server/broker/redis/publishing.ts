@@ -1,19 +1,34 @@
 import { isError, type RespValue } from '../../../shared/resp/types.ts'
 import { payloadOf, type Payload } from '../../delivery/segment.ts'
 import type { PublishSpace, Message } from '../../pubsub/registry.ts'
-import { causeOf, isTransient } from '../../upstream/replies.ts'
+import { causeOf, isMissingScript, isMoved, isTransient } from '../../upstream/replies.ts'
 import { onAnswer, type Reply } from '../../upstream/reply-queue.ts'
-import type { PublishAnswer } from '../broker.ts'
+import { NOT_PUBLISHED, UNKNOWN, type PublishAnswer } from '../answer.ts'
+import type { Once } from '../once/once.ts'
 import { adviceOnOutputLimit } from './advice.ts'
 import { Flight, type FlightOwner } from './flight.ts'
 import { Flights } from './flights.ts'
 import type { Liveness } from './liveness.ts'
 import type { NodeConnections, NodeHost } from './node-host.ts'
-import { ABORTED, answerToRejection, NOT_PUBLISHED, UNKNOWN } from './rejections.ts'
+import { onceAnswer, onceArguments, PUBLISH_ONCE } from './once-script.ts'
+import { ABORTED, answerToRejection } from './rejections.ts'
 import { LOWEST_SIZE_LIMIT, readSizeLimit, SIZE_SETTINGS, type SizeLimit } from './size-limit.ts'
 import { Cover, type Source } from './source.ts'
 
 const NOWHERE = { expected: 0, isUncertain: false }
+
+/** A publish with an id, on its way to the node that has the ids. */
+interface OnceCall {
+  readonly message: Message
+  readonly once: Once
+  /** The key of the ids. */
+  readonly key: string
+  readonly note: Message | undefined
+  /** Of this gateway. */
+  readonly subscribers: number
+  /** The key belongs to another node. */
+  readonly moved: (line: string) => void
+}
 
 /** Publishes to one node, and answers each publish once its receivers are counted. */
 export class Publishing {
@@ -59,6 +74,37 @@ export class Publishing {
     const tooLarge = this.#tooLarge(payload)
     if (tooLarge !== undefined) return tooLarge
     this.#send(space, key, payload, this.#single, done)
+    return undefined
+  }
+
+  /**
+   * See `Broker.publishOnce`. A repeat must get the first answer, so the script stores it: this gateway's subscribers are counted beforehand,
+   * in place of its sources.
+   */
+  publishOnce(call: OnceCall, done: (answer: PublishAnswer) => void): PublishAnswer | undefined {
+    const { message, once, note } = call
+    const { command } = this.#node
+    const { traffic } = this.#host
+    if (!command.isUp) return NOT_PUBLISHED
+    const tooLarge = this.#tooLarge(message.payload)
+    if (tooLarge !== undefined) return tooLarge
+    const isTracked = this.#tracked.includes('channel')
+    const { expected } = isTracked ? this.#sourcesOf('channel', message.key) : NOWHERE
+    const args = onceArguments(message, once, note, expected && call.subscribers - expected)
+    const bytes = args.reduce((sum, { length }) => sum + length, 0)
+    const sentMs = this.#turnMs()
+    const end = (answer: PublishAnswer): void => {
+      this.#landed({ bytes, sentMs }, answer)
+      done(answer)
+    }
+    const answered = (value: RespValue): void => {
+      if (!isError(value)) return end(onceAnswer(value, once))
+      if (isMoved(value.message)) call.moved(value.message)
+      end(isMissingScript(value.message) ? NOT_PUBLISHED : this.#refusalOf(value.message))
+    }
+    traffic.inFlightBytes += bytes
+    const lost = (wasSent: boolean): void => end(this.#lost(bytes, wasSent))
+    command.evaluate({ answered, lost }, PUBLISH_ONCE, [call.key], args)
     return undefined
   }
 
@@ -205,12 +251,16 @@ export class Publishing {
   }
 
   #ended(flight: Flight, answer?: PublishAnswer): void {
-    const { traffic } = this.#host
-    traffic.inFlightBytes -= flight.bytes
     this.flights.forget(flight)
+    this.#landed(flight, answer)
+  }
+
+  #landed({ bytes, sentMs }: Pick<Flight, 'bytes' | 'sentMs'>, answer?: PublishAnswer): void {
+    const { traffic } = this.#host
+    traffic.inFlightBytes -= bytes
     if (typeof answer === 'number') {
       traffic.publishes++
-      traffic.publishSeconds += (this.#turnMs() - flight.sentMs) / 1_000
+      traffic.publishSeconds += (this.#turnMs() - sentMs) / 1_000
     }
     this.#host.landed()
   }

@@ -1,12 +1,7 @@
 import type { ErrorLine } from '../../resp/reply-writer.ts'
 import { isTransient } from '../../upstream/replies.ts'
+import { NOT_PUBLISHED } from '../answer.ts'
 import { PUBLISH_DENIED } from '../broker.ts'
-
-/** The answer to a publish that was certainly not published, and may be sent again. */
-export const NOT_PUBLISHED = 'TRYAGAIN not published'
-
-/** The answer to a publish whose connection ended before its reply. */
-export const UNKNOWN = 'TRYAGAIN unknown whether published'
 
 /** The answer to a message whose transaction failed permanently because of another command. */
 export const ABORTED = 'ERR not published: the upstream rejected another command of the transaction'

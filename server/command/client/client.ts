@@ -328,7 +328,7 @@ export const client: CommandData = {
         arg.integer('client-id'),
         arg.oneOf('unblock-type', arg.words('TIMEOUT ERROR'), { optional: true }),
       ],
-      summary: 'Returns 0: no command blocks.',
+      summary: 'Ends the blocked XREAD of a client.',
       guards: PLAIN,
       handler: unblock,
     },

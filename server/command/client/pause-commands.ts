@@ -21,18 +21,21 @@ export function pause({ reply, server }: CommandContext, request: Request): void
   }
 }
 
-/** CLIENT UNBLOCK id [TIMEOUT|ERROR]: no command of this server blocks. */
-export function unblock({ reply }: CommandContext, request: Request): void {
+/** CLIENT UNBLOCK id [TIMEOUT|ERROR]: ends a blocked XREAD. */
+export function unblock({ reply, server }: CommandContext, request: Request): void {
   if (request.count > 4) {
     reply.error(subcommandArity(request))
     return
   }
   const word = request.count === 4 ? request.text(3).toLowerCase() : 'timeout'
+  const id = parseInteger(request.text(2))
   if (word !== 'timeout' && word !== 'error') {
     reply.error('ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR')
-  } else if (parseInteger(request.text(2)) === undefined) {
+  } else if (id === undefined) {
     reply.error(NOT_AN_INTEGER)
   } else {
-    reply.integer(0)
+    const blocked = server.clients.get(id)?.blocked
+    blocked?.end(word === 'error')
+    reply.integer(blocked ? 1 : 0)
   }
 }

@@ -1,4 +1,5 @@
 import { LAG_PING } from '../../../shared/lag-ping.ts'
+import { RETRY_PING } from '../../../shared/retry-window.ts'
 import * as arg from '../argument.ts'
 import type { AclLogEvent } from '../../acl/log.ts'
 import { CLOSES } from '../../client/close.ts'
@@ -11,6 +12,7 @@ import { wrongArity, NOT_AN_INTEGER, SYNTAX_ERROR, TOKEN_IN_MULTI } from '../err
 import { PLAIN } from '../guards/description.ts'
 import { NEEDS_RESP3 } from '../history/follow.ts'
 import { WATCH_NEEDS_RESP3 } from '../presence/handlers.ts'
+import { retryWindowMs } from '../pubsub/publish-request.ts'
 import { inSlices } from '../slices.ts'
 import type { CommandData, CommandRecord } from '../spec.ts'
 
@@ -211,9 +213,17 @@ function pushLag({ client, inTransaction, reply, server }: CommandContext): void
   reply.integer(Math.ceil(lagMs))
 }
 
+function pushRetryWindow({ client, reply, server }: CommandContext): void {
+  if (client.protocol !== 3) return
+  reply.push(2)
+  reply.bulk('retry')
+  reply.integer(retryWindowMs(server))
+}
+
 function ping(context: CommandContext, request: Request): void {
   const { client, reply } = context
   if (request.count === 2 && request.text(1) === LAG_PING) pushLag(context)
+  if (request.count === 2 && request.text(1) === RETRY_PING) pushRetryWindow(context)
   client.output.pacer?.checkpoint()
   if (request.count > 2) {
     reply.error(`ERR ${wrongArity('ping')}`)

@@ -7,6 +7,7 @@ import type { Request } from '../../resp/request.ts'
 import type { CommandContext } from '../context.ts'
 import type { Command } from '../table.ts'
 import type { ChannelArguments } from './description.ts'
+import { hookErrorInMulti } from './hook.ts'
 
 type Session = Pick<CommandContext, 'client' | 'server'>
 
@@ -18,6 +19,10 @@ export function namesError(
 ): ErrorLine | undefined {
   const { channels } = command
   if (channels === undefined || channels.isUnlimited) return undefined
+  // For EXEC: the hook may have been added since the command was queued.
+  const hooked =
+    command.publishes && session.client.transaction && hookErrorInMulti(session, request)
+  if (hooked) return hooked
   // PUBLISH builds no list.
   if (channels.first === channels.last && channels.holds === undefined && !channels.split) {
     return nameError(session, command, channels, request.name(channels.first))

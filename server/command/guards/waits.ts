@@ -7,16 +7,19 @@ import type { Transaction } from '../transaction.ts'
 
 /**
  * Settles when there may be room for a command's output: in the broker and the flusher for a message, in the client's socket and rate
- * for a large reply.
+ * for a large reply. A token's message also waits until an application has added its hooks.
  *
  * @returns Undefined if there is room now.
  */
 export function untilRoom(
-  { broker, flusher, replyRates }: Services,
+  { broker, flusher, hooks, replyRates }: Services,
   client: Client,
   command: Command,
   transaction: Transaction | undefined,
 ): Promise<void> | undefined {
+  if (hooks.registration && client.identity.token && publishes(command, transaction)) {
+    return hooks.registration
+  }
   if ((broker.isFull || flusher.isFull) && publishes(command, transaction)) {
     return roomIn(broker.isFull ? broker : flusher)
   }
@@ -51,6 +54,6 @@ export function untilAnswered(
   request: Request,
 ): Promise<void> | undefined {
   if (command?.publishes !== true) return inFlight.none()
-  const bytes = command.accepts(request.count) ? request.length(2) : 0
+  const bytes = command.accepts(request.count) ? request.length(request.count - 1) : 0
   return inFlight.isFull(bytes) ? inFlight.room(bytes) : undefined
 }

@@ -7,7 +7,7 @@ import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../error-texts.ts'
 
 export const INVALID_ID = 'ERR Invalid stream ID specified as stream command argument'
 
-/** One XSUBSCRIBE runs in one step, so that its channels can be merged. This bounds that step. */
+/** One XSUBSCRIBE or XREAD runs in one step, so that its channels can be merged. This bounds that step. */
 const MAX_CHANNELS = 4_096
 
 /** The options of XSUBSCRIBE. */
@@ -18,12 +18,14 @@ interface FollowOptions {
   count: number
 }
 
-/** `XSUBSCRIBE [LATEST] [WITHTIME] [REPLACE] [COUNT n] STREAMS channel ... id ...`. */
-export interface FollowArguments extends Readonly<FollowOptions> {
-  /** Byte strings. */
+/** `STREAMS channel ... id ...`, as byte strings. */
+export interface StreamList {
   readonly channels: readonly string[]
   readonly ids: readonly string[]
 }
+
+/** `XSUBSCRIBE [LATEST] [WITHTIME] [REPLACE] [COUNT n] STREAMS channel ... id ...`. */
+export type FollowArguments = Readonly<FollowOptions> & StreamList
 
 /** An option's name in lower case. A longer argument is none, and is not copied. */
 export function optionAt(request: Request, at: number): string {
@@ -34,7 +36,10 @@ export function readFollowArguments(request: Request): FollowArguments | ErrorLi
   const options = { isLatest: false, hasTime: false, replaces: false, count: 1 }
   for (let at = 1; at < request.count; at++) {
     const word = optionAt(request, at)
-    if (word === 'streams') return readStreams(request, at + 1, options)
+    if (word === 'streams') {
+      const list = readStreamList(request, at + 1, 'xsubscribe')
+      return typeof list === 'string' ? list : { ...options, ...list }
+    }
     if (word === 'latest') options.isLatest = true
     else if (word === 'withtime') options.hasTime = true
     else if (word === 'replace') options.replaces = true
@@ -46,19 +51,20 @@ export function readFollowArguments(request: Request): FollowArguments | ErrorLi
   return SYNTAX_ERROR
 }
 
-function readStreams(
+export function readStreamList(
   request: Request,
   first: number,
-  options: FollowOptions,
-): FollowArguments | ErrorLine {
+  command: 'xsubscribe' | 'xread',
+): StreamList | ErrorLine {
   const length = (request.count - first) / 2
   if (length === 0 || !Number.isInteger(length)) {
-    return "ERR Unbalanced 'xsubscribe' list of streams: for each channel an ID or '$' must be specified."
+    return `ERR Unbalanced '${command}' list of streams: for each channel an ID or '$' must be specified.`
   }
-  if (length > MAX_CHANNELS) return `ERR at most ${MAX_CHANNELS} channels in one XSUBSCRIBE`
+  if (length > MAX_CHANNELS)
+    return `ERR at most ${MAX_CHANNELS} channels in one ${command.toUpperCase()}`
   const texts = (from: number): string[] =>
     Array.from({ length }, (_, index) => request.text(from + index))
-  return { ...options, channels: texts(first), ids: texts(first + length) }
+  return { channels: texts(first), ids: texts(first + length) }
 }
 
 /** Reads an id as XREAD does. @returns Undefined if it is malformed. */
@@ -70,12 +76,17 @@ export function readStart(id: string, count: number): Start | undefined {
 }
 
 /**
- * The short form `XSUBSCRIBE <channel>` for each channel, which is what the ACL checks. `TOKEN WHY` takes that form as it is. A malformed
- * command has no channels, and fails in its handler.
+ * Splits a command into the short form `<command> <channel>` for each channel, which is what the ACL checks. `TOKEN WHY` takes that form as
+ * it is. A malformed command has no channels, and fails in its handler.
  */
-export function splitFollow(request: Request): readonly Request[] {
-  if (request.count === 2) return [request]
-  const read = readFollowArguments(request)
-  if (typeof read === 'string') return [ArgumentList.of('xsubscribe')]
-  return read.channels.map((channel) => ArgumentList.of('xsubscribe', channel))
+export function splitStreams(
+  command: string,
+  read: (request: Request) => StreamList | ErrorLine,
+): (request: Request) => readonly Request[] {
+  return (request) => {
+    if (request.count === 2) return [request]
+    const list = read(request)
+    if (typeof list === 'string') return [ArgumentList.of(command)]
+    return list.channels.map((channel) => ArgumentList.of(command, channel))
+  }
 }

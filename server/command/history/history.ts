@@ -2,10 +2,12 @@ import * as arg from '../argument.ts'
 import { LISTING, PLAIN, unlimitedNames } from '../guards/description.ts'
 import { unsubscribe } from '../pubsub/subscribe.ts'
 import type { CommandData, CommandRecord } from '../spec.ts'
-import { splitFollow } from './follow-arguments.ts'
+import { readFollowArguments, splitStreams } from './follow-arguments.ts'
 import { follow } from './follow.ts'
 import { range } from './range.ts'
 import { position, trim } from './read.ts'
+import { readXreadArguments } from './xread-arguments.ts'
+import { xread } from './xread.ts'
 
 const OWN = {
   flags: ['noscript', 'loading', 'stale'],
@@ -35,6 +37,14 @@ const CHANNEL = arg.string('channel')
 const COUNT = arg.integer('count', { token: 'COUNT', optional: true })
 const WITHTIME = arg.word('WITHTIME', { optional: true })
 const RANGE_OPTIONS = [COUNT, WITHTIME, arg.word('STRICT', { optional: true })]
+const STREAMS = arg.block(
+  'streams',
+  [arg.string('channel', { multiple: true }), arg.string('id', { multiple: true })],
+  { token: 'STREAMS' },
+)
+
+const splitFollow = splitStreams('xsubscribe', readFollowArguments)
+const splitRead = splitStreams('xread', readXreadArguments)
 
 /** Commands of the group `stream`. They take channels where Redis takes keys. */
 export const HISTORY_COMMANDS: CommandRecord = {
@@ -48,11 +58,7 @@ export const HISTORY_COMMANDS: CommandRecord = {
       WITHTIME,
       arg.word('REPLACE', { optional: true }),
       COUNT,
-      arg.block(
-        'streams',
-        [arg.string('channel', { multiple: true }), arg.string('id', { multiple: true })],
-        { token: 'STREAMS' },
-      ),
+      STREAMS,
     ],
     summary: 'Subscribes to channels from a position in their history.',
     complexity: 'O(N+M) with N channels and M messages replayed.',
@@ -83,6 +89,18 @@ export const HISTORY_COMMANDS: CommandRecord = {
     arguments: [CHANNEL, arg.string('end'), arg.string('start'), ...RANGE_OPTIONS],
     summary: 'Returns kept messages of a channel, newest first.',
     handler: range(true),
+  },
+  xread: {
+    ...READER,
+    flags: ['readonly', 'blocking'],
+    categories: [...READER.categories, 'blocking'],
+    syntax:
+      '[COUNT <count>] [BLOCK <milliseconds>] STREAMS <channel> [<channel> ...] <id> [<id> ...]',
+    arguments: [COUNT, arg.integer('milliseconds', { token: 'BLOCK', optional: true }), STREAMS],
+    summary: 'Returns the messages of channels after a position, and may wait for them.',
+    guards: { ...LISTING, channels: { ...ONE_CHANNEL, split: splitRead } },
+    follows: 'xrange',
+    handler: xread,
   },
   xtrim: {
     arity: -4,

@@ -97,7 +97,11 @@ function readBound(text: string, inward: 1 | -1): Position | undefined {
 }
 
 /** Stream entries hold only strings, so a message without a sender has no such field. */
-function writeMessages(reply: ReplyWriter, messages: readonly Recorded[], hasTime: boolean): void {
+export function writeMessages(
+  reply: ReplyWriter,
+  messages: readonly Recorded[],
+  hasTime: boolean,
+): void {
   reply.array(messages.length)
   for (const message of messages) {
     const { payload, sender, timeMs } = message

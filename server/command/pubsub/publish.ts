@@ -1,13 +1,16 @@
 import type { Client } from '../../client/client.ts'
 import { PublishesInFlight } from '../../client/in-flight.ts'
 import type { Gate } from '../../delivery/gates.ts'
-import type { Payload } from '../../delivery/segment.ts'
+import { payloadOf, type Payload } from '../../delivery/segment.ts'
+import type { Verdict } from '../../hook/verdict.ts'
 import type { Message, PublishSpace } from '../../pubsub/registry.ts'
 import type { ReplyWriter } from '../../resp/reply-writer.ts'
 import type { Request } from '../../resp/request.ts'
 import type { PublishAnswer } from '../../broker/broker.ts'
+import { digestOf, idLimitsOf, type Once } from '../../broker/once/once.ts'
 import type { CommandContext, Handler, Services } from '../context.ts'
 import type { Command } from '../table.ts'
+import { idError, PublishRequest } from './publish-request.ts'
 
 /** The message of PUBLISH. Its bytes lie in the request; a buffer is made only if one has to be kept. */
 export class RequestPayload implements Payload {
@@ -17,15 +20,15 @@ export class RequestPayload implements Payload {
 
   constructor(request: Request) {
     this.#request = request
-    this.length = request.length(2)
+    this.length = request.length(request.count - 1)
   }
 
   copy(target: Buffer, at: number): void {
-    this.#request.copy(2, target, at)
+    this.#request.copy(this.#request.count - 1, target, at)
   }
 
   kept(): Buffer {
-    return (this.#kept ??= this.#request.kept(2))
+    return (this.#kept ??= this.#request.kept(this.#request.count - 1))
   }
 }
 
@@ -39,10 +42,13 @@ class LaterAnswer {
   readonly #command: Command
   readonly #reply: ReplyWriter
   readonly #payloadBytes: number
+  readonly #counts: (() => boolean) | undefined
   /** Undefined where CLIENT REPLY drops the reply. */
   #place: Gate | undefined
 
-  constructor(context: CommandContext, payloadBytes: number) {
+  /** @param counts Reports whether a receiver count is that of a new message; by default it is. */
+  constructor(context: CommandContext, payloadBytes: number, counts?: () => boolean) {
+    this.#counts = counts
     this.#client = context.client
     this.#server = context.server
     this.#command = context.command
@@ -62,7 +68,8 @@ class LaterAnswer {
     const reply = this.#reply
     reply.begin(this.#client.protocol)
     if (typeof answer === 'number') {
-      countPublished(this.#client, this.#server, answer, this.#payloadBytes)
+      if (this.#counts?.() !== false)
+        countPublished(this.#client, this.#server, answer, this.#payloadBytes)
       reply.integer(answer)
     } else {
       this.#command.failedCalls++
@@ -86,16 +93,24 @@ export function countPublished(
   counters.messagesPublished++
 }
 
-/** The message of a PUBLISH or SPUBLISH. Its sender comes from the verified token, never from the request. */
+function verdictOf(request: Request): Verdict | undefined {
+  return request instanceof PublishRequest ? request.verdict : undefined
+}
+
+/** The message of a publishing command. Its sender comes from the verified token, never from the request or a hook. */
 export function messageOf({ identity }: Client, space: PublishSpace, request: Request): Message {
   const sender = identity.token && identity.user.name
-  return { space, key: request.name(1), payload: new RequestPayload(request), sender }
+  const replacement = identity.token && verdictOf(request)?.payload
+  const payload = replacement ? payloadOf(replacement) : new RequestPayload(request)
+  return { space, key: request.name(request.count - 2), payload, sender }
 }
 
 /** PUBLISH and SPUBLISH. */
 export function publish(space: PublishSpace): Handler {
   return (context, request) => {
     const { client, server, reply } = context
+    const instead = client.identity.token && verdictOf(request)?.answer
+    if (instead !== undefined) return instead === 0 ? reply.integer(0) : reply.error(instead)
     const message = messageOf(client, space, request)
     const answer = context.prepared?.answerTo(request) ?? send(context, message)
     if (typeof answer === 'number') {
@@ -103,6 +118,43 @@ export function publish(space: PublishSpace): Handler {
       reply.integer(answer)
     } else if (answer !== undefined) reply.error(answer)
   }
+}
+
+/** XPUBLISH. The id is checked even if the hook has rejected the message or failed, because an earlier attempt may have passed. */
+export const xpublish: Handler = (context, request) => {
+  const { client, server, reply } = context
+  const { broker, clock, config, counters } = server
+  const error = idError(config, request)
+  if (error !== undefined) return reply.error(error)
+  const own = request instanceof PublishRequest ? request : undefined
+  const message = messageOf(client, 'channel', request)
+  const once: Once = {
+    user: client.identity.user.name,
+    id: request.text(1),
+    digest: own?.part?.digest ?? digestOf([request.bytes(2), request.bytes(3)]),
+    index: own?.part?.index ?? 0,
+    instead: own?.verdict?.answer,
+    limits: idLimitsOf(config),
+    nowMs: clock.monotonicMs(),
+    isRepeat: false,
+    evicted: 0,
+  }
+  const isNew = (): boolean => !once.isRepeat && once.instead === undefined
+  const note = (): void => {
+    if (own) own.isRepeat = once.isRepeat
+    counters.publishRepeats += Number(once.isRepeat)
+    counters.publishIdsEvicted += once.evicted
+  }
+  const later = new LaterAnswer(context, message.payload.length, isNew)
+  const answer = broker.publishOnce(message, once, (answered) => {
+    note()
+    later.done(answered)
+  })
+  if (answer === undefined) return later.begin()
+  note()
+  if (typeof answer === 'string') return reply.error(answer)
+  if (isNew()) countPublished(client, server, answer, message.payload.length)
+  reply.integer(answer)
 }
 
 /** @returns The answer; undefined if it comes later, into its place in the output. */

@@ -9,7 +9,8 @@ import { CONTAINER, helpOf } from '../container.ts'
 import { LISTING, PLAIN, unlimitedNames } from '../guards/description.ts'
 import { writeBulks } from '../replies.ts'
 import type { CommandData, CommandRecord } from '../spec.ts'
-import { publish } from './publish.ts'
+import { splitXpublish } from './publish-request.ts'
+import { publish, xpublish } from './publish.ts'
 import { subscribe, unsubscribe } from './subscribe.ts'
 
 /** Who is asked about all gateways; undefined alone, and within EXEC, which runs in one go and counts this gateway. */
@@ -264,6 +265,20 @@ export const PUBSUB_COMMANDS: CommandRecord = {
     shardChannels: { first: 1, last: 1, step: 1 },
     publishes: 'shard',
     handler: publish('shard'),
+  },
+  xpublish: {
+    ...PUBLISHER,
+    arity: 4,
+    flags: [...PUBLISHER.flags, 'no_multi'],
+    since: '0.2.0',
+    syntax: '<id> <channel> <message>',
+    arguments: [arg.string('id'), arg.string('channel'), arg.string('message')],
+    summary: 'Publishes a message once, however often it is sent with the same id.',
+    complexity: 'As PUBLISH.',
+    guards: { ...PLAIN, channels: { ...PUBLISHER.guards.channels, split: splitXpublish } },
+    authorizedAs: 'publish',
+    publishes: 'channel',
+    handler: xpublish,
   },
   pubsub,
 }

@@ -47,7 +47,7 @@ function clientsSection(server: Services): InfoFields {
     ['unauthenticated_clients', notLoggedIn],
     ['client_recent_max_input_buffer', load.recentMaxInput],
     ['client_recent_max_output_buffer', load.recentMaxOutput],
-    ['blocked_clients', pause.waiting],
+    ['blocked_clients', pause.waiting + clients.blocked.size],
     ['tracking_clients', tracking],
     ['pubsub_clients', registry.subscriberCount],
     ['watching_clients', watching],

@@ -126,6 +126,7 @@ function check({ reply, server }: CommandContext, request: Request): void {
   reply.array(checked.selectors.length)
   for (const selector of checked.selectors) {
     const commands = [...server.table.all()].flatMap(({ acl, spec }) => {
+      if (spec.authorizedAs !== undefined) return []
       if (!spec.handler) return []
       if (hasCommand(selector, acl.id)) return [acl.name]
       return (selector.firstArguments.get(acl.id) ?? []).map((first) => `${acl.name}|${first}`)

@@ -126,7 +126,7 @@ export const HTTP_MESSAGES = {
   ),
   'http-idempotency-window': seconds(
     300,
-    'How long a repeated `Idempotency-Key` is answered without publishing again. 0 ignores the header.',
+    'How long a repeated `Idempotency-Key` or `XPUBLISH` id is answered without publishing again. 0 ignores the header, and disables `XPUBLISH`.',
   ),
 }
 

@@ -192,6 +192,15 @@ export class HistoryCache {
     return { cancel: end }
   }
 
+  /** See `HistoryStore.retain`. */
+  retain(names: readonly string[]): () => void {
+    const channels = names.map((name) => this.#open(name))
+    for (const channel of channels) this.#pin(channel, 1)
+    return () => {
+      for (const channel of channels) this.#pin(channel, -1)
+    }
+  }
+
   /** Takes a message of a companion channel. An empty one reports an XTRIM. */
   message(name: string, payload: Payload): void {
     const rule = this.#parts.policy().rules.match(name)

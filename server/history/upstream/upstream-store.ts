@@ -188,6 +188,10 @@ export class UpstreamHistoryStore implements HistoryStore {
     return refusal ?? this.#cache.want(need, (failure) => done(failure ?? paused()))
   }
 
+  retain(channels: readonly string[]): () => void {
+    return this.#cache.retain(channels)
+  }
+
   trim(channel: string, rule: HistoryRule): Promise<number | ErrorLine> | ErrorLine {
     const link = this.#link
     if (link === undefined || !this.isAvailable) return UNAVAILABLE

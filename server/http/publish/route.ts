@@ -1,33 +1,34 @@
-import { createHash } from 'node:crypto'
+import { MAX_ID_BYTES, RETRY_WINDOW_HEADER } from '../../../shared/retry-window.ts'
 import type { PublishAnswer } from '../../broker/broker.ts'
+import { digestOf, KEY_REUSED } from '../../broker/once/once.ts'
+import { PublishRequest, retryWindowMs } from '../../command/pubsub/publish-request.ts'
+import { ArgumentList } from '../../resp/request.ts'
 import { messageOf } from '../channel-path.ts'
 import type { ClientRoute, Exchange } from '../client-routes/route.ts'
 import type { Entrance } from '../entrance.ts'
 import { badRequest, failureOfLine, type Failure, isFailure } from '../failure.ts'
 import type { HttpHost } from '../http-host.ts'
 import { PUBLISH_LIST, PUBLISH_ONE } from '../openapi.ts'
-import { mayBePublished, publishBy } from './answers.ts'
+import { publishBy } from './answers.ts'
 import { jsonAsUtf8 } from './charset.ts'
-import { IdempotentAnswers } from './idempotency.ts'
 import { readMessages, type Message } from './messages.ts'
 
-/** Longest idempotency key. */
-const LONGEST_KEY = 255
+const PUBLISH = Buffer.from('PUBLISH')
+const XPUBLISH = Buffer.from('XPUBLISH')
 
-type PublishEntrance = Entrance<Pick<HttpHost, 'clock'>>
+type PublishEntrance = Entrance<Pick<HttpHost, 'broker'>>
 
 type Answers = readonly PublishAnswer[]
 
 /** `POST <path>/<channel>`, whose body is the payload, and `POST <path>` with messages in JSON. */
 export function publishRoutes(entrance: PublishEntrance, path: string): ClientRoute[] {
-  const known = new IdempotentAnswers<Answers>((answers) => answers.some(mayBePublished))
   const one: ClientRoute<Message> = {
     kind: 'write',
     url: `${path}/*`,
     operation: PUBLISH_ONE,
     parse: (request, body) => messageOf(request, body, entrance),
     serve: async (message, exchange) => {
-      const answers = await publish(entrance, known, [message], exchange)
+      const answers = await publish(entrance, [message], exchange)
       if (isFailure(answers)) return answers
       const [answer = 0] = answers
       return typeof answer === 'number' ? `{"receivers":${answer}}` : failureOfLine(answer)
@@ -45,7 +46,7 @@ export function publishRoutes(entrance: PublishEntrance, path: string): ClientRo
     },
     cost: (messages) => messages.length,
     serve: async (messages, exchange) => {
-      const answers = await publish(entrance, known, messages, exchange)
+      const answers = await publish(entrance, messages, exchange)
       if (isFailure(answers)) return answers
       void exchange.reply.send({ results: answers.map(resultOf) })
       return undefined
@@ -54,47 +55,53 @@ export function publishRoutes(entrance: PublishEntrance, path: string): ClientRo
   return [one, list]
 }
 
-function publish(
+async function publish(
   { core, tracing }: PublishEntrance,
-  known: IdempotentAnswers<Answers>,
   messages: readonly Message[],
   { request, reply, caller }: Exchange,
-): Promise<Answers> | Failure {
-  const publishOne = (message: Message): Promise<PublishAnswer> => {
-    const run = (): Promise<PublishAnswer> => publishBy(caller, message)
-    return tracing?.publish('publish', message, request, run) ?? run()
-  }
-  const publishAll = (): Promise<Answers> => Promise.all(messages.map(publishOne))
+): Promise<Answers | Failure> {
+  const publishAll = (commands: readonly ArgumentList[]): Promise<Answers> =>
+    Promise.all(
+      commands.map((command, at) => {
+        const run = (): Promise<PublishAnswer> => publishBy(caller, command)
+        return tracing?.publish('publish', messages[at] as Message, request, run) ?? run()
+      }),
+    )
   const key = request.headers['idempotency-key']
-  const windowMs = core.config.seconds('http-idempotency-window') * 1000
-  if (key === undefined || windowMs === 0) return publishAll()
-  if (typeof key !== 'string' || key === '' || key.length > LONGEST_KEY) {
-    return badRequest(`Idempotency-Key must be 1 to ${LONGEST_KEY} characters long`)
+  if (key !== undefined) void reply.header(RETRY_WINDOW_HEADER, retryWindowMs(core))
+  if (key === undefined || core.config.seconds('http-idempotency-window') === 0) {
+    return publishAll(
+      messages.map(({ channel, payload }) => new ArgumentList([PUBLISH, channel, payload])),
+    )
   }
-  const once = known.once(
-    { user: caller.client.identity.user.name, key, print: printOf(messages) },
-    { nowMs: core.clock.monotonicMs(), windowMs },
-    publishAll,
-  )
-  if (once === 'other-request') {
+  if (typeof key !== 'string' || key === '' || key.length > MAX_ID_BYTES) {
+    return badRequest(`Idempotency-Key must be 1 to ${MAX_ID_BYTES} characters long`)
+  }
+  const commands = commandsOf(Buffer.from(key, 'latin1'), messages)
+  const answers = await publishAll(commands)
+  if (answers.includes(KEY_REUSED)) {
     const message = 'this Idempotency-Key was already used for a different message'
     return { status: 422, code: 'KEYREUSED', message }
   }
-  if (once.isRepeated) void reply.header('idempotent-replayed', 'true')
-  return once.answer
+  if (commands.some(({ isRepeat }) => isRepeat)) void reply.header('idempotent-replayed', 'true')
+  return answers
+}
+
+/** All messages of a request share its key. For a single one, that is the same as XPUBLISH with the key as its id. */
+function commandsOf(id: Buffer, messages: readonly Message[]): PublishRequest[] {
+  const digest = digestOf(messages.flatMap(({ channel, payload }) => [channel, payload]))
+  return messages.map(
+    ({ channel, payload }, index) =>
+      new PublishRequest([XPUBLISH, id, channel, payload], {
+        digest,
+        index,
+        count: messages.length,
+      }),
+  )
 }
 
 function resultOf(answer: PublishAnswer): object {
   if (typeof answer === 'number') return { receivers: answer }
   const { code, message } = failureOfLine(answer)
   return { error: { code, message } }
-}
-
-/** What messages are told apart by: their bytes, and where each begins. */
-function printOf(messages: readonly Message[]): string {
-  const hash = createHash('sha256')
-  for (const { channel, payload } of messages) {
-    hash.update(`${channel.length} ${payload.length} `).update(channel).update(payload)
-  }
-  return hash.digest('base64')
 }

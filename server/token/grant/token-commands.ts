@@ -7,6 +7,7 @@ export const HISTORY_COMMANDS: readonly string[] = [
   'xsubscribe',
   'xrange',
   'xrevrange',
+  'xread',
   'xposition',
 ]
 
@@ -88,10 +89,15 @@ export class CommandSets {
   /** The commands of a selector that tokens may hold, as rules. */
   restrict(selector: Selector): readonly string[] {
     return CHANNEL_COMMANDS.flatMap((name) => {
-      const id = this.#catalog.lookup(name)?.id
-      if (id === undefined) return []
-      if (hasCommand(selector, id)) return [`+${name}`]
-      return (selector.firstArguments.get(id) ?? []).map((argument) => `+${name}|${argument}`)
+      const entry = this.#catalog.lookup(name)
+      if (entry === undefined) return []
+      if (hasCommand(selector, entry.id)) return [`+${name}`]
+      const leader = this.#catalog.leaders.get(entry)
+      const allowed = selector.firstArguments.get(entry.id) ?? []
+      return [
+        ...(leader && hasCommand(selector, leader.id) ? [`-${name}`] : []),
+        ...allowed.map((argument) => `+${name}|${argument}`),
+      ]
     })
   }
 }

@@ -21,7 +21,7 @@ import { optionsOf, readOrder, type ReadOrder } from './order.ts'
 import { isFrom, isInScope, isNamed, isOfKey, messageOf, namesKey } from './revocation.ts'
 import type { Revocation, RevocationOrder } from './revocation.ts'
 import type { RevocationTable } from './table.ts'
-import { findTargets, sessionsOfScope, type LiveSessions } from './targets.ts'
+import { blockedTargets, findTargets, sessionsOfScope, type LiveSessions } from './targets.ts'
 
 /** The administrator who gives an order. */
 export interface RevocationActor {
@@ -143,7 +143,10 @@ export class Enforcement {
 
   /** The live sessions that an order would hit (DRYRUN). */
   targets(order: RevocationOrder): readonly Client[] {
-    return findTargets(order, this.#sessions, this.#parts.registry)
+    const { clients, registry } = this.#parts
+    const targets = findTargets(order, this.#sessions, registry)
+    const readers = blockedTargets(order, this.#sessions, clients.blocked)
+    return readers.length === 0 ? targets : [...new Set([...targets, ...readers])]
   }
 
   /**
@@ -379,6 +382,7 @@ export class Enforcement {
     const text = messageOf(record)
     // The session may have logged in with a later token since it was found.
     if (!overlay || client.closed || !isInScope(record, grant)) return
+    client.blocked?.wake()
     const hasLost = this.dropLost(client, text)
     if (client.closed) return
     // Also closes an open share, which would let a pattern's messages through in this turn.

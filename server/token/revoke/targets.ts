@@ -127,6 +127,20 @@ export function findTargets(
     : reachedOf(registry, target, counts)
 }
 
+/** The sessions among `blocked` whose XREAD waits on a channel that an order revokes. */
+export function blockedTargets(
+  order: RevocationOrder,
+  sessions: LiveSessions,
+  blocked: ReadonlySet<Client>,
+): Client[] {
+  if (order.kind !== 'channel' || order.only === 'publish' || blocked.size === 0) return []
+  const matches = targetTest(order.target)
+  return [...blocked].filter((client) => {
+    const grant = sessions.grantOf(client)
+    return grant && isInScope(order, grant) && some(client.blocked?.channels ?? [], matches)
+  })
+}
+
 /** The live sessions to which the revocation of a channel applies, whatever they are subscribed to. */
 export function sessionsOfScope(order: RevocationOrder, sessions: LiveSessions): Client[] {
   const { scope } = order

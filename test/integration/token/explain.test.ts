@@ -298,7 +298,7 @@ describe('RESPCAST', () => {
     })
     expect(await ask(admin, 'RESPCAST', 'CHECK', 'on')).toMatchObject({
       warnings: [
-        'grants nothing to tokens: none of subscribe, psubscribe, ssubscribe, publish, spublish, xsubscribe, xrange, xrevrange, xposition, presence|watch, presence|set, presence|count, presence|scan is allowed',
+        'grants nothing to tokens: none of subscribe, psubscribe, ssubscribe, publish, spublish, xsubscribe, xrange, xrevrange, xread, xposition, presence|watch, presence|set, presence|count, presence|scan is allowed',
       ],
     })
     expect(await ask(admin, 'RESPCAST', 'CHECK', '&a:{nosuch}')).toMatch(

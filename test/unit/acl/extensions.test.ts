@@ -5,7 +5,7 @@ import { hasCommand } from '../../../server/acl/user.ts'
 import { TestCore } from '../../support/test-core.ts'
 import { CATALOG, tokenFor, userOf } from '../../support/tokens.ts'
 
-const HISTORY = ['xsubscribe', 'xrange', 'xrevrange']
+const HISTORY = ['xsubscribe', 'xrange', 'xrevrange', 'xread']
 const WATCHING = ['presence|watch', 'presence|count', 'presence|scan']
 const WRITING = ['xtrim', 'presence|set']
 
@@ -23,8 +23,12 @@ describe('History and presence commands', () => {
     ['+@all -publish', [...HISTORY, ...WATCHING]],
     ['+@slow +@fast -@pubsub', []],
     ['+@stream +@all -@pubsub', []],
-    ['+@all -@pubsub +xrange', ['xrange']],
-    ['+@all -@pubsub +@read', ['xrange', 'xrevrange']],
+    ['+@all -@pubsub +xrange', ['xrange', 'xread']],
+    ['+xrange -xread', ['xrange']],
+    ['+xread', ['xread']],
+    ['+@stream -xrange', ['xsubscribe', 'xrevrange', 'xtrim']],
+    ['+@stream -@blocking', ['xsubscribe', 'xrange', 'xrevrange', 'xtrim']],
+    ['+@all -@pubsub +@read', ['xrange', 'xrevrange', 'xread']],
     ['+@all +@stream -@pubsub', [...HISTORY, 'xtrim']],
     ['+@all -@pubsub +presence', [...WATCHING, 'presence|set']],
     ['+@all -@pubsub +presence|set', ['presence|set']],
@@ -54,6 +58,7 @@ describe('History and presence commands', () => {
     for (const line of [
       'XSUBSCRIBE STREAMS room:1 0',
       'XRANGE room:1 - +',
+      'XREAD STREAMS room:1 0',
       'PRESENCE WATCH room:1',
     ]) {
       expect(client.send(...line.split(' '))).toMatch(/^-NOPERM/)

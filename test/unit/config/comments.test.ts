@@ -23,6 +23,7 @@ const SAMPLES: Readonly<Record<string, string>> = {
   replicaof: 'no one',
   history: 'room:* count 10',
   presence: 'room:*',
+  'publish-hook': 'room:* http://127.0.0.1:3000/publish',
   'notify-events': 'sessions',
   issuer: 'shop ceiling most',
   'jwt-audience': 'respcast',

@@ -38,7 +38,7 @@ const CANDIDATES: Readonly<Record<DirectiveType, (directive: Directive) => Words
   lines: () =>
     split(
       ...['room:*', 'voilà', 'room:* count 5 sender yes', 'ann on >secret &room:*', 'CONFIG other'],
-      ...['shop audience one two', 'shop leeway 7', 'rejson.so'],
+      ...['shop audience one two', 'shop leeway 7', 'rejson.so', 'room:* http://localhost/a'],
     ),
 }
 

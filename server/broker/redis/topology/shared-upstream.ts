@@ -1,7 +1,9 @@
 import { randomBytes } from 'node:crypto'
 import { compileGlob } from '../../../../shared/glob.ts'
 import type { NodeFacts } from '../../../upstream/handshake.ts'
-import { RESERVED_PREFIX } from '../../../upstream/names.ts'
+import { dataTag, RESERVED_PREFIX } from '../../../upstream/names.ts'
+import { NOT_PUBLISHED } from '../../answer.ts'
+import type { Once } from '../../once/once.ts'
 import { Broker, type Gap, type PendingNames, type PublishAnswer } from '../../broker.ts'
 import type { BrokerStatus, LinkFigures } from '../../status.ts'
 import type { Clock } from '../../../base/clock.ts'
@@ -69,6 +71,8 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
   }
   readonly #limits: { readonly maxInFlight: number }
   readonly #gatewayId = randomBytes(8).toString('hex')
+  /** In the slot of the history, because a sender's note is published with its message. */
+  readonly #idsKey: string
   readonly #reconnects = new Map<string, number>()
   protected readonly dataLinks = new Set<DataLink>()
   #routing: PublishRouting | undefined
@@ -88,6 +92,7 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
       open = openSocket,
     } = parts
     this.#limits = settings.cached((now) => ({ maxInFlight: now.memory('upstream-max-in-flight') }))
+    this.#idsKey = `${dataTag(settings.text('upstream-namespace'))}:ids`
     this.gaps = new Gaps(clock)
     this.interest = new Interest({
       clock,
@@ -160,6 +165,29 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
     const note = this.#routing?.noteFor(message)
     if (note === undefined) return this.send(space, key, payload, done)
     return this.sendAll([note, message], (answers) => done(answers[1] as PublishAnswer))?.[1]
+  }
+
+  override publishOnce(
+    message: Message,
+    once: Once,
+    done: (answer: PublishAnswer) => void,
+  ): PublishAnswer | undefined {
+    if (!this.sharesIds) return super.publishOnce(message, once, done)
+    const refusal = this.control?.refusal
+    if (refusal !== undefined) return refusal
+    const key = this.#idsKey
+    const owner = this.ownerOf(key)
+    const node = owner?.node
+    if (owner === undefined || node === undefined) return NOT_PUBLISHED
+    const note = this.#routing?.noteFor(message)
+    const subscribers = this.parts.registry.countReceivers(message.key)
+    const moved = (line: string): void => this.misplaced(line, node)
+    return owner.publishing.publishOnce({ message, once, key, note, subscribers, moved }, done)
+  }
+
+  /** With `upstream-control no`, a gateway uses neither keys nor scripts. */
+  override get sharesIds(): boolean {
+    return this.control !== undefined
   }
 
   override publishAll(

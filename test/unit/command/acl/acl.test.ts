@@ -10,7 +10,14 @@ describe('ACL CAT', () => {
     expect(stringsOf(parseReply(ask('CAT')))).toEqual([...CATEGORIES])
     expect(stringsOf(parseReply(ask('CAT', 'PubSub')))).toEqual([
       ...['publish', 'subscribe', 'psubscribe', 'unsubscribe', 'punsubscribe', 'ssubscribe'],
-      ...['sunsubscribe', 'spublish', 'pubsub|channels', 'pubsub|numpat', 'pubsub|numsub'],
+      ...[
+        'sunsubscribe',
+        'spublish',
+        'xpublish',
+        'pubsub|channels',
+        'pubsub|numpat',
+        'pubsub|numsub',
+      ],
       ...['pubsub|shardchannels', 'pubsub|shardnumsub'],
     ])
   })

@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest'
-import { NOT_PUBLISHED, UNKNOWN } from '../../../../server/broker/redis/rejections.ts'
+import { NOT_PUBLISHED, UNKNOWN } from '../../../../server/broker/answer.ts'
 import { CLOSES } from '../../../../server/client/close.ts'
-import { mayBePublished, publishBy } from '../../../../server/http/publish/answers.ts'
+import { publishBy } from '../../../../server/http/publish/answers.ts'
+import { ArgumentList } from '../../../../server/resp/request.ts'
 import type { Caller } from '../../../../server/transport/caller.ts'
 import { connectCaller } from '../../../../server/transport/reception.ts'
 import type { PublishAnswer } from '../../../../server/broker/broker.ts'
@@ -25,10 +26,7 @@ function publisherOf(server: TestCore, rules = '+publish &*'): Caller {
 }
 
 function publish(publisher: Caller, channel: string, payload: string): Promise<PublishAnswer> {
-  return publishBy(publisher, {
-    channel: Buffer.from(channel, 'latin1'),
-    payload: Buffer.from(payload, 'latin1'),
-  })
+  return publishBy(publisher, ArgumentList.of('PUBLISH', channel, payload))
 }
 
 function nextTurn(): Promise<void> {
@@ -109,14 +107,5 @@ describe('A publisher', () => {
     server.turn.end()
     expect(await answer).toBe(5)
     await server.clients.drained()
-  })
-
-  test.each([
-    [3, true],
-    [UNKNOWN, true],
-    [NOT_PUBLISHED, false],
-    ['NOPERM No permissions to access a channel', false],
-  ] as const)('whose answer is %j may have published: %s', (answer, may) => {
-    expect(mayBePublished(answer)).toBe(may)
   })
 })

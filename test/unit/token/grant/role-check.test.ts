@@ -36,7 +36,7 @@ describe('Rules of a role', () => {
     [
       'on',
       [
-        'grants nothing to tokens: none of subscribe, psubscribe, ssubscribe, publish, spublish, xsubscribe, xrange, xrevrange, xposition, presence|watch, presence|set, presence|count, presence|scan is allowed',
+        'grants nothing to tokens: none of subscribe, psubscribe, ssubscribe, publish, spublish, xsubscribe, xrange, xrevrange, xread, xposition, presence|watch, presence|set, presence|count, presence|scan is allowed',
       ],
     ],
     ['+subscribe', ['the root permissions: allows commands but no channels']],

@@ -18,6 +18,7 @@ const OTHER_COMMANDS: readonly string[] = [
   'xsubscribe',
   'xrange',
   'xrevrange',
+  'xread',
   'xposition',
   'presence',
 ]

@@ -1,0 +1,108 @@
+import { UNKNOWN, type PublishAnswer } from '../answer.ts'
+import { KEY_REUSED, SAMPLED_USERS, type Once } from './once.ts'
+
+type Done = (answer: PublishAnswer) => void
+
+/** What was published under an id. */
+interface Used {
+  readonly digest: string
+  /** Monotonic milliseconds. */
+  readonly endsMs: number
+  /** By index: the first answer, or the repeats that wait for it. */
+  readonly answers: (PublishAnswer | Done[] | undefined)[]
+}
+
+/** The ids of one user, oldest first. */
+type Ids = Map<string, Used>
+
+/** The ids of one process: of a standalone server, or of a gateway that may not keep data in its upstream. */
+export class MemoryIds {
+  readonly #users = new Map<string, Ids>()
+  #rotation = this.#users.entries()
+  #size = 0
+
+  get size(): number {
+    return this.#size
+  }
+
+  /** Calls `publish` unless the id has an answer, or is waiting for one. Answers as `Broker.publish` does. */
+  once(
+    once: Once,
+    publish: (done: Done) => PublishAnswer | undefined,
+    done: Done,
+  ): PublishAnswer | undefined {
+    const { index, instead } = once
+    const stored = this.#users.get(once.user)?.get(once.id)
+    const known = stored && stored.endsMs > once.nowMs ? stored : undefined
+    if (known && known.digest !== once.digest) return KEY_REUSED
+    const first = known?.answers[index]
+    if (first !== undefined) {
+      once.isRepeat = true
+      return Array.isArray(first) ? void first.push(done) : first
+    }
+    if (typeof instead === 'string') return instead
+    const used = known ?? this.#add(once)
+    const repeats: Done[] = []
+    used.answers[index] = repeats
+    const atOnce =
+      instead ??
+      publish((answer) => {
+        this.#settle(once, used, answer)
+        for (const one of [done, ...repeats]) one(answer)
+      })
+    if (atOnce !== undefined) this.#settle(once, used, atOnce)
+    return atOnce
+  }
+
+  /** A publish that certainly failed does not use up its id. */
+  #settle({ user, id, index }: Once, used: Used, answer: PublishAnswer): void {
+    used.answers[index] = typeof answer === 'number' || answer === UNKNOWN ? answer : undefined
+    if (used.answers.some((one) => one !== undefined)) return
+    const ids = this.#users.get(user)
+    if (ids?.get(id) === used) this.#delete(ids, id)
+  }
+
+  #add(once: Once): Used {
+    const { user, id, digest, nowMs, limits } = once
+    // Two, so that the rotation outruns new users.
+    this.#nextUser(nowMs)
+    this.#nextUser(nowMs)
+    const own: Ids = this.#users.get(user) ?? new Map<string, Used>()
+    this.#delete(own, id)
+    while (own.size >= limits.maxIdsPerUser) this.#evict(own, once)
+    while (this.#size >= limits.maxIds) {
+      const others = Array.from({ length: SAMPLED_USERS }, () => this.#nextUser(nowMs) ?? own)
+      const largest = others.reduce((most, ids) => (ids.size > most.size ? ids : most), own)
+      if (this.#size >= limits.maxIds) this.#evict(largest, once)
+    }
+    const used = { digest, endsMs: nowMs + limits.windowMs, answers: [undefined] }
+    this.#users.set(user, own.set(id, used))
+    this.#size++
+    return used
+  }
+
+  /** The ids of the next user in rotation, without the expired ones. */
+  #nextUser(nowMs: number): Ids | undefined {
+    const next = this.#rotation.next()
+    const entry = next.done ? (this.#rotation = this.#users.entries()).next().value : next.value
+    if (entry === undefined) return undefined
+    const [user, ids] = entry
+    for (const [id, { endsMs }] of ids) {
+      if (endsMs > nowMs) break
+      this.#delete(ids, id)
+    }
+    if (ids.size === 0) this.#users.delete(user)
+    return ids
+  }
+
+  #evict(ids: Ids, once: Once): void {
+    const [oldest] = ids
+    if (oldest === undefined) return
+    if (oldest[1].endsMs > once.nowMs) once.evicted++
+    this.#delete(ids, oldest[0])
+  }
+
+  #delete(ids: Ids, id: string): void {
+    if (ids.delete(id)) this.#size--
+  }
+}

@@ -1,0 +1,53 @@
+import { createHash } from 'node:crypto'
+import type { Settings } from '../../config/settings.ts'
+import type { PublishAnswer } from '../answer.ts'
+
+export const KEY_REUSED = 'KEYREUSED this id was already used for a different message'
+
+/** A full store evicts from the user with the most ids among the publisher and this many others. */
+export const SAMPLED_USERS = 4
+
+export interface IdLimits {
+  readonly windowMs: number
+  readonly maxIds: number
+  readonly maxIdsPerUser: number
+}
+
+/** A publish with an id. The store sets the last two fields before it answers. */
+export interface Once {
+  /** Byte strings. */
+  readonly user: string
+  readonly id: string
+  /** Of all messages that share the id, as their publisher sent them. Only an HTTP batch has several. */
+  readonly digest: string
+  /** The position of this message among them. */
+  readonly index: number
+  /** The publish hook's answer, unless the id is known. Nothing is delivered then, and only a number is remembered. */
+  readonly instead: PublishAnswer | undefined
+  readonly limits: IdLimits
+  /** Monotonic milliseconds. */
+  readonly nowMs: number
+  /** The answer is that of an earlier publish. */
+  isRepeat: boolean
+  /** Ids that were evicted for it before their window ended. */
+  evicted: number
+}
+
+export function idLimitsOf(settings: Settings): IdLimits {
+  return {
+    windowMs: settings.seconds('http-idempotency-window') * 1000,
+    maxIds: settings.integer('publish-max-ids'),
+    maxIdsPerUser: settings.integer('publish-max-ids-per-user'),
+  }
+}
+
+/** 144 bits of SHA-256 over the parts and their lengths. Strings are byte strings. */
+export function digestOf(parts: readonly (Buffer | string)[]): string {
+  const hash = createHash('sha256')
+  for (const part of parts) {
+    hash.update(`${part.length} `)
+    if (typeof part === 'string') hash.update(part, 'latin1')
+    else hash.update(part)
+  }
+  return hash.digest().toString('base64', 0, 18)
+}

@@ -1,0 +1,169 @@
+import type { RespValue } from '../../../shared/resp/types.ts'
+import { byteStringOf } from '../../delivery/segment.ts'
+import type { Message } from '../../pubsub/registry.ts'
+import { numbersOf } from '../../upstream/replies.ts'
+import { scriptOf } from '../../upstream/script.ts'
+import { NOT_PUBLISHED, type PublishAnswer } from '../answer.ts'
+import { digestOf, KEY_REUSED, SAMPLED_USERS, type Once } from '../once/once.ts'
+
+/** The layout of the hash. A gateway leaves any other alone. */
+const FORMAT = '1'
+
+/** The first item of the script's reply. The others are the receiver count and the number of evicted ids. */
+const OUTCOMES = { unknown: 0, first: 1, repeat: 2, reused: 3 } as const
+
+/** Expired ids that one call removes at most, which keeps it short. */
+const SWEPT_IDS = 32
+
+/**
+ * Checks an id, publishes and stores the id, atomically. All ids are in one hash, so that the script needs no command beyond those of the
+ * control plane, and no eviction policy for keys with a TTL can remove them. Users and ids are digests.
+ *
+ * | field             | value                                                                 |
+ * | ----------------- | --------------------------------------------------------------------- |
+ * | `format`, `total` | the layout, and the number of ids                                     |
+ * | `i<id>`           | `<end of its window> <digest>`, then ` <index>=<receivers>` for each  |
+ * | `u<user>`         | `<first> <next>`: the range of its slots                              |
+ * | `s<user><n>`      | `<end of its window> i<id>`, oldest first                             |
+ * | `q<n>`            | `<due> <user>`: each user once, from `head` up to `tail`, for sweeps  |
+ *
+ * ARGV: as {@link onceArguments}.
+ */
+export const PUBLISH_ONCE = scriptOf(`#!lua flags=allow-oom
+local ids = KEYS[1]
+local user, field, digest, index, action, channel, payload, noteChannel, note = unpack(ARGV)
+local window, most, mostOfUser, adjustment = tonumber(ARGV[10]), tonumber(ARGV[11]), tonumber(ARGV[12]), tonumber(ARGV[13])
+local time = redis.call('TIME')
+local now = time[1] * 1000 + math.floor(time[2] / 1000)
+local format, total, head, tail, known = unpack(redis.call('HMGET', ids, 'format', 'total', 'head', 'tail', field))
+if format and format ~= '${FORMAT}' then
+  return redis.error_reply('ERR publish ids have format ' .. format .. ', and this gateway supports only format ${FORMAT}: upgrade it')
+end
+local ends, usedFor, answers = string.match(known or '', '^(%d+) (%S+)(.*)$')
+local isKnown = ends and tonumber(ends) > now
+if isKnown then
+  if usedFor ~= digest then return {${OUTCOMES.reused}} end
+  local first = string.match(answers, ' ' .. index .. '=(%d+)')
+  if first then return {${OUTCOMES.repeat}, tonumber(first)} end
+end
+if action == 'check' then return {${OUTCOMES.unknown}} end
+
+-- A script is not rolled back, so it must not fail between publishing and storing.
+local check = redis.acl_check_cmd
+if not (check('hset', ids, 0, 0) and check('hget', ids, 0) and check('hdel', ids, 0) and check('publish', channel, '')) then
+  return redis.error_reply('NOPERM XPUBLISH needs +hset +hget +hdel on ' .. ids .. ' and +publish on the channel')
+end
+local receivers = 0
+if action == 'publish' then
+  if note ~= '' then redis.call('SPUBLISH', noteChannel, note) end
+  receivers = math.max(0, redis.call('PUBLISH', channel, payload) + adjustment)
+end
+local answer = ' ' .. index .. '=' .. receivers
+if isKnown then
+  redis.call('HSET', ids, field, known .. answer)
+  return {${OUTCOMES.first}, receivers}
+end
+
+total, head, tail = tonumber(total) or 0, tonumber(head) or 0, tonumber(tail) or 0
+local evicted = 0
+local function rangeOf(owner)
+  local first, stop = string.match(redis.call('HGET', ids, 'u' .. owner) or '', '^(%d+) (%d+)$')
+  return tonumber(first), tonumber(stop)
+end
+local function sizeOf(owner)
+  local first, stop = rangeOf(owner)
+  return first and stop - first or 0
+end
+-- Removes a user's oldest id, unless its window lasts beyond a time.
+local function dropOldest(owner, untilTime)
+  local first, stop = rangeOf(owner)
+  if first == stop then return false end
+  local slot = 's' .. owner .. first
+  local slotEnds, id = string.match(redis.call('HGET', ids, slot), '^(%d+) (.*)$')
+  if tonumber(slotEnds) > untilTime then return false end
+  if tonumber(slotEnds) > now then evicted = evicted + 1 end
+  -- The id may have been used again since its window ended.
+  if string.match(redis.call('HGET', ids, id) or '', '^%d+') == slotEnds then redis.call('HDEL', ids, id) end
+  redis.call('HDEL', ids, slot)
+  redis.call('HSET', ids, 'u' .. owner, (first + 1) .. ' ' .. stop)
+  total = total - 1
+  return true
+end
+local function enqueue(owner, due)
+  redis.call('HSET', ids, 'q' .. tail, due .. ' ' .. owner)
+  tail = tail + 1
+end
+local function peek()
+  return string.match(redis.call('HGET', ids, 'q' .. head) or '', '^(%d+) (.*)$')
+end
+-- Moves the first user to the end of the queue, or removes it if it has no ids.
+local function rotate(owner, due)
+  redis.call('HDEL', ids, 'q' .. head)
+  head = head + 1
+  local size = sizeOf(owner)
+  if size > 0 then enqueue(owner, due) else redis.call('HDEL', ids, 'u' .. owner) end
+  return size
+end
+
+for _ = 1, ${SWEPT_IDS} do
+  local due, owner = peek()
+  if not due or tonumber(due) > now then break end
+  if not dropOldest(owner, now) then rotate(owner, now + window) end
+end
+for _ = 1, math.min(sizeOf(user) - mostOfUser + 1, ${SWEPT_IDS}) do dropOldest(user, math.huge) end
+for _ = 1, ${SWEPT_IDS} do
+  if total < most then break end
+  local largest, largestSize = user, sizeOf(user)
+  for _ = 1, ${SAMPLED_USERS} do
+    local due, owner = peek()
+    local size = due and rotate(owner, due) or 0
+    if size > largestSize then largest, largestSize = owner, size end
+  end
+  dropOldest(largest, math.huge)
+end
+
+local first, stop = rangeOf(user)
+ends = now + window
+if not first then
+  first, stop = 0, 0
+  enqueue(user, ends)
+end
+redis.call('HSET', ids, field, ends .. ' ' .. digest .. answer, 's' .. user .. stop, ends .. ' ' .. field,
+  'u' .. user, first .. ' ' .. (stop + 1), 'format', '${FORMAT}', 'total', total + 1, 'head', head, 'tail', tail)
+return {${OUTCOMES.first}, receivers, evicted}
+`)
+
+/**
+ * @param note Published directly before the message: see `PublishRouting.noteFor`.
+ * @param adjustment Added to the upstream's receiver count.
+ */
+export function onceArguments(
+  { key, payload }: Message,
+  { user, id, digest, index, instead, limits }: Once,
+  note: Message | undefined,
+  adjustment: number,
+): string[] {
+  const action = instead === undefined ? 'publish' : typeof instead === 'number' ? 'drop' : 'check'
+  return [
+    digestOf([user]),
+    `i${digestOf([user, id])}`,
+    digest,
+    `${index}`,
+    action,
+    key,
+    action === 'publish' ? byteStringOf(payload) : '',
+    note?.key ?? '',
+    note ? byteStringOf(note.payload) : '',
+    ...[limits.windowMs, limits.maxIds, limits.maxIdsPerUser, adjustment].map(String),
+  ]
+}
+
+/** Reads the script's reply, and notes in `once` what it reports. */
+export function onceAnswer(reply: RespValue, once: Once): PublishAnswer {
+  const [outcome = OUTCOMES.unknown, receivers = 0, evicted = 0] = numbersOf(reply)
+  if (outcome === OUTCOMES.reused) return KEY_REUSED
+  if (outcome === OUTCOMES.unknown) return once.instead ?? NOT_PUBLISHED
+  once.isRepeat = outcome === OUTCOMES.repeat
+  once.evicted = evicted
+  return receivers
+}

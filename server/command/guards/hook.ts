@@ -1,0 +1,99 @@
+import { isUtf8 } from 'node:buffer'
+import { fromByteString } from '../../base/byte-string.ts'
+import type { Client } from '../../client/client.ts'
+import type { Hook } from '../../hook/hook.ts'
+import type { PublishHookMessage } from '../../hook/types.ts'
+import type { ErrorLine } from '../../resp/reply-writer.ts'
+import type { Request } from '../../resp/request.ts'
+import type { CommandContext } from '../context.ts'
+import { hasId, idError, PublishRequest } from '../pubsub/publish-request.ts'
+
+type Session = Pick<CommandContext, 'client' | 'server'>
+
+/** After this many timeouts in one pipeline or batch, its other messages for that hook fail without a call. */
+const MAX_TIMEOUTS_IN_A_ROW = 3
+
+/** The timeouts in a row since a client's last input. */
+interface Timeouts {
+  readonly hook: Hook
+  readonly bytesIn: number
+  readonly count: number
+  /** Monotonic milliseconds at which they stop counting. */
+  readonly untilMs: number
+}
+
+const timeouts = new WeakMap<Client, Timeouts>()
+
+/** The hook that has yet to decide about a publishing command. Only messages of token sessions have one. */
+export function hookOf({ client, server }: Session, request: Request): Hook | undefined {
+  if (client.identity.token === undefined || server.hooks.all.length === 0) return undefined
+  if (request instanceof PublishRequest && request.verdict) return undefined
+  // The handler rejects it.
+  if (hasId(request) && idError(server.config, request) !== undefined) return undefined
+  return server.hooks.match(request.name(request.count - 2))
+}
+
+/** The error line of a publishing command in a transaction, which cannot wait for a hook. */
+export function hookErrorInMulti(session: Session, request: Request): ErrorLine | undefined {
+  return hookOf(session, request) && 'ERR a channel with a publish hook is not allowed inside MULTI'
+}
+
+/** Settles when the request has its verdict. */
+export async function askHook(
+  { client, server }: Session,
+  hook: Hook,
+  request: PublishRequest,
+): Promise<void> {
+  const { clock, config } = server
+  const { bytesIn } = client
+  const last = timeouts.get(client)
+  const isSame =
+    last?.hook === hook && last.bytesIn === bytesIn && last.untilMs > clock.monotonicMs()
+  const count = isSame ? last.count : 0
+  if (count >= MAX_TIMEOUTS_IN_A_ROW) {
+    request.verdict = hook.fail('overloaded', 'skipped after timeouts on the same connection')
+    return
+  }
+  client.awaitsHook = true
+  const verdict = await hook.check({
+    user: client.identity.user.name,
+    message: () => messageOf({ client, server }, request),
+  })
+  client.awaitsHook = false
+  request.verdict = verdict
+  if (verdict.outcome !== 'timeout') return void timeouts.delete(client)
+  const untilMs = clock.monotonicMs() + config.integer('publish-hook-timeout')
+  timeouts.set(client, { hook, bytesIn, count: count + 1, untilMs })
+}
+
+function messageOf(
+  { client, server }: Session,
+  request: PublishRequest,
+): Omit<PublishHookMessage, 'signal'> | undefined {
+  const grant = server.tokens.grantOf(client)
+  if (grant === undefined || client.closed) return undefined
+  const { info } = grant.token.claimed
+  const channel = request.bytes(request.count - 2)
+  const payload = request.bytes(request.count - 1)
+  const id = idOf(request)
+  return {
+    channel: channel.toString(),
+    payload: payload.toString(),
+    user: fromByteString(grant.userName),
+    sub: fromByteString(grant.sub),
+    issuer: fromByteString(grant.iss),
+    info:
+      info === undefined ? info : (JSON.parse(fromByteString(info)) as PublishHookMessage['info']),
+    id: id?.toString(),
+    ...(!isUtf8(channel) && { b64channel: channel.toString('base64') }),
+    ...(!isUtf8(payload) && { b64payload: payload.toString('base64') }),
+    ...(id && !isUtf8(id) && { b64id: id.toString('base64') }),
+  }
+}
+
+/** Each message of a batch gets an id of its own, so that it can serve as a unique key. */
+function idOf(request: PublishRequest): Buffer | undefined {
+  if (!hasId(request)) return undefined
+  const { count = 1, index = 0 } = request.part ?? {}
+  return Buffer.from(count > 1 ? `${request.text(1)}:${index}` : request.text(1), 'latin1')
+}

@@ -1,0 +1,46 @@
+import { RespcastError } from '../base/errors.ts'
+import { shown } from '../base/log.ts'
+import { decodeTextFile } from '../base/text-encoding.ts'
+import { readNamedFile } from '../storage/files.ts'
+import { readHookLine, type HookLine } from './hook-lines.ts'
+import type { Settings } from './settings.ts'
+
+/** The minimum of Standard Webhooks. */
+const MIN_KEY_BYTES = 24
+
+const SECRET = /^whsec_([A-Za-z0-9+/]+={0,2})$/
+
+const HOW_TO_GENERATE = 'Generate one with: echo "whsec_$(openssl rand -base64 32)"'
+
+/** The directive has been validated, so every line is a hook. */
+export function hookLinesOf(settings: Settings): HookLine[] {
+  const lines = settings.lines('publish-hook').map(readHookLine)
+  return lines.filter((line) => typeof line !== 'string')
+}
+
+/**
+ * The signing keys of `publish-hook-secret-file` or `publish-hook-secret`.
+ *
+ * @throws RespcastError `ERR_CONFIG` if a secret is invalid, or a hook needs one. It never repeats the secret.
+ */
+export function readHookKeys(settings: Settings): Buffer[] {
+  const path = settings.path('publish-hook-secret-file')
+  const inline = settings.text('publish-hook-secret')
+  if (path === '' && inline === '') {
+    const remote = hookLinesOf(settings).find(({ isOnLoopback }) => !isOnLoopback)
+    if (remote === undefined) return []
+    throw new RespcastError(
+      'ERR_CONFIG',
+      `publish-hook ${shown(remote.pattern)}: a URL that is not on loopback requires a secret in publish-hook-secret-file. ${HOW_TO_GENERATE}`,
+    )
+  }
+  const text =
+    path === '' ? inline : decodeTextFile(readNamedFile('publish-hook-secret-file', path))
+  const secrets = text.trim().split(/\s+/)
+  const keys = secrets.map((secret) => Buffer.from(SECRET.exec(secret)?.[1] ?? '', 'base64'))
+  if (keys.every(({ length }) => length >= MIN_KEY_BYTES)) return keys
+  throw new RespcastError(
+    'ERR_CONFIG',
+    `${path === '' ? 'publish-hook-secret' : `publish-hook-secret-file ${path}`}: a secret must be whsec_ and at least ${MIN_KEY_BYTES} bytes in base64, on one line. ${HOW_TO_GENERATE}`,
+  )
+}

@@ -1,0 +1,132 @@
+import { inspect } from 'node:util'
+import { compileGlob, type Glob } from '../../shared/glob.ts'
+import { fromByteString } from '../base/byte-string.ts'
+import type { Clock } from '../base/clock.ts'
+import type { PeerLog } from '../base/log.ts'
+import { CallQueue, type CallLimits, type Claim } from './calls.ts'
+import type { PublishHookMessage } from './types.ts'
+import { failure, HOOK_OUTCOMES, verdictOf, type HookOutcome, type Verdict } from './verdict.ts'
+
+/** Its result is validated, since applications may be plain JavaScript. */
+export type HookHandler = (message: PublishHookMessage) => unknown
+
+export interface HookParts {
+  readonly clock: Clock
+  readonly peerLog: PeerLog
+  /** May change. */
+  readonly limits: CallLimits & { readonly timeoutMs: number }
+}
+
+/** A message that needs a hook's consent. */
+export interface HookRequest {
+  /** A byte string. */
+  readonly user: string
+  /** Called when the call begins. @returns Undefined if the publisher has gone meanwhile. */
+  readonly message: () => Omit<PublishHookMessage, 'signal'> | undefined
+}
+
+/** One publish hook: its glob, its handler, its queue and its metrics. Each has its own queue, so that a slow one delays no other. */
+export class Hook {
+  /** A byte string. */
+  readonly pattern: string
+  readonly glob: Glob
+  /** The URL without its query, or `onPublish`. */
+  readonly target: string
+  readonly calls: CallQueue
+  readonly outcomes = new Map<HookOutcome, number>(HOOK_OUTCOMES.map((outcome) => [outcome, 0]))
+  /** Calls that have ended, and their total duration. */
+  readonly durations = { count: 0, seconds: 0 }
+  readonly #parts: HookParts
+  readonly #handler: HookHandler
+  readonly #aborts = new Set<AbortController>()
+
+  constructor(parts: HookParts, pattern: string, target: string, handler: HookHandler) {
+    this.#parts = parts
+    this.#handler = handler
+    this.pattern = pattern
+    this.glob = compileGlob(pattern)
+    this.target = target
+    this.calls = new CallQueue(parts.limits)
+  }
+
+  /** Never rejects. */
+  check({ user, message }: HookRequest): Promise<Verdict> {
+    const { clock, limits } = this.#parts
+    return new Promise((resolve) => {
+      const end = (verdict: Verdict): void => {
+        this.calls.delete(claim)
+        resolve(verdict)
+      }
+      const start = (): void => {
+        waiting.cancel()
+        // Later, because the handler may publish, and must not run inside a command.
+        queueMicrotask(() => void this.#call(message).then(end))
+      }
+      const claim: Claim = { user, start }
+      // The call gets its own time limit. With a shared one, every call of a long queue would start too late to finish.
+      const waiting = clock.after(limits.timeoutMs, () =>
+        end(this.fail('overloaded', 'no call was free in time (publish-hook-max-calls)')),
+      )
+      if (this.calls.add(claim)) return
+      waiting.cancel()
+      resolve(this.fail('overloaded', 'the queue is full (publish-hook-max-waiting)'))
+    })
+  }
+
+  /** Counts and logs a failure. */
+  fail(outcome: 'failed' | 'timeout' | 'overloaded', cause: string): Verdict {
+    const { pattern, target } = this
+    this.#parts.peerLog.write('hookFailed', () => {
+      return { hook: fromByteString(pattern), target, outcome, cause }
+    })
+    return this.#count(failure(outcome))
+  }
+
+  /** Aborts the calls in flight. */
+  stop(): void {
+    for (const abort of this.#aborts) abort.abort(new Error('the server is stopping'))
+  }
+
+  async #call(message: HookRequest['message']): Promise<Verdict> {
+    const { clock, limits } = this.#parts
+    const fields = message()
+    if (fields === undefined) return failure('overloaded')
+    const { timeoutMs } = limits
+    const abort = new AbortController()
+    const startMs = clock.monotonicMs()
+    let giveUp: (error: Error) => void
+    let hasTimedOut = false
+    const timer = clock.after(timeoutMs, () => {
+      const error = new Error(`no answer within ${timeoutMs} ms (publish-hook-timeout)`)
+      hasTimedOut = true
+      giveUp(error)
+      abort.abort(error)
+    })
+    this.#aborts.add(abort)
+    try {
+      const answer = await new Promise((resolve, reject) => {
+        giveUp = reject
+        Promise.resolve(this.#handler({ ...fields, signal: abort.signal })).then(resolve, reject)
+      })
+      return this.#count(verdictOf(answer))
+    } catch (error) {
+      return this.fail(hasTimedOut ? 'timeout' : 'failed', describe(error))
+    } finally {
+      timer.cancel()
+      this.#aborts.delete(abort)
+      this.durations.count++
+      this.durations.seconds += (clock.monotonicMs() - startMs) / 1000
+    }
+  }
+
+  #count(verdict: Verdict): Verdict {
+    this.outcomes.set(verdict.outcome, (this.outcomes.get(verdict.outcome) ?? 0) + 1)
+    return verdict
+  }
+}
+
+/** For the log. The failure to connect to a name with several addresses has only a code. */
+function describe(error: unknown): string {
+  if (!(error instanceof Error)) return inspect(error, { depth: 0 })
+  return error.message || ((error as NodeJS.ErrnoException).code ?? error.name)
+}

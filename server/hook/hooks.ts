@@ -1,0 +1,76 @@
+import type { Clock } from '../base/clock.ts'
+import type { PeerLog } from '../base/log.ts'
+import { hookLinesOf, readHookKeys } from '../config/hook-settings.ts'
+import type { Settings } from '../config/settings.ts'
+import { HookEndpoint } from './endpoint.ts'
+import { Hook, type HookHandler, type HookParts } from './hook.ts'
+
+/** An application that never gets ready, such as one that uses only the RESP port, holds up messages for this long. */
+const REGISTRATION_MS = 5_000
+
+interface HooksParts {
+  readonly clock: Clock
+  readonly config: Settings
+  readonly peerLog: PeerLog
+}
+
+/** The publish hooks of a server: those of `publish-hook`, then those of `app.respcast.onPublish`. */
+export class PublishHooks {
+  /** Set while an application may still add hooks at its start. Messages of token sessions wait for it. */
+  registration: Promise<void> | undefined
+  readonly #all: Hook[] = []
+  readonly #endpoints: HookEndpoint[] = []
+  readonly #parts: HookParts
+
+  /** @throws RespcastError `ERR_CONFIG` if the secret is missing or invalid. */
+  constructor({ clock, config, peerLog }: HooksParts) {
+    const limits = config.cached((now) => ({
+      timeoutMs: now.integer('publish-hook-timeout'),
+      maxCalls: now.integer('publish-hook-max-calls'),
+      maxCallsPerUser: now.integer('publish-hook-max-calls-per-user'),
+      maxWaiting: now.integer('publish-hook-max-waiting'),
+    }))
+    this.#parts = { clock, peerLog, limits }
+    const keys = readHookKeys(config)
+    for (const { pattern, url } of hookLinesOf(config)) {
+      const endpoint = new HookEndpoint(url, keys, clock)
+      this.#endpoints.push(endpoint)
+      this.add(pattern, url.origin + url.pathname, (message) => endpoint.ask(message))
+    }
+  }
+
+  get all(): readonly Hook[] {
+    return this.#all
+  }
+
+  /** @param pattern A glob, as a byte string. */
+  add(pattern: string, target: string, handler: HookHandler): void {
+    this.#all.push(new Hook(this.#parts, pattern, target, handler))
+  }
+
+  /** The first hook that matches a channel (byte string). */
+  match(channel: string): Hook | undefined {
+    // As a glob, `*` does not match the empty channel, but a token with `*` may publish there.
+    for (const hook of this.#all)
+      if (hook.pattern === '*' || hook.glob.matches(channel)) return hook
+    return undefined
+  }
+
+  /** Begins the {@link registration}. @returns A function that ends it. */
+  beginRegistration(): () => void {
+    let resolve: () => void
+    this.registration = new Promise((settle) => (resolve = settle))
+    const end = (): void => {
+      timer.cancel()
+      this.registration = undefined
+      resolve()
+    }
+    const timer = this.#parts.clock.after(REGISTRATION_MS, end)
+    return end
+  }
+
+  async stop(): Promise<void> {
+    for (const hook of this.#all) hook.stop()
+    await Promise.all(this.#endpoints.map((endpoint) => endpoint.close()))
+  }
+}

@@ -1,0 +1,8 @@
+/** The argument with which a `PING` asks for the push `retry <ms>`: how long an XPUBLISH may be sent again. An older server only echoes it. */
+export const RETRY_PING = 'respcast-retry'
+
+/** The same milliseconds, in the response to a request with an `Idempotency-Key`. */
+export const RETRY_WINDOW_HEADER = 'respcast-retry-window'
+
+/** The longest id of XPUBLISH, and the longest `Idempotency-Key`. */
+export const MAX_ID_BYTES = 255

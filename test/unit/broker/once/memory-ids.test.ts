@@ -1,0 +1,91 @@
+import { expect, test } from 'vitest'
+import { NOT_PUBLISHED, UNKNOWN, type PublishAnswer } from '../../../../server/broker/answer.ts'
+import { MemoryIds } from '../../../../server/broker/once/memory-ids.ts'
+import { KEY_REUSED, type Once } from '../../../../server/broker/once/once.ts'
+
+const LIMITS = { windowMs: 1_000, maxIds: 100, maxIdsPerUser: 60 }
+
+function onceOf(changes: Partial<Once>): Once {
+  const fields = { user: 'a', id: 'k', digest: 'd', index: 0, instead: undefined, nowMs: 0 }
+  return { ...fields, limits: LIMITS, isRepeat: false, evicted: 0, ...changes }
+}
+
+/** Answers each publish at once with the number of publishes so far. */
+class Bed {
+  readonly ids = new MemoryIds()
+  published = 0
+  evicted = 0
+
+  send(changes: Partial<Once> = {}) {
+    const once = onceOf(changes)
+    const answer = this.ids.once(
+      once,
+      () => ++this.published,
+      () => {},
+    )
+    this.evicted += once.evicted
+    return once.isRepeat ? `repeat ${answer}` : answer
+  }
+}
+
+test.each<[string, Partial<Once>, PublishAnswer | string]>([
+  ['the same message', { nowMs: 999 }, 'repeat 1'],
+  ['the same message, which the hook rejects', { instead: 'REJECTED no' }, 'repeat 1'],
+  ['another message', { digest: 'other' }, KEY_REUSED],
+  ['the next message of a batch', { index: 1 }, 2],
+  ['another user', { user: 'b' }, 2],
+  ['another message after the window', { nowMs: 1_000, digest: 'other' }, 2],
+])('an id is used again for %s', (_case, changes, answer) => {
+  const bed = new Bed()
+  bed.send()
+  expect(bed.send(changes)).toBe(answer)
+})
+
+test('remembers a dropped message, but not a rejected one', () => {
+  const bed = new Bed()
+  expect([bed.send({ instead: 'REJECTED no' }), bed.ids.size]).toEqual(['REJECTED no', 0])
+  expect([bed.send({ instead: 0 }), bed.send(), bed.published]).toEqual([0, 'repeat 0', 0])
+})
+
+test.each<[PublishAnswer, number]>([
+  [7, 1],
+  [UNKNOWN, 1],
+  [NOT_PUBLISHED, 2],
+])('a repeat waits for the answer %j, after which %i publishes happen in all', (answer, total) => {
+  const ids = new MemoryIds()
+  const pending: ((answer: PublishAnswer) => void)[] = []
+  const answers: PublishAnswer[] = []
+  const send = () =>
+    ids.once(
+      onceOf({}),
+      (done) => void pending.push(done),
+      (later) => answers.push(later),
+    )
+  expect([send(), send()]).toEqual([undefined, undefined])
+  pending[0]!(answer)
+  expect(answers).toEqual([answer, answer])
+  send()
+  expect(pending).toHaveLength(total)
+})
+
+test('evicts the oldest ids of a user beyond its limit', () => {
+  const bed = new Bed()
+  for (let i = 0; i <= 60; i++) bed.send({ id: `${i}` })
+  expect([bed.ids.size, bed.evicted]).toEqual([60, 1])
+  expect([bed.send({ id: '1' }), bed.send({ id: '0' })]).toEqual(['repeat 2', 62])
+})
+
+test('busy users of a full store cannot evict the ids of quiet ones', () => {
+  const bed = new Bed()
+  for (let i = 0; i < 20; i++) bed.send({ user: `quiet${i}` })
+  for (let i = 0; i < 1_000; i++) bed.send({ user: `busy${i % 3}`, id: `${i}` })
+  expect([bed.ids.size, bed.evicted]).toEqual([100, 920])
+  for (let i = 0; i < 20; i++) expect(bed.send({ user: `quiet${i}` })).toBe(`repeat ${i + 1}`)
+})
+
+test('removes the expired ids of users who never return', () => {
+  const bed = new Bed()
+  for (let i = 0; i < 1_000; i++) bed.send({ user: `${i}`, nowMs: i * 100 })
+  expect(bed.ids.size).toBeLessThan(40)
+  expect(bed.evicted).toBe(0)
+})
