@@ -224,16 +224,19 @@ interface Period {
   leftOut: number
 }
 
+/** What a {@link PeerLog} writes to. A Fastify application's logger is enough. */
+export type LineLog = Pick<Logger, PeerLine['level']> & Partial<Pick<Logger, 'isLevelEnabled'>>
+
 /**
  * The lines that peers cause, sampled by kind: ten in a second, and while there are more, ten in every ten seconds. A
  * period that left lines out ends with one line that says how many.
  */
 export class PeerLog {
-  readonly #log: Logger
+  readonly #log: LineLog
   readonly #clock: Clock
   readonly #periods = new Map<PeerLineName, Period>()
 
-  constructor(log: Logger, clock: Clock) {
+  constructor(log: LineLog, clock: Clock) {
     this.#log = log
     this.#clock = clock
   }
@@ -241,7 +244,7 @@ export class PeerLog {
   /** @param fields Called only if the line is written. */
   write(name: PeerLineName, fields: () => PeerFields): void {
     const { level, text } = PEER_LINES[name]
-    if (!this.#log.isLevelEnabled(level)) return
+    if (this.#log.isLevelEnabled?.(level) === false) return
     const period = this.#periodOf(name)
     if (period.written < LINES) {
       period.written++

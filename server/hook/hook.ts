@@ -2,19 +2,22 @@ import { inspect } from 'node:util'
 import { compileGlob, type Glob } from '../../shared/glob.ts'
 import { fromByteString } from '../base/byte-string.ts'
 import type { Clock } from '../base/clock.ts'
-import type { PeerLog } from '../base/log.ts'
+import { shown, type PeerFields, type PeerLog } from '../base/log.ts'
 import { CallQueue, type CallLimits, type Claim } from './calls.ts'
 import type { PublishHookMessage } from './types.ts'
 import { failure, HOOK_OUTCOMES, verdictOf, type HookOutcome, type Verdict } from './verdict.ts'
+
+/** The target of a hook that an application has added. */
+export const IN_APPLICATION = 'onPublish'
 
 /** Its result is validated, since applications may be plain JavaScript. */
 export type HookHandler = (message: PublishHookMessage) => unknown
 
 export interface HookParts {
   readonly clock: Clock
-  readonly peerLog: PeerLog
+  peerLog: PeerLog
   /** May change. */
-  readonly limits: CallLimits & { readonly timeoutMs: number }
+  readonly limits: CallLimits & { readonly timeoutMs: number; readonly hidesUserData: boolean }
 }
 
 /** A message that needs a hook's consent. */
@@ -30,7 +33,7 @@ export class Hook {
   /** A byte string. */
   readonly pattern: string
   readonly glob: Glob
-  /** The URL without its query, or `onPublish`. */
+  /** The URL without its query, or {@link IN_APPLICATION}. */
   readonly target: string
   readonly calls: CallQueue
   readonly outcomes = new Map<HookOutcome, number>(HOOK_OUTCOMES.map((outcome) => [outcome, 0]))
@@ -74,10 +77,10 @@ export class Hook {
   }
 
   /** Counts and logs a failure. */
-  fail(outcome: 'failed' | 'timeout' | 'overloaded', cause: string): Verdict {
+  fail(outcome: 'failed' | 'timeout' | 'overloaded', cause: string, more?: PeerFields): Verdict {
     const { pattern, target } = this
     this.#parts.peerLog.write('hookFailed', () => {
-      return { hook: fromByteString(pattern), target, outcome, cause }
+      return { hook: fromByteString(pattern), target, outcome, cause, ...more }
     })
     return this.#count(failure(outcome))
   }
@@ -89,8 +92,6 @@ export class Hook {
 
   async #call(message: HookRequest['message']): Promise<Verdict> {
     const { clock, limits } = this.#parts
-    const fields = message()
-    if (fields === undefined) return failure('overloaded')
     const { timeoutMs } = limits
     const abort = new AbortController()
     const startMs = clock.monotonicMs()
@@ -104,18 +105,25 @@ export class Hook {
     })
     this.#aborts.add(abort)
     try {
+      const fields = message()
+      if (fields === undefined) return failure('overloaded')
       const answer = await new Promise((resolve, reject) => {
         giveUp = reject
         Promise.resolve(this.#handler({ ...fields, signal: abort.signal })).then(resolve, reject)
+      }).finally(() => {
+        this.durations.count++
+        this.durations.seconds += (clock.monotonicMs() - startMs) / 1000
       })
       return this.#count(verdictOf(answer))
     } catch (error) {
-      return this.fail(hasTimedOut ? 'timeout' : 'failed', describe(error))
+      const cause = describe(error)
+      if (hasTimedOut) return this.fail('timeout', cause)
+      if (this.target !== IN_APPLICATION) return this.fail('failed', cause)
+      // An application's error may quote the payload.
+      return this.fail('failed', shown(cause, limits.hidesUserData), { at: placeOf(error) })
     } finally {
       timer.cancel()
       this.#aborts.delete(abort)
-      this.durations.count++
-      this.durations.seconds += (clock.monotonicMs() - startMs) / 1000
     }
   }
 
@@ -129,4 +137,9 @@ export class Hook {
 function describe(error: unknown): string {
   if (!(error instanceof Error)) return inspect(error, { depth: 0 })
   return error.message || ((error as NodeJS.ErrnoException).code ?? error.name)
+}
+
+/** The first frame of an error's stack that is in a file. */
+function placeOf(error: unknown): string | undefined {
+  return error instanceof Error ? /^ +at (.*:\d+\)?)$/m.exec(error.stack ?? '')?.[1] : undefined
 }

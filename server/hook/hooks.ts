@@ -1,5 +1,5 @@
 import type { Clock } from '../base/clock.ts'
-import type { PeerLog } from '../base/log.ts'
+import { PeerLog, type LineLog } from '../base/log.ts'
 import { hookLinesOf, readHookKeys } from '../config/hook-settings.ts'
 import type { Settings } from '../config/settings.ts'
 import { HookEndpoint } from './endpoint.ts'
@@ -29,6 +29,7 @@ export class PublishHooks {
       maxCalls: now.integer('publish-hook-max-calls'),
       maxCallsPerUser: now.integer('publish-hook-max-calls-per-user'),
       maxWaiting: now.integer('publish-hook-max-waiting'),
+      hidesUserData: now.boolean('hide-user-data-from-log'),
     }))
     this.#parts = { clock, peerLog, limits }
     const keys = readHookKeys(config)
@@ -54,6 +55,11 @@ export class PublishHooks {
     for (const hook of this.#all)
       if (hook.pattern === '*' || hook.glob.matches(channel)) return hook
     return undefined
+  }
+
+  /** Sends the failures of all hooks to another log. */
+  logTo(log: LineLog): void {
+    this.#parts.peerLog = new PeerLog(log, this.#parts.clock)
   }
 
   /** Begins the {@link registration}. @returns A function that ends it. */

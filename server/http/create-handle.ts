@@ -1,6 +1,7 @@
 import type { HttpHost } from './http-host.ts'
 import { RespcastError } from '../base/errors.ts'
 import { toByteString } from '../base/byte-string.ts'
+import { IN_APPLICATION } from '../hook/hook.ts'
 import type { RespcastDecorator, RespcastHandle } from './handle.ts'
 import type { Tracing } from './tracing.ts'
 
@@ -31,7 +32,7 @@ export function handleOf(
           "onPublish needs a channel pattern and a function, as in onPublish('room:*', hook)",
         )
       }
-      core.hooks.add(toByteString(pattern), 'onPublish', hook)
+      core.hooks.add(toByteString(pattern), IN_APPLICATION, hook)
     },
   }
 }

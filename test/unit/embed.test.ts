@@ -1,7 +1,7 @@
 import { createServer } from 'node:http'
 import { connect, type AddressInfo } from 'node:net'
 import { once } from 'node:events'
-import { fastify, type FastifyInstance } from 'fastify'
+import { fastify, type FastifyBaseLogger, type FastifyInstance } from 'fastify'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { respcast, type EmbedOptions } from '../../server/embed.ts'
 import { DIRECTIVES } from '../../server/config/directives.ts'
@@ -11,6 +11,7 @@ import { freePort } from '../support/free-port.ts'
 import { recordedLog } from '../support/recorded-log.ts'
 import { connectRaw } from '../support/resp-client.ts'
 import type { Directives } from '../support/settings.ts'
+import { tokenFor } from '../support/tokens.ts'
 
 const SECRET = '0123456789abcdef0123456789abcdef'
 
@@ -328,3 +329,38 @@ describe("The plugin's options", () => {
     expect(lines).toMatchObject([{ level: 'warn', directive: 'presence' }])
   })
 })
+
+test.each([
+  ['no', 'the database is down'],
+  ['yes', '(hidden)'],
+])(
+  "a hook's error goes to the application's logger, with hide-user-data-from-log %s",
+  async (hides, cause) => {
+    const { log, lines } = recordedLog()
+    const port = await freePort()
+    const app = await embed(
+      { port: `${port}`, 'hide-user-data-from-log': hides },
+      fastify({ loggerInstance: log as FastifyBaseLogger }),
+    )
+    const client = await connectRaw(port)
+    onTestFinished(() => client.destroy())
+    const nowSeconds = Math.floor(Date.now() / 1000)
+    const token = tokenFor(
+      { channels: ['*'] },
+      { iss: 'i', aud: 'a', iat: nowSeconds, exp: nowSeconds + 600 },
+    )
+    await client.assertReply(['AUTH', 'jwt', token], '+OK\r\n')
+    // It waits until the application is ready, and so has its hooks.
+    client.command('PUBLISH', 'a', 'x')
+    app.respcast.onPublish('*', () => {
+      throw new Error('the database is down')
+    })
+    await app.ready()
+    expect(await client.takeLine()).toBe('-TRYAGAIN not published')
+    expect(lines.at(-1)).toMatchObject({
+      hook: '*',
+      cause,
+      at: expect.stringContaining('embed.test.ts') as unknown,
+    })
+  },
+)
