@@ -52,6 +52,11 @@ export const PROGRAMS = {
       file: 'test/bench/measure/upstream.ts',
     },
     {
+      name: 'publishing',
+      summary: 'the publish hook, XPUBLISH and blocked reads',
+      file: 'test/bench/measure/publishing.ts',
+    },
+    {
       name: 'control',
       summary: 'shared users and revocations',
       file: 'test/bench/measure/control.ts',
