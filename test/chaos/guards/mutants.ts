@@ -26,6 +26,13 @@ const EDITS: readonly (readonly [name: string, file: string, search: string, rep
     'this.#dispatch(client, command, own)',
     'this.#run(client, command, own)',
   ],
+  [
+    'publish hook',
+    DISPATCH,
+    'command.publishes ? hookOf(this.#context, request) : undefined',
+    'undefined',
+  ],
+  ['publish hook in MULTI', DISPATCH, '? hookErrorInMulti(this.#context, request)', '? undefined'],
   ['command rate', RATES, 'this.#commands.take(limits.commandsPerSecond, nowMs)', ''],
   ['publish rate', RATES, "command?.channels?.kind === 'publish'", 'false'],
   ['subscription rate', RATES, 'command?.channels?.holds === undefined', 'true'],

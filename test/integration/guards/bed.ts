@@ -18,6 +18,9 @@ import type { Subject } from './subjects.ts'
 /** A channel with 1 MB of history and a member list of 30 KB. */
 export const FULL = 'full'
 
+/** Begins the channels that have a publish hook. */
+export const HOOKED = 'hooked-'
+
 /** In every kept message. */
 export const KEPT = 'kept-message'
 
@@ -76,6 +79,8 @@ export class GuardBed {
   server!: TestGateway
   admin!: RawClient
   upstream: Upstream | undefined
+  /** By channel: gives the hook's answer. */
+  readonly hookCalls = new Map<string, (answer: object) => void>()
   readonly #folder = mkdtempSync(join(tmpdir(), 'respcast-guards-'))
   readonly #members: RawClient[] = []
   readonly #exporter = new InMemorySpanExporter()
@@ -94,9 +99,15 @@ export class GuardBed {
         'tcp-max-channel-length': '256',
         'tcp-max-pattern-length': '512',
         'auth-failure-delay': '0',
+        'publish-hook-timeout': '60000',
         ...upstream?.directives,
       },
     })
+    this.server.core.hooks.add(
+      `${HOOKED}*`,
+      'onPublish',
+      ({ channel }) => new Promise((answer) => this.hookCalls.set(channel, answer)),
+    )
     await until(() => notReady(this.server.core).length === 0)
     this.admin = await connectRaw(this.server.port)
     for (let i = 0; i < 100; i++) await this.publish(FULL, KEPT.padEnd(10_000, '.'))

@@ -1,5 +1,6 @@
 import { describe } from 'vitest'
 import type { GuardBed } from './bed.ts'
+import { testHooks } from './hooks.suite.ts'
 import { testNames } from './names.suite.ts'
 import { testOutput } from './output.suite.ts'
 import { testRates } from './rates.suite.ts'
@@ -16,6 +17,9 @@ export function testGuards(bed: GuardBed, isGateway: boolean): void {
   })
   describe('revocations', () => {
     testRevocations(bed, isGateway)
+  })
+  describe('hooks', () => {
+    testHooks(bed)
   })
   describe('output', () => {
     testOutput(bed)

@@ -120,7 +120,9 @@ const REACHABLE = new Set([...SESSION_COMMANDS, ...CHANNEL_COMMANDS])
 
 /** Everything that a token can reach. */
 export const SUBJECTS: readonly Subject[] = [
-  ...ALL_COMMANDS.filter(({ name }) => REACHABLE.has(name)).flatMap(commandSubjects),
+  ...ALL_COMMANDS.filter(({ name, authorizedAs = name }) => REACHABLE.has(authorizedAs)).flatMap(
+    commandSubjects,
+  ),
   ...enabledGroups(settingsOf({ history: '*', presence: '*' })).flatMap(({ routes, path }) =>
     routes({} as never, path).flatMap(routeSubjects),
   ),

@@ -49,6 +49,19 @@ describe('a Fastify application with the plugin', () => {
     }
   })
 
+  test('decides about the messages of browsers, but not about its own', async () => {
+    const { server, app, port } = await application()
+    app.respcast.onPublish('é*', ({ sub, payload }) => ({
+      reject: `${sub} may not say ${payload}`,
+    }))
+    const browser = await subscriber(server, port)
+    browser.command('PUBLISH', Buffer.from('é1'), 'x')
+    await browser.takeExactly('-REJECTED 42 may not say x\r\n')
+    expect(await app.respcast.publish('é1', 'x')).toBe(0)
+    expect(() => app.respcast.onPublish('', () => {})).toThrow(TypeError)
+    expect(() => app.respcast.onPublish('a', undefined as never)).toThrow(TypeError)
+  })
+
   test('can use the receiver count without awaiting it', async () => {
     const { server, app, port } = await application()
     await (await subscriber(server, port)).subscribe('news')

@@ -470,6 +470,39 @@ describe('An Idempotency-Key', () => {
     expect((await http.post('/publish/z', 'x', headers)).status).toBe(200)
   })
 
+  test('of one message is an id of XPUBLISH', async () => {
+    const [server, http] = await withToken()
+    const session = await open.session(server, '42', { channels: ['*'] })
+    await session.assertReply(['XPUBLISH', 'k', 'a', 'x'], ':0\r\n')
+    const { headers } = await http.post('/publish/a', 'x', { 'idempotency-key': 'k' })
+    expect(headers).toMatchObject({
+      'idempotent-replayed': 'true',
+      'respcast-retry-window': '300000',
+    })
+    expect(server.core.counters.messagesPublished).toBe(1)
+  })
+
+  test.each([
+    ['xy', 200],
+    ['x', 422],
+    ['xz', 422],
+    ['xyz', 422],
+    ['yx', 422],
+  ])('of the batch xy publishes nothing of the batch %s', async (payloads, status) => {
+    const [server, http] = await withToken()
+    const post = (letters: string) =>
+      http.post(
+        '/publish',
+        JSON.stringify([...letters].map((payload) => ({ channel: 'a', payload }))),
+        { 'idempotency-key': 'k' },
+      )
+    await post('xy')
+    expect([(await post(payloads)).status, server.core.counters.messagesPublished]).toEqual([
+      status,
+      2,
+    ])
+  })
+
   test('has 1 to 255 characters', async () => {
     const [, http] = await withToken()
     for (const key of ['', 'k'.repeat(256)]) {

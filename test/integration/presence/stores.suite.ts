@@ -203,6 +203,22 @@ export function testPresenceStore(launch: Launch): void {
     }
   })
 
+  test('repeats each event as JSON on the feed', async () => {
+    const { join, events } = await bed({ 'notify-events': 'members occupancy sessions feed' })
+    const feed = () => events(/^events /).map((event) => JSON.parse(event.slice(7)) as unknown)
+    const ann = await join('ann')
+    ann.raw.command('UNSUBSCRIBE', 'room:1')
+    await eventually(feed).toHaveLength(5)
+    expect(feed()).toEqual([
+      { type: 'connect', user: 'jwt:ann', id: expect.any(String) as unknown, transport: 'tcp' },
+      { type: 'occupied', channel: 'room:1' },
+      { type: 'join', channel: 'room:1', user: 'jwt:ann' },
+      { type: 'leave', channel: 'room:1', user: 'jwt:ann' },
+      { type: 'vacated', channel: 'room:1' },
+    ])
+    expect(events(/^(?!events )/)).toHaveLength(5)
+  })
+
   test('hides events from a token session that listens to everything', async () => {
     const { join, events } = await bed()
     const spy = await join('spy')

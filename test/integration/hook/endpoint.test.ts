@@ -1,0 +1,167 @@
+import { once } from 'node:events'
+import { createServer, type IncomingHttpHeaders, type ServerResponse } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { Webhook } from 'standardwebhooks'
+import { expect, test } from 'vitest'
+import { folderWith } from '../../support/folder.ts'
+import { freePort } from '../../support/free-port.ts'
+import { HttpClient } from '../../support/http-client.ts'
+import { eventually, opener } from '../../support/opened.ts'
+import { TEST_ISSUER } from '../../support/server.ts'
+import type { Directives } from '../../support/settings.ts'
+
+const open = opener()
+
+const SECRETS = [1, 2].map((byte) => `whsec_${Buffer.alloc(32, byte).toString('base64')}`)
+const FAILED = '-TRYAGAIN not published\r\n'
+
+type Respond = (response: ServerResponse, body: string) => unknown
+
+/** A server whose hook for `room:*` is an endpoint of the test's, and a token session. */
+async function hooked(respond: Respond, directives: Directives = {}) {
+  const requests: { url: string; headers: IncomingHttpHeaders; body: string; port: number }[] = []
+  const endpoint = createServer((request, response) => {
+    const chunks: Buffer[] = []
+    request.on('data', (chunk: Buffer) => chunks.push(chunk))
+    request.on('end', () => {
+      const { url = '', headers, socket } = request
+      const body = Buffer.concat(chunks).toString()
+      requests.push({ url, headers, body, port: socket.remotePort! })
+      respond(response, body)
+    })
+  })
+  await once(endpoint.listen(0, '127.0.0.1'), 'listening')
+  open.onEnd(() => void endpoint.close().closeAllConnections())
+  const url = `http://127.0.0.1:${(endpoint.address() as AddressInfo).port}/hook?a=1`
+  const server = await open.server({
+    directives: {
+      'publish-hook': [['room:*', url]],
+      'publish-hook-timeout': '60000',
+      ...directives,
+    },
+  })
+  const session = await open.session(server, '42', { channels: ['*'], info: { name: 'Zoë' } })
+  const subscriber = await open.tcp(server, 3)
+  await subscriber.subscribe('room:1')
+  return { server, session, subscriber, requests }
+}
+
+const status =
+  (code: number, body: string | Buffer = '', headers = {}): Respond =>
+  (response) =>
+    response.writeHead(code, headers).end(body)
+
+test('standardwebhooks verifies each request with either secret, and connections are reused', async () => {
+  const secretFile = `${folderWith({ secret: SECRETS.join('\n') })}/secret`
+  const { session, requests } = await hooked(status(204), {
+    'publish-hook-secret-file': secretFile,
+  })
+  session.command('XPUBLISH', 'k', 'room:2', Buffer.from('é\u2028'))
+  await session.takeExactly(':0\r\n')
+  for (let i = 0; i < 5; i++) {
+    session.command('PUBLISH', Buffer.from('room:\xfe', 'latin1'), Buffer.of(255))
+    await session.takeExactly(':0\r\n')
+  }
+  const sender = { user: 'jwt:42', sub: '42', issuer: TEST_ISSUER, info: { name: 'Zoë' } }
+  for (const secret of SECRETS) {
+    const verified = requests.map(({ body, headers }) =>
+      new Webhook(secret).verify(body, headers as never),
+    )
+    expect(verified.slice(0, 2)).toEqual([
+      { channel: 'room:2', payload: 'é\u2028', id: 'k', ...sender },
+      { b64channel: 'cm9vbTr+', b64payload: '/w==', ...sender },
+    ])
+  }
+  const { body, headers, url } = requests[0]!
+  expect(() => new Webhook(SECRETS[0]!).verify(body.replace('42', '43'), headers as never)).toThrow(
+    /signature/,
+  )
+  expect([url, headers['content-type']]).toEqual(['/hook?a=1', 'application/json'])
+  expect(new Set(requests.map((one) => one.headers['webhook-id'])).size).toBe(6)
+  expect(new Set(requests.map(({ port }) => port)).size).toBeLessThanOrEqual(2)
+})
+
+test.each<[string, Respond, string, string?]>([
+  ['204', status(204), ':1\r\n', 'x'],
+  ['{} with a BOM', status(200, '\ufeff{}\r\n'), ':1\r\n', 'x'],
+  ['a payload', status(200, '{"payload":"new"}'), ':1\r\n', 'new'],
+  ['bytes', status(200, '{"b64payload":"/w=="}'), ':1\r\n', '\xff'],
+  ['drop', status(200, '{"drop":true}'), ':0\r\n'],
+  ['reject', status(200, '{"reject":"no"}'), '-REJECTED no\r\n'],
+  ['an empty 200', status(200), FAILED],
+  ['HTML', status(200, '<html>'), FAILED],
+  ['null', status(200, 'null'), FAILED],
+  ['Latin-1', status(200, Buffer.from('{"payload":"\xe9"}', 'latin1')), FAILED],
+  ['201', status(201, '{}'), FAILED],
+  ['500', status(500, '{}'), FAILED],
+  ['a redirect', status(307, '', { location: '/other' }), FAILED],
+  ['too much', status(200, JSON.stringify({ payload: 'x'.repeat(1_100_000) })), FAILED],
+  ['a reset', (response) => response.destroy(), FAILED],
+  [
+    'half a body',
+    (response) => response.writeHead(200).write('{}', () => response.destroy()),
+    FAILED,
+  ],
+])('the endpoint answers with %s', async (_name, respond, reply, delivered) => {
+  const { session, subscriber, requests } = await hooked(respond)
+  await session.assertReply(['PUBLISH', 'room:1', 'x'], reply)
+  if (delivered) await subscriber.takeUntil(`\r\n${delivered}\r\n`)
+  await subscriber.assertPong()
+  expect(requests).toHaveLength(1)
+})
+
+test.each<[string, Respond]>([
+  ['its headers', () => {}],
+  ['the end of its body', (response) => response.writeHead(200).write('{')],
+])(
+  'an endpoint that never sends %s times out, and loses the connection',
+  async (_what, respond) => {
+    let isClosed = false
+    const { session } = await hooked(
+      (response, body) =>
+        respond(
+          response.on('close', () => (isClosed = true)),
+          body,
+        ),
+      { 'publish-hook-timeout': '1000' },
+    )
+    await session.assertReply(['PUBLISH', 'room:1', 'x'], FAILED)
+    await eventually('the connection is closed', () => isClosed)
+    expect(isClosed).toBe(true)
+  },
+)
+
+test('an endpoint that is down fails closed', async () => {
+  const url = `http://127.0.0.1:${await freePort()}/`
+  const { server, session } = await hooked(status(204), { 'publish-hook': [['room:*', url]] })
+  await session.assertReply(['PUBLISH', 'room:1', 'x'], FAILED)
+  expect(server.core.counters.messagesPublished).toBe(0)
+})
+
+test('HTTP publishes get statuses, and each message of a batch its own result and id', async () => {
+  const { server, requests } = await hooked((response, body) =>
+    response.end((JSON.parse(body) as { payload: string }).payload),
+  )
+  const token = await server.mint('42', { channels: ['*'] })
+  const http = new HttpClient(server.httpPort, { authorization: `Bearer ${token}` })
+  open.onEnd(() => http.close())
+  const payloads = ['{}', '{"reject":"nö"}', 'bad', '{"drop":true}']
+  const statuses = []
+  for (const payload of payloads)
+    statuses.push((await http.post('/publish/room:1', payload)).status)
+  expect(statuses).toEqual([200, 422, 503, 200])
+  const batch = JSON.stringify(payloads.map((payload) => ({ channel: 'room:1', payload })))
+  const results = [
+    { receivers: 1 },
+    { error: { code: 'REJECTED', message: 'nö' } },
+    { error: { code: 'TRYAGAIN', message: 'not published' } },
+    { receivers: 0 },
+  ]
+  for (let i = 0; i < 2; i++) {
+    expect((await http.post('/publish', batch, { 'idempotency-key': 'k' })).json).toEqual({
+      results,
+    })
+  }
+  const ids = requests.slice(4, 8).map(({ body }) => (JSON.parse(body) as { id: string }).id)
+  expect([ids, server.core.counters.messagesPublished]).toEqual([['k:0', 'k:1', 'k:2', 'k:3'], 2])
+})
