@@ -293,6 +293,45 @@ tests:
               summary: 'Followers on a:8081 keep getting gaps instead of the messages that they missed.'
   - interval: 1m
     input_series:
+      - series: 'respcast_hook_messages_total{job="respcast", instance="a:8081", hook="room:*", outcome="passed"}'
+        values: '0+100x30'
+      - series: 'respcast_hook_messages_total{job="respcast", instance="a:8081", hook="room:*", outcome="failed"}'
+        values: '0+4x30'
+      - series: 'respcast_hook_messages_total{job="respcast", instance="a:8081", hook="room:*", outcome="timeout"}'
+        values: '0+4x30'
+      - series: 'respcast_hook_messages_total{job="respcast", instance="a:8081", hook="news", outcome="passed"}'
+        values: '0+9000x30'
+    alert_rule_test:
+      - alertname: RespcastHookFailing
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { instance: 'a:8081', hook: 'room:*', severity: 'critical' }
+            exp_annotations:
+              summary: 'More than 5% of the calls to the publish hook room:* on a:8081 fail or time out. Those messages are not published.'
+  - interval: 1m
+    input_series:
+      - series: 'respcast_hook_messages_total{job="respcast", instance="a:8081", hook="room:*", outcome="overloaded"}'
+        values: '0+10x30'
+    alert_rule_test:
+      - alertname: RespcastHookOverloaded
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { instance: 'a:8081', hook: 'room:*', severity: 'warning' }
+            exp_annotations:
+              summary: 'The publish hook room:* on a:8081 cannot keep up, and messages get TRYAGAIN without a call.'
+  - interval: 1m
+    input_series:
+      - series: 'respcast_publish_ids_evicted_total{job="respcast", instance="a:8081"}'
+        values: '0+10x30'
+    alert_rule_test:
+      - alertname: RespcastPublishIdsEvicted
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { job: 'respcast', instance: 'a:8081', severity: 'warning' }
+            exp_annotations:
+              summary: 'a:8081 evicts publish ids before their window ends, so a late retry can deliver a message twice.'
+  - interval: 1m
+    input_series:
       - series: 'up{job="respcast", instance="a:8081"}'
         values: '1x30'
       - series: 'respcast_durable_log_problem{job="respcast", instance="a:8081", log="audit"}'
@@ -351,6 +390,16 @@ tests:
         values: '0x10 5x20'
       - series: 'respcast_history_gaps_total{job="respcast", instance="a:8081"}'
         values: '0x15 5000x15'
+      - series: 'respcast_hook_messages_total{job="respcast", instance="a:8081", hook="room:*", outcome="passed"}'
+        values: '0+100x30'
+      - series: 'respcast_hook_messages_total{job="respcast", instance="a:8081", hook="room:*", outcome="rejected"}'
+        values: '0+100x30'
+      - series: 'respcast_hook_messages_total{job="respcast", instance="a:8081", hook="room:*", outcome="failed"}'
+        values: '0+1x30'
+      - series: 'respcast_hook_messages_total{job="respcast", instance="a:8081", hook="room:*", outcome="overloaded"}'
+        values: '0x17 50x12'
+      - series: 'respcast_publish_ids_evicted_total{job="respcast", instance="a:8081"}'
+        values: '0x15 500x15'
     alert_rule_test:
       - { alertname: RespcastDown, eval_time: 20m }
       - { alertname: RespcastRevocationsNotDurable, eval_time: 20m }
@@ -377,3 +426,6 @@ tests:
       - { alertname: RespcastHistoryRulesDiffer, eval_time: 20m }
       - { alertname: RespcastHistoryEvictions, eval_time: 20m }
       - { alertname: RespcastHistoryGaps, eval_time: 20m }
+      - { alertname: RespcastHookFailing, eval_time: 20m }
+      - { alertname: RespcastHookOverloaded, eval_time: 20m }
+      - { alertname: RespcastPublishIdsEvicted, eval_time: 20m }

@@ -149,3 +149,21 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Followers on {{ $labels.instance }} keep getting gaps instead of the messages that they missed.'
+      - alert: RespcastHookFailing
+        expr: sum by (instance, hook) (rate(respcast_hook_messages_total{outcome=~"failed|timeout"}[2m])) > 0.05 * sum by (instance, hook) (rate(respcast_hook_messages_total{outcome!="overloaded"}[2m]))
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: 'More than 5% of the calls to the publish hook {{ $labels.hook }} on {{ $labels.instance }} fail or time out. Those messages are not published.'
+      - alert: RespcastHookOverloaded
+        expr: sum by (instance, hook) (rate(respcast_hook_messages_total{outcome="overloaded"}[2m])) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The publish hook {{ $labels.hook }} on {{ $labels.instance }} cannot keep up, and messages get TRYAGAIN without a call.'
+      - alert: RespcastPublishIdsEvicted
+        expr: rate(respcast_publish_ids_evicted_total[5m]) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} evicts publish ids before their window ends, so a late retry can deliver a message twice.'

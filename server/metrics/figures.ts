@@ -1,16 +1,7 @@
-import type { AclLog } from '../acl/log.ts'
-import type { ClientTable } from '../client/clients.ts'
 import { CLOSE_NAMES } from '../client/close.ts'
-import type { Drain } from '../client/drain.ts'
-import type { Clock } from '../base/clock.ts'
 import { Counters, REJECTIONS } from '../stats/counters.ts'
-import type { Config } from '../config/store.ts'
 import type { Rejection as RejectedEntry } from '../control/codec.ts'
-import type { ControlFigures, Control } from '../control/control.ts'
-import type { Logger } from '../base/log.ts'
-import type { Scheduler } from '../base/scheduler.ts'
-import type { Followers } from '../history/followers.ts'
-import type { HistoryStore } from '../history/store.ts'
+import type { ControlFigures } from '../control/control.ts'
 import {
   RECORDER_STATES,
   workingRecorders,
@@ -19,81 +10,24 @@ import {
 } from '../history/upstream/members.ts'
 import { receivedFromUpstream } from '../stats/received.ts'
 import { usageOf } from '../history/usage.ts'
-import type { Presence } from '../presence/presence.ts'
-import type { Registry } from '../pubsub/registry.ts'
 import { HELD_SPACES } from '../pubsub/subscriber.ts'
-import type { TokenSessions } from '../token/session/sessions.ts'
 import { RESPCAST_VERSION } from '../base/version.ts'
-import type { LinkFigures, BrokerStatus } from '../broker/status.ts'
+import type { LinkFigures } from '../broker/status.ts'
 import type { DownCause } from '../upstream/connection.ts'
 import { CONNECTION_KINDS, connectionKind, type Census, type Largest } from './census.ts'
-
-/** The parts of the server that metrics are read from. */
-export interface MetricsHost {
-  readonly aclLog: AclLog
-  readonly brokerStatus: BrokerStatus
-  readonly clients: ClientTable
-  readonly clock: Clock
-  readonly scheduler: Scheduler
-  readonly config: Config
-  readonly control: Control
-  readonly counters: Counters
-  readonly drain: Drain
-  readonly followers: Followers
-  readonly history: HistoryStore
-  readonly log: Logger
-  readonly presence: Presence
-  readonly registry: Registry
-  readonly tokens: TokenSessions
-}
-
-/** One line of the exposition: the values of its labels, and a number. */
-export interface Sample {
-  readonly labels: Readonly<Record<string, string>>
-  readonly value: number
-  /** Of a summary: which of its two numbers it is. */
-  readonly part?: 'sum' | 'count'
-}
-
-/** One metric: its name, and where its number comes from. */
-export interface Figure {
-  /** `respcast_...`, with its unit, and `_total` where it only grows. */
-  readonly name: string
-  readonly type: 'counter' | 'gauge' | 'summary'
-  readonly help: string
-  /** Small sets that no peer can add to; never a channel, a user or the address of a client. */
-  readonly labels: readonly string[]
-  /** Reads it at a scrape. */
-  readonly read: (server: MetricsHost, census: Census) => number | readonly Sample[]
-}
-
-/** Names of the fields of a type that are numbers. */
-type NumbersOf<T> = { [K in keyof T]: T[K] extends number ? K : never }[keyof T]
-
-/** A metric that only grows, but for CONFIG RESETSTAT. */
-function counter(name: string, help: string, read: Figure['read']): Figure {
-  return { name, type: 'counter', help, labels: [], read }
-}
-
-/** A metric that goes up and down. */
-function gauge(name: string, help: string, read: Figure['read']): Figure {
-  return { name, type: 'gauge', help, labels: [], read }
-}
-
-/** The sum and the number of measured values. */
-function summary(name: string, help: string, read: Figure['read']): Figure {
-  return { name, type: 'summary', help, labels: [], read }
-}
-
-/** The same metric under labels: `read` returns a sample for each. */
-function by(labels: readonly string[], figure: Figure): Figure {
-  return { ...figure, labels }
-}
-
-/** A counter that is kept in {@link Counters}. */
-function counted(name: string, help: string, field: NumbersOf<Counters>): Figure {
-  return counter(name, help, ({ counters }) => counters[field])
-}
+import {
+  by,
+  counted,
+  counter,
+  gauge,
+  sumAndCount,
+  summary,
+  type Figure,
+  type MetricsHost,
+  type NumbersOf,
+  type Sample,
+} from './figure.ts'
+import { PUBLISHING_FIGURES } from './publishing.ts'
 
 /** A gauge that is a sum over all clients. */
 function ofClients(name: string, help: string, field: NumbersOf<Census>): Figure {
@@ -453,13 +387,6 @@ const CONTROL_FIGURES: readonly Figure[] = [
   ),
 ]
 
-function sumAndCount(sum: number, count: number): Sample[] {
-  return [
-    { labels: {}, value: sum, part: 'sum' },
-    { labels: {}, value: count, part: 'count' },
-  ]
-}
-
 /** Metrics of connections: their number, their coming and going, and their memory. */
 const CLIENT_FIGURES: readonly Figure[] = [
   by(
@@ -658,6 +585,11 @@ const HISTORY_FIGURES: readonly Figure[] = [
     'Followers that are catching up from the history.',
     ({ followers }) => followers.counters.behind,
   ),
+  gauge(
+    'respcast_history_blocked_reads',
+    'Clients that wait in XREAD BLOCK.',
+    ({ clients }) => clients.blocked.size,
+  ),
   counter(
     'respcast_history_replayed_messages_total',
     'Messages sent to followers from the history.',
@@ -767,6 +699,7 @@ export const FIGURES: readonly Figure[] = [
   ...UPSTREAM_FIGURES,
   ...CONTROL_FIGURES,
   ...CLIENT_FIGURES,
+  ...PUBLISHING_FIGURES,
   ...PRESENCE_FIGURES,
   ...HISTORY_FIGURES,
   ...SHARED_HISTORY_FIGURES,

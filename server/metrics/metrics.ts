@@ -7,7 +7,8 @@ import {
   type SummaryConfiguration,
 } from 'prom-client'
 import { emptyCensus, takeCensus, type Census } from './census.ts'
-import { FIGURES, type Figure, type MetricsHost, type Sample } from './figures.ts'
+import type { Figure, MetricsHost, Sample } from './figure.ts'
+import { FIGURES } from './figures.ts'
 
 /**
  * The answer to `/metrics`. Nothing is counted here: figures are read where they are counted, at each scrape, and each

@@ -1,5 +1,6 @@
 import * as arg from '../argument.ts'
 import { mayHoldSecret } from '../../config/directives.ts'
+import { resetHookStatistics } from '../../stats/hooks.ts'
 import type { Request } from '../../resp/request.ts'
 import { textsFrom } from '../arguments.ts'
 import { ADMIN, CONTAINER, helpOf } from '../container.ts'
@@ -31,6 +32,7 @@ function resetStat({ reply, server }: CommandContext): void {
   server.counters.reset()
   server.load.reset()
   server.samples.reset()
+  resetHookStatistics(server.hooks)
   for (const command of server.table.all()) command.resetStatistics()
   reply.ok()
 }

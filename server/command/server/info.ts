@@ -11,6 +11,7 @@ import type { CommandData } from '../spec.ts'
 import type { Command } from '../table.ts'
 import { memoryUse } from './memory.ts'
 import { notReady } from './readiness.ts'
+import { namedHooks } from '../../stats/hooks.ts'
 import type { InfoFields } from '../../stats/process-facts.ts'
 
 /** INFO server. */
@@ -257,6 +258,8 @@ function statsSection({ aclLog, counters, load, log, registry, table }: Services
     ['pubsub_messages_published', counters.messagesPublished],
     ['pubsub_messages_delivered', counters.messagesDelivered],
     ['pubsub_patterns_dropped', counters.patternsDropped],
+    ['publish_repeats', counters.publishRepeats],
+    ['publish_ids_evicted', counters.publishIdsEvicted],
     ['jwt_logins_accepted', counters.tokensAccepted],
     ['jwt_logins_refused', counters.tokensRefused],
     ['log_lines_dropped', log.droppedLines?.() ?? 0],
@@ -389,7 +392,7 @@ function controlSection({ clock, control }: Services): InfoFields {
 
 /** INFO history: the kept messages and their followers. */
 function historySection(server: Services): InfoFields {
-  const { config, followers, history, registry } = server
+  const { clients, config, followers, history, registry } = server
   const { head, log } = history
   const usage = usageOf(history, config)
   const { behind, replayedMessages, gaps } = followers.counters
@@ -405,6 +408,7 @@ function historySection(server: Services): InfoFields {
     ['history_recorded_messages', history.recordedCount],
     ['history_followers', registry.listing.followerCount],
     ['history_followers_behind', behind],
+    ['history_blocked_reads', clients.blocked.size],
     ['history_replayed_messages', replayedMessages],
     ['history_gaps', gaps],
     ...sharedHistoryFields(server),
@@ -445,6 +449,22 @@ function presenceSection({ presence }: Services): InfoFields {
     ['presence_available', Number(store.isAvailable)],
     ...problems.map((text, at) => [`presence_problem${at}`, oneLine(text)] as const),
   ]
+}
+
+/** INFO hooks: one line for each publish hook. */
+function hooksSection({ hooks }: Services): InfoFields {
+  const lines = [...namedHooks(hooks)].map(([name, { calls, durations, outcomes }], at) => {
+    const values = [
+      ['name', name],
+      ...outcomes,
+      ['calls', durations.count],
+      ['usec', wholeMicroseconds(durations.seconds)],
+      ['in_flight', calls.running],
+      ['waiting', calls.waiting],
+    ]
+    return [`hook${at}`, values.map((pair) => pair.join('=')).join(',')] as const
+  })
+  return [['hooks', lines.length], ...lines]
 }
 
 /** Whole microseconds; -1 where nothing was measured yet. */
@@ -503,6 +523,7 @@ const SECTIONS: readonly SectionSpec[] = [
     build: historySection,
   },
   { name: 'Presence', concerns: ({ presence }) => presence.ruleCount > 0, build: presenceSection },
+  { name: 'Hooks', concerns: ({ hooks }) => hooks.all.length > 0, build: hooksSection },
 ]
 
 /**

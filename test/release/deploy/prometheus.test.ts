@@ -1,5 +1,8 @@
 import { execFile } from 'node:child_process'
+import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -36,16 +39,20 @@ describe('what deploy/ has for Prometheus and Grafana', () => {
   let upstream: Standalone | undefined
   const gateways: GatewayProcess[] = []
   const clients: RawClient[] = []
+  const pages: RawClient[] = []
+  const hook = createServer((_request, response) => response.writeHead(204).end())
   let prometheus: Prometheus
   const over = new AbortController()
   let loading: Promise<void> | undefined
 
   beforeAll(async () => {
     upstream = await startStandalone()
+    await once(hook.listen(0, '127.0.0.1'), 'listening')
+    const hookUrl = `http://127.0.0.1:${(hook.address() as AddressInfo).port}/`
     for (const at of [0, 1]) {
       gateways[at] = await GatewayProcess.start({
         upstream: upstream.url,
-        directives: ['--history', 'news'],
+        directives: ['--history', 'news', '--publish-hook', 'news', hookUrl],
       })
     }
     prometheus = await Prometheus.start(
@@ -72,14 +79,18 @@ describe('what deploy/ has for Prometheus and Grafana', () => {
     await prometheus?.stop()
     for (const gateway of gateways) await gateway.stop()
     await upstream?.stop()
+    hook.close()
     await loading
   })
 
   /** Has a WebSocket and a backend hear what is published. */
   async function listen(gateway: GatewayProcess): Promise<void> {
-    const page = await connectWebSocket(gateway.wsUrl, { token: await gateway.mint('42') })
+    const page = await connectWebSocket(gateway.wsUrl, {
+      token: await gateway.mint('42', { channels: ['news'] }),
+    })
     const backend = await connectRaw(gateway.port)
     clients.push(page, backend)
+    pages.push(page)
     page.command('SUBSCRIBE', 'news')
     backend.command('PSUBSCRIBE', 'ne*')
   }
@@ -87,6 +98,7 @@ describe('what deploy/ has for Prometheus and Grafana', () => {
   /** Publishes, mistakes a command, revokes and leaves, again and again. */
   async function load(): Promise<void> {
     for (let round = 0; !over.signal.aborted; round++) {
+      for (const page of pages) page.command('PUBLISH', 'news', 'hello')
       for (const { port } of gateways) {
         const client = await connectRaw(port)
         for (let count = 0; count < 50; count++) client.command('PUBLISH', 'news', 'hello')

@@ -22,7 +22,7 @@ function section(heading: string): string {
 
 /** Metrics that a text names; those of the process are prom-client's. */
 function namedIn(text: string): string[] {
-  return [...text.matchAll(/respcast_[a-z_]+/g)].map(([name]) => name)
+  return [...text.matchAll(/\brespcast_[a-z_]+/g)].map(([name]) => name)
 }
 
 const NAMES = FIGURES.map(({ name }) => name)
@@ -72,11 +72,11 @@ describe('docs/metrics.md and docs/limits.md', () => {
     }
   })
 
-  test('has every history and presence metric in the dashboard, in panels that do not overlap', () => {
+  test('has every history, presence and publishing metric in the dashboard, in panels that do not overlap', () => {
     const text = readFileSync(join(ROOT, 'deploy/grafana/respcast.json'), 'utf8')
-    const charted = namedIn(text)
+    const charted = namedIn(text).map((name) => name.replace(/_sum$/, ''))
     const missing = NAMES.filter(
-      (name) => /_(history|presence)_/.test(name) && !charted.includes(name),
+      (name) => /_(history|presence|hook|publish)_/.test(name) && !charted.includes(name),
     )
     // Rule counts are settings, and the position only repeats the count of recorded messages.
     expect(missing.toSorted()).toEqual([
