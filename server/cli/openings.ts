@@ -2,6 +2,7 @@ import { accessSync, constants, realpathSync, statSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { isLoopback, leavesLoopback } from '../base/addresses.ts'
 import { DIRECTIVES } from '../config/directives.ts'
+import { hookLinesOf } from '../config/hook-settings.ts'
 import { issuersOf, type IssuerSettings } from '../config/issuers.ts'
 import { isAdminExposed, listensOnTcp, meetsStrangers } from '../config/listeners.ts'
 import { filesNeeded, maxClientsFor, openFilesLimit } from '../config/open-files.ts'
@@ -66,6 +67,7 @@ function fileOpenings(config: Config): Opening[] {
     ...fileOpening('dir', config.path('dir'), TRUSTED),
     ...fileOpening('aclfile', config.path('aclfile'), SECRET),
     ...fileOpening('metrics-token-file', config.path('metrics-token-file'), SECRET),
+    ...fileOpening('publish-hook-secret-file', config.path('publish-hook-secret-file'), SECRET),
     ...fileOpening('tls-key-file', keyFile, SECRET),
     ...fileOpening('tls-client-key-file', config.path('tls-client-key-file'), SECRET),
     ...fileOpening('tls-cert-file', config.path('tls-cert-file'), TRUSTED),
@@ -116,10 +118,12 @@ function fileOpening(directive: string, path: string, bits: number): Opening[] {
   return openings
 }
 
-/** Reports whether the file itself gives a secret. */
+/** Reports whether the file itself gives a secret. In the URL of a hook, only a query counts as one. */
 function holdsSecrets(config: Config): boolean {
+  const hasQuery = hookLinesOf(config).some(({ url }) => url.search !== '')
   return DIRECTIVES.some(
-    ({ name, sensitive }) => sensitive === true && config.isWritten(name, 'file'),
+    ({ name, sensitive }) =>
+      sensitive === true && (name !== 'publish-hook' || hasQuery) && config.isWritten(name, 'file'),
   )
 }
 

@@ -59,6 +59,8 @@ const COMMON: readonly DirectiveName[] = [
   'jwt-public-key-file',
   'jwt-secret-file',
   'jwt-ceiling',
+  'publish-hook',
+  'publish-hook-secret-file',
   'requirepass',
   'aclfile',
   'user',

@@ -9,19 +9,21 @@ import { findGlobMistake, type GlobUse } from './word-mistakes.ts'
 interface Rule {
   /** A byte string. */
   readonly glob: string
-  /** The whole line and its place, for messages. */
+  /** The line and its place, for messages. */
   readonly label: string
 }
 
-/** What to do about a rule that earlier ones cover. Only history rules have options, so only their order matters. */
+/** What to do about a rule that earlier ones cover. Presence rules are all alike, so their order does not matter. */
 const SHADOW_REMEDIES = {
   history: 'The first matching rule applies: put the more specific rule first, or remove one.',
   presence: 'Remove one of them.',
+  'publish-hook':
+    'Only the first matching hook is called: put the more specific one first, or remove one.',
 } as const
 
-/** Lists the channel globs that match nothing useful, and the `history` and `presence` rules that can never apply. */
+/** Lists the channel globs that match nothing useful, and the `history`, `presence` and `publish-hook` lines that can never apply. */
 export function ruleWarnings(settings: Settings): ValueWarning[] {
-  const ofRules = (['history', 'presence'] as const).flatMap((directive) =>
+  const ofRules = (['history', 'presence', 'publish-hook'] as const).flatMap((directive) =>
     rulesOf(settings, directive).flatMap((rule, at, rules) => {
       const text =
         globProblem(rule, 'rule') ??
@@ -32,11 +34,13 @@ export function ruleWarnings(settings: Settings): ValueWarning[] {
   return [...ofRules, ...userWarnings(settings)]
 }
 
-function rulesOf(settings: Settings, directive: 'history' | 'presence'): Rule[] {
-  return settings.lines(directive).map((words, at) => ({
-    glob: words[0] ?? '',
-    label: `${quoted([directive, ...words].join(' '))} (${settings.lineSource(directive, at).where})`,
-  }))
+/** The lines of a directive that begins with a glob. */
+export function rulesOf(settings: Settings, directive: keyof typeof SHADOW_REMEDIES): Rule[] {
+  return settings.lines(directive).map(([glob = '', ...rest], at) => {
+    // The URL of a hook may hold a secret.
+    const line = [directive, glob, ...(directive === 'publish-hook' ? ['...'] : rest)].join(' ')
+    return { glob, label: `${quoted(line)} (${settings.lineSource(directive, at).where})` }
+  })
 }
 
 /** Only channel patterns are shown: the other words of a `user` line may be passwords. */

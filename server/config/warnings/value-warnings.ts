@@ -1,10 +1,13 @@
 import { readFileSync, statSync } from 'node:fs'
 import { fromByteString } from '../../base/byte-string.ts'
 import type { Logger } from '../../base/log.ts'
+import { decodeTextFile } from '../../base/text-encoding.ts'
 import { findTextMistake } from '../../base/text-mistakes.ts'
 import { DIRECTIVES, findDirective, takesEffect, type DirectiveName } from '../directives.ts'
 import { issuersOf } from '../issuers.ts'
 import { listenerRouters, routeWarnings, type Router } from '../routes.ts'
+import { feedWarnings } from './feed-warnings.ts'
+import { hookWarnings } from './hook-warnings.ts'
 import { ruleWarnings } from './rule-warnings.ts'
 import type { Settings } from '../settings.ts'
 import type { ValueWarning } from './warning.ts'
@@ -48,6 +51,8 @@ export function valueWarnings(
     ...replacedLists(settings),
     ...unusedGroupRoles(settings),
     ...ruleWarnings(settings),
+    ...hookWarnings(settings),
+    ...feedWarnings(settings),
     ...routers.flatMap((router) => routeWarnings(settings, router)),
     ...TRIMMED_FILES.flatMap((name) =>
       fileWarnings(name, settings.path(name), /^[ \t\r\n]+|[ \t\r\n]+$/g),
@@ -57,6 +62,7 @@ export function valueWarnings(
       settings.path('metrics-token-file'),
       AROUND_METRICS_TOKEN,
     ),
+    ...hookSecretWarnings(settings.path('publish-hook-secret-file')),
     ...issuersOf(settings).flatMap(({ alias, secretFile, previousSecretFile }) => {
       const prefix = alias === undefined ? 'jwt-' : `issuer ${alias} `
       return [
@@ -107,6 +113,9 @@ function writtenWords(settings: Settings): WrittenWord[] {
     ...settings
       .lines('rename-command')
       .flatMap((words) => wordsOf('rename-command', 'rename-command', words)),
+    ...settings
+      .lines('publish-hook')
+      .flatMap((words) => wordsOf('publish-hook', 'publish-hook', words.slice(1))),
     ...settings.lines('user').flatMap((words) => wordsOf('user', 'user', words.slice(0, 1))),
   ]
 }
@@ -182,6 +191,21 @@ function fileWarnings(directive: string, path: string, ignored: RegExp): ValueWa
     `the secret in ${path} ${mistake}, and is used as it is. ` +
     'Unless the other side uses the same bytes, save only the secret, as UTF-8 without a BOM.'
   return [{ directive, text }]
+}
+
+/** Its reader accepts every encoding and line end, and rejects anything else. This names the cause of that error. */
+function hookSecretWarnings(path: string): ValueWarning[] {
+  const lines = decodeTextFile(Buffer.from(readRegularFile(path), 'latin1')).split('\n')
+  return lines.flatMap((line, at) => {
+    const secret = line.trim()
+    const mistake = secret.startsWith('#')
+      ? 'is a comment'
+      : (findTextMistake(Buffer.from(secret, 'latin1')) ??
+        findWordMistake(fromByteString(secret), 'text'))
+    if (mistake === undefined) return []
+    const text = `line ${at + 1} of ${path} ${mistake}. Save only the secret.`
+    return { directive: 'publish-hook-secret-file', text }
+  })
 }
 
 /** Empty for anything else: a pipe can be read only once, and the file's own reader reports errors. */

@@ -57,7 +57,7 @@ const AS_RULE: Mistakes = [
   [/^&/, 'starts with &, which belongs to ACL rules only'],
 ]
 
-/** What a glob is used for: a `history` or `presence` rule, or a channel permission of a user or of a role. */
+/** What a glob is used for: a `history`, `presence` or `publish-hook` line, or a channel permission of a user or of a role. */
 export type GlobUse = 'rule' | 'user' | 'role'
 
 /**
