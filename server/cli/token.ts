@@ -14,6 +14,7 @@ import {
   type TokenReview,
 } from '../token/explain/explain.ts'
 import type { Question } from '../token/explain/fix.ts'
+import { questionAbout } from '../token/explain/question.ts'
 import { mintToken } from '../token/mint.ts'
 import { readSecretFile } from '../token/verify/key-set.ts'
 import { looksLikeToken } from '../token/verify/verify.ts'
@@ -199,11 +200,9 @@ export function questionOf(core: Core, words: readonly string[]): Question | str
   const request = ArgumentList.of(...words.map(toByteString))
   const command = core.table.find(request)
   if (command === undefined) return `unknown command '${words[0] ?? ''}'`
-  const { channels, name } = command.acl
-  if (channels !== undefined && channels.kind !== 'none' && request.count <= channels.first) {
-    return `${name} requires a channel`
-  }
-  return { entry: command.acl, request }
+  const { name, syntax } = command.spec
+  const usage = request.count > 1 ? `: ${name} ${syntax}` : ''
+  return questionAbout(command, request, core.hooks) ?? `${name} requires a channel${usage}`
 }
 
 /** An explanation for people: one line for each field that applies. */

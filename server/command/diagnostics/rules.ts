@@ -10,7 +10,7 @@ import type { CommandData } from '../spec.ts'
 function rules({ reply, server }: ReadContext, request: Request): void {
   const channel = request.text(2)
   const rule = server.history.rules.match(channel)
-  reply.map(2)
+  reply.map(3)
   reply.bulk('history')
   if (rule === undefined) reply.null()
   else {
@@ -24,6 +24,7 @@ function rules({ reply, server }: ReadContext, request: Request): void {
     ])
   }
   writeField(reply, 'presence', Number(server.presence.hasRule(channel)))
+  writeField(reply, 'hook', server.hooks.match(channel)?.pattern)
 }
 
 export const RULES: CommandData = {
@@ -32,7 +33,8 @@ export const RULES: CommandData = {
   arity: 3,
   syntax: '<channel>',
   arguments: [arg.string('channel')],
-  summary: 'Returns the history rule of a channel, and whether it has presence.',
+  summary:
+    'Returns the history rule and the publish hook of a channel, and whether it has presence.',
   complexity: 'O(N) with N the number of rules.',
   guards: LISTING,
   ...readOnly(rules),

@@ -6,6 +6,7 @@ import {
   missingRuleRemedy,
   type Question,
 } from '../../token/explain/fix.ts'
+import { questionAbout } from '../../token/explain/question.ts'
 import type { Request } from '../../resp/request.ts'
 import type { ReplyWriter } from '../../resp/reply-writer.ts'
 import { ArgumentList } from '../../resp/request.ts'
@@ -93,13 +94,13 @@ function questionAt(
     reply.error(`ERR Command '${inner.text(0).slice(0, 128)}' not found`)
     return 'refused'
   }
-  const { channels, name } = command.acl
-  const least = channels === undefined || channels.kind === 'none' ? 1 : channels.first + 1
-  if (inner.count < least || name === 'presence') {
+  const { name } = command.spec
+  const question = questionAbout(command, inner, server.hooks)
+  if (question === undefined || name === 'presence') {
     reply.error(`ERR ${wrongArity(name)}`)
     return 'refused'
   }
-  return { entry: command.acl, request: inner }
+  return question
 }
 
 function writeExplanation(reply: ReplyWriter, explanation: Explanation): void {

@@ -60,6 +60,8 @@ export interface Explanation {
   readonly kid: string | undefined
   /** The thumbprint of the key that verified the token. */
   readonly key: string | undefined
+  /** The glob of the publish hook that would decide about the message of an allowed command. */
+  readonly hook: string | undefined
 }
 
 /** The fields of an explanation after `allowed`, in the order of the reply. */
@@ -75,6 +77,7 @@ export const EXPLANATION_FIELDS = [
   'fix',
   'kid',
   'key',
+  'hook',
 ] as const satisfies readonly (keyof Explanation)[]
 
 /** An explanation in which no field applies. */
@@ -91,6 +94,7 @@ const UNEXPLAINED: Explanation = {
   fix: undefined,
   kid: undefined,
   key: undefined,
+  hook: undefined,
 }
 
 /** The answer of TOKEN WHY: `ok`, or the reason that comes first in the order of precedence. */
@@ -128,7 +132,13 @@ function explain(subject: ExplainedGrant, question: Question | undefined): Expla
   }
   const denial = authorize(identity, subject.overlay, question.entry, question.request)
   if (denial) return { ...known, ...reasonOf(denial, subject, question) }
-  return { ...known, ...permission(subject, question), allowed: true, ceiling: bounds }
+  return {
+    ...known,
+    ...permission(subject, question),
+    allowed: true,
+    ceiling: bounds,
+    hook: question.hook,
+  }
 }
 
 /** The fields that name the rule that refuses, and the fix. */

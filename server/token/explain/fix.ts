@@ -33,6 +33,8 @@ import type { FaultCode } from '../verify/refusal.ts'
 export interface Question {
   readonly entry: CatalogEntry
   readonly request: Request
+  /** The glob of the publish hook for its message, as a byte string. */
+  readonly hook?: string | undefined
 }
 
 /** A token session that is asked about, live or as it would be. */
@@ -104,7 +106,7 @@ export function fixForCeiling(ceiling: User, { entry, request }: Question): stri
   // A watcher also needs UNWATCH.
   const command = PRESENCE_COMMANDS.includes(entry.name) ? PRESENCE_RULE : `+${entry.name}`
   const rules = [
-    ...(allowsCommand(root, entry, request) ? [] : [command]),
+    ...(partsOf(entry, request).every((part) => allowsCommand(root, entry, part)) ? [] : [command]),
     ...channelRules(lacking, entry),
   ]
   return `ACL SETUSER ${ceiling.name} ${rules.join(' ')}`

@@ -51,6 +51,7 @@ describe('TOKEN EXPLAIN', () => {
       ['fix', null],
       ['kid', null],
       ['key', expect.stringMatching(/^[\w-]{43}$/)],
+      ['hook', null],
     ])
   })
 
@@ -58,7 +59,7 @@ describe('TOKEN EXPLAIN', () => {
     const { server } = await started()
     const client = await open.tcp(server, 2)
     const reply = await ask(client, 'TOKEN', 'EXPLAIN', 'no-token')
-    expect(reply).toHaveLength(24)
+    expect(reply).toHaveLength(26)
     expect((reply as unknown[]).slice(0, 4)).toEqual(['allowed', 0, 'user', null])
   })
 
@@ -78,7 +79,7 @@ describe('TOKEN EXPLAIN', () => {
     const token = await server.mint('42')
     admin.command('TOKEN', 'EXPLAIN', token)
     admin.command('PING')
-    expect(await admin.takeUntil('+PONG\r\n')).toMatch(/^%12\r\n\$7\r\nallowed\r\n:1\r\n/)
+    expect(await admin.takeUntil('+PONG\r\n')).toMatch(/^%13\r\n\$7\r\nallowed\r\n:1\r\n/)
   })
 
   test('of a live session knows what it is bounded and denied by now', async () => {

@@ -35,8 +35,9 @@ test('RESPCAST RULES reports the matching rules, and no error without one', () =
   expect(ask(admin, 'RULES', 'room:1')).toEqual({
     history: { pattern: 'room:*', count: 50, age: 60, bytes: 2 ** 24, sender: 0, conflate: 0 },
     presence: 1,
+    hook: null,
   })
-  expect(ask(admin, 'RULES', 'news')).toEqual({ history: null, presence: 0 })
+  expect(ask(admin, 'RULES', 'news')).toEqual({ history: null, presence: 0, hook: null })
 })
 
 describe('RESPCAST FOLLOWERS', () => {

@@ -172,3 +172,85 @@ test('the denial of an event channel names notify-events, also for a token that 
     rule: 'notify-events',
   })
 })
+
+describe('XPUBLISH and XREAD', () => {
+  const PUBLISHER = '+publish +spublish +subscribe &room:* &news'
+
+  test.each([
+    ['PUBLISH room:1 news', 'room:*'],
+    ['PUBLISH room:1', 'room:*'],
+    ['SPUBLISH room:1 news', 'room:*'],
+    ['XPUBLISH news room:1 news', 'room:*'],
+    ['XPUBLISH room:1', 'room:*'],
+    ['XPUBLISH room:1 news room:1', undefined],
+    ['SUBSCRIBE room:1', undefined],
+    ['PUBLISH room:denied x', undefined],
+  ])('TOKEN EXPLAIN of %s ends with the hook %s', (line, hook) => {
+    const { bed, explain } = session({ ...MEMBER, deny: ['room:denied'] }, PUBLISHER)
+    for (const glob of ['room:*', 'room:1']) bed.core.hooks.add(glob, 'onPublish', () => {})
+    expect(/ hook(?: (.+))?$/.exec(explain(line))?.slice(1)).toEqual([hook])
+  })
+
+  test.each(['XPUBLISH', 'XPUBLISH news room:1', 'XREAD STREAMS room:1', 'XREAD COUNT 1'])(
+    'TOKEN EXPLAIN does not guess the channel of %s',
+    (line) => {
+      const name = line.replace(/ .*/, '').toLowerCase()
+      expect(session(MEMBER, PUBLISHER).explain(line)).toBe(
+        `ERR wrong number of arguments for '${name}' command`,
+      )
+    },
+  )
+
+  const XPUBLISH = 'XPUBLISH id room:1 text'
+  const XREAD = 'XREAD BLOCK 0 STREAMS room:1 room:2 $ $'
+
+  test.each([
+    [XPUBLISH, '+subscribe &room:*', '', 'role:member (resetchannels +publish +spublish &room:1)'],
+    [XPUBLISH, PUBLISHER, '-publish', 'jwt:42 +publish'],
+    [XPUBLISH, PUBLISHER, '-publish +publish|room:1 resetchannels', 'jwt:42 &room:1'],
+    [XREAD, '+subscribe &room:*', '', 'role:member (resetchannels +@stream &room:*)'],
+    [
+      XREAD,
+      '+subscribe +@stream -xread &room:*',
+      '',
+      'role:member (resetchannels +@stream &room:*)',
+    ],
+    [XREAD, '+xrange &room:*', '-@blocking', 'jwt:42 +xread'],
+    [XREAD, '+xrange &room:*', 'resetchannels &room:1', 'jwt:42 &room:2'],
+  ])('the fix for %s with the role %j and the ceiling %j works', (line, role, ceiling, fix) => {
+    const { admin, bed, explain, why } = session(MEMBER, role)
+    if (ceiling !== '') bed.core.setUser('jwt:42', ceiling)
+    const channel = line === XREAD ? 'room:2' : 'room:1'
+    const verdict = (): string => why(line.replace(/ .*/, ''), channel)
+    expect(verdict()).toMatch(ceiling === '' ? /\bcommand\b/ : /\bceiling\b/)
+    expect(explain(line)).toContain(`fix ACL SETUSER ${fix} kid`)
+    expect(admin.send('ACL', 'SETUSER', ...fix.split(' '))).toEqual(['OK'])
+    expect(explain(line)).toMatch(/^allowed 1 /)
+    expect(verdict()).toContain('$2\r\nok\r\n')
+  })
+
+  test.each([
+    [XPUBLISH, '{"respcast":{"publish":["room:1"]}}'],
+    [XREAD, '{"respcast":{"subscribe":["room:1","room:2"]}}'],
+  ])('the fix for %s names the claim if the token has no role', (line, claim) => {
+    expect(session({}).explain(line)).toContain(`fix issue a token with ${claim}`)
+  })
+
+  test.each([
+    ['ACL DRYRUN u XPUBLISH room:2 room:1 room:2', 'OK'],
+    ['ACL DRYRUN u XPUBLISH room:1 room:2 room:1', "access the 'room:2' channel"],
+    ['ACL DRYRUN u XPUBLISH id room:1', "wrong number of arguments for 'xpublish'"],
+    ['ACL DRYRUN u XREAD COUNT 1 STREAMS room:1 $', 'OK'],
+    ['ACL DRYRUN u XREAD STREAMS room:1 room:2 $ $', "access the 'room:2' channel"],
+    [`COMMAND GETKEYS ${XPUBLISH}`, 'The command has no key arguments'],
+    [`COMMAND GETKEYSANDFLAGS ${XREAD}`, 'The command has no key arguments'],
+    ['COMMAND LIST FILTERBY ACLCAT pubsub', 'xpublish'],
+    ['COMMAND LIST FILTERBY ACLCAT blocking', 'xread'],
+    ['RESPCAST RULES room:1', 'presence 1 hook room:?'],
+  ])('%s answers %s', (line, answer) => {
+    const { admin, bed } = session({})
+    bed.core.setUser('u', '+publish +xrange &room:1')
+    bed.core.hooks.add('room:?', 'onPublish', () => {})
+    expect(admin.send(...line.split(' ')).join()).toContain(answer)
+  })
+})

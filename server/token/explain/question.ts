@@ -1,0 +1,28 @@
+import { channelsOf } from '../../acl/authorize.ts'
+import type { CatalogEntry } from '../../acl/catalog.ts'
+import type { Request } from '../../resp/request.ts'
+import type { Question } from './fix.ts'
+
+/** The parts of a command that a question needs. */
+interface AskedCommand {
+  readonly acl: CatalogEntry
+  readonly spec: { readonly name: string; readonly publishes?: string | undefined }
+}
+
+/**
+ * The question about a command. Its arguments may end after the channel, or be the short form `<command> <channel>`.
+ *
+ * @returns Undefined if the command needs a channel, and its arguments name none.
+ */
+export function questionAbout(
+  { acl: entry, spec }: AskedCommand,
+  request: Request,
+  hooks: { match(channel: string): { readonly pattern: string } | undefined },
+): Question | undefined {
+  if (entry.channels === undefined || entry.channels.kind === 'none') return { entry, request }
+  // In any other form, the id would be taken for the channel.
+  if (spec.name === 'xpublish' && request.count !== 2 && request.count !== 4) return undefined
+  const [channel] = channelsOf(entry, request)
+  if (channel === undefined) return undefined
+  return { entry, request, hook: spec.publishes && hooks.match(channel)?.pattern }
+}
