@@ -5,6 +5,7 @@ import { hostAndPort, isLoopback, splitAddress } from '../base/addresses.ts'
 import type { ClientTable } from '../client/clients.ts'
 import type { Drain } from '../client/drain.ts'
 import type { Clock } from '../base/clock.ts'
+import { hookLinesOf } from '../config/hook-settings.ts'
 import { issuersOf, type IssuerSettings } from '../config/issuers.ts'
 import type { Settings } from '../config/settings.ts'
 import type { Config } from '../config/store.ts'
@@ -64,7 +65,19 @@ interface Described {
 
 /** The digests of the settings that gateways have to share: they change with the configuration alone. */
 export function nodeDigests(config: Settings): NodeFacts['digests'] {
-  return { issuers: digestOf(issuerTerms(config)), acl: digestOf(aclTerms(config)) }
+  return {
+    issuers: digestOf(issuerTerms(config)),
+    acl: digestOf(aclTerms(config)) + hookSuffix(config),
+  }
+}
+
+/**
+ * `-<digest>` of the `publish-hook` lines; empty without any. It extends the ACL digest, so that releases without hooks, which would let
+ * messages pass unchecked, report the difference too. Hosts and ports may differ between machines, and a query may hold a secret.
+ */
+function hookSuffix(config: Settings): string {
+  const terms = hookLinesOf(config).map(({ pattern, url }) => [pattern, url.pathname])
+  return terms.length === 0 ? '' : `-${digestOf(JSON.stringify(terms))}`
 }
 
 /**

@@ -1,6 +1,11 @@
 import { hostname } from 'node:os'
 import { describe, expect, test } from 'vitest'
-import { nodeAddresses, type Bound, type NodeAddresses } from '../../../server/stats/node-facts.ts'
+import {
+  nodeAddresses,
+  nodeDigests,
+  type Bound,
+  type NodeAddresses,
+} from '../../../server/stats/node-facts.ts'
 import { settingsOf, type Directives } from '../../support/settings.ts'
 import { TestCore } from '../../support/test-core.ts'
 
@@ -78,5 +83,24 @@ describe('The name of a gateway', () => {
     expect(core.control.self.name).toBe(`${hostname()}:8080`)
     core.addresses = { resp: '127.0.0.1:40000', http: '[::1]:8080', admin: '' }
     expect(core.control.self.name).toBe(`${hostname()}:40000`)
+  })
+})
+
+describe('The ACL digest of a gateway', () => {
+  const digestOf = (...lines: string[]): string =>
+    nodeDigests(settingsOf({ 'publish-hook': lines.map((line) => line.split(' ')) })).acl
+  const [A, B] = ['a* http://127.0.0.1:1/a', 'ab* http://127.0.0.1:1/b']
+
+  test('equals that of earlier releases if it has no hook', () => {
+    expect(digestOf()).toBe('3a71cdc64a499278')
+  })
+
+  test('differs with the globs and paths of its hooks, and with their order', () => {
+    const all = [[], [A], [B], [A, B], [B, A], [`${A}/v2`], [`x${A}`]]
+    expect(new Set(all.map((lines) => digestOf(...lines))).size).toBe(all.length)
+  })
+
+  test('does not depend on the host, port or query of a hook', () => {
+    expect(digestOf('a* https://localhost:2/a?key=secret')).toBe(digestOf(A))
   })
 })

@@ -136,6 +136,7 @@ function reasonOf(answer: Explanation): string {
   else if (answer.source !== '') parts.push(`(${answer.source})`)
   if (!answer.allowed && answer.ceiling !== '') parts.push(`ceiling ${answer.ceiling}`)
   if (answer.revocation !== '') parts.push(`revocation ${answer.revocation}`)
+  if (answer.hook !== '') parts.push(`if the publish hook ${answer.hook} consents`)
   if (answer.fix !== '') parts.push(`suggested fix: ${answer.fix}`)
   return parts.join(' ')
 }

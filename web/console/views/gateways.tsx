@@ -179,5 +179,6 @@ function factsOf(gateway: WatchedGateway): FactList {
     ['Lease expires in', leaseMs === undefined ? '' : showSeconds(leaseMs / 1000)],
     ['Issuer settings digest', digests.issuers],
     ['ACL settings digest', digests.acl],
+    ['Publish hooks digest', digests.hooks],
   ]
 }

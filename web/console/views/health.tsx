@@ -1,4 +1,5 @@
 import { FleetBar, useFleetResource } from '../components/fleet-bar.tsx'
+import { HooksCard } from '../components/hooks.tsx'
 import { Problem } from '../components/problem.tsx'
 import { UpstreamCard } from '../components/upstream.tsx'
 import { RefreshButton, ViewHeader } from '../components/view-header.tsx'
@@ -69,6 +70,7 @@ export function HealthView() {
       <FleetBar />
       <Problem error={info.error ?? all.error ?? readyz.error} />
       {all.value && <GatewayList gateways={all.value} />}
+      <HooksCard />
       {fleet.isOn.value && shown && (
         <h2 class="section" data-testid="health-of">
           Details of {shown.name}{' '}

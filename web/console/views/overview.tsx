@@ -5,6 +5,7 @@ import { Chart, type ChartSpec } from '../components/chart.tsx'
 import { Ranking, Tiles, type RankingRow } from '../components/figures.tsx'
 import { FleetBar, useFleetResource } from '../components/fleet-bar.tsx'
 import { GatewayWarning, useIsOneOfSeveral } from '../components/gateways.tsx'
+import { HooksCard } from '../components/hooks.tsx'
 import { ChannelLink, ConnectionLink, RevocationTarget, UserLink } from '../components/links.tsx'
 import { RecordingCards, RecordingWarning } from '../components/overview/recording.tsx'
 import { Problem } from '../components/problem.tsx'
@@ -23,6 +24,7 @@ import {
 } from '../model/monitor/findings.ts'
 import { warningsOf } from '../model/monitor/gateways.ts'
 import { eventsOf, rateOf, readIntervals, sum, within } from '../model/monitor/history.ts'
+import { hookFindings } from '../model/monitor/hooks.ts'
 import { readinessProblems } from '../model/monitor/info.ts'
 import type { Interval } from '../model/monitor/interval.ts'
 import { mergeIntervals } from '../model/monitor/merge.ts'
@@ -146,6 +148,7 @@ export function OverviewView() {
       <Attention intervals={error === undefined ? intervals : undefined} />
       <Headlines intervals={intervals} incoming={incoming} isComplete={all !== undefined} />
       <RecordingCards />
+      <HooksCard />
       {intervals?.length ? <Charts intervals={intervals} incoming={incoming} /> : null}
       {(intervals !== undefined || error !== undefined) && (
         <div class="panels halves">
@@ -211,6 +214,7 @@ function Attention({ intervals }: OfHistory) {
           .map((problem) => (name ? `${name}: ${problem}` : problem)),
       )
       .map((detail): Finding => ({ rank: 'bad', title: 'Not ready', detail, more: 'health' })),
+    ...hookFindings(readings),
     ...findingsOf(intervals ?? []),
     ...readings.flatMap(capacityFinding),
   ]

@@ -10,7 +10,7 @@ import { Members } from './members.tsx'
 
 const REFRESH_MS = 15_000
 
-/** A channel's history and presence. A panel is mounted only if its commands can succeed, so that polling causes no errors. */
+/** A channel's history, presence and publish hook. A panel is mounted only if its commands can succeed, so that polling causes no errors. */
 export function HistoryAndPresence(props: {
   readonly channel: Uint8Array
   readonly access: ChannelAccess
@@ -30,7 +30,13 @@ export function HistoryAndPresence(props: {
   if (rules === undefined) {
     return ifAllowed('History and presence', ['RESPCAST|RULES'], <Problem error={error} />)
   }
-  const { history, hasPresence } = rules
+  const { history, hasPresence, hook } = rules
+  const hookNote = hook !== undefined && (
+    <p class="quiet" data-testid="channel-hook">
+      The publish hook <code>{hook}</code> checks messages from tokens. Those that you publish here
+      bypass it.
+    </p>
+  )
   const members = hasPresence ? (
     ifAllowed('Members', ['PRESENCE|COUNT', 'PRESENCE|SCAN'], <Members channel={channel} />)
   ) : (
@@ -39,23 +45,27 @@ export function HistoryAndPresence(props: {
   if (history === undefined) {
     return (
       <>
+        {hookNote}
         <Note text="No history rule matches this channel, so its messages are not kept." />
         {members}
       </>
     )
   }
   return (
-    <div class="split">
-      <div class="stack">
-        {ifAllowed('Followers', ['RESPCAST|FOLLOWERS'], <Followers channel={channel} />)}
-        {members}
+    <>
+      {hookNote}
+      <div class="split">
+        <div class="stack">
+          {ifAllowed('Followers', ['RESPCAST|FOLLOWERS'], <Followers channel={channel} />)}
+          {members}
+        </div>
+        {ifAllowed(
+          'Kept messages',
+          ['RESPCAST|MESSAGES', 'XREVRANGE'],
+          <KeptMessages channel={channel} rule={history} whyNotTrim={access.whyNot('XTRIM')} />,
+        )}
       </div>
-      {ifAllowed(
-        'Kept messages',
-        ['RESPCAST|MESSAGES', 'XREVRANGE'],
-        <KeptMessages channel={channel} rule={history} whyNotTrim={access.whyNot('XTRIM')} />,
-      )}
-    </div>
+    </>
   )
 }
 

@@ -25,6 +25,8 @@ export interface Explanation {
   /** Id and thumbprint of the key that verified the token. */
   readonly kid: string
   readonly key: string
+  /** The glob of the publish hook that would decide about the message. */
+  readonly hook: string
 }
 
 /** Sends TOKEN EXPLAIN: about a connection to the gateway that has it, about a token to this one. */
@@ -55,6 +57,7 @@ export function parseExplanation(reply: RespValue): Explanation {
     fix: text('fix'),
     kid: text('kid'),
     key: text('key'),
+    hook: text('hook'),
   }
 }
 

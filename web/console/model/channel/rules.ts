@@ -12,15 +12,19 @@ export interface HistoryRule {
 interface ChannelRules {
   readonly history: HistoryRule | undefined
   readonly hasPresence: boolean
+  /** The glob of its publish hook. */
+  readonly hook: string | undefined
 }
 
 /** Reads the reply of RESPCAST RULES. */
 export function readRules(reply: RespValue): ChannelRules {
   const fields = recordOf(reply)
   const history = fields.get('history') ?? null
+  const hook = fields.get('hook') ?? null
   return {
     history: history === null ? undefined : readHistoryRule(history),
     hasPresence: numberOf(fields.get('presence')) === 1,
+    hook: hook === null ? undefined : labelOf(bytesOf(hook)),
   }
 }
 

@@ -26,7 +26,7 @@ export interface Gateway {
   readonly leaseMs: number | undefined
   /** It is the gateway that this console is connected to. */
   readonly isSelf: boolean
-  readonly digests: { readonly issuers: string; readonly acl: string }
+  readonly digests: { readonly issuers: string; readonly acl: string; readonly hooks: string }
   /** How far its clock is ahead of the upstream's. */
   readonly clockSkewMs: number
   /** Users whose shared definition overrides its configuration. The count includes names that did not fit. */
@@ -48,6 +48,8 @@ export function readGateways(reply: RespValue): readonly Gateway[] {
     const number = (name: string): number => numberOf(fields.get(name)) ?? 0
     const addresses = recordOf(fields.get('addresses') ?? [])
     const digests = recordOf(fields.get('digests') ?? [])
+    // A gateway with `publish-hook` lines appends their digest.
+    const [acl = '', hooks = ''] = textOf(digests.get('acl')).split('-')
     return {
       id: text('id'),
       number: number('number'),
@@ -65,7 +67,7 @@ export function readGateways(reply: RespValue): readonly Gateway[] {
       isFenced: number('fenced') === 1,
       leaseMs: numberOf(fields.get('lease')),
       isSelf: number('self') === 1,
-      digests: { issuers: textOf(digests.get('issuers')), acl: textOf(digests.get('acl')) },
+      digests: { issuers: textOf(digests.get('issuers')), acl, hooks },
       clockSkewMs: number('clock-skew'),
       differingUsers: listOf(fields.get('differing-users') ?? []).map(textOf),
       differingCount: number('differing-users-count'),
@@ -152,6 +154,11 @@ export function warningsOf(gateways: readonly WatchedGateway[]): readonly string
       const titles = settings.map(([, title]) => title).join(' and ')
       different.push(
         `${name} has different ${titles} settings from this gateway: the same token may map to a different user there.`,
+      )
+    }
+    if (digests.hooks !== (self?.digests.hooks ?? '')) {
+      different.push(
+        `${name} has different publish-hook lines from this gateway: messages may be published unchecked at one of them.`,
       )
     }
   }

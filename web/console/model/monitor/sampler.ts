@@ -4,13 +4,14 @@ import type { Answer } from '../answers.ts'
 import type { Command } from '../commands.ts'
 import type { Fleet } from '../fleet.ts'
 import { textOf } from '../reply.ts'
+import { recentHookFailures, type HookFailure } from './hooks.ts'
 import { cpuPercent, infoFields, parseInfo } from './info.ts'
 
 const INTERVAL_MS = 2_000
 
 export const SAMPLED_INFO = [
   'INFO',
-  ...['server', 'cpu', 'clients', 'stats', 'upstream', 'history', 'presence'],
+  ...['server', 'cpu', 'clients', 'stats', 'upstream', 'history', 'presence', 'hooks'],
 ] as const
 
 /** The INFO fields of one gateway. */
@@ -19,6 +20,8 @@ export interface Reading {
   readonly fields: ReadonlyMap<string, string>
   /** Since the previous sample; 100 is one core. */
   readonly cpuPercent: number | undefined
+  /** Of the last minute, as far as this page has watched. */
+  readonly hookFailures: readonly HookFailure[]
 }
 
 /** Samples `PING` and {@link SAMPLED_INFO} every two seconds, on every view. */
@@ -83,6 +86,11 @@ export class Sampler {
   #read({ gateway, reply }: Answer): Reading {
     const fields = infoFields(parseInfo(textOf(reply)))
     const before = this.readings.peek().find((each) => each.gateway.id === gateway.id)
-    return { gateway, fields, cpuPercent: before && cpuPercent(before.fields, fields) }
+    return {
+      gateway,
+      fields,
+      cpuPercent: before && cpuPercent(before.fields, fields),
+      hookFailures: recentHookFailures(before, fields, performance.now()),
+    }
   }
 }

@@ -30,7 +30,7 @@ const ONE: Gateway = {
   isFenced: false,
   leaseMs: 9_000,
   isSelf: true,
-  digests: { issuers: 'i', acl: 'a' },
+  digests: { issuers: 'i', acl: 'a', hooks: '' },
   clockSkewMs: 0,
   differingUsers: [],
   differingCount: 0,
@@ -74,7 +74,7 @@ describe('RESPCAST NODES in the console', () => {
         ...addresses,
         ...{ clients: 3, sessions: 2, subscriptions: 5, applied: '7-1' },
         ...{ isDraining: true, isFenced: false, leaseMs: 7_000, isSelf: false },
-        digests: { issuers: 'i', acl: 'a' },
+        digests: { issuers: 'i', acl: 'a', hooks: '' },
         ...{ clockSkewMs: -5, differingUsers: ['default'], differingCount: 3 },
       },
     ])
@@ -126,8 +126,8 @@ describe('Gateways need a look', () => {
   })
 
   test('if one is fenced, late or has other settings, the worst first', () => {
-    const three = watched(TWO, { name: 'three', digests: { issuers: 'x', acl: 'y' } })
-    const four = watched(TWO, { name: 'four', digests: { issuers: 'i', acl: 'y' } })
+    const three = watched(TWO, { name: 'three', digests: { issuers: 'x', acl: 'y', hooks: '' } })
+    const four = watched(TWO, { name: 'four', digests: { issuers: 'i', acl: 'y', hooks: '' } })
     const five = watched(TWO, { name: 'five', isFenced: true })
     expect(
       warningsOf([watched(ONE), watched(TWO, { behindMs: 12_000 }), three, four, five]),
@@ -136,6 +136,15 @@ describe('Gateways need a look', () => {
       'two has not confirmed the latest changes for 12 s.',
       'three has different token issuer and ACL settings from this gateway: the same token may map to a different user there.',
       'four has different ACL settings from this gateway: the same token may map to a different user there.',
+    ])
+  })
+
+  test('if one has other publish-hook lines', () => {
+    const [plain, hooked] = [{}, { 'publish-hook': [['room:*', 'http://127.0.0.1:1/']] }].flatMap(
+      (directives) => askAndRead(new TestCore(directives)),
+    ) as [Gateway, Gateway]
+    expect(warningsOf([watched(plain), watched(hooked, { name: 'two', isSelf: false })])).toEqual([
+      'two has different publish-hook lines from this gateway: messages may be published unchecked at one of them.',
     ])
   })
 
