@@ -64,10 +64,32 @@ const PUBLISH_FAILURES = {
   422: 'The Idempotency-Key was already used for a different message (KEYREUSED).',
 } as const
 
+/** In a batch, a publish hook's errors are in the results. */
+const PUBLISH_ONE_FAILURES = {
+  ...PUBLISH_FAILURES,
+  422: 'The publish hook rejected the message (REJECTED), or the Idempotency-Key was already used for a different message (KEYREUSED).',
+  503: 'The server is at capacity, the upstream is unreachable, or the publish hook failed (NOROOM, TRYAGAIN).',
+} as const
+
+const PUBLISHED_HEADERS = {
+  'Respcast-Retry-Window': {
+    description:
+      'With an Idempotency-Key: for how many milliseconds the request may be sent again, to any gateway. If it is 0 or absent, a retry may publish twice.',
+    type: 'integer',
+    minimum: 0,
+  },
+  'Idempotent-Replayed': {
+    description:
+      'An earlier request with this Idempotency-Key had published a message of this one.',
+    type: 'string',
+    enum: ['true'],
+  },
+} as const
+
 const PUBLISH_HEADERS = objectOf({
   'Idempotency-Key': {
     description:
-      'Requests from the same user with the same key publish once and receive the same response.',
+      'Requests from the same user with the same key publish once within http-idempotency-window, and receive the same response. Gateways and workers share the keys unless upstream-control is no. For a single message, the key is the same as the id of XPUBLISH.',
     type: 'string',
     minLength: 1,
     maxLength: 255,
@@ -118,7 +140,13 @@ export const PUBLISH_ONE: FastifySchema = {
   headers: PUBLISH_HEADERS,
   consumes: ['*/*'],
   body: { description: 'The message payload (binary-safe).' },
-  response: { 200: jsonOf('Published.', RECEIVERS), ...failuresOf(PUBLISH_FAILURES) },
+  response: {
+    200: {
+      ...jsonOf('Published, or dropped by the publish hook with 0 receivers.', RECEIVERS),
+      headers: PUBLISHED_HEADERS,
+    },
+    ...failuresOf(PUBLISH_ONE_FAILURES),
+  },
 }
 
 /** `POST /publish`. */
@@ -128,12 +156,18 @@ export const PUBLISH_LIST: FastifySchema = {
   headers: PUBLISH_HEADERS,
   body: { oneOf: [{ type: 'array', items: MESSAGE, maxItems: MOST_MESSAGES }, MESSAGE] },
   response: {
-    200: jsonOf('One result per message.', {
-      type: 'object',
-      required: ['results'],
-      properties: { results: { type: 'array', items: { oneOf: [RECEIVERS, ERROR] } } },
-      additionalProperties: false,
-    }),
+    200: {
+      ...jsonOf(
+        'One result per message. A publish hook that rejects or fails gives that message the error REJECTED or TRYAGAIN.',
+        {
+          type: 'object',
+          required: ['results'],
+          properties: { results: { type: 'array', items: { oneOf: [RECEIVERS, ERROR] } } },
+          additionalProperties: false,
+        },
+      ),
+      headers: PUBLISHED_HEADERS,
+    },
     ...failuresOf(PUBLISH_FAILURES),
   },
 }
@@ -370,7 +404,7 @@ const SCHEMAS = {
   },
 } satisfies Record<string, Json>
 
-function jsonOf(description: string, schema: Json): Json {
+function jsonOf(description: string, schema: Json): Readonly<Record<string, Json>> {
   return { description, content: { 'application/json': { schema } } }
 }
 

@@ -11,7 +11,14 @@ const open = opener()
 
 interface Operation {
   readonly responses: Readonly<
-    Record<string, { readonly content?: Readonly<Record<string, { readonly schema?: object }>> }>
+    Record<
+      string,
+      {
+        readonly description: string
+        readonly headers?: object
+        readonly content?: Readonly<Record<string, { readonly schema?: object }>>
+      }
+    >
   >
 }
 
@@ -112,6 +119,42 @@ describe('The OpenAPI document', () => {
       const schema = documented?.content?.['application/json']?.schema
       expect(schema).toBeDefined()
       expect(await isValid(schema ?? {}, answer.json)).toBe(true)
+    }
+  })
+
+  test('has the errors of a publish hook, and the headers of a repeated request', async () => {
+    const server = await open.server()
+    server.core.hooks.add('a', 'onPublish', ({ payload }) => JSON.parse(payload))
+    const { paths } = await documentOf(server)
+    const token = await server.mint('42', { channels: ['a'] })
+    const post = (path: string, body: string) =>
+      fetch(server.url + path, {
+        method: 'POST',
+        headers: { authorization: `Bearer ${token}`, 'idempotency-key': path },
+        body,
+      })
+    for (const [body, status, code] of [
+      ['{"reject":"no"}', 422, 'REJECTED'],
+      ['invalid', 503, 'TRYAGAIN'],
+    ] as const) {
+      const answer = await post('/publish/a', body)
+      expect([answer.status, await answer.json()]).toMatchObject([status, { error: { code } }])
+      expect(paths['/publish/{channel}']?.['post']?.responses[status]?.description).toMatch(
+        new RegExp(`publish hook.*${code}`),
+      )
+    }
+    for (const [pattern, body] of [
+      ['/publish/{channel}', '{}'],
+      ['/publish', '[{"channel":"a","payload":"{}"}]'],
+    ] as const) {
+      const path = pattern.replace('{channel}', 'a')
+      await post(path, body)
+      const { headers } = await post(path, body)
+      const documented = Object.keys(paths[pattern]?.['post']?.responses['200']?.headers ?? {})
+      expect(documented.map((name) => [name, headers.get(name)])).toEqual([
+        ['Respcast-Retry-Window', '300000'],
+        ['Idempotent-Replayed', 'true'],
+      ])
     }
   })
 
