@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { EVENT_FEED, EVENT_PREFIX } from '../../shared/event-channels.ts'
 import { hashPassword } from '../acl/password.ts'
 import { RespcastError } from '../base/errors.ts'
 import { SECRET_MODE } from '../storage/files.ts'
@@ -31,6 +32,9 @@ const CEILING = 'browsers'
 
 /** The channels of the README and the guides. Tokens may be granted them, and the backend may publish to them. */
 const CHANNELS = '&news &news:* &room:* &user:* &typing:* &ticker &ticker:* &answer:*'
+
+/** PSUBSCRIBE needs a rule that equals its pattern, so the pattern of docs/presence.md has its own. */
+const EVENT_CHANNELS = `&${EVENT_PREFIX}* &${EVENT_PREFIX}*:room:*`
 
 /** Answers to the flags of `respcast init`. */
 interface InitOptions {
@@ -111,8 +115,9 @@ function usersText(password: string, backendPassword: string): string {
     `user admin on #${hashPassword(password)} allkeys allchannels +@all`,
     // @connection alone would include CLIENT KILL and CLIENT PAUSE.
     `user backend on #${hashPassword(backendPassword)} resetchannels ${CHANNELS} ` +
-      '+@connection +@transaction -@dangerous +publish +spublish +xposition ' +
-      '+token|revoke|sub +token|revoke|jti +token|revoke|channel',
+      '+@connection +@transaction -@dangerous +publish +spublish +@stream +presence|count +presence|scan ' +
+      '+token|revoke|sub +token|revoke|jti +token|revoke|channel ' +
+      `(resetchannels ${EVENT_CHANNELS} +subscribe +psubscribe +unsubscribe +punsubscribe +@stream -xtrim)`,
     `user role:${ROLE} off resetchannels ` +
       '(resetchannels +subscribe +psubscribe +ssubscribe +@stream +presence &news &news:* &user:{sub} &user:{sub}:*) ' +
       '(resetchannels +publish +spublish &typing:{sub})',
@@ -152,6 +157,15 @@ jwt-ceiling ${CEILING}
 # Optional: let clients resume after a reconnect, and see who is in a room.
 # history room:*
 # presence room:*
+
+# Optional: let your backend check or store messages from browsers before they are delivered. See docs/publishing.md.
+# To create the secret: (umask 077; echo "whsec_$(openssl rand -base64 32)" > hook-secret)
+# publish-hook room:* http://127.0.0.1:3000/respcast/publish
+# publish-hook-secret-file hook-secret
+
+# Optional: keep joins, leaves, connects and disconnects on one channel, which a worker reads with XREAD.
+# notify-events members sessions feed
+# history ${EVENT_FEED}
 `
 }
 
@@ -162,7 +176,7 @@ function nextSteps(folder: string, password: string): string {
 Log in as admin with the password ${password}
 It will not be shown again. To change it: ACL SETUSER admin resetpass ><password>
 
-Your backend logs in as backend, with the password in ${BACKEND_PASSWORD}. It may publish and revoke.
+Your backend logs in as backend, with the password in ${BACKEND_PASSWORD}. It may publish, revoke, and read history, presence and events.
 
 Start the server. The admin console is at http://127.0.0.1:8081/
 

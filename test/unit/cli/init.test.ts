@@ -140,3 +140,57 @@ test('its ceiling and its backend allow the channels of the README and the guide
   for (const denied of ['TOKEN REVOKE ALL', 'CLIENT KILL ID 1', 'ACL LIST', 'SUBSCRIBE news'])
     expect(backend.send(...denied.split(' '))).toMatch(/^-NOPERM /)
 })
+
+test('its backend may run what the guides show, and may not write events', async () => {
+  const cwd = folderWith()
+  await initIn(cwd)
+  const server = new TestCore({
+    aclfile: join(cwd, 'users.acl'),
+    history: [['room:*'], ['__respcast__:*']],
+    presence: [['*']],
+  })
+  server.history.start()
+  expect(server.aclFile.load()).toBeUndefined()
+  const backend = server.connect({ protocol: 3 })
+  backend.send('AUTH', 'backend', readFileSync(join(cwd, 'backend-password'), 'utf8').trim())
+  const run = (line: string) => backend.sendAndWait(...line.split(' '))
+  for (const line of [
+    'XPUBLISH id room:7 hello',
+    'XPOSITION',
+    'XRANGE room:7 - +',
+    'XREVRANGE room:7 + -',
+    'XREAD BLOCK 5000 STREAMS room:7 __respcast__:events 0 0',
+    'XRANGE __respcast__:join:room:7 - +',
+    'XTRIM room:7 MAXLEN 0',
+    'PRESENCE SCAN room:7 0',
+    'PRESENCE COUNT user:42 user:43',
+    'SUBSCRIBE __respcast__:events',
+    'PSUBSCRIBE __respcast__:* __respcast__:*:room:*',
+    'UNSUBSCRIBE',
+    'PUNSUBSCRIBE',
+  ])
+    expect(await run(line), line).toMatch(/^[^-]/)
+  for (const line of [
+    'PUBLISH __respcast__:events forged',
+    'XTRIM __respcast__:events MAXLEN 0',
+    'XREAD STREAMS other 0',
+    'PSUBSCRIBE *',
+    'PRESENCE SET room:7 away',
+    'CLIENT UNBLOCK 1',
+    'CONFIG GET *',
+  ])
+    expect(await run(line), line).toMatch(/^-NOPERM /)
+})
+
+test('its optional lines are valid together, and TOKEN EXPLAIN names their hook', async () => {
+  const cwd = folderWith()
+  await initIn(cwd)
+  const path = join(cwd, 'respcast.conf')
+  const optional = /^# (?=history |presence |publish-hook|notify-events )/gm
+  writeFileSync(path, readFileSync(path, 'utf8').replaceAll(optional, ''))
+  writeFileSync(join(cwd, 'hook-secret'), `whsec_${'A'.repeat(43)}=\n`, { mode: 0o600 })
+  expect(await runHere(cwd, () => check(['--strict', path]))).toMatchObject({ code: 0, errors: '' })
+  const minted = await runHere(cwd, () => tokenCommand([...MINT, '--channel', 'room:7']))
+  const explain = ['explain', minted.output.trim(), path, '--', 'XPUBLISH', 'id', 'room:7', 'hi']
+  expect((await runHere(cwd, () => tokenCommand(explain))).output).toMatch(/\nhook +room:\*\n$/)
+})
