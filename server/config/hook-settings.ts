@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { RespcastError } from '../base/errors.ts'
 import { shown } from '../base/log.ts'
 import { decodeTextFile } from '../base/text-encoding.ts'
@@ -34,13 +35,22 @@ export function readHookKeys(settings: Settings): Buffer[] {
       `publish-hook ${shown(remote.pattern)}: a URL that is not on loopback requires a secret in publish-hook-secret-file. ${HOW_TO_GENERATE}`,
     )
   }
+  if (SECRET.test(settings.text('publish-hook-secret-file')) && !existsSync(path)) {
+    throw new RespcastError(
+      'ERR_CONFIG',
+      'publish-hook-secret-file: expected the path of a file, and got the secret itself',
+    )
+  }
   const text =
     path === '' ? inline : decodeTextFile(readNamedFile('publish-hook-secret-file', path))
+  const source = path === '' ? 'publish-hook-secret' : `publish-hook-secret-file ${path}`
+  if (text.trim() === '')
+    throw new RespcastError('ERR_CONFIG', `${source}: it is empty. ${HOW_TO_GENERATE}`)
   const secrets = text.trim().split(/\s+/)
   const keys = secrets.map((secret) => Buffer.from(SECRET.exec(secret)?.[1] ?? '', 'base64'))
   if (keys.every(({ length }) => length >= MIN_KEY_BYTES)) return keys
   throw new RespcastError(
     'ERR_CONFIG',
-    `${path === '' ? 'publish-hook-secret' : `publish-hook-secret-file ${path}`}: a secret must be whsec_ and at least ${MIN_KEY_BYTES} bytes in base64, on one line. ${HOW_TO_GENERATE}`,
+    `${source}: a secret must be whsec_ and at least ${MIN_KEY_BYTES} bytes in base64, on one line. ${HOW_TO_GENERATE}`,
   )
 }

@@ -477,7 +477,7 @@ export class SharedControl implements Control, ControlUser {
         this.#differing.add(key)
         this.#parts.log.warn(
           { node: name, what },
-          'configuration mismatch with another gateway: the same token may map to a different user there',
+          'configuration mismatch with another gateway: the same token may map to a different user there, or its messages may skip a publish hook',
         )
       }
     }

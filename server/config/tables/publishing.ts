@@ -20,7 +20,7 @@ export const PUBLISHING = {
   ),
   'publish-hook-secret-file': string(
     '',
-    'File with that secret. Each of several lines adds a signature, for rotation.',
+    'File with the secret (`whsec_...`) that signs hook requests. Each of several lines adds a signature, for rotation.',
     AT_START,
   ),
   'publish-hook-timeout': integer(

@@ -38,9 +38,15 @@ test.each([
   expect(keysOf('https://app.example/a', file)).toEqual(Array(count).fill(KEY))
 })
 
-test.each(['', KEY.toString('base64'), 'whsec_c2hvcnQ=', `"${SECRET}"`, `${SECRET}\nmore`])(
+test.each([KEY.toString('base64'), 'whsec_c2hvcnQ=', `"${SECRET}"`, `${SECRET}\nmore`])(
   'rejects the secret %j without repeating it',
   (file) => {
     expect(() => keysOf('http://127.0.0.1/a', file)).toThrow(/^(?!.*BwcH).*must be whsec_/)
   },
 )
+
+test('names an empty file, and a secret in place of its path', () => {
+  expect(() => keysOf('http://127.0.0.1/a', '\r\n')).toThrow(/it is empty/)
+  const settings = settingsOf({ 'publish-hook-secret-file': SECRET })
+  expect(() => readHookKeys(settings)).toThrow(/^(?!.*BwcH).*got the secret itself/)
+})
