@@ -22,6 +22,8 @@ import {
 import type { Settings } from './options.ts'
 import { Rooms } from './presence/rooms.ts'
 import type { PresenceOptions, PresenceRoom } from './presence/types.ts'
+import type { PublishOptions } from './publishing/message.ts'
+import { Outbox } from './publishing/outbox.ts'
 import type { RegistryParts } from './registry/registry.ts'
 import { Renewals } from './registry/renewals.ts'
 import type { Schema } from './schema.ts'
@@ -106,12 +108,13 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
   readonly #refresh: Refresh
   readonly #subscriptions: Subscriptions
   readonly #rooms: Rooms
+  readonly #outbox: Outbox
   readonly #registries: readonly [Subscriptions, Rooms]
   readonly #abort = (): void => this.close()
   /** Pending calls of `connect`. */
   readonly #waiters: (() => void)[] = []
   #stopPulse: (() => void) | undefined
-  /** A lazy client that has not changed its state yet: a subscription starts it. */
+  /** A lazy client that has not changed its state yet: a subscription or a publish with `retry` starts it. */
   #isUnused = true
   #identity: Identity | undefined
   /** The channels of the other tabs that share the connection, and so the token. */
@@ -138,6 +141,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     this.#subscriptions = new Subscriptions(parts, settings, (key) => this.#rooms.subscribed(key))
     this.#rooms = new Rooms(parts, (key) => this.#subscriptions.isJoining(key))
     this.#registries = [this.#subscriptions, this.#rooms]
+    this.#outbox = new Outbox(environment, settings, () => this.#connection.online)
     this.#connection = new Connection(url, settings, environment, this.#events, {
       state: (state) => this.#enter(state),
       online: () => this.#online(),
@@ -152,6 +156,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
           ...this.#sharedChannels,
         ]),
       ],
+      switched: () => this.#outbox.drop(),
       pushed: (kind, items) => {
         const [, name, first = null, second = null] = items
         if (!(name instanceof Uint8Array)) return
@@ -255,19 +260,21 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
   /**
    * Publishes to a channel with the codec of the client. Bytes are sent unchanged.
    *
-   * @returns Number of receivers. Redis `PUBLISH`.
+   * @returns Number of receivers. Redis `PUBLISH`, or `XPUBLISH` with `retry`.
    * @throws {TypeError} For data that the codec cannot encode.
-   * @throws {RespcastError} `ConnectionError`, `ReplyError` (`NOPERM`)
+   * @throws {RespcastError} `ConnectionError`, `ReplyError` (`NOPERM`, `REJECTED`). With `retry`, it has `mayBePublished`.
    */
   publish<Name extends NameIn<Channels>>(
     channel: Name | Binary,
     data: Publishable<DataIn<Channels, Name>>,
-    options?: CallOptions,
+    options?: PublishOptions,
   ): Promise<number> {
-    return this.#publish('PUBLISH', channel, data, options)
+    return (options?.retry ?? this.#settings.retry)
+      ? this.#enqueue(channel, data, options)
+      : this.#publish('PUBLISH', channel, data, options)
   }
 
-  /** Publishes to a shard channel, otherwise as {@link RespcastClient.publish}. Redis `SPUBLISH`. */
+  /** Publishes to a shard channel, otherwise as {@link RespcastClient.publish} without `retry`. Redis `SPUBLISH`. */
   spublish<Name extends NameIn<Channels>>(
     channel: Name | Binary,
     data: Publishable<DataIn<Channels, Name>>,
@@ -447,6 +454,21 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     return Number(await this.#send([command, name, payload], options))
   }
 
+  async #enqueue(channel: Bytes, data: unknown, options?: CallOptions): Promise<number> {
+    const name = bytesOf(channel, 'A channel')
+    const payload = bytesOf(payloadOf(data, codecOf(this.#settings.codec)), 'A payload')
+    const published = this.#outbox.add(name, payload, options)
+    if (this.#isUnused) this.#connection.start()
+    this.#serveOutbox()
+    return published
+  }
+
+  /** A stopped client keeps no message: another user may be signed in when it starts again. */
+  #serveOutbox(): void {
+    if (this.#connection.isStopped) this.#outbox.drop(() => errorOf(this.state))
+    else this.#outbox.advance()
+  }
+
   async #send(
     args: readonly Bytes[],
     { signal, timeoutMs = this.#settings.replyTimeoutMs }: CallOptions = {},
@@ -470,6 +492,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     } else {
       this.#stopPulse ??= startPulse(this.#connection, this.#environment, this.#settings)
     }
+    this.#serveOutbox()
     for (const check of this.#waiters.splice(0)) check()
     const isHeard = this.#events.emit('state', state)
     this.#serve()
@@ -503,6 +526,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
       this.#rooms.signedIn(this.#identity.user)
       this.#connection.tokens.lasts(expiresAtMs)
       this.#connection.accepted()
+      this.#serveOutbox()
       this.#events.emit(name, this.#identity)
     } else if (name === 'channels' && Array.isArray(first)) {
       this.#sharedChannels = first.map(textOf)

@@ -2,17 +2,17 @@ import { isTemporaryError } from '../../shared/temporary-error.ts'
 import type { SchemaIssue } from './schema.ts'
 
 /**
- * - `ERR_NOT_ONLINE`: nothing was sent, since there is no connection; commands are never queued for a later one.
+ * - `ERR_NOT_ONLINE`: nothing was sent, since there is no connection; only a publish with `retry` waits for a later one.
  * - `ERR_LOST`: the connection broke before the reply; whether the command was carried out is unknown.
  * - `ERR_REPLY`: the server answered with an error; `prefix` is its code.
  * - `ERR_DENIED`: a subscription, or the whole connection, was refused.
- * - `ERR_CLOSED`: `close()` or `unsubscribe()` was called, or their signal was aborted.
+ * - `ERR_CLOSED`: `close()` or `unsubscribe()` was called, or their signal was aborted; a publish with `retry` was aborted, or its user changed.
  * - `ERR_COMMAND`: the command would change what the connection is, and is left to the client's own methods.
  * - `ERR_TIMEOUT`: the server did not answer a command in time; it may have carried it out.
  * - `ERR_SETUP`: the client cannot work here: there is no WebSocket, or the address is none.
  * - `ERR_DECODE`: a codec could not read a payload, or a schema rejected it; the message was not delivered.
  * - `ERR_LIMIT`: the server does not take a command of this size; it was not sent.
- * - `ERR_OVERFLOW`: a subscription that was told to end rather than to lose messages was not read fast enough.
+ * - `ERR_OVERFLOW`: a subscription that was told to end rather than to lose messages was not read fast enough; the outbox is full.
  */
 export type RespcastErrorCode =
   | 'ERR_NOT_ONLINE'
@@ -33,6 +33,8 @@ export class RespcastError extends Error {
   readonly code: RespcastErrorCode
   /** The code of the server's error reply (`NOPERM`, `ERR`), where there was one. */
   readonly prefix: string | undefined
+  /** Set if a publish with `retry` fails. False: the message was certainly not published. */
+  declare readonly mayBePublished?: boolean
 
   constructor(code: RespcastErrorCode, message: string, prefix?: string) {
     super(message)
@@ -76,7 +78,7 @@ export class ClosedError extends RespcastError {
   override readonly name = 'ClosedError'
 }
 
-/** Messages did not fit into the buffer of a subscription that must not lose any (`ERR_OVERFLOW`). */
+/** Messages did not fit into the buffer of a subscription that must not lose any, or into the outbox (`ERR_OVERFLOW`). */
 export class OverflowError extends RespcastError {
   override readonly name = 'OverflowError'
 }

@@ -85,6 +85,7 @@ export {
 export type { RespcastErrorCode } from './errors.ts'
 export { comparePositions } from './positions.ts'
 export type * from './presence/types.ts'
+export type { PublishOptions } from './publishing/message.ts'
 export type { Schema, SchemaIssue, SchemaResult } from './schema.ts'
 export type { From } from './subscription/cursor.ts'
 export type { HistoryOptions } from './subscription/history.ts'

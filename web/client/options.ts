@@ -84,6 +84,8 @@ export interface CommonOptions {
   readonly codec?: CodecName | AnyCodec
   /** Every `subscribe` continues from its position after a reconnect, if the channel has a history rule. Default false. */
   readonly resume?: boolean
+  /** Every `publish` is queued while offline and resent after a failure, and is delivered once. Default false. */
+  readonly retry?: boolean
   /** Calls the `token` function when a channel is denied, and retries the channel with the new token. Default false. */
   readonly askWhenDenied?: boolean
   /** Stays `idle` until the first subscription or `client.connect()`. Safe to create while a server renders. */

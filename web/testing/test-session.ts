@@ -75,6 +75,7 @@ export class TestSession {
     },
     auth: (command) => this.#authenticate(command),
     ping: ({ echo }) => this.#write(echo ?? 'PONG'),
+    retryWindow: ({ echo }) => this.#write(echo),
     other: (command) => this.#runOther(command),
     invalid: ({ error }) => this.#refuse(error),
   }

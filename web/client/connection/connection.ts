@@ -33,6 +33,8 @@ interface ConnectionListener {
   pushed(kind: string, items: readonly RespValue[]): void
   /** The channels that a new token should grant. */
   channels(): string[]
+  /** No link is online, and the next one will log in with a token of another subject. */
+  switched(): void
 }
 
 /**
@@ -74,7 +76,14 @@ export class Connection {
     this.#events = events
     if (settings.debug) this.#trace = environment.debug?.(settings.debug, events, this)
     this.#listener = listener
-    this.tokens = new TokenSource(settings.token, environment.clock, () => listener.channels())
+    this.tokens = new TokenSource(
+      settings.token,
+      environment.clock,
+      () => listener.channels(),
+      () => {
+        if (!this.online) listener.switched()
+      },
+    )
   }
 
   get state(): ConnectionState {

@@ -52,7 +52,7 @@ export class Link {
   readonly #sent: Sent[] = []
   #ended = false
   /** The push `token limits`: kind, name, bytes of a command, its arguments. */
-  #limits: readonly RespValue[] = []
+  limits: readonly RespValue[] = []
   /** When the last byte arrived, by `elapsedMs`. */
   lastReceivedMs: number
   /** When the last answered `PING` was sent, on the same clock. All output that the server had queued by then has arrived. */
@@ -61,6 +61,10 @@ export class Link {
   deliveredMs = -Infinity
   /** The push `lag`, which precedes a `PONG`: for this long, the gateway cannot vouch for messages of its upstream. */
   #lagMs = 0
+  /** The push `retry`: for this long, the server recognizes a repeated `XPUBLISH`. */
+  retryWindowMs = 0
+  /** The user of the last push `token accepted`, as a byte string. */
+  user: string | undefined
 
   /** @throws {Error} If the address is not one that a WebSocket can be opened to. */
   constructor(
@@ -86,6 +90,15 @@ export class Link {
     })
   }
 
+  get isEnded(): boolean {
+    return this.#ended
+  }
+
+  /** An `AUTH` waits for its reply: a command that is sent now may run as another user. */
+  get isLoggingIn(): boolean {
+    return this.#sent.some(({ kind }) => kind === 'auth')
+  }
+
   /**
    * Sends a command. Its answers come in the order in which commands were sent.
    *
@@ -100,15 +113,26 @@ export class Link {
     const [command = ''] = args
     const kind = typeof command === 'string' ? command.toLowerCase() : ''
     const bytes = encodeCommand(args)
-    this.#check(this.#limits[2], bytes.length, 'bytes')
-    this.#check(this.#limits[3], args.length, 'arguments')
+    this.#check(this.limits[2], bytes.length, 'bytes')
+    this.#check(this.limits[3], args.length, 'arguments')
     this.#sent.push({ ...pending, kind })
     try {
-      this.#socket.send(bytes, Number(this.#limits[2]))
+      this.#socket.send(bytes, Number(this.limits[2]))
     } catch (error) {
       this.#sent.pop()
       throw error
     }
+  }
+
+  /** As {@link Link.send}. `done` gets the reply as it is read, or the error that {@link Link.call} would throw. */
+  request(
+    args: readonly CommandArgument[],
+    done: (result: RespValue | ReplyError | ConnectionError) => void,
+  ): void {
+    this.send(args, {
+      replied: (value) => done(isError(value) ? replyError(value.message) : value),
+      lost: () => done(lostError()),
+    })
   }
 
   /**
@@ -135,15 +159,13 @@ export class Link {
         replied: (value) => {
           if (isError(value)) {
             rejected?.()
-            reject(new ReplyError('ERR_REPLY', value.message, errorPrefix(value.message)))
+            reject(replyError(value.message))
           } else {
             if (!names) confirmed?.()
             resolve(value)
           }
         },
-        lost: () => {
-          reject(new ConnectionError('ERR_LOST', 'The connection was lost before the reply'))
-        },
+        lost: () => reject(lostError()),
       })
     })
   }
@@ -198,10 +220,13 @@ export class Link {
       this.#sent.shift()?.replied(value)
       return
     }
-    const [kind, name] = value.items
+    const [kind, name, first] = value.items
     const kindText = kind instanceof Uint8Array ? byteString(kind) : ''
     const key = name instanceof Uint8Array ? byteString(name) : ''
-    if (kindText === 'token' && key === 'limits') this.#limits = value.items
+    if (kindText === 'token' && key === 'limits') this.limits = value.items
+    if (kindText === 'token' && key === 'accepted' && first instanceof Uint8Array)
+      this.user = byteString(first)
+    if (kindText === 'retry') this.retryWindowMs = Number(name)
     if (kindText === 'lag') this.#lagMs = Number(name)
     const oldest = this.#sent[0]
     if (oldest?.kind !== kindText || !oldest.names?.delete(key)) {
@@ -222,6 +247,14 @@ export class Link {
     this.#ended = true
     for (const pending of this.#sent.splice(0)) pending.lost?.()
   }
+}
+
+function replyError(line: string): ReplyError {
+  return new ReplyError('ERR_REPLY', line, errorPrefix(line))
+}
+
+function lostError(): ConnectionError {
+  return new ConnectionError('ERR_LOST', 'The connection was lost before the reply')
 }
 
 function withoutAttributes(value: RespValue): RespValue {

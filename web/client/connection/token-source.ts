@@ -42,22 +42,30 @@ export class TokenSource {
   readonly #provider: TokenProvider | undefined
   readonly #clock: ClientClock
   readonly #channels: () => string[]
+  readonly #switched: (() => void) | undefined
   #token: string | undefined
+  /** The subject of the last token, also after that was refused. */
+  #subject: string | undefined
   #expiresAtMs = Infinity
   #pending: Promise<string> | undefined
   #abort: ((error: Error) => void) | undefined
   #reason: TokenReason = 'initial'
   #asked: ReadonlySet<string> = new Set()
 
-  /** @param token A fixed token, a provider, or undefined where a cookie or a password logs in. */
+  /**
+   * @param token A fixed token, a provider, or undefined where a cookie or a password logs in.
+   * @param switched A token has another subject than the one before it.
+   */
   constructor(
     token: string | TokenProvider | undefined,
     clock: ClientClock,
     channels: () => string[],
+    switched?: () => void,
   ) {
     this.#channels = channels
     this.#provider = typeof token === 'function' ? token : undefined
-    this.#token = typeof token === 'string' ? token : undefined
+    if (typeof token === 'string') this.use(token)
+    this.#switched = switched
     this.#clock = clock
   }
 
@@ -119,6 +127,9 @@ export class TokenSource {
   use(token: string): void {
     this.#token = token
     this.#expiresAtMs = Infinity
+    const before = this.#subject
+    this.#subject = subjectOf(token)
+    if (before !== undefined && before !== this.#subject) this.#switched?.()
   }
 
   /**
@@ -140,6 +151,7 @@ export class TokenSource {
   close(): void {
     if (this.#pending) this.#abort?.(new Error('The client was closed'))
     this.#pending = undefined
+    if (this.#provider) this.#subject = undefined
     this.refuse(this.#token, 'initial')
   }
 
@@ -168,7 +180,7 @@ export class TokenSource {
 }
 
 /**
- * The subject of a token. Only tells tabs apart: whether the token is good is the server's business.
+ * The subject of a token. Only tells users apart: whether the token is good is the server's business.
  *
  * @returns Empty for what is not a JWT.
  * @see RFC 7519 section 4.1.2

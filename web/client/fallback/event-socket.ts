@@ -21,6 +21,7 @@ import {
   type Refusal,
 } from './http-format.ts'
 import { presencePush, stateReply, stateTarget, watchQuery, type Watch } from './presence.ts'
+import { Publisher } from './publishing.ts'
 
 /** The code of a connection that broke (RFC 6455 section 7.4.1). */
 const LOST = 1006
@@ -110,6 +111,14 @@ class EventSocket implements ClientSocket {
   /** Byte strings. */
   readonly #names = { channel: new Set<string>(), pattern: new Set<string>() }
   readonly #follows = new Follows((push) => this.#reply(push))
+  readonly #publisher = new Publisher({
+    at: (name) => this.#at(name),
+    login: () => ({ headers: this.#headers, credentials: this.#credentials }),
+    reply: (value) => this.#reply(value),
+    lose: () => this.#closed(LOST, ''),
+  })
+  /** Ends the wait of an AUTH for its `accepted` notice. */
+  #accepted: (() => void) | undefined
   /** The server has ignored `follow`. */
   #lacksHistory = false
   /** Watched channels, and whether each is for counts only. */
@@ -142,7 +151,8 @@ class EventSocket implements ClientSocket {
     range: (command) => this.#history(command),
     position: (command) => this.#history(command),
     publish: (command) =>
-      command.space === 'shard' ? this.#unavailable(command) : this.#publish(command),
+      command.space === 'shard' ? this.#unavailable(command) : this.#publisher.publish(command),
+    retryWindow: ({ echo }) => this.#publisher.probe(echo),
     auth: (command) => this.#authenticate(command),
     ping: (command) => this.#ping(command),
     other: (command) => this.#unavailable(command),
@@ -362,8 +372,11 @@ class EventSocket implements ClientSocket {
     const before = this.#authorization
     this.#authorization = user === 'jwt' ? `Bearer ${secret}` : `Basic ${btoa(`${user}:${secret}`)}`
     const refusal = await this.#open()
-    if (refusal === undefined) this.#reply('OK')
-    else if (before === undefined || refusal.status !== 401 || refusal.isForeign)
+    if (refusal === undefined) {
+      // As on a WebSocket, the client learns the user before the reply.
+      if (user === 'jwt') await new Promise<void>((resolve) => (this.#accepted = resolve))
+      this.#reply('OK')
+    } else if (before === undefined || refusal.status !== 401 || refusal.isForeign)
       this.#refused(refusal)
     else {
       this.#authorization = before
@@ -371,27 +384,6 @@ class EventSocket implements ClientSocket {
       await this.#reopen()
     }
     return refusal
-  }
-
-  async #publish({ channel, payload }: Command<'publish'>): Promise<void> {
-    try {
-      const response = await fetch(`${this.#at('publish')}/${percentEncoded(channel)}`, {
-        method: 'POST',
-        headers: this.#headers,
-        credentials: this.#credentials,
-        body: payload as Uint8Array<ArrayBuffer>,
-      })
-      if (response.ok) {
-        const { receivers } = (await response.json()) as { receivers: number }
-        this.#reply(receivers)
-      } else {
-        const { code, message } = await refusalOf(response)
-        this.#error(`${code} ${message}`)
-      }
-    } catch {
-      // Whether it was published is unknown, as with a WebSocket that breaks.
-      this.#closed(LOST, '')
-    }
   }
 
   async #setState(command: Command<'setState'>): Promise<void> {
@@ -594,6 +586,9 @@ class EventSocket implements ClientSocket {
       .filter((name) => name in data)
       .map((name) => (typeof data[name] === 'number' ? data[name] : field(data, name)))
     this.#push('token', about, ...rest)
+    if (about !== 'accepted') return
+    this.#publisher.user = field(data, 'user')
+    this.#accepted?.()
   }
 
   /** Reports a gap that ends now, extended by the time for which output may have been queued. */

@@ -1,4 +1,5 @@
 import { bytesOfString, byteString } from '../../../shared/bytes.ts'
+import { MAX_ID_BYTES, RETRY_PING } from '../../../shared/retry-window.ts'
 import { MAX_STATE_TTL_MS } from '../../../shared/state-limits.ts'
 import { cursorOf } from '../subscription/cursor.ts'
 import type { Cursor } from '../subscription/cursor.ts'
@@ -44,9 +45,13 @@ export interface Commands {
     readonly space: 'channel' | 'shard'
     readonly channel: string
     readonly payload: Uint8Array
+    /** Only XPUBLISH has one. */
+    readonly id?: string
   }
   auth: { readonly user: string; readonly secret: string }
   ping: { readonly echo: Uint8Array | undefined }
+  /** The PING that asks for the push `retry`. */
+  retryWindow: { readonly echo: Uint8Array }
   /** A command that is not in the table. */
   other: object
   /** The server's error for the arguments. */
@@ -128,8 +133,9 @@ const TABLE = new Map<string, Row>([
   ['XPOSITION', [0, 0, () => ({ type: 'position' })]],
   ['PUBLISH', publish('channel')],
   ['SPUBLISH', publish('shard')],
+  ['XPUBLISH', [3, 3, readPublishOnce]],
   ['AUTH', [1, 2, ([user = '', secret = '']) => ({ type: 'auth', user, secret })]],
-  ['PING', [0, 1, (_, [echo]) => ({ type: 'ping', echo })]],
+  ['PING', [0, 1, readPing]],
 ])
 
 /** Reads a request. */
@@ -146,7 +152,7 @@ export function commandOf(words: readonly Uint8Array[]): Command {
     return { ...invalid(`ERR wrong number of arguments for '${shown}' command`), name, words }
   }
   // A payload may be large, and is not needed as text.
-  const texts = bytes.slice(0, name.endsWith('PUBLISH') ? 1 : undefined).map(byteString)
+  const texts = bytes.slice(0, name.endsWith('PUBLISH') ? -1 : undefined).map(byteString)
   return { ...parse(texts, bytes), name, words }
 }
 
@@ -176,6 +182,21 @@ function readOptions(
 
 function integerOf(text: string): number {
   return /^(0|-?[1-9]\d{0,17})$/.test(text) ? Number(text) : Number.NaN
+}
+
+function readPublishOnce(
+  [id = '', channel = '']: readonly string[],
+  [, , payload = new Uint8Array()]: readonly Uint8Array[],
+): Parsed {
+  if (id.length > 0 && id.length <= MAX_ID_BYTES)
+    return { type: 'publish', space: 'channel', channel, payload, id }
+  return invalid(
+    `ERR the id of XPUBLISH must have 1 to ${MAX_ID_BYTES} bytes, and has ${id.length}`,
+  )
+}
+
+function readPing([text]: readonly string[], [echo]: readonly Uint8Array[]): Parsed {
+  return echo && text === RETRY_PING ? { type: 'retryWindow', echo } : { type: 'ping', echo }
 }
 
 function readFollow(args: readonly string[]): Parsed {

@@ -4,9 +4,10 @@ import { RespReader } from '../../../shared/resp/reader.ts'
 import { isError } from '../../../shared/resp/types.ts'
 import type { RespPush, RespValue } from '../../../shared/resp/types.ts'
 import { encodeValue } from '../../../shared/resp/writer.ts'
-import { BEARER_PREFIX } from '../../../shared/subprotocol.ts'
+import { BEARER_PREFIX, readSubprotocols } from '../../../shared/subprotocol.ts'
 import type { ClientClock, OpenSocket } from '../environment.ts'
 import { Link } from '../connection/link.ts'
+import { subjectOf } from '../connection/token-source.ts'
 import { commandOf, dispatch } from '../imitation/commands.ts'
 import type { Command, Handlers, Space } from '../imitation/commands.ts'
 import { pushOf } from '../imitation/replies.ts'
@@ -58,6 +59,8 @@ interface Tab {
   /** Byte strings. */
   readonly names: Record<Space, Set<string>>
   isOpen: boolean
+  /** It publishes with `retry`. */
+  hasOutbox?: true
   untakenBytes: number
 }
 
@@ -81,6 +84,8 @@ export class TabHub {
   #owner: Tab | undefined
   /** The accepted user, and the end of its token in milliseconds of the wall clock. */
   #accepted: { readonly user: RespValue; readonly untilMs: number } | undefined
+  /** The subjects that the connection has logged in with, or tried to. */
+  #subjects = new Set<string>()
 
   /** @param lock Web Lock that ends with the hub. */
   constructor(clock: ClientClock, openSocket: OpenSocket, lock?: string) {
@@ -143,6 +148,8 @@ export class TabHub {
       return
     }
     this.#owner = tab
+    const { token } = readSubprotocols(protocols)
+    this.#subjects = new Set(token === undefined ? [] : [subjectOf(token)])
     try {
       this.#upstream = this.#connect(tab, url, protocols)
       this.#watches = new TabWatches(this.#upstream)
@@ -184,6 +191,8 @@ export class TabHub {
     if (!this.#accepted) return
     const { user, untilMs } = this.#accepted
     this.#openTab(tab)
+    const limits = this.#upstream?.limits ?? []
+    if (limits.length > 0) this.#answer(tab, { type: 'push', items: limits })
     const leftMs = Math.max(0, Math.round(untilMs - this.#clock.wallMs()))
     const items = [utf8Bytes('token'), utf8Bytes('accepted'), user, leftMs]
     this.#answer(tab, { type: 'push', items })
@@ -235,6 +244,7 @@ export class TabHub {
       },
       auth: (command) => {
         this.#owner = tab
+        this.#loggingIn(tab, subjectOf(command.secret))
         forward(command)
       },
       setState: forward,
@@ -242,8 +252,22 @@ export class TabHub {
       position: forward,
       publish: forward,
       ping: forward,
+      retryWindow: (command) => {
+        tab.hasOutbox = true
+        forward(command)
+      },
       other: forward,
       invalid: ({ error }) => this.#inOrder(() => replied({ type: 'error', message: error })),
+    }
+  }
+
+  /** Other tabs learn of a new user too late to hold their messages back. So those with an outbox reconnect, and learn it then. */
+  #loggingIn(tab: Tab, subject: string): void {
+    if (this.#subjects.add(subject).size === 1) return
+    for (const other of this.#tabs) {
+      if (other === tab || !other.hasOutbox) continue
+      other.port.post({ type: 'closed', code: 1006, reason: '' })
+      this.#leave(other)
     }
   }
 
@@ -322,8 +346,8 @@ export class TabHub {
       return
     }
     const bytes = encodeValue({ type: 'push', items })
-    // Each tab knows which of its subscriptions it is about.
-    if (word === 'gap' || word === 'lag') for (const tab of this.#tabs) this.#send(tab, bytes)
+    // These are about the whole connection. Each tab knows which of its subscriptions a gap is about.
+    if (['gap', 'lag', 'retry'].includes(word)) for (const tab of this.#tabs) this.#send(tab, bytes)
     if (!(name instanceof Uint8Array)) return
     const key = byteString(name)
     if (word === FOLLOW.message || word === 'xgap' || word === 'xposition') {
@@ -355,9 +379,13 @@ export class TabHub {
     const name = word instanceof Uint8Array ? byteString(word) : ''
     if (name === 'accepted') {
       this.#accepted = { user: first ?? '', untilMs: this.#clock.wallMs() + Number(second) }
+      // The subject of a cookie is unknown.
+      if (this.#subjects.size === 0) this.#subjects.add('cookie')
       for (const tab of this.#tabs) this.#welcome(tab)
       return
     }
+    // Each tab gets them with the `accepted` that follows.
+    if (name === 'limits') return
     for (const tab of this.#tabs) {
       this.#send(tab, encodeValue({ type: 'push', items }))
       // One tab is enough to fetch a token. If it fails, all tabs are told when the token expires.

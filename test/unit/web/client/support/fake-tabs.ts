@@ -57,7 +57,14 @@ export function openerOf(
     // A port delivers later than it is posted to.
     queueMicrotask(() => tab.request({ type: 'open', url, protocols, lock: '' }))
     return {
-      send: (bytes) => tab.request({ type: 'send', bytes }),
+      send: (bytes) => {
+        try {
+          tab.request({ type: 'send', bytes })
+        } catch (error) {
+          // What a worker throws does not reach the tab.
+          throw new Error('The hub threw', { cause: error })
+        }
+      },
       close: (code) => {
         isOver = true
         tab.request({ type: 'close', isDead: code === undefined })

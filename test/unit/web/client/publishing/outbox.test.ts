@@ -1,0 +1,454 @@
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import {
+  RespcastError,
+  type ConnectOptions,
+  type PublishOptions,
+  type RespcastClient,
+} from '../../../../../web/client/index.ts'
+import { bulk, FakeServer, settle } from '../support/fake-server.ts'
+import { shareTabsOf } from '../support/fake-tabs.ts'
+
+const PROBE = 'PING respcast-retry'
+const NOT_PUBLISHED = '-TRYAGAIN not published'
+const UNKNOWN = '-TRYAGAIN unknown whether published'
+
+const tokenOf = (sub: string, jti = 0): string => `h.${btoa(JSON.stringify({ sub, jti }))}.s`
+
+/** A client with `retry`. Each step checks or causes one thing. */
+class Scene {
+  readonly server: FakeServer
+  readonly client: RespcastClient
+  /** By payload: the receivers, or the error's prefix or code and whether it may be published. */
+  readonly results: Record<string, number | string> = {}
+  readonly #ids: string[] = []
+
+  constructor(options: ConnectOptions = {}, server = new FakeServer()) {
+    this.server = server
+    const token = options.login ? {} : { token: tokenOf('ann') }
+    this.client = server.client({ ...token, retry: true, ...options })
+  }
+
+  publish(text: string, options?: PublishOptions): void {
+    this.client.publish('c', text, options).then(
+      (receivers) => (this.results[text] = receivers),
+      (error: unknown) => {
+        const { prefix, code, mayBePublished } = error as RespcastError
+        this.results[text] = `${prefix ?? code} ${mayBePublished}`
+      },
+    )
+  }
+
+  /** Checks the commands since the last call. Ids are numbered, and tokens left out. */
+  sent(...expected: string[]): void {
+    const lines = this.server.socket.commands().map(([name = '', first = '', ...rest]) => {
+      if (name === 'AUTH') return name
+      if (name !== 'XPUBLISH') return [name, first, ...rest].join(' ').trim()
+      if (!this.#ids.includes(first)) this.#ids.push(first)
+      return [name, this.#ids.indexOf(first) + 1, ...rest].join(' ')
+    })
+    expect(lines).toEqual(expected)
+  }
+
+  async reply(line: string): Promise<void> {
+    this.server.socket.receive(`${line}\r\n`)
+    await settle()
+  }
+
+  /** Answers the probe. An older server has no window. */
+  async window(ms: number | 'none' = 300_000): Promise<void> {
+    this.sent(PROBE)
+    if (ms !== 'none') this.server.socket.push('retry', ms)
+    this.server.socket.receive(bulk('respcast-retry'))
+    await settle()
+  }
+
+  async reconnect(user?: string): Promise<void> {
+    await this.server.socket.end()
+    await this.server.pass(0)
+    await this.server.online(user)
+  }
+}
+
+/** `a` is in flight, and `b` waits behind it. */
+async function inFlight(windowMs: number | 'none' = 300_000, options?: ConnectOptions) {
+  const scene = new Scene(options)
+  await scene.server.online()
+  scene.publish('a')
+  scene.publish('b')
+  await scene.window(windowMs)
+  scene.sent(windowMs === 'none' || windowMs === 0 ? 'PUBLISH c a' : 'XPUBLISH 1 c a')
+  return scene
+}
+
+const afterWait = (line: string) => async (scene: Scene) => {
+  await scene.reply(line)
+  await scene.server.pass(249)
+  scene.sent()
+  await scene.server.pass(1)
+}
+
+/** Failures of an attempt, up to the moment of the next one, and whether they leave its outcome unknown. */
+const FAILURES: [string, boolean, (scene: Scene, windowMs?: number | 'none') => Promise<void>][] = [
+  ['a hook that is down', false, afterWait(NOT_PUBLISHED)],
+  ['a rate limit', false, afterWait('-TOOFAST too many messages')],
+  ["a proxy's 429", false, afterWait('-TRYAGAIN HTTP 429')],
+  ['a lost upstream', true, afterWait(UNKNOWN)],
+  ["a proxy's 504", true, afterWait('-TRYAGAIN HTTP 504')],
+  ["a proxy's 500", true, afterWait('-ERR HTTP 500')],
+  [
+    'a lost connection',
+    true,
+    async (scene, windowMs) => {
+      await scene.reconnect()
+      await scene.window(windowMs)
+    },
+  ],
+]
+
+describe('with a window', () => {
+  test.each(FAILURES)('resends with the same id after %s', async (name, isUnknown, fail) => {
+    const scene = await inFlight()
+    await fail(scene)
+    // An ERR may mean that the window has changed.
+    if (name.endsWith('500')) await scene.window()
+    scene.sent('XPUBLISH 1 c a')
+    await scene.reply('-REJECTED spam')
+    scene.sent('XPUBLISH 2 c b')
+    await scene.reply(':3')
+    expect(scene.results).toEqual({ a: `REJECTED ${isUnknown}`, b: 3 })
+  })
+
+  test.each(['NOPERM', 'KEYREUSED', 'REJECTED'])(
+    'rejects only one message for %s',
+    async (code) => {
+      const scene = await inFlight()
+      await scene.reply(`-${code} HTTP 500`)
+      scene.sent('XPUBLISH 2 c b')
+      expect(scene.results).toEqual({ a: `${code} false` })
+    },
+  )
+
+  test('resends after a reply timeout, and takes the late reply', async () => {
+    const scene = await inFlight()
+    await scene.server.pass(30_250)
+    scene.sent('XPUBLISH 1 c a')
+    await scene.reply(':1')
+    scene.sent()
+    await scene.reply(':1')
+    scene.sent('XPUBLISH 2 c b')
+    expect(scene.results).toEqual({ a: 1 })
+  })
+
+  test('waits longer after each failure, and starts over after a success', async () => {
+    const scene = await inFlight()
+    scene.server.randomValue = 0.5
+    for (const waitMs of [500, 750, 1250, 2250, 4250, 5250, 5250]) {
+      await scene.reply(NOT_PUBLISHED)
+      await scene.server.pass(waitMs - 1)
+      scene.sent()
+      await scene.server.pass(1)
+      scene.sent('XPUBLISH 1 c a')
+    }
+    await scene.reply(':1')
+    await scene.reply(NOT_PUBLISHED)
+    await scene.server.pass(500)
+    scene.sent('XPUBLISH 2 c b', 'XPUBLISH 2 c b')
+  })
+
+  test.each([
+    ['offline', (server: FakeServer) => server.pass(8000)],
+    ['asleep', async (server: FakeServer) => server.clock.stepWall(8000)],
+  ])('gives up before the window ends while %s', async (_name, wait) => {
+    const scene = await inFlight(10_000)
+    scene.server.isOffline = true
+    await scene.server.socket.end()
+    await wait(scene.server)
+    scene.client.retry()
+    await settle()
+    expect(scene.results).toEqual({ a: 'ERR_TIMEOUT true' })
+    await scene.server.online()
+    await scene.window(10_000)
+    scene.sent('XPUBLISH 2 c b')
+  })
+
+  test.each(['none', 0, 1000] as const)(
+    'does not resend to a gateway whose window is %s',
+    async (windowMs) => {
+      const scene = await inFlight()
+      await scene.server.pass(1000)
+      await scene.reconnect()
+      await scene.window(windowMs)
+      scene.sent(windowMs === 1000 ? 'XPUBLISH 2 c b' : 'PUBLISH c b')
+      expect(scene.results).toEqual({ a: 'ERR_LOST true' })
+    },
+  )
+
+  test('repeats a probe that fails, and takes a denied one for no window', async () => {
+    const scene = new Scene()
+    await scene.server.online()
+    scene.publish('a')
+    scene.sent(PROBE)
+    await afterWait(NOT_PUBLISHED)(scene)
+    scene.sent(PROBE)
+    await scene.reply('-NOPERM no ping')
+    scene.sent('PUBLISH c a')
+  })
+})
+
+describe.each(['none', 0] as const)('with the window %s', (windowMs) => {
+  test.each(FAILURES)('resends after %s only if that is safe', async (_name, isUnknown, fail) => {
+    const scene = await inFlight(windowMs)
+    await fail(scene, windowMs)
+    scene.sent(isUnknown ? 'PUBLISH c b' : 'PUBLISH c a')
+    expect(scene.results).toEqual(isUnknown ? { a: expect.stringMatching(/ true$/) } : {})
+  })
+
+  test('does not resend after a reply timeout', async () => {
+    const scene = await inFlight(windowMs)
+    await scene.server.pass(30_250)
+    scene.sent('PUBLISH c b')
+    expect(scene.results).toEqual({ a: 'ERR_TIMEOUT true' })
+  })
+})
+
+describe('the queue', () => {
+  test('starts a lazy client, and keeps a copy of the bytes', async () => {
+    const scene = new Scene({ lazy: true, retry: false })
+    const bytes = Buffer.from('a')
+    const published = scene.client.publish('c', bytes, { retry: true })
+    bytes.fill('x')
+    await scene.server.online()
+    await scene.window()
+    scene.sent('XPUBLISH 1 c a')
+    await scene.reply(':2')
+    expect(await published).toBe(2)
+  })
+
+  test('waits for the login of a password user', async () => {
+    const scene = new Scene({ login: { user: 'ann', password: 'secret' } })
+    scene.publish('a')
+    await settle()
+    scene.server.socket.open()
+    scene.sent('AUTH')
+    await scene.reply('+OK')
+    await scene.window()
+    scene.sent('XPUBLISH 1 c a')
+  })
+
+  test('is not used by spublish, or with retry: false', async () => {
+    const scene = new Scene()
+    await scene.server.online()
+    void scene.client.spublish('c', 'a')
+    scene.publish('b', { retry: false })
+    scene.sent('SPUBLISH c a', 'PUBLISH c b')
+    await scene.reply(':0\r\n-TRYAGAIN not published')
+    expect(scene.results).toEqual({ b: 'TRYAGAIN undefined' })
+  })
+
+  test.each([
+    [undefined, 120_000],
+    [7000, 7000],
+  ])('with timeoutMs %s, gives up offline after %d ms', async (timeoutMs, limitMs) => {
+    const scene = new Scene()
+    scene.publish('a', timeoutMs === undefined ? {} : { timeoutMs })
+    await scene.server.pass(limitMs - 1)
+    expect(scene.results).toEqual({})
+    await scene.server.pass(1)
+    expect(scene.results).toEqual({ a: 'ERR_TIMEOUT false' })
+  })
+
+  test('drops an aborted message, and still waits for the reply of one in flight', async () => {
+    const scene = new Scene()
+    await scene.server.online()
+    const controller = new AbortController()
+    const { signal } = controller
+    for (const text of ['a', 'b']) scene.publish(text, { signal })
+    scene.publish('c')
+    await scene.window()
+    controller.abort('why')
+    const late = scene.client.publish('c', 'd', { signal })
+    await expect(late).rejects.toMatchObject({ cause: 'why', mayBePublished: false })
+    scene.sent('XPUBLISH 1 c a')
+    await scene.reply(NOT_PUBLISHED)
+    await scene.server.pass(250)
+    scene.sent('XPUBLISH 2 c c')
+    expect(scene.results).toEqual({ a: 'ERR_CLOSED true', b: 'ERR_CLOSED false' })
+  })
+
+  test.each([
+    [1000, 1],
+    [4, 1024 * 1024 - 1],
+  ])('is full with %d messages of %d bytes, until one leaves', async (count, size) => {
+    const scene = new Scene()
+    const controller = new AbortController()
+    scene.publish('x'.repeat(size), { signal: controller.signal })
+    for (let at = 1; at < count; at++) scene.publish('y'.repeat(size))
+    scene.publish('a')
+    controller.abort()
+    scene.publish('b')
+    await settle()
+    expect([scene.results['a'], scene.results['b']]).toEqual(['ERR_OVERFLOW false', undefined])
+  })
+
+  test("skips a message above the server's limit", async () => {
+    const scene = new Scene()
+    await scene.server.online()
+    scene.server.socket.push('token', 'limits', 100, 10)
+    const large = 'x'.repeat(100)
+    scene.publish(large)
+    scene.publish('b')
+    await scene.window()
+    scene.sent('XPUBLISH 1 c b')
+    expect(scene.results).toEqual({ [large]: 'ERR_LIMIT false' })
+  })
+
+  test.each([true, false])('makes distinct ids (crypto: %s)', async (hasCrypto) => {
+    if (!hasCrypto) vi.stubGlobal('crypto', undefined)
+    onTestFinished(() => void vi.unstubAllGlobals())
+    const ids = []
+    for (const randomValue of hasCrypto ? [0, 0] : [0.25, 0.5]) {
+      const scene = new Scene()
+      scene.server.randomValue = randomValue
+      scene.publish('a')
+      await scene.server.online()
+      await scene.window()
+      ids.push(scene.server.socket.commands()[0]?.[1])
+    }
+    expect(ids[0]).toMatch(/^[\da-f]{32}$/)
+    expect(ids[0]).not.toBe(ids[1])
+  })
+})
+
+describe('a client that stops', () => {
+  test.each<[string, string, (scene: Scene) => unknown]>([
+    ['close()', 'ERR_CLOSED', ({ client }) => client.close()],
+    ['disconnect()', 'ERR_NOT_ONLINE', ({ client }) => client.disconnect()],
+    ['a denial', 'ERR_DENIED', ({ server }) => server.socket.end(4401, 'unauthorized||')],
+  ])('rejects every message at %s, and later ones', async (_name, code, stop) => {
+    const scene = await inFlight()
+    await stop(scene)
+    scene.publish('c')
+    await settle()
+    expect(scene.results).toEqual({ a: `${code} true`, b: `${code} false`, c: `${code} false` })
+    expect(scene.server.clock.pendingTimers).toBe(0)
+  })
+
+  test('gives each message an error of its own', async () => {
+    const { client } = new Scene()
+    const errors = ['a', 'b'].map((text) => client.publish('c', text).catch((e: unknown) => e))
+    client.close()
+    const [first, second] = await Promise.all(errors)
+    expect(first).toBeInstanceOf(RespcastError)
+    expect(first).not.toBe(second)
+  })
+})
+
+describe('a login', () => {
+  const LOGINS: [string, (scene: Scene) => unknown][] = [
+    ['authenticate()', ({ client }) => void client.authenticate('t').catch(() => undefined)],
+    ['refreshToken()', ({ client }) => void client.refreshToken().catch(() => undefined)],
+    ['an expiring token', ({ server }) => server.socket.push('token', 'expiring', 1000)],
+  ]
+
+  describe.each(LOGINS)('by %s', (_name, logIn) => {
+    test.each([
+      ['another user', 'jwt:7', [], { a: 1, b: 'ERR_CLOSED false' }],
+      ['the same user', 'jwt:42', ['XPUBLISH 2 c b'], { a: 1 }],
+      ['a rejected token', undefined, ['XPUBLISH 2 c b'], { a: 1 }],
+    ])('holds messages until the answer for %s', async (_who, user, sent, results) => {
+      const scene = await inFlight(300_000, { token: () => 't' })
+      scene.client.on('error', () => undefined)
+      logIn(scene)
+      await settle()
+      scene.server.socket.receive(':1\r\n')
+      scene.sent('AUTH', 'PING')
+      if (user) scene.server.socket.push('token', 'accepted', user, 60_000)
+      await scene.reply(`${user ? '+OK' : '-WRONGPASS no'}\r\n+PONG`)
+      scene.sent(...sent)
+      expect(scene.results).toEqual(results)
+    })
+  })
+
+  test.each([
+    ['a token', () => 't'],
+    ['a cookie', undefined],
+  ])('of another user with %s after a reconnect drops the messages', async (_name, token) => {
+    const scene = await inFlight(300_000, { token })
+    await scene.reconnect('jwt:7')
+    scene.sent()
+    scene.publish('c')
+    await scene.window()
+    scene.sent('XPUBLISH 2 c c')
+    expect(scene.results).toEqual({ a: 'ERR_CLOSED true', b: 'ERR_CLOSED false' })
+  })
+
+  test('that is online before its user is known sends nothing', async () => {
+    const scene = new Scene({ tokenInBand: true })
+    scene.publish('a')
+    await settle()
+    scene.server.socket.open()
+    await scene.reply('+OK')
+    expect(scene.client.state.status).toBe('online')
+    scene.sent('AUTH')
+    scene.server.socket.push('token', 'accepted', 'jwt:42', 60_000)
+    scene.sent(PROBE)
+  })
+
+  test.each([
+    ['bob', { a: 'ERR_CLOSED false' }, 'XPUBLISH 1 c b'],
+    ['ann', {}, 'XPUBLISH 1 c a'],
+  ])('as %s before the first connection', async (sub, results, sent) => {
+    const scene = new Scene()
+    scene.publish('a')
+    await settle()
+    await scene.server.socket.end()
+    await scene.client.authenticate(tokenOf(sub, 1))
+    scene.publish('b')
+    await scene.server.online(`jwt:${sub}`)
+    await scene.window()
+    scene.sent(sent)
+    expect(scene.results).toEqual(results)
+  })
+})
+
+describe('shared tabs', () => {
+  async function tabs(): Promise<[Scene, Scene]> {
+    const server = new FakeServer()
+    shareTabsOf(server)
+    const first = new Scene({ share: 'tabs' }, server)
+    await settle()
+    server.socket.open()
+    server.socket.push('token', 'limits', 100, 10)
+    await server.online()
+    const second = new Scene({ share: 'tabs' }, server)
+    await settle()
+    second.publish('a')
+    await second.window()
+    second.sent('XPUBLISH 1 c a')
+    await second.reply(':1')
+    return [first, second]
+  }
+
+  test.each([
+    ['bob', [], { a: 1, b: 'ERR_CLOSED false' }],
+    ['ann', ['XPUBLISH 2 c b'], { a: 1 }],
+  ])('another tab logs in as %s', async (sub, sent, results) => {
+    const [first, second] = await tabs()
+    void first.client.authenticate(tokenOf(sub, 1))
+    second.publish('b')
+    second.sent('AUTH', ...sent)
+    second.server.socket.push('token', 'accepted', sub === 'ann' ? 'jwt:42' : 'jwt:7', 60_000)
+    await second.reply('+OK')
+    await second.server.pass(0)
+    second.sent()
+    expect(second.results).toEqual(results)
+  })
+
+  test("a later tab knows the server's limits", async () => {
+    const [, second] = await tabs()
+    const large = 'x'.repeat(100)
+    second.publish(large)
+    await settle()
+    expect(second.results[large]).toBe('ERR_LIMIT false')
+  })
+})

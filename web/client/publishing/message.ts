@@ -1,0 +1,44 @@
+import type { CallOptions } from '../call-options.ts'
+import type { RespcastError } from '../errors.ts'
+
+/** Options of `publish`. */
+export interface PublishOptions extends CallOptions {
+  /**
+   * Queues the message while offline, and resends it after a failure without delivering it twice. `signal` and `timeoutMs` then limit
+   * the whole publish, and `timeoutMs` defaults to two minutes. Default: `retry` of the client.
+   */
+  readonly retry?: boolean | undefined
+}
+
+/** A message in the outbox. Times are by `elapsedMs`. */
+export interface Outgoing {
+  readonly id: string
+  readonly channel: Uint8Array
+  readonly payload: Uint8Array
+  /** The end of its time limit, or of the time in which it may be resent. */
+  deadlineMs: number
+  /** When it was first sent with its id. */
+  firstSentMs?: number
+  /** An attempt that has ended had an unknown outcome. */
+  mayBePublished: boolean
+  /** The failure of the last attempt. */
+  failure?: RespcastError
+  /** Takes the number of receivers, or the error. */
+  settle(result: number | RespcastError): void
+}
+
+/** 128 random bits in hex. `getRandomValues` needs no secure context, but React Native lacks it. */
+export function randomId(random: () => number): string {
+  const bytes = Uint8Array.from({ length: 16 }, () => random() * 256)
+  ;(globalThis as Partial<typeof globalThis>).crypto?.getRandomValues(bytes)
+  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')
+}
+
+/**
+ * Reports whether a message may have been published despite an error reply.
+ *
+ * @param line `HTTP <status>` stands for the response of a proxy, which has not passed the request on only if it blames the request.
+ */
+export function isUnknownOutcome(line: string): boolean {
+  return /^(TRYAGAIN|ERR) (unknown whether|internal|HTTP [^4])/.test(line)
+}

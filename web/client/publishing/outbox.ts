@@ -1,0 +1,234 @@
+import { fullJitter } from '../../../shared/backoff.ts'
+import type { CommandArgument } from '../../../shared/resp/command.ts'
+import { RETRY_PING } from '../../../shared/retry-window.ts'
+import type { CallOptions } from '../call-options.ts'
+import type { Link } from '../connection/link.ts'
+import { elapsedMs } from '../elapsed.ts'
+import type { ClientTimer, Environment } from '../environment.ts'
+import {
+  ClosedError,
+  ConnectionError,
+  OverflowError,
+  ReplyError,
+  RespcastError,
+} from '../errors.ts'
+import type { Settings } from '../options.ts'
+import { isUnknownOutcome, randomId } from './message.ts'
+import type { Outgoing } from './message.ts'
+
+const MAX_MESSAGES = 1000
+const MAX_BYTES = 4 * 1024 * 1024
+const DEFAULT_TIMEOUT_MS = 120_000
+
+/** The part of the server's window in which a message is resent. The rest is for the last attempt to arrive and pass the hook. */
+const USABLE_WINDOW = 0.8
+
+/** Waits after a temporary error: the minimum, plus jitter. */
+const MIN_WAIT_MS = 250
+const BACKOFF = { baseMs: 500, maxMs: 10_000 }
+
+/** Timers stand still while the device sleeps, so deadlines are checked at least this often. */
+const CHECK_MS = 5000
+
+/** The command that waits for its reply: a message, or a `PING`. */
+interface Flight {
+  readonly message: Outgoing | undefined
+  readonly hasId: boolean
+  readonly deadlineMs: number
+}
+
+/**
+ * The messages that are published with `retry`. They are sent in order and one at a time, so a failure cannot reorder them.
+ *
+ * A message whose outcome is unknown is resent only with its id, and only while the server remembers ids.
+ */
+export class Outbox {
+  readonly #environment: Environment
+  readonly #settings: Settings
+  readonly #online: () => Link | undefined
+  readonly #messages = new Set<Outgoing>()
+  #bytes = 0
+  /** The user whose messages these are. Undefined: the next one that logs in. */
+  #user: string | undefined
+  /** The link whose server was asked for its window. */
+  #probed: Link | undefined
+  #flight: Flight | undefined
+  /** Failures in a row, also of earlier messages. */
+  #failures = 0
+  #notBeforeMs = 0
+  #timer: ClientTimer | undefined
+
+  constructor(environment: Environment, settings: Settings, online: () => Link | undefined) {
+    this.#environment = environment
+    this.#settings = settings
+    this.#online = online
+  }
+
+  /**
+   * Queues a message for the next {@link Outbox.advance}.
+   *
+   * @returns The number of receivers.
+   * @throws {RespcastError} With `mayBePublished`.
+   */
+  add(
+    channel: Uint8Array,
+    payload: Uint8Array,
+    { signal, timeoutMs = DEFAULT_TIMEOUT_MS }: CallOptions = {},
+  ): Promise<number> {
+    return new Promise((resolve, reject) => {
+      const bytes = channel.length + payload.length
+      const abort = (): void => {
+        const error = new ClosedError('ERR_CLOSED', 'The publish was aborted')
+        message.settle(Object.assign(error, { cause: signal?.reason as unknown }))
+        this.advance()
+      }
+      const message: Outgoing = {
+        id: randomId(() => this.#environment.random()),
+        channel,
+        payload,
+        deadlineMs: this.#nowMs + (timeoutMs < Infinity ? Number(timeoutMs) : Infinity),
+        mayBePublished: false,
+        settle: (result) => {
+          if (!this.#messages.delete(message)) return
+          this.#bytes -= bytes
+          signal?.removeEventListener('abort', abort)
+          if (typeof result === 'number') return resolve(result)
+          const mayBePublished = message.mayBePublished || this.#flight?.message === message
+          reject(Object.assign(result, { mayBePublished }))
+        },
+      }
+      this.#messages.add(message)
+      this.#bytes += bytes
+      signal?.addEventListener('abort', abort)
+      if (signal?.aborted) abort()
+      else if (this.#messages.size > MAX_MESSAGES || this.#bytes > MAX_BYTES) {
+        const text = `The outbox is limited to ${MAX_MESSAGES} messages and ${MAX_BYTES} bytes`
+        message.settle(new OverflowError('ERR_OVERFLOW', text))
+      }
+    })
+  }
+
+  /** Rejects every message, and forgets the user. @param errorOf By default, the user has changed. */
+  drop(errorOf = (): RespcastError => new ClosedError('ERR_CLOSED', 'The user changed')): void {
+    for (const message of this.#messages) message.settle(errorOf())
+    this.#user = undefined
+    this.#failures = this.#notBeforeMs = 0
+    this.#timer?.cancel()
+  }
+
+  /** Does whatever is due. Call it when the connection or its user may have changed. */
+  advance(): void {
+    const link = this.#online()
+    if (link?.user !== undefined) {
+      if ((this.#user ?? link.user) !== link.user) this.drop()
+      this.#user = link.user
+    }
+    if (this.#messages.size === 0) return this.#timer?.cancel()
+    const nowMs = this.#nowMs
+    if (this.#flight && this.#flight.deadlineMs <= nowMs) {
+      const text = `No reply within ${this.#settings.replyTimeoutMs} ms`
+      this.#failed(this.#flight, new ConnectionError('ERR_TIMEOUT', text))
+    }
+    for (const message of this.#messages) {
+      if (message.deadlineMs > nowMs) continue
+      const why = message.failure ? `: ${message.failure.message}` : ''
+      message.settle(new ConnectionError('ERR_TIMEOUT', `The publish timed out${why}`))
+    }
+    const isReady = link?.isEnded === false && (link.user !== undefined || this.#settings.login)
+    for (const message of this.#messages) {
+      if (!isReady || this.#flight || nowMs < this.#notBeforeMs) break
+      this.#attempt(link, message)
+    }
+    this.#arm(nowMs)
+  }
+
+  get #nowMs(): number {
+    return elapsedMs(this.#environment.clock)
+  }
+
+  #arm(nowMs: number): void {
+    this.#timer?.cancel()
+    if (this.#messages.size === 0) return
+    const dueMs = Math.min(
+      nowMs + CHECK_MS,
+      this.#flight?.deadlineMs ?? (this.#notBeforeMs > nowMs ? this.#notBeforeMs : Infinity),
+      ...Array.from(this.#messages, ({ deadlineMs }) => deadlineMs),
+    )
+    this.#timer = this.#environment.clock.after(Math.ceil(dueMs - nowMs), () => this.advance())
+  }
+
+  /** Sends a message or the command that must precede it, or rejects the message. */
+  #attempt(link: Link, message: Outgoing): void {
+    if (link !== this.#probed) return this.#send(link, ['PING', RETRY_PING])
+    // The reply follows that of AUTH, and so the name of the user.
+    if (link.isLoggingIn) return this.#send(link, ['PING'])
+    const { id, channel, payload } = message
+    const nowMs = this.#nowMs
+    const endMs = (message.firstSentMs ?? nowMs) + link.retryWindowMs * USABLE_WINDOW
+    if (endMs > nowMs) {
+      message.firstSentMs ??= nowMs
+      message.deadlineMs = Math.min(message.deadlineMs, endMs)
+      this.#send(link, ['XPUBLISH', id, channel, payload], message)
+    } else if (message.mayBePublished) {
+      const text = 'The outcome is unknown, and this server would not recognize a repeat'
+      message.settle(new ConnectionError('ERR_LOST', text))
+    } else {
+      this.#send(link, ['PUBLISH', channel, payload], message)
+    }
+  }
+
+  #send(link: Link, args: readonly CommandArgument[], message?: Outgoing): void {
+    const deadlineMs = this.#nowMs + this.#settings.replyTimeoutMs
+    const flight = { message, hasId: args[0] === 'XPUBLISH', deadlineMs }
+    this.#flight = flight
+    try {
+      // Not `call`: a reply must take effect before a notice of another user that follows it.
+      link.request(args, (result) => {
+        if (result instanceof RespcastError) this.#failed(flight, result, link)
+        else this.#succeeded(flight, Number(result), link)
+        this.advance()
+      })
+    } catch (error) {
+      // Nothing was sent.
+      const failure =
+        error instanceof RespcastError ? error : new ConnectionError('ERR_LOST', String(error))
+      this.#flight = undefined
+      const [first] = this.#messages
+      first?.settle(failure)
+    }
+  }
+
+  /** Also takes a reply that comes after its timeout. */
+  #succeeded(flight: Flight, receivers: number, link: Link): void {
+    if (flight === this.#flight) this.#flight = undefined
+    if (!flight.message) this.#probed = link
+    else this.#failures = this.#notBeforeMs = 0
+    flight.message?.settle(receivers)
+  }
+
+  /** @param link Undefined after a timeout. */
+  #failed(flight: Flight, error: RespcastError, link?: Link): void {
+    if (flight !== this.#flight) return
+    this.#flight = undefined
+    const isReply = error instanceof ReplyError
+    const isUnknown = !isReply || isUnknownOutcome(error.message)
+    const isPermanent = isReply && !isUnknown && !error.isTemporary
+    const { message } = flight
+    if (message) {
+      message.failure = error
+      message.mayBePublished ||= isUnknown
+      // Over HTTP, each response may come from another gateway and report another window.
+      const isRemembered = flight.hasId && link?.retryWindowMs !== 0
+      if (isPermanent || (isUnknown && !isRemembered)) message.settle(error)
+      // XPUBLISH may have been disabled since the probe.
+      if (flight.hasId && error.prefix === 'ERR') this.#probed = undefined
+    } else if (isPermanent) {
+      // The user may not PING, so the window stays 0.
+      this.#probed = link
+    }
+    // A reconnect has its own backoff.
+    if (isPermanent || error.code === 'ERR_LOST') return
+    const jitterMs = fullJitter(this.#failures++, BACKOFF, () => this.#environment.random())
+    this.#notBeforeMs = this.#nowMs + MIN_WAIT_MS + jitterMs
+  }
+}
