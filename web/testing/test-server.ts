@@ -5,6 +5,8 @@ import type { CommandArgument } from '../../shared/resp/command.ts'
 import type { WebSocketConstructor } from '../client/options.ts'
 import type { SubscriptionKind } from '../client/types.ts'
 import { TestHistory, type TestHistoryRule } from './test-history.ts'
+import { TestHooks, type TestHook } from './test-hooks.ts'
+import { TestIds } from './test-ids.ts'
 import { TestPresence } from './test-presence.ts'
 import { TestSocket } from './test-socket.ts'
 import { TestSession } from './test-session.ts'
@@ -33,13 +35,13 @@ export interface TestServerOptions {
   readonly history?: Readonly<Record<string, TestHistoryRule>>
   /** Globs of the channels that have presence. There is no grace period, and no room is too large to list. */
   readonly presence?: readonly string[]
-  /** Returns the `info` of a member, as the claim `respcast.info` would give it. */
+  /** Returns the `info` of a member or a publisher, as the claim `respcast.info` would give it. */
   readonly info?: (user: string) => unknown
 }
 
 /**
- * A Respcast server in memory, for tests of what uses the client: no network, no process, and no timer but for `ttlMs`. It knows subscriptions,
- * publishing, history, presence, logins, denials, closes and gaps, as RESP3 in WebSocket messages; it has no permissions but {@link deny}.
+ * A Respcast server in memory, for tests of what uses the client: no network, no process, and no timer but for `ttlMs` and hooks. It knows subscriptions,
+ * publishing, hooks, history, presence, logins, denials, closes and gaps, as RESP3 in WebSocket messages; it has no permissions but {@link deny}.
  *
  * Whatever it sends arrives in a microtask: `await client.publish(...)` or `await subscription.ready` is all the waiting there is.
  *
@@ -60,6 +62,9 @@ export class TestServer {
   readonly #denied = new Map<string, Glob>()
   readonly #history: TestHistory
   readonly #presence: TestPresence
+  readonly #hooks = new TestHooks((user) => this.#options.info?.(user))
+  readonly #ids = new TestIds()
+  #repliesToLose = 0
   #isUp = true
 
   constructor(options: TestServerOptions = {}) {
@@ -125,6 +130,19 @@ export class TestServer {
   }
 
   /**
+   * Has a hook decide about the messages of token sessions, as `app.respcast.onPublish` does. The first matching glob applies. A hook
+   * that throws, gives a malformed answer or takes two seconds fails with `TRYAGAIN`.
+   */
+  onPublish(pattern: string, hook: TestHook): void {
+    this.#hooks.add(pattern, hook)
+  }
+
+  /** Carries out the next publish of a client, and breaks its connection before the reply. Each call loses one reply. */
+  loseReply(): void {
+    this.#repliesToLose++
+  }
+
+  /**
    * Denies the channels of a glob, to subscribe and to publish. Clients that hold a subscription to one are closed with 4403
    * `permissions-changed`, as after an `ACL SETUSER`.
    */
@@ -177,6 +195,9 @@ export class TestServer {
       tokenMs,
       history: this.#history,
       presence: this.#presence,
+      hooks: this.#hooks,
+      ids: this.#ids,
+      losesReply: () => this.#repliesToLose > 0 && this.#repliesToLose-- > 0,
       changed: () => this.#updateWatchers(),
       isDenied: (name) => [...this.#denied.values()].some((glob) => glob.matches(name)),
       published: (kind, channel, payload, sender) => {

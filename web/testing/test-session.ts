@@ -11,6 +11,8 @@ import type { Command, Handlers } from '../client/imitation/commands.ts'
 import { messagePush, rangeEntry, type Recorded } from '../client/imitation/replies.ts'
 import type { SubscriptionKind } from '../client/types.ts'
 import type { TestHistory, TestRecord } from './test-history.ts'
+import type { TestHooks, Verdict } from './test-hooks.ts'
+import type { TestIds } from './test-ids.ts'
 import type { TestPresence } from './test-presence.ts'
 import type { TestSocket } from './test-socket.ts'
 
@@ -21,6 +23,10 @@ interface SessionHost {
   readonly tokenMs: number
   readonly history: TestHistory
   readonly presence: TestPresence
+  readonly hooks: TestHooks
+  readonly ids: TestIds
+  /** Reports whether the reply to this publish is to be lost. */
+  losesReply(): boolean
   /** A command has run, which may have changed the members of a room. */
   changed(): void
   isDenied(name: string): boolean
@@ -43,6 +49,9 @@ export class TestSession {
   readonly #reader = new RespReader()
   #hasHeard = false
   #hasPassword = false
+  /** A hook has a message of this session, whose later commands wait. */
+  #isWaiting = false
+  #isClosed = false
   /** What is subscribed, by names as byte strings. */
   readonly #names = {
     channel: new Set<string>(),
@@ -69,13 +78,13 @@ export class TestSession {
     setState: (command) => this.#setState(command),
     range: (command) => this.#range(command),
     position: () => this.#write(utf8Bytes(this.#position)),
-    publish: ({ space, channel, payload }) => {
-      if (this.#host.isDenied(channel)) return this.#refuse(NO_CHANNEL)
-      this.#write(this.#host.published(space, bytesOfString(channel), payload, this.#tokenUser))
-    },
+    publish: (command) => this.#publish(command),
     auth: (command) => this.#authenticate(command),
     ping: ({ echo }) => this.#write(echo ?? 'PONG'),
-    retryWindow: ({ echo }) => this.#write(echo),
+    retryWindow: ({ echo }) => {
+      this.push('retry', RETRY_WINDOW_MS)
+      this.#write(echo)
+    },
     other: (command) => this.#runOther(command),
     invalid: ({ error }) => this.#refuse(error),
   }
@@ -84,7 +93,7 @@ export class TestSession {
     this.#socket = socket
     this.#host = host
     socket.received = (bytes) => this.#receive(bytes)
-    socket.closing = () => host.closed()
+    socket.closing = () => this.#end()
   }
 
   /** Accepts the connection, and logs in with the token that came with it. */
@@ -100,7 +109,7 @@ export class TestSession {
   }
 
   close(code: number, reason: string): void {
-    this.#host.closed()
+    this.#end()
     this.#socket.end(code, reason)
   }
 
@@ -180,6 +189,11 @@ export class TestSession {
     return count
   }
 
+  #end(): void {
+    this.#isClosed = true
+    this.#host.closed()
+  }
+
   #accept(user: string): void {
     this.user = user
     this.push('token', 'accepted', user, this.#host.tokenMs)
@@ -188,7 +202,13 @@ export class TestSession {
   #receive(bytes: Uint8Array): void {
     this.#hasHeard = true
     this.#reader.push(bytes)
-    for (let value = this.#reader.next(); value !== undefined; value = this.#reader.next()) {
+    this.#run()
+  }
+
+  #run(): void {
+    while (!this.#isWaiting && !this.#isClosed) {
+      const value = this.#reader.next()
+      if (value === undefined) return
       const args = Array.isArray(value) ? (value as readonly RespValue[]) : []
       const command = commandOf(
         args.map((arg) => (arg instanceof Uint8Array ? arg : new Uint8Array())),
@@ -202,6 +222,36 @@ export class TestSession {
   /** Only a token session is a verified sender, or a member. */
   get #tokenUser(): string | undefined {
     return this.#hasPassword ? undefined : this.user
+  }
+
+  #publish(command: Command<'publish'>): void {
+    const user = this.#tokenUser
+    const isTrusted = user === undefined
+    const isDenied = this.#host.isDenied(command.channel)
+    const asked = isTrusted || isDenied ? undefined : this.#host.hooks.ask(command, user)
+    if (asked) void this.#waitForHook(command, asked)
+    else this.#finishPublish(command, command.payload)
+  }
+
+  async #waitForHook(command: Command<'publish'>, asked: Promise<Verdict>): Promise<void> {
+    this.#isWaiting = true
+    const verdict = await asked
+    this.#isWaiting = false
+    if (!this.#isClosed) this.#finishPublish(command, verdict)
+    this.#run()
+  }
+
+  #finishPublish(command: Command<'publish'>, verdict: Verdict): void {
+    const { space, channel } = command
+    const host = this.#host
+    const publish = (): number | string =>
+      typeof verdict === 'object'
+        ? host.published(space, bytesOfString(channel), verdict, this.#tokenUser)
+        : verdict
+    const reply = host.isDenied(channel) ? NO_CHANNEL : host.ids.once(command, this.user, publish)
+    if (host.losesReply()) this.close(1006, '')
+    else if (typeof reply === 'string') this.#refuse(reply)
+    else this.#write(reply)
   }
 
   #authenticate({ words }: Command<'auth'>): void {
@@ -337,5 +387,8 @@ function recordedOf({ payload, position, sender, time }: TestRecord, hasTime: bo
     time: hasTime ? time : undefined,
   }
 }
+
+/** The default of `http-idempotency-window`. */
+const RETRY_WINDOW_MS = 300_000
 
 const NO_CHANNEL = 'NOPERM No permissions to access a channel'

@@ -187,6 +187,8 @@ class Session {
         .replace(/^([psx]?(?:un)?subscribe \S+) \d+$/, '$1 #')
         // The server says what is wrong with a token, which a TestServer does not read.
         .replace(/^-WRONGPASS .*/, '-WRONGPASS')
+        // HTTP calls the id an Idempotency-Key.
+        .replace(/^-KEYREUSED .*/, '-KEYREUSED')
     )
   }
 }

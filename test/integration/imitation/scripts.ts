@@ -316,6 +316,20 @@ export const SCRIPTS: Readonly<Record<keyof Commands, readonly [Script, ...Scrip
       ['XRANGE log:1 - + WITHTIME', '@1 payload b sender jwt:ann time T'],
       ['PUBLISH secret:1 c', NO_CHANNEL],
     ),
+    script(
+      'delivers an id once, and repeats its first reply',
+      ['XPUBLISH 1 news:1 a', '0'],
+      ['SUBSCRIBE news:1', 'subscribe news:1 #'],
+      ['XPUBLISH 1 news:1 a', '0'],
+      ['XPUBLISH 2 news:1 \xff', '1', 'message news:1 \xff'],
+      ['XPUBLISH 2 news:1 \xff', '1'],
+      ['XPUBLISH 2 news:1 b', '-KEYREUSED'],
+      ['XPUBLISH 2 news:2 \xff', '-KEYREUSED'],
+      ['XPUBLISH 3 secret:1 c', NO_CHANNEL],
+      ['XPUBLISH 3 news:1 c', '1', 'message news:1 c'],
+      ['XPUBLISH  news:1 d', '-ERR the id of XPUBLISH must have 1 to 255 bytes, and has 0'],
+      ['XPUBLISH news:1 d', arity('xpublish')],
+    ),
   ],
   auth: [
     script(
@@ -330,6 +344,9 @@ export const SCRIPTS: Readonly<Record<keyof Commands, readonly [Script, ...Scrip
     ),
   ],
   ping: [script('answers or echoes', ['PING', 'PONG'], ['ping a', 'a'])],
+  retryWindow: [
+    script('reports the window', ['PING respcast-retry', 'respcast-retry', 'retry 300000']),
+  ],
   other: [
     {
       ...script(

@@ -14,7 +14,7 @@ const MAX_NAME_BYTES = 200
 /**
  * Logs the states and the traffic of a client, a line each.
  *
- * Logs end up in bug reports, so only names of channels and notices of the server are spelled out. Anything else may be a
+ * Logs end up in bug reports, so only names of channels, ids of messages and notices of the server are spelled out. Anything else may be a
  * credential or a payload, and is logged by its size.
  *
  * @param output True: the console.
@@ -85,6 +85,7 @@ function describeCommand(command: RespValue): string {
   const name = textOf(first).toUpperCase()
   if (/^[PSX]?(UN)?SUBSCRIBE$/.test(name)) return lineOf(name, args, args.length)
   if (/^S?PUBLISH$/.test(name)) return lineOf(name, args, 1)
+  if (name === 'XPUBLISH') return lineOf(name, args, 2)
   // Even the length of a password tells something.
   return args.length > 0 ? `${name} ...` : name
 }

@@ -26,7 +26,8 @@ export class Publisher {
   readonly #host: PublisherHost
   /** The client has asked for the window, and a publish has failed since: the next one may have waited for long. */
   #isResending = false
-  #hasOutbox = false
+  /** What the client was last told; undefined until it asks. */
+  #windowMs: number | undefined
 
   constructor(host: PublisherHost) {
     this.#host = host
@@ -48,8 +49,10 @@ export class Publisher {
       const reply = response.ok ? await receiversOf(response) : await errorOf(response)
       // Only these two answers are known to come from the code that sets the header.
       const hasRun = !isError(reply) || reply.message.startsWith('TRYAGAIN unknown whether')
-      if (id !== undefined && hasRun) this.#pushWindow(response)
-      this.#isResending = this.#hasOutbox && isError(reply)
+      const hasOutbox = this.#windowMs !== undefined
+      if (hasOutbox && id !== undefined && hasRun && windowOf(response) !== this.#windowMs)
+        this.#pushWindow(response)
+      this.#isResending = hasOutbox && isError(reply)
       host.reply(reply)
     } catch {
       // Whether it was published is unknown, as with a WebSocket that breaks.
@@ -59,7 +62,6 @@ export class Publisher {
 
   /** Answers `PING respcast-retry` with an empty batch, which publishes nothing. */
   async probe(echo: Uint8Array): Promise<void> {
-    this.#hasOutbox = true
     const response = await this.#post('', '[]', 'probe').catch(() => undefined)
     if (!response) return this.#host.reply(NOT_PUBLISHED)
     const { message } = await errorOf(response)
@@ -70,9 +72,9 @@ export class Publisher {
     this.#host.reply(echo)
   }
 
-  #pushWindow({ headers }: Response): void {
-    const text = headers.get(RETRY_WINDOW_HEADER) ?? ''
-    this.#host.reply(pushOf('retry', /^\d{1,15}$/.test(text) ? Number(text) : 0))
+  #pushWindow(response: Response): void {
+    this.#windowMs = windowOf(response)
+    this.#host.reply(pushOf('retry', this.#windowMs))
   }
 
   #post(path: string, body: Uint8Array | string, id: string | undefined): Promise<Response> {
@@ -107,6 +109,11 @@ export class Publisher {
       stream.abort()
     }
   }
+}
+
+function windowOf({ headers }: Response): number {
+  const text = headers.get(RETRY_WINDOW_HEADER) ?? ''
+  return /^\d{1,15}$/.test(text) ? Number(text) : 0
 }
 
 /** @throws If the response is not the server's. */

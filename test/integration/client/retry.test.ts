@@ -1,0 +1,105 @@
+/** The client library's `retry` with a real server. */
+import { describe, expect, onTestFinished, test } from 'vitest'
+import type { PublishHook } from '../../../server/hook/types.ts'
+import { opener as eventsOpener } from '../../../web/client/fallback/event-socket.ts'
+import { connect, type ConnectOptions, type OpenSocket } from '../../../web/client/index.ts'
+import { connectBrowser, ENVIRONMENT } from '../../support/browser-client.ts'
+import { opener } from '../../support/opened.ts'
+import { TcpProxy } from '../../support/topologies/tcp-proxy.ts'
+import { openerOf } from '../../unit/web/client/support/fake-tabs.ts'
+
+const open = opener()
+const { clock } = ENVIRONMENT
+const GRANTS = { channels: ['room:*'] }
+const SOON = { interval: 5 }
+
+const TRANSPORTS: Readonly<Record<string, () => OpenSocket>> = {
+  'a WebSocket': () => ENVIRONMENT.openSocket,
+  SSE: () => eventsOpener(clock),
+  'a shared WebSocket': () => openerOf(clock, ENVIRONMENT.openSocket),
+  'shared SSE': () => openerOf(clock, eventsOpener(clock)),
+}
+
+/** A publisher behind a proxy, and a subscriber of `room:1` beside it. */
+async function start(openSocket: OpenSocket, hook?: PublishHook, options?: ConnectOptions) {
+  const server = await open.server({
+    directives: {
+      'ws-password-auth': 'yes',
+      user: [['ops', 'on', '>secret', '&*', '+@all']],
+    },
+  })
+  if (hook) server.core.hooks.add('room:*', 'test', hook)
+  const proxy = await TcpProxy.start(server.httpPort)
+  onTestFinished(() => proxy.stop())
+  const client = connect(
+    `ws://127.0.0.1:${proxy.port}/ws`,
+    {
+      ...(options ?? { token: await server.mint('ann', GRANTS) }),
+      retry: true,
+      reconnect: { baseMs: 5, maxMs: 20 },
+    },
+    { ...ENVIRONMENT, random: () => 0, openSocket },
+  )
+  const reader = connectBrowser(server.wsUrl, { token: await server.mint('reader', GRANTS) })
+  for (const each of [client, reader]) open.onEnd(() => each.close())
+  const seen: string[] = []
+  await reader.subscribe('room:1', (message) => void seen.push(message.text())).ready
+  return { server, proxy, client, seen, publish: (text: string) => client.publish('room:1', text) }
+}
+
+async function expectOnceAfterLostReply(bed: Awaited<ReturnType<typeof start>>): Promise<void> {
+  const { server, proxy, seen, publish } = bed
+  await publish('a')
+  proxy.hold('down')
+  const replies = Promise.all([publish('b'), publish('c')])
+  await expect.poll(() => seen, SOON).toEqual(['a', 'b'])
+  proxy.cutAll()
+  proxy.release()
+  expect(await replies).toEqual([1, 1])
+  await expect.poll(() => seen, SOON).toEqual(['a', 'b', 'c'])
+  expect(server.core.counters.publishRepeats).toBe(1)
+}
+
+describe.each(Object.entries(TRANSPORTS))('over %s', (name, transport) => {
+  test('delivers a message once although its reply is lost', async () => {
+    await expectOnceAfterLostReply(await start(transport()))
+  })
+
+  if (!name.includes('shared')) {
+    test('does so for a password login', async () => {
+      const login = { user: 'ops', password: 'secret' }
+      await expectOnceAfterLostReply(await start(transport(), undefined, { login }))
+    })
+  }
+
+  test('keeps the order through a failed hook, and rejects only the rejected message', async () => {
+    let calls = 0
+    const { seen, publish } = await start(transport(), ({ payload }) => {
+      if (++calls === 1) throw new Error('down')
+      return payload === 'b' ? { reject: 'spam' } : undefined
+    })
+    expect(await Promise.allSettled(['a', 'b', 'c'].map(publish))).toMatchObject([
+      { value: 1 },
+      { reason: { message: 'REJECTED spam', prefix: 'REJECTED', mayBePublished: false } },
+      { value: 1 },
+    ])
+    await expect.poll(() => seen, SOON).toEqual(['a', 'c'])
+  })
+
+  test('sends no message as the next user', async () => {
+    const calls: string[] = []
+    const { server, client, publish } = await start(transport(), ({ user, payload }) => {
+      calls.push(`${user} ${payload}`)
+    })
+    const token = await server.mint('bob', GRANTS)
+    await publish('a')
+    const replies = Promise.allSettled([publish('b'), publish('c')])
+    await client.authenticate(token)
+    await publish('d')
+    expect(await replies).toMatchObject([
+      { value: 1 },
+      { reason: { code: 'ERR_CLOSED', mayBePublished: false } },
+    ])
+    expect(calls).toEqual(['jwt:ann a', 'jwt:ann b', 'jwt:bob d'])
+  })
+})
