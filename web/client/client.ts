@@ -26,6 +26,7 @@ import type { PublishOptions } from './publishing/message.ts'
 import { Outbox } from './publishing/outbox.ts'
 import type { RegistryParts } from './registry/registry.ts'
 import { Renewals } from './registry/renewals.ts'
+import { checkCall } from './reserved-commands.ts'
 import type { Schema } from './schema.ts'
 import type { From } from './subscription/cursor.ts'
 import { startPulse } from './connection/pulse.ts'
@@ -52,10 +53,6 @@ import type {
   Verdict,
 } from './types.ts'
 import { verdictOf } from './verdict.ts'
-
-/** Commands that would change the state of the connection. */
-const RESERVED =
-  /^(AUTH|HELLO|RESET|QUIT|MULTI|EXEC|DISCARD|MONITOR|[PSX]?(UN)?SUBSCRIBE|PRESENCE (UN)?WATCH)$/i
 
 /** Only the overloads for a schema accept one. The others would allow a handler that does not fit it. */
 type Options = Omit<SubscribeOptions, 'schema'>
@@ -288,7 +285,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
    *
    * @returns The reply, as shared/resp/types.ts describes it.
    * @throws {TypeError} For arguments that are neither strings nor bytes.
-   * @throws {RespcastError} As `publish`, and `ERR_COMMAND` for commands that would change the state of the connection.
+   * @throws {RespcastError} As `publish`, and `ERR_COMMAND` for commands that would change the state of the connection, or block it.
    */
   async call(
     command: string,
@@ -297,10 +294,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     const last = args.at(-1)
     const options = isCallOptions(last) ? last : undefined
     const values = options ? args.slice(0, -1) : args
-    const name =
-      /^PRESENCE$/i.test(command) && typeof args[0] === 'string' ? `${command} ${args[0]}` : command
-    if (RESERVED.test(name))
-      throw new RespcastError('ERR_COMMAND', `${name} cannot be sent with call()`)
+    checkCall(command, values)
     return this.#send([command, ...(values as readonly Bytes[])], options)
   }
 
