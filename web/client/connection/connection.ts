@@ -7,7 +7,7 @@ import type { Emitter } from '../emitter.ts'
 import { ReplyError, SignedOutError } from '../errors.ts'
 import { Link } from './link.ts'
 import type { Settings } from '../options.ts'
-import { TokenSource } from './token-source.ts'
+import { subjectOf, TokenSource } from './token-source.ts'
 import type { TokenReason } from './token-source.ts'
 import type { Cause, ConnectionState } from '../types.ts'
 
@@ -138,9 +138,19 @@ export class Connection {
     if (link && link === this.online) {
       this.#token = token
       await this.#listener.online()
+    } else if (this.#isLoginOfOther(token)) {
+      this.#link?.drop(1000, '')
+      this.#lost()
+      if (!this.isStopped) void this.#connect()
     } else if (this.#state.status !== 'idle') {
       this.start()
     }
+  }
+
+  /** An attempt has started with the token of another user. If it went on, messages would be sent as that user. */
+  #isLoginOfOther(token: string): boolean {
+    if (this.isStopped || this.#isWaiting || this.#token === undefined) return false
+    return subjectOf(this.#token) !== subjectOf(token)
   }
 
   /** Drops a link that does not answer, and reconnects. */
@@ -183,6 +193,7 @@ export class Connection {
     try {
       const { debug, share, tabsWorker, transports } = this.#settings
       token = await this.tokens.current()
+      if (epoch === this.#epoch) this.#token = token
       const mayFallBack = transports?.includes('sse')
       if (share === 'tabs')
         openSocket = await environment.shareTabs?.(this.#url, token, tabsWorker, mayFallBack)
@@ -211,7 +222,6 @@ export class Connection {
   }
 
   #open(token: string | undefined, openSocket: OpenSocket): void {
-    this.#token = token
     const inBand =
       token !== undefined && (this.#settings.tokenInBand === true || !fitsSubprotocol(token))
     const protocols = offerSubprotocols(inBand ? undefined : token)

@@ -1,4 +1,5 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { readSubprotocols } from '../../../../../shared/subprotocol.ts'
 import {
   RespcastError,
   type ConnectOptions,
@@ -380,6 +381,21 @@ describe('a login', () => {
     await scene.window()
     scene.sent('XPUBLISH 2 c c')
     expect(scene.results).toEqual({ a: 'ERR_CLOSED true', b: 'ERR_CLOSED false' })
+  })
+
+  test.each([
+    ['before its socket is opened', () => undefined],
+    ['with its socket', settle],
+  ])('as another user replaces an attempt %s', async (_name, wait) => {
+    const scene = new Scene()
+    scene.publish('a')
+    const waited = wait()
+    if (waited) await waited
+    await scene.client.authenticate(tokenOf('bob'))
+    await settle()
+    const live = scene.server.sockets.filter(({ closed }) => !closed)
+    expect(live.map(({ protocols }) => readSubprotocols(protocols).token)).toEqual([tokenOf('bob')])
+    expect(scene.results).toEqual({ a: 'ERR_CLOSED false' })
   })
 
   test('that is online before its user is known sends nothing', async () => {
