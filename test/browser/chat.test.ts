@@ -56,6 +56,7 @@ describeInChromium('the chat in Chromium', (browser) => {
     onTestFinished(() => client.close())
     const launch = [client.subscribe('chat:launch'), client.subscribe('here:launch')]
     await Promise.all(launch.map(({ ready }) => ready))
+    await expect(client.publish('chat:launch', '{"text":')).rejects.toThrow(/^REJECTED A message/)
     expect((await as('bob', 'DELETE', '/rooms/launch/members/cleo')).status).toBe(204)
     await expect
       .poll(() => launch.map(({ status }) => status), PATIENCE)
@@ -72,6 +73,41 @@ describeInChromium('the chat in Chromium', (browser) => {
     await cleo.page.getByText('Who are you?').waitFor()
     await screenshot(cleo.page, 'chat-sign-in')
     expect(cleo.complaints).toEqual([])
+  })
+
+  test('shows rejected and pending messages, and stores one whose reply is lost once', async () => {
+    const { port, proxy } = await startChat()
+    const ann = await openChat(browser(), proxy.port, 'ann')
+    const bob = await openChat(browser(), port, 'bob')
+    const unsent = ann.page.getByRole('list', { name: 'Unsent messages' }).getByRole('listitem')
+    await bob.say('Where are the notes?')
+    await ann.expectMessages(`${BOB}: Where are the notes?`)
+    await ann.say('See https://example.com/notes')
+    await unsent.getByText('Not sent: Links are not allowed in this chat.').waitFor()
+
+    proxy.hold('down')
+    await ann.say('  In the wiki.')
+    const log = [`${BOB}: Where are the notes?`, `${ANN}: In the wiki.`]
+    await bob.expectMessages(...log)
+    await proxy.stop()
+    proxy.release()
+    await ann.page.getByText('Reconnecting').waitFor()
+    await ann.say('Under Releases.')
+    await unsent.filter({ hasText: 'Under Releases.' }).getByText('Sending…').waitFor()
+    await screenshot(ann.page, 'chat-unsent')
+    await proxy.accept()
+    for (const user of [ann, bob]) await user.expectMessages(...log, `${ANN}: Under Releases.`)
+    await ann.click('Dismiss')
+    await expect.poll(() => unsent.count(), PATIENCE).toBe(0)
+
+    const stored = await fetch(`http://127.0.0.1:${port}/rooms/general/messages`, {
+      headers: { 'X-Demo-User': 'bob' },
+    })
+    expect(await stored.json()).toMatchObject([
+      { author: 'jwt:bob', text: 'Where are the notes?' },
+      { author: 'jwt:ann', text: 'In the wiki.' },
+      { author: 'jwt:ann', text: 'Under Releases.' },
+    ])
   })
 
   test('tells a room that is loading from an empty one', async () => {

@@ -14,6 +14,9 @@ const rooms = [
   { id: 'launch', owner: 'bob', members: ['bob', 'cleo'] },
 ]
 
+/** By author and ID, like a table with a unique key on both. */
+const messages = new Map()
+
 /** Finds a person by ID, or returns undefined. */
 export function findPerson(id) {
   return people.find((person) => person.id === id)
@@ -37,4 +40,15 @@ export function addMember(room, personId) {
 /** Removes a person from a room. */
 export function removeMember(room, personId) {
   room.members = room.members.filter((member) => member !== personId)
+}
+
+/** Stores a message, unless its author has used its ID before. IDs of different authors may be equal. */
+export function saveMessage(message) {
+  const key = JSON.stringify([message.author, message.id])
+  if (!messages.has(key)) messages.set(key, message)
+}
+
+/** Lists the messages of a channel, oldest first. */
+export function messagesOf(channel) {
+  return [...messages.values()].filter((message) => message.channel === channel)
 }

@@ -1,7 +1,19 @@
+import { randomUUID } from 'node:crypto'
 import { join } from 'node:path'
+import * as v from 'valibot'
 import { build } from 'vite'
 import { connectRedis, createBackend, listen, temporaryFolder } from '../common/backend.js'
-import { addMember, findPerson, findRoom, people, removeMember, roomsOf } from './database.js'
+import {
+  addMember,
+  findPerson,
+  findRoom,
+  messagesOf,
+  people,
+  removeMember,
+  roomsOf,
+  saveMessage,
+} from './database.js'
+import { MAX_LENGTH, schema } from './page/messages.js'
 
 const site = temporaryFolder()
 await build({
@@ -20,6 +32,17 @@ const channelOf = (room) => `chat:${room.id}`
 const hereOf = (room) => `here:${room.id}`
 const inboxOf = (personId) => `inbox:${personId}`
 
+// Runs before a member's message is delivered. With RESPCAST_URL there is no plugin, and so no hook.
+app.respcast?.onPublish('chat:*', ({ channel, payload, user, id = randomUUID() }) => {
+  const text = textOf(payload)
+  if (!text) return { reject: `A message needs 1 to ${MAX_LENGTH} characters.` }
+  if (/https?:\/\//i.test(text)) return { reject: 'Links are not allowed in this chat.' }
+  // `user` comes from the verified token. A retry has the same `id`, so it is stored once.
+  saveMessage({ author: user, id, channel, text })
+  // Members get only what was checked.
+  return { payload: JSON.stringify({ text }) }
+})
+
 // `user` is the name that Respcast gives a token's subject, as a sender and as a member.
 app.get('/people', () => people.map((person) => ({ ...person, user: `jwt:${person.id}` })))
 
@@ -30,6 +53,11 @@ app.get('/rooms', (request) =>
     here: hereOf(room),
   })),
 )
+
+app.get('/rooms/:room/messages', (request) => {
+  const room = roomsOf(signedIn(request).id).find(({ id }) => id === request.params.room)
+  return messagesOf(channelOf(room ?? fail(404, 'No such room')))
+})
 
 const wantedChannels = { body: { type: 'array', items: { type: 'string' } } }
 
@@ -64,6 +92,15 @@ app.delete('/rooms/:room/members/:person', async (request, reply) => {
   await notify([...room.members, person.id])
   return reply.code(204).send()
 })
+
+/** Returns undefined for a malformed payload. A hook that throws would make the page retry. */
+function textOf(payload) {
+  try {
+    return v.parse(schema, JSON.parse(payload)).text.trim()
+  } catch {
+    return undefined
+  }
+}
 
 /** This demo believes a header. Your application takes the user from its session. */
 function signedIn(request) {

@@ -1,6 +1,9 @@
 /** The ID of the signed-in person. It is in the URL, so that each tab can be someone else. */
 export const myId = new URLSearchParams(location.search).get('as')
 
+/** The key in `localStorage` of the position up to which you have read a room. */
+export const readKey = (room) => `read:${myId}:${room.id}`
+
 /** Calls the backend. Throws an error with the backend's message if the request fails. */
 export async function api(method, path, { body, signal } = {}) {
   const headers = { 'X-Demo-User': encodeURIComponent(myId) }

@@ -2,6 +2,7 @@ import { useEffect, useReducer, useState } from 'react'
 import { useChannel, useConnection } from 'respcast/react'
 import { api } from './api.js'
 import { Avatar } from './avatar.jsx'
+import { useOutgoing } from './outgoing.jsx'
 import { Room } from './room.jsx'
 import { Unread } from './unread.jsx'
 
@@ -11,6 +12,8 @@ const LABELS = { online: 'Live', waiting: 'Reconnecting', offline: 'Offline', de
 export function Chat({ me, people }) {
   const { status } = useConnection()
   const { rooms, problem, reload } = useRooms(me)
+  // Kept here, so that a message's failure is not lost while another room is open.
+  const outgoing = useOutgoing()
   const [openId, setOpenId] = useState('general')
   const room = rooms?.find(({ id }) => id === openId)
 
@@ -35,7 +38,7 @@ export function Chat({ me, people }) {
           <Avatar name={me.name} /> {me.name}
         </a>
       </nav>
-      {room && <Room key={room.id} room={room} me={me} people={people} />}
+      {room && <Room key={room.id} room={room} me={me} people={people} outgoing={outgoing} />}
       {rooms && !room && <main className="empty">You are not a member of # {openId}.</main>}
     </div>
   )

@@ -1,14 +1,11 @@
 import { useState } from 'react'
-import { useRespcast } from 'respcast/react'
 import { MAX_LENGTH } from './messages.js'
 
 const TYPING_MS = 4000
 
 /** The input for a message. It sets the member's state to `typing` while the user types. */
-export function Composer({ channel, isLive, setState }) {
-  const client = useRespcast()
+export function Composer({ canSend, onSend, setState }) {
   const [text, setText] = useState('')
-  const [problem, setProblem] = useState('')
 
   function edit(next) {
     setText(next)
@@ -16,21 +13,14 @@ export function Composer({ channel, isLive, setState }) {
     setState(next === '' ? '' : 'typing', { ttlMs: TYPING_MS }).catch(console.warn)
   }
 
-  async function send(event) {
+  function send(event) {
     event.preventDefault()
+    onSend(text)
     edit('')
-    setProblem('')
-    try {
-      await client.publish(channel, JSON.stringify({ text }))
-    } catch (error) {
-      setText((typedSince) => text + typedSince)
-      setProblem(`The message may not have been sent: ${error.message}`)
-    }
   }
 
   return (
-    <form onSubmit={(event) => void send(event)}>
-      {problem && <p role="alert">{problem}</p>}
+    <form onSubmit={send}>
       <input
         aria-label="Message"
         placeholder="Write a message"
@@ -38,7 +28,7 @@ export function Composer({ channel, isLive, setState }) {
         value={text}
         onChange={(event) => edit(event.target.value)}
       />
-      <button disabled={!isLive || text.trim() === ''}>Send</button>
+      <button disabled={!canSend || text.trim() === ''}>Send</button>
     </form>
   )
 }

@@ -1,10 +1,6 @@
 import * as v from 'valibot'
-import { myId } from './api.js'
 
 export const MAX_LENGTH = 1000
 
-/** Any member can publish anything. The client skips a message of another shape, and prints why in the console. */
+/** The backend's hook rejects a message of another shape. The page skips one that a trusted publisher has sent. */
 export const schema = v.object({ text: v.pipe(v.string(), v.maxLength(MAX_LENGTH)) })
-
-/** The key in `localStorage` of the position up to which you have read a room. */
-export const readKey = (room) => `read:${myId}:${room.id}`

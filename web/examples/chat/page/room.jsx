@@ -1,15 +1,17 @@
 import { useEffect } from 'react'
 import { useChannel, usePresence } from 'respcast/react'
+import { readKey } from './api.js'
 import { Avatar } from './avatar.jsx'
 import { Composer } from './composer.jsx'
 import { Members } from './members.jsx'
-import { readKey, schema } from './messages.js'
+import { schema } from './messages.js'
+import { Outgoing } from './outgoing.jsx'
 
 const SHOWN_MESSAGES = 50
 const CLOCK = new Intl.DateTimeFormat(undefined, { timeStyle: 'short' })
 
 /** The messages and members of a room. */
-export function Room({ room, me, people }) {
+export function Room({ room, me, people, outgoing }) {
   const { status, loading, value, position, gap, retry } = useChannel(room.channel, {
     schema,
     from: { last: SHOWN_MESSAGES },
@@ -56,6 +58,7 @@ export function Room({ room, me, people }) {
             ))}
           </ol>
         </div>
+        <Outgoing channel={room.channel} outgoing={outgoing} />
         {gap && <p role="alert">Some messages may be missing.</p>}
         {status === 'denied' && <p role="alert">You have no access to this room.</p>}
         {(here.denial ?? presence.denial) && status === 'live' && (
@@ -65,7 +68,11 @@ export function Room({ room, me, people }) {
           {typing.length > 0 &&
             `${typing.map(({ name }) => name).join(', ')} ${typing.length > 1 ? 'are' : 'is'} typing…`}
         </p>
-        <Composer channel={room.channel} isLive={status === 'live'} setState={presence.setState} />
+        <Composer
+          canSend={!loading && status !== 'denied'}
+          onSend={(text) => void outgoing.send(room.channel, text)}
+          setState={presence.setState}
+        />
       </main>
       {!presence.loading && <Members room={room} me={me} people={people} online={online} />}
     </>

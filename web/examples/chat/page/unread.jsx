@@ -1,6 +1,7 @@
 import { useEffect } from 'react'
 import { useChannel } from 'respcast/react'
-import { readKey, schema } from './messages.js'
+import { readKey } from './api.js'
+import { schema } from './messages.js'
 
 /** Counts the messages since you last read a room. Their channel has no presence, so you stay offline there. */
 export function Unread({ room, me }) {
