@@ -60,17 +60,10 @@ async function expectOnceAfterLostReply(bed: Awaited<ReturnType<typeof start>>):
   expect(server.core.counters.publishRepeats).toBe(1)
 }
 
-describe.each(Object.entries(TRANSPORTS))('over %s', (name, transport) => {
+describe.each(Object.entries(TRANSPORTS))('over %s', (_name, transport) => {
   test('delivers a message once although its reply is lost', async () => {
     await expectOnceAfterLostReply(await start(transport()))
   })
-
-  if (!name.includes('shared')) {
-    test('does so for a password login', async () => {
-      const login = { user: 'ops', password: 'secret' }
-      await expectOnceAfterLostReply(await start(transport(), undefined, { login }))
-    })
-  }
 
   test('keeps the order through a failed hook, and rejects only the rejected message', async () => {
     let calls = 0
@@ -102,4 +95,12 @@ describe.each(Object.entries(TRANSPORTS))('over %s', (name, transport) => {
     ])
     expect(calls).toEqual(['jwt:ann a', 'jwt:ann b', 'jwt:bob d'])
   })
+})
+
+test.each([
+  ['a WebSocket', ENVIRONMENT.openSocket],
+  ['SSE', eventsOpener(clock)],
+])('a password login over %s delivers once although a reply is lost', async (_name, openSocket) => {
+  const login = { user: 'ops', password: 'secret' }
+  await expectOnceAfterLostReply(await start(openSocket, undefined, { login }))
 })

@@ -230,6 +230,25 @@ for (const { name, commit } of releases().filter(({ hasHistory }) => hasHistory)
 
       if (!isNewClient) return
 
+      test('with retry, queues while offline but never sends a message twice', async () => {
+        const { room, page, proxy, admin } = await start()
+        const client = await page()
+        const publish = (text: string) => client.publish(room, text, { retry: true })
+        const kept = async (): Promise<string[]> =>
+          (await admin.ask('XRANGE', room, '-', '+')).filter((word) => word.length === 1)
+        await publish('a')
+        proxy.hold('down')
+        const results = Promise.allSettled([publish('b'), publish('c')])
+        await eventually(kept).toEqual(['a', 'b'])
+        proxy.cutAll()
+        proxy.release()
+        expect(await results).toMatchObject([
+          { reason: { code: 'ERR_LOST', mayBePublished: true } },
+          { value: 0 },
+        ])
+        expect(await kept()).toEqual(['a', 'b', 'c'])
+      })
+
       test.each([[[]], [['away']]])('rejects ttlMs, and leaves the state %j', async (before) => {
         const { room, page, members } = await start()
         const client = await page()

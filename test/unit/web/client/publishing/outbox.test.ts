@@ -40,7 +40,7 @@ class Scene {
   }
 
   /** Checks the commands since the last call. Ids are numbered, and tokens left out. */
-  sent(...expected: string[]): void {
+  expectSent(...expected: string[]): void {
     const lines = this.server.socket.commands().map(([name = '', first = '', ...rest]) => {
       if (name === 'AUTH') return name
       if (name !== 'XPUBLISH') return [name, first, ...rest].join(' ').trim()
@@ -57,7 +57,7 @@ class Scene {
 
   /** Answers the probe. An older server has no window. */
   async window(ms: number | 'none' = 300_000): Promise<void> {
-    this.sent(PROBE)
+    this.expectSent(PROBE)
     if (ms !== 'none') this.server.socket.push('retry', ms)
     this.server.socket.receive(bulk('respcast-retry'))
     await settle()
@@ -77,14 +77,14 @@ async function inFlight(windowMs: number | 'none' = 300_000, options?: ConnectOp
   scene.publish('a')
   scene.publish('b')
   await scene.window(windowMs)
-  scene.sent(windowMs === 'none' || windowMs === 0 ? 'PUBLISH c a' : 'XPUBLISH 1 c a')
+  scene.expectSent(windowMs === 'none' || windowMs === 0 ? 'PUBLISH c a' : 'XPUBLISH 1 c a')
   return scene
 }
 
 const afterWait = (line: string) => async (scene: Scene) => {
   await scene.reply(line)
   await scene.server.pass(249)
-  scene.sent()
+  scene.expectSent()
   await scene.server.pass(1)
 }
 
@@ -112,9 +112,9 @@ describe('with a window', () => {
     await fail(scene)
     // An ERR may mean that the window has changed.
     if (name.endsWith('500')) await scene.window()
-    scene.sent('XPUBLISH 1 c a')
+    scene.expectSent('XPUBLISH 1 c a')
     await scene.reply('-REJECTED spam')
-    scene.sent('XPUBLISH 2 c b')
+    scene.expectSent('XPUBLISH 2 c b')
     await scene.reply(':3')
     expect(scene.results).toEqual({ a: `REJECTED ${isUnknown}`, b: 3 })
   })
@@ -124,7 +124,7 @@ describe('with a window', () => {
     async (code) => {
       const scene = await inFlight()
       await scene.reply(`-${code} HTTP 500`)
-      scene.sent('XPUBLISH 2 c b')
+      scene.expectSent('XPUBLISH 2 c b')
       expect(scene.results).toEqual({ a: `${code} false` })
     },
   )
@@ -132,11 +132,11 @@ describe('with a window', () => {
   test('resends after a reply timeout, and takes the late reply', async () => {
     const scene = await inFlight()
     await scene.server.pass(30_250)
-    scene.sent('XPUBLISH 1 c a')
+    scene.expectSent('XPUBLISH 1 c a')
     await scene.reply(':1')
-    scene.sent()
+    scene.expectSent()
     await scene.reply(':1')
-    scene.sent('XPUBLISH 2 c b')
+    scene.expectSent('XPUBLISH 2 c b')
     expect(scene.results).toEqual({ a: 1 })
   })
 
@@ -146,14 +146,15 @@ describe('with a window', () => {
     for (const waitMs of [500, 750, 1250, 2250, 4250, 5250, 5250]) {
       await scene.reply(NOT_PUBLISHED)
       await scene.server.pass(waitMs - 1)
-      scene.sent()
+      scene.expectSent()
       await scene.server.pass(1)
-      scene.sent('XPUBLISH 1 c a')
+      scene.expectSent('XPUBLISH 1 c a')
     }
     await scene.reply(':1')
     await scene.reply(NOT_PUBLISHED)
     await scene.server.pass(500)
-    scene.sent('XPUBLISH 2 c b', 'XPUBLISH 2 c b')
+    scene.expectSent('XPUBLISH 2 c b', 'XPUBLISH 2 c b')
+    expect(scene.results).toEqual({ a: 1 })
   })
 
   test.each([
@@ -169,7 +170,7 @@ describe('with a window', () => {
     expect(scene.results).toEqual({ a: 'ERR_TIMEOUT true' })
     await scene.server.online()
     await scene.window(10_000)
-    scene.sent('XPUBLISH 2 c b')
+    scene.expectSent('XPUBLISH 2 c b')
   })
 
   test.each(['none', 0, 1000] as const)(
@@ -179,7 +180,7 @@ describe('with a window', () => {
       await scene.server.pass(1000)
       await scene.reconnect()
       await scene.window(windowMs)
-      scene.sent(windowMs === 1000 ? 'XPUBLISH 2 c b' : 'PUBLISH c b')
+      scene.expectSent(windowMs === 1000 ? 'XPUBLISH 2 c b' : 'PUBLISH c b')
       expect(scene.results).toEqual({ a: 'ERR_LOST true' })
     },
   )
@@ -188,11 +189,13 @@ describe('with a window', () => {
     const scene = new Scene()
     await scene.server.online()
     scene.publish('a')
-    scene.sent(PROBE)
+    scene.expectSent(PROBE)
     await afterWait(NOT_PUBLISHED)(scene)
-    scene.sent(PROBE)
+    scene.expectSent(PROBE)
     await scene.reply('-NOPERM no ping')
-    scene.sent('PUBLISH c a')
+    scene.expectSent('PUBLISH c a')
+    await scene.reply(':1')
+    expect(scene.results).toEqual({ a: 1 })
   })
 })
 
@@ -200,14 +203,14 @@ describe.each(['none', 0] as const)('with the window %s', (windowMs) => {
   test.each(FAILURES)('resends after %s only if that is safe', async (_name, isUnknown, fail) => {
     const scene = await inFlight(windowMs)
     await fail(scene, windowMs)
-    scene.sent(isUnknown ? 'PUBLISH c b' : 'PUBLISH c a')
+    scene.expectSent(isUnknown ? 'PUBLISH c b' : 'PUBLISH c a')
     expect(scene.results).toEqual(isUnknown ? { a: expect.stringMatching(/ true$/) } : {})
   })
 
   test('does not resend after a reply timeout', async () => {
     const scene = await inFlight(windowMs)
     await scene.server.pass(30_250)
-    scene.sent('PUBLISH c b')
+    scene.expectSent('PUBLISH c b')
     expect(scene.results).toEqual({ a: 'ERR_TIMEOUT true' })
   })
 })
@@ -220,7 +223,7 @@ describe('the queue', () => {
     bytes.fill('x')
     await scene.server.online()
     await scene.window()
-    scene.sent('XPUBLISH 1 c a')
+    scene.expectSent('XPUBLISH 1 c a')
     await scene.reply(':2')
     expect(await published).toBe(2)
   })
@@ -230,10 +233,12 @@ describe('the queue', () => {
     scene.publish('a')
     await settle()
     scene.server.socket.open()
-    scene.sent('AUTH')
+    scene.expectSent('AUTH')
     await scene.reply('+OK')
     await scene.window()
-    scene.sent('XPUBLISH 1 c a')
+    scene.expectSent('XPUBLISH 1 c a')
+    await scene.reply(':1')
+    expect(scene.results).toEqual({ a: 1 })
   })
 
   test('is not used by spublish, or with retry: false', async () => {
@@ -241,7 +246,7 @@ describe('the queue', () => {
     await scene.server.online()
     void scene.client.spublish('c', 'a')
     scene.publish('b', { retry: false })
-    scene.sent('SPUBLISH c a', 'PUBLISH c b')
+    scene.expectSent('SPUBLISH c a', 'PUBLISH c b')
     await scene.reply(':0\r\n-TRYAGAIN not published')
     expect(scene.results).toEqual({ b: 'TRYAGAIN undefined' })
   })
@@ -269,10 +274,10 @@ describe('the queue', () => {
     controller.abort('why')
     const late = scene.client.publish('c', 'd', { signal })
     await expect(late).rejects.toMatchObject({ cause: 'why', mayBePublished: false })
-    scene.sent('XPUBLISH 1 c a')
+    scene.expectSent('XPUBLISH 1 c a')
     await scene.reply(NOT_PUBLISHED)
     await scene.server.pass(250)
-    scene.sent('XPUBLISH 2 c c')
+    scene.expectSent('XPUBLISH 2 c c')
     expect(scene.results).toEqual({ a: 'ERR_CLOSED true', b: 'ERR_CLOSED false' })
   })
 
@@ -299,7 +304,7 @@ describe('the queue', () => {
     scene.publish(large)
     scene.publish('b')
     await scene.window()
-    scene.sent('XPUBLISH 1 c b')
+    scene.expectSent('XPUBLISH 1 c b')
     expect(scene.results).toEqual({ [large]: 'ERR_LIMIT false' })
   })
 
@@ -362,10 +367,10 @@ describe('a login', () => {
       logIn(scene)
       await settle()
       scene.server.socket.receive(':1\r\n')
-      scene.sent('AUTH', 'PING')
+      scene.expectSent('AUTH', 'PING')
       if (user) scene.server.socket.push('token', 'accepted', user, 60_000)
       await scene.reply(`${user ? '+OK' : '-WRONGPASS no'}\r\n+PONG`)
-      scene.sent(...sent)
+      scene.expectSent(...sent)
       expect(scene.results).toEqual(results)
     })
   })
@@ -376,10 +381,10 @@ describe('a login', () => {
   ])('of another user with %s after a reconnect drops the messages', async (_name, token) => {
     const scene = await inFlight(300_000, { token })
     await scene.reconnect('jwt:7')
-    scene.sent()
+    scene.expectSent()
     scene.publish('c')
     await scene.window()
-    scene.sent('XPUBLISH 2 c c')
+    scene.expectSent('XPUBLISH 2 c c')
     expect(scene.results).toEqual({ a: 'ERR_CLOSED true', b: 'ERR_CLOSED false' })
   })
 
@@ -405,9 +410,9 @@ describe('a login', () => {
     scene.server.socket.open()
     await scene.reply('+OK')
     expect(scene.client.state.status).toBe('online')
-    scene.sent('AUTH')
+    scene.expectSent('AUTH')
     scene.server.socket.push('token', 'accepted', 'jwt:42', 60_000)
-    scene.sent(PROBE)
+    scene.expectSent(PROBE)
   })
 
   test.each([
@@ -422,7 +427,7 @@ describe('a login', () => {
     scene.publish('b')
     await scene.server.online(`jwt:${sub}`)
     await scene.window()
-    scene.sent(sent)
+    scene.expectSent(sent)
     expect(scene.results).toEqual(results)
   })
 })
@@ -440,7 +445,7 @@ describe('shared tabs', () => {
     await settle()
     second.publish('a')
     await second.window()
-    second.sent('XPUBLISH 1 c a')
+    second.expectSent('XPUBLISH 1 c a')
     await second.reply(':1')
     return [first, second]
   }
@@ -452,11 +457,11 @@ describe('shared tabs', () => {
     const [first, second] = await tabs()
     void first.client.authenticate(tokenOf(sub, 1))
     second.publish('b')
-    second.sent('AUTH', ...sent)
+    second.expectSent('AUTH', ...sent)
     second.server.socket.push('token', 'accepted', sub === 'ann' ? 'jwt:42' : 'jwt:7', 60_000)
     await second.reply('+OK')
     await second.server.pass(0)
-    second.sent()
+    second.expectSent()
     expect(second.results).toEqual(results)
   })
 
