@@ -61,6 +61,7 @@ const POST_FAILURES = {
 
 const PUBLISH_FAILURES = {
   ...POST_FAILURES,
+  409: 'The credentials are not those of the user in Respcast-User (OTHERUSER).',
   422: 'The Idempotency-Key was already used for a different message (KEYREUSED).',
 } as const
 
@@ -93,6 +94,11 @@ const PUBLISH_HEADERS = objectOf({
     type: 'string',
     minLength: 1,
     maxLength: 255,
+  },
+  'Respcast-User': {
+    description:
+      'Publishes only if the request logs in as this user, such as jwt:42. Percent-encoded.',
+    type: 'string',
   },
 })
 

@@ -1,3 +1,4 @@
+import { OTHER_USER, USER_HEADER } from '../../../shared/expected-user.ts'
 import { MAX_ID_BYTES, RETRY_WINDOW_HEADER } from '../../../shared/retry-window.ts'
 import type { PublishAnswer } from '../../broker/broker.ts'
 import { digestOf, KEY_REUSED } from '../../broker/once/once.ts'
@@ -9,6 +10,7 @@ import type { Entrance } from '../entrance.ts'
 import { badRequest, failureOfLine, type Failure, isFailure } from '../failure.ts'
 import type { HttpHost } from '../http-host.ts'
 import { PUBLISH_LIST, PUBLISH_ONE } from '../openapi.ts'
+import { percentDecoded } from '../percent.ts'
 import { publishBy } from './answers.ts'
 import { jsonAsUtf8 } from './charset.ts'
 import { readMessages, type Message } from './messages.ts'
@@ -67,6 +69,11 @@ async function publish(
         return tracing?.publish('publish', messages[at] as Message, request, run) ?? run()
       }),
     )
+  const user = request.headers[USER_HEADER]
+  if (typeof user === 'string' && percentDecoded(user) !== caller.client.identity.user.name) {
+    const message = 'the credentials are not those of the user in Respcast-User'
+    return { status: 409, code: OTHER_USER, message }
+  }
   const key = request.headers['idempotency-key']
   if (key !== undefined) void reply.header(RETRY_WINDOW_HEADER, retryWindowMs(core))
   if (key === undefined || core.config.seconds('http-idempotency-window') === 0) {

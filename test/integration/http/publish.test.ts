@@ -443,6 +443,16 @@ describe('Rates', () => {
   })
 })
 
+test.each([
+  ['jwt%3A42', 200, 1],
+  ['jwt:7', 409, 0],
+  ['%', 409, 0],
+])('a request with Respcast-User %s gets %i', async (user, status, published) => {
+  const [server, http] = await withToken()
+  const answer = await http.post('/publish/a', 'x', { 'respcast-user': user })
+  expect([answer.status, server.core.counters.messagesPublished]).toEqual([status, published])
+})
+
 describe('An Idempotency-Key', () => {
   test('has a message published once, also over two connections', async () => {
     const [server, http] = await withToken()

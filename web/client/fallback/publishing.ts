@@ -1,11 +1,11 @@
+import { OTHER_USER, USER_HEADER } from '../../../shared/expected-user.ts'
 import { isError } from '../../../shared/resp/types.ts'
 import type { RespValue } from '../../../shared/resp/types.ts'
 import { RETRY_WINDOW_HEADER } from '../../../shared/retry-window.ts'
 import { isTemporaryError } from '../../../shared/temporary-error.ts'
 import type { Command } from '../imitation/commands.ts'
 import { pushOf } from '../imitation/replies.ts'
-import { blocksOf, linesOf } from './event-blocks.ts'
-import { field, percentEncoded, refusalOf, type EventData } from './http-format.ts'
+import { percentEncoded, refusalOf } from './http-format.ts'
 
 /** What requests need of their socket. */
 export interface PublisherHost {
@@ -24,8 +24,6 @@ export class Publisher {
   /** The user that the stream was accepted as; a byte string. */
   user: string | undefined
   readonly #host: PublisherHost
-  /** The client has asked for the window, and a publish has failed since: the next one may have waited for long. */
-  #isResending = false
   /** What the client was last told; undefined until it asks. */
   #windowMs: number | undefined
 
@@ -35,24 +33,19 @@ export class Publisher {
 
   async publish({ id, channel, payload }: Command<'publish'>): Promise<void> {
     const host = this.#host
-    if (this.#isResending && host.login().credentials === 'include') {
-      // Each request logs in with the cookie of the moment, which may be another user's by now.
-      const user = await this.#cookieUser().catch(() => undefined)
-      if (user === undefined || user !== this.user) {
-        host.reply(NOT_PUBLISHED)
-        if (user !== undefined) host.lose()
-        return
-      }
-    }
     try {
       const response = await this.#post(`/${percentEncoded(channel)}`, payload, id)
       const reply = response.ok ? await receiversOf(response) : await errorOf(response)
+      if (isError(reply) && reply.message.startsWith(OTHER_USER)) {
+        // The next stream is accepted as the new user, which drops the outbox.
+        host.reply(NOT_PUBLISHED)
+        return host.lose()
+      }
       // Only these two answers are known to come from the code that sets the header.
       const hasRun = !isError(reply) || reply.message.startsWith('TRYAGAIN unknown whether')
       const hasOutbox = this.#windowMs !== undefined
       if (hasOutbox && id !== undefined && hasRun && windowOf(response) !== this.#windowMs)
         this.#pushWindow(response)
-      this.#isResending = hasOutbox && isError(reply)
       host.reply(reply)
     } catch {
       // Whether it was published is unknown, as with a WebSocket that breaks.
@@ -79,35 +72,20 @@ export class Publisher {
 
   #post(path: string, body: Uint8Array | string, id: string | undefined): Promise<Response> {
     const { headers, credentials } = this.#host.login()
+    // Each request logs in with the cookie of the moment. The probe is exempt, because an older server may not allow the header.
+    const user =
+      id !== undefined && path !== '' && credentials === 'include' ? this.user : undefined
     return fetch(this.#host.at('publish') + path, {
       method: 'POST',
       headers: {
         ...headers,
         ...(id !== undefined && { 'idempotency-key': id }),
+        ...(user !== undefined && { [USER_HEADER]: percentEncoded(user) }),
         ...(typeof body === 'string' && { 'content-type': 'application/json' }),
       },
       credentials,
       body: body as Uint8Array<ArrayBuffer> | string,
     })
-  }
-
-  /** Opens a stream without names, only to read whom it is accepted as. */
-  async #cookieUser(): Promise<string | undefined> {
-    const stream = new AbortController()
-    try {
-      const { ok, body } = await fetch(`${this.#host.at('events')}?login`, {
-        ...this.#host.login(),
-        signal: stream.signal,
-      })
-      if (!ok || !body) return undefined
-      for await (const block of blocksOf(body)) {
-        const data = JSON.parse(linesOf(block, 'data: ')[0] ?? '{}') as EventData
-        if (data['about'] === 'accepted') return field(data, 'user')
-      }
-      return undefined
-    } finally {
-      stream.abort()
-    }
   }
 }
 

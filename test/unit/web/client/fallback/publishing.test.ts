@@ -45,6 +45,8 @@ async function publish(
     if (url.endsWith('/publish')) return (probes.length > 1 ? probes.shift() : probes[0])?.()
     if (url.includes('/events') && cookieUser === 'jwt:42') return stream(url, init)
     if (url.includes('/events')) return streamOf(cookieUser)
+    const user = decodeURIComponent(init.headers['respcast-user'] ?? cookieUser)
+    if (user !== cookieUser) return error(409, 'OTHERUSER another user', {})()
     keys.push(init.headers['idempotency-key'])
     const answer = answers.shift() ?? json({ receivers: 1 })
     if (answer === SIGNS_IN) cookieUser = 'jwt:7'
