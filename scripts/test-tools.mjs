@@ -103,7 +103,9 @@ const release = [
   program('cc', 'gcc libc6-dev'),
   file('/usr/include/hiredis/hiredis.h', 'libhiredis-dev'),
   file('/usr/include/openssl/ssl.h', 'libssl-dev'),
-  ...['django', 'jwt', 'redis', 'yaml'].map((module) => python(module, `python3-${module}`)),
+  ...['django', 'flask', 'jwt', 'redis', 'yaml'].map((module) =>
+    python(module, `python3-${module}`),
+  ),
   { name: "Ruby's jwt", isPresent: () => runs('ruby', '-rjwt', '-e', ''), debian: 'ruby ruby-jwt' },
   program('php', 'php-cli'),
   program('javac', 'default-jdk-headless'),

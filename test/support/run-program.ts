@@ -1,4 +1,4 @@
-import { spawn, type ChildProcess } from 'node:child_process'
+import { spawn, type ChildProcess, type SpawnOptions } from 'node:child_process'
 
 /** A program that was started. */
 export interface Running {
@@ -10,8 +10,13 @@ export interface Running {
 }
 
 /** Starts a program. @param input Its standard input, which then ends. */
-export function runProgram(program: string, args: readonly string[], input = ''): Running {
-  const child = spawn(program, args, { stdio: ['pipe', 'pipe', 'pipe'] })
+export function runProgram(
+  program: string,
+  args: readonly string[],
+  input = '',
+  options: Pick<SpawnOptions, 'cwd' | 'env'> = {},
+): Running {
+  const child = spawn(program, args, { ...options, stdio: ['pipe', 'pipe', 'pipe'] })
   let text = ''
   child.stdout.on('data', (chunk: Buffer) => (text += chunk.toString('latin1')))
   child.stderr.on('data', (chunk: Buffer) => (text += chunk.toString('latin1')))

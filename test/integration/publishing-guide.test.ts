@@ -1,0 +1,203 @@
+import { once } from 'node:events'
+import { readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { connect, createServer, type AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { runInNewContext } from 'node:vm'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { connectBrowser } from '../support/browser-client.ts'
+import { blockUnder } from '../support/doc-block.ts'
+import { folderWith } from '../support/folder.ts'
+import { freePort } from '../support/free-port.ts'
+import { namedBlock } from '../support/named-blocks.ts'
+import { DEFAULT_USER, opener } from '../support/opened.ts'
+import { ROOT } from '../support/process.ts'
+import { eventually } from '../support/real-fleet.ts'
+import { endProgram } from '../support/run-program.ts'
+import { TEST_AUDIENCE, TEST_ISSUER, TEST_SECRET } from '../support/server.ts'
+import { assertEndpoint, blocks, newSecret, PAGE, start } from './publishing-guide.suite.ts'
+
+const open = opener()
+
+/** Stands in for `pg`, since this tier has no database. It takes the columns and the unique key from the program's SQL. */
+const PG = String.raw`
+import { writeFileSync } from 'node:fs'
+const table = []
+let unique
+const names = (pattern, sql) => pattern.exec(sql)[1].split(', ')
+class Pool {
+  on() { return this }
+  async query(sql, values) {
+    if (sql.startsWith('CREATE')) return void (unique = names(/UNIQUE \((.*?)\)/, sql))
+    if (names(/ON CONFLICT \((.*?)\) DO UPDATE/, sql).join() !== unique.join()) throw new Error('no such key')
+    const given = Object.fromEntries(names(/messages \((.*?)\)/, sql).map((name, at) => [name, values[at] ?? null]))
+    let row = table.find((old) => unique.every((name) => given[name] !== null && old[name] === given[name]))
+    if (!row) table.push((row = { seq: table.length + 1, ...given }))
+    writeFileSync('rows.json', JSON.stringify(table.map(({ author, id, room, text }) => [author, id, room, text])))
+    return { rows: [Object.fromEntries(names(/RETURNING (.*)/, sql).map((name) => [name, row[name]]))] }
+  }
+}
+export default { Pool }
+`
+
+/** A folder in which programs find their packages. */
+function project(files: Readonly<Record<string, string>>): string {
+  const folder = folderWith(files)
+  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'), 'junction')
+  return folder
+}
+
+/** A server with the guide's rules for workers, and a folder with the worker. */
+async function startWorkers() {
+  const lines = blocks('conf').join('').split('\n')
+  const valuesOf = (name: string): string[][] =>
+    lines.filter((line) => line.startsWith(`${name} `)).map((line) => line.split(' ').slice(1))
+  const server = await open.server({
+    directives: {
+      history: valuesOf('history'),
+      presence: valuesOf('presence'),
+      'notify-events': valuesOf('notify-events'),
+      user: [DEFAULT_USER, ['backend', 'on', '>secret', '&*', '+@connection', '+xread']],
+    },
+  })
+  const admin = await open.tcp(server)
+  const folder = project({ 'backend-password': 'secret\n' })
+
+  function startWorker(channel: string, port = server.port) {
+    const program = namedBlock(PAGE, 'worker.mjs')
+      .replace("'redis'", "'@redis/client'")
+      .replace('6380', `${port}`)
+      .replace('sleep(1000)', 'sleep(10)')
+    writeFileSync(join(folder, 'worker.mjs'), program)
+    return start(process.execPath, ['worker.mjs', channel], '', { cwd: folder })
+  }
+
+  async function run(...commands: string[]): Promise<void> {
+    for (const command of commands) admin.command(...command.split(' '))
+    admin.command('PING')
+    expect(await admin.takeUntil('+PONG\r\n')).not.toMatch(/^-/m)
+  }
+
+  /** Waits until the number of blocked reads is this. A worker that reads again has stored its position. */
+  const blocked = (count: number) => eventually(() => server.core.clients.blocked.size).toBe(count)
+  return { server, startWorker, run, blocked }
+}
+
+describe(PAGE, () => {
+  test('has a plugin that replaces and rejects messages', async () => {
+    const server = await open.server()
+    const port = await freePort()
+    const program = blockUnder(PAGE, 'Check a message in the plugin')
+      .replace("'respcast'", `'${pathToFileURL(join(ROOT, 'dist/server/embed.js')).href}'`)
+      .replace('port: 8080', `port: ${port}, host: '127.0.0.1'`)
+    const cwd = project({
+      'app.mjs': `${program}console.log('listening')`,
+      'jwt-secret': TEST_SECRET.toString(),
+      'respcast.conf': `port 0\njwt-issuer ${TEST_ISSUER}\njwt-audience ${TEST_AUDIENCE}\njwt-secret-file jwt-secret\n`,
+    })
+    const app = start(process.execPath, ['app.mjs'], '', { cwd })
+    await eventually(() => app.output()).toContain('listening')
+    const token = await server.mint('42', { channels: ['room:7'] })
+    const client = connectBrowser(`ws://127.0.0.1:${port}/ws`, { token })
+    onTestFinished(() => client.close())
+    const received: string[] = []
+    await client.subscribe('room:7', (message) => void received.push(message.text())).ready
+
+    await expect(client.publish('room:7', ' ')).rejects.toMatchObject({ prefix: 'REJECTED' })
+    await client.publish('room:7', ' hello ')
+    await eventually(() => received).toEqual(['{"author":"42","text":"hello"}'])
+  })
+
+  test('has an endpoint for Node.js that rejects forged calls and stores a repeat once', async () => {
+    const cwd = project({ 'pg.mjs': PG, 'hook-secret': `${newSecret()}\n` })
+    await assertEndpoint(open, {
+      folder: cwd,
+      launch: (port, env) => {
+        const program = namedBlock(PAGE, 'hook.mjs').replace("'pg'", "'./pg.mjs'")
+        writeFileSync(join(cwd, 'hook.mjs'), program.replace('3000', `${port}`))
+        return start(process.execPath, ['hook.mjs'], '', { cwd, env })
+      },
+      rows: (): unknown => JSON.parse(readFileSync(join(cwd, 'rows.json'), 'utf8')),
+    })
+  })
+
+  test.each([
+    ['room:7', []],
+    ['room:8', [expect.stringMatching(/^Not sent: .*NOPERM/)]],
+  ])('has a page that publishes with retry, for a token with %s', async (channel, expected) => {
+    const server = await open.server()
+    const token = await server.mint('42', { channels: [channel] })
+    const client = connectBrowser(server.wsUrl, { token })
+    onTestFinished(() => client.close())
+    await client.connect()
+    const shown: string[] = []
+    await runInNewContext(`(async () => {${blockUnder(PAGE, 'Publish once')}})()`, {
+      client,
+      show: (text: string) => shown.push(text),
+    })
+    expect(shown).toEqual(expected)
+    expect(server.core.counters.messagesPublished).toBe(1 - expected.length)
+  })
+
+  test('has a worker that resumes after its restart and after a gap', async () => {
+    const { startWorker, run, blocked } = await startWorkers()
+    /** Runs the worker until it has caught up, and kills it. */
+    async function catchUp(): Promise<string> {
+      const worker = startWorker('room:7')
+      await blocked(1)
+      await endProgram(worker)
+      await blocked(0)
+      return worker.output()
+    }
+
+    await run('PUBLISH room:7 a', 'PUBLISH room:7 b')
+    expect(await catchUp()).toBe('- a\n- b\n')
+    await run('PUBLISH room:7 c')
+    expect(await catchUp()).toBe('- c\n')
+    await run('PUBLISH room:7 lost', 'XTRIM room:7 MAXLEN 0', 'PUBLISH room:7 d')
+    expect(await catchUp()).toBe('messages were lost\n- d\n')
+  })
+
+  test('has a worker that continues after TRYAGAIN and after a lost connection', async () => {
+    const { server, startWorker, run, blocked } = await startWorkers()
+    // A standalone server never answers TRYAGAIN, so a proxy does, to the first read.
+    let hasFailed = false
+    const proxy = createServer((near) => {
+      const far = connect(server.port, '127.0.0.1').on('error', () => near.destroy())
+      far.pipe(near).on('error', () => {})
+      near.on('close', () => far.destroy())
+      near.on('data', (chunk: Buffer) => {
+        if (hasFailed || !chunk.includes('XREAD')) return void far.write(chunk)
+        hasFailed = true
+        near.write('-TRYAGAIN history is not available\r\n')
+      })
+    })
+    await once(proxy.listen(0, '127.0.0.1'), 'listening')
+    onTestFinished(() => void proxy.close())
+    const worker = startWorker('room:7', (proxy.address() as AddressInfo).port)
+    const work = () => worker.output().match(/^- .*/gm)
+
+    await blocked(1)
+    await run('PUBLISH room:7 a')
+    await eventually(work).toEqual(['- a'])
+    await run('CLIENT KILL USER backend', 'PUBLISH room:7 b')
+    await eventually(work).toEqual(['- a', '- b'])
+    expect(worker.output()).toContain('TRYAGAIN')
+  })
+
+  test('has a worker that reads earlier events from the feed', async () => {
+    const { server, startWorker } = await startWorkers()
+    const page = await open.session(server, '42', { channels: ['room:7'] })
+    page.command('SUBSCRIBE', 'room:7')
+    await page.takeUntil(':1\r\n')
+
+    const worker = startWorker('__respcast__:events')
+    const events = () =>
+      (worker.output().match(/\{.*\}/g) ?? []).map((json): unknown => JSON.parse(json))
+    await eventually(events).toMatchObject([
+      { type: 'connect', user: 'jwt:42', transport: 'websocket' },
+      { type: 'occupied', channel: 'room:7' },
+      { type: 'join', channel: 'room:7', user: 'jwt:42' },
+    ])
+  })
+})
