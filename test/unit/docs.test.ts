@@ -153,7 +153,7 @@ describe('docs/security.md', () => {
 
   test('has a row for each requirement, in order', () => {
     expect(rows.map(([, number]) => Number(number))).toEqual(
-      Array.from({ length: 56 }, (_, at) => at + 1),
+      Array.from({ length: 61 }, (_, at) => at + 1),
     )
   })
 
