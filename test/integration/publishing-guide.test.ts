@@ -91,12 +91,12 @@ describe(PAGE, () => {
       .replace("'respcast'", `'${pathToFileURL(join(ROOT, 'dist/server/embed.js')).href}'`)
       .replace('port: 8080', `port: ${port}, host: '127.0.0.1'`)
     const cwd = project({
-      'app.mjs': `${program}console.log('listening')`,
+      'app.mjs': `${program}console.log('started')`,
       'jwt-secret': TEST_SECRET.toString(),
       'respcast.conf': `port 0\njwt-issuer ${TEST_ISSUER}\njwt-audience ${TEST_AUDIENCE}\njwt-secret-file jwt-secret\n`,
     })
     const app = start(process.execPath, ['app.mjs'], '', { cwd })
-    await eventually(() => app.output()).toContain('listening')
+    await eventually(() => app.output()).toContain('started')
     const token = await server.mint('42', { channels: ['room:7'] })
     const client = connectBrowser(`ws://127.0.0.1:${port}/ws`, { token })
     onTestFinished(() => client.close())
