@@ -36,7 +36,9 @@ export class HookEndpoint {
     if (statusCode === 200) return parse(await read(body, ANSWER_BYTES + 2 * request.length))
     await body.dump()
     if (statusCode === 204) return undefined
-    throw new Error(`unexpected HTTP status ${statusCode}, expected 200 or 204`)
+    const hint =
+      statusCode === 401 || statusCode === 403 ? '; does the endpoint have the same secret?' : ''
+    throw new Error(`unexpected HTTP status ${statusCode}, expected 200 or 204${hint}`)
   }
 
   async close(): Promise<void> {
