@@ -72,8 +72,12 @@ export function readStreams(
 function firstIndexOf(tail: Tail, start: Start, head: Position): number | Position {
   if ('last' in start) return Math.max(0, tail.length - start.last)
   const isIssued = comparePositions(start, head) <= 0
-  const after = isIssued ? tail.search((message) => comparePositions(message, start) > 0) : 0
-  const isUnbroken = (tail.at(after) ?? head).epoch === start.epoch
+  // Numbers continue across epochs, and a follower's resume position has the current epoch even among older messages.
+  const isCurrent = start.epoch === head.epoch
+  const isAfter = (message: Position): boolean =>
+    isCurrent ? message.number > start.number : comparePositions(message, start) > 0
+  const after = isIssued ? tail.search(isAfter) : 0
+  const isUnbroken = isCurrent || (tail.at(after) ?? head).epoch === start.epoch
   if (isIssued && isUnbroken && tail.floor <= start.number) return after
   const aboveFloor = tail.search(({ number }) => number > tail.floor)
   const next = tail.at(Math.max(after, aboveFloor))
