@@ -19,6 +19,8 @@ type Ids = Map<string, Used>
 export class MemoryIds {
   readonly #users = new Map<string, Ids>()
   #rotation = this.#users.entries()
+  /** A sample alone would miss a few busy users among many quiet ones. */
+  #largest: Ids = new Map()
   #size = 0
 
   get size(): number {
@@ -72,13 +74,19 @@ export class MemoryIds {
     while (own.size >= limits.maxIdsPerUser) this.#evict(own, once)
     while (this.#size >= limits.maxIds) {
       const others = Array.from({ length: SAMPLED_USERS }, () => this.#nextUser(nowMs) ?? own)
-      const largest = others.reduce((most, ids) => (ids.size > most.size ? ids : most), own)
+      for (const ids of others) this.#measure(ids)
+      const largest = this.#largest.size > own.size ? this.#largest : own
       if (this.#size >= limits.maxIds) this.#evict(largest, once)
     }
     const used = { digest, endsMs: nowMs + limits.windowMs, answers: [undefined] }
     this.#users.set(user, own.set(id, used))
     this.#size++
+    this.#measure(own)
     return used
+  }
+
+  #measure(ids: Ids): void {
+    if (ids.size > this.#largest.size) this.#largest = ids
   }
 
   /** The ids of the next user in rotation, without the expired ones. */

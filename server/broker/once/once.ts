@@ -4,7 +4,7 @@ import type { PublishAnswer } from '../answer.ts'
 
 export const KEY_REUSED = 'KEYREUSED this id was already used for a different message'
 
-/** A full store evicts from the user with the most ids among the publisher and this many others. */
+/** A full store evicts from the user with the most ids among the publisher, the largest one seen so far, and this many others. */
 export const SAMPLED_USERS = 4
 
 export interface IdLimits {

@@ -22,6 +22,7 @@ const SWEPT_IDS = 32
  * | field             | value                                                                 |
  * | ----------------- | --------------------------------------------------------------------- |
  * | `format`, `total` | the layout, and the number of ids                                     |
+ * | `largest`         | the user with the most ids seen so far, whom a sample could miss      |
  * | `i<id>`           | `<end of its window> <digest>`, then ` <index>=<receivers>` for each  |
  * | `u<user>`         | `<first> <next>`: the range of its slots                              |
  * | `s<user><n>`      | `<end of its window> i<id>`, oldest first                             |
@@ -35,7 +36,7 @@ local user, field, digest, index, action, channel, payload, noteChannel, note = 
 local window, most, mostOfUser, adjustment = tonumber(ARGV[10]), tonumber(ARGV[11]), tonumber(ARGV[12]), tonumber(ARGV[13])
 local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
-local format, total, head, tail, known = unpack(redis.call('HMGET', ids, 'format', 'total', 'head', 'tail', field))
+local format, total, head, tail, largest, known = unpack(redis.call('HMGET', ids, 'format', 'total', 'head', 'tail', 'largest', field))
 if format and format ~= '${FORMAT}' then
   return redis.error_reply('ERR publish ids have format ' .. format .. ', and this gateway supports only format ${FORMAT}: upgrade it')
 end
@@ -64,7 +65,7 @@ if isKnown then
   return {${OUTCOMES.first}, receivers}
 end
 
-total, head, tail = tonumber(total) or 0, tonumber(head) or 0, tonumber(tail) or 0
+total, head, tail, largest = tonumber(total) or 0, tonumber(head) or 0, tonumber(tail) or 0, largest or user
 local evicted = 0
 local function rangeOf(owner)
   local first, stop = string.match(redis.call('HGET', ids, 'u' .. owner) or '', '^(%d+) (%d+)$')
@@ -113,13 +114,13 @@ end
 for _ = 1, math.min(sizeOf(user) - mostOfUser + 1, ${SWEPT_IDS}) do dropOldest(user, math.huge) end
 for _ = 1, ${SWEPT_IDS} do
   if total < most then break end
-  local largest, largestSize = user, sizeOf(user)
+  local largestSize = sizeOf(largest)
   for _ = 1, ${SAMPLED_USERS} do
     local due, owner = peek()
     local size = due and rotate(owner, due) or 0
     if size > largestSize then largest, largestSize = owner, size end
   end
-  dropOldest(largest, math.huge)
+  dropOldest(largestSize > sizeOf(user) and largest or user, math.huge)
 end
 
 local first, stop = rangeOf(user)
@@ -128,8 +129,9 @@ if not first then
   first, stop = 0, 0
   enqueue(user, ends)
 end
+if largest ~= user and stop - first >= sizeOf(largest) then largest = user end
 redis.call('HSET', ids, field, ends .. ' ' .. digest .. answer, 's' .. user .. stop, ends .. ' ' .. field,
-  'u' .. user, first .. ' ' .. (stop + 1), 'format', '${FORMAT}', 'total', total + 1, 'head', head, 'tail', tail)
+  'u' .. user, first .. ' ' .. (stop + 1), 'format', '${FORMAT}', 'total', total + 1, 'head', head, 'tail', tail, 'largest', largest)
 return {${OUTCOMES.first}, receivers, evicted}
 `)
 

@@ -74,7 +74,9 @@ async function inspect() {
   expect(number('total')).toBe(slots.length)
   const queue = range(number('head'), number('tail')).map((at) => `q${at}`)
   expect(named(/^q/).toSorted()).toEqual(queue.toSorted())
-  expect(queue.map((name) => hash.get(name)?.split(' ')[1] ?? '').toSorted()).toEqual(users.toSorted())
+  expect(queue.map((name) => hash.get(name)?.split(' ')[1] ?? '').toSorted()).toEqual(
+    users.toSorted(),
+  )
   const removable = new Set(slots.map((slot) => hash.get(slot)))
   const endOf = (field: string) => Number.parseInt(hash.get(field) ?? '', 10)
   expect(named(/^i/).filter((field) => !removable.has(`${endOf(field)} ${field}`))).toEqual([])
@@ -120,7 +122,7 @@ test.each([
     evictions += evicted
     expect(total).toBeLessThanOrEqual(row.maxIds)
     expect(largest).toBeLessThanOrEqual(row.maxIdsPerUser)
-    expect(fields).toBeLessThanOrEqual(6 * row.maxIds + 4)
+    expect(fields).toBeLessThanOrEqual(6 * row.maxIds + 5)
   }
   expect(evictions > 0).toBe(row.evicts)
 })
@@ -134,14 +136,25 @@ test('quiet users keep their ids while busy ones fill the store', async () => {
   expect((await inspect()).total).toBe(100)
 })
 
+test('quiet users take their room in a full store from the few busy ones', async () => {
+  const limits = { windowMs: WINDOW_MS, maxIds: 900, maxIdsPerUser: 450 }
+  for (let id = 0; id < 900; id++) await publish(limits, `busy ${id % 2}`, `${id}`)
+  for (let at = 0; at < 600; at++) await publish(limits, `quiet ${at >> 1}`, `${at}`)
+  const { live } = await inspect()
+  const kept = Array.from({ length: 600 }, (_, at) =>
+    live.has(fieldOf(`quiet ${at >> 1}`, `${at}`)),
+  )
+  expect(kept.filter(Boolean)).toHaveLength(600)
+})
+
 test('users that never return are removed, with and without expiry', async () => {
   const limits = { windowMs: WINDOW_MS, maxIds: 200, maxIdsPerUser: 10 }
   for (let user = 0; user < 1_500; user++) await publish(limits, `${user}`, '1')
   expect((await inspect()).fields).toBeLessThanOrEqual(5 * limits.maxIds)
   nowMs += WINDOW_MS
   for (let id = 0; id < 20; id++) await publish(limits, 'last', `${id}`)
-  // Ten ids with their slots, one user with its queue entry, and four counters.
-  expect(await inspect()).toMatchObject({ total: 10, fields: 26 })
+  // Ten ids with their slots, one user with its queue entry, and five fields of the store.
+  expect(await inspect()).toMatchObject({ total: 10, fields: 27 })
 })
 
 test('shrinks to lowered limits', async () => {

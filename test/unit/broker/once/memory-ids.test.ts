@@ -83,6 +83,15 @@ test('busy users of a full store cannot evict the ids of quiet ones', () => {
   for (let i = 0; i < 20; i++) expect(bed.send({ user: `quiet${i}` })).toBe(`repeat ${i + 1}`)
 })
 
+test('quiet users take their room in a full store from the few busy ones', () => {
+  const bed = new Bed()
+  const limits = { ...LIMITS, maxIds: 900, maxIdsPerUser: 450 }
+  for (let i = 0; i < 900; i++) bed.send({ limits, user: `busy${i % 2}`, id: `${i}` })
+  const quiet = Array.from({ length: 600 }, (_, i) => ({ limits, user: `${i >> 1}`, id: `${i}` }))
+  for (const message of [...quiet, ...quiet]) bed.send(message)
+  expect(bed.published).toBe(1_500)
+})
+
 test('removes the expired ids of users who never return', () => {
   const bed = new Bed()
   for (let i = 0; i < 1_000; i++) bed.send({ user: `${i}`, nowMs: i * 100 })
