@@ -2,9 +2,11 @@ import type { Oracle, OracleIdentity } from '../support/oracle.ts'
 import { connectControl, connectPeer, Session, type Control } from '../support/oracle-session.ts'
 import { connectWebSocketPeer } from '../support/oracle-websocket.ts'
 import { startServer, type TestGateway } from '../support/server.ts'
+import { bulk } from '../support/transcript-frames.ts'
 import { escapeBytes, type Transcript, type TranscriptStep } from '../support/transcript.ts'
 import { parseReply, stringsOf } from '../support/transcript-values.ts'
 import { normalise } from './normalise.ts'
+import { OWN_COMMANDS } from './rules-tables.ts'
 import { applyRules, ruleNamed } from './rules.ts'
 
 /** Where one connection got different bytes. */
@@ -126,6 +128,14 @@ export function withDeviation(
   return applyRules(identity, theirs)
 }
 
+/** A list of command names without those that Redis does not have. */
+function withoutOwnCommands({ commands }: TranscriptStep, answer: string): string {
+  const isList = commands.length === 1 && /^(ACL CAT|COMMAND LIST) /.test(commands.flat().join(' '))
+  const own = isList ? OWN_COMMANDS.map(bulk).filter((name) => answer.includes(name)) : []
+  const rest = own.reduce((text, name) => text.replace(name, ''), answer)
+  return rest.replace(/^\*(\d+)/, (_all, count: string) => `*${Number(count) - own.length}`)
+}
+
 /** Differences of a step, after rules and normalisations. */
 export function differences(
   identity: OracleIdentity,
@@ -136,7 +146,7 @@ export function differences(
   const found: Omit<Difference, 'at' | 'source'>[] = []
   for (const peer of new Set([...theirs.keys(), ...ours.keys()])) {
     const expected = normalise(withDeviation(identity, step, peer, theirs.get(peer) ?? ''))
-    const answer = normalise(ours.get(peer) ?? '')
+    const answer = normalise(withoutOwnCommands(step, ours.get(peer) ?? ''))
     if (expected === answer) continue
     found.push({ peer, oracle: escapeBytes(expected), respcast: escapeBytes(answer) })
   }

@@ -8,11 +8,12 @@ export const OWN_COMMANDS: readonly string[] = [
   'xsubscribe',
   'xunsubscribe',
   'xposition',
+  'xpublish',
   'presence',
 ]
 
 /** Stream commands that take a channel where Redis takes a key: the rule `history-takes-channels`. */
-export const CHANNELS_FOR_KEYS: readonly string[] = ['xrange', 'xrevrange', 'xtrim']
+export const CHANNELS_FOR_KEYS: readonly string[] = ['xrange', 'xrevrange', 'xread', 'xtrim']
 
 /** A flag that the oracle reports of commands and Respcast does not. */
 export interface FlagDifference {
@@ -23,6 +24,7 @@ export interface FlagDifference {
 
 /** Where COMMAND INFO differs from the oracle's: Respcast follows Redis 8.0. */
 export const FLAG_DIFFERENCES: readonly FlagDifference[] = [
+  { flag: 'movablekeys', commands: ['xread'], holds: () => true },
   {
     flag: 'no_multi',
     commands: ['multi', 'watch', 'client|reply'],
@@ -201,6 +203,7 @@ export const DOCS_DIFFERENCES: ReadonlyMap<
   ],
   ['xrange', { fields: ['history', 'arguments'], reason: 'takes a channel, not a key' }],
   ['xrevrange', { fields: ['history', 'arguments'], reason: 'takes a channel, not a key' }],
+  ['xread', { fields: ['arguments'], reason: 'takes channels, not keys' }],
   ['xtrim', { fields: ['history', 'arguments'], reason: 'takes a channel, not a key' }],
   ['cluster|setslot', { fields: ['history', 'arguments'], reason: 'Valkey 8.0 added TIMEOUT' }],
   [
