@@ -93,6 +93,12 @@ export const PROGRAMS = {
       file: 'test/chaos/follow/run.ts',
     },
     {
+      name: 'publish',
+      summary: 'publishing with retry while connections and gateways fail',
+      file: 'test/chaos/publish/run.ts',
+      steps: ['server', 'client', 'page', 'console'],
+    },
+    {
       name: 'client',
       summary: 'the client library against a model of its contract',
       file: 'test/property/client-model/run.ts',

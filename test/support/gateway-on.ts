@@ -30,7 +30,10 @@ export function untilReady({ adminPort }: TestGateway): Promise<void> {
 export type Caller = (...command: string[]) => Promise<Plain>
 
 /** A RESP2 connection that closes when the test ends. */
-export async function callerAt({ port }: { readonly port: number }, token?: string): Promise<Caller> {
+export async function callerAt(
+  { port }: { readonly port: number },
+  token?: string,
+): Promise<Caller> {
   const client = await connectRaw(port)
   onTestFinished(() => client.destroy())
   const call: Caller = (...command) => ask(client, ...command)

@@ -32,7 +32,10 @@ async function subscriberAt({ port }: { readonly port: number }, ...command: str
 async function bedOn<T extends Topology>(starting: Promise<T>, directives: Directives = {}) {
   const upstream = await starting
   onTestFinished(() => upstream.stop())
-  const [a, b] = await Promise.all([gatewayOn(upstream, directives), gatewayOn(upstream, directives)])
+  const [a, b] = await Promise.all([
+    gatewayOn(upstream, directives),
+    gatewayOn(upstream, directives),
+  ])
   const token = await tokenOf('ann')
   const [atA, atB] = [await callerAt(a, token), await callerAt(b, token)]
   const native = await subscriberAt({ port: await upstream.portFor(IDS) }, 'PSUBSCRIBE', '[rcn]*')
@@ -146,7 +149,8 @@ describe('an id is published once', () => {
   test('only at each gateway with upstream-control no, which reports no retry window', async () => {
     const bed = await bedOn(startStandalone(), { 'upstream-control': 'no' })
     const { upstream, a, atA, atB, delivered } = bed
-    for (const call of [atA, atA, atB, atB]) expect(await call('XPUBLISH', '1', 'chat', 'x')).toBe(1)
+    for (const call of [atA, atA, atB, atB])
+      expect(await call('XPUBLISH', '1', 'chat', 'x')).toBe(1)
     await eventually(() => a.core.counters.messagesPublished).toBe(1)
     expect(await delivered()).toEqual(['x', 'x'])
     const connection = await LineConnection.open(a.port)
@@ -209,7 +213,11 @@ test('an Idempotency-Key holds across gateways', async () => {
     expect(answer.headers['respcast-retry-window']).toBe('300000')
     return [answer.status, answer.headers['idempotent-replayed'], answer.json]
   }
-  const reused = [422, undefined, { error: expect.objectContaining({ code: 'KEYREUSED' }) as unknown }]
+  const reused = [
+    422,
+    undefined,
+    { error: expect.objectContaining({ code: 'KEYREUSED' }) as unknown },
+  ]
   expect(await post(a, 'k', '/publish/chat', '1')).toEqual([200, undefined, { receivers: 1 }])
   expect(await post(b, 'k', '/publish/chat', '1')).toEqual([200, 'true', { receivers: 1 }])
   expect(await post(b, 'k', '/publish/chat', '2')).toEqual(reused)

@@ -1,0 +1,123 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Redis } from 'ioredis'
+import { Dice } from '../../support/dice.ts'
+import { waitUntil } from '../../support/topologies/ask-node.ts'
+import { check, type Published, type Violation } from './checker.ts'
+import { HOOKED_CHANNEL, PLAIN_CHANNEL, Publisher } from './publisher.ts'
+import { FAULTS, startStage, type OnEnd, type Site } from './stage.ts'
+
+const TICK_MS = 20
+
+/** Rounds that are added at most while no reply has been lost, which takes a stalled machine. */
+const MAX_EXTRA_ROUNDS = 5
+
+export interface PublishChaosOptions {
+  readonly seed: number
+  readonly gateways: number
+  readonly clients: number
+  /** Messages per second of all clients together. */
+  readonly rate: number
+  /** Names of {@link FAULTS}. Each round injects all of them. */
+  readonly faults: readonly string[]
+  readonly rounds: number
+  /** The mean time between faults. */
+  readonly restMs: number
+  /** The folder of the built server. */
+  readonly dist?: string | undefined
+  readonly tell?: (text: string) => void
+}
+
+export interface PublishReport {
+  readonly published: readonly Published[]
+  readonly arrived: number
+  readonly faults: number
+  /** Attempts to send a message that the subscriber already had, and so lost replies. */
+  readonly repeats: number
+  readonly violations: readonly Violation[]
+}
+
+/** Publishes with `retry` through gateways under faults, and checks what a subscriber at the upstream receives. */
+export async function publishChaos(options: PublishChaosOptions): Promise<PublishReport> {
+  const stops: (() => unknown)[] = []
+  try {
+    return await run(options, (stop) => stops.push(stop))
+  } finally {
+    for (const stop of stops.toReversed()) await stop()
+  }
+}
+
+async function run(options: PublishChaosOptions, onEnd: OnEnd): Promise<PublishReport> {
+  const { seed, clients, rate, rounds, restMs, tell = () => {} } = options
+  const dice = new Dice(seed)
+  const ownDice = (): Dice => new Dice(dice.below(2 ** 31))
+  const { upstream, sites, url } = await startStage(
+    options.gateways,
+    options.dist,
+    ownDice(),
+    onEnd,
+  )
+
+  const subscriber = new Redis({
+    host: upstream.host,
+    port: upstream.port,
+    retryStrategy: () => null,
+  })
+  onEnd(() => subscriber.disconnect())
+  const arrived: string[] = []
+  const known = new Set<string>()
+  subscriber.on('message', (_channel: string, payload: string) => {
+    arrived.push(payload)
+    known.add(payload)
+  })
+  await subscriber.subscribe(PLAIN_CHANNEL, HOOKED_CHANNEL)
+
+  let repeats = 0
+  const sending = (payload: string): void => void (repeats += Number(known.has(payload)))
+  const publishers: Publisher[] = []
+  while (publishers.length < clients) {
+    const token = await (sites[0] as Site).gateway.mint(`user${publishers.length}`)
+    const publisher = new Publisher(url, token, publishers.length, ownDice(), sending)
+    onEnd(() => publisher.client.close())
+    publishers.push(publisher)
+  }
+  const isOnline = (): boolean => publishers.every(({ client }) => client.state.status === 'online')
+  await waitUntil('all clients are online', isOnline, 60_000)
+
+  const pending: Promise<void>[] = []
+  const turns = ownDice()
+  // By ticks, not by the clock: a busy machine gets less load instead of a backlog.
+  const load = setInterval(() => {
+    for (let due = (rate * TICK_MS) / 1000; turns.unit() < due; due--) {
+      pending.push(turns.pick(publishers).publish())
+    }
+  }, TICK_MS)
+  onEnd(() => clearInterval(load))
+
+  let faults = 0
+  const roundsDue = (): number => rounds + (repeats === 0 ? MAX_EXTRA_ROUNDS : 0)
+  for (let round = 0; round < roundsDue(); round++) {
+    for (const name of options.faults) {
+      const fault = FAULTS[name]
+      if (fault === undefined) throw new Error(`unknown fault '${name}'`)
+      await sleep(dice.below(2 * restMs))
+      // A gateway that has just restarted may have no clients.
+      const busy = sites.filter(({ front }) => front.connectionCount > 0)
+      const site = dice.pick(busy.length > 0 ? busy : sites)
+      tell(`${name} at gateway ${sites.indexOf(site)}, with ${site.front.connectionCount} clients`)
+      await fault(site, dice, upstream)
+      faults++
+    }
+  }
+  clearInterval(load)
+  await Promise.all(pending)
+  // Its reply follows every message that has been published.
+  await subscriber.ping()
+  const published = publishers.flatMap((publisher) => publisher.published)
+  return {
+    published,
+    arrived: arrived.length,
+    faults,
+    repeats,
+    violations: check(published, arrived),
+  }
+}

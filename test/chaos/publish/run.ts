@@ -1,0 +1,85 @@
+/**
+ * Clients publish with `retry` through gateways, while connections drop and gateways are killed.
+ *
+ * `npm run chaos -- publish [--clients 500 --gateways 3 --rate 500 --rounds 10 --rest 1000 --seed 1]`, with a `valkey-server`. Each round injects
+ * the faults of `--fault drop,kill,cut-upstream,script-flush`. Exits with 1 if a guarantee is violated, or if no reply was lost.
+ *
+ * With `--mutants` it runs on copies of the server that check ids wrongly, and exits with 1 unless each delivers a message twice.
+ */
+import { parseArgs } from 'node:util'
+import { buildMutant, removeMutants } from '../mutants.ts'
+import { publishChaos, type PublishReport } from './publish-chaos.ts'
+import { FAULTS } from './stage.ts'
+
+const MUTANTS = [
+  {
+    name: 'ids are not checked',
+    file: 'server/broker/redis/once-script.js',
+    search: 'if first then return',
+    replace: 'if false then return',
+  },
+  {
+    name: 'each gateway has its own ids',
+    file: 'server/broker/redis/topology/shared-upstream.js',
+    search: 'if (!this.sharesIds)',
+    replace: 'if (true)',
+  },
+]
+
+const { values } = parseArgs({
+  options: {
+    clients: { type: 'string', default: '500' },
+    gateways: { type: 'string', default: '3' },
+    rate: { type: 'string', default: '500' },
+    fault: { type: 'string', default: Object.keys(FAULTS).join() },
+    rounds: { type: 'string', default: '10' },
+    rest: { type: 'string', default: '1000' },
+    seed: { type: 'string', default: '1' },
+    mutants: { type: 'boolean', default: false },
+  },
+})
+
+const options = {
+  seed: Number(values.seed),
+  gateways: Number(values.gateways),
+  clients: Number(values.clients),
+  rate: Number(values.rate),
+  faults: values.fault.split(','),
+  rounds: Number(values.rounds),
+  restMs: Number(values.rest),
+  tell: (text: string) => console.log(`${(performance.now() / 1000).toFixed(1)} s  ${text}`),
+}
+
+function print({ published, arrived, faults, repeats, violations }: PublishReport): void {
+  const outcomes = published.map(({ outcome }) =>
+    typeof outcome === 'object'
+      ? `${outcome.reason}, ${outcome.mayBePublished ? 'maybe' : 'not'} published`
+      : `${outcome}`,
+  )
+  console.log(
+    `faults ${faults}, messages ${published.length}, arrived ${arrived}, repeats ${repeats}`,
+  )
+  for (const outcome of new Set(outcomes)) {
+    console.log(`  ${outcome}: ${outcomes.filter((one) => one === outcome).length}`)
+  }
+  console.log(`violations ${violations.length}`)
+  for (const { guarantee, payload } of violations.slice(0, 10))
+    console.log(`  ${guarantee}: ${payload}`)
+}
+
+let isPassed = true
+if (values.mutants) {
+  for (const [serial, mutant] of MUTANTS.entries()) {
+    const report = await publishChaos({ ...options, dist: buildMutant(mutant, serial) })
+    const isCaught = report.violations.some(({ guarantee }) => guarantee === 'at most once')
+    print(report)
+    console.log(`${isCaught ? 'caught' : 'MISSED'}: ${mutant.name}`)
+    isPassed &&= isCaught
+  }
+  removeMutants()
+} else {
+  const report = await publishChaos(options)
+  print(report)
+  isPassed = report.violations.length === 0 && report.repeats > 0
+}
+process.exit(isPassed ? 0 : 1)
