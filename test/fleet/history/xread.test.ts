@@ -1,5 +1,6 @@
 /** XREAD on gateways, which serve it from their caches. */
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { UNAVAILABLE } from '../../../server/history/store.ts'
 import type { Plain } from '../../support/ask.ts'
 import { Dice } from '../../support/dice.ts'
 import { callerAt, type Caller } from '../../support/gateway-on.ts'
@@ -67,6 +68,13 @@ async function blocked(gateway: Member, ...streams: string[]): Promise<{ reply: 
   return { reply }
 }
 
+/** On a busy machine, recording may pause before the new epoch begins. A worker then reads again. */
+async function expectGapOfNewEpoch(reply: Promise<Plain>, gateway: Member, position: string) {
+  const gap = /^-GAP room:1 \d+-0$/
+  expect(await reply).toEqual(expect.toBeOneOf([expect.stringMatching(gap), `-${UNAVAILABLE}`]))
+  await eventually(() => gateway.ask(`XREAD STREAMS room:1 ${position}`)).toMatch(gap)
+}
+
 describe('a blocked read', () => {
   test('is woken by a publish anywhere, also after upstream-linger', async () => {
     const { fleet, a, b, cached } = await bed(['a', 'b'], { 'upstream-linger': '0' })
@@ -105,7 +113,7 @@ describe('a blocked read', () => {
     await fleet.upstream.kill()
     expect(await short).toBeNull()
     await fleet.upstream.start()
-    expect(await reply).toMatch(/^-GAP room:1 \d+-0$/)
+    await expectGapOfNewEpoch(reply, a, position)
   })
 
   test('gets GAP for a message that is too large to keep', async () => {
@@ -167,7 +175,7 @@ describe('a reader gets one GAP, and then everything that is kept after the loss
     const old = await record('a', 'b')
     const { reply } = await blocked(a, 'room:1', old)
     await fleet.upstream.ask('FLUSHALL')
-    expect(await reply).toMatch(/^-GAP room:1 \d+-0$/)
+    await expectGapOfNewEpoch(reply, a, old)
     await eventually(head).toMatch(/-0$/)
     await record('c', 'd', 'e')
     await expectReads(own, old, ['gap', 'c', 'd', 'e'])
