@@ -124,25 +124,35 @@ async function deadHook({ port, pid }: GatewayProcess): Promise<void> {
     spread(await many(4_000, () => sleep(2).then(() => roundTrip(bystander, publish('plain')))))
   await latency(bystander, publish('plain'))
   console.log(`dead hook, idle: ${residentMb(pid)} MB; another channel: ${await paced()}`)
-  const load = { isOver: false, failures: 0 }
-  // Each publisher waits about a second after a failure.
-  const loops = clients.map(async (client, at) => {
-    await sleep(at / 2.5)
-    while (!load.isOver) {
-      client.command(...publish('dead')())
-      if (!(await client.takeLine()).startsWith('-TRYAGAIN')) throw new Error('it was published')
-      load.failures++
-      await sleep(500 + (at % 1_000))
+  // The same publishers on a channel without a hook show what their traffic costs by itself.
+  for (const [channel, reply, rounds] of [
+    ['plain', ':', 2],
+    ['dead', '-TRYAGAIN', 5],
+  ] as const) {
+    const load = { isOver: false, replies: 0 }
+    const loops = clients.map(async (client, at) => {
+      await sleep(at / 2)
+      while (!load.isOver) {
+        const period = sleep(2_000 + (at % 1_000))
+        client.command(...publish(channel)())
+        if (!(await client.takeLine()).startsWith(reply)) throw new Error('an unexpected reply')
+        load.replies++
+        await period
+      }
+    })
+    for (let round = 1; round <= rounds; round++) {
+      const [beganMs, cpu, replies] = [nowMs(), cpuSeconds(pid), load.replies]
+      const latencies = await paced()
+      const seconds = (nowMs() - beganMs) / 1_000
+      const rate = `${Math.round((load.replies - replies) / seconds)} replies a second`
+      const share = `${Math.round((100 * (cpuSeconds(pid) - cpu)) / seconds)} % of a core`
+      console.log(
+        `5,000 publishers to ${channel}: ${residentMb(pid)} MB, ${rate}, ${share}; another channel: ${latencies}`,
+      )
     }
-  })
-  for (let round = 1; round <= 4; round++) {
-    const latencies = await paced()
-    console.log(
-      `dead hook, round ${round}: ${residentMb(pid)} MB, ${load.failures} failures; another channel: ${latencies}`,
-    )
+    load.isOver = true
+    await Promise.all(loops)
   }
-  load.isOver = true
-  await Promise.all(loops)
 }
 
 async function withGateway(
