@@ -8,23 +8,9 @@
  */
 import { parseArgs } from 'node:util'
 import { buildMutant, removeMutants } from '../mutants.ts'
+import { PUBLISH_MUTANTS } from './mutants.ts'
 import { publishChaos, type PublishReport } from './publish-chaos.ts'
 import { FAULTS } from './stage.ts'
-
-const MUTANTS = [
-  {
-    name: 'ids are not checked',
-    file: 'server/broker/redis/once-script.js',
-    search: 'if first then return',
-    replace: 'if false then return',
-  },
-  {
-    name: 'each gateway has its own ids',
-    file: 'server/broker/redis/topology/shared-upstream.js',
-    search: 'if (!this.sharesIds)',
-    replace: 'if (true)',
-  },
-]
 
 const { values } = parseArgs({
   options: {
@@ -69,7 +55,7 @@ function print({ published, arrived, faults, repeats, violations }: PublishRepor
 
 let isPassed = true
 if (values.mutants) {
-  for (const [serial, mutant] of MUTANTS.entries()) {
+  for (const [serial, mutant] of PUBLISH_MUTANTS.entries()) {
     const report = await publishChaos({ ...options, dist: buildMutant(mutant, serial) })
     const isCaught = report.violations.some(({ guarantee }) => guarantee === 'at most once')
     print(report)

@@ -28,7 +28,7 @@ class Bed {
   }
 }
 
-test.each<[string, Partial<Once>, PublishAnswer | string]>([
+test.each<[string, Partial<Once>, number | string]>([
   ['the same message', { nowMs: 999 }, 'repeat 1'],
   ['the same message, which the hook rejects', { instead: 'REJECTED no' }, 'repeat 1'],
   ['another message', { digest: 'other' }, KEY_REUSED],
