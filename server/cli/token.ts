@@ -201,7 +201,7 @@ export function questionOf(core: Core, words: readonly string[]): Question | str
   const command = core.table.find(request)
   if (command === undefined) return `unknown command '${words[0] ?? ''}'`
   const { name, syntax } = command.spec
-  const usage = request.count > 1 ? `: ${name} ${syntax}` : ''
+  const usage = request.count > 1 && typeof syntax === 'string' ? `: ${name} ${syntax}` : ''
   return questionAbout(command, request, core.hooks) ?? `${name} requires a channel${usage}`
 }
 

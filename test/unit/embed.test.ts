@@ -1,7 +1,7 @@
 import { createServer } from 'node:http'
 import { connect, type AddressInfo } from 'node:net'
 import { once } from 'node:events'
-import { fastify, type FastifyBaseLogger, type FastifyInstance } from 'fastify'
+import { fastify, type FastifyInstance } from 'fastify'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { respcast, type EmbedOptions } from '../../server/embed.ts'
 import { DIRECTIVES } from '../../server/config/directives.ts'
@@ -340,7 +340,7 @@ test.each([
     const port = await freePort()
     const app = await embed(
       { port: `${port}`, 'hide-user-data-from-log': hides },
-      fastify({ loggerInstance: log as FastifyBaseLogger }),
+      fastify({ loggerInstance: log }),
     )
     const client = await connectRaw(port)
     onTestFinished(() => client.destroy())

@@ -11,7 +11,7 @@ test('--check does not connect to a publish hook', async () => {
   let connections = 0
   const hook = createServer((_request, response) => response.end())
   hook.on('connection', () => connections++).listen(0, '127.0.0.1')
-  open.onEnd(() => void hook.close().closeAllConnections())
+  open.onEnd(() => hook.close().closeAllConnections())
   await once(hook, 'listening')
   const url = `http://127.0.0.1:${(hook.address() as AddressInfo).port}/`
   await checkConfiguration(['--requirepass', 'secret', '--publish-hook', 'room:*', url])

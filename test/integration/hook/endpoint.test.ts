@@ -31,7 +31,7 @@ async function hooked(respond: Respond, directives: Directives = {}) {
     })
   })
   await once(endpoint.listen(0, '127.0.0.1'), 'listening')
-  open.onEnd(() => void endpoint.close().closeAllConnections())
+  open.onEnd(() => endpoint.close().closeAllConnections())
   const url = `http://127.0.0.1:${(endpoint.address() as AddressInfo).port}/hook?a=1`
   const server = await open.server({
     directives: {

@@ -503,7 +503,7 @@ describe('An Idempotency-Key', () => {
     const post = (letters: string) =>
       http.post(
         '/publish',
-        JSON.stringify([...letters].map((payload) => ({ channel: 'a', payload }))),
+        JSON.stringify(Array.from(letters, (payload) => ({ channel: 'a', payload }))),
         { 'idempotency-key': 'k' },
       )
     await post('xy')

@@ -86,7 +86,7 @@ export class Outbox {
         id: randomId(() => this.#environment.random()),
         channel,
         payload,
-        deadlineMs: this.#nowMs + (timeoutMs < Infinity ? Number(timeoutMs) : Infinity),
+        deadlineMs: this.#nowMs + limitOf(timeoutMs),
         mayBePublished: false,
         settle: (result) => {
           if (!this.#messages.delete(message)) return
@@ -231,4 +231,10 @@ export class Outbox {
     const jitterMs = fullJitter(this.#failures++, BACKOFF, () => this.#environment.random())
     this.#notBeforeMs = this.#nowMs + MIN_WAIT_MS + jitterMs
   }
+}
+
+/** JavaScript callers may pass a numeric string, or NaN for no limit. */
+function limitOf(timeoutMs: number | string): number {
+  const ms = Number(timeoutMs)
+  return Number.isNaN(ms) ? Infinity : ms
 }

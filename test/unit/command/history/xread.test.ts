@@ -119,7 +119,7 @@ describe('A blocked read', () => {
     expect(bed.publisher.send('INFO', 'clients')).toContain('blocked_clients:1')
     bed.publish('room:b', 'other')
     bed.publisher.write(
-      Buffer.concat([...'xy'].map((payload) => command('PUBLISH', 'room:a', payload))),
+      Buffer.concat(['x', 'y'].map((payload) => command('PUBLISH', 'room:a', payload))),
     )
     expect(bed.publisher.read()).toBe(':0\r\n:0\r\n')
     expect(short(await replyOf(client))).toBe('room:a 6 x 7 y')
