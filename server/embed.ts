@@ -13,7 +13,7 @@ import { respcastPlugin } from './http/plugin.ts'
 import { ROUTE_NAMES, type RespcastRoute } from './http/route-names.ts'
 import { silentLog, type Logger } from './base/log.ts'
 
-export type { PublishHook, PublishHookAnswer, PublishHookMessage } from './hook/types.ts'
+export type { PublishHook, PublishHookAnswer, PublishHookMessage } from '../shared/publish-hook.ts'
 export type { RespcastDecorator, RespcastHandle } from './http/handle.ts'
 export type { RespcastRoute }
 

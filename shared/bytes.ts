@@ -71,3 +71,10 @@ export function concatBytes(parts: readonly Uint8Array[]): Uint8Array<ArrayBuffe
 function isLowSurrogate(unit: number): boolean {
   return unit >= 0xdc00 && unit < 0xe000
 }
+
+const BASE64 = /^[\w+/-]*={0,2}$/
+
+/** Accepts both alphabets, with or without padding. */
+export function isBase64(text: string): boolean {
+  return BASE64.test(text)
+}

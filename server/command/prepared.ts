@@ -2,6 +2,7 @@ import type { Client } from '../client/client.ts'
 import type { Space } from '../pubsub/subscriber.ts'
 import type { ErrorLine } from '../resp/reply-writer.ts'
 import type { Request } from '../resp/request.ts'
+import { NOT_PUBLISHED } from '../broker/answer.ts'
 import type { Broker, PublishAnswer } from '../broker/broker.ts'
 
 /** Spaces that EXEC subscribes in: SSUBSCRIBE is refused there. */
@@ -22,7 +23,7 @@ export class PreparedTransaction {
   }
 
   answerTo(request: Request): PublishAnswer {
-    return this.answers.get(request) ?? 'TRYAGAIN not published'
+    return this.answers.get(request) ?? NOT_PUBLISHED
   }
 
   /** The error line of a subscribing command; undefined if its names can be subscribed to. */

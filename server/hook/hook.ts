@@ -4,7 +4,7 @@ import { fromByteString } from '../base/byte-string.ts'
 import type { Clock } from '../base/clock.ts'
 import { shown, type PeerFields, type PeerLog } from '../base/log.ts'
 import { CallQueue, type CallLimits, type Claim } from './calls.ts'
-import type { PublishHookMessage } from './types.ts'
+import type { PublishHookMessage } from '../../shared/publish-hook.ts'
 import { failure, HOOK_OUTCOMES, verdictOf, type HookOutcome, type Verdict } from './verdict.ts'
 
 /** The target of a hook that an application has added. */

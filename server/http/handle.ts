@@ -1,4 +1,4 @@
-import type { PublishHook } from '../hook/types.ts'
+import type { PublishHook } from '../../shared/publish-hook.ts'
 
 /** The `this` type of an overload that applies only where the caller expects a number. */
 type OnlyAsNumber<Expected> = [Expected] extends [number | undefined] ? unknown : never

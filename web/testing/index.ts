@@ -1,4 +1,8 @@
 export { TestServer } from './test-server.ts'
 export type { PublishedMessage, TestServerOptions } from './test-server.ts'
 export type { TestHistoryRule } from './test-history.ts'
-export type { TestHook, TestHookAnswer, TestHookMessage } from './test-hooks.ts'
+export type {
+  PublishHook as TestHook,
+  PublishHookAnswer as TestHookAnswer,
+  PublishHookMessage as TestHookMessage,
+} from '../../shared/publish-hook.ts'

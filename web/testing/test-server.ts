@@ -1,11 +1,12 @@
 import { byteString, utf8Bytes, utf8Text } from '../../shared/bytes.ts'
 import { compileGlob, type Glob } from '../../shared/glob.ts'
 import { formatPosition } from '../../shared/position.ts'
+import type { PublishHook } from '../../shared/publish-hook.ts'
 import type { CommandArgument } from '../../shared/resp/command.ts'
 import type { WebSocketConstructor } from '../client/options.ts'
 import type { SubscriptionKind } from '../client/types.ts'
 import { TestHistory, type TestHistoryRule } from './test-history.ts'
-import { TestHooks, type TestHook } from './test-hooks.ts'
+import { TestHooks } from './test-hooks.ts'
 import { TestIds } from './test-ids.ts'
 import { TestPresence } from './test-presence.ts'
 import { TestSocket } from './test-socket.ts'
@@ -131,9 +132,10 @@ export class TestServer {
 
   /**
    * Has a hook decide about the messages of token sessions, as `app.respcast.onPublish` does. The first matching glob applies. A hook
-   * that throws, gives a malformed answer or takes two seconds fails with `TRYAGAIN`.
+   * that throws, gives a malformed answer or takes two seconds fails with `TRYAGAIN`. In its message, `sub` is the user without `jwt:`,
+   * `issuer` is `test`, and `info` is what the option `info` returns.
    */
-  onPublish(pattern: string, hook: TestHook): void {
+  onPublish(pattern: string, hook: PublishHook): void {
     this.#hooks.add(pattern, hook)
   }
 

@@ -2,13 +2,13 @@ import { isUtf8 } from 'node:buffer'
 import { fromByteString } from '../../base/byte-string.ts'
 import type { Client } from '../../client/client.ts'
 import type { Hook } from '../../hook/hook.ts'
-import type { PublishHookMessage } from '../../hook/types.ts'
+import type { PublishHookMessage } from '../../../shared/publish-hook.ts'
 import type { ErrorLine } from '../../resp/reply-writer.ts'
 import type { Request } from '../../resp/request.ts'
 import type { CommandContext } from '../context.ts'
 import { hasId, idError, PublishRequest } from '../pubsub/publish-request.ts'
 
-type Session = Pick<CommandContext, 'client' | 'server'>
+export type Session = Pick<CommandContext, 'client' | 'server'>
 
 /** After this many timeouts in one pipeline or batch, its other messages for that hook fail without a call. */
 const MAX_TIMEOUTS_IN_A_ROW = 3

@@ -4,12 +4,9 @@ import type { HeldSpace } from '../../pubsub/subscriber.ts'
 import { tooManyNames } from '../../resp/known-errors.ts'
 import type { ErrorLine } from '../../resp/reply-writer.ts'
 import type { Request } from '../../resp/request.ts'
-import type { CommandContext } from '../context.ts'
 import type { Command } from '../table.ts'
 import type { ChannelArguments } from './description.ts'
-import { hookErrorInMulti } from './hook.ts'
-
-type Session = Pick<CommandContext, 'client' | 'server'>
+import { hookErrorInMulti, type Session } from './hook.ts'
 
 /** The error line if a command's channels exceed a limit of the transport, or one of them is reserved. The whole command fails. */
 export function namesError(

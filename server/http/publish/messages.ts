@@ -1,3 +1,4 @@
+import { isBase64 } from '../../../shared/bytes.ts'
 import { percentDecoded } from '../percent.ts'
 
 /** A message to be published. */
@@ -14,8 +15,6 @@ const ORIGIN = /^https?:\/\/[^/]*/i
 
 /** With all leading slashes, for applications that set `ignoreDuplicateSlashes`. */
 const SEGMENT = /^\/+[^/]*/
-
-const BASE64 = /^[\w+/-]*={0,2}$/
 
 /**
  * Reads the channel of `<path>/<channel>?<query>`.
@@ -66,7 +65,7 @@ function bytesOf(fields: ReadonlyMap<string, unknown>, name: string): Buffer | s
   const text = fields.get(name)
   const encoded = fields.get(`b64${name}`)
   if (typeof text === 'string' && encoded === undefined) return Buffer.from(text, 'utf8')
-  if (typeof encoded === 'string' && text === undefined && BASE64.test(encoded)) {
+  if (typeof encoded === 'string' && text === undefined && isBase64(encoded)) {
     return Buffer.from(encoded, 'base64')
   }
   return `exactly one of ${name} (string) or b64${name} (base64) is required`

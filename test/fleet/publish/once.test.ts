@@ -131,15 +131,14 @@ describe('an id is published once', () => {
     const slot = keySlot(IDS)
     const from = await upstream.ownerOf(slot)
     const to = (await upstream.masters()).find((node) => node !== from) as Node
-    let isMoving = true
-    const moved = upstream.moveSlot(slot, to).finally(() => (isMoving = false))
+    const migration = { isRunning: true }
+    const moved = upstream.moveSlot(slot, to).finally(() => (migration.isRunning = false))
     const sent: string[] = []
     do {
       const payload = `${sent.length}`
       sent.push(payload)
       for (const call of [atA, atB]) await untilAnswered(call, payload, 'chat', payload)
-      // oxlint-disable-next-line no-unmodified-loop-condition -- The migration ends it.
-    } while (isMoving)
+    } while (migration.isRunning)
     await moved
     expect((await delivered()).toSorted()).toEqual(sent.toSorted())
     await expectKept(bed)

@@ -1,6 +1,6 @@
 /** The client library's `retry` with a real server. */
 import { describe, expect, onTestFinished, test } from 'vitest'
-import type { PublishHook } from '../../../server/hook/types.ts'
+import type { PublishHook } from '../../../shared/publish-hook.ts'
 import { opener as eventsOpener } from '../../../web/client/fallback/event-socket.ts'
 import { connect, type ConnectOptions, type OpenSocket } from '../../../web/client/index.ts'
 import { connectBrowser, ENVIRONMENT } from '../../support/browser-client.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { HookHandler } from '../../../../server/hook/hook.ts'
-import type { PublishHookMessage } from '../../../../server/hook/types.ts'
+import type { PublishHookMessage } from '../../../../shared/publish-hook.ts'
 import { LineClient } from '../../../support/history-bed.ts'
 import { nextTurn } from '../../../support/opened.ts'
 import { recordedLog } from '../../../support/recorded-log.ts'

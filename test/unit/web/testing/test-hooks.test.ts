@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import type { PublishHook } from '../../../../server/hook/types.ts'
+import type { PublishHook } from '../../../../shared/publish-hook.ts'
 import { verdictOf } from '../../../../server/hook/verdict.ts'
 import type { ConnectOptions } from '../../../../web/client/options.ts'
 import { TestServer, type TestHook } from '../../../../web/testing/index.ts'
