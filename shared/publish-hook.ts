@@ -1,4 +1,5 @@
 import { isBase64 } from './bytes.ts'
+import type { Glob } from './glob.ts'
 
 /** A message of a token session, before it is published. */
 export interface PublishHookMessage {
@@ -38,6 +39,14 @@ export interface PublishHookAnswer {
 export type PublishHook = (
   message: PublishHookMessage,
 ) => PublishHookAnswer | void | Promise<PublishHookAnswer | void>
+
+/** As a glob, `*` does not match the empty channel, but a token with `*` may publish there. */
+export function hookMatches(
+  hook: { readonly pattern: string; readonly glob: Glob },
+  channel: string,
+): boolean {
+  return hook.pattern === '*' || hook.glob.matches(channel)
+}
 
 /**
  * Reads what a hook returned. It is strict, because a misspelled `reject` must not pass a message.

@@ -1,3 +1,4 @@
+import { hookMatches } from '../../shared/publish-hook.ts'
 import type { Clock } from '../base/clock.ts'
 import { PeerLog, type LineLog } from '../base/log.ts'
 import { hookLinesOf, readHookKeys } from '../config/hook-settings.ts'
@@ -51,9 +52,7 @@ export class PublishHooks {
 
   /** The first hook that matches a channel (byte string). */
   match(channel: string): Hook | undefined {
-    // As a glob, `*` does not match the empty channel, but a token with `*` may publish there.
-    for (const hook of this.#all)
-      if (hook.pattern === '*' || hook.glob.matches(channel)) return hook
+    for (const hook of this.#all) if (hookMatches(hook, channel)) return hook
     return undefined
   }
 

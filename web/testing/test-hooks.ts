@@ -1,6 +1,7 @@
 import { bytesOfString, byteString, utf8Bytes, utf8Text } from '../../shared/bytes.ts'
 import { compileGlob, type Glob } from '../../shared/glob.ts'
 import {
+  hookMatches,
   readHookAnswer,
   type PublishHook,
   type PublishHookMessage,
@@ -17,7 +18,7 @@ const TIMEOUT_MS = 2000
 
 /** The publish hooks of a test server. */
 export class TestHooks {
-  readonly #hooks: (readonly [Glob, PublishHook])[] = []
+  readonly #hooks: { pattern: string; glob: Glob; hook: PublishHook }[] = []
   readonly #infoOf: (user: string) => unknown
 
   constructor(infoOf: (user: string) => unknown) {
@@ -25,12 +26,12 @@ export class TestHooks {
   }
 
   add(pattern: string, hook: PublishHook): void {
-    this.#hooks.push([compileGlob(byteString(utf8Bytes(pattern))), hook])
+    this.#hooks.push({ pattern, glob: compileGlob(byteString(utf8Bytes(pattern))), hook })
   }
 
   /** @returns Undefined if no hook matches. Never rejects. */
   ask({ channel, payload, id }: Command<'publish'>, user: string): Promise<Verdict> | undefined {
-    const [, hook] = this.#hooks.find(([glob]) => glob.matches(channel)) ?? []
+    const hook = this.#hooks.find((entry) => hookMatches(entry, channel))?.hook
     if (!hook) return undefined
     const controller = new AbortController()
     const timer = setTimeout(() => controller.abort(), TIMEOUT_MS)

@@ -88,6 +88,12 @@ test('holds later commands during a call, and checks the permission after it', a
   ])
 })
 
+test('sends the empty channel through a hook for *, as the server does', async () => {
+  const { server, client } = await start(() => undefined)
+  server.onPublish('*', () => ({ reject: 'no' }))
+  await expect(client.publish('', 'a')).rejects.toThrow('REJECTED no')
+})
+
 test('trusts a password user', async () => {
   const login = { user: 'ops', password: 'secret' }
   const { publish, texts } = await start(() => ({ reject: 'no' }), { login })
