@@ -199,6 +199,10 @@ export const PEER_LINES = {
     text: 'upstream-max-covers: widening of upstream patterns started or stopped',
   },
   hookFailed: { level: 'warn', text: 'publish hook failed; the message was not published' },
+  hookLate: {
+    level: 'warn',
+    text: 'publish hook added late: until now, token sessions on a RESP port could publish without it; call onPublish directly after registering the plugin',
+  },
   clientClosed: { level: 'debug', text: 'client closed' },
 } as const satisfies Record<string, PeerLine>
 

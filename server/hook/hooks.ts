@@ -1,4 +1,5 @@
 import { hookMatches } from '../../shared/publish-hook.ts'
+import { fromByteString } from '../base/byte-string.ts'
 import type { Clock } from '../base/clock.ts'
 import { PeerLog, type LineLog } from '../base/log.ts'
 import { hookLinesOf, readHookKeys } from '../config/hook-settings.ts'
@@ -22,6 +23,8 @@ export class PublishHooks {
   readonly #all: Hook[] = []
   readonly #endpoints: HookEndpoint[] = []
   readonly #parts: HookParts
+  /** The {@link registration} has timed out, and the application is still starting. */
+  #isOverdue = false
 
   /** @throws RespcastError `ERR_CONFIG` if the secret is missing or invalid. */
   constructor({ clock, config, peerLog }: HooksParts) {
@@ -48,6 +51,8 @@ export class PublishHooks {
   /** @param pattern A glob, as a byte string. */
   add(pattern: string, target: string, handler: HookHandler): void {
     this.#all.push(new Hook(this.#parts, pattern, target, handler))
+    if (this.#isOverdue)
+      this.#parts.peerLog.write('hookLate', () => ({ hook: fromByteString(pattern) }))
   }
 
   /** The first hook that matches a channel (byte string). */
@@ -65,13 +70,14 @@ export class PublishHooks {
   beginRegistration(): () => void {
     let resolve: () => void
     this.registration = new Promise((settle) => (resolve = settle))
-    const end = (): void => {
+    const end = (isOverdue: boolean): void => {
       timer.cancel()
+      this.#isOverdue = isOverdue
       this.registration = undefined
       resolve()
     }
-    const timer = this.#parts.clock.after(REGISTRATION_MS, end)
-    return end
+    const timer = this.#parts.clock.after(REGISTRATION_MS, () => end(true))
+    return () => end(false)
   }
 
   async stop(): Promise<void> {
