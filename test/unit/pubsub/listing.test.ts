@@ -87,6 +87,7 @@ describe('followers', () => {
       recorded_messages: 3,
       followers: 3,
       followers_behind: 0,
+      blocked_reads: 0,
       replayed_messages: 2,
       gaps: 1,
     }
