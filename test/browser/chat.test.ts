@@ -150,6 +150,8 @@ describeInChromium('the chat in Chromium', (browser) => {
     const bob = await openChat(browser(), port, 'bob')
     const indicator = ann.page.getByText(`${BOB} is typing`)
 
+    // The input appears before the effect that opens the room, and a state with a TTL is dropped until then.
+    for (const user of [ann, bob]) await user.expectOnline(ANN, BOB)
     await bob.input.fill('Never sent')
     await indicator.waitFor()
     await bob.page.close()
