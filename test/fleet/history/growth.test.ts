@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { LineConnection } from '../../support/line-connection.ts'
 import { eventually, RealFleet, tokenOf, type Member } from '../../support/real-fleet.ts'
+import type { Directives } from '../../support/settings.ts'
 import { textOf } from '../../support/topologies/ask-node.ts'
 
 const USUAL = 200
@@ -19,6 +20,8 @@ const DIRECTIVES = {
   presence: [['room:*']],
   'presence-max-list': '50',
   'ws-max-subscriptions': '0',
+  // Otherwise one row's channels are unsubscribed while a later row is counted.
+  'upstream-linger': '600',
 }
 
 /** A gateway, and a channel that it has not cached yet. */
@@ -191,9 +194,16 @@ function sum(numbers: readonly number[]): number {
   return numbers.reduce((total, one) => total + one, 0)
 }
 
+/** Waits for the reindexing that follows a start. It visits every channel, which would count for the job that runs meanwhile. */
+async function settledGateway(fleet: RealFleet, directives: Directives): Promise<Member> {
+  const gateway = await fleet.add('a', { directives })
+  await eventually(() => fleet.upstream.ask('HEXISTS', `${DATA}:history`, 'indexed')).toBe(1)
+  return gateway
+}
+
 test('the cost to the upstream follows the job, not the size of a channel or room', async () => {
   const fleet = await RealFleet.start()
-  const gateway = await fleet.add('a', { directives: DIRECTIVES })
+  const gateway = await settledGateway(fleet, DIRECTIVES)
   for (const [index, { name, prepare = (one: Scene) => one.fill(), run }] of ROWS.entries()) {
     const measure = async (size: number) => {
       const scene = new Scene(fleet, gateway, `room:${index}-${size}`, size)
@@ -241,7 +251,7 @@ test.each(JOBS)('$name costs the upstream at most in proportion to its work', as
   const measure = async (size: number) => {
     const fleet = await RealFleet.start()
     const directives = { ...DIRECTIVES, ...job.directives?.(size) }
-    const scene = new Scene(fleet, await fleet.add('a', { directives }), 'room:1', size)
+    const scene = new Scene(fleet, await settledGateway(fleet, directives), 'room:1', size)
     scene.client = await LineConnection.open(scene.gateway.port)
     await job.prepare?.(scene)
     return costOf(scene, () => job.run(scene), /^info$/)
