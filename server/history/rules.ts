@@ -1,6 +1,13 @@
 import { compileGlob, type Glob } from '../../shared/glob.ts'
+import { shown } from '../base/log.ts'
 import { readHistoryRule, type HistoryRule } from '../config/history-rules.ts'
 import type { Settings } from '../config/settings.ts'
+import type { ErrorLine } from '../resp/reply-writer.ts'
+
+/** The error for a channel (byte string) that no rule matches. */
+export function noRuleError(channel: string): ErrorLine {
+  return `NOHISTORY no history rule matches '${shown(channel)}'`
+}
 
 /** The `history` rules, in the order of the configuration. */
 export class HistoryRules {

@@ -1,13 +1,16 @@
+import { formatPosition } from '../../shared/position.ts'
 import type { HttpHost } from './http-host.ts'
 import { RespcastError } from '../base/errors.ts'
 import { toByteString } from '../base/byte-string.ts'
+import { noRuleError } from '../history/rules.ts'
+import { NEWEST } from '../history/store.ts'
 import { IN_APPLICATION } from '../hook/hook.ts'
 import type { RespcastDecorator, RespcastHandle } from './handle.ts'
 import type { Tracing } from './tracing.ts'
 
 /** `app.respcast` of a core. */
 export function handleOf(
-  core: Pick<HttpHost, 'hooks' | 'publish'>,
+  core: Pick<HttpHost, 'history' | 'hooks' | 'publish'>,
   tracing: Tracing | undefined,
 ): RespcastDecorator {
   const method =
@@ -26,6 +29,7 @@ export function handleOf(
   return {
     publish: method('publish', 'channel'),
     spublish: method('spublish', 'shard'),
+    position: (channel) => positionOf(core.history, channel),
     onPublish: (pattern, hook) => {
       if (typeof pattern !== 'string' || pattern === '' || typeof hook !== 'function') {
         throw new TypeError(
@@ -35,6 +39,20 @@ export function handleOf(
       core.hooks.add(toByteString(pattern), IN_APPLICATION, hook)
     },
   }
+}
+
+function positionOf(history: HttpHost['history'], channel: string | Uint8Array): Promise<string> {
+  return new Promise((resolve, reject) => {
+    const settle = (failure: string | undefined): void => {
+      if (failure === undefined) resolve(formatPosition(history.head))
+      else reject(new RespcastError('ERR_NO_POSITION', failure))
+    }
+    const key = bytesOf(channel).toString('latin1')
+    const answer = history.rules.match(key)
+      ? history.want({ channels: [], upTo: NEWEST }, settle)
+      : noRuleError(key)
+    if (typeof answer !== 'object') settle(answer)
+  })
 }
 
 /** Gives a promise the conversions and methods of a number. @param count Undefined if the upstream has yet to answer. */

@@ -46,13 +46,22 @@ export interface RespcastDecorator extends RespcastHandle {
    * @throws TypeError The pattern is empty, or the hook is not a function.
    */
   onPublish(pattern: string, hook: PublishHook): void
+  /**
+   * XPOSITION: the position from which a page receives everything that is published to a channel afterwards.
+   *
+   * @returns It rejects with `ERR_NO_POSITION` if the channel has no `history` rule, or the history is not available.
+   */
+  position(channel: string | Uint8Array): Promise<string>
 }
 
 /**
- * What a test may pass to `decorate('respcast', ...)`, which takes the type of `app.respcast`. Its index signature lets it lack `onPublish`
- * without making that method optional.
+ * What a test may pass to `decorate('respcast', ...)`, which takes the type of `app.respcast`. Its index signatures let it lack
+ * `onPublish` and `position` without making those methods optional.
  */
-type TestDouble = RespcastHandle & { [name: `onPublish${string}`]: RespcastDecorator['onPublish'] }
+type TestDouble = RespcastHandle & {
+  [name: `onPublish${string}`]: RespcastDecorator['onPublish']
+  [name: `position${string}`]: RespcastDecorator['position']
+}
 
 declare module 'fastify' {
   interface FastifyInstance {

@@ -2,6 +2,7 @@ import type { Clock } from '../base/clock.ts'
 import type { Scheduler } from '../base/scheduler.ts'
 import type { Broker } from '../broker/broker.ts'
 import type { Config } from '../config/store.ts'
+import type { HistoryStore } from '../history/store.ts'
 import type { PublishHooks } from '../hook/hooks.ts'
 import type { Presence } from '../presence/presence.ts'
 import type { PublishSpace } from '../pubsub/registry.ts'
@@ -12,6 +13,7 @@ import type { ReceptionHost } from '../transport/reception.ts'
 /** The parts of the server that the HTTP routes use. Each module picks the members that it needs. */
 export interface HttpHost extends ReceptionHost, EventStreamHost {
   readonly broker: Pick<Broker, 'sharesIds'>
+  readonly history: Pick<HistoryStore, 'head' | 'rules' | 'want'>
   readonly hooks: Pick<PublishHooks, 'add'>
   readonly presence: Pick<Presence, 'hasRule'>
   readonly flusher: ReceptionHost['flusher']

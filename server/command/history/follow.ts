@@ -1,7 +1,7 @@
 import { comparePositions, type Position } from '../../../shared/position.ts'
 import type { HistoryRule } from '../../config/history-rules.ts'
 import type { FollowRequest } from '../../history/followers.ts'
-import { shown } from '../../base/log.ts'
+import { noRuleError } from '../../history/rules.ts'
 import type { ErrorLine } from '../../resp/reply-writer.ts'
 import type { Request } from '../../resp/request.ts'
 import type { CommandContext, Handler, Services } from '../context.ts'
@@ -13,7 +13,7 @@ export const NEEDS_RESP3 = 'ERR XSUBSCRIBE needs RESP3'
 
 /** The rule of a channel (byte string), or the error line if it has none. */
 export function ruleOf({ history }: Services, channel: string): HistoryRule | ErrorLine {
-  return history.rules.match(channel) ?? `NOHISTORY no history rule matches '${shown(channel)}'`
+  return history.rules.match(channel) ?? noRuleError(channel)
 }
 
 /** XSUBSCRIBE: all channels, or none. The confirmations come first, then the replay. */
