@@ -170,7 +170,7 @@ export default {
       ),
     },
     {
-      files: ['web/client/**'],
+      files: ['web/client/**', 'web/stream/**'],
       rules: restricted(
         { regex: '^[^.]', message: 'the client library has no dependency' },
         { regex: '\\.\\./(server|playground|test)/', message: WHO },
@@ -188,6 +188,7 @@ export default {
         'web/react/**',
         'web/vue/**',
         'web/svelte/**',
+        'web/ai/**',
         'web/store/**',
         'web/testing/**',
         'web/console/**',

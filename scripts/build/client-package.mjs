@@ -13,7 +13,7 @@ const { version, engines, repository } = JSON.parse(
 )
 
 mkdirSync(join(folder, 'docs'), { recursive: true })
-for (const name of ['client', 'react', 'vue', 'svelte', 'testing']) {
+for (const name of ['client', 'react', 'vue', 'svelte', 'stream', 'ai', 'testing']) {
   cpSync(join(root, 'dist', name), join(folder, name), { recursive: true })
 }
 cpSync(join(root, 'web/package/README.md'), join(folder, 'README.md'))

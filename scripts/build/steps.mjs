@@ -30,7 +30,7 @@ const vite = (folder) => [
 
 const COMMON = ['package.json', 'package-lock.json', 'tsconfig.json', 'scripts/build', 'shared']
 const WEB = [...COMMON, 'web/tsconfig.json', 'web/client']
-const BINDINGS = ['react', 'vue', 'svelte', 'testing']
+const BINDINGS = ['react', 'vue', 'svelte', 'stream', 'ai', 'testing']
 
 /**
  * The whole build.

@@ -2,6 +2,9 @@ import { defineConfig } from 'vite'
 import type { EnvironmentOptions } from 'vite'
 import { reportSizes } from './report-sizes.ts'
 
+/** Not bundled into `ai`, so that both entry points have the same `StreamError`. */
+const STREAM = '../stream/index.ts'
+
 /** Builds `web/<name>/index.ts` into `dist/<name>/<name>.js`, which contains neither a framework nor the client. */
 function library(name: string, { banner = '', minify = true } = {}): EnvironmentOptions {
   return {
@@ -13,7 +16,11 @@ function library(name: string, { banner = '', minify = true } = {}): Environment
       sourcemap: true,
       minify,
       lib: { entry: `../${name}/index.ts`, formats: ['es'], fileName: () => `${name}.js` },
-      rolldownOptions: { external: ['react', 'vue'], output: { banner } },
+      rolldownOptions: {
+        external: ['react', 'vue', STREAM],
+        makeAbsoluteExternalsRelative: false,
+        output: { banner, paths: { [STREAM]: '../stream/stream.js' } },
+      },
     },
   }
 }
@@ -23,10 +30,12 @@ const environments = {
   react: library('react', { banner: `'use client';` }),
   vue: library('vue'),
   svelte: library('svelte'),
+  stream: library('stream'),
+  ai: library('ai'),
   testing: library('testing', { minify: false }),
 }
 
-/** The bindings for React, Vue and Svelte, and the test server. */
+/** The bindings for React, Vue and Svelte, the streams, and the test server. */
 export default defineConfig({
   root: import.meta.dirname,
   plugins: [reportSizes()],

@@ -1,0 +1,155 @@
+import { Chat } from '@ai-sdk/react'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { RespcastChatTransport } from '../../../../web/ai/index.ts'
+import { publishStream } from '../../../../web/stream/index.ts'
+import { manualSource, streamBed } from '../../../support/streams.ts'
+
+const START = { type: 'start' }
+const TEXT = { type: 'text-start', id: 't' }
+const delta = (text) => ({ type: 'text-delta', id: 't', delta: text })
+const DATA = { type: 'data-note', data: 1 }
+
+const textsOf = (chat) => chat.messages.map(({ parts }) => parts.map(({ text }) => text).join(''))
+
+/** A backend with one answer, which the test writes. */
+function start(options = {}) {
+  const { server, client } = streamBed()
+  const [source, abort] = [manualSource(), new AbortController()]
+  onTestFinished(() => abort.abort())
+  let handle
+  const fetch = vi.fn<typeof globalThis.fetch>(async (_url, { method }) => {
+    if (method === 'POST') handle = await publishStream(server, 'answer:9', source.chunks, abort)
+    if (method === 'DELETE') abort.abort()
+    return handle ? Response.json(handle) : new Response(null, { status: 204 })
+  })
+  const transport = new RespcastChatTransport({ client, fetch, ...options })
+  const open = (messages = []) => new Chat({ id: 'a/b?', messages, transport })
+  return { server, source, fetch, transport, open, chat: open() }
+}
+
+test.each([
+  ['an id', [{ ...START, messageId: 'm' }], /^m$/],
+  [
+    'transient data and an id',
+    [
+      { ...DATA, transient: true },
+      { ...START, messageId: 'm' },
+    ],
+    /^m$/,
+  ],
+  ['no id', [START], /^answer:9:/],
+  ['no start', [], /^answer:9:/],
+  ['data before its id', [DATA, { ...START, messageId: 'm' }], /^answer:9:/],
+])('an answer that begins with %s is one message after any resume', async (_, head, id) => {
+  const { server, source, chat, open } = start()
+  source.write(...head, TEXT, delta('a\ud83d'))
+  void chat.sendMessage({ text: 'q' })
+  await expect.poll(() => textsOf(chat)).toEqual(['q', 'a\ud83d'])
+  await chat.stop()
+  await expect.poll(() => [chat.status, server.subscribers('answer:9')]).toEqual(['ready', 0])
+  expect(source.isCancelled).toBe(false)
+
+  const chats = [chat, open(structuredClone(chat.messages)), open(chat.messages.slice(0, 1))]
+  const resumed = Promise.all(chats.map((each) => each.resumeStream()))
+  source.write(delta('\ude00b'))
+  source.end()
+  await resumed
+  for (const each of chats) {
+    expect([each.status, textsOf(each)]).toEqual(['ready', ['q', 'a😀b']])
+    expect(each.lastMessage.id).toMatch(id)
+  }
+})
+
+test('continues an assistant message, as after a tool result', async () => {
+  const { source, open } = start()
+  const chat = open([{ id: 'm', role: 'assistant', parts: [{ type: 'text', text: 'a' }] }])
+  source.write(START, TEXT, delta('b'))
+  source.end()
+  await chat.sendMessage()
+  expect([textsOf(chat), chat.lastMessage.id]).toEqual([['ab'], 'm'])
+})
+
+test.each([
+  ['cancelled', ({ transport, chat }) => transport.cancel(chat.id), undefined],
+  ['failed', ({ source }) => source.fail(new Error('x')), 'ERR_STREAM_FAILED'],
+  ['plain text', ({ source }) => source.write('word'), 'ERR_STREAM_FRAME'],
+  ['fullStream', ({ source }) => source.write({ ...delta(), text: 'b' }), 'ERR_STREAM_FRAME'],
+])('a %s answer keeps its text, in a late tab too', async (_, act, code) => {
+  const bed = start()
+  const { server, source, chat } = bed
+  source.write(START, TEXT, ...'abcdefgh'.split('').map(delta))
+  const sent = chat.sendMessage({ text: 'q' })
+  await expect.poll(() => textsOf(chat)).toEqual(['q', 'abcdefgh'])
+  await act(bed)
+  await sent
+  const late = bed.open(chat.messages.slice(0, 1))
+  await late.resumeStream()
+  for (const each of [chat, late])
+    expect([each.status, each.error?.code, textsOf(each)]).toEqual([
+      code ? 'error' : 'ready',
+      code,
+      ['q', 'abcdefgh'],
+    ])
+  await expect.poll(() => server.subscribers('answer:9')).toBe(0)
+})
+
+test('cancel waits for the request that starts the answer, even after stop', async () => {
+  const { chat, fetch, transport } = start()
+  let respond
+  fetch.mockReturnValueOnce(new Promise((resolve) => (respond = resolve)))
+  const sent = chat.sendMessage({ text: 'q' })
+  await expect.poll(() => fetch.mock.calls).toHaveLength(1)
+  const cancelled = transport.cancel(chat.id)
+  await Promise.all([chat.stop(), sent, new Promise(setImmediate)])
+  expect([chat.status, fetch.mock.calls.length]).toEqual(['ready', 1])
+  respond(Response.json({}))
+  await cancelled
+  expect(fetch.mock.lastCall).toMatchObject(['/api/chat/a%2Fb%3F/stream', { method: 'DELETE' }])
+})
+
+test("sends the requests of the SDK's default transport", async () => {
+  const { chat, fetch, source } = start({
+    api: '/chat/?v=1',
+    credentials: 'include',
+    headers: async () => ({ a: '1', b: '1' }),
+    body: { model: 'x', id: 'overridden' },
+  })
+  await chat.resumeStream()
+  expect([chat.status, chat.messages]).toEqual(['ready', []])
+  expect(fetch.mock.lastCall).toMatchObject([
+    '/chat/a%2Fb%3F/stream?v=1',
+    { method: 'GET', body: null },
+  ])
+  source.end()
+  await chat.sendMessage({ text: 'q' }, { headers: new Headers({ B: '2' }), body: { more: 1 } })
+  const [url, { credentials, headers, body }] = fetch.mock.lastCall
+  expect([url, credentials, Object.fromEntries(headers), JSON.parse(body)]).toEqual([
+    '/chat/?v=1',
+    'include',
+    { a: '1', b: '2', 'content-type': 'application/json' },
+    { model: 'x', more: 1, id: chat.id, messages: chat.messages, trigger: 'submit-message' },
+  ])
+})
+
+test.each([
+  ['POST /api/chat failed with 429: Slow down', new Response('Slow down', { status: 429 })],
+  ['got 204', new Response(null, { status: 204 })],
+  ['got 200 with text/plain', new Response('<!doctype html>')],
+  [
+    'text/event-stream',
+    new Response(new ReadableStream(), { headers: { 'content-type': 'text/event-stream' } }),
+  ],
+  ['got null', Response.json(null)],
+  ['position must', Response.json({ channel: 'answer:9' })],
+])('reports a wrong response with "%s"', async (message, response) => {
+  const { chat } = start({ fetch: async () => response })
+  await chat.sendMessage({ text: 'q' })
+  expect(chat.error).toMatchObject({
+    name: 'StreamError',
+    message: expect.stringContaining(message),
+  })
+})
+
+test.each(['', '.', '..', undefined, {}])('rejects the chat id %j', async (id) => {
+  await expect(start().transport.cancel(id)).rejects.toThrow('A chat id must be')
+})

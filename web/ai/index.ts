@@ -1,0 +1,2 @@
+export { RespcastChatTransport } from './transport.ts'
+export type { RespcastChatTransportOptions } from './transport.ts'

@@ -1,0 +1,50 @@
+/**
+ * - `ERR_STREAM_ABORTED`: the producer's signal was aborted.
+ * - `ERR_STREAM_CLOSED`: the reader's client was closed.
+ * - `ERR_STREAM_DENIED`: the reader may not follow the channel, or its login was rejected.
+ * - `ERR_STREAM_EXPIRED`: the history does not have the start of the stream.
+ * - `ERR_STREAM_FAILED`: the producer's source threw an error.
+ * - `ERR_STREAM_FRAME`: a message is not a valid frame, or two streams have the same handle.
+ * - `ERR_STREAM_GAP`: chunks were lost after the start.
+ * - `ERR_STREAM_HANDLE`: the handle is malformed.
+ * - `ERR_STREAM_NO_HISTORY`: no `history` rule matches the channel.
+ * - `ERR_STREAM_OFFLINE`: the reader could not reach the server for too long.
+ * - `ERR_STREAM_PUBLISH`: the producer could not take a position or publish a frame.
+ * - `ERR_STREAM_REQUEST`: the application rejected a request of the chat transport.
+ * - `ERR_STREAM_TIMEOUT`: the producer stopped sending.
+ */
+export type StreamErrorCode =
+  | 'ERR_STREAM_ABORTED'
+  | 'ERR_STREAM_CLOSED'
+  | 'ERR_STREAM_DENIED'
+  | 'ERR_STREAM_EXPIRED'
+  | 'ERR_STREAM_FAILED'
+  | 'ERR_STREAM_FRAME'
+  | 'ERR_STREAM_GAP'
+  | 'ERR_STREAM_HANDLE'
+  | 'ERR_STREAM_NO_HISTORY'
+  | 'ERR_STREAM_OFFLINE'
+  | 'ERR_STREAM_PUBLISH'
+  | 'ERR_STREAM_REQUEST'
+  | 'ERR_STREAM_TIMEOUT'
+
+/** The failure of a stream. `code` is stable, and `message` is for people. */
+export class StreamError extends Error {
+  override readonly name = 'StreamError'
+  readonly code: StreamErrorCode
+
+  constructor(code: StreamErrorCode, message: string, options?: { readonly cause?: unknown }) {
+    super(message, options)
+    this.code = code
+  }
+}
+
+/** The error for a channel without a `history` rule. It suggests a rule for the channel's first segment. */
+export function missingRule(channel: string): StreamError {
+  // Only characters that need no quoting in a configuration file, and no escaping in a glob.
+  const prefix = /^[^\s\p{C}:*?[\]\\"']*:?/u.exec(channel)?.[0] ?? ''
+  return new StreamError(
+    'ERR_STREAM_NO_HISTORY',
+    `No history rule matches ${JSON.stringify(channel)}. Add this line to the server's configuration: history ${prefix}* count 20000 age 600 bytes 4mb`,
+  )
+}

@@ -1,0 +1,42 @@
+import { StreamError } from './error.ts'
+import type { Frame } from './frame.ts'
+
+/** Picks the frames of one stream from the messages of its channel, each once. */
+export class FrameSequence {
+  readonly #position: string
+  #id: string | undefined
+  #next = 0
+
+  /** @param position That of the handle. */
+  constructor(position: string) {
+    this.#position = position
+  }
+
+  get hasStarted(): boolean {
+    return this.#id !== undefined
+  }
+
+  /** Reports whether a frame is the next one, and not a repeat or part of another stream. @throws {StreamError} */
+  accept({ id, seq, start }: Frame): boolean {
+    if (start === this.#position && (this.#id ??= id) !== id) {
+      throw new StreamError(
+        'ERR_STREAM_FRAME',
+        'Two streams started at the same position of one channel. Give each stream its own channel',
+      )
+    }
+    if (id !== this.#id || seq < this.#next) return false
+    if (seq > this.#next)
+      throw new StreamError('ERR_STREAM_GAP', `Frame ${this.#next} of the stream was lost`)
+    this.#next++
+    return true
+  }
+
+  /** The error for frames that the history does not have. */
+  lost(): StreamError {
+    const causes =
+      'expired, outgrew the count or bytes of its history rule, or was lost in a restart'
+    return this.hasStarted
+      ? new StreamError('ERR_STREAM_GAP', `Part of the stream is missing: it ${causes}`)
+      : new StreamError('ERR_STREAM_EXPIRED', `No stream starts at this handle: it ${causes}`)
+  }
+}

@@ -1,0 +1,103 @@
+import { Batcher } from './batcher.ts'
+import type { Outcome } from './batcher.ts'
+import { encodeFrame } from './frame.ts'
+import type { Ending } from './frame.ts'
+import type { StreamHandle } from './handle.ts'
+import { readerOf } from './source.ts'
+import type { StreamSource } from './source.ts'
+import { sendFrame, takePosition, UNKNOWN_TARGET } from './target.ts'
+import type { StreamTarget } from './target.ts'
+
+/** Options of {@link publishStream}. */
+export interface PublishStreamOptions {
+  /** Cancels the source. Readers get the chunks so far, and then `ERR_STREAM_ABORTED`. */
+  readonly signal?: AbortSignal | undefined
+  /** A connection to Respcast for the position, if the target is its upstream. */
+  readonly gateway?: StreamTarget | undefined
+  /** Returns the text that readers get when the source throws. By default they learn nothing about the error. */
+  readonly errorMessage?: ((error: unknown) => string) | undefined
+}
+
+/** A stream that is being published. As JSON it is `{ channel, position }`. */
+export interface PublishedStream extends StreamHandle {
+  /**
+   * Resolves when the end frame is published. Rejects with the source's error, the signal's reason, or a `StreamError`. If you never
+   * read this property, a failure is logged to the console.
+   */
+  readonly done: Promise<void>
+}
+
+/**
+ * Publishes chunks in the background, on a channel with a `history` rule. Any failure cancels the source.
+ *
+ * @returns The handle for `readStream`. It does not wait for a chunk.
+ * @throws {StreamError} `ERR_STREAM_NO_HISTORY` or `ERR_STREAM_PUBLISH`.
+ *
+ * @example
+ * response.json(await publishStream(redis, `answer:${user}:${randomUUID()}`, chunks))
+ */
+export async function publishStream(
+  target: StreamTarget,
+  channel: string,
+  chunks: StreamSource,
+  { signal, gateway = target, errorMessage }: PublishStreamOptions = {},
+): Promise<PublishedStream> {
+  if (typeof target?.publish !== 'function') throw new TypeError(UNKNOWN_TARGET)
+  if (typeof channel !== 'string' || channel === '')
+    throw new TypeError('channel must be a non-empty string')
+  const batcher = new Batcher(readerOf(chunks))
+  const id = Math.random().toString(36).slice(2, 10)
+  const abort = (): void => batcher.stop({ kind: 'aborted', reason: signal?.reason })
+  signal?.addEventListener('abort', abort)
+
+  function fail(reason: unknown): never {
+    signal?.removeEventListener('abort', abort)
+    batcher.stop({ kind: 'failed', reason })
+    throw reason
+  }
+
+  /** One frame is in flight at a time, so that a retry cannot change their order. */
+  async function sendAll(): Promise<void> {
+    void batcher.fill()
+    for (let seq = 1; ; seq++) {
+      const { chunks: batch, outcome } = await batcher.take()
+      const ending = outcome && endingOf(outcome, errorMessage)
+      await sendFrame(target, channel, encodeFrame({ id, seq, ...ending }, batch))
+      if (outcome?.kind === 'finished') return signal?.removeEventListener('abort', abort)
+      if (outcome) throw outcome.reason
+    }
+  }
+
+  const position = await takePosition(gateway, channel, signal).catch(fail)
+  await sendFrame(target, channel, encodeFrame({ id, seq: 0, start: position })).catch(fail)
+  return withDone({ channel, position }, sendAll().catch(fail), signal)
+}
+
+function endingOf(outcome: Outcome, errorMessage: PublishStreamOptions['errorMessage']): Ending {
+  if (outcome.kind === 'finished') return { end: true }
+  if (outcome.kind === 'aborted') return { error: 'The stream was cancelled', aborted: true }
+  const text = errorMessage?.(outcome.reason)
+  return { error: typeof text === 'string' ? text : 'The producer of the stream failed' }
+}
+
+/** Adds `done` as a non-enumerable property. An ignored failure must neither crash the process nor go unreported. */
+function withDone(
+  handle: StreamHandle,
+  done: Promise<void>,
+  signal: AbortSignal | undefined,
+): PublishedStream {
+  let isObserved = false
+  done.catch((error: unknown) => {
+    if (signal?.aborted) return
+    // Deferred, because a source can fail before the caller has the handle.
+    setTimeout(() => {
+      if (!isObserved)
+        console.error('The stream on %s failed:', JSON.stringify(handle.channel), error)
+    })
+  })
+  const get = (): Promise<void> => {
+    isObserved = true
+    return done
+  }
+  return Object.defineProperty(handle, 'done', { get }) as PublishedStream
+}

@@ -1,0 +1,132 @@
+import type { ReplyError, RespcastClient, Subscription } from '../client/index.ts'
+import { comparePositions } from '../client/positions.ts'
+import { entriesOf } from '../client/subscription/history.ts'
+import { ChunkQueue } from './chunk-queue.ts'
+import type { ChunkStream } from './chunk-queue.ts'
+import { missingRule, StreamError } from './error.ts'
+import { FrameSequence } from './frame-sequence.ts'
+import { decodeFrame } from './frame.ts'
+import { handleOf } from './handle.ts'
+import type { StreamHandle } from './handle.ts'
+import { Watchdog } from './watchdog.ts'
+
+/** A longer delay makes a timer fire at once. */
+const MAX_DELAY_MS = 2 ** 31 - 1
+
+/** The result of `connect`, with any codec and channel types. */
+export type StreamClient = Pick<RespcastClient<object>, 'call' | 'on' | 'state' | 'subscribe'>
+
+/** Options of {@link readStream}. */
+export interface ReadStreamOptions {
+  /** Stops reading, with the signal's reason as the error. The producer continues. */
+  readonly signal?: AbortSignal | undefined
+  /** Milliseconds without a frame until `ERR_STREAM_TIMEOUT`. Default 15,000; producers send a heartbeat every 5,000. */
+  readonly timeoutMs?: number | undefined
+  /** Further milliseconds until `ERR_STREAM_OFFLINE`, if the server cannot be reached by then. Default 45,000. */
+  readonly offlineMs?: number | undefined
+}
+
+/**
+ * Reads a stream from its start: every chunk once and in order, across reconnects. It then closes, or fails with a `StreamError`.
+ *
+ * @typeParam Chunk The type of the chunks. It is not checked.
+ * @throws {StreamError} `ERR_STREAM_HANDLE`
+ *
+ * @example
+ * for await (const chunk of readStream(client, handle)) show(chunk)
+ */
+export function readStream<Chunk = unknown>(
+  client: StreamClient,
+  handle: StreamHandle,
+  { signal, timeoutMs = 15_000, offlineMs = 45_000 }: ReadStreamOptions = {},
+): ChunkStream<Chunk> {
+  if (typeof client?.subscribe !== 'function' || !client.state)
+    throw new TypeError('readStream needs the client that connect() returns')
+  const { channel, position } = handleOf(handle)
+  const sequence = new FrameSequence(position)
+  const reading = new AbortController()
+  const watchdog = new Watchdog({
+    timeoutMs: delayOf('timeoutMs', timeoutMs),
+    offlineMs: delayOf('offlineMs', offlineMs),
+    isCurrent: () => isCurrent(client, subscription),
+    expired(cause) {
+      if (cause === 'offline')
+        end(new StreamError('ERR_STREAM_OFFLINE', 'The server of the stream cannot be reached'))
+      else if (!sequence.hasStarted) end(sequence.lost())
+      else end(new StreamError('ERR_STREAM_TIMEOUT', `The producer was silent for ${timeoutMs} ms`))
+    },
+  })
+
+  function end(error?: Error): void {
+    queue.end(error)
+    reading.abort()
+  }
+
+  function receive(text: string): void {
+    try {
+      const frame = decodeFrame(text)
+      if (!sequence.accept(frame)) return
+      watchdog.reset()
+      queue.push((frame.chunks ?? []) as readonly Chunk[])
+      if (frame.error !== undefined)
+        end(
+          new StreamError(frame.aborted ? 'ERR_STREAM_ABORTED' : 'ERR_STREAM_FAILED', frame.error),
+        )
+      else if (frame.end) end()
+    } catch (error) {
+      end(error as Error)
+    }
+  }
+
+  function checkClient(): void {
+    const { state } = client
+    if (state.status === 'closed')
+      end(new StreamError('ERR_STREAM_CLOSED', 'The client was closed'))
+    if (state.status === 'denied') end(denied(state.cause.text || state.cause.name))
+  }
+
+  const removeListener = client.on('state', checkClient)
+  watchdog.reset()
+  reading.signal.addEventListener('abort', () => {
+    removeListener()
+    watchdog.stop()
+  })
+  const queue = new ChunkQueue<Chunk>(signal, () => reading.abort())
+  checkClient()
+  const subscription = client.subscribe(channel, ({ data }) => receive(data), {
+    codec: 'text',
+    from: position,
+    signal: reading.signal,
+    on: {
+      gap: () => end(sequence.lost()),
+      denied: ({ code, message }) =>
+        end(code === 'NOHISTORY' ? missingRule(channel) : denied(`${channel}: ${message}`)),
+    },
+  })
+  return queue.stream
+}
+
+/** Reports whether the server confirms that a subscription has the newest message. A live status alone may hide a dead link. */
+async function isCurrent(
+  client: StreamClient,
+  subscription: Subscription<string>,
+): Promise<boolean> {
+  if (subscription.status !== 'live') return false
+  try {
+    const reply = await client.call('XREVRANGE', subscription.name, '+', '-', 'COUNT', '1')
+    const [newest] = entriesOf(new Uint8Array(), reply)
+    return !newest || comparePositions(newest.position, subscription.position ?? '0') <= 0
+  } catch (error) {
+    // A permanent error, as for a role without XREVRANGE, still shows that the server is there.
+    return (error as Partial<ReplyError>).isTemporary === false
+  }
+}
+
+function denied(reason: string): StreamError {
+  return new StreamError('ERR_STREAM_DENIED', `Cannot read the stream: ${reason}`)
+}
+
+function delayOf(name: string, value: number): number {
+  if (typeof value === 'number' && value > 0) return Math.min(value, MAX_DELAY_MS)
+  throw new TypeError(`${name} must be a positive number of milliseconds`)
+}

@@ -1,0 +1,100 @@
+import { fullJitter } from '../../shared/backoff.ts'
+import { isTemporaryError } from '../../shared/temporary-error.ts'
+import { systemClock } from '../client/browser-environment.ts'
+import { inTime } from '../client/call-options.ts'
+import { missingRule, StreamError } from './error.ts'
+import { isExactPosition } from './handle.ts'
+import { sleep } from './sleep.ts'
+
+/** By then, readers have given up on the stream. */
+const GIVE_UP_MS = 15_000
+const RETRY = { baseMs: 100, maxMs: 1000 }
+
+/** A client of node-redis or ioredis, `app.respcast`, or a `TestServer`. */
+export interface StreamTarget {
+  publish(channel: string, payload: string): unknown
+}
+
+/** The members in which the kinds of target differ. */
+interface AnyTarget extends StreamTarget {
+  /** A method of `app.respcast`, and a string of `TestServer`. */
+  readonly position?: string | ((channel: string) => Promise<string>)
+  // ioredis
+  call?(...command: string[]): Promise<unknown>
+  readonly status?: string
+  readonly options?: { readonly keyPrefix?: unknown }
+  // node-redis
+  sendCommand?(command: string[]): Promise<unknown>
+  readonly isOpen?: boolean
+}
+
+/** Returns the newest position, if the channel has a `history` rule. @throws {StreamError} */
+export async function takePosition(
+  target: StreamTarget,
+  channel: string,
+  signal: AbortSignal | undefined,
+): Promise<string> {
+  const position = String(await retry(target, channel, () => askPosition(target, channel), signal))
+  if (isExactPosition(position)) return position
+  throw new TypeError(UNKNOWN_TARGET)
+}
+
+/** Publishes a frame at least once. @throws {StreamError} */
+export function sendFrame(target: StreamTarget, channel: string, frame: string): Promise<unknown> {
+  return retry(target, channel, () => target.publish(channel, frame))
+}
+
+/** The message for a first argument of the wrong kind. */
+export const UNKNOWN_TARGET = 'publishStream needs a node-redis or ioredis client, or app.respcast'
+
+async function askPosition(target: AnyTarget, channel: string): Promise<unknown> {
+  if (typeof target.position === 'string') return target.position
+  if (target.position) return target.position(channel)
+  // ioredis has a `sendCommand` too, with other arguments.
+  const call = async (...command: string[]): Promise<unknown> =>
+    target.call ? target.call(...command) : target.sendCommand?.(command)
+  // ioredis would prefix the channel as a key. The reader then reports a missing rule.
+  const canCheckRule = !(target.call && target.options?.keyPrefix)
+  const [position] = await Promise.all([
+    call('XPOSITION'),
+    canCheckRule && call('XREVRANGE', channel, '+', '-', 'COUNT', '1'),
+  ])
+  return position
+}
+
+async function retry(
+  target: AnyTarget,
+  channel: string,
+  run: () => unknown,
+  signal?: AbortSignal,
+): Promise<unknown> {
+  const deadlineMs = performance.now() + GIVE_UP_MS
+  for (let attempt = 0; ; attempt++) {
+    try {
+      signal?.throwIfAborted()
+      // Redis clients queue a command for as long as they reconnect.
+      const leftMs = Math.max(Math.ceil(deadlineMs - performance.now()), RETRY.maxMs)
+      return await inTime(Promise.resolve(run()), systemClock, signal, leftMs)
+    } catch (cause) {
+      signal?.throwIfAborted()
+      const message = (cause instanceof Error && cause.message) || String(cause)
+      const isPermanent =
+        cause instanceof TypeError ||
+        target.isOpen === false ||
+        target.status === 'end' ||
+        (/^[A-Z]+ /.test(message) && !isTemporaryError(message))
+      if (isPermanent || performance.now() + RETRY.baseMs > deadlineMs)
+        throw failureOf(channel, message, cause)
+      await sleep(fullJitter(attempt, RETRY, Math.random))
+    }
+  }
+}
+
+function failureOf(channel: string, message: string, cause: unknown): StreamError {
+  if (message.startsWith('NOHISTORY ')) return missingRule(channel)
+  const reason = /^ERR unknown command .xposition/i.test(message)
+    ? 'the server has no XPOSITION. Connect to Respcast instead of its upstream, or set the gateway option'
+    : message
+  const text = `Cannot publish a stream on ${JSON.stringify(channel)}: ${reason}`
+  return new StreamError('ERR_STREAM_PUBLISH', text, { cause })
+}
