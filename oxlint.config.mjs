@@ -197,7 +197,11 @@ export default {
       rules: restricted({ regex: '\\.\\./(server|playground|test)/|^node:', message: WHO }),
     },
     {
-      files: ['web/*/vite.config.ts', 'web/examples/*/server.js', 'web/examples/common/backend.js'],
+      files: [
+        'web/*/vite.config.ts',
+        'web/examples/*/{server,model}.js',
+        'web/examples/common/*.js',
+      ],
       rules: restricted({ regex: '\\.\\./(server|test)/', message: WHO }),
     },
     {

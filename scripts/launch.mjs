@@ -9,7 +9,7 @@ import { ignoreDuplicateSignals, stopWithParent } from './npm-signals.mjs'
 
 const PROGRAMS = new Map([
   ['server', { file: 'dist/server/main.js', steps: STEPS.map(({ name }) => name) }],
-  ['answer', { file: 'web/examples/streamed-answer/server.js', steps: ['server', 'client'] }],
+  ['answer', { file: 'web/examples/streamed-answer/server.js', steps: ['server', 'bindings'] }],
   ['chat', { file: 'web/examples/chat/server.js', steps: ['server', 'bindings'] }],
   ['prices', { file: 'web/examples/price-board/server.js', steps: ['server', 'client'] }],
 ])

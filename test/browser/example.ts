@@ -12,7 +12,7 @@ export const EXAMPLES = join(ROOT, 'web/examples')
 /** The longest wait for an example, on a busy machine. */
 export const PATIENCE = { timeout: 40_000 }
 
-/** Runs an example's server until the test ends. @returns Its HTTP port, the RESP port of its own Respcast, and its standard input. */
+/** Runs an example's server until the test ends. @returns Its HTTP port, the RESP port of its own Respcast, its process and its output. */
 export async function startExample(
   name: string,
   variables: Record<string, string> = {},
@@ -30,7 +30,7 @@ export async function startExample(
   let output = ''
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (data) => (output += data))
   await expect.poll(() => output, PATIENCE).toContain(`Open http://127.0.0.1:${port}`)
-  return { port, respPort, input: child.stdin }
+  return { port, respPort, child, output: () => output }
 }
 
 /** Opens an example's page until the test ends. */

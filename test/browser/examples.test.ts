@@ -5,7 +5,15 @@ import { connectRaw } from '../support/resp-client.ts'
 import { startServer, TEST_AUDIENCE, TEST_ISSUER, TEST_SECRET } from '../support/server.ts'
 import { SlowLink } from '../support/topologies/slow-link.ts'
 import { TcpProxy } from '../support/topologies/tcp-proxy.ts'
-import { ANSWER, ask, expectWholeAnswer, see, shown, startAnswer } from './answer-page.ts'
+import {
+  ask,
+  expectToCancel,
+  expectToResume,
+  expectWholeAnswer,
+  see,
+  shown,
+  startAnswer,
+} from './answer-page.ts'
 import { numberOf, oldestShown } from './board-page.ts'
 import { describeInChromium } from './chromium.ts'
 import { EXAMPLES, openPage, PATIENCE, screenshot, startExample } from './example.ts'
@@ -57,62 +65,60 @@ describeInChromium('the streamed answer in Chromium', (browser) => {
     await expect.poll(history, PATIENCE).toContain(word)
   }
 
-  test('shows every word once after a network drop and a reload', async () => {
+  test('shows one whole answer after 5 s offline', async () => {
     const { port, respPort, streamUntil, streamRest } = await startAnswer()
     const proxy = await startProxy(port)
     const { page } = await openPage(browser(), proxy.port)
     const channel = await ask(page)
 
-    await proxy.stop()
+    await Promise.all([page.context().setOffline(true), proxy.stop()])
     await page.locator('#status:not([data-status=online])').waitFor()
     streamUntil('twice')
-    await published(respPort, channel, 'twice')
+    await Promise.all([published(respPort, channel, 'twice'), page.waitForTimeout(5000)])
     expect(await shown(page)).not.toContain('twice')
     await screenshot(page, 'answer-dropped')
     await proxy.accept()
+    await page.context().setOffline(false)
     await see(page, 'twice')
 
-    await page.reload()
     streamRest()
     await expectWholeAnswer(page)
     await screenshot(page, 'answer-complete')
   })
 
-  test('continues after a reload mid-stream, on an existing deployment', async () => {
-    const { respPort, variables } = await startDeployment()
-    const { port, streamUntil, streamRest } = await startAnswer(variables)
-    const { page, complaints } = await openPage(browser(), port)
-    const channel = await ask(page)
-
-    // Words are published while no page is open.
-    await page.goto('about:blank')
-    streamUntil('twice')
-    await published(respPort, channel, 'twice')
-    await page.goto(`http://127.0.0.1:${port}`)
-    await see(page, 'twice')
-    await page.reload()
-    await page.locator('#answer[aria-busy=true]').waitFor()
-    streamRest()
-
-    await expectWholeAnswer(page)
-    expect(complaints).toEqual([])
+  test('shows one whole answer after reloads and in a second tab, on an existing deployment', async () => {
+    const { variables } = await startDeployment()
+    await expectToResume(browser(), await startAnswer(variables))
   })
 
-  test('reports a gap instead of showing an answer with a hole', async () => {
+  test('stops the model when a second tab cancels', async () => {
+    await expectToCancel(browser(), await startAnswer())
+  })
+
+  test('reports a killed producer, and keeps the text so far', async () => {
+    const { port, kill } = await startAnswer((await startDeployment()).variables)
+    const { page } = await openPage(browser(), port)
+    await ask(page)
+
+    kill()
+    await page.getByRole('alert').filter({ hasText: 'producer was silent for 15000 ms' }).waitFor()
+    expect(await shown(page)).toBe('Nothing is lost. ')
+    await screenshot(page, 'answer-killed')
+  })
+
+  test('reports an error instead of showing an answer with a hole', async () => {
     const { respPort, variables } = await startDeployment()
     const { port, streamUntil } = await startAnswer(variables)
     const { page } = await openPage(browser(), port)
     const channel = await ask(page)
 
-    await page.goto('about:blank')
+    await command(respPort, 'XTRIM', channel, 'MAXLEN', '0')
     streamUntil('twice')
     await published(respPort, channel, 'twice')
-    await command(respPort, 'XTRIM', channel, 'MAXLEN', '0')
-    await page.goto(`http://127.0.0.1:${port}`)
+    await page.reload()
 
-    await page.getByRole('alert').filter({ hasText: 'no longer available' }).waitFor()
-    const text = await shown(page)
-    expect(text).toBe(ANSWER.slice(0, text.length))
+    await page.getByRole('alert').filter({ hasText: 'expired' }).waitFor()
+    expect(await page.locator('.assistant').count()).toBe(0)
     expect(await page.getByRole('button', { name: 'Ask' }).isEnabled()).toBe(true)
   })
 })

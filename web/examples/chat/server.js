@@ -1,8 +1,7 @@
 import { randomUUID } from 'node:crypto'
-import { join } from 'node:path'
 import * as v from 'valibot'
-import { build } from 'vite'
-import { connectRedis, createBackend, listen, temporaryFolder } from '../common/backend.js'
+import { connectRedis, createBackend, listen } from '../common/backend.js'
+import { buildPage } from '../common/build-page.js'
 import {
   addMember,
   findPerson,
@@ -15,13 +14,7 @@ import {
 } from './database.js'
 import { MAX_LENGTH, schema } from './page/messages.js'
 
-const site = temporaryFolder()
-await build({
-  root: join(import.meta.dirname, 'page'),
-  logLevel: 'error',
-  build: { outDir: join(site, 'public') },
-})
-
+const site = await buildPage(import.meta.dirname)
 const { app, minter, redisUrl, gatewayUrl } = await createBackend(site)
 const redis = await connectRedis(redisUrl)
 // TOKEN REVOKE is a command of Respcast, so it goes to a gateway even if you publish to Redis.

@@ -20,6 +20,7 @@ const BACKEND_RULES = [
   '+client|setinfo',
   '+publish',
   '+xposition',
+  '+xrevrange',
   '+token|revoke|channel',
 ]
 

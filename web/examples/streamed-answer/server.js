@@ -1,35 +1,64 @@
 import { randomUUID } from 'node:crypto'
-import { readFileSync } from 'node:fs'
-import { setTimeout as sleep } from 'node:timers/promises'
+import { convertToModelMessages, safeValidateUIMessages, streamText } from 'ai'
+import { publishStream } from 'respcast/stream'
 import { connectRedis, createBackend, listen } from '../common/backend.js'
+import { buildPage } from '../common/build-page.js'
+import { model } from './model.js'
 
-const TEXT = readFileSync(new URL('answer.txt', import.meta.url), 'utf8').trim()
-const WORD_MS = 70
-// Your application takes the user from its session.
+// Your application takes the user from its session, and keeps each user's chats in its database.
 const user = 'demo'
+const chats = new Map()
 
-const { app, minter, redisUrl, gatewayUrl } = await createBackend(import.meta.dirname)
+const site = await buildPage(import.meta.dirname)
+const { app, minter, redisUrl, gatewayUrl } = await createBackend(site)
 const redis = await connectRedis(redisUrl)
-// XPOSITION is a command of Respcast, so it goes to a gateway even if you publish to Redis.
+// Positions come from a gateway, even if you publish to its upstream.
 const gateway = await connectRedis(gatewayUrl)
 
+// One grant covers every answer, so a new answer needs no new token.
 app.post('/token', () => minter.mint({ sub: user, subscribe: [`answer:${user}:*`] }))
 
-app.post('/answers', async (request, reply) => {
-  const channel = `answer:${user}:${randomUUID()}`
-  // Take the position before the first word. The page then gets every word, however late it subscribes.
-  const position = await gateway.sendCommand(['XPOSITION'])
-  stream(channel).catch((error) => request.log.error(error))
-  return reply.code(201).send({ channel, position })
+app.get('/api/chat/:id', ({ params }) => chats.get(params.id)?.messages ?? [])
+
+const schema = {
+  body: { type: 'object', required: ['id'], properties: { id: { type: 'string' } } },
+}
+
+app.post('/api/chat', { schema }, async ({ body, log }, reply) => {
+  const { data: messages, error } = await safeValidateUIMessages({ messages: body.messages })
+  if (error) return reply.code(400).send(error)
+  const prompt = await convertToModelMessages(messages)
+
+  const chat = { messages, abort: new AbortController() }
+  // A new question, as from another tab, replaces the running answer.
+  chats.get(body.id)?.abort.abort()
+  chats.set(body.id, chat)
+
+  const chunks = streamText({ model, prompt, abortSignal: chat.abort.signal }).toUIMessageStream({
+    originalMessages: messages,
+    generateMessageId: randomUUID,
+    onFinish: (finished) => (chat.messages = finished.messages),
+  })
+  chat.handle = publishStream(redis, `answer:${user}:${randomUUID()}`, chunks, { gateway })
+  chat.handle
+    .then(({ done }) => done)
+    .catch((failure) => {
+      log.error(failure)
+      chat.abort.abort()
+    })
+    // A page that loaded the messages just before the end still needs the handle.
+    .finally(() => setTimeout(() => delete chat.handle, 10_000))
+  return chat.handle
 })
 
-/** Publishes the canned text as a model would produce it. */
-async function stream(channel) {
-  for (const word of TEXT.match(/\S+\s*/g)) {
-    await redis.publish(channel, JSON.stringify({ word }))
-    await sleep(WORD_MS)
-  }
-  await redis.publish(channel, JSON.stringify({ done: true }))
-}
+app.get(
+  '/api/chat/:id/stream',
+  async ({ params }, reply) => chats.get(params.id)?.handle ?? reply.code(204).send(),
+)
+
+app.delete('/api/chat/:id/stream', async ({ params }, reply) => {
+  chats.get(params.id)?.abort.abort()
+  return reply.code(204).send()
+})
 
 await listen(app)

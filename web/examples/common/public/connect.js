@@ -1,4 +1,4 @@
-import { connect } from './client.js'
+import { connect } from 'respcast/client'
 
 const LABELS = { online: 'Live', waiting: 'Reconnecting', offline: 'Offline', denied: 'Denied' }
 
