@@ -1,4 +1,5 @@
 import type { UIMessageChunk } from 'ai'
+import { ChunkQueue } from '../stream/chunk-queue.ts'
 import { StreamError } from '../stream/index.ts'
 
 /**
@@ -10,8 +11,15 @@ import { StreamError } from '../stream/index.ts'
 export function answerOf(
   chunks: ReadableStream<unknown>,
   defaultId: string,
+  signal: AbortSignal | undefined,
 ): ReadableStream<UIMessageChunk> {
   const reader = chunks.getReader()
+  const queue = new ChunkQueue<UIMessageChunk>(signal, () => {
+    // It rejects only with an error that `read` has reported.
+    reader.cancel().catch(() => undefined)
+  })
+  const batch: UIMessageChunk[] = []
+  let timer: ReturnType<typeof setTimeout> | undefined
   let messageId: string | undefined
 
   function withId(chunk: UIMessageChunk): UIMessageChunk[] {
@@ -22,32 +30,52 @@ export function answerOf(
     return [...withId({ type: 'start' }), chunk]
   }
 
-  const source: UnderlyingDefaultSource<UIMessageChunk> = {
-    async pull(controller) {
-      try {
-        const { done, value } = await reader.read()
-        if (done) return controller.close()
-        for (const chunk of withId(chunkOf(value))) controller.enqueue(chunk)
-      } catch (error) {
-        reader.cancel().catch(() => undefined)
-        if (!(error instanceof StreamError && error.code === 'ERR_STREAM_ABORTED')) throw error
-        // The SDK's own way to end a cancelled answer.
-        controller.enqueue({ type: 'abort' })
-        controller.close()
-      }
-    },
-    cancel: (reason) => reader.cancel(reason),
+  function flush(): void {
+    clearTimeout(timer)
+    queue.push(batch.splice(0))
   }
-  // No read-ahead, because an error discards the queue.
-  return new ReadableStream(source, { highWaterMark: 0 })
+
+  function end(error?: Error): void {
+    const isCancelled = error instanceof StreamError && error.code === 'ERR_STREAM_ABORTED'
+    // The SDK's own way to end a cancelled answer.
+    if (isCancelled) batch.push({ type: 'abort' })
+    flush()
+    queue.end(isCancelled ? undefined : error)
+  }
+
+  async function read(): Promise<void> {
+    for (let next = await reader.read(); !next.done; next = await reader.read()) {
+      if (batch.length === 0) timer = setTimeout(flush)
+      for (const chunk of withId(chunkOf(next.value))) append(batch, chunk)
+    }
+  }
+
+  read().then(() => end(), end)
+  return queue.stream
+}
+
+/** Joins deltas that arrive together. `useChat` renders once for each chunk, which would make a replay slow. */
+function append(batch: UIMessageChunk[], chunk: UIMessageChunk): void {
+  const last = batch.at(-1)
+  if (
+    isDelta(chunk) &&
+    last?.type === chunk.type &&
+    last.id === chunk.id &&
+    !chunk.providerMetadata
+  )
+    last.delta += chunk.delta
+  else batch.push(chunk)
+}
+
+function isDelta(chunk: UIMessageChunk): chunk is Extract<UIMessageChunk, { delta: string }> {
+  return chunk.type === 'text-delta' || chunk.type === 'reasoning-delta'
 }
 
 function chunkOf(value: unknown): UIMessageChunk {
-  const { type, delta } = (value ?? {}) as Record<string, unknown>
+  const chunk = value as UIMessageChunk | null
   // The deltas of `fullStream` have `text` instead, and would be shown as "undefined".
-  const isDelta = type === 'text-delta' || type === 'reasoning-delta'
-  if (typeof type === 'string' && (!isDelta || typeof delta === 'string'))
-    return value as UIMessageChunk
+  if (typeof chunk?.type === 'string' && (!isDelta(chunk) || typeof chunk.delta === 'string'))
+    return chunk
   throw new StreamError(
     'ERR_STREAM_FRAME',
     'useChat needs UI message chunks: publish the result of toUIMessageStream()',

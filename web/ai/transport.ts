@@ -134,8 +134,8 @@ export class RespcastChatTransport<
   ): Promise<ReadableStream<UIMessageChunk>> {
     const handle = await handleIn(response)
     const { client, offlineMs, timeoutMs } = this.#options
-    const chunks = readStream(client, handle, { offlineMs, signal, timeoutMs })
-    return answerOf(chunks, messageId ?? `${handle.channel}:${handle.position}`)
+    const chunks = readStream(client, handle, { offlineMs, timeoutMs })
+    return answerOf(chunks, messageId ?? `${handle.channel}:${handle.position}`, signal)
   }
 }
 

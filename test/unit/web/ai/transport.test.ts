@@ -2,7 +2,7 @@ import { Chat } from '@ai-sdk/react'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { RespcastChatTransport } from '../../../../web/ai/index.ts'
 import { publishStream } from '../../../../web/stream/index.ts'
-import { manualSource, streamBed } from '../../../support/streams.ts'
+import { manualSource, streamBed, watch } from '../../../support/streams.ts'
 
 const START = { type: 'start' }
 const TEXT = { type: 'text-start', id: 't' }
@@ -58,6 +58,22 @@ test.each([
     expect([each.status, textsOf(each)]).toEqual(['ready', ['q', 'a😀b']])
     expect(each.lastMessage.id).toMatch(id)
   }
+})
+
+test('joins adjacent deltas of one part, and keeps their metadata', async () => {
+  const { source, transport } = start()
+  const others = [
+    { ...delta('c'), providerMetadata: { model: { signature: 's' } } },
+    { ...delta('d'), id: 'u' },
+    { ...delta('e'), id: 'u', type: 'reasoning-delta' },
+  ]
+  const stream = await transport.sendMessages({ chatId: '1', messages: [] })
+  const seen = watch(stream)
+  source.write(START)
+  await expect.poll(() => seen.chunks).toHaveLength(1)
+  source.write(delta('a'), delta('b'), ...others)
+  source.end()
+  expect((await seen.settled).chunks.slice(1)).toEqual([delta('ab'), ...others])
 })
 
 test('continues an assistant message, as after a tool result', async () => {
