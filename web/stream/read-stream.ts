@@ -1,4 +1,10 @@
-import type { ReplyError, RespcastClient, Subscription } from '../client/index.ts'
+import type {
+  MessageHandler,
+  ReplyError,
+  RespcastClient,
+  SubscribeOptions,
+  Subscription,
+} from '../client/index.ts'
 import { comparePositions } from '../client/positions.ts'
 import { entriesOf } from '../client/subscription/history.ts'
 import { ChunkQueue } from './chunk-queue.ts'
@@ -14,7 +20,13 @@ import { Watchdog } from './watchdog.ts'
 const MAX_DELAY_MS = 2 ** 31 - 1
 
 /** The result of `connect`, with any codec and channel types. */
-export type StreamClient = Pick<RespcastClient<object>, 'call' | 'on' | 'state' | 'subscribe'>
+export interface StreamClient extends Pick<RespcastClient, 'call' | 'on' | 'state'> {
+  subscribe(
+    channel: string,
+    handler: MessageHandler<unknown>,
+    options: SubscribeOptions,
+  ): Subscription<unknown>
+}
 
 /** Options of {@link readStream}. */
 export interface ReadStreamOptions {
@@ -93,8 +105,8 @@ export function readStream<Chunk = unknown>(
   })
   const queue = new ChunkQueue<Chunk>(signal, () => reading.abort())
   checkClient()
-  const subscription = client.subscribe(channel, ({ data }) => receive(data), {
-    codec: 'text',
+  const subscription = client.subscribe(channel, (message) => receive(message.text()), {
+    codec: 'bytes',
     from: position,
     signal: reading.signal,
     on: {
@@ -109,7 +121,7 @@ export function readStream<Chunk = unknown>(
 /** Reports whether the server confirms that a subscription has the newest message. A live status alone may hide a dead link. */
 async function isCurrent(
   client: StreamClient,
-  subscription: Subscription<string>,
+  subscription: Subscription<unknown>,
 ): Promise<boolean> {
   if (subscription.status !== 'live') return false
   try {
