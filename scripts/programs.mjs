@@ -57,6 +57,12 @@ export const PROGRAMS = {
       file: 'test/bench/measure/publishing.ts',
     },
     {
+      name: 'streams',
+      summary: 'the first chunk, a late reader and 1,000 streams',
+      file: 'test/bench/measure/streams.ts',
+      steps: ['server', 'bindings'],
+    },
+    {
       name: 'control',
       summary: 'shared users and revocations',
       file: 'test/bench/measure/control.ts',

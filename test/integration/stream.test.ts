@@ -51,7 +51,7 @@ const CHUNKS = [...'a😀\r\n\0é\u2028'.split(''), '', null, 0, false, [[]], { 
 
 describe.each([...REDIS_CLIENTS, ['app.respcast', ({ app }) => app.respcast]])(
   '%s',
-  (_, targetOf) => {
+  (_name, targetOf) => {
     test.each(CLIENTS)(
       'streams unchanged chunks to a live and a late reader over %s',
       async (_, connect) => {
@@ -125,7 +125,7 @@ test('does not retry with a client that was never connected', async () => {
   expect(sendCommand).toHaveBeenCalledTimes(2)
 })
 
-describe.each(CLIENTS)('a reader over %s', (_, connect) => {
+describe.each(CLIENTS)('a reader over %s', (_name, connect) => {
   const LONG = Array.from({ length: 10_000 }, (_, at) => `word ${at}`)
 
   test.each([
@@ -134,7 +134,7 @@ describe.each(CLIENTS)('a reader over %s', (_, connect) => {
       limit,
       { chunks: [], outcome: 'ERR_STREAM_EXPIRED' },
     ]),
-  ])('gets all of a long stream or an error, under %s', async (limit, expected) => {
+  ])('gets all of a long stream or an error, under %s', async (limit: string, expected) => {
     const { app, port } = await start({ history: `answer:* ${limit}` })
     const handle = await publishStream(app.respcast, 'answer:9', LONG)
     await handle.done

@@ -10,19 +10,19 @@ const PAGE = 'docs/history.md'
 const open = opener()
 
 /** Starts a server with the guide's rules, and a backend that has taken the position before the first chunk. */
-async function startAnswer() {
+async function startRoom() {
   const rules = blockUnder(PAGE, 'Turn history on').trim().split('\n')
   const history = rules.map((line) => line.split(' ').slice(1))
   const server = await open.server({ directives: { history } })
   const backend = await open.tcp(server)
-  const token = await server.mint('42', { subscribe: ['answer:9'] })
+  const token = await server.mint('42', { subscribe: ['room:9'] })
   backend.command('XPOSITION')
   await backend.takeLine()
   const position = (await backend.takeLine()).trim()
   const storage = new Map<string, string>()
 
   async function publish(...chunks: string[]): Promise<void> {
-    for (const chunk of chunks) backend.command('PUBLISH', 'answer:9', chunk)
+    for (const chunk of chunks) backend.command('PUBLISH', 'room:9', chunk)
     backend.command('PING')
     await backend.takeUntil('+PONG\r\n')
   }
@@ -44,9 +44,9 @@ async function startAnswer() {
   return { publish, load }
 }
 
-describe('the streamed answer of docs/history.md', () => {
+describe('the transcript of docs/history.md', () => {
   test('shows every chunk once across a reload', async () => {
-    const { publish, load } = await startAnswer()
+    const { publish, load } = await startRoom()
     await publish('a', 'b')
     const first = await load()
     await eventually(() => first.page.text).toBe('ab')
@@ -59,10 +59,10 @@ describe('the streamed answer of docs/history.md', () => {
   })
 
   test('reports a gap, and shows no later chunk, if the first chunks are gone', async () => {
-    const { publish, load } = await startAnswer()
-    await publish(...Array.from({ length: 10_050 }, () => 'x'))
+    const { publish, load } = await startRoom()
+    await publish(...Array.from({ length: 250 }, () => 'x'))
     const { page, client } = await load()
-    await eventually(() => page.reloads).toEqual(['answer:9'])
+    await eventually(() => page.reloads).toEqual(['room:9'])
 
     await publish('later')
     await client.call('PING')

@@ -61,7 +61,9 @@ describe.each(['git URL', 'tarball'])('an empty project that installs the %s', (
   beforeAll(async () => {
     project = folderWith({ 'package.json': '{"private":true,"type":"module"}' }, afterAll)
     const spec = source === 'git URL' ? gitUrl : inject('tarballs').server
-    await npm(project, 'install', spec, ...pinned('react', 'vue', '@types/react', '@types/node'))
+    const peers = pinned('ai', 'react', 'vue', '@types/react', '@types/node')
+    // The declarations of `ai` need these types, which it does not install.
+    await npm(project, 'install', spec, ...peers, '@types/json-schema@7.0.15')
   })
 
   test('delivers a TCP publish to a WebSocket with a JWT, and closes it on revocation', async () => {

@@ -153,6 +153,8 @@ describe('their types', { timeout: 60_000 }, () => {
     await app.register(respcast, { directives: { port: '0' } } satisfies EmbedOptions)
     const handle: RespcastHandle = app.respcast
     export const receivers: Promise<number> = handle.publish('news', 'hello')
+    import { publishStream } from 'respcast/stream'
+    await publishStream(app.respcast, 'answer:9', ['hello'])
     import { RespcastError, tokenMinter } from 'respcast/token'
     import type { MinterOptions, MintRequest, TokenMinter } from 'respcast/token'
     const options: MinterOptions = { issuer: 'https://a.example', audience: 'chat', secret: 'x' }

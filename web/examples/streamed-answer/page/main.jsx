@@ -5,7 +5,7 @@ import { createRoot } from 'react-dom/client'
 import { RespcastChatTransport } from 'respcast/ai'
 import { client } from '../../common/public/connect.js'
 
-const QUESTION = 'What happens if my connection drops in the middle of an answer?'
+const QUESTION = 'What if my connection drops in mid-answer?'
 
 // The address names the chat, so that a reload or a second tab finds it.
 const id = new URLSearchParams(location.search).get('chat') || generateId()

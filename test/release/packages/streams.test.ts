@@ -1,0 +1,89 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { expectToCancel, expectToResume, startAnswer } from '../../browser/answer-page.ts'
+import { launchChromium } from '../../browser/chromium.ts'
+import { folderWith } from '../../support/folder.ts'
+import { pinned, run } from '../../support/packaged.ts'
+import { TSC } from '../../support/tsc.ts'
+import { installPacked } from './install-packed.ts'
+
+const BACKEND = `
+  import { createClient } from '@redis/client'
+  import { streamText } from 'ai'
+  import fastify from 'fastify'
+  import { Redis } from 'ioredis'
+  import 'respcast'
+  import { publishStream } from 'respcast/stream'
+  const app = fastify()
+  export const position: string = await app.respcast.position('a')
+  for (const target of [createClient(), new Redis(), app.respcast])
+    for (const chunks of [[1], new ReadableStream(), streamText({ model: '', prompt: '' }).toUIMessageStream()])
+      await (await publishStream(target, 'a', chunks, { gateway: target })).done`
+
+const PAGE = `
+  import { useChat } from '@ai-sdk/react'
+  import type { UIMessage } from 'ai'
+  import { connect } from 'respcast-client'
+  import { RespcastChatTransport } from 'respcast-client/ai'
+  import { readStream } from 'respcast-client/stream'
+  for (const client of [connect('/ws'), connect('/ws', { codec: 'json' }), connect<{ ticker: number }>('/ws')]) {
+    for await (const word of readStream<string>(client, { channel: 'a', position: '1-0' })) word.trim()
+    const transport = new RespcastChatTransport({ client, fetch })
+    useChat({ transport })
+    useChat<UIMessage<{ cost: number }>>({ transport })
+  }`
+
+const ROUND_TRIP = `
+  import { connect } from 'respcast-client'
+  import { RespcastChatTransport } from 'respcast-client/ai'
+  import { publishStream } from 'respcast-client/stream'
+  import { TestServer } from 'respcast-client/testing'
+  const server = new TestServer({ history: { '*': {} } })
+  const client = connect('ws://test/ws', { token: 'any', WebSocket: server.WebSocket })
+  const fetch = async () => Response.json(await publishStream(server, 'a', [{ type: 'finish' }]))
+  for await (const { type } of await new RespcastChatTransport({ client, fetch }).reconnectToStream({ chatId: '1' })) console.log(type)
+  client.close()`
+
+describe.each([pinned('ai', '@ai-sdk/react'), ['ai@7.0.187', '@ai-sdk/react@4.0.192']])(
+  'the packages with %s',
+  (...sdk) => {
+    let folder, browser
+
+    beforeAll(async () => {
+      folder = folderWith({}, afterAll)
+      await installPacked(
+        folder,
+        pinned('@redis/client', 'ioredis', 'react', 'react-dom', 'vite', '@types/node'),
+      )
+      // Without --engine-strict, because version 7 asks for Node.js 22.
+      await run(folder, 'npm', ['install', '--no-audit', '--ignore-scripts', ...sdk])
+      browser = await launchChromium()
+      return () => browser.close()
+    })
+
+    test('resume and cancel in the installed example', async () => {
+      const start = () => startAnswer({}, join(folder, 'node_modules/respcast/web/examples'))
+      await expectToResume(browser, await start())
+      await expectToCancel(browser, await start())
+    })
+
+    test('stream with the client package alone', async () => {
+      const { stdout } = await run(folder, process.execPath, [
+        '--input-type=module',
+        '-e',
+        ROUND_TRIP,
+      ])
+      expect(stdout).toBe('start\nfinish\n')
+    })
+
+    test.each([
+      ['backend', BACKEND, '--lib es2022 --types node'],
+      ['page', PAGE, '--lib es2022,dom'],
+    ])('have types that fit a %s', async (name, program, flags) => {
+      writeFileSync(join(folder, `${name}.ts`), program)
+      const args = `--strict --noEmit --skipLibCheck --module nodenext ${flags} ${name}.ts`
+      expect((await run(folder, process.execPath, [TSC, ...args.split(' ')])).stdout).toBe('')
+    })
+  },
+)
