@@ -3,6 +3,7 @@ import type { Outcome } from './batcher.ts'
 import { encodeFrame } from './frame.ts'
 import type { Ending } from './frame.ts'
 import type { StreamHandle } from './handle.ts'
+import { checkSignal } from './signal.ts'
 import { readerOf } from './source.ts'
 import type { StreamSource } from './source.ts'
 import { sendFrame, takePosition, UNKNOWN_TARGET } from './target.ts'
@@ -45,6 +46,9 @@ export async function publishStream(
   if (typeof target?.publish !== 'function') throw new TypeError(UNKNOWN_TARGET)
   if (typeof channel !== 'string' || channel === '')
     throw new TypeError('channel must be a non-empty string')
+  if (errorMessage !== undefined && typeof errorMessage !== 'function')
+    throw new TypeError('errorMessage must be a function')
+  checkSignal(signal)
   const batcher = new Batcher(readerOf(chunks))
   const id = Math.random().toString(36).slice(2, 10)
   const abort = (): void => batcher.stop({ kind: 'aborted', reason: signal?.reason })
@@ -76,8 +80,13 @@ export async function publishStream(
 function endingOf(outcome: Outcome, errorMessage: PublishStreamOptions['errorMessage']): Ending {
   if (outcome.kind === 'finished') return { end: true }
   if (outcome.kind === 'aborted') return { error: 'The stream was cancelled', aborted: true }
-  const text = errorMessage?.(outcome.reason)
-  return { error: typeof text === 'string' ? text : 'The producer of the stream failed' }
+  try {
+    const text = errorMessage?.(outcome.reason)
+    if (typeof text === 'string') return { error: text }
+  } catch (error) {
+    console.error('The errorMessage function of a stream failed:', error)
+  }
+  return { error: 'The producer of the stream failed' }
 }
 
 /** Adds `done` as a non-enumerable property. An ignored failure must neither crash the process nor go unreported. */

@@ -14,6 +14,7 @@ import { FrameSequence } from './frame-sequence.ts'
 import { decodeFrame } from './frame.ts'
 import { handleOf } from './handle.ts'
 import type { StreamHandle } from './handle.ts'
+import { checkSignal } from './signal.ts'
 import { Watchdog } from './watchdog.ts'
 
 /** A longer delay makes a timer fire at once. */
@@ -54,6 +55,7 @@ export function readStream<Chunk = unknown>(
 ): ChunkStream<Chunk> {
   if (typeof client?.subscribe !== 'function' || !client.state)
     throw new TypeError('readStream needs the client that connect() returns')
+  checkSignal(signal)
   const { channel, position } = handleOf(handle)
   const sequence = new FrameSequence(position)
   const reading = new AbortController()

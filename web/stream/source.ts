@@ -12,6 +12,7 @@ export interface SourceReader {
 
 /** Starts to read a source. @throws {TypeError} If it is not iterable, or is locked. */
 export function readerOf(source: StreamSource): SourceReader {
+  if (ArrayBuffer.isView(source)) throw new TypeError('chunks must be JSON values, not bytes')
   const object = Object(source) as StreamSource
   // A reader can cancel during a read, where an iterator would wait for the next chunk.
   if ('getReader' in object) return object.getReader()

@@ -114,6 +114,7 @@ test.each([[undefined], [NaN], [1n], [() => {}], [new Uint8Array(1)], [new Map()
 
 test.each([
   ['The producer of the stream failed', {}],
+  ['The producer of the stream failed', { errorMessage: (error) => error.cause.message }],
   ['Error: secret', { errorMessage: String }],
 ])('reports an error of the source to readers as "%s"', async (error, options) => {
   const { target, source, handle } = await start(options)
@@ -172,6 +173,9 @@ test.each([
 test.each([
   ['node-redis or ioredis', [undefined, 'a', []]],
   ['node-redis or ioredis', [{ publish() {} }, 'a', []]],
+  ['signal must be', [recorder(), 'a', [], { signal: new AbortController() }]],
+  ['errorMessage must be', [recorder(), 'a', [], { errorMessage: 'Sorry' }]],
+  ['not bytes', [recorder(), 'a', Buffer.from('hi')]],
   ['channel must be', [recorder(), '', []]],
   ['chunks must be', [recorder(), 'a', undefined]],
   ['chunks must be', [recorder(), 'a', reused]],

@@ -152,13 +152,17 @@ test.each([
   )
 })
 
-test.each([{ timeoutMs: 0 }, { timeoutMs: '5' }, { offlineMs: NaN }])(
-  'rejects the option %o',
-  (options) => {
-    const { client, handle } = started()
-    expect(() => readStream(client, handle, options)).toThrow('must be a positive number')
-  },
-)
+test.each([
+  { timeoutMs: 0 },
+  { timeoutMs: '5' },
+  { offlineMs: NaN },
+  { signal: new AbortController() },
+])('rejects the option %o', (options) => {
+  const { client, handle } = started()
+  expect(() => readStream(client, handle, options)).toThrow(`${Object.keys(options)[0]} must be`)
+  client.close()
+  expect(vi.getTimerCount()).toBe(0)
+})
 
 test.each(['before', 'during', 'after'])(
   'an abort %s the stream discards unread chunks',
