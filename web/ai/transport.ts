@@ -15,7 +15,7 @@ export interface RespcastChatTransportOptions extends Omit<ReadStreamOptions, 's
   /** The result of `connect`. Its token must allow subscribing to the channels of the answers. */
   readonly client: StreamClient
   /** The URL of the chat route. Default `/api/chat`. */
-  readonly api?: string | undefined
+  readonly api?: string | URL | undefined
   readonly headers?: Resolvable<Record<string, string> | Headers> | undefined
   /** Further fields for the body of the POST. */
   readonly body?: Resolvable<object> | undefined
@@ -38,14 +38,14 @@ export class RespcastChatTransport<
   readonly resumeStreamIsReplay = true
   readonly #options: RespcastChatTransportOptions
   readonly #api: string
-  /** The POSTs in flight, with their chat ids. */
-  readonly #starting = new Map<Promise<Response>, string>()
+  /** The latest POST of each chat, while it is in flight. */
+  readonly #posts = new Map<string, { readonly response: Promise<Response>; isLatest: boolean }>()
 
   constructor(options: RespcastChatTransportOptions) {
     if (typeof options?.client?.subscribe !== 'function')
       throw new TypeError('RespcastChatTransport needs { client }, the result of connect()')
     this.#options = options
-    this.#api = options.api ?? '/api/chat'
+    this.#api = String(options.api ?? '/api/chat')
   }
 
   /** Starts an answer with `POST <api>`. */
@@ -54,11 +54,14 @@ export class RespcastChatTransport<
     if (abortSignal?.aborted) throw abortSignal.reason
     const body = { ...options.body, id: chatId, messages, trigger, messageId }
     // The signal ends only the wait: `cancel` needs the response to know that there is an answer to stop.
-    const posting: Promise<Response> = this.#request('POST', this.#api, {
-      headers: options.headers,
-      body,
-    }).finally(() => this.#starting.delete(posting))
-    this.#starting.set(posting, chatId)
+    const post = {
+      response: this.#request('POST', this.#api, { headers: options.headers, body }),
+      isLatest: true,
+    }
+    const previous = this.#posts.get(chatId)
+    if (previous) previous.isLatest = false
+    this.#posts.set(chatId, post)
+    const posting = post.response.finally(() => post.isLatest && this.#posts.delete(chatId))
     // After a tool result or an approval, the SDK continues an assistant message.
     const last = messages.find(({ id }) => id === messageId) ?? messages.at(-1)
     const continued = trigger === 'submit-message' && last?.role === 'assistant' ? last : undefined
@@ -85,9 +88,10 @@ export class RespcastChatTransport<
     { headers }: Pick<ChatRequestOptions, 'headers'> = {},
   ): Promise<void> {
     const url = this.#urlOf(chatId)
-    await Promise.allSettled(
-      [...this.#starting].flatMap(([post, id]) => (id === chatId ? post : [])),
-    )
+    const post = this.#posts.get(chatId)
+    await post?.response.catch(() => undefined)
+    // The DELETE would stop the answer to a question that was sent meanwhile.
+    if (post?.isLatest === false) return
     await this.#request('DELETE', url, { headers })
   }
 

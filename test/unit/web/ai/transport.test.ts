@@ -76,14 +76,35 @@ test('joins adjacent deltas of one part, and keeps their metadata', async () => 
   expect((await seen.settled).chunks.slice(1)).toEqual([delta('ab'), ...others])
 })
 
-test('continues an assistant message, as after a tool result', async () => {
-  const { source, open } = start()
-  const chat = open([{ id: 'm', role: 'assistant', parts: [{ type: 'text', text: 'a' }] }])
-  source.write(START, TEXT, delta('b'))
-  source.end()
-  await chat.sendMessage()
-  expect([textsOf(chat), chat.lastMessage.id]).toEqual([['ab'], 'm'])
-})
+test.each([
+  ['a tool result', { state: 'output-available', output: 1 }, []],
+  [
+    'an approval',
+    { state: 'approval-responded', approval: { id: 'p', approved: true } },
+    [{ type: 'tool-output-available', toolCallId: 'c', output: 1 }],
+  ],
+])(
+  'after %s, sendMessage continues the stored message, also from a repeated handle',
+  async (_, state, head) => {
+    const { server, fetch, open } = start()
+    const handle = await publishStream(server, 'answer:9', [START, ...head, TEXT, delta('b')])
+    fetch.mockImplementation(async () => Response.json(handle))
+    const parts = [
+      { type: 'text', text: 'a' },
+      { type: 'tool-t', toolCallId: 'c', input: {}, ...state },
+    ]
+    for (let load = 0; load < 2; load++) {
+      const chat = open([{ id: 'm', role: 'assistant', parts: structuredClone(parts) }])
+      await chat.sendMessage()
+      expect(chat.messages).toMatchObject([
+        {
+          id: 'm',
+          parts: [{ text: 'a' }, { state: 'output-available', output: 1 }, { text: 'b' }],
+        },
+      ])
+    }
+  },
+)
 
 test.each([
   ['cancelled', ({ transport, chat }) => transport.cancel(chat.id), undefined],
@@ -121,6 +142,22 @@ test('cancel waits for the request that starts the answer, even after stop', asy
   respond(Response.json({}))
   await cancelled
   expect(fetch.mock.lastCall).toMatchObject(['/api/chat/a%2Fb%3F/stream', { method: 'DELETE' }])
+})
+
+test('an abandoned request neither blocks nor cancels the next answer', async () => {
+  const { chat, fetch, transport } = start()
+  let respond
+  fetch.mockReturnValueOnce(new Promise((resolve) => (respond = resolve)))
+  const abandoned = chat.sendMessage({ text: 'q' })
+  await expect.poll(() => fetch.mock.calls).toHaveLength(1)
+  const stale = transport.cancel(chat.id)
+  await Promise.all([chat.stop(), abandoned])
+  const sent = chat.sendMessage({ text: 'again' })
+  await expect.poll(() => fetch.mock.calls).toHaveLength(2)
+  await Promise.all([transport.cancel(chat.id), sent])
+  respond(Response.json({}))
+  await stale
+  expect(fetch.mock.calls.map(([, { method }]) => method)).toEqual(['POST', 'POST', 'DELETE'])
 })
 
 test("sends the requests of the SDK's default transport", async () => {
