@@ -86,6 +86,24 @@ describeInChromium('the streamed answer in Chromium', (browser) => {
     await screenshot(page, 'answer-complete')
   })
 
+  test('reports a long outage, and completes the answer afterwards', async () => {
+    const { port, streamRest } = await startAnswer()
+    const proxy = await startProxy(port)
+    const { page } = await openPage(browser(), proxy.port)
+    await page.clock.install()
+    await page.reload()
+    await ask(page)
+
+    await proxy.stop()
+    await page.locator('#status:not([data-status=online])').waitFor()
+    await page.clock.runFor(18_000)
+    await page.getByRole('alert').filter({ hasText: 'cannot be reached' }).waitFor()
+    await proxy.accept()
+    await page.locator('[aria-busy=true]').waitFor()
+    streamRest()
+    await expectWholeAnswer(page)
+  })
+
   test('shows one whole answer after reloads and in a second tab, on an existing deployment', async () => {
     const { variables } = await startDeployment()
     await expectToResume(browser(), await startAnswer(variables))
@@ -93,6 +111,24 @@ describeInChromium('the streamed answer in Chromium', (browser) => {
 
   test('stops the model when a second tab cancels', async () => {
     await expectToCancel(browser(), await startAnswer())
+  })
+
+  test('has a backend that shares a continuation, and does not replay it', async () => {
+    const api = `http://127.0.0.1:${(await startAnswer()).port}/api/chat`
+    const messages = ['user', 'assistant'].map((role) => ({
+      id: role,
+      role,
+      parts: [{ type: 'text', text: 'a' }],
+    }))
+    const request = {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ id: '7', messages }),
+    }
+    const handle = await (await fetch(api, request)).json()
+    expect(handle).toHaveProperty('position')
+    expect(await (await fetch(api, request)).json()).toEqual(handle)
+    expect((await fetch(`${api}/7/stream`)).status).toBe(204)
   })
 
   test('reports a killed producer, and keeps the text so far', async () => {

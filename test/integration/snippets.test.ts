@@ -10,6 +10,9 @@ const ROOT = join(import.meta.dirname, '../..')
 /** Names of the reader's own program that snippets use, with the types that they must have. */
 const SURROUNDINGS = `
   import type { ReactNode } from 'react'
+  declare module 'fastify' {
+    interface FastifyRequest { user: string }
+  }
   declare global {
     const connect: typeof import('respcast/client').connect
     const url: string
@@ -34,6 +37,12 @@ const SURROUNDINGS = `
     const clerk: {
       readonly session?: { getToken(options?: { skipCache?: boolean }): Promise<string | null> } | null
     }
+    const app: import('fastify').FastifyInstance
+    const redis: import('ioredis').Redis
+    const minter: import('respcast/token').TokenMinter
+    const user: string
+    const id: string
+    function generateWords(): AsyncIterable<string>
     interface Channels {
       'room:*': { text: string; by: string }
       'chat:*': string
@@ -63,6 +72,8 @@ const CONFIG = {
       'respcast/client': [join(ROOT, 'web/client/index.ts')],
       'respcast/react': [join(ROOT, 'web/react/index.ts')],
       'respcast/vue': [join(ROOT, 'web/vue/index.ts')],
+      'respcast/stream': [join(ROOT, 'web/stream/index.ts')],
+      'respcast/ai': [join(ROOT, 'web/ai/index.ts')],
       'respcast/testing': [join(ROOT, 'web/testing/index.ts')],
       '/client/client.js': [join(ROOT, 'web/client/index.ts')],
       redis: [join(ROOT, 'node_modules/@redis/client')],

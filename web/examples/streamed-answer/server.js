@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto'
+import { isDeepStrictEqual } from 'node:util'
 import { convertToModelMessages, safeValidateUIMessages, streamText } from 'ai'
 import { publishStream } from 'respcast/stream'
 import { connectRedis, createBackend, listen } from '../common/backend.js'
@@ -29,9 +30,15 @@ app.post('/api/chat', { schema }, async ({ body, log }, reply) => {
   if (error) return reply.code(400).send(error)
   const prompt = await convertToModelMessages(messages)
 
-  const chat = { messages, abort: new AbortController() }
+  // After a client-side tool call or an approval, each tab and each reload asks for the same continuation.
+  const continued = messages.at(-1).role === 'assistant' ? messages.at(-1) : undefined
+  const previous = chats.get(body.id)
+  if (continued && previous?.handle && isDeepStrictEqual(continued, previous.continued))
+    return previous.handle
+
+  const chat = { messages, continued, abort: new AbortController() }
   // A new question, as from another tab, replaces the running answer.
-  chats.get(body.id)?.abort.abort()
+  previous?.abort.abort()
   chats.set(body.id, chat)
 
   const chunks = streamText({ model, prompt, abortSignal: chat.abort.signal }).toUIMessageStream({
@@ -51,10 +58,11 @@ app.post('/api/chat', { schema }, async ({ body, log }, reply) => {
   return chat.handle
 })
 
-app.get(
-  '/api/chat/:id/stream',
-  async ({ params }, reply) => chats.get(params.id)?.handle ?? reply.code(204).send(),
-)
+app.get('/api/chat/:id/stream', async ({ params }, reply) => {
+  const chat = chats.get(params.id)
+  // A replay would replace the earlier parts of a continued message. See docs/streams.md.
+  return chat?.handle && !chat.continued ? chat.handle : reply.code(204).send()
+})
 
 app.delete('/api/chat/:id/stream', async ({ params }, reply) => {
   chats.get(params.id)?.abort.abort()

@@ -1,6 +1,6 @@
 import { useChat } from '@ai-sdk/react'
 import { generateId } from 'ai'
-import { useState } from 'react'
+import { useEffect, useState } from 'react'
 import { createRoot } from 'react-dom/client'
 import { RespcastChatTransport } from 'respcast/ai'
 import { client } from '../../common/public/connect.js'
@@ -11,21 +11,34 @@ const QUESTION = 'What if my connection drops in mid-answer?'
 const id = new URLSearchParams(location.search).get('chat') || generateId()
 history.replaceState(null, '', `?chat=${encodeURIComponent(id)}`)
 
-const transport = new RespcastChatTransport({ client })
+// The backend may contain the server, so its crash looks like an outage. Report one early.
+const transport = new RespcastChatTransport({ client, offlineMs: 2000 })
+
+async function loadMessages() {
+  const response = await fetch(`/api/chat/${encodeURIComponent(id)}`)
+  if (!response.ok) throw new Error(`This chat cannot be loaded (${response.status}).`)
+  return response.json()
+}
 
 function Chat({ saved }) {
-  const { messages, sendMessage, status, error } = useChat({
+  const { messages, setMessages, sendMessage, resumeStream, status, error } = useChat({
     id,
     messages: saved,
     transport,
     resume: true,
   })
-  const [cancelError, setCancelError] = useState()
+  const [requestError, setRequestError] = useState()
   const isBusy = status === 'submitted' || status === 'streaming'
+
+  // After a long outage, the answer is either stored or still running.
+  useEffect(() => {
+    if (error?.code !== 'ERR_STREAM_OFFLINE') return
+    client.connect().then(loadMessages).then(setMessages).then(resumeStream).catch(setRequestError)
+  }, [error, setMessages, resumeStream])
 
   function ask(event) {
     event.preventDefault()
-    setCancelError(undefined)
+    setRequestError(undefined)
     void sendMessage({ text: event.target.elements.question.value })
   }
 
@@ -39,7 +52,7 @@ function Chat({ saved }) {
         ))}
       </div>
       <p id="problem" role="alert">
-        {(error ?? cancelError)?.message}
+        {(requestError ?? error)?.message}
       </p>
       <form onSubmit={ask}>
         <input name="question" aria-label="Question" defaultValue={QUESTION} required />
@@ -47,7 +60,7 @@ function Chat({ saved }) {
         <button
           type="button"
           disabled={!isBusy}
-          onClick={() => void transport.cancel(id).catch(setCancelError)}
+          onClick={() => void transport.cancel(id).catch(setRequestError)}
         >
           Stop
         </button>
@@ -56,11 +69,8 @@ function Chat({ saved }) {
   )
 }
 
-const response = await fetch(`/api/chat/${encodeURIComponent(id)}`)
-createRoot(document.querySelector('main')).render(
-  response.ok ? (
-    <Chat saved={await response.json()} />
-  ) : (
-    <p role="alert">This chat cannot be loaded ({response.status}).</p>
-  ),
+const root = createRoot(document.querySelector('main'))
+loadMessages().then(
+  (saved) => root.render(<Chat saved={saved} />),
+  (error) => root.render(<p role="alert">{error.message}</p>),
 )
