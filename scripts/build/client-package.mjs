@@ -1,5 +1,6 @@
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { BINDINGS } from './steps.mjs'
 
 /**
  * Puts the package `respcast-client` together in `dist/package`, of what was built: the client library and the hooks for React, without
@@ -13,7 +14,7 @@ const { version, engines, repository } = JSON.parse(
 )
 
 mkdirSync(join(folder, 'docs'), { recursive: true })
-for (const name of ['client', 'react', 'vue', 'svelte', 'stream', 'ai', 'testing']) {
+for (const name of ['client', ...BINDINGS]) {
   cpSync(join(root, 'dist', name), join(folder, name), { recursive: true })
 }
 cpSync(join(root, 'web/package/README.md'), join(folder, 'README.md'))

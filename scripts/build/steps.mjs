@@ -30,7 +30,9 @@ const vite = (folder) => [
 
 const COMMON = ['package.json', 'package-lock.json', 'tsconfig.json', 'scripts/build', 'shared']
 const WEB = [...COMMON, 'web/tsconfig.json', 'web/client']
-const BINDINGS = ['react', 'vue', 'svelte', 'stream', 'ai', 'testing']
+
+/** The entry points that are built on the client library. */
+export const BINDINGS = ['react', 'vue', 'svelte', 'stream', 'ai', 'testing']
 
 /**
  * The whole build.
