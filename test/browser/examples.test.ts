@@ -5,6 +5,7 @@ import { connectRaw } from '../support/resp-client.ts'
 import { startServer, TEST_AUDIENCE, TEST_ISSUER, TEST_SECRET } from '../support/server.ts'
 import { SlowLink } from '../support/topologies/slow-link.ts'
 import { TcpProxy } from '../support/topologies/tcp-proxy.ts'
+import { untilEnd } from '../support/until-end.ts'
 import {
   ask,
   expectToCancel,
@@ -52,12 +53,6 @@ async function command(respPort: number, ...args: string[]): Promise<string> {
   }
 }
 
-async function startProxy(port: number): Promise<TcpProxy> {
-  const proxy = await TcpProxy.start(port)
-  onTestFinished(() => proxy.stop())
-  return proxy
-}
-
 describeInChromium('the streamed answer in Chromium', (browser) => {
   /** Waits until the backend has published a word. */
   async function published(respPort: number, channel: string, word: string): Promise<void> {
@@ -67,7 +62,7 @@ describeInChromium('the streamed answer in Chromium', (browser) => {
 
   test('shows one whole answer after 5 s offline', async () => {
     const { port, respPort, streamUntil, streamRest } = await startAnswer()
-    const proxy = await startProxy(port)
+    const proxy = await untilEnd(TcpProxy.start(port))
     const { page } = await openPage(browser(), proxy.port)
     const channel = await ask(page)
 
@@ -88,7 +83,7 @@ describeInChromium('the streamed answer in Chromium', (browser) => {
 
   test('reports a long outage, and completes the answer afterwards', async () => {
     const { port, streamRest } = await startAnswer()
-    const proxy = await startProxy(port)
+    const proxy = await untilEnd(TcpProxy.start(port))
     const { page } = await openPage(browser(), proxy.port)
     await page.clock.install()
     await page.reload()
@@ -168,7 +163,7 @@ describeInChromium('the price board in Chromium', (browser) => {
 
   test('shows all 200 prices without waiting for an update, on an existing deployment', async () => {
     const { respPort, variables } = await startDeployment()
-    const publishing = await startProxy(respPort)
+    const publishing = await untilEnd(TcpProxy.start(respPort))
     const { port } = await startExample('price-board', {
       ...variables,
       REDIS_URL: `redis://127.0.0.1:${publishing.port}`,
@@ -186,7 +181,7 @@ describeInChromium('the price board in Chromium', (browser) => {
     const { port, respPort } = await startExample('price-board')
     const link = await SlowLink.start(port, 30_000)
     onTestFinished(() => link.stop())
-    const proxy = await startProxy(link.port)
+    const proxy = await untilEnd(TcpProxy.start(link.port))
     const { page } = await openPage(browser(), proxy.port)
     await expect.poll(() => oldestShown(page), PATIENCE).toBeGreaterThan(0)
 

@@ -9,6 +9,7 @@ import { embedIn, hostApplication, serve, TOKEN } from '../support/host-applicat
 import { DEFAULT_USER } from '../support/opened.ts'
 import { manualSource, watch } from '../support/streams.ts'
 import { TcpProxy } from '../support/topologies/tcp-proxy.ts'
+import { untilEnd } from '../support/until-end.ts'
 
 async function start(directives = {}, options = {}) {
   const [app, respPort] = [hostApplication(), await freePort()]
@@ -23,12 +24,6 @@ function pageOf(port, connect = connectBrowser) {
   const client = connect(`ws://127.0.0.1:${port}/ws`, { token: TOKEN, codec: 'json' })
   onTestFinished(() => client.close())
   return client
-}
-
-async function proxyTo(port) {
-  const proxy = await TcpProxy.start(port)
-  onTestFinished(() => proxy.stop())
-  return proxy
 }
 
 function nodeRedis({ respPort }, options = {}) {
@@ -90,7 +85,7 @@ describe.each([...REDIS_CLIENTS, ['app.respcast', ({ app }) => app.respcast]])(
 describe.each(REDIS_CLIENTS)('%s', (_, targetOf) => {
   test('delivers a frame once when its reply is lost', async () => {
     const { port, respPort } = await start()
-    const [proxy, source] = [await proxyTo(respPort), manualSource()]
+    const [proxy, source] = [await untilEnd(TcpProxy.start(respPort)), manualSource()]
     const handle = await publishStream(
       await targetOf({ respPort: proxy.port }),
       'answer:9',
@@ -158,7 +153,7 @@ describe.each(CLIENTS)('a reader over %s', (_name, connect) => {
     ['a dead link', 'ERR_STREAM_OFFLINE', {}],
   ])('reports %s as %s', async (_, outcome, options) => {
     const { app, port } = await start({}, options)
-    const proxy = await proxyTo(port)
+    const proxy = await untilEnd(TcpProxy.start(port))
     const [channel, position] = ['answer:9', await app.respcast.position('answer:9')]
     await app.respcast.publish(
       channel,

@@ -7,12 +7,7 @@ import { embedIn, hostApplication, serve, TOKEN } from '../../support/host-appli
 import { manualSource, watch } from '../../support/streams.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'
 import { startStandalone } from '../../support/topologies/standalone.ts'
-
-async function untilEnd(starting) {
-  const started = await starting
-  onTestFinished(() => started.stop())
-  return started
-}
+import { untilEnd } from '../../support/until-end.ts'
 
 function connectRedis(url) {
   const redis = createClient({ url }).on('error', () => {})
