@@ -27,6 +27,11 @@ export const PROGRAMS = {
       file: 'test/bench/latency/run.ts',
     },
     {
+      name: 'storm',
+      summary: '10,000 clients that reconnect at once',
+      file: 'test/bench/storm/run.ts',
+    },
+    {
       name: 'throughput',
       summary: 'closed-loop throughput, history and presence',
       file: 'test/bench/run.ts',

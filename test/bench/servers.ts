@@ -148,16 +148,25 @@ export function startBareNode(port: number): Promise<BenchServer> {
   return start('bare node', process.execPath, args, port, 0, '--version')
 }
 
-/** Starts a minimal Pub/Sub server on `ws`, with the same Node.js options as Respcast. */
-export function startPlainWs(port: number): Promise<BenchServer> {
-  const args = [YOUNG_GENERATION, join(import.meta.dirname, 'latency/ws-server.mjs'), String(port)]
+/** Starts a minimal Pub/Sub server on `ws`, with the same Node.js options as Respcast. @param tls A port, a certificate and its key. */
+export function startPlainWs(port: number, tls: readonly string[] = []): Promise<BenchServer> {
+  const args = [
+    YOUNG_GENERATION,
+    join(import.meta.dirname, 'peers/ws-server.mjs'),
+    String(port),
+    ...tls,
+  ]
   return start('plain ws', process.execPath, args, port, 0, '--version')
 }
 
 /** Starts Socket.IO with connection state recovery, with the same Node.js options as Respcast. @param secret The HS256 key of tokens. */
-export function startSocketIo(port: number, secret: string): Promise<BenchServer> {
-  const main = join(import.meta.dirname, 'history/socket-io-server.mjs')
-  const args = [YOUNG_GENERATION, main, String(port), secret]
+export function startSocketIo(
+  port: number,
+  secret: string,
+  tls: readonly string[] = [],
+): Promise<BenchServer> {
+  const main = join(import.meta.dirname, 'peers/socket-io-server.mjs')
+  const args = [YOUNG_GENERATION, main, secret, String(port), ...tls]
   return start('socket.io', process.execPath, args, port, 0, '--version')
 }
 

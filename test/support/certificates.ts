@@ -32,14 +32,22 @@ interface Issued extends KeyPair {
   readonly privateKey: webcrypto.CryptoKey
 }
 
-const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' }
+const ECDSA = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' }
+export const RSA = {
+  name: 'RSASSA-PKCS1-v1_5',
+  modulusLength: 2048,
+  publicExponent: new Uint8Array([1, 0, 1]),
+  hash: 'SHA-256',
+}
 const DAY_MS = 86_400_000
 
 /** Generates the certificates in a temporary folder. */
-export async function makeCertificates(): Promise<Certificates> {
+export async function makeCertificates(
+  algorithm: typeof ECDSA | typeof RSA = ECDSA,
+): Promise<Certificates> {
   const dir = mkdtempSync(join(tmpdir(), 'respcast-tls-'))
   const issue = async (name: string, extension: x509.Extension, by?: Issued): Promise<Issued> => {
-    const { publicKey, privateKey } = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign'])
+    const { publicKey, privateKey } = await webcrypto.subtle.generateKey(algorithm, true, ['sign'])
     const subject = `CN=${name}`
     const certificate = await x509.X509CertificateGenerator.create({
       subject,
@@ -47,7 +55,7 @@ export async function makeCertificates(): Promise<Certificates> {
       notAfter: new Date(Date.now() + DAY_MS),
       publicKey,
       signingKey: by?.privateKey ?? privateKey,
-      signingAlgorithm: ALGORITHM,
+      signingAlgorithm: algorithm,
       extensions: [extension],
     })
     const [cert, key] = [join(dir, `${name}.crt`), join(dir, `${name}.key`)]

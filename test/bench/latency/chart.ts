@@ -1,4 +1,4 @@
-/** Draws p99 latency against publish rate as SVG, one panel for each load. Both axes are logarithmic. */
+/** Draws p99 latency against publish rate as SVG, one panel for each load with a capacity. Both axes are logarithmic. */
 import { P99_LIMIT_MS } from './capacity.ts'
 import type { Result } from './measure.ts'
 
@@ -10,12 +10,12 @@ const COLORS = new Map([
   ['plain ws', '#777777'],
 ])
 
-const PANEL = { width: 300, left: 44, right: 286, top: 58, bottom: 268 }
+const PANEL = { width: 450, left: 44, right: 436, top: 58, bottom: 268 }
 const LATENCY_TICKS = [0.1, 1, 10, 100, 1_000]
 
 type Point = readonly [rate: number, p99Ms: number]
 
-/** The best trial at each rate, as in the search for capacity. */
+/** The best trial of one run at each rate, as in the search for capacity. */
 function curve({ trials }: Result): Point[] {
   const best = new Map<number, number>()
   for (const { rate, p99Ms } of trials) best.set(rate, Math.min(p99Ms, best.get(rate) ?? Infinity))
@@ -35,7 +35,11 @@ function label(x: number, y: number, text: string, attributes = 'text-anchor="mi
 
 function panel(name: string, results: readonly Result[]): string[] {
   const { left, right, top, bottom } = PANEL
-  const drawn = results.filter((result) => COLORS.has(result.name))
+  // Of each server, the run with the median capacity.
+  const drawn = [...COLORS.keys()].flatMap((server) => {
+    const runs = results.filter((result) => result.name === server)
+    return runs.toSorted((a, b) => a.capacity - b.capacity)[runs.length >> 1] ?? []
+  })
   const rates = drawn.flatMap((result) => result.trials.map(({ rate }) => rate))
   const [low, high] = [Math.min(...rates), Math.max(...rates)]
   const x = logScale(low, high, left, right)
@@ -62,8 +66,10 @@ function panel(name: string, results: readonly Result[]): string[] {
 }
 
 export function drawChart(results: Readonly<Record<string, readonly Result[]>>): string {
-  const loads = Object.entries(results)
-  const width = PANEL.width * Math.max(loads.length, 3)
+  const loads = Object.entries(results).filter(([, runs]) =>
+    runs.some(({ capacity }) => capacity > 0),
+  )
+  const width = PANEL.width * Math.max(loads.length, 2)
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} 315" font-family="sans-serif" font-size="12">`,
     '<rect width="100%" height="100%" fill="#fff"/>',

@@ -1,6 +1,6 @@
 /** Runs one load against several servers. */
 import { findCapacity } from './capacity.ts'
-import type { Contender } from './contenders.ts'
+import type { Contender } from '../contenders.ts'
 import { connectGenerator, type Generator, type Trial } from './generator.ts'
 import type { Load } from './loads.ts'
 
@@ -11,7 +11,7 @@ export interface Result {
   readonly name: string
   readonly version: string
   capacity: number
-  /** One for each of the load's rates, then one for the comparison rate. */
+  /** One for each of the load's rates. */
   readonly fixed: Trial[]
   /** At three times the capacity. */
   overload?: Trial
@@ -32,32 +32,11 @@ interface Entrant {
   readonly result: Result
 }
 
-/** The first contender and Valkey set the comparison rate: half of the lower capacity. */
+/** The servers alternate trial by trial, because the speed of a shared machine drifts. */
 export async function measureLoad(
   load: Load,
   contenders: readonly Contender[],
-  options: MeasureOptions,
-): Promise<Result[]> {
-  const pair = contenders.filter(({ name }, at) => at === 0 || name === 'Valkey')
-  const results = await measureGroup(load, pair, options, halfCapacity)
-  const half = halfCapacity(results)
-  // One at a time: an idle Node.js server collects garbage, on the core that the next server is measured on.
-  for (const contender of contenders.filter((one) => !pair.includes(one))) {
-    results.push(...(await measureGroup(load, [contender], options, () => half)))
-  }
-  return results
-}
-
-function halfCapacity(results: readonly Result[]): number {
-  return Math.ceil(Math.min(...results.map(({ capacity }) => capacity)) / 2) || 1
-}
-
-/** The servers of a group alternate trial by trial, because the speed of a shared machine drifts. */
-async function measureGroup(
-  load: Load,
-  contenders: readonly Contender[],
   { binary, seconds }: MeasureOptions,
-  comparisonRate: (results: readonly Result[]) => number,
 ): Promise<Result[]> {
   const entrants: Entrant[] = []
   const stops: (() => unknown)[] = []
@@ -68,14 +47,15 @@ async function measureGroup(
       const generator = await connectGenerator(binary, { ...target, pid: server.pid }, load)
       stops.push(() => generator.stop())
       // Warms up the JIT compiler. Servers without one get the same load.
-      for (const rate of load.rates) await generator.run(rate, seconds)
+      for (const rate of [...load.rates, load.searchFrom ?? []].flat())
+        await generator.run(rate, seconds)
       const { version } = server
       const result = { name: contender.name, version, capacity: 0, fixed: [], trials: [] }
       entrants.push({ generator, result })
     }
     const results = entrants.map(({ result }) => result)
-    await searchCapacities(entrants, load, seconds)
-    for (const rate of [...load.rates, comparisonRate(results)]) {
+    if (load.searchFrom) await searchCapacities(entrants, load.searchFrom, seconds)
+    for (const rate of load.rates) {
       await compareAt(entrants, rate, seconds)
     }
     for (const entrant of entrants.filter(({ result }) => result.capacity > 0)) {
@@ -88,9 +68,13 @@ async function measureGroup(
   }
 }
 
-async function searchCapacities(entrants: Entrant[], load: Load, seconds: number): Promise<void> {
+async function searchCapacities(
+  entrants: Entrant[],
+  firstRate: number,
+  seconds: number,
+): Promise<void> {
   const queue = entrants.map((entrant) => {
-    const search = findCapacity(load.rates[0])
+    const search = findCapacity(firstRate)
     return { entrant, search, step: search.next() }
   })
   for (let turn = queue.shift(); turn; turn = queue.shift()) {
@@ -106,12 +90,10 @@ async function searchCapacities(entrants: Entrant[], load: Load, seconds: number
 }
 
 async function compareAt(entrants: Entrant[], rate: number, seconds: number): Promise<void> {
-  // Far past its capacity a server only wastes time, or disconnects its subscribers.
-  const able = entrants.filter(({ result }) => rate <= result.capacity * 3)
   for (let repeat = 0; repeat < REPEATS; repeat++) {
-    for (const entrant of able) await attempt(entrant, rate, seconds)
+    for (const entrant of entrants) await attempt(entrant, rate, seconds)
   }
-  for (const { result } of able.filter((one) => one.result.failure === undefined)) {
+  for (const { result } of entrants.filter((one) => one.result.failure === undefined)) {
     const trials = result.trials.slice(-REPEATS).toSorted((a, b) => a.p99Ms - b.p99Ms)
     result.fixed.push(trials[REPEATS >> 1] as Trial)
   }

@@ -1,15 +1,16 @@
 /* openload: publishes at a fixed rate over loopback, whether or not the server keeps up, and measures each delivery.
  *
  *   cc -O2 -o openload openload.c -lssl -lcrypto
- *   openload --proto resp|ws|nats|plain --port P --publish-port P --pid PID --subscribers N --channels C
- *            [--payload B] [--token T] [--tls 1] [--follow 1]
+ *   openload --proto resp|ws|nats|plain|socketio --port P --publish-port P --pid PID --subscribers N --channels C
+ *            [--payload B] [--token T] [--tls 1] [--follow 1] [--sleep 1]
  *
  * Subscribers speak RESP3 over TCP (resp), RESP3 over WebSocket (ws), NATS over WebSocket (nats), or the protocol of
- * ws-server.mjs (plain). One publisher connects without TLS: over WebSocket for plain, otherwise over TCP.
+ * a server in ../peers (plain, socketio). One publisher connects without TLS: over WebSocket to those two, otherwise over TCP.
+ * The generator polls without a pause, unless --sleep lets it wait for up to 1 ms, to share its core.
  *
  * Each input line "RATE SECONDS" runs one trial on the same connections and prints one line of JSON.
  * Latency counts from the time a message was due, so a stalled publisher is charged to the server. "delay" counts from the
- * reply to PUBLISH. A publisher that is behind when the trial ends does not send the rest.
+ * reply to PUBLISH. A publisher that is behind when the trial ends does not send the rest. SIGUSR1 ends a trial early.
  */
 #define _GNU_SOURCE
 #include <arpa/inet.h>
@@ -18,6 +19,7 @@
 #include <math.h>
 #include <netinet/tcp.h>
 #include <openssl/ssl.h>
+#include <signal.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,7 +29,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum protocol { RESP, WS, NATS, PLAIN };
+enum protocol { RESP, WS, NATS, PLAIN, SOCKET_IO };
 
 /* A payload starts with MARK and its sequence number. No framing byte of any protocol can pass for the mark. */
 static const char MARK[] = "~#~#";
@@ -48,7 +50,8 @@ struct histogram {
 };
 
 static enum protocol protocol;
-static int port, publish_port, server_pid, subscribers, channels, payload = 200, follow;
+static int port, publish_port, server_pid, subscribers, channels, payload = 200, follow, sleep_ms;
+static volatile sig_atomic_t is_ended;
 static const char *token;
 static SSL_CTX *tls;
 static struct peer *peers, publisher;
@@ -119,7 +122,7 @@ static size_t receive(struct peer *peer, char *into, size_t most) {
 static size_t frame(char *into, const char *bytes, size_t length) {
   static const char key[] = "\x37\xfa\x21\x3d";
   size_t at = 0;
-  into[at++] = (char)0x82;
+  into[at++] = (char)(protocol == SOCKET_IO ? 0x81 : 0x82);
   into[at++] = (char)(0x80 | (length < 126 ? length : 126));
   if (length >= 126) into[at++] = length >> 8, into[at++] = length;
   memcpy(into + at, key, 4);
@@ -141,11 +144,15 @@ static void request(struct peer *peer, int framed, const char *text, const char 
 
 static void upgrade(struct peer *peer) {
   char text[4096];
-  int at = sprintf(text, "GET /ws HTTP/1.1\r\nHost: localhost\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
-                         "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Version: 13\r\n");
+  int at = sprintf(text, "GET %s HTTP/1.1\r\nHost: localhost\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
+                         "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Version: 13\r\n",
+                   protocol == SOCKET_IO ? "/socket.io/?EIO=4&transport=websocket" : "/ws");
   if (protocol == WS) at += sprintf(text + at, "Sec-WebSocket-Protocol: resp3\r\nAuthorization: Bearer %s\r\n", token);
   sprintf(text + at, "\r\n");
   request(peer, 0, text, " 101 ");
+  if (protocol != SOCKET_IO) return;
+  sprintf(text, "40/rooms,{\"token\":\"%s\"}", token);
+  request(peer, 1, text, "40/rooms,{");
 }
 
 static struct peer subscribe(int channel) {
@@ -156,6 +163,7 @@ static struct peer subscribe(int channel) {
   if (protocol == WS) sprintf(text, follow ? "XSUBSCRIBE STREAMS bench.%d $\r\n" : "SUBSCRIBE bench.%d\r\n", channel);
   if (protocol == NATS) sprintf(text, "CONNECT {\"verbose\":false}\r\nSUB bench.%d 1\r\nPING\r\n", channel);
   if (protocol == PLAIN) sprintf(text, "S bench.%d ", channel);
+  if (protocol == SOCKET_IO) sprintf(text, "42/rooms,1[\"subscribe\",\"bench.%d\"]", channel);
   if (protocol != RESP) upgrade(&peer);
   request(&peer, protocol != RESP, text, expected);
   return peer;
@@ -170,15 +178,17 @@ static void watch(struct peer *peer) {
 static size_t encode_publish(char *into, int channel, uint32_t sequence) {
   char name[32], text[SEND_BYTES];
   int name_bytes = sprintf(name, "bench.%d", channel);
-  char *out = protocol == PLAIN ? text : into;
+  char *out = protocol >= PLAIN ? text : into;
   size_t at = protocol == PLAIN  ? sprintf(out, "P %s ", name)
+              : protocol == SOCKET_IO ? sprintf(out, "42/rooms,[\"publish\",\"%s\",\"", name)
               : protocol == NATS ? sprintf(out, "PUB %s %d\r\n", name, payload)
                                  : sprintf(out, "*3\r\n$7\r\nPUBLISH\r\n$%d\r\n%s\r\n$%d\r\n", name_bytes, name, payload);
   memset(out + at, 'x', payload);
   memcpy(out + at, MARK, MARK_BYTES);
   for (int i = 0; i < DIGITS; i++) out[at + MARK_BYTES + i] = 'A' + (sequence >> 4 * i & 15);
   at += payload;
-  if (protocol == PLAIN) return frame(into, text, at);
+  if (protocol == SOCKET_IO) at += sprintf(out + at, "\"]");
+  if (protocol >= PLAIN) return frame(into, text, at);
   memcpy(out + at, "\r\n", 2);
   return at + 2;
 }
@@ -231,7 +241,7 @@ static void run(double rate, double seconds) {
   uint64_t now = trial->start_ns = now_ns(), heard_ns = now, end_ns = now + seconds * 1e9;
   size_t length = 0;
   for (int is_over = 0, is_behind = 0;;) {
-    is_over |= trial->sent == planned || (now > end_ns && is_behind);
+    is_over |= is_ended || trial->sent == planned || (now > end_ns && is_behind);
     while (!is_over && length < SEND_BYTES && trial->sent < planned && trial->start_ns + trial->sent * trial->period_ns <= now) {
       random = random * 6364136223846793005ull + 1442695040888963407ull;
       int channel = (random >> 33) % channels;
@@ -242,11 +252,11 @@ static void run(double rate, double seconds) {
     ssize_t written = length ? write(publisher.fd, out, length) : 0;
     if (written < 0 && errno != EAGAIN) fail("publish");
     if (written > 0) memmove(out, out + written, length -= written);
-    int is_answered = trial->answered == trial->sent || protocol == NATS || protocol == PLAIN;
+    int is_answered = trial->answered == trial->sent || protocol >= NATS;
     if (is_over && !length && is_answered && trial->received >= trial->expected) break;
 
     struct epoll_event events[64];
-    int count = epoll_wait(epoll, events, 64, 0);
+    int count = epoll_wait(epoll, events, 64, sleep_ms);
     for (int i = 0; i < count; i++) {
       if (events[i].data.ptr == &publisher) read_replies(trial);
       else read_messages(trial, events[i].data.ptr);
@@ -257,7 +267,8 @@ static void run(double rate, double seconds) {
     else idle_ns += now - before;
     if (now - heard_ns > STALL_S * 1e9) fail("messages are missing");
   }
-  double elapsed_ns = fmax(now - trial->start_ns, seconds * 1e9);
+  double elapsed_ns = fmax(now - trial->start_ns, is_ended ? 0 : seconds * 1e9);
+  is_ended = 0;
   printf("{\"rate\":%.0f,\"planned\":%lu,\"published\":%lu,\"deliveries\":%lu,\"seconds\":%.3f,\"cpu\":%.3f,\"generatorBusy\":%.2f,"
          "\"p50Ms\":%.3f,\"p99Ms\":%.3f,\"delayP99Ms\":%.3f}\n",
          rate, planned, trial->sent, trial->received, elapsed_ns / 1e9, (server_cpu_ns() - cpu_ns) / elapsed_ns,
@@ -269,7 +280,7 @@ static void run(double rate, double seconds) {
 }
 
 static void parse_option(const char *name, const char *value) {
-  if (!strcmp(name, "--proto")) protocol = !strcmp(value, "ws") ? WS : !strcmp(value, "nats") ? NATS : !strcmp(value, "plain") ? PLAIN : RESP;
+  if (!strcmp(name, "--proto")) protocol = !strcmp(value, "ws") ? WS : !strcmp(value, "nats") ? NATS : !strcmp(value, "plain") ? PLAIN : !strcmp(value, "socketio") ? SOCKET_IO : RESP;
   else if (!strcmp(name, "--port")) port = atoi(value);
   else if (!strcmp(name, "--publish-port")) publish_port = atoi(value);
   else if (!strcmp(name, "--pid")) server_pid = atoi(value);
@@ -278,19 +289,23 @@ static void parse_option(const char *name, const char *value) {
   else if (!strcmp(name, "--payload")) payload = atoi(value);
   else if (!strcmp(name, "--token")) token = value;
   else if (!strcmp(name, "--follow")) follow = atoi(value);
+  else if (!strcmp(name, "--sleep")) sleep_ms = atoi(value);
   else if (!strcmp(name, "--tls")) tls = atoi(value) ? SSL_CTX_new(TLS_client_method()) : NULL;
   else errno = EINVAL, fail(name);
 }
 
+static void end_trial(int number) { is_ended = number; }
+
 int main(int argc, char **argv) {
   for (int i = 1; i + 1 < argc; i += 2) parse_option(argv[i], argv[i + 1]);
   if (channels < 1 || payload < HEAD_BYTES || payload > SEND_BYTES / 2) errno = EINVAL, fail("--channels or --payload");
-  if (tls) SSL_CTX_set_read_ahead(tls, 1);
+  if (tls) SSL_CTX_set_read_ahead(tls, 1), SSL_CTX_set1_groups_list(tls, "X25519");
   struct rlimit files;
   getrlimit(RLIMIT_NOFILE, &files);
   files.rlim_cur = files.rlim_max;
   setrlimit(RLIMIT_NOFILE, &files);
 
+  signal(SIGUSR1, end_trial);
   epoll = epoll_create1(0);
   peers = calloc(subscribers, sizeof *peers);
   for (int i = 0; i < subscribers; i++) {
@@ -298,7 +313,7 @@ int main(int argc, char **argv) {
     watch(&peers[i]);
   }
   publisher = dial(publish_port, 0);
-  if (protocol == PLAIN) upgrade(&publisher);
+  if (protocol >= PLAIN) upgrade(&publisher);
   if (protocol == NATS) request(&publisher, 0, "CONNECT {\"verbose\":false}\r\nPING\r\n", "PONG");
   watch(&publisher);
   puts("ready");

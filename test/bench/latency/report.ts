@@ -1,38 +1,42 @@
+import { markdownTable, medianAndRange } from '../table.ts'
 import type { Trial } from './generator.ts'
 import type { Load } from './loads.ts'
 import type { Result } from './measure.ts'
 
-const count = (value: number): string => Math.round(value).toLocaleString('en-US')
+type Column = readonly [head: string, read: (result: Result) => number | undefined]
 
-const milliseconds = (value: number): string => value.toFixed(value < 10 ? 1 : 0)
+const atCapacity = ({ trials, capacity }: Result): Trial | undefined =>
+  trials.findLast(({ rate }) => rate === capacity)
 
-function fixedCell(trial: Trial | undefined): string {
-  return trial ? `${milliseconds(trial.p99Ms)} ms, ${trial.cpu.toFixed(2)} cores` : '-'
-}
+const perCpuSecond = (trial?: Trial): number | undefined =>
+  trial && trial.deliveries / trial.seconds / trial.cpu
 
-function overloadCell(trial: Trial | undefined): string {
-  if (!trial) return '-'
-  const delay = trial.delayP99Ms > 0 ? `, delay ${milliseconds(trial.delayP99Ms)} ms` : ''
-  return `${count(trial.published / trial.seconds)}/s${delay}`
-}
+const CAPACITY: readonly Column[] = [
+  ['Capacity', ({ capacity }) => capacity],
+  ['Deliveries per CPU second there', (result) => perCpuSecond(atCapacity(result))],
+  ['Generator there, cores', (result) => atCapacity(result)?.generatorBusy],
+  ['Accepted at 3 × capacity', ({ overload }) => overload && overload.published / overload.seconds],
+  ['Delay there, ms', ({ overload }) => overload?.delayP99Ms],
+]
 
-/** A Markdown table: capacity, p99 latency and CPU at each fixed rate, and throughput under overload. */
+/** A Markdown table with one row for each server, from the results of all runs. */
 export function formatResults(load: Load, results: readonly Result[]): string {
-  const rates = [...new Set(results.flatMap(({ fixed }) => fixed.map(({ rate }) => rate)))]
-  const head = [load.name, 'capacity', ...rates.map((rate) => `${count(rate)}/s`), '3 × capacity']
-  const rows = results.map(({ name, capacity, fixed, overload, trials }) => {
-    const atCapacity = trials.findLast(({ rate }) => rate === capacity)
-    const note = (atCapacity?.generatorBusy ?? 0) > 0.9 ? ' (generator saturated)' : ''
+  const columns = [
+    ...(load.searchFrom ? CAPACITY : []),
+    ...load.rates.flatMap((rate, at): Column[] => [
+      [`p99 at ${rate}/s, ms`, ({ fixed }) => fixed[at]?.p99Ms],
+      ['Cores', ({ fixed }) => fixed[at]?.cpu],
+    ]),
+  ]
+  const rows = [...new Set(results.map(({ name }) => name))].map((name) => {
+    const runs = results.filter((result) => result.name === name)
     return [
       name,
-      `${count(capacity)}${note}`,
-      ...rates.map((rate) => fixedCell(fixed.find((trial) => trial.rate === rate))),
-      overloadCell(overload),
+      ...columns.map(([, read]) => medianAndRange(runs.flatMap((run) => read(run) ?? []))),
     ]
   })
-  const table = [head, head.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |`)
-  const failures = results.flatMap(({ name, failure }) =>
-    failure ? `${name} failed ${failure}` : [],
+  const failures = results.map(({ name, failure }) =>
+    failure ? `${name} failed ${failure}\n` : '',
   )
-  return `${[...table, ...failures].join('\n')}\n\n`
+  return `${markdownTable([load.name, ...columns.map(([head]) => head)], rows)}${failures.join('')}\n`
 }

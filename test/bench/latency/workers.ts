@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { cpuSeconds } from '../../support/topologies/cpu-time.ts'
-import { gateway } from './contenders.ts'
+import { gateway } from '../contenders.ts'
 import { buildGenerator, connectGenerator } from './generator.ts'
 import { INBOX } from './loads.ts'
 

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { contenders } from '../../bench/latency/contenders.ts'
+import { contenders } from '../../bench/contenders.ts'
 import { buildGenerator, connectGenerator } from '../../bench/latency/generator.ts'
 import { makeCertificates, type Certificates } from '../../support/certificates.ts'
 
