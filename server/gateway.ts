@@ -24,6 +24,12 @@ import { fitOpenFiles, openFilesLimit } from './config/open-files.ts'
 import { WaitingSockets } from './transport/waiting-sockets.ts'
 import { listenTcp, type Listener, type TcpEndpoint } from './transport/tcp.ts'
 
+/**
+ * The accept queue of an HTTP listener, which the kernel caps at `net.core.somaxconn`. A client that finds it full retransmits after
+ * ever longer waits, so with a short queue the server sits idle during a reconnect storm.
+ */
+const HTTP_BACKLOG = 65_535
+
 /** Options of a gateway. */
 interface GatewayParts {
   readonly config: Config
@@ -297,7 +303,7 @@ export class Gateway {
       const app = await this.#createApp(listener)
       this.#apps.push({ listener, app })
       // With a descriptor the runtime looks at nothing else. Fastify would open a second server for the host `localhost`.
-      const options = { fd, host: '127.0.0.1' }
+      const options = { fd, host: '127.0.0.1', backlog: HTTP_BACKLOG }
       try {
         await app.listen(options)
       } catch (error) {
@@ -374,7 +380,12 @@ export class Gateway {
       this.#apps.push({ listener, app })
       try {
         // Any free port is the same one on every address.
-        await app.listen({ host, port: port === 0 ? (bound ?? 0) : port, exclusive })
+        await app.listen({
+          host,
+          port: port === 0 ? (bound ?? 0) : port,
+          exclusive,
+          backlog: HTTP_BACKLOG,
+        })
         bound ??= portOf(app)
         this.#bound[name].push({ host, port: bound })
       } catch (error) {

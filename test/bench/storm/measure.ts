@@ -80,7 +80,6 @@ export async function measureStorm(
     stops.push(() => generator.stop())
     await generator.run(others, 1)
 
-    const cpuBefore = cpuSeconds(server.pid)
     // With a lower priority, the storm's own handshakes do not count towards the others' latency.
     const { child, nextLine } = startOnLoadCore([
       'chrt',
@@ -90,6 +89,8 @@ export async function measureStorm(
       ...args,
     ])
     stops.push(() => child.kill())
+    await nextLine()
+    const cpuBefore = cpuSeconds(server.pid)
     const [storm, traffic] = await Promise.all([
       nextLine().then((line) => {
         generator.endTrial()
@@ -137,6 +138,7 @@ async function sessionOfAnotherProcess(
     session,
   ])
   try {
+    await nextLine()
     await nextLine()
     return session
   } finally {

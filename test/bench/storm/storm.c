@@ -7,7 +7,7 @@
  * SESSION turns TLS on. It is a file with a TLS session that all clients offer. If it is empty, it receives the first client's session.
  *
  * Like the client library, a client tries again after a jittered backoff if its connection is closed, or if it is not live after 10 s.
- * The program prints one line of JSON when all are live, and keeps the connections until it is ended.
+ * The program prints "ready" as it begins, and one line of JSON when all are live. It keeps the connections until it is ended.
  */
 #define _GNU_SOURCE
 #include <arpa/inet.h>
@@ -70,7 +70,19 @@ static struct bytes read_field(FILE *file) {
   return field;
 }
 
-static void dial(struct client *client) {
+/* Computes the ClientHello in advance, since one core stands in for thousands of devices. */
+static void prepare(struct client *client) {
+  client->fd = -1;
+  if (!tls) return;
+  client->ssl = SSL_new(tls);
+  SSL_set_bio(client->ssl, BIO_new(BIO_s_mem()), BIO_new(BIO_s_mem()));
+  /* OpenSSL uses a session only once. */
+  if (session) SSL_set_session(client->ssl, SSL_SESSION_dup(session));
+  SSL_connect(client->ssl);
+}
+
+/* Returns 1 if it is connected already. */
+static int dial(struct client *client) {
   int on = 1, fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
   if (fd < 0) fail("socket");
   setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
@@ -85,6 +97,7 @@ static void dial(struct client *client) {
   struct epoll_event event = {.events = EPOLLIN | EPOLLOUT | EPOLLET, .data.ptr = client};
   if (epoll_ctl(epoll, EPOLL_CTL_ADD, fd, &event)) fail("epoll");
   client->fd = fd, client->step = -1, client->input.length = 0, client->due_ms = now_ms() + TIMEOUT_MS;
+  return !getpeername(fd, (void *)&to, &(socklen_t){sizeof to});
 }
 
 static void retry(struct client *client) {
@@ -93,7 +106,8 @@ static void retry(struct client *client) {
   SSL_free(client->ssl);
   ERR_clear_error();
   close(client->fd);
-  client->ssl = NULL, client->fd = -1, client->due_ms = now_ms() + drand48() * (BACKOFF_MS << client->attempts++);
+  prepare(client);
+  client->due_ms = now_ms() + drand48() * (BACKOFF_MS << client->attempts++);
   retries++;
 }
 
@@ -109,11 +123,10 @@ static int next_step(struct client *client) {
 }
 
 static int shake_hands(struct client *client) {
-  if (!client->ssl) {
-    client->ssl = SSL_new(tls);
-    SSL_set_fd(client->ssl, client->fd);
-    /* OpenSSL uses a session only once. */
-    if (session) SSL_set_session(client->ssl, SSL_SESSION_dup(session));
+  if (SSL_get_fd(client->ssl) < 0) {
+    char *hello;
+    long length = BIO_get_mem_data(SSL_get_wbio(client->ssl), &hello);
+    return write(client->fd, hello, length) == length && SSL_set_fd(client->ssl, client->fd);
   }
   int result = SSL_connect(client->ssl);
   return result == 1 ? next_step(client) : SSL_get_error(client->ssl, result) == SSL_ERROR_WANT_READ;
@@ -155,16 +168,21 @@ int main(int argc, char **argv) {
   if (!file) fail(argv[2]);
   clients = calloc(count, sizeof *clients);
   for (struct client *client = clients; client < clients + count; client++) {
-    client->fd = -1, client->script = calloc(steps, sizeof *client->script);
+    prepare(client);
+    client->script = calloc(steps, sizeof *client->script);
     for (int i = 0; i < steps; i++) client->script[i].send = read_field(file), client->script[i].expect = read_field(file);
   }
 
+  puts("ready");
+  fflush(stdout);
+  clock_t start_cpu = clock();
   double start_ms = now_ms(), swept_ms = 0;
   while (live < count) {
     if (now_ms() - swept_ms >= SWEEP_MS) {
       swept_ms = now_ms();
       for (struct client *client = clients; client < clients + count; client++) {
-        if (client->step < steps && client->due_ms <= swept_ms) (client->fd < 0 ? dial : retry)(client);
+        if (client->step == steps || client->due_ms > swept_ms) continue;
+        if (client->fd >= 0 || (dial(client) && !advance(client))) retry(client);
       }
     }
     struct epoll_event events[64];
@@ -175,7 +193,7 @@ int main(int argc, char **argv) {
   double seconds = (now_ms() - start_ms) / 1e3;
   if (tls && !session) PEM_write_SSL_SESSION(session_file, SSL_get_session(clients->ssl)), fclose(session_file);
   printf("{\"live\":%d,\"seconds\":%.3f,\"retries\":%d,\"resumed\":%d,\"generatorBusy\":%.2f}\n", live, seconds, retries, resumed,
-         (double)clock() / CLOCKS_PER_SEC / seconds);
+         (double)(clock() - start_cpu) / CLOCKS_PER_SEC / seconds);
   fflush(stdout);
   pause();
 }
