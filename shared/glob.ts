@@ -83,7 +83,7 @@ function readClass(pattern: string, at: number, reader: GlobReader): number {
 
 /** Escapes a byte string so that, as a pattern, it matches exactly itself. */
 export function escapeGlob(text: string): string {
-  return text.replace(/[*?[\\]/g, '\\$&')
+  return SPECIAL.test(text) ? text.replace(/[*?[\\]/g, '\\$&') : text
 }
 
 /** A name that a pattern matches, with `x` for each wildcard. Undefined if that name does not match, as with most classes. */
@@ -132,6 +132,16 @@ const UNCOUNTED: StepMeter = { steps: 0 }
 
 const NO_BYTES: ByteSet = new Uint32Array(8)
 
+const SPECIAL = /[*?[\\]/
+const NO_TOKENS = new Int32Array(0)
+const NOT_COMPILED: Pick<Compiler, 'tokens' | 'classes'> = { tokens: [], classes: [] }
+
+function compile(pattern: string, ignoreCase: boolean): Compiler {
+  const compiler = new Compiler(ignoreCase)
+  readGlob(pattern, compiler)
+  return compiler
+}
+
 /**
  * A compiled glob pattern. Patterns and subjects are byte strings: one UTF-16 unit (0–255) per byte.
  *
@@ -149,7 +159,7 @@ export class Glob {
   readonly #neverMatches: boolean
   /** Bytes that every match has at least. */
   readonly #fewest: number
-  readonly #tokens: Int32Array
+  #tokens: Int32Array
   /** Indexes of the first and the last star; -1 without one. */
   readonly #firstStar: number
   readonly #lastStar: number
@@ -157,9 +167,9 @@ export class Glob {
   #needsAutomaton = false
 
   constructor(pattern: string, ignoreCase: boolean) {
-    const compiler = new Compiler(ignoreCase)
-    readGlob(pattern, compiler)
-    const { tokens, classes } = compiler
+    // Most per-user permissions are plain names. Compiled, each would take 300 bytes more, which only `mayOverlap` reads.
+    const isPlain = !ignoreCase && !SPECIAL.test(pattern)
+    const { tokens, classes } = isPlain ? NOT_COMPILED : compile(pattern, ignoreCase)
     let head = 0
     while (head < tokens.length && (tokens[head] as number) >= 0) head++
     let innerStars = 0
@@ -167,12 +177,12 @@ export class Glob {
     const stars = tokens.at(-1) === STAR ? innerStars + 1 : innerStars
 
     this.pattern = pattern
-    this.literalHead = literalText(tokens, 0, head)
+    this.literalHead = isPlain ? pattern : literalText(tokens, 0, head)
     this.isLiteral = head === tokens.length
     this.#isPrefix = head === tokens.length - 1 && tokens[head] === STAR
     this.#neverMatches = innerStars > MAX_INNER_STARS
     this.#fewest = tokens.length - stars
-    this.#tokens = Int32Array.from(tokens)
+    this.#tokens = isPlain ? NO_TOKENS : Int32Array.from(tokens)
     this.#firstStar = tokens.indexOf(STAR)
     this.#lastStar = tokens.lastIndexOf(STAR)
     this.#classes = classes
@@ -211,12 +221,18 @@ export class Glob {
    */
   mayOverlap(other: Glob, meter: StepMeter = { steps: 0 }): boolean {
     if (this.pattern === other.pattern) return true
-    const [a, b] = [this.#tokens, other.#tokens]
+    const [a, b] = [this.#allTokens(), other.#allTokens()]
     if (!headsAgree(a, b) || !tailsAgree(a, b)) return false
     const states = a.length * b.length
     if (states > MAX_OVERLAP_STATES || meter.steps > MAX_OVERLAP_STEPS) return true
     meter.steps += states
     return intersect(a, b)
+  }
+
+  #allTokens(): Int32Array {
+    if (this.#tokens === NO_TOKENS)
+      this.#tokens = Int32Array.from(compile(this.pattern, false).tokens)
+    return this.#tokens
   }
 
   #run(subject: string, meter: StepMeter): boolean {

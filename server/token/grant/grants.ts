@@ -214,7 +214,8 @@ export class GrantCompiler {
       this.#root,
       ...alternatives.map(({ alternative }) => this.#selector(alternative)),
     ]
-    const selectors = this.#lists.get(all.map((one) => this.#idOf(one)).join(' '), () => all)
+    // The copy has no spare capacity.
+    const selectors = this.#lists.get(all.map((one) => this.#idOf(one)).join(' '), () => [...all])
     return { selectors, exceeded: budget.exceeded, hasOmissions: omissions.length > 0 }
   }
 
