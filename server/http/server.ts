@@ -93,6 +93,7 @@ export function createHttpServer(
         if (!socket.destroyed) done()
       },
       () => socket.destroy(),
+      isUpgrade(request),
     )
   })
   // The runtime drops what goes beyond, an Origin too, so one more has to be seen.

@@ -16,6 +16,7 @@ import type { Config } from '../config/store.ts'
 import type { PeerLog } from '../base/log.ts'
 import type { Scheduler } from '../base/scheduler.ts'
 import { AddressRates } from '../client/peer-rates.ts'
+import { UpgradeBatches } from './upgrade-batches.ts'
 
 /** A connection before it is admitted. */
 interface Arrival {
@@ -67,6 +68,7 @@ export class Admission {
   readonly #server: AdmissionServer
   readonly #byPlace = new Map<string, Place>()
   readonly #rates = { http: new AddressRates(), tcp: new AddressRates() }
+  readonly #upgrades: UpgradeBatches
   /** Undefined once all listeners are open. */
   #early: EarlyArrival[] | undefined = []
   #closing = false
@@ -74,6 +76,7 @@ export class Admission {
 
   constructor(server: AdmissionServer) {
     this.#server = server
+    this.#upgrades = new UpgradeBatches(server.scheduler, server.clock, 'upgrades')
     server.clients.onClosed((client) => this.#left(client))
   }
 
@@ -102,9 +105,17 @@ export class Admission {
    * Calls `go` once all listeners are open, so that no peer is answered by a server that then fails to start; or `drop` if it
    * does. A burst is spread over event-loop iterations, first come, first served.
    * Otherwise 400 simultaneous upgrades with tokens block the loop for 220 ms.
+   *
+   * @param isUpgrade Public WebSockets go in batches.
    */
-  whenDue(listener: ClientOrigin['listener'], go: () => void, drop: () => void): void {
+  whenDue(
+    listener: ClientOrigin['listener'],
+    go: () => void,
+    drop: () => void,
+    isUpgrade = false,
+  ): void {
     if (this.#early) this.#early.push({ listener, go, drop })
+    else if (isUpgrade && listener === 'public') this.#upgrades.add(go)
     else this.#enter(listener, go)
   }
 

@@ -46,7 +46,7 @@ export function openHostWebSocketRoute(
         endpoint.accept(webSocket, peer),
       )
     }
-    entrance.core.admission.whenDue(entrance.listener, accept, () => socket.destroy())
+    entrance.core.admission.whenDue(entrance.listener, accept, () => socket.destroy(), true)
   }
 
   if (scope.hasDecorator('websocketServer')) {

@@ -150,6 +150,11 @@ static int advance(struct client *client) {
   }
 }
 
+static void handle_event(int wait_ms) {
+  struct epoll_event event;
+  if (epoll_wait(epoll, &event, 1, wait_ms) == 1 && !advance(event.data.ptr)) retry(event.data.ptr);
+}
+
 int main(int argc, char **argv) {
   if (argc < 5) errno = EINVAL, fail("arguments");
   int count = atoi(argv[3]);
@@ -183,12 +188,11 @@ int main(int argc, char **argv) {
       for (struct client *client = clients; client < clients + count; client++) {
         if (client->step == steps || client->due_ms > swept_ms) continue;
         if (client->fd >= 0 || (dial(client) && !advance(client))) retry(client);
+        /* The first clients must not wait for the last one to connect. */
+        if (!tls || (client - clients) % 4 == 0) handle_event(0), handle_event(0);
       }
     }
-    struct epoll_event events[64];
-    for (int i = 0, ready = epoll_wait(epoll, events, 64, SWEEP_MS); i < ready; i++) {
-      if (!advance(events[i].data.ptr)) retry(events[i].data.ptr);
-    }
+    handle_event(SWEEP_MS);
   }
   double seconds = (now_ms() - start_ms) / 1e3;
   if (tls && !session) PEM_write_SSL_SESSION(session_file, SSL_get_session(clients->ssl)), fclose(session_file);
