@@ -201,17 +201,21 @@ class Peer extends Duplex {
   }
 }
 
-const nextTurn = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve))
+async function nextTurn(core: TestCore): Promise<void> {
+  await new Promise((resolve) => void setImmediate(resolve))
+  core.turn.endOne()
+}
 
-async function answerOf(app: FastifyInstance, bytes: Buffer): Promise<Peer> {
+async function answerOf(app: FastifyInstance, core: TestCore, bytes: Buffer): Promise<Peer> {
   const peer = new Peer()
   app.server.emit('connection', peer)
   peer.push(bytes)
-  for (let turn = 0; turn < 4 && peer.received === '' && !peer.destroyed; turn++) await nextTurn()
+  for (let turn = 0; turn < 4 && peer.received === '' && !peer.destroyed; turn++)
+    await nextTurn(core)
   peer.push(null)
   for (let turn = 0; !peer.destroyed && !peer.writableEnded; turn++) {
     ok(turn < MOST_TURNS, 'neither answered nor closed')
-    await nextTurn()
+    await nextTurn(core)
   }
   peer.destroy()
   return peer
@@ -232,7 +236,7 @@ export const upgrade: FuzzTarget = {
     await app.ready()
     return async (dice) => {
       const request = upgradeOf(dice)
-      const { received } = await answerOf(app, Buffer.from(request.text, 'latin1'))
+      const { received } = await answerOf(app, core, Buffer.from(request.text, 'latin1'))
       const [, status] = /^HTTP\/1\.[01] (\d{3}) /.exec(received) ?? []
       ok(status !== undefined || received === '', `no HTTP answer: ${received.slice(0, 100)}`)
       if (status !== undefined) ok(STATUSES.has(Number(status)) || Number(status) === 200, status)
@@ -244,7 +248,7 @@ export const upgrade: FuzzTarget = {
           `${status}: ${JSON.stringify(request.text)}`,
         )
       else if (status === '101') ok(/\/ws[? ]/i.test(request.text), 'upgraded elsewhere')
-      await nextTurn()
+      await nextTurn(core)
       strictEqual(core.clients.size, 0, 'a client was left behind')
     }
   },
