@@ -69,6 +69,7 @@ function fileOpenings(config: Config): Opening[] {
     ...fileOpening('metrics-token-file', config.path('metrics-token-file'), SECRET),
     ...fileOpening('publish-hook-secret-file', config.path('publish-hook-secret-file'), SECRET),
     ...fileOpening('tls-key-file', keyFile, SECRET),
+    ...fileOpening('tls-ticket-key-file', config.path('tls-ticket-key-file'), SECRET),
     ...fileOpening('tls-client-key-file', config.path('tls-client-key-file'), SECRET),
     ...fileOpening('tls-cert-file', config.path('tls-cert-file'), TRUSTED),
     ...fileOpening('tls-ca-cert-file', config.path('tls-ca-cert-file'), TRUSTED),

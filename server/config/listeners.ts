@@ -21,6 +21,7 @@ export const TLS_DIRECTIVES: readonly DirectiveName[] = [
   'tls-prefer-server-ciphers',
   'tls-session-caching',
   'tls-session-cache-timeout',
+  'tls-ticket-key-file',
 ]
 
 /** The listeners that speak TLS, by the directive about their clients' certificates. */

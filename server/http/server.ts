@@ -14,6 +14,7 @@ import { checkRoutes } from '../config/routes.ts'
 import type { HttpHost } from './http-host.ts'
 import { requestClass } from '../transport/raw-socket.ts'
 import { guardPeers, type ServerTls } from '../transport/tls.ts'
+import { keepTicketKeys } from '../transport/tls-tickets.ts'
 import type { WaitingSockets } from '../transport/waiting-sockets.ts'
 import { headerProblem, MAX_HEADERS, SECURITY_HEADERS } from './headers.ts'
 import { limitPipelines, rejectIfPipelined } from './pipelines.ts'
@@ -77,7 +78,10 @@ export function createHttpServer(
       : fastify({ ...options, http })
   ) as FastifyInstance
   limitPipelines(app.server)
-  if (tls) guardPeers(app.server, core.config, tls.auth)
+  if (tls) {
+    guardPeers(app.server, core.config, tls.auth)
+    keepTicketKeys(app.server, tls)
+  }
   watchConnections(app, waiting, tls !== undefined, ({ remoteAddress = '' }) => {
     // A proxy opens connections for many. Upgrades that come through it count by the address that it vouches for.
     const isProxy = trustProxy !== false && trustProxy(remoteAddress)

@@ -19,6 +19,7 @@ import {
 } from './raw-socket.ts'
 import { connectTcp, type ReceptionHost } from './reception.ts'
 import { changeTls, isPeerAllowed, type ServerTls } from './tls.ts'
+import { keepTicketKeys } from './tls-tickets.ts'
 import { addressesOf, WaitingSockets } from './waiting-sockets.ts'
 
 /** The parts of the core that RESP listeners work with. */
@@ -205,6 +206,7 @@ function secureServer(listening: Listening, tls: ServerTls): { server: Server; s
   }
   const options = { ...SOCKETS, ...tls, handshakeTimeout: HANDSHAKE_TIMEOUT_MS }
   const secure = createTlsServer(options, accept)
+  keepTicketKeys(secure, tls)
   secure.on('connection', (socket: Socket) => {
     // Before the handshake, which is what costs.
     if (host.admission.isTooFast('tcp', ipOf(socket))) socket.destroy()

@@ -13,9 +13,10 @@ import type { AuthDirective } from '../config/listeners.ts'
 import type { Settings } from '../config/settings.ts'
 import { RespcastError } from '../base/errors.ts'
 import { normalizePem } from '../base/pem.ts'
+import { ticketOptions, type TicketOptions } from './tls-tickets.ts'
 
 /** Options of one TLS listener, for the runtime. */
-export interface ServerTls extends SecureContextOptions {
+export interface ServerTls extends Omit<SecureContextOptions, keyof TicketOptions>, TicketOptions {
   /** The directive about its clients' certificates. */
   readonly auth: AuthDirective
   readonly requestCert: boolean
@@ -48,11 +49,13 @@ export function tlsOptions(settings: Settings, auth: AuthDirective): ServerTls {
   const passphrase = settings.text('tls-key-file-pass')
   const versions = versionsOf(settings.list('tls-protocols'))
   const timeoutSeconds = settings.seconds('tls-session-cache-timeout')
-  const options: ServerTls = {
-    auth,
+  const identity = {
     cert: readPem(settings.path('tls-cert-file'), 'tls-cert-file'),
     key: readPem(settings.path('tls-key-file'), 'tls-key-file'),
     ...(passphrase === '' ? {} : { passphrase }),
+  }
+  const rules = {
+    auth,
     ...(authClients === 'no' ? {} : { ca: authorities(settings) }),
     ciphers: ciphersOf(settings.text('tls-ciphersuites'), settings.text('tls-ciphers')),
     honorCipherOrder: settings.boolean('tls-prefer-server-ciphers'),
@@ -63,13 +66,14 @@ export function tlsOptions(settings: Settings, auth: AuthDirective): ServerTls {
     minVersion: versions[0] ?? 'TLSv1.2',
     maxVersion: versions.at(-1) ?? 'TLSv1.3',
   }
+  const options: ServerTls = { ...identity, ...rules, ...ticketOptions(settings, rules) }
   checkContext(options, settings)
   return options
 }
 
 /**
- * Gives a running server other options, for connections to come. Sessions that it handed out before cannot be resumed, so no
- * client comes back under the old rules. Does nothing to a server without TLS.
+ * Gives a running server other options, for connections to come. Sessions that it handed out under other rules cannot be
+ * resumed. Does nothing to a server without TLS.
  */
 export function changeTls(server: object, options: ServerTls): void {
   if (!isTlsServer(server)) return

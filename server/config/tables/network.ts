@@ -112,6 +112,11 @@ export const TLS = {
   'tls-prefer-server-ciphers': boolean('no', "Prefer the server's cipher order."),
   'tls-session-caching': boolean('yes', 'Allow TLS session resumption.'),
   'tls-session-cache-timeout': seconds(300, 'How long a TLS session can be resumed.'),
+  'tls-ticket-key-file': string(
+    '',
+    'File with the secret of TLS session tickets, so that sessions resume across gateways and restarts. Empty uses a random secret.',
+    { volatile: true },
+  ),
 }
 
 /** Limits that Redis has, with its defaults; the stricter ones for TCP are off. */

@@ -2,8 +2,11 @@ import { once } from 'node:events'
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { makeCertificates } from '../../support/certificates.ts'
+import { freePort } from '../../support/free-port.ts'
 import { LineConnection } from '../../support/line-connection.ts'
 import { connectRaw, connectWebSocket } from '../../support/resp-client.ts'
+import { visitWithTls } from '../../support/tls-session.ts'
 import { askNode, textOf, waitUntil } from '../../support/topologies/ask-node.ts'
 import { startStandalone, type Standalone } from '../../support/topologies/standalone.ts'
 import { pidBehind, tokenOf, WorkerGroup } from '../../support/worker-group.ts'
@@ -156,6 +159,35 @@ describe('Workers', () => {
     group.run.child.kill('SIGKILL')
     // The workers hold the output pipes, so these close only when all have exited.
     expect((await group.run.ended).code).toBeNull()
+  })
+
+  test('resume TLS sessions of each other, and a restarted one uses the rotated ticket key', async () => {
+    const [certificates, port] = [await makeCertificates(), await freePort()]
+    onTestFinished(() => certificates.remove())
+    const { cert, key } = certificates.server
+    const group = await WorkerGroup.create(upstream.url, [
+      `tls-port ${port}`,
+      `tls-cert-file ${cert}`,
+      `tls-key-file ${key}`,
+      'tls-auth-clients no',
+      'tls-ticket-key-file tickets',
+    ])
+    writeFileSync(group.path('tickets'), 'a'.repeat(32))
+    await group.start()
+    const resumptions = async ({ ticket }) => {
+      let count = 0
+      for (let visit = 0; visit < 6; visit++)
+        if ((await visitWithTls(port, ticket)).isResumed) count++
+      return count
+    }
+    const old = await visitWithTls(port)
+    expect(await resumptions(old)).toBe(6)
+
+    writeFileSync(group.path('tickets'), 'b'.repeat(32))
+    group.run.child.kill('SIGHUP')
+    await waitUntil('both reload', () => group.logged('configuration reloaded').length === 2)
+    await replace(group, 1)
+    expect([await resumptions(old), await resumptions(await visitWithTls(port))]).toEqual([0, 6])
   })
 
   test('reload on SIGHUP, and count a SIGTERM to all processes once', async () => {

@@ -9,6 +9,7 @@ import { healthcheck } from '../../../server/cli/healthcheck.ts'
 import { reloadConfiguration } from '../../../server/cli/configuration.ts'
 import { loadConfig } from '../../../server/config/load.ts'
 import { Config } from '../../../server/config/store.ts'
+import { payloadOf } from '../../../server/delivery/segment.ts'
 import { Gateway } from '../../../server/gateway.ts'
 import { silentLog } from '../../../server/base/log.ts'
 import { makeCertificates, type Certificates, type KeyPair } from '../../support/certificates.ts'
@@ -18,6 +19,10 @@ import { runHere } from '../../support/process.ts'
 import { freePort } from '../../support/free-port.ts'
 import { argvOf, type Directives } from '../../support/settings.ts'
 import { startServer } from '../../support/server.ts'
+import { SAVED_FORMS } from '../../support/saved-forms.ts'
+import { visitWithTls } from '../../support/tls-session.ts'
+import { TcpProxy } from '../../support/topologies/tcp-proxy.ts'
+import { untilEnd } from '../../support/until-end.ts'
 
 const open = opener()
 let certificates: Certificates
@@ -282,23 +287,84 @@ test('CONFIG SET tls-protocols and tls-ciphers reach open listeners', async () =
 
 test('tls-session-caching no lets nobody resume', async () => {
   const { tlsPort } = await serve({ 'tls-session-caching': 'no' })
-  const resumed = (session?: Buffer): Promise<[boolean, Buffer | undefined]> =>
-    new Promise((resolve) => {
-      let ticket: Buffer | undefined
-      const socket = connect({
-        ...{ port: tlsPort, host: '127.0.0.1', rejectUnauthorized: false },
-        ...(session === undefined ? {} : { session }),
-      })
-      socket.on('session', (given) => (ticket = given))
-      socket.on('data', () => {
-        resolve([socket.isSessionReused(), ticket])
-        socket.destroy()
-      })
-      socket.write('PING\r\n')
-    })
-  const [, ticket] = await resumed()
-  expect((await resumed(ticket))[0]).toBe(false)
+  const { ticket } = await visitWithTls(tlsPort)
+  expect((await visitWithTls(tlsPort, ticket)).isResumed).toBe(false)
 })
+
+describe('tls-ticket-key-file', () => {
+  const SECRET = `${'k'.repeat(32)}\n`
+  const keyFile = (content = SECRET) => {
+    const path = join(folderWith(), 'ticket-key')
+    writeFileSync(path, content)
+    return path
+  }
+  const serveWithKey = () => serve({ 'tls-ticket-key-file': keyFile() })
+  const resumes = async (port, { ticket }) => (await visitWithTls(port, ticket)).isResumed
+
+  test('resumes a session on the same listener of another server, and on no other listener', async () => {
+    const [one, other] = [await serveWithKey(), await serveWithKey()]
+    for (const [from, port] of Object.entries(one.ports)) {
+      const visit = await visitWithTls(port)
+      for (const to of Object.keys(other.ports))
+        expect(await resumes(other.ports[to], visit), `${from} to ${to}`).toBe(from === to)
+    }
+  })
+
+  test.each([
+    [
+      'a renewed certificate',
+      true,
+      () => ({
+        'tls-cert-file': certificates.renewed.cert,
+        'tls-key-file': certificates.renewed.key,
+      }),
+    ],
+    ['another key', false, () => ({ 'tls-ticket-key-file': keyFile('x'.repeat(32)) })],
+    ['no key', false, () => ({ 'tls-ticket-key-file': '' })],
+    [
+      'other client rules',
+      false,
+      () => ({ 'tls-ca-cert-file': certificates.ca, 'http-tls-auth-clients': 'optional' }),
+    ],
+    ...SAVED_FORMS.map(([name, save]) => [
+      `the same key, ${name}`,
+      true,
+      () => ({ 'tls-ticket-key-file': keyFile(save(SECRET)) }),
+    ]),
+  ])('after a change to %s, sessions resume: %s', async (_name, expected, change) => {
+    const { ports, set } = await serveWithKey()
+    const visit = await visitWithTls(ports.public)
+    expect(set(...Object.entries(change()))).toBeUndefined()
+    expect(await resumes(ports.public, visit)).toBe(expected)
+  })
+
+  test.each(['', 'short', SECRET + SECRET, Buffer.alloc(48, 0x80)])(
+    'rejects an unusable key: %#',
+    async (content) => {
+      await expect(serve({ 'tls-ticket-key-file': keyFile(content) })).rejects.toThrow(
+        /tls-ticket-key-file .* openssl rand -hex 32/,
+      )
+    },
+  )
+})
+
+test.each([200, 8_000])(
+  'a message of %i bytes takes one TLS record, even if it is written in pieces',
+  async (bytes) => {
+    const { tlsPort, core } = await serve({ 'min-string-size-avoid-copy-reply': '1024' })
+    const proxy = await untilEnd(TcpProxy.start(tlsPort))
+    const socket = connect({ port: proxy.port, host: '127.0.0.1', rejectUnauthorized: false })
+    socket.write('SUBSCRIBE a\r\n')
+    await once(socket, 'data')
+    const [before] = proxy.passed('down')
+    core.broker.deliver({ space: 'channel', key: 'a', payload: payloadOf(Buffer.alloc(bytes)) })
+    const [message] = await once(socket, 'data')
+    // The header, content type and tag of a TLS 1.3 record.
+    expect(proxy.passed('down')).toEqual([before + message.length + 22])
+    expect(message.length).toBeGreaterThan(bytes)
+    socket.destroy()
+  },
+)
 
 test('healthcheck asks over TLS, with a certificate where the listener wants one', async () => {
   const { ports, dir } = await serve({
