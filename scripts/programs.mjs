@@ -32,6 +32,11 @@ export const PROGRAMS = {
       file: 'test/bench/storm/run.ts',
     },
     {
+      name: 'overload',
+      summary: 'an overloaded gateway, with and without a lag limit',
+      file: 'test/bench/latency/overload.ts',
+    },
+    {
       name: 'throughput',
       summary: 'closed-loop throughput, history and presence',
       file: 'test/bench/run.ts',

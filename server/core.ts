@@ -237,6 +237,10 @@ export class Core implements Services {
         registry,
         random,
         atEndOfTurn: (callback) => this.flusher.beforeWrites(callback),
+        backpressure: (resume) => {
+          if (this.flusher.isFull) this.flusher.whenRoom(resume)
+          return this.flusher.isFull
+        },
       })
     this.broker = broker
     this.brokerStatus = status

@@ -69,7 +69,20 @@ tests:
         exp_alerts:
           - exp_labels: { instance: 'a:8081', severity: 'warning' }
             exp_annotations:
-              summary: 'The upstream links of a:8081 are flapping. Subscribers are missing messages and receive gap notifications.'
+              summary: 'The upstream links of a:8081 are flapping or overloaded. Subscribers are missing messages and receive gap notifications.'
+  - interval: 1m
+    input_series:
+      - series: 'respcast_upstream_lag_seconds{job="respcast", instance="a:8081"}'
+        values: '2x30'
+      - series: 'respcast_upstream_lag_seconds{job="respcast", instance="b:8081"}'
+        values: '0.2x30'
+    alert_rule_test:
+      - alertname: RespcastDeliveryLag
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { job: 'respcast', instance: 'a:8081', severity: 'warning' }
+            exp_annotations:
+              summary: 'a:8081 delivers messages more than a second late.'
   - interval: 1m
     input_series:
       - series: 'respcast_control_lag_entries{job="respcast", instance="a:8081"}'
@@ -407,6 +420,7 @@ tests:
       - { alertname: RespcastFenced, eval_time: 20m }
       - { alertname: RespcastUpstreamUnconfirmed, eval_time: 20m }
       - { alertname: RespcastGaps, eval_time: 20m }
+      - { alertname: RespcastDeliveryLag, eval_time: 20m }
       - { alertname: RespcastControlBehind, eval_time: 20m }
       - { alertname: RespcastEntriesRefused, eval_time: 20m }
       - { alertname: RespcastNearlyFull, eval_time: 20m }

@@ -37,7 +37,13 @@ groups:
         expr: sum by (instance) (increase(respcast_upstream_gaps_total[10m])) > 3
         labels: { severity: warning }
         annotations:
-          summary: 'The upstream links of {{ $labels.instance }} are flapping. Subscribers are missing messages and receive gap notifications.'
+          summary: 'The upstream links of {{ $labels.instance }} are flapping or overloaded. Subscribers are missing messages and receive gap notifications.'
+      - alert: RespcastDeliveryLag
+        expr: avg_over_time(respcast_upstream_lag_seconds[2m]) > 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} delivers messages more than a second late.'
       - alert: RespcastControlBehind
         expr: respcast_control_lag_entries > 0
         for: 30s

@@ -198,6 +198,10 @@ export const PEER_LINES = {
     level: 'warn',
     text: 'upstream-max-covers: widening of upstream patterns started or stopped',
   },
+  backlogSkipped: {
+    level: 'warn',
+    text: 'upstream-max-lag: skipped a backlog; subscribers get a gap',
+  },
   hookFailed: { level: 'warn', text: 'publish hook failed; the message was not published' },
   hookLate: {
     level: 'warn',

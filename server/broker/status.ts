@@ -2,13 +2,17 @@ import type { LinkState } from '../upstream/connection.ts'
 
 /** Counters of the links since the start. Seconds are sums. */
 export interface LinkFigures {
-  /** Reconnects by cause: `closed`, `silent`, `authority`, `refused`, `protocol`, `fenced`. */
+  /** Reconnects by cause: `closed`, `silent`, `authority`, `refused`, `protocol`, `fenced`, `lag`. */
   readonly reconnects: ReadonlyMap<string, number>
   /** Names that local subscriptions need upstream, and those of them that are confirmed. */
   readonly wanted: number
   readonly confirmed: number
   /** Seconds that the last beacon took from the command link to the subscriber link; NaN before the first. */
   readonly beaconSeconds: number
+  /** How long messages wait until they are read, at the slowest node. */
+  readonly readLagMs: number
+  /** Messages discarded because of `upstream-max-lag`. */
+  readonly skipped: number
   /** Publishes that were answered, and the seconds that they took. */
   readonly publishes: number
   readonly publishSeconds: number

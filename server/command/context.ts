@@ -91,7 +91,7 @@ export interface Services extends Pick<ReadinessHost, 'admission' | 'authenticat
   readonly registry: Registry
   readonly broker: Broker
   readonly brokerStatus: BrokerStatus
-  readonly flusher: Pick<Flusher, 'isFull' | 'whenRoom'>
+  readonly flusher: Pick<Flusher, 'delayMs' | 'isFull' | 'whenRoom'>
   readonly history: HistoryStore
   readonly followers: Followers
   readonly blockedReads: BlockedReads

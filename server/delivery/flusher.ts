@@ -106,6 +106,9 @@ export class Flusher<Owner extends OutputOwner = OutputOwner> {
   #isHolding = false
   /** A pass writes all outputs that waited at its start. It is over when so many were taken. */
   #passEnd = 0
+  #passStartMs = 0
+  /** The duration of the previous pass, if it left subscribers waiting. */
+  #lastPassMs = 0
   /** End of the last slice, if it left subscribers waiting. */
   #interruptedMs: number | undefined
 
@@ -116,6 +119,12 @@ export class Flusher<Owner extends OutputOwner = OutputOwner> {
   /** Backpressure: publishers must wait for {@link whenRoom}. */
   get isFull(): boolean {
     return this.#options.turn.backlog.isFull
+  }
+
+  /** About how long a subscriber waits for its write: the duration of a pass. */
+  get delayMs(): number {
+    if (this.#interruptedMs === undefined) return 0
+    return Math.max(this.#lastPassMs, this.#options.nowMs() - this.#passStartMs)
   }
 
   /** Calls back once the subscribers that are waiting have been written. It never waits for a slow socket. */
@@ -191,8 +200,12 @@ export class Flusher<Owner extends OutputOwner = OutputOwner> {
   #writeSubscribers(startMs: number): void {
     const { turn } = this.#options
     const queue = this.#others
-    if (queue.taken >= this.#passEnd) this.#passEnd = queue.taken + queue.length
-    // An upstream cannot be asked to wait, so a full backlog also takes time away from reading.
+    if (queue.taken >= this.#passEnd) {
+      this.#passEnd = queue.taken + queue.length
+      this.#lastPassMs = this.#interruptedMs === undefined ? 0 : startMs - this.#passStartMs
+      this.#passStartMs = startMs
+    }
+    // Publishers and the upstream wait for the end of a pass with a full backlog.
     const sliceMs = turn.backlog.isFull
       ? LONGEST_SLICE_MS
       : sliceLength(queue.length, startMs - (this.#interruptedMs ?? startMs))

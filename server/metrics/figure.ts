@@ -27,6 +27,7 @@ export interface MetricsHost {
   readonly control: Control
   readonly counters: Counters
   readonly drain: Drain
+  readonly flusher: { readonly delayMs: number }
   readonly followers: Followers
   readonly history: HistoryStore
   readonly hooks: PublishHooks

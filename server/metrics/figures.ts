@@ -8,6 +8,7 @@ import {
   type Member,
   type SharedHistory,
 } from '../history/upstream/members.ts'
+import { deliveryLagMs } from '../stats/delivery-lag.ts'
 import { receivedFromUpstream } from '../stats/received.ts'
 import { usageOf } from '../history/usage.ts'
 import { HELD_SPACES } from '../pubsub/subscriber.ts'
@@ -191,6 +192,7 @@ const DOWN_CAUSES: Readonly<Record<DownCause, 0>> = {
   refused: 0,
   protocol: 0,
   fenced: 0,
+  lag: 0,
 }
 
 /** Causes of a gap, from 0 as well. */
@@ -257,6 +259,20 @@ const UPSTREAM_FIGURES: readonly Figure[] = [
     'respcast_upstream_beacon_seconds',
     'Round-trip time of the last liveness probe through the upstream.',
     ({ beaconSeconds }) => (Number.isNaN(beaconSeconds) ? [] : beaconSeconds),
+  ),
+  gauge(
+    'respcast_upstream_lag_seconds',
+    'Delivery lag: how long messages wait in the upstream and in this gateway until they are written to subscribers.',
+    (server) => {
+      const { figures } = server.brokerStatus
+      return figures ? deliveryLagMs(server, figures) / 1000 : []
+    },
+  ),
+  ofUpstream(
+    counter,
+    'respcast_upstream_messages_skipped_total',
+    'Messages that subscribers skipped because of upstream-max-lag.',
+    ({ skipped }) => skipped,
   ),
   ofUpstream(
     summary,

@@ -39,7 +39,14 @@ export interface LinkState {
 }
 
 /** The reason why a link ended: the label of metrics. */
-export type DownCause = 'closed' | 'silent' | 'authority' | 'refused' | 'protocol' | 'fenced'
+export type DownCause =
+  | 'closed'
+  | 'silent'
+  | 'authority'
+  | 'refused'
+  | 'protocol'
+  | 'fenced'
+  | 'lag'
 
 /** Everything that the links of one gateway have in common. */
 export interface LinkHost {
@@ -48,6 +55,8 @@ export interface LinkHost {
   /** 0 to 1. */
   readonly random: () => number
   readonly atEndOfTurn: (callback: () => void) => void
+  /** Returns true if subscribers must be written to before more messages are read, and then calls back. */
+  readonly backpressure?: ((resume: () => void) => boolean) | undefined
   /** The name of the connections: CLIENT SETNAME. */
   readonly clientName: string
   /** The directives that {@link credentials} come from, for problems. */
@@ -352,8 +361,17 @@ export class Connection {
     })
     // A TLS port drops a plain connection without a reply.
     const tlsHint = (): string => (isTls || this.#handshake.length > 0 ? '' : MAY_NEED_TLS)
-    socket.on('data', (chunk) => this.#read(socket, () => reader.feed(chunk, false)))
-    socket.on('lent', (chunk) => this.#read(socket, () => reader.feed(chunk, true)))
+    const resume = (): void => {
+      if (socket === this.#socket && !this.#isPaused) socket.resume()
+    }
+    const receive = (chunk: Buffer, isLent: boolean): void => {
+      this.#read(socket, () => reader.feed(chunk, isLent))
+      // A flood would otherwise leave no time for writing, and fill this process's memory.
+      if (this.role === 'subscriber' && this.#isUp && this.#host.backpressure?.(resume))
+        socket.pause()
+    }
+    socket.on('data', (chunk) => receive(chunk, false))
+    socket.on('lent', (chunk) => receive(chunk, true))
     socket.on('error', (error: NodeJS.ErrnoException) => {
       if (socket !== this.#socket) return
       const hint = error.code === 'ECONNRESET' ? tlsHint() : ''

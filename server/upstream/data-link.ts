@@ -123,6 +123,14 @@ export class DataLink {
     this.#keyed.stop()
   }
 
+  /** Reconnects, so that the node drops the messages that it has queued for this link. */
+  dropBacklog(): void {
+    this.#connection.disconnect(
+      'lag',
+      `upstream: messages of ${this.key} exceeded upstream-max-lag`,
+    )
+  }
+
   /** Notifies the user of lost messages, at once or when the link is up again. */
   missed(): void {
     this.#hasMissed = !this.isUp

@@ -129,6 +129,11 @@ export function addUpstreamValidators(config: Config): void {
     if (name === undefined || settings.text('upstream') !== '') return undefined
     return `${name} is set but upstream is not, so this gateway would run standalone; set upstream, or remove ${name}`
   })
+  config.addValidator(['upstream-max-lag'], (settings) => {
+    const ms = settings.integer('upstream-max-lag')
+    if (ms === 0 || ms >= 100) return undefined
+    return 'upstream-max-lag is in milliseconds; set at least 100, or 0 for no limit'
+  })
   config.addValidator(TLS, (settings) => {
     const address = read(settings)
     const name = firstSet(settings, TLS)

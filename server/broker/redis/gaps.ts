@@ -67,7 +67,7 @@ export class Gaps {
     name: string | undefined,
   ): void {
     if (sources.length === 0) return
-    this.#counts.set(cause, (this.#counts.get(cause) ?? 0) + 1)
+    this.#count(cause)
     this.#open.add({ cause, lastProofMs, missing: new Set(sources), holders, name })
   }
 
@@ -76,12 +76,25 @@ export class Gaps {
     for (const gap of this.#open) {
       if (!gap.missing.delete(source) || gap.missing.size > 0) continue
       this.#open.delete(gap)
-      const { lastProofMs, holders, name } = gap
-      const toMs = this.#clock.wallMs()
-      const fromMs = toMs - (this.#clock.monotonicMs() - lastProofMs)
-      this.#seconds += Math.max(toMs - fromMs, 0) / 1_000
-      const told = { fromMs: Math.floor(fromMs), toMs: Math.ceil(toMs), holders, name }
-      for (const listener of this.#listeners) listener(told)
+      this.#announce(gap)
     }
+  }
+
+  /** Reports a gap that ends now, during which all sources stayed subscribed. */
+  report(cause: string, lastProofMs: number, holders: Iterable<Subscriber>): void {
+    this.#count(cause)
+    this.#announce({ lastProofMs, holders, name: undefined })
+  }
+
+  #count(cause: string): void {
+    this.#counts.set(cause, (this.#counts.get(cause) ?? 0) + 1)
+  }
+
+  #announce({ lastProofMs, holders, name }: Omit<OpenGap, 'cause' | 'missing'>): void {
+    const toMs = this.#clock.wallMs()
+    const fromMs = toMs - (this.#clock.monotonicMs() - lastProofMs)
+    this.#seconds += Math.max(toMs - fromMs, 0) / 1_000
+    const told = { fromMs: Math.floor(fromMs), toMs: Math.ceil(toMs), holders, name }
+    for (const listener of this.#listeners) listener(told)
   }
 }

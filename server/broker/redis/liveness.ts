@@ -26,6 +26,8 @@ export class Liveness {
   /** The last beacon that came on this subscriber link; undefined before the first. */
   #lastBeacon: number | undefined
   #beaconMs = 0
+  #lastSentMs = 0
+  #roundTripMs = 0
   /** Since when nothing is taken from the subscriber link; monotonic milliseconds. */
   #pausedMs: number | undefined
   /** So long it was paused since something was heard: that is no silence. */
@@ -70,6 +72,18 @@ export class Liveness {
     return Math.min(this.#provenMs, this.#masterMs)
   }
 
+  /** The age of the oldest beacon that is on its way; 0 without one. */
+  get pendingMs(): number {
+    if (!this.#node.command.isUp || !this.#node.subscriber.connection.isUp) return 0
+    for (const sentMs of this.#sentMs.values()) return this.#host.clock.monotonicMs() - sentMs
+    return 0
+  }
+
+  /** How long a message takes from the node until it is read. */
+  get lagMs(): number {
+    return this.#node.subscriber.connection.isUp ? Math.max(this.#roundTripMs, this.pendingMs) : 0
+  }
+
   get problem(): string | undefined {
     const { command, subscriber, rejections } = this.#node
     if (!subscriber.connection.isUp || !command.isUp) return undefined
@@ -97,6 +111,7 @@ export class Liveness {
     this.#lastBeacon = undefined
     this.#firstBeacon = this.#beacon + 1
     this.#refusedBeacons.clear()
+    this.#sentMs.clear()
     this.#heard(this.#host.clock.monotonicMs())
     this.#masterMs = this.#upMs
     this.beaconSoon()
@@ -112,6 +127,11 @@ export class Liveness {
     this.#pauseMs += this.#pausingMs(this.#heardMs)
     this.#pausedMs = undefined
     this.#node.subscriber.connection.resume()
+  }
+
+  /** Sends a beacon if the last one is at least so old. */
+  probeEvery(intervalMs: number): void {
+    if (this.#host.clock.monotonicMs() - this.#lastSentMs >= intervalMs) this.beaconSoon()
   }
 
   beaconSoon(): void {
@@ -145,7 +165,8 @@ export class Liveness {
     const sentMs = this.#sentMs.get(number)
     if (sentMs !== undefined) {
       this.#provenMs = sentMs
-      traffic.beaconSeconds = (this.#beaconMs - sentMs) / 1_000
+      this.#roundTripMs = this.#beaconMs - sentMs
+      traffic.beaconSeconds = this.#roundTripMs / 1_000
       for (const sent of this.#sentMs.keys()) if (sent <= number) this.#sentMs.delete(sent)
     }
     return true
@@ -178,11 +199,15 @@ export class Liveness {
     if (!this.#node.command.isUp || !this.#node.subscriber.connection.isUp) return
     const { clock } = this.#host
     this.#beacon++
-    this.#sentMs.set(this.#beacon, clock.monotonicMs())
+    this.#lastSentMs = clock.monotonicMs()
+    // Without the subscription it may never come back.
+    if (this.source.state === 'in') this.#sentMs.set(this.#beacon, this.#lastSentMs)
     const number = this.#beacon
     const reply = onAnswer((value) => {
       this.#node.rejections.note('beacon', value)
-      if (isError(value)) this.#refusedBeacons.add(number)
+      if (!isError(value)) return
+      this.#refusedBeacons.add(number)
+      this.#sentMs.delete(number)
     })
     this.#node.command.ask(reply, ['PUBLISH', this.source.name, String(number)])
   }

@@ -16,6 +16,7 @@ export interface Traffic {
   publishSeconds: number
   beaconSeconds: number
   received: number
+  skipped: number
   unwantedBytes: number
 }
 
@@ -28,6 +29,12 @@ export interface NodeHost {
   readonly broker: Pick<Broker, 'deliver'>
   readonly interest: Interest
   readonly traffic: Traffic
+  /** `upstream-max-lag`; 0 is no limit. */
+  readonly limits: { readonly maxLagMs: number }
+  /** The monotonic time before which no message of any node is missing without a reported gap. */
+  readonly provenMs: () => number
+  /** Messages of these sources were skipped until now. */
+  readonly skipped: (provenMs: number, sources: readonly Source[]) => void
   /** Names the beacons of this gateway: unique among all gateways. */
   readonly gatewayId: string
   /** Called when bytes have left {@link Traffic.inFlightBytes}. */

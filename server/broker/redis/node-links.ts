@@ -3,6 +3,7 @@ import { RESERVED_PREFIX } from '../../upstream/names.ts'
 import { NO_REPLY } from '../../upstream/reply-queue.ts'
 import { type LinkState, Connection } from '../../upstream/connection.ts'
 import type { Node } from '../../upstream/node.ts'
+import { LagLimit } from './lag-limit.ts'
 import { Liveness } from './liveness.ts'
 import type { NodeConnections, NodeHost } from './node-host.ts'
 import { NodeRejections } from './node-rejections.ts'
@@ -22,6 +23,7 @@ export class NodeLinks implements NodeConnections {
   readonly rejections: NodeRejections
   readonly liveness: Liveness
   readonly publishing: Publishing
+  readonly #lagLimit: LagLimit
   readonly #host: NodeHost
   readonly #bus: BusWatch<NodeLinks> | undefined
   #rinse: Rinse | undefined
@@ -48,7 +50,9 @@ export class NodeLinks implements NodeConnections {
     const publishing = new Publishing(host, this, liveness, tracked)
     this.liveness = liveness
     this.publishing = publishing
+    this.#lagLimit = new LagLimit(host, this, liveness)
     const subscribing = new Subscribing(host, this, {
+      lagLimit: this.#lagLimit,
       liveness,
       publishing,
       listening: () => this.#rinse?.begin(),
@@ -77,7 +81,8 @@ export class NodeLinks implements NodeConnections {
 
   /** The earliest start of a gap that the loss of this node would open; `Infinity` if it is lost already. */
   get certainMs(): number {
-    return this.subscriber.connection.isUp ? this.liveness.provenAsMasterMs : Infinity
+    if (!this.subscriber.connection.isUp) return Infinity
+    return Math.min(this.liveness.provenAsMasterMs, this.#lagLimit.provenMs)
   }
 
   /** One sentence for each reason why messages do not come and go. */

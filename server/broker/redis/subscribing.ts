@@ -5,6 +5,7 @@ import { RESERVED_PREFIX } from '../../upstream/names.ts'
 import { isTransient } from '../../upstream/replies.ts'
 import type { ReadPayload } from '../../upstream/reader.ts'
 import type { DownCause } from '../../upstream/connection.ts'
+import type { LagLimit } from './lag-limit.ts'
 import type { Liveness } from './liveness.ts'
 import type { NodeConnections, NodeHost } from './node-host.ts'
 import type { Publishing } from './publishing.ts'
@@ -12,6 +13,7 @@ import type { Source } from './source.ts'
 import type { SubscriberLinkUser } from './subscriber-link.ts'
 
 interface SubscribingParts {
+  readonly lagLimit: LagLimit
   readonly liveness: Liveness
   readonly publishing: Publishing
   /** The channel of the beacons is confirmed. */
@@ -51,7 +53,8 @@ export class Subscribing implements SubscriberLinkUser {
 
   down(cause: DownCause): void {
     const { subscriber } = this.#node
-    const { liveness, publishing } = this.#parts
+    const { lagLimit, liveness, publishing } = this.#parts
+    lagLimit.end()
     liveness.source.state = 'out'
     this.#host.control?.subscriberDown(subscriber)
     const lost = this.#host.interest.linkLost(subscriber)
@@ -128,6 +131,10 @@ export class Subscribing implements SubscriberLinkUser {
       key: channel,
       payload,
     }
+    if (this.#parts.lagLimit.skips(source)) {
+      this.#parts.publishing.flights.meet(message.space, channel, source, payload, 0)
+      return
+    }
     const deliveries = broker.deliver(
       message,
       space === 'pattern' ? (pattern) => interest.isUnder(pattern, source) : 'exact',
@@ -162,6 +169,7 @@ export class Subscribing implements SubscriberLinkUser {
     const { liveness, publishing, takeSignal } = this.#parts
     const text = payload.kept().toString('latin1')
     if (takeSignal(text) || !liveness.beaconCame(Number(text))) return
+    this.#parts.lagLimit.endIfCaughtUp()
     publishing.flights.beaconCame(Number(text))
     this.#host.interest.betweenMessages(this.#node.subscriber)
   }

@@ -11,6 +11,7 @@ import type { CommandData } from '../spec.ts'
 import type { Command } from '../table.ts'
 import { memoryUse } from './memory.ts'
 import { notReady } from './readiness.ts'
+import { deliveryLagMs } from '../../stats/delivery-lag.ts'
 import { namedHooks } from '../../stats/hooks.ts'
 import type { InfoFields } from '../../stats/process-facts.ts'
 
@@ -334,7 +335,8 @@ function percentile({ histogram }: Command, calls: number, share: number): numbe
 }
 
 /** INFO upstream: the links to the Redis or Valkey that several gateways share. */
-function upstreamSection({ brokerStatus, clock, config }: Services): InfoFields {
+function upstreamSection(server: Services): InfoFields {
+  const { brokerStatus, clock, config } = server
   const { figures, links, problems } = brokerStatus
   if (!figures) return []
   const nowMs = clock.monotonicMs()
@@ -352,6 +354,8 @@ function upstreamSection({ brokerStatus, clock, config }: Services): InfoFields 
     ),
     ['upstream_names_wanted', figures.wanted],
     ['upstream_names_confirmed', figures.confirmed],
+    ['upstream_lag_usec', Math.round(deliveryLagMs(server, figures) * 1000)],
+    ['upstream_messages_skipped', figures.skipped],
     ['upstream_beacon_usec', wholeMicroseconds(figures.beaconSeconds)],
     ['upstream_publishes', figures.publishes],
     ['upstream_usec_per_publish', wholeMicroseconds(figures.publishSeconds / figures.publishes)],

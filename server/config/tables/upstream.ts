@@ -51,6 +51,12 @@ export const UPSTREAM = {
     ['close', 'ignore'],
     'Whether to close a TCP client that may have missed messages. Redis libraries handle reconnects but not the `gap` push.',
   ),
+  'upstream-max-lag': integer(
+    0,
+    [0, 60_000],
+    'Maximum time that messages wait in the upstream for this gateway, at least 100. Above it, subscribers skip the backlog and get a gap, and followers catch up from history. 0 is unlimited.',
+    { unit: 'milliseconds' },
+  ),
   'upstream-max-channels': integer(
     1_000_000,
     [1, INT_MAX],

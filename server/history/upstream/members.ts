@@ -25,6 +25,8 @@ export interface Member {
 
 /** The history of a namespace, as of the last check-in. */
 export interface SharedHistory {
+  /** How long recorded messages wait until this gateway reads them. */
+  readonly readLagMs: number
   readonly recorders: readonly Member[]
   readonly memoryBytes: number
   readonly maxMemoryBytes: number

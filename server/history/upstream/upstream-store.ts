@@ -21,6 +21,7 @@ import { HistoryCache } from './cache.ts'
 import { senderNote } from './codec.ts'
 import { endEpoch } from './end-epoch.ts'
 import { handOver } from './handover.ts'
+import { LinkLag } from './link-lag.ts'
 import { readMembers, shouldRecord, writeMember, type SharedHistory } from './members.ts'
 import { historyNames, type HistoryNames } from './names.ts'
 import { Pause, stuckMs } from './pause.ts'
@@ -49,11 +50,12 @@ export interface UpstreamStoreParts {
 export class UpstreamHistoryStore implements HistoryStore {
   recordedCount = 0
   receivedCount = 0
-  #shared: Omit<SharedHistory, 'isPaused'>
+  #shared: Omit<SharedHistory, 'isPaused' | 'readLagMs'>
   readonly #parts: UpstreamStoreParts
   readonly #names: HistoryNames
   readonly #ownPolicy: Policy
   readonly #cache: HistoryCache
+  readonly #lag: LinkLag
   readonly #pause = new Pause()
   readonly #timers: Timer[] = []
   readonly #startedMs: number
@@ -98,6 +100,7 @@ export class UpstreamHistoryStore implements HistoryStore {
         unsubscribe: (name) => this.#link?.unsubscribe(name),
       },
     })
+    this.#lag = new LinkLag(parts.clock, (done) => this.#link?.run(READ, [], done))
     control.onFence((isFenced) => this.#cache.setOpen(this.#hasJoined && !isFenced))
     line.route({
       key: names.state,
@@ -107,7 +110,7 @@ export class UpstreamHistoryStore implements HistoryStore {
   }
 
   get shared(): SharedHistory {
-    return { ...this.#shared, isPaused: this.#pause.isPaused }
+    return { ...this.#shared, isPaused: this.#pause.isPaused, readLagMs: this.#lag.ms }
   }
 
   get rules(): HistoryRules {
@@ -152,6 +155,7 @@ export class UpstreamHistoryStore implements HistoryStore {
         if (channel === wake) return this.#sendCheckIn()
         if (payload.length > 0) this.receivedCount++
         this.#cache.message(channel.slice(companion.length), payload)
+        this.#limitLag(link)
       },
     })
     this.#link = link
@@ -202,6 +206,15 @@ export class UpstreamHistoryStore implements HistoryStore {
         resolve(typeof reply === 'number' ? reply : UNAVAILABLE)
       })
     })
+  }
+
+  /** Above `upstream-max-lag`, followers continue from the stored history instead of the backlog. */
+  #limitLag(link: DataLink): void {
+    // Reloading delays the link too, and must be able to finish.
+    if (!this.isAvailable) return
+    const ageMs = this.#lag.noteMessage()
+    const limitMs = this.#parts.config.integer('upstream-max-lag')
+    if (limitMs > 0 && ageMs > limitMs) link.dropBacklog()
   }
 
   #isRecorded(): boolean {

@@ -19,12 +19,15 @@ export interface Trial {
   readonly p99Ms: number
   /** From the reply to PUBLISH until the delivery; 0 for protocols without replies. */
   readonly delayP99Ms: number
+  /** With the option `lossy`: subscribers that got a gap, and those that lost a message without one. */
+  readonly gapped: number
+  readonly unnotified: number
 }
 
 /** Connected subscribers and a publisher. */
 export interface Generator {
   /** @throws Error A connection was closed, or a message was lost. */
-  run(rate: number, seconds: number): Promise<Trial>
+  readonly run: (rate: number, seconds: number) => Promise<Trial>
   /** Ends the current trial early. */
   endTrial(): void
   stop(): void

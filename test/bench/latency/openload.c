@@ -2,10 +2,11 @@
  *
  *   cc -O2 -o openload openload.c -lssl -lcrypto
  *   openload --proto resp|ws|nats|plain|socketio --port P --publish-port P --pid PID --subscribers N --channels C
- *            [--payload B] [--token T] [--tls 1] [--follow 1] [--sleep 1]
+ *            [--payload B] [--token T] [--tls 1] [--follow 1] [--sleep 1] [--lossy 1]
  *
  * Subscribers speak RESP3 over TCP (resp), RESP3 over WebSocket (ws), NATS over WebSocket (nats), or the protocol of
  * a server in ../peers (plain, socketio). One publisher connects without TLS: over WebSocket to those two, otherwise over TCP.
+ * A lost message is an error. With --lossy, a trial ends after a silence, and counts the subscribers that lost one without a gap push.
  * The generator polls without a pause, unless --sleep lets it wait for up to 1 ms, to share its core.
  *
  * Each input line "RATE SECONDS" runs one trial on the same connections and prints one line of JSON.
@@ -36,11 +37,13 @@ static const char MARK[] = "~#~#";
 enum { MARK_BYTES = 4, DIGITS = 8, HEAD_BYTES = MARK_BYTES + DIGITS };
 /* Histogram buckets are 1/64 of a power of two wide. */
 enum { SUB_BITS = 6, BUCKETS = 64 << SUB_BITS };
-enum { READ_BYTES = 1 << 18, SEND_BYTES = 1 << 16, STALL_S = 30 };
+enum { READ_BYTES = 1 << 18, SEND_BYTES = 1 << 16, STALL_S = 30, QUIET_S = 3 };
 
 struct peer {
   int fd;
   SSL *ssl;
+  /* In this trial. */
+  int received, has_gap;
   /* The end of the last read, which may hold the start of a payload. */
   char carry[HEAD_BYTES - 1];
 };
@@ -50,7 +53,7 @@ struct histogram {
 };
 
 static enum protocol protocol;
-static int port, publish_port, server_pid, subscribers, channels, payload = 200, follow, sleep_ms;
+static int port, publish_port, server_pid, subscribers, channels, payload = 200, follow, sleep_ms, lossy;
 static volatile sig_atomic_t is_ended;
 static const char *token;
 static SSL_CTX *tls;
@@ -218,6 +221,7 @@ static void read_messages(struct trial *trial, struct peer *peer) {
     end += receive(peer, end, READ_BYTES);
     memcpy(bytes, peer->carry, sizeof peer->carry);
     memcpy(peer->carry, end - sizeof peer->carry, sizeof peer->carry);
+    if (lossy && !peer->has_gap) peer->has_gap = memmem(bytes, end - bytes, "gap\r\n", 5) != NULL;
     uint64_t now = now_ns();
     for (char *at = bytes; (at = memchr(at, MARK[0], end - at)) && end - at >= HEAD_BYTES; at++) {
       if (memcmp(at, MARK, MARK_BYTES)) continue;
@@ -225,7 +229,7 @@ static void read_messages(struct trial *trial, struct peer *peer) {
       for (int i = 0; i < DIGITS; i++) sequence |= (uint32_t)(at[MARK_BYTES + i] - 'A') << 4 * i;
       record(&trial->latency, now - trial->start_ns - (uint64_t)(sequence * trial->period_ns));
       record(&trial->delay, sequence < trial->answered ? now - trial->answered_ns[sequence] : 0);
-      trial->received++;
+      trial->received++, peer->received++;
       at += HEAD_BYTES - 1;
     }
   } while (peer->ssl && SSL_has_pending(peer->ssl) && SSL_peek(peer->ssl, bytes, 1) > 0);
@@ -237,6 +241,7 @@ static void run(double rate, double seconds) {
   uint64_t planned = llround(rate * seconds), cpu_ns = server_cpu_ns(), idle_ns = 0;
   struct trial *trial = calloc(1, sizeof *trial);
   trial->answered_ns = calloc(planned + 1, sizeof *trial->answered_ns);
+  int *sent_to = calloc(channels, sizeof *sent_to);
   trial->period_ns = 1e9 / rate;
   uint64_t now = trial->start_ns = now_ns(), heard_ns = now, end_ns = now + seconds * 1e9;
   size_t length = 0;
@@ -246,6 +251,7 @@ static void run(double rate, double seconds) {
       random = random * 6364136223846793005ull + 1442695040888963407ull;
       int channel = (random >> 33) % channels;
       length += encode_publish(out + length, channel, trial->sent++);
+      sent_to[channel]++;
       trial->expected += subscribers / channels + (channel < subscribers % channels);
     }
     is_behind = length >= SEND_BYTES;
@@ -265,18 +271,26 @@ static void run(double rate, double seconds) {
     now = now_ns();
     if (count > 0 || written > 0) heard_ns = now;
     else idle_ns += now - before;
+    if (lossy && is_over && is_answered && now - heard_ns > QUIET_S * 1e9) break;
     if (now - heard_ns > STALL_S * 1e9) fail("messages are missing");
+  }
+  int gapped = 0, unnotified = 0;
+  for (int i = 0; i < subscribers; i++) {
+    gapped += peers[i].has_gap;
+    unnotified += !peers[i].has_gap && peers[i].received != sent_to[i % channels];
+    peers[i].received = peers[i].has_gap = 0;
   }
   double elapsed_ns = fmax(now - trial->start_ns, is_ended ? 0 : seconds * 1e9);
   is_ended = 0;
   printf("{\"rate\":%.0f,\"planned\":%lu,\"published\":%lu,\"deliveries\":%lu,\"seconds\":%.3f,\"cpu\":%.3f,\"generatorBusy\":%.2f,"
-         "\"p50Ms\":%.3f,\"p99Ms\":%.3f,\"delayP99Ms\":%.3f}\n",
+         "\"p50Ms\":%.3f,\"p99Ms\":%.3f,\"delayP99Ms\":%.3f,\"gapped\":%d,\"unnotified\":%d}\n",
          rate, planned, trial->sent, trial->received, elapsed_ns / 1e9, (server_cpu_ns() - cpu_ns) / elapsed_ns,
          (now - trial->start_ns - idle_ns) / elapsed_ns, percentile_ms(&trial->latency, 0.5), percentile_ms(&trial->latency, 0.99),
-         percentile_ms(&trial->delay, 0.99));
+         percentile_ms(&trial->delay, 0.99), gapped, unnotified);
   fflush(stdout);
   free(trial->answered_ns);
   free(trial);
+  free(sent_to);
 }
 
 static void parse_option(const char *name, const char *value) {
@@ -290,6 +304,7 @@ static void parse_option(const char *name, const char *value) {
   else if (!strcmp(name, "--token")) token = value;
   else if (!strcmp(name, "--follow")) follow = atoi(value);
   else if (!strcmp(name, "--sleep")) sleep_ms = atoi(value);
+  else if (!strcmp(name, "--lossy")) lossy = atoi(value);
   else if (!strcmp(name, "--tls")) tls = atoi(value) ? SSL_CTX_new(TLS_client_method()) : NULL;
   else errno = EINVAL, fail(name);
 }

@@ -2,8 +2,12 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { contenders } from '../../bench/contenders.ts'
+import { compile } from '../../bench/c-program.ts'
+import { contenders, select } from '../../bench/contenders.ts'
 import { buildGenerator, connectGenerator } from '../../bench/latency/generator.ts'
+import { INBOX } from '../../bench/latency/loads.ts'
+import { measureStorm, SCENARIOS } from '../../bench/storm/measure.ts'
+import { askNode, textOf } from '../../support/topologies/ask-node.ts'
 import { makeCertificates, type Certificates } from '../../support/certificates.ts'
 
 const LOAD = { name: 'rooms', channels: 20, subscribers: 100, rates: [500] } as const
@@ -17,6 +21,7 @@ describe('an open-loop load', () => {
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), 'openload-'))
     binary = buildGenerator(folder)
+    compile('storm/storm.c', folder)
     certificates = await makeCertificates()
   })
 
@@ -25,14 +30,18 @@ describe('an open-loop load', () => {
     rmSync(folder, { recursive: true })
   })
 
-  async function connect(name: string) {
-    const contender = contenders(certificates.server, '').find((one) => one.name === name)
-    if (!contender) throw new Error(`no contender is named ${name}`)
-    const { server, target } = await contender.start()
+  const contenderOf = (name: string) => select(contenders(certificates.server, ''), name)[0]
+
+  async function connect(name: string, load = LOAD, options = {}) {
+    const { server, target } = await contenderOf(name).start()
     onTestFinished(() => server.stop())
-    const generator = await connectGenerator(binary, { ...target, pid: server.pid }, LOAD)
+    const generator = await connectGenerator(
+      binary,
+      { ...target, ...options, pid: server.pid },
+      load,
+    )
     onTestFinished(() => generator.stop())
-    return generator
+    return { ...generator, server }
   }
 
   test.each(['Respcast, TLS', 'gateway', 'Valkey', 'plain ws'])(
@@ -51,4 +60,31 @@ describe('an open-loop load', () => {
     expect(trial.published).toBeLessThan(trial.planned)
     expect(trial.deliveries).toBe(trial.published * 5)
   })
+
+  test("at three times a gateway's capacity causes gaps under upstream-max-lag, and no silent loss", async () => {
+    const { run, server } = await connect('gateway', INBOX, { lossy: 1 })
+    const flood = await run(1_000_000, 0.5)
+    const capacity = flood.deliveries / flood.seconds
+    await askNode(server, 'CONFIG', 'SET', 'upstream-max-lag', '500')
+
+    const overload = await run(capacity * 3, 5)
+    expect(overload.deliveries).toBeGreaterThan(0)
+    expect(overload.deliveries).toBeLessThan(overload.published)
+    expect(overload.unnotified).toBe(0)
+    expect(textOf(await askNode(server, 'INFO', 'upstream'))).toMatch(/upstream_gaps:.*lag=/)
+    expect(await run(1_000, 0.5)).toMatchObject({ deliveries: 500, gapped: 0 })
+  })
+
+  test.each(['Respcast, TLS', 'gateway', 'plain ws', 'Socket.IO'])(
+    'continues during a reconnect storm on %s',
+    async (name) => {
+      const { live, others } = await measureStorm(contenderOf(name), SCENARIOS[0], {
+        folder,
+        clients: 200,
+        others: 50,
+        directives: [],
+      })
+      expect([live, others.deliveries]).toEqual([200, others.published])
+    },
+  )
 })

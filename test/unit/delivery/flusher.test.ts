@@ -290,3 +290,14 @@ test('A message does not wait for the closes of clients that were cut before it'
     outputs.map((_, id) => `write ${id}`),
   )
 })
+
+test('The delay of a flusher is the duration of a pass, and 0 when no subscriber waits', () => {
+  const { flush, outputs, slice } = flusher(20, 3)
+  for (const one of outputs) flush.add(one, false)
+  const delays = [0, 1, 2, 3, 4].map((at) => {
+    slice()
+    if (at < 2) flush.add(outputs[at], false)
+    return flush.delayMs
+  })
+  expect(delays).toEqual([20, 40, 60, 60, 0])
+})

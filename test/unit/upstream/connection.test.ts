@@ -21,10 +21,13 @@ import { recordedLog } from '../../support/recorded-log.ts'
 const OTHER = { host: '::1', port: 7001 }
 
 /** A link on a network of the test, and what its user was told. */
-function linkOn({
-  credentials = () => undefined,
-  ...own
-}: Partial<Omit<LinkHost, 'credentials'> & { credentials: PasswordWatch['read'] }> = {}) {
+function linkOn(
+  {
+    credentials = () => undefined,
+    ...own
+  }: Partial<Omit<LinkHost, 'credentials'> & { credentials: PasswordWatch['read'] }> = {},
+  role = 'command',
+) {
   const network = new FakeNetwork()
   const { log, lines } = recordedLog()
   const told: string[] = []
@@ -34,7 +37,7 @@ function linkOn({
     credentials: new PasswordWatch(network.clock, log, credentials),
     ...own,
   })
-  const link = new Connection('command', host, {
+  const link = new Connection(role, host, {
     up: (seen) => {
       facts.push(seen)
       told.push('up')
@@ -655,4 +658,27 @@ test('A link reconnects even if a listener throws when it goes down', () => {
   expect(() => link.disconnect('closed', 'closed by the test')).toThrow('bug')
   network.clock.advance(1_000)
   expect(network.last).not.toBe(socket)
+})
+
+describe('While subscribers have a full backlog', () => {
+  function flooded(role) {
+    let waiting
+    const { link, up } = linkOn({ backpressure: (resume) => waiting?.push(resume) > 0 }, role)
+    const socket = up()
+    waiting = []
+    socket.receive(pushOf('message', 'a', 'x'))
+    return { link, socket, resume: waiting[0] }
+  }
+
+  test.each(['command', 'control', 'data'])('a %s link is still read', (role) => {
+    expect(flooded(role).socket.isPaused).toBe(false)
+  })
+
+  test.each([false, true])('a subscriber link waits for room; paused meanwhile: %s', (isPaused) => {
+    const { link, socket, resume } = flooded('subscriber')
+    expect(socket.isPaused).toBe(true)
+    if (isPaused) link.pause()
+    resume()
+    expect(socket.isPaused).toBe(isPaused)
+  })
 })

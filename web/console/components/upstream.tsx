@@ -68,6 +68,8 @@ export function UpstreamCard({ upstream }: { readonly upstream: Upstream }) {
       <Facts
         facts={[
           ['subscriptions confirmed', `${showCount(confirmed)} of ${showCount(wanted)}`],
+          ['delivery lag', showMilliseconds(upstream.lagMs)],
+          ['messages skipped', showCount(upstream.skipped)],
           ['liveness probe latency', showMilliseconds(upstream.beaconMs)],
           ['mean publish latency', showMilliseconds(upstream.publishMs)],
           ['in flight', showBytes(upstream.inFlightBytes)],

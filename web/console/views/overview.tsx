@@ -17,6 +17,7 @@ import { showBytes, showFigure, showSeconds } from '../model/format.ts'
 import { readTop, WINDOW_MS, type RankedClient } from '../model/monitor/activity.ts'
 import {
   capacityFinding,
+  deliveryLagFinding,
   findingsOf,
   RECENT_MS,
   worstLagMs,
@@ -216,6 +217,7 @@ function Attention({ intervals }: OfHistory) {
       .map((detail): Finding => ({ rank: 'bad', title: 'Not ready', detail, more: 'health' })),
     ...hookFindings(readings),
     ...findingsOf(intervals ?? []),
+    ...readings.flatMap(deliveryLagFinding),
     ...readings.flatMap(capacityFinding),
   ]
   const warnings = [

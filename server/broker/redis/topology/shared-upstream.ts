@@ -41,6 +41,7 @@ export interface UpstreamParts {
   /** 0 to 1. */
   readonly random: () => number
   readonly atEndOfTurn: (callback: () => void) => void
+  readonly backpressure?: LinkHost['backpressure']
   /** By the network, if it is left out. */
   readonly open?: OpenSocket
 }
@@ -67,9 +68,10 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
     publishSeconds: 0,
     beaconSeconds: Number.NaN,
     received: 0,
+    skipped: 0,
     unwantedBytes: 0,
   }
-  readonly #limits: { readonly maxInFlight: number }
+  readonly #limits: { readonly maxInFlight: number; readonly maxLagMs: number }
   readonly #gatewayId = randomBytes(8).toString('hex')
   /** In the slot of the history, because a sender's note is published with its message. */
   readonly #idsKey: string
@@ -91,7 +93,10 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
       registry,
       open = openSocket,
     } = parts
-    this.#limits = settings.cached((now) => ({ maxInFlight: now.memory('upstream-max-in-flight') }))
+    this.#limits = settings.cached((now) => ({
+      maxInFlight: now.memory('upstream-max-in-flight'),
+      maxLagMs: now.integer('upstream-max-lag'),
+    }))
     this.#idsKey = `${dataTag(settings.text('upstream-namespace'))}:ids`
     this.gaps = new Gaps(clock)
     this.interest = new Interest({
@@ -114,6 +119,7 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
       random,
       atEndOfTurn,
       open,
+      backpressure: parts.backpressure,
       clientName: `respcast:${this.#gatewayId}`,
       login: { user: 'upstream-user', password: 'upstream-password-file' },
       credentials: new PasswordWatch(clock, log, () => upstreamCredentials(settings)),
@@ -287,6 +293,9 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
       interest: this.interest,
       control: this.control,
       traffic: this.#traffic,
+      limits: this.#limits,
+      provenMs: () => this.#provenMs(),
+      skipped: (provenMs, sources) => this.#skipped(provenMs, sources),
       gatewayId: this.#gatewayId,
       landed: () => this.#landed(),
       settled: (source) => this.gaps.settled(source),
@@ -322,9 +331,13 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
   }
 
   get lagMs(): number {
+    return Math.max(0, this.parts.clock.monotonicMs() - this.#provenMs())
+  }
+
+  #provenMs(): number {
     let certainMs = Math.min(this.gaps.oldestProofMs, this.topologyCertainMs)
     for (const node of this.nodes) certainMs = Math.min(certainMs, node.certainMs)
-    return Math.max(0, this.parts.clock.monotonicMs() - certainMs)
+    return certainMs
   }
 
   /** The earliest start of a gap that the topology itself may still open, in monotonic milliseconds. */
@@ -347,6 +360,7 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
     for (const { state } of interest.sources()) if (state === 'in') confirmed++
     return {
       ...this.#traffic,
+      readLagMs: Math.max(0, ...[...this.nodes].map(({ liveness }) => liveness.lagMs)),
       reconnects: this.#reconnects,
       wanted: interest.wanted,
       confirmed,
@@ -376,6 +390,18 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
   protected holdersByName(source: Source): [name: string, holders: Subscriber[]][] {
     const names = source instanceof Cover ? [...source.patterns] : [source.name]
     return names.map((name) => [name, [...this.parts.registry.subscribersOf(source.space, name)]])
+  }
+
+  #skipped(provenMs: number, sources: readonly Source[]): void {
+    // A pattern may have moved to another covering pattern meanwhile.
+    const hasPatterns = sources.some((source) => source instanceof Cover)
+    const covers = hasPatterns
+      ? [...this.interest.sources()].filter((source) => source instanceof Cover)
+      : []
+    const holders = this.holdersOf([...sources, ...covers])
+    if (holders.length === 0) return
+    this.parts.peerLog.write('backlogSkipped', () => ({ subscribers: holders.length }))
+    this.gaps.report('lag', provenMs, holders)
   }
 
   /** The upstream refuses a source. Who holds it has a gap from now on, until it is allowed. */

@@ -215,6 +215,8 @@ describe('INFO upstream', () => {
         'upstream_link1:role=command,address=[::1]:6379,state=down,seconds=61',
         'upstream_names_wanted:12000',
         'upstream_names_confirmed:11488',
+        'upstream_lag_usec:1500000',
+        'upstream_messages_skipped:77',
         'upstream_beacon_usec:420',
         'upstream_publishes:2000',
         'upstream_usec_per_publish:450',

@@ -1,5 +1,5 @@
 import type { Answer } from '../answers.ts'
-import { plural } from '../format.ts'
+import { plural, showSeconds } from '../format.ts'
 import { eventsOf, sum, within } from './history.ts'
 import type { Interval } from './interval.ts'
 
@@ -8,6 +8,9 @@ export const RECENT_MS = 60_000
 
 /** Lag of the event loop that is reported. Milliseconds. */
 const NOTICEABLE_LAG_MS = 100
+
+/** Delivery lag that is reported. Seconds. */
+const LATE_SECONDS = 1
 
 /** Share of `maxclients` that is reported. */
 const NEARLY_FULL = 0.9
@@ -66,12 +69,23 @@ export function findingsOf(intervals: readonly Interval[]): Finding[] {
   return findings
 }
 
-/** Warns of a gateway near `maxclients`, which the sum over a fleet would hide. */
-export function capacityFinding(reading: {
+interface Reading {
   readonly gateway: Answer['gateway']
   readonly fields: ReadonlyMap<string, string>
-}): Finding[] {
-  const { gateway, fields } = reading
+}
+
+/** Warns of a gateway that is behind its upstream. */
+export function deliveryLagFinding({ gateway, fields }: Reading): Finding[] {
+  const seconds = Number(fields.get('upstream_lag_usec') ?? 0) / 1e6
+  if (seconds < LATE_SECONDS) return []
+  const detail = `${gateway.name || 'the gateway'} is behind the upstream`
+  return [
+    { rank: 'warn', title: `Delivery lag of ${showSeconds(seconds)}`, detail, more: 'health' },
+  ]
+}
+
+/** Warns of a gateway near `maxclients`, which the sum over a fleet would hide. */
+export function capacityFinding({ gateway, fields }: Reading): Finding[] {
   const [clients, limit] = [fields.get('connected_clients'), fields.get('maxclients')]
   if (!(Number(clients) >= Number(limit) * NEARLY_FULL)) return []
   const detail = `${clients} of maxclients ${limit}${gateway.name && ` on ${gateway.name}`}`

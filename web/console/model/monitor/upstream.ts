@@ -20,6 +20,9 @@ export interface Upstream {
   readonly confirmed: number
   /** Time of the last beacon through the upstream and back. Undefined before the first. */
   readonly beaconMs: number | undefined
+  /** From the upstream until the write to a subscriber. Undefined for a gateway that does not report it. */
+  readonly lagMs: number | undefined
+  readonly skipped: number
   /** Mean time until a publish was answered. Undefined before the first. */
   readonly publishMs: number | undefined
   readonly inFlightBytes: number
@@ -60,6 +63,8 @@ export function readUpstream(fields: ReadonlyMap<string, string>): Upstream | un
     wanted: figure('upstream_names_wanted'),
     confirmed: figure('upstream_names_confirmed'),
     beaconMs: milliseconds('upstream_beacon_usec'),
+    lagMs: milliseconds('upstream_lag_usec'),
+    skipped: figure('upstream_messages_skipped'),
     publishMs: milliseconds('upstream_usec_per_publish'),
     inFlightBytes: figure('upstream_in_flight_bytes'),
     unwantedBytes: figure('upstream_unwanted_bytes'),

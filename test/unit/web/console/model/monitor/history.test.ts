@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import type { RespValue } from '../../../../../../shared/resp/types.ts'
 import {
   capacityFinding,
+  deliveryLagFinding,
   findingsOf,
 } from '../../../../../../web/console/model/monitor/findings.ts'
 import { History, rateOf } from '../../../../../../web/console/model/monitor/history.ts'
@@ -123,4 +124,13 @@ test('trouble of the last minute is added up, losses first', async () => {
     '1 slow consumer',
     'Event loop stalled for 250 ms',
   ])
+})
+
+test.each([
+  [{}, []],
+  [{ upstream_lag_usec: '999999' }, []],
+  [{ upstream_lag_usec: '3000000' }, [{ detail: 'left is behind the upstream' }]],
+])('a delivery lag of a second needs attention: %j', (fields, findings) => {
+  const reading = { gateway: { name: 'left' }, fields: new Map(Object.entries(fields)) }
+  expect(deliveryLagFinding(reading)).toMatchObject(findings)
 })

@@ -32,6 +32,8 @@ describe('The upstream in the console', () => {
       wanted: 12_000,
       confirmed: 11_488,
       beaconMs: 0.42,
+      lagMs: 1_500,
+      skipped: 77,
       publishMs: 0.45,
       inFlightBytes: 4_096,
       unwantedBytes: 1_234,
