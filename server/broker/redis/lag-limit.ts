@@ -17,8 +17,8 @@ interface Skip {
 }
 
 /**
- * Applies `upstream-max-lag` to the subscriber link of a node. A message that arrives ahead of an overdue liveness probe is older than that
- * probe. Such messages are discarded, which is far cheaper than delivering them, until the lag is half the limit. The connection stays up,
+ * Applies `upstream-max-lag` to the subscriber link of a node. A message that arrives ahead of an overdue liveness probe counts
+ * as late. Such messages are discarded, which is far cheaper than delivering them, until the lag is half the limit. The connection stays up,
  * so the gateway remains ready and misses no revocation.
  */
 export class LagLimit {

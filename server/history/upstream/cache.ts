@@ -152,6 +152,12 @@ export class HistoryCache {
     this.reset()
   }
 
+  /** Stops loading older pages for followers. Those that need one get a gap. */
+  abandonReload(): void {
+    for (const load of this.#reloading) if (load.channel.isLoaded) this.#reloading.delete(load)
+    this.#update()
+  }
+
   /** See `HistoryStore.want`. */
   want(need: Need, done: Waiter['finish']): PendingNames | ErrorLine | undefined {
     const { clock, config } = this.#parts
@@ -388,7 +394,12 @@ export class HistoryCache {
       if (reply !== undefined) this.see({ epoch, number })
       const pages = itemsOf(reply).slice(3)
       // A reset ends the loads along with the log.
-      for (const [at, [load, parked]] of log === this.log ? batch.entries() : []) {
+      const asked = log === this.log ? [...batch.entries()] : []
+      // Loads that did not fit into the reply go first next time, or one deep channel would starve them.
+      for (const [at, [load, parked]] of [
+        ...asked.slice(pages.length),
+        ...asked.slice(0, pages.length),
+      ]) {
         const page = pages[at]
         if (parked) load.channel.parked = undefined
         if (page !== undefined) this.#takePage(load, this.#pageOf(page, upstreamMs))

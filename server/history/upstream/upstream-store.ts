@@ -100,7 +100,7 @@ export class UpstreamHistoryStore implements HistoryStore {
         unsubscribe: (name) => this.#link?.unsubscribe(name),
       },
     })
-    this.#lag = new LinkLag(parts.clock, (done) => this.#link?.run(READ, [], done))
+    this.#lag = new LinkLag({ ...parts, cache: this.#cache })
     control.onFence((isFenced) => this.#cache.setOpen(this.#hasJoined && !isFenced))
     line.route({
       key: names.state,
@@ -155,7 +155,7 @@ export class UpstreamHistoryStore implements HistoryStore {
         if (channel === wake) return this.#sendCheckIn()
         if (payload.length > 0) this.receivedCount++
         this.#cache.message(channel.slice(companion.length), payload)
-        this.#limitLag(link)
+        this.#lag.noteMessage(link)
       },
     })
     this.#link = link
@@ -163,6 +163,7 @@ export class UpstreamHistoryStore implements HistoryStore {
       expireEverySecond(clock, scheduler, () => this.log),
       clock.every(CHECK_IN_MS, () => this.#sendCheckIn()),
       clock.every(CHECK_IN_MS, () => this.#cache.tick()),
+      clock.every(CHECK_IN_MS, () => this.#lag.tick()),
       clock.every(CHECK_IN_MS, () => this.#checkPause()),
     )
   }
@@ -206,15 +207,6 @@ export class UpstreamHistoryStore implements HistoryStore {
         resolve(typeof reply === 'number' ? reply : UNAVAILABLE)
       })
     })
-  }
-
-  /** Above `upstream-max-lag`, followers continue from the stored history instead of the backlog. */
-  #limitLag(link: DataLink): void {
-    // Reloading delays the link too, and must be able to finish.
-    if (!this.isAvailable) return
-    const ageMs = this.#lag.noteMessage()
-    const limitMs = this.#parts.config.integer('upstream-max-lag')
-    if (limitMs > 0 && ageMs > limitMs) link.dropBacklog()
   }
 
   #isRecorded(): boolean {

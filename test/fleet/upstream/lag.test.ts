@@ -8,10 +8,10 @@ import { untilEnd } from '../../support/until-end.ts'
 const MESSAGES = 100
 const PADDING = ' '.repeat(4_000)
 
-/** A browser on a gateway whose network needs a second for the burst that it then gets. */
-async function burst(channel, options) {
+/** A browser on a gateway whose network needs a second for `MESSAGES`, and a burst. */
+async function burst(channel, options, messages = MESSAGES) {
   const fleet = await RealFleet.start()
-  const conf = 'history kept count 1000 bytes 1mb\n'
+  const conf = 'history kept count 10000 bytes 16mb\n'
   // These two record, so that the slow link carries each message once.
   for (const name of options.resume ? ['a', 'b'] : []) await fleet.add(name, { conf })
   const link = await untilEnd(SlowLink.start(fleet.upstream.port, MESSAGES * PADDING.length))
@@ -31,7 +31,7 @@ async function burst(channel, options) {
   subscription.addEventListener('gap', () => seen.gaps++)
   await subscription.ready
   expect(await gateway.ask('CONFIG SET upstream-max-lag 200')).toBe('OK')
-  const script = `for i = 1, ${MESSAGES} do redis.call('PUBLISH', ARGV[1], i .. ARGV[2]) end`
+  const script = `for i = 1, ${messages} do redis.call('PUBLISH', ARGV[1], i .. ARGV[2]) end`
   await askNode(fleet.upstream, 'EVAL', script, '0', channel, PADDING)
   return { fleet, gateway, seen }
 }
@@ -55,4 +55,12 @@ test('above upstream-max-lag, a follower catches up from history without a loss'
     gaps: 0,
   })
   expect(await gateway.ask('INFO upstream')).toMatch(/upstream_reconnects:.*lag=/)
+})
+
+test('a reload that takes too long counts as lag, and ends in a gap', async () => {
+  const { fleet, gateway, seen } = await burst('kept', { resume: true }, MESSAGES * 30)
+  await eventually(() => gateway.metric('respcast_upstream_lag_seconds')).toBeGreaterThan(1)
+  await eventually(() => seen.gaps).toBe(1)
+  await askNode(fleet.upstream, 'PUBLISH', 'kept', '-1')
+  await eventually(() => seen.numbers.at(-1)).toBe(-1)
 })

@@ -65,6 +65,10 @@ export class SlowLink {
 
   #deliver(budget: number): void {
     for (let head = this.#queue[0]; head && budget > 0; head = this.#queue[0]) {
+      if (head.client.destroyed) {
+        this.#queue.shift()
+        continue
+      }
       const piece = head.bytes.subarray(0, budget)
       head.client.write(piece)
       head.bytes = head.bytes.subarray(piece.length)
