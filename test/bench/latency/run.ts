@@ -23,7 +23,6 @@ const SERVERS = [
   'NATS',
   'plain ws',
   'gateway',
-  'followers',
   'Respcast, TLS',
   'Valkey, TLS',
   'plain ws, TLS',

@@ -1,5 +1,5 @@
 /**
- * Prints the figures of docs/performance.md about what gateways agree on, on real servers of this machine:
+ * Prints results about what gateways agree on, on real servers of this machine:
  * `npm run measure -- control [TEXT]`, those whose name has TEXT. Everything runs on loopback, and shares the cores.
  */
 import { asciiJson } from '../../../server/base/ascii-json.ts'

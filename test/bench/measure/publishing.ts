@@ -1,5 +1,5 @@
 /**
- * Prints the results of docs/performance.md about the publish hook, XPUBLISH and XREAD: `npm run measure -- publishing [TEXT]`, those whose
+ * Prints results about the publish hook, XPUBLISH and XREAD: `npm run measure -- publishing [TEXT]`, those whose
  * name has TEXT. Everything runs on loopback and shares the cores. The hook's endpoint runs in the process of the load.
  */
 import { once } from 'node:events'

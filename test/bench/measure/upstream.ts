@@ -1,5 +1,5 @@
 /**
- * Prints the figures of docs/performance.md about an upstream, on real servers of this machine: `npm run measure -- upstream [TEXT]`, those whose
+ * Prints results about an upstream, on real servers of this machine: `npm run measure -- upstream [TEXT]`, those whose
  * name has TEXT. Everything runs on loopback, and shares the cores.
  */
 import { keySlot } from '../../../shared/key-slot.ts'
