@@ -26,7 +26,12 @@ const DOCS = readdirSync(join(ROOT, 'docs'), { recursive: true, encoding: 'utf8'
   .filter((name) => name.endsWith('.md'))
   .map((name) => `docs/${name}`)
 
-const PAGES = [...readdirSync(ROOT).filter((name) => name.endsWith('.md')), ...DOCS]
+const PAGES = [
+  ...readdirSync(ROOT).filter((name) => name.endsWith('.md')),
+  ...DOCS,
+  'test/README.md',
+  'test/chaos/README.md',
+]
 
 /** A heading as the fragment of an address. */
 function anchorOf(heading: string): string {
@@ -139,28 +144,36 @@ describe('docs/versioning.md', () => {
   })
 })
 
-test('docs/testing.md names tests that exist', () => {
+test.each([
+  ['docs/testing.md', '# Testing'],
+  ['test/README.md', '## Known failure modes'],
+])('%s names tests that exist under "%s"', (page, heading) => {
+  const [, text = ''] = read(page).split(`${heading}\n`)
   const folders = 'unit|property|integration|fleet|conformance|browser|release'
-  const named = read('docs/testing.md').matchAll(new RegExp(`\`((?:${folders})/[\\w/-]+)\``, 'g'))
-  const missing = [...named]
+  const named = [...text.matchAll(new RegExp(`\`((?:${folders})/[\\w/-]+)\``, 'g'))]
+  expect(named.length).toBeGreaterThan(0)
+  const missing = named
     .map(([, name = '']) => join(ROOT, 'test', name))
     .filter((path) => !existsSync(`${path}.test.ts`) && !existsSync(path))
   expect(missing).toEqual([])
 })
 
-describe('docs/security.md', () => {
-  const rows = [...read('docs/security.md').matchAll(/^\| R(\d\d) \|(.*)\|$/gm)]
+describe('Mitigations', () => {
+  const row = /^\| R(\d\d) \|(.*)\|$/gm
+  const ids = [...read('docs/threat-model.md').matchAll(row)].map(([, number]) => Number(number))
+  const rows = [...read('test/README.md').matchAll(row)]
 
-  test('has a row for each requirement, in order', () => {
-    expect(rows.map(([, number]) => Number(number))).toEqual(
-      Array.from({ length: 61 }, (_, at) => at + 1),
-    )
+  test('docs/threat-model.md has a row for each, in order', () => {
+    expect(ids).toEqual(Array.from({ length: 61 }, (_, at) => at + 1))
   })
 
-  test.each(rows.map(([, number = '', cells = '']) => [`R${number}`, cells]))(
+  test('test/README.md has the same ids', () => {
+    expect(rows.map(([, number]) => Number(number))).toEqual(ids)
+  })
+
+  test.each(rows.map(([, number = '', tests = '']) => [`R${number}`, tests]))(
     '%s names tests that exist',
-    (_row, cells) => {
-      const [, , tests = ''] = cells.split('|')
+    (_row, tests) => {
       const cited = [...tests.matchAll(/`([a-z]+\/[\w/-]+)`(?: "([^"]+)")?/g)]
       expect(cited.length).toBeGreaterThan(0)
       const missing = cited.filter(([, name = '', title]) => {

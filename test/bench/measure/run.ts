@@ -1,5 +1,5 @@
 /**
- * Prints the figures of docs/security.md that no test asserts, since they depend on the machine: `npm run measure -- security`.
+ * Measures mitigations of docs/threat-model.md. No test asserts the results, which depend on the machine: `npm run measure -- security`.
  *
  * Times are CPU time of this process, so that others on the machine do not count.
  */

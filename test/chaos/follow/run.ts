@@ -3,7 +3,7 @@
  * violated, or if the followers do not recover.
  *
  * `npm run chaos -- history [--topology standalone|sentinel|cluster --program redis-server|valkey-server --faults N --fault NAMES
- * --seed N --dist FOLDER --previous FOLDER --dump FILE]`. docs/fault-checkers.md describes the faults.
+ * --seed N --dist FOLDER --previous FOLDER --dump FILE]`. test/chaos/README.md describes the faults.
  *
  * `npm run chaos -- history --mutants [--only TEXT]` removes one safeguard at a time, and exits with 1 if the checker misses that.
  */

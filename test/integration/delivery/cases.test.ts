@@ -10,7 +10,7 @@ import {
   TRANSPORTS,
 } from '../../support/opened.ts'
 
-// Kinds of faults that no other file tries; docs/testing.md has the table of all.
+// Kinds of faults that no other file tries; test/README.md has the table of all.
 const open = opener()
 
 const protocolOf = (transport: Transport): 2 | 3 => (transport === 'RESP2 over TCP' ? 2 : 3)
