@@ -54,12 +54,7 @@ test('ten tokens are explained as docs/permissions.md and other-tokens.txt say',
   const page = readFileSync(new URL('../../../../docs/permissions.md', import.meta.url), 'utf8')
   const tokens = await tenTokens()
   expect(tokens).toHaveLength(10)
-  const onPage = new Set([
-    'Allowed by a role',
-    'No exact rule for the pattern',
-    'Denied by the issuer ceiling',
-    'Channels from two selectors',
-  ])
+  const onPage = new Set(['Allowed by a role', 'No exact rule for the pattern'])
   expect(page).toContain(tenTokensPage(tokens.filter(({ title }) => onPage.has(title))))
   const others = readFileSync(new URL('other-tokens.txt', import.meta.url), 'utf8')
   expect(tenTokensPage(tokens.filter(({ title }) => !onPage.has(title)))).toBe(others)
