@@ -38,7 +38,7 @@ describe('docs/metrics.md and docs/limits.md', () => {
   })
 
   test('names no metric that is not there', () => {
-    const pages = [PAGE, LIMITS, read('operations.md')].join('\n')
+    const pages = [PAGE, LIMITS, read('diagnostics.md'), read('operations.md')].join('\n')
     const infoFields = ['respcast_version', 'respcast_ready', 'respcast_problem']
     const unknown = namedIn(pages).filter((name) => ![...NAMES, ...infoFields].includes(name))
     expect(unknown).toEqual([])
