@@ -1,16 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import {
-  closeSync,
-  fchmodSync,
-  fsyncSync,
-  openSync,
-  readFileSync,
-  realpathSync,
-  renameSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs'
+import { readFileSync } from 'node:fs'
 import * as asyncFiles from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
@@ -42,45 +31,12 @@ export type Files = Pick<
   'open' | 'readdir' | 'realpath' | 'rename' | 'rm' | 'stat'
 >
 
-/**
- * Replaces a file as a whole or not at all: the content is on disk in a temporary file before that replaces the old one.
- * A symbolic link stays, and the file that it names is replaced.
- *
- * @param mode Permissions; by default those of the file that is replaced.
- * @throws The system's error. The old file is as it was.
- */
-export function replaceFile(path: string, content: Buffer, mode?: number): void {
-  const target = resolved(path)
-  const temporary = temporaryOf(target)
-  const permissions = mode ?? modeOf(target)
-  try {
-    const file = openSync(temporary, 'w', permissions)
-    try {
-      // An old temporary file keeps its own mode, and the umask takes from that of a new one.
-      if (permissions !== undefined) fchmodSync(file, permissions)
-      writeFileSync(file, content)
-      fsyncSync(file)
-    } finally {
-      closeSync(file)
-    }
-    renameSync(temporary, target)
-  } catch (error) {
-    rmSync(temporary, { force: true })
-    throw error
-  }
-  const folder = openSync(dirname(target), 'r')
-  try {
-    fsyncSync(folder)
-  } finally {
-    closeSync(folder)
-  }
-}
-
 /** Permissions of a file that is replaced: those of a file with secrets, or those that it has. */
 type Permissions = typeof SECRET_MODE | 'kept'
 
 /**
- * As {@link replaceFile}, without holding up the event loop.
+ * Replaces a file as a whole or not at all: the content is on disk in a temporary file before that replaces the old one.
+ * A symbolic link stays, and the file that it names is replaced.
  *
  * @param content Whole, or in pieces, each of which is written before the next is asked for.
  * @throws The system's error. The old file is as it was, unless only the folder could not be written to disk.
@@ -164,6 +120,8 @@ export class SharedWrites<Result> {
 
 /** Writes the folder of a file to disk, so that a new or renamed file is found there after a crash. */
 export async function syncFolderOf(path: string, files: Pick<Files, 'open'>): Promise<void> {
+  // Windows rejects fsync on a directory with EPERM.
+  if (process.platform === 'win32') return
   const folder = await files.open(dirname(path), 'r')
   try {
     await folder.sync()
@@ -193,22 +151,5 @@ export async function writeWhole(file: FileHandle, content: Buffer): Promise<voi
   for (let at = 0; at < content.length;) {
     const { bytesWritten } = await file.write(content, at, content.length - at)
     at += bytesWritten
-  }
-}
-
-/** The file to which symbolic links of a path lead; the path itself if the file does not exist. */
-function resolved(path: string): string {
-  try {
-    return realpathSync(path)
-  } catch {
-    return path
-  }
-}
-
-function modeOf(path: string): number | undefined {
-  try {
-    return statSync(path).mode & 0o777
-  } catch {
-    return undefined
   }
 }

@@ -10,13 +10,12 @@ import {
 } from 'node:fs'
 import * as asyncFiles from 'node:fs/promises'
 import { join } from 'node:path'
-import { beforeEach, describe, expect, test } from 'vitest'
+import { beforeEach, describe, expect, test, vi } from 'vitest'
 import {
   removeLeftovers,
-  replaceFile,
   replaceFileLater,
-  SECRET_MODE,
   SharedWrites,
+  syncFolderOf,
   type Files,
 } from '../../../server/storage/files.ts'
 import { folderWith } from '../../support/folder.ts'
@@ -32,16 +31,9 @@ beforeEach(() => {
 const modeOf = (file: string): number => statSync(file).mode & 0o777
 const content = Buffer.from('new \xff', 'latin1')
 
-const later = (file: string, bytes: Buffer): Promise<void> => replaceFileLater(file, bytes)
-const atOnce = async (file: string, bytes: Buffer): Promise<void> =>
-  replaceFile(file, bytes, SECRET_MODE)
-
-describe.each([
-  ['at once', atOnce],
-  ['later', later],
-])('A file with secrets that is replaced %s', (_when, replace) => {
+describe('A file with secrets that is replaced', () => {
   test('is made for its owner only, with nothing left beside it', { tags: 'posix' }, async () => {
-    await replace(path, content)
+    await replaceFileLater(path, content)
     expect(readFileSync(path)).toEqual(content)
     expect(modeOf(path)).toBe(0o600)
     expect(readdirSync(folder)).toEqual(['users.acl'])
@@ -49,14 +41,14 @@ describe.each([
 
   test('takes the place of the old one, whoever could read that', { tags: 'posix' }, async () => {
     writeFileSync(path, 'a much longer old content', { mode: 0o644 })
-    await replace(path, content)
+    await replaceFileLater(path, content)
     expect(readFileSync(path)).toEqual(content)
     expect(modeOf(path)).toBe(0o600)
   })
 
   test('is whole, though many replace it at once', async () => {
     const contents = Array.from({ length: 20 }, (_, at) => Buffer.alloc(10_000, at))
-    await Promise.all(contents.map((each) => replace(path, each)))
+    await Promise.all(contents.map((each) => replaceFileLater(path, each)))
     const [byte = 0] = readFileSync(path)
     expect(readFileSync(path)).toEqual(contents[byte])
     expect(readdirSync(folder)).toEqual(['users.acl'])
@@ -64,13 +56,13 @@ describe.each([
 
   test('is refused in the place of a folder, which stays', async () => {
     mkdirSync(path)
-    await expect(replace(path, content)).rejects.toThrow(/EISDIR|EEXIST|ENOTEMPTY|EPERM/)
+    await expect(replaceFileLater(path, content)).rejects.toThrow(/EISDIR|EEXIST|ENOTEMPTY|EPERM/)
     expect(readdirSync(folder)).toEqual(['users.acl'])
     expect(lstatSync(path).isDirectory()).toBe(true)
   })
 
   test('is refused in a folder that does not exist', async () => {
-    await expect(replace(join(folder, 'none', 'a'), content)).rejects.toThrow(/ENOENT/)
+    await expect(replaceFileLater(join(folder, 'none', 'a'), content)).rejects.toThrow(/ENOENT/)
     expect(readdirSync(folder)).toEqual([])
   })
 })
@@ -80,22 +72,31 @@ describe('A file that is replaced', () => {
     writeFileSync(path, 'old')
     for (const mode of [0o640, 0o664, 0o600]) {
       chmodSync(path, mode)
-      replaceFile(path, content)
-      expect(modeOf(path)).toBe(mode)
       await replaceFileLater(path, Buffer.from('later'), undefined, 'kept')
       expect([modeOf(path), readFileSync(path, 'latin1')]).toEqual([mode, 'later'])
     }
   })
 
-  test('is the one that a symbolic link names, which stays', { tags: 'posix' }, () => {
+  test('is the one that a symbolic link names, which stays', { tags: 'posix' }, async () => {
     const target = join(folder, 'target')
     writeFileSync(target, 'old')
     symlinkSync('target', path)
-    replaceFile(path, content)
+    await replaceFileLater(path, content)
     expect(lstatSync(path).isSymbolicLink()).toBe(true)
     expect(readFileSync(target)).toEqual(content)
     expect(readdirSync(folder).toSorted()).toEqual(['target', 'users.acl'])
   })
+})
+
+test.each([
+  ['linux', 'rejected'],
+  ['win32', 'fulfilled'],
+])('On %s, syncing a folder that allows no fsync is %s', async (platform, status) => {
+  const files = { open: () => Promise.reject(new Error('EPERM')) }
+  const spy = vi.spyOn(process, 'platform', 'get').mockReturnValue(platform)
+  const synced = syncFolderOf(path, files)
+  spy.mockRestore()
+  expect(await Promise.allSettled([synced])).toMatchObject([{ status }])
 })
 
 test('What interrupted replacements left is removed, and nothing else', async () => {
