@@ -99,7 +99,10 @@ export const TLS = {
     AUTH_CLIENTS,
     'Like `tls-auth-clients`, for the admin listener with `http-tls`.',
   ),
-  'tls-client-cert-file': string('', 'Client certificate, used only by `respcast healthcheck`.'),
+  'tls-client-cert-file': string(
+    '',
+    'Client certificate of `respcast healthcheck` and `respcast publish`.',
+  ),
   'tls-client-key-file': string('', 'Private key of `tls-client-cert-file`.'),
   'tls-client-key-file-pass': string('', 'Passphrase of `tls-client-key-file`.', {
     sensitive: true,

@@ -98,12 +98,12 @@ describe('the table of directives', () => {
   })
 })
 
-test('docs/directives.md says what the table says: node scripts/print-directives.mjs > docs/directives.md', () => {
+test('docs/directives.md says what the table says: npm run references', () => {
   const page = new URL('../../../docs/directives.md', import.meta.url)
   expect(readFileSync(page, 'utf8')).toBe(directivesManual())
 })
 
-test('docs/ignored-directives.md is current: node scripts/print-directives.mjs --ignored > docs/ignored-directives.md', () => {
+test('docs/ignored-directives.md is current: npm run references', () => {
   const page = new URL('../../../docs/ignored-directives.md', import.meta.url)
   expect(readFileSync(page, 'utf8')).toBe(ignoredDirectivesManual())
 })

@@ -1,0 +1,118 @@
+import { ALL_COMMANDS } from './commands.ts'
+import type { CommandSpec } from './context.ts'
+
+const INTRODUCTION = `# Commands
+
+These are the commands that Respcast adds to Redis or changes. Send them with any Redis client, such as \`redis-cli -p 6380\`. Each entry names
+the ACL rule that allows the command, and its categories. \`COMMAND DOCS\` describes them at run time.
+`
+
+/** The pages that explain the commands with an entry. A subcommand defaults to the page of its container. */
+const DETAILS: Readonly<Record<string, string>> = {
+  xpublish: 'protocol.md#publishing-once',
+  xsubscribe: 'protocol.md#history',
+  xunsubscribe: 'protocol.md#history',
+  xrange: 'protocol.md#history',
+  xrevrange: 'protocol.md#history',
+  xread: 'protocol.md#reading-with-xread',
+  xtrim: 'protocol.md#history',
+  xposition: 'protocol.md#history',
+  presence: 'protocol.md#presence',
+  token: 'revocation.md#list-and-lift-revocations',
+  'token|revoke': 'revocation.md#syntax',
+  'token|explain': 'permissions.md#debug-permissions',
+  'token|why': 'permissions.md#debug-permissions',
+  respcast: 'diagnostics.md#respcast-subcommands',
+  'respcast|audit': 'revocation.md#audit-log',
+  'respcast|drain': 'operations.md#draining',
+  'respcast|fleet': 'diagnostics.md#asking-every-gateway',
+  'respcast|nodes': 'scaling.md#monitor-the-fleet',
+  'respcast|ticket': 'console.md#session-tickets',
+}
+
+/** Sections by container. The other commands are in the first. */
+const SECTIONS = {
+  '': 'Publishing and history',
+  presence: 'Presence',
+  token: 'Tokens',
+  respcast: 'Operations',
+} as const
+
+/** Redis commands that keep their purpose, and how they differ. */
+const CHANGES: Readonly<Record<string, string>> = {
+  'publish spublish':
+    "A [hook](publishing.md) can change or reject a token session's message. Gateways [count receivers differently](scaling-reference.md#guarantees).",
+  'subscribe psubscribe ssubscribe':
+    'A gateway waits for its upstream, and can reply `TRYAGAIN`. `SUBSCRIBE` also joins a room with [presence](presence.md).',
+  pubsub: 'Includes followers and [all gateways](scaling-reference.md#pubsub).',
+  'auth hello': 'Accept a [token](tokens.md#log-in): `AUTH jwt <token>`.',
+  reset: 'Keeps RESP3 on a [WebSocket](protocol.md#differences-from-tcp).',
+  ping: 'Special messages request a [checkpoint](protocol.md#detecting-missed-messages) or the [retry window](protocol.md#publishing-once).',
+  'client|kill':
+    'Adds the filters `JWT-SUB`, `JWT-JTI`, `JWT-ISS` and `TRANSPORT`, and reaches [all gateways](shared-state.md#killing-clients).',
+  'client|list client|info info': 'Have [more fields](diagnostics.md#info).',
+  'acl|setuser acl|deluser acl|load':
+    'Also edit [roles and ceilings](permissions.md#change-permissions-of-live-sessions), on [all gateways](shared-state.md#editing-users).',
+  config: "Covers Respcast's [directives](directives.md), on one gateway.",
+  shutdown: 'Stops [all workers](workers.md#signals-and-commands).',
+}
+
+/** The page docs/commands.md. */
+export function commandsManual(): string {
+  const entries = ALL_COMMANDS.filter(hasEntry).toSorted((a, b) => (a.name < b.name ? -1 : 1))
+  const sections = Object.entries(SECTIONS).map(([key, title]) => {
+    const own = entries.filter(({ name }) => (rootOf(name) in SECTIONS ? rootOf(name) : '') === key)
+    return `\n## ${title}\n${own.map(entryOf).join('')}`
+  })
+  const changes = Object.entries(CHANGES).map(
+    ([names, change]) => `| ${listOf(names.split(' '))} | ${change} |\n`,
+  )
+  const described = [...Object.keys(DETAILS), ...Object.keys(CHANGES).join(' ').split(' ')]
+  const others = ALL_COMMANDS.map(({ name }) => name).filter(
+    (name) => !name.includes('|') && !described.includes(name),
+  )
+  return `${INTRODUCTION}${sections.join('')}
+## Changed Redis commands
+
+| Command | Change |
+|---|---|
+${changes.join('')}
+## Other Redis commands
+
+Respcast also knows ${listOf(others.toSorted())}.
+
+[Redis compatibility](compatibility.md) lists those that have no effect or are rejected, and the differences in edge cases.
+`
+}
+
+/** Respcast's own commands have its version in `since`. Redis' stream commands take channels here, so they need an entry too. */
+function hasEntry({ name, since, group, handler }: CommandSpec): boolean {
+  const isOwn = since.startsWith('0.') || group === 'stream'
+  return isOwn && handler !== undefined && !name.endsWith('|help')
+}
+
+function entryOf({ name, syntax = '', summary, categories, authorizedAs }: CommandSpec): string {
+  const details = DETAILS[name] ?? DETAILS[rootOf(name)]
+  if (details === undefined) throw new Error(`add the page that explains ${name} to DETAILS`)
+  const forms = typeof syntax === 'string' ? [syntax] : syntax.map(([form]) => form)
+  const usage = forms.map((form) => `${titleOf(name)} ${form}\n`).join('')
+  return `
+### ${titleOf(name)}
+${syntax === '' ? '' : `\n\`\`\`text\n${usage}\`\`\`\n`}
+${summary} [Details](${details}).
+
+ACL: \`+${authorizedAs ?? name}\` (${categories.map((category) => `\`@${category}\``).join(', ')})
+`
+}
+
+function rootOf(name: string): string {
+  return name.replace(/\|.*/, '')
+}
+
+function titleOf(name: string): string {
+  return name.replace('|', ' ').toUpperCase()
+}
+
+function listOf(names: readonly string[]): string {
+  return names.map((name) => `\`${titleOf(name)}\``).join(', ')
+}
