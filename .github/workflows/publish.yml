@@ -42,6 +42,7 @@ jobs:
           node-version: 24
       - run: npm install --global npm@11
       - run: npm ci --ignore-scripts
+      - run: npm audit --omit=dev
       # The statement of provenance is refused unless the manifest names the repository.
       - run: npm pkg set repository.type=git repository.url="git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
       - run: npm pack

@@ -70,11 +70,11 @@ describe('the workflow that publishes', () => {
       devDependencies: Record<string, string>
     }
     expect(named.get('respcast')).toBe(manifest.version)
-    for (const [name, version] of Object.entries(manifest.dependencies)) {
-      expect(named.get(name)).toBe(version)
-    }
     const lock = JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8')) as {
-      packages: Record<string, { dev?: boolean; devOptional?: boolean }>
+      packages: Record<string, { version: string; dev?: boolean; devOptional?: boolean }>
+    }
+    for (const name of Object.keys(manifest.dependencies)) {
+      expect(named.get(name)).toBe(lock.packages[`node_modules/${name}`].version)
     }
     const installed = Object.entries(lock.packages)
       .filter(([path, { dev, devOptional }]) => path !== '' && !dev && !devOptional)

@@ -1,5 +1,6 @@
 import { execFile } from 'node:child_process'
-import { readFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
@@ -52,6 +53,17 @@ export async function commitWorkingTree(repository: string): Promise<string> {
   await run(ROOT, 'git', [...git, 'add', '--all'])
   await run(ROOT, 'git', [...git, ...author, 'commit', '--no-gpg-sign', '--message', 'Snapshot'])
   return `git+${pathToFileURL(repository).href}`
+}
+
+/** Makes an empty folder a fresh clone of the working tree, including uncommitted changes. */
+export async function cloneWorkingTree(folder: string): Promise<void> {
+  const repository = mkdtempSync(join(tmpdir(), 'respcast-snapshot-'))
+  try {
+    await commitWorkingTree(repository)
+    await run(folder, 'git', ['clone', '--quiet', repository, '.'])
+  } finally {
+    rmSync(repository, { recursive: true })
+  }
 }
 
 /** `name@version` of a development dependency of this project. */

@@ -1,13 +1,13 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { dirname, join } from 'node:path'
+import { afterAll, beforeAll, expect, inject, onTestFinished, test } from 'vitest'
 import { complaintsOf, launchChromium } from '../../browser/chromium.ts'
 import { folderWith } from '../../support/folder.ts'
 import { freePort } from '../../support/free-port.ts'
 import { namedBlocks } from '../../support/named-blocks.ts'
-import { commitWorkingTree, run, SHELL } from '../../support/packaged.ts'
+import { cloneWorkingTree, run, SHELL } from '../../support/packaged.ts'
 import { ROOT } from '../../support/process.ts'
 
 let clone: string
@@ -15,10 +15,8 @@ let env: NodeJS.ProcessEnv
 const ports = new Map<string, string>()
 
 beforeAll(async () => {
-  const repository = folderWith({}, afterAll)
-  await commitWorkingTree(repository)
   clone = folderWith({}, afterAll)
-  await run(clone, 'git', ['clone', '--quiet', repository, '.'])
+  await cloneWorkingTree(clone)
   for (const port of ['6380', '8080', '8081', '3000']) ports.set(port, String(await freePort()))
   env = {
     ...SHELL,
@@ -27,11 +25,11 @@ beforeAll(async () => {
   }
 })
 
-/** The only changes to the pages' text: free ports, and the path of the clone. */
+/** The only changes to the pages' text: free ports, and the folder of the tarball. */
 function localize(text: string): string {
   return text
     .replace(/\b(6380|8080|8081|3000)\b/g, (port) => ports.get(port) ?? port)
-    .replace('/path/to/respcast', clone)
+    .replace('/path/to', dirname(inject('tarballs').server))
 }
 
 function shellBlocks(page: string): string[] {
@@ -68,29 +66,36 @@ async function openPage(url: string) {
 
 const portFlags = () => localize('--port 6380 --http-port 8080 --admin-port 8081')
 
-test('the README leads from a fresh clone to a message in the browser, and revokes it', async () => {
-  const [start = '', publish = '', revoke, restore] = shellBlocks('README.md')
-  const command = start.slice(0, start.indexOf('#'))
-  const url = await leaveRunning(clone, `${command} -- ${portFlags()}`, /http:\S+#token=\S+(?=\s)/)
-  const { page } = await openPage(url)
-  const news = (state: string) => page.locator(`[data-name=news][data-state=${state}]`).waitFor()
-  const messages = page.getByTestId('message')
+test.each(['fresh clone', 'tarball', 'git URL'])(
+  'the README leads from a %s to a message in the browser, and revokes it',
+  async (source) => {
+    const [start = '', publish = '', revoke, restore] = shellBlocks('README.md')
+    const spec = { tarball: inject('tarballs').server, 'git URL': `git+file://${clone}` }[source]
+    const folder = spec ? folderWith({ 'package.json': '{}' }) : clone
+    const command = spec
+      ? `npm install ${spec} && npx respcast`
+      : `${start.slice(0, start.indexOf('#'))} --`
+    const url = await leaveRunning(folder, `${command} ${portFlags()}`, /http:\S+#token=\S+(?=\s)/)
+    const { page } = await openPage(url)
+    const news = (state: string) => page.locator(`[data-name=news][data-state=${state}]`).waitFor()
+    const messages = page.getByTestId('message')
 
-  await news('live')
-  expect(await type(clone, `${publish.trim()} ${localize('--port 6380')}`)).toBe('1\n')
-  await messages.filter({ hasText: 'hello' }).waitFor()
+    await news('live')
+    expect(await type(folder, `${publish.trim()} ${localize('--port 6380')}`)).toBe('1\n')
+    await messages.filter({ hasText: 'hello' }).waitFor()
 
-  expect(await type(clone, revoke)).toBe('OK\n0\n')
-  await news('denied')
+    expect(await type(folder, revoke)).toBe('OK\n0\n')
+    await news('denied')
 
-  // The test waits for the page instead of sleeping.
-  const [grant, publishAgain] = restore?.split('sleep 1\n') ?? []
-  expect(await type(clone, grant)).toBe('OK\n')
-  await news('live')
-  expect(await type(clone, publishAgain)).toBe('1\n')
-  await messages.filter({ hasText: 'hello again' }).waitFor()
-  expect(await messages.count()).toBe(2)
-})
+    // The test waits for the page instead of sleeping.
+    const [grant, publishAgain] = restore?.split('sleep 1\n') ?? []
+    expect(await type(folder, grant)).toBe('OK\n')
+    await news('live')
+    expect(await type(folder, publishAgain)).toBe('1\n')
+    await messages.filter({ hasText: 'hello again' }).waitFor()
+    expect(await messages.count()).toBe(2)
+  },
+)
 
 test('"Your first application" ends with a headline on the page', async () => {
   const guide = 'docs/first-application.md'

@@ -1,11 +1,12 @@
 import { copyFileSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { inject } from 'vitest'
+import { namedBlock } from '../../support/named-blocks.ts'
 import { run } from '../../support/packaged.ts'
 
 /**
  * Makes a folder an application that has both packages installed, and nothing of this project beside them. A package that wants another
- * version of Node.js is an error.
+ * version of Node.js is an error, given the overrides that the manual lists for Node.js 20.
  *
  * @param others Packages that the application uses as well.
  */
@@ -14,7 +15,8 @@ export async function installPacked(folder: string, others: readonly string[]): 
     copyFileSync(path, join(folder, basename(path)))
     return `./${basename(path)}`
   })
-  const manifest = { name: 'application', private: true, type: 'module' }
+  const { overrides } = JSON.parse(namedBlock('docs/install.md', 'overrides'))
+  const manifest = { name: 'application', private: true, type: 'module', overrides }
   writeFileSync(join(folder, 'package.json'), JSON.stringify(manifest))
   const quiet = ['--prefer-offline', '--no-audit', '--no-fund', '--ignore-scripts']
   await run(folder, 'npm', ['install', '--engine-strict', ...quiet, ...tarballs, ...others])

@@ -12,6 +12,7 @@ import { TSC } from '../../support/tsc.ts'
 
 const manifest = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as {
   version: string
+  dependencies: Record<string, string>
   exports: Record<string, unknown>
 }
 
@@ -119,6 +120,23 @@ describe.each(['git URL', 'tarball'])('an empty project that installs the %s', (
     expect(files.filter((file) => !existsSync(join(dist, file)))).toEqual([])
   })
 })
+
+test.each(['oldest', 'newest'])(
+  'an application shares the %s allowed Fastify with the plugin',
+  async (age) => {
+    const project = folderWith({ 'package.json': '{}' })
+    const range = manifest.dependencies['fastify']
+    await npm(
+      project,
+      'install',
+      '--save-exact',
+      `fastify@${age === 'oldest' ? range.slice(1) : range}`,
+    )
+    await npm(project, 'install', inject('tarballs').server)
+    const copies = JSON.parse((await npm(project, 'query', '#fastify')).stdout)
+    expect(copies).toMatchObject([{ location: 'node_modules/fastify' }])
+  },
+)
 
 describe('a global install', () => {
   test('from the tarball provides the command', async () => {
