@@ -132,14 +132,15 @@ describe('docs/versioning.md', () => {
     expect(entries.filter((name) => !page.includes(`\`${name}\``))).toEqual([])
   })
 
-  test('names the versions of Node.js that the package asks for, and that the build tests', () => {
+  test('links to the versions of Node.js that the package asks for, and that the build tests', () => {
     const least = manifest.engines.node.replace('>=', '')
     const tested =
       /each\(\['(\d+)', '(\d+)', '(\d+)'\]\)/.exec(
         read('test/release/long/node-versions.test.ts'),
       ) ?? []
-    expect(page).toContain(
-      `on ${least} or newer, ${tested[1]}, ${tested[2]} and ${tested[3]}, which the build tests`,
+    expect(page).toContain('](install.md#supported-platforms)')
+    expect(read('docs/install.md')).toContain(
+      `Node.js 20 (${least} or newer), ${tested[1]}, ${tested[2]} and ${tested[3]} | Tested`,
     )
   })
 })
