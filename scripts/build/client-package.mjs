@@ -1,6 +1,6 @@
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { BINDINGS } from './steps.mjs'
+import { BINDINGS, CLIENT_PAGES } from './steps.mjs'
 
 /**
  * Puts the package `respcast-client` together in `dist/package`, of what was built: the client library and the hooks for React, without
@@ -18,7 +18,7 @@ for (const name of ['client', ...BINDINGS]) {
   cpSync(join(root, 'dist', name), join(folder, name), { recursive: true })
 }
 cpSync(join(root, 'web/package/README.md'), join(folder, 'README.md'))
-cpSync(join(root, 'docs/client.md'), join(folder, 'docs/client.md'))
+for (const page of CLIENT_PAGES) cpSync(join(root, page), join(folder, page))
 cpSync(join(root, 'LICENSE'), join(folder, 'LICENSE'))
 const { name, ...rest } = manifest
 writeFileSync(

@@ -34,6 +34,11 @@ const WEB = [...COMMON, 'web/tsconfig.json', 'web/client']
 /** The entry points that are built on the client library. */
 export const BINDINGS = ['react', 'vue', 'svelte', 'stream', 'ai', 'testing']
 
+/** The pages of the manual that `respcast-client` contains. */
+export const CLIENT_PAGES = ['client', 'client-reference', 'client-connections', 'frameworks'].map(
+  (name) => `docs/${name}.md`,
+)
+
 /**
  * The whole build.
  *
@@ -91,7 +96,7 @@ export const STEPS = [
   {
     name: 'package',
     after: ['bindings'],
-    inputs: ['docs/client.md', 'LICENSE'],
+    inputs: [...CLIENT_PAGES, 'LICENSE'],
     outputs: ['dist/package'],
     commands: [['scripts/build/client-package.mjs']],
   },

@@ -10,14 +10,14 @@ const PROGRAMS = {
   'mint-python': ['docs/minting.md', 'hmac'],
   'node-redis': ['docs/compatibility.md', "from 'redis'"],
   ioredis: ['docs/compatibility.md', "from 'ioredis'"],
-  react: ['docs/client.md', "from 'respcast/react'"],
-  'test-server': ['docs/client.md', "from 'respcast/testing'"],
+  react: ['docs/frameworks.md', "from 'respcast/react'"],
+  'test-server': ['docs/frameworks.md', "from 'respcast/testing'"],
   'mint-library': ['docs/minting.md', "from 'respcast/token'"],
   'mint-es256': ['docs/minting.md', "algorithm: 'ES256'"],
-  'node-client': ['docs/client.md', "from 'ws'"],
+  'node-client': ['docs/frameworks.md', "from 'ws'"],
   'typed-channels': ['docs/client.md', 'interface Channels'],
-  vue: ['docs/client.md', "from 'respcast/vue'"],
-  svelte: ['docs/client.md', "from 'respcast/svelte'"],
+  vue: ['docs/frameworks.md', "from 'respcast/vue'"],
+  svelte: ['docs/frameworks.md', "from 'respcast/svelte'"],
   'history-resume': ['docs/history.md', 'resume: true'],
   'history-last': ['docs/history.md', '{ last: 50 }'],
   'history-reload': ['docs/history.md', 'saved.position'],
@@ -25,7 +25,7 @@ const PROGRAMS = {
   'presence-list': ['docs/presence.md', 'draw(members'],
   'presence-info': ['docs/presence.md', 'tokenMinter'],
   'presence-typing': ['docs/presence.md', "setState('typing')"],
-  'presence-changes': ['docs/client.md', 'detail.joined'],
+  'presence-changes': ['docs/client-reference.md', 'detail.joined'],
 } as const
 
 const EXTENSIONS: Readonly<Record<string, string>> = { python: 'py', html: 'js', svelte: 'ts' }
@@ -33,8 +33,8 @@ const EXTENSIONS: Readonly<Record<string, string>> = { python: 'py', html: 'js',
 /** Copies the programs of a release's documentation, unchanged. Of an HTML or Svelte block it takes the script. */
 export function recordPrograms({ root, target }: Recording): void {
   for (const [name, [page, marker]] of Object.entries(PROGRAMS)) {
-    // The first releases have most of these programs in their README.
-    const text = [page, 'README.md']
+    // The first releases have most of these programs in their README or client guide.
+    const text = [page, 'README.md', 'docs/client.md']
       .filter((file) => existsSync(join(root, file)))
       .map((file) => readFileSync(join(root, file), 'utf8'))
       .join('\n')
