@@ -94,12 +94,16 @@ function hasEntry({ name, since, group, handler }: CommandSpec): boolean {
 function entryOf({ name, syntax = '', summary, categories, authorizedAs }: CommandSpec): string {
   const details = DETAILS[name] ?? DETAILS[rootOf(name)]
   if (details === undefined) throw new Error(`add the page that explains ${name} to DETAILS`)
-  const forms = typeof syntax === 'string' ? [syntax] : syntax.map(([form]) => form)
-  const usage = forms.map((form) => `${titleOf(name)} ${form}\n`).join('')
+  const forms = typeof syntax === 'string' ? [[syntax, summary]] : syntax
+  const usage = forms.map(([form, ...help]) => {
+    const block = form === '' ? '' : `\`\`\`text\n${titleOf(name)} ${form}\n\`\`\`\n\n`
+    // Markdown would take a placeholder for an HTML tag.
+    return block + help.join(' ').replaceAll(/<.+?>/g, '`$&`')
+  })
   return `
 ### ${titleOf(name)}
-${syntax === '' ? '' : `\n\`\`\`text\n${usage}\`\`\`\n`}
-${summary} [Details](${details}).
+
+${usage.join('\n\n')} [Details](${details}).
 
 ACL: \`+${authorizedAs ?? name}\` (${categories.map((category) => `\`@${category}\``).join(', ')})
 `

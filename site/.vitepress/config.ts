@@ -5,6 +5,7 @@ import { checkAnchors } from './anchors.ts'
 import { writeLlmsText } from './llms.ts'
 import { diagrams, literalCode, repositoryLinks } from './markdown.ts'
 import { HOME, read, ROOT, SECTIONS } from './pages.ts'
+import { SEARCH } from './search.ts'
 
 const { description, version } = JSON.parse(read('package.json')) as {
   description: string
@@ -43,10 +44,7 @@ export default defineConfig({
       items: pages.map(({ text, path }) => ({ text, link: `/${path}` })),
     })),
     outline: [2, 3],
-    search: {
-      provider: 'local',
-      options: { detailedView: true, miniSearch: { searchOptions: { combineWith: 'AND' } } },
-    },
+    search: { provider: 'local', options: SEARCH },
   },
   vite: {
     // The pages are outside this package, and would otherwise import the repository's Vue, or none.

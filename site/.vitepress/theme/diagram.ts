@@ -2,7 +2,7 @@ import { useData } from 'vitepress'
 import { defineComponent, h, onMounted, ref, watch } from 'vue'
 
 /** A wide diagram shrinks to this share of its size, and then scrolls, so that its labels stay legible. */
-const MIN_SCALE = 0.65
+const MIN_SCALE = 0.55
 
 let drawn = 0
 
