@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
+import { issuersOf } from '../config/issuers.ts'
 import type { Settings } from '../config/settings.ts'
 import type { Clock, Timer } from '../base/clock.ts'
 import { replaceFileLater, SharedWrites } from '../storage/files.ts'
@@ -12,7 +13,7 @@ import type { CommandCatalog } from './catalog.ts'
 import { describeUser } from './describe.ts'
 import { NO_COMMENTS, readComments, splitAclLine, trimBlanks, withComments } from './file-syntax.ts'
 import { digestOf, type LocalConfig } from './local-config.ts'
-import { isRoleName, isValidUserName, type User } from './user.ts'
+import { isRoleName, isTokenUserName, isValidUserName, type User } from './user.ts'
 import {
   BAD_USER_NAME,
   RULE_ERRORS,
@@ -108,6 +109,14 @@ export class AclFile {
     if (this.#delegate) return this.#delegate.ask({ kind: 'acl-save' })
     this.#mustWrite = true
     return this.#writes.request()
+  }
+
+  /** Reports whether `acl-autosave` covers one of these users. An issuer's ceiling can have any name. */
+  autosaveCovers(names: readonly string[]): boolean {
+    return (
+      names.some((name) => isRoleName(name) || isTokenUserName(name)) ||
+      issuersOf(this.#settings).some(({ ceiling }) => ceiling !== '' && names.includes(ceiling))
+    )
   }
 
   /** Saves after a change of a role or ceiling, if `acl-autosave` asks for it. Undefined if it does not. */

@@ -11,7 +11,7 @@ import type { AclFile } from './file.ts'
 import type { LocalConfig } from './local-config.ts'
 import { Overrides, warnAboutUsers } from './overrides.ts'
 import { printable } from './rules.ts'
-import { isRoleName, isTokenUserName, isValidUserName, type User } from './user.ts'
+import { isValidUserName, type User } from './user.ts'
 import type { UserTable } from './users.ts'
 
 /** Values of registers to be committed; undefined deletes. */
@@ -33,7 +33,7 @@ export class SharedUsers implements SharedPart {
   readonly #users: UserTable
   readonly #settings: Settings
   readonly #log: Logger
-  readonly #file: Pick<AclFile, 'mirror'>
+  readonly #file: Pick<AclFile, 'mirror' | 'autosaveCovers'>
   readonly #config: LocalConfig
   readonly #overrides: Overrides
   /** The shared definitions. The user table deviates from them for `default` and for edits that are not committed yet. */
@@ -46,7 +46,7 @@ export class SharedUsers implements SharedPart {
     users: UserTable,
     settings: Settings,
     log: Logger,
-    file: Pick<AclFile, 'mirror'>,
+    file: Pick<AclFile, 'mirror' | 'autosaveCovers'>,
     config: LocalConfig,
   ) {
     this.#users = users
@@ -76,7 +76,9 @@ export class SharedUsers implements SharedPart {
 
   /** The write of the ACL file that changes in force have asked for (`acl-autosave`), if there is one; settles with the text of its error. */
   savedWith(changes: UserValues): Promise<string | undefined> | undefined {
-    return changes.some(({ key }) => isKept(splitKey(key)[1])) ? this.#saved : undefined
+    return this.#file.autosaveCovers(changes.map(({ key }) => splitKey(key)[1]))
+      ? this.#saved
+      : undefined
   }
 
   /** Reports whether this gateway has a user for itself: `upstream-local-users`. */
@@ -217,7 +219,7 @@ export class SharedUsers implements SharedPart {
     // The file keeps the users that a gateway came with until it has joined.
     if (!this.#isJoined) return hit
     this.#overrides.report(overridden.toSorted())
-    if ([...users.keys()].some(isKept)) this.#saved = this.#file.mirror()
+    if (this.#file.autosaveCovers([...users.keys()])) this.#saved = this.#file.mirror()
     return hit
   }
 
@@ -264,11 +266,6 @@ export class SharedUsers implements SharedPart {
   #read(name: string, rules: string): User | undefined {
     return this.#users.read(name, rules.split(' '))
   }
-}
-
-/** Reports whether `acl-autosave` writes a change of this user. */
-export function isKept(name: string): boolean {
-  return isRoleName(name) || isTokenUserName(name)
 }
 
 /** The rules of a user as a line of an ACL file has them, without the name. */

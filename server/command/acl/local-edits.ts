@@ -1,4 +1,3 @@
-import { isKept } from '../../acl/shared-users.ts'
 import type { ReplyWriter } from '../../resp/reply-writer.ts'
 import type { CommandContext, Completion, UserEdits } from '../context.ts'
 import { answerReviewed, untilReviewed } from '../reviewed.ts'
@@ -40,7 +39,8 @@ function answerSaved(
   changed: readonly string[],
   answer: (reply: ReplyWriter) => void,
 ): void | Promise<Completion> {
-  const saved = changed.some(isKept) ? context.server.aclFile.autosave() : undefined
+  const { aclFile } = context.server
+  const saved = aclFile.autosaveCovers(changed) ? aclFile.autosave() : undefined
   if (saved === undefined) return answerReviewed(context, answer)
   return Promise.all([saved, untilReviewed(context)]).then(([error]) => ({ reply }) => {
     if (error === undefined) answer(reply)

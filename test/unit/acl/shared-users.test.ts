@@ -209,13 +209,15 @@ describe('A gateway that joins', () => {
 })
 
 describe('The ACL file', () => {
-  const withFile = (autosave = 'yes') => {
+  const PARTNER =
+    'issuer partner, audience chat, jwks-url http://127.0.0.1:1/, algorithms ES256, ceiling browsers'
+  const withFile = (autosave = 'yes', directives = {}) => {
     const path = join(
       folderWith({ 'users.acl': 'user default on nopass ~* &* +@all\nuser mine on\n' }),
       'users.acl',
     )
     return {
-      ...gateway({ aclfile: path, 'acl-autosave': autosave }),
+      ...gateway({ aclfile: path, 'acl-autosave': autosave, ...directives }),
       saved: () => readFileSync(path, 'latin1'),
     }
   }
@@ -236,6 +238,22 @@ describe('The ACL file', () => {
     await core.aclFile.settled()
     expect(saved()).toContain(`user role:m ${LESS}\n`)
     expect(saved()).not.toContain('mine')
+  })
+
+  test.each([
+    ['shared', { 'jwt-ceiling': 'browsers' }],
+    ['local', { 'jwt-ceiling': 'browsers' }],
+    ['local', { issuer: PARTNER.split(', ').map((line) => ['partner', ...line.split(' ')]) }],
+  ])("follows a %s change of an issuer's ceiling: %j", async (kind, directives) => {
+    const { core, apply, part, saved } = withFile('yes', directives)
+    if (kind === 'shared') {
+      part.joined(1)
+      apply({ browsers: LESS })
+      await core.aclFile.settled()
+    } else {
+      await core.connect().sendAndWait('ACL', 'SETUSER', 'browsers', ...LESS.split(' '))
+    }
+    expect(saved()).toContain(`user browsers ${LESS}\n`)
   })
 
   test('is left alone without acl-autosave', async () => {
