@@ -1,19 +1,27 @@
 import type { ClientEvents } from './types.ts'
 
 /** A listener and its event. The same function may be added twice and removed once. */
-type Registration = readonly [name: keyof ClientEvents, listener: (argument: never) => void]
+type Registration = readonly [
+  name: keyof ClientEvents,
+  listener: (argument: never) => void,
+  isPassive?: boolean,
+]
 
 /** The events of a client. Each of its parts emits its own. */
 export class Emitter {
   readonly #listeners = new Set<Registration>()
 
   /**
-   * Calls `listener` for each event of that name.
+   * Calls `listener` for each event of that name. A passive listener does not count as handling the event.
    *
    * @returns A function that removes the listener.
    */
   on<Name extends keyof ClientEvents>(
-    ...registration: [name: Name, listener: (argument: ClientEvents[Name]) => void]
+    ...registration: [
+      name: Name,
+      listener: (argument: ClientEvents[Name]) => void,
+      isPassive?: boolean,
+    ]
   ): () => void {
     this.#listeners.add(registration)
     return () => void this.#listeners.delete(registration)
@@ -22,13 +30,13 @@ export class Emitter {
   /**
    * Calls the listeners in the order in which they were added. One that throws does not stop the others.
    *
-   * @returns True if there was a listener.
+   * @returns True if a listener handled the event.
    */
   emit<Name extends keyof ClientEvents>(name: Name, argument: ClientEvents[Name]): boolean {
     let isHeard = false
-    for (const [event, listener] of this.#listeners) {
+    for (const [event, listener, isPassive] of this.#listeners) {
       if (event !== name) continue
-      isHeard = true
+      isHeard ||= !isPassive
       try {
         listener(argument as never)
       } catch (error) {

@@ -28,13 +28,14 @@ export function debug(
     if (output === true) console.info('[respcast]', line)
     else events.guard(() => output(line))
   }
+  const observe: Emitter['on'] = (name, listener) => events.on(name, listener, true)
   log(describeState(connection.state))
-  events.on('state', (state) => log(describeState(state)))
-  events.on('gap', ({ spanMs }) => log(`gap of ${spanMs} ms`))
-  events.on('paused', ({ kind, nameBytes, code }) =>
+  observe('state', (state) => log(describeState(state)))
+  observe('gap', ({ spanMs }) => log(`gap of ${spanMs} ms`))
+  observe('paused', ({ kind, nameBytes, code }) =>
     log(`paused ${kind} ${shown(nameBytes)}: ${code}`),
   )
-  events.on('denied', ({ kind, nameBytes, code }) =>
+  observe('denied', ({ kind, nameBytes, code }) =>
     log(`denied ${kind} ${shown(nameBytes)}: ${code}`),
   )
 

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import type { ConnectOptions } from '../../../../../web/client/options.ts'
 import { TestServer } from '../../../../../web/testing/index.ts'
 import { memoryClient } from '../../../../support/memory-client.ts'
@@ -34,4 +34,17 @@ test.each<ConnectOptions>([
     ]),
   )
   expect(lines.join()).not.toContain('secret')
+})
+
+test('the log does not count as handling a denial, whose reason is still printed', async () => {
+  const printed = vi.spyOn(console, 'error').mockImplementation(() => undefined)
+  onTestFinished(() => printed.mockRestore())
+  const server = new TestServer()
+  server.deny('staff')
+  const client = memoryClient(server.WebSocket, { token: 'any', debug: () => undefined })
+  client.subscribe('staff', () => undefined)
+  await client.subscribe('news').ready
+  await client.call('PING')
+  client.close()
+  expect(printed.mock.calls.join()).toMatch(/^DeniedError: staff: NOPERM /)
 })
