@@ -164,6 +164,10 @@ export const PEER_LINES = {
     level: 'warn',
     text: 'origin rejected; add it to ws-allowed-origins to allow it',
   },
+  adminOriginRefused: {
+    level: 'warn',
+    text: 'origin rejected on admin-port, which allows only its own origin; connect pages to http-port',
+  },
   listenerUndeclared: {
     level: 'warn',
     text: 'WebSocket rejected: it arrived on a public interface, but http-bind allows only loopback',

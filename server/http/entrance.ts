@@ -78,7 +78,7 @@ export function refusalOfPlace(
   const allowed = listener === 'public' ? config.list('ws-allowed-origins') : []
   if (!isOriginAllowed({ origin, host: request.host }, allowed)) {
     counters.originsRefused++
-    peerLog.write('originRefused', () => ({
+    peerLog.write(listener === 'public' ? 'originRefused' : 'adminOriginRefused', () => ({
       origin,
       host: request.host,
       address: peerAddress(request),

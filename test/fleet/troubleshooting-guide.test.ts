@@ -180,6 +180,13 @@ const CAUSES: Record<string, ((project: Project) => void | Promise<void>)[]> = {
       await project.upgrade('/ws', { origin: 'http://localhost:3000' })
     },
   ],
+  'The page uses the admin port': [
+    async (project) => {
+      await project.start('ws-allowed-origins http://127.0.0.1:3000')
+      project.ports.http = project.ports.admin
+      await project.upgrade('/ws', { origin: 'http://127.0.0.1:3000' })
+    },
+  ],
   'The URL or the proxy is wrong': [
     async (project) => {
       await project.start()
@@ -235,7 +242,7 @@ const CAUSES: Record<string, ((project: Project) => void | Promise<void>)[]> = {
     async (project) => {
       await project.start()
       project.mint({ respcast: { roles: ['member'] } })
-      const page = await project.page({ debug: false })
+      const page = await project.page()
       page.subscribe('room:7', ignore)
     },
   ],
@@ -251,13 +258,13 @@ const CAUSES: Record<string, ((project: Project) => void | Promise<void>)[]> = {
   'The channel has no history or presence rule': [
     async (project) => {
       await project.start()
-      const page = await project.page({ debug: false })
+      const page = await project.page()
       page.subscribe('room:7', ignore, { from: 'start' })
     },
     async (project) => {
       await project.start()
       project.mint({ respcast: { presence: ['room:7'] } })
-      const page = await project.page({ debug: false })
+      const page = await project.page()
       page.presence('room:7')
     },
   ],
@@ -267,7 +274,7 @@ const CAUSES: Record<string, ((project: Project) => void | Promise<void>)[]> = {
       await (await project.page({ resume: true })).subscribe('room:7').ready
     },
   ],
-  'The missed messages are no longer kept': [
+  'The missed messages are not kept': [
     async (project) => {
       await project.start('history room:* count 2')
       const page = await project.page()
