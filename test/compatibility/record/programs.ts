@@ -24,7 +24,7 @@ const PROGRAMS = {
   'history-latest': ['docs/history.md', 'latest: true'],
   'presence-list': ['docs/presence.md', 'draw(members'],
   'presence-info': ['docs/presence.md', 'tokenMinter'],
-  'presence-typing': ['docs/presence.md', "setState('typing')"],
+  'presence-typing': ['docs/presence.md', "setState('typing'"],
   'presence-changes': ['docs/client-reference.md', 'detail.joined'],
 } as const
 
