@@ -124,6 +124,8 @@ export function createHttpServer(
         .header('retry-after', '5')
         .send({ error: 'server at capacity, try again later' })
     }
+    // A path such as `//metrics` names no file, so it is answered like any other unknown one.
+    if (error.code === 'FST_STATIC_FORBIDDEN_PATH') return reply.callNotFound()
     const status = error.statusCode ?? 500
     if (status >= 500) core.log.error({ err: error }, 'HTTP request failed')
     return reply.code(status).send({ error: status >= 500 ? 'internal error' : 'bad request' })
