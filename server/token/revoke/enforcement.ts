@@ -289,8 +289,9 @@ export class Enforcement {
     const { catalog, config } = this.#parts
     const lost = lostSubscriptions(client, ruleOfSession(client, catalog))
     if (lost.length === 0) return false
-    const [only] = lost
-    const push = tokenPushes.revoked(lost.length === 1 && only ? only.name : '', message)
+    // A page often both subscribes to a room and watches it.
+    const first = lost[0]?.name ?? ''
+    const push = tokenPushes.revoked(lost.every(({ name }) => name === first) ? first : '', message)
     if (!client.isWeb || config.choice('ws-revocation') === 'close') {
       this.cut(client, closeWith(CLOSES.permissionsChanged, { text: message }), push)
       return true

@@ -72,6 +72,19 @@ test('a revocation ends a watch and drops what waits for it', async () => {
   expect(core.presence.watchers.size).toBe(0)
 })
 
+test.each([
+  ['room:7', 'token revoked room:7 bye'],
+  ['room:8', 'token revoked  bye'],
+])('a member of room:7 that watches %s and loses both gets "%s"', async (watched, push) => {
+  const { core, join } = room()
+  const ann = await join('ann')
+  ann.send('PRESENCE', 'WATCH', watched)
+  await core
+    .connect()
+    .sendAndWait('TOKEN', 'REVOKE', 'CHANNEL', 'room:*', 'PERSIST', 'MESSAGE', 'bye')
+  expect(ann.read().at(-1)).toBe(push)
+})
+
 test('patterns, watches and password users make no member', async () => {
   const { core, session } = room()
   const page = await session('a')
