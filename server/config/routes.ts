@@ -44,7 +44,15 @@ function fixed(label: string, url: string, ...files: string[]): Route {
 }
 
 const PAGE_FILES = ['/', '/index.html', '/assets/index.js']
-const CLIENT_FILES = ['client', 'client.global', 'tabs', 'tabs-worker', 'fallback', 'debug']
+const CLIENT_FILES = [
+  'client',
+  'client.global',
+  'tabs',
+  'tabs-worker',
+  'fallback',
+  'debug',
+  'stream',
+]
 
 const PLAYGROUND = fixed('the playground (http-playground)', '/*', ...PAGE_FILES)
 const PUBLIC_ROUTES = [

@@ -7,7 +7,7 @@ import { ClientRoutes } from './client-routes/client-routes.ts'
 import type { HttpHost } from './http-host.ts'
 import { serveOpenApi } from './openapi.ts'
 import { enabledGroups } from './route-table.ts'
-import { createHttpServer, serveFolder } from './server.ts'
+import { createHttpServer, serveFolders } from './server.ts'
 import type { Tracing } from './tracing.ts'
 import { openWebSocketRoute } from './websocket-route.ts'
 
@@ -34,8 +34,8 @@ export async function createPublicApp(
   await serveOpenApi(app)
   await openWebSocketRoute(app, entrance, config.text('ws-path'))
   for (const { routes, path } of groups) await clientRoutes.open(app, routes(entrance, path))
-  if (config.boolean('http-playground')) await serveFolder(app, 'page', '/')
-  await serveFolder(app, 'client', '/client/', OPEN_TO_ALL)
+  if (config.boolean('http-playground')) await serveFolders(app, ['page'], '/')
+  await serveFolders(app, ['client', 'stream'], '/client/', OPEN_TO_ALL)
   return app
 }
 

@@ -190,19 +190,19 @@ function endRefusedUpgrades(app: FastifyInstance): void {
 }
 
 /**
- * Serves a folder of the build below a prefix, if it was built.
+ * Serves folders of the build below one prefix, if they were built.
  *
- * @param headers Of each of its files.
+ * @param headers Of each file.
  */
-export async function serveFolder(
+export async function serveFolders(
   app: FastifyInstance,
-  name: string,
+  names: readonly string[],
   prefix: string,
   headers: Readonly<Record<string, string>> = {},
 ): Promise<void> {
-  const root = builtFolder(name)
+  const root = names.flatMap((name) => builtFolder(name) ?? [])
   // Only one of the folders of a listener can have `reply.sendFile`, and none needs it.
-  if (root === undefined) return
+  if (root.length === 0) return
   await app.register(fastifyStatic, {
     root,
     prefix,

@@ -12,13 +12,15 @@ test.each<[Directives, number]>([
   [{ 'http-playground': 'no' }, 404],
 ])('with %j the playground answers %i, and the other routes stay', async (directives, status) => {
   const { url, adminPort } = await open.server({ directives })
-  const urls = ['/', '/index.html', '/client/client.js', '/openapi.json'].map((path) => url + path)
+  const urls = ['/', '/index.html', '/client/client.js', '/client/stream.js', '/openapi.json'].map(
+    (path) => url + path,
+  )
   const statuses = [...urls, `http://127.0.0.1:${adminPort}/`].map(async (each) => {
     const response = await fetch(each)
     await response.arrayBuffer()
     return response.status
   })
-  expect(await Promise.all(statuses)).toEqual([status, status, 200, 200, 200])
+  expect(await Promise.all(statuses)).toEqual([status, status, 200, 200, 200, 200])
 })
 
 test.each(['docs/production.md', 'deploy/compose/respcast.conf', 'deploy/kubernetes/respcast.yml'])(
