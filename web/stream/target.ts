@@ -93,7 +93,7 @@ async function retry(
 function failureOf(channel: string, message: string, cause: unknown): StreamError {
   if (message.startsWith('NOHISTORY ')) return missingRule(channel)
   const reason = /^ERR unknown command .xposition/i.test(message)
-    ? 'the server has no XPOSITION. Connect to Respcast instead of its upstream, or set the gateway option'
+    ? 'the server has no XPOSITION. To publish at the upstream, set the gateway option to a connection to Respcast'
     : message
   const text = `Cannot publish a stream on ${JSON.stringify(channel)}: ${reason}`
   return new StreamError('ERR_STREAM_PUBLISH', text, { cause })

@@ -1,8 +1,10 @@
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { WebSocket } from 'ws'
 import { systemClock } from '../../../server/base/clock.ts'
 import { silentLog } from '../../../server/base/log.ts'
+import { init } from '../../../server/cli/init.ts'
 import { loadConfig } from '../../../server/config/load.ts'
 import { Config } from '../../../server/config/store.ts'
 import { Gateway } from '../../../server/gateway.ts'
@@ -12,6 +14,7 @@ import { folderWith } from '../../support/folder.ts'
 import { namedBlock } from '../../support/named-blocks.ts'
 import { eventually, RealFleet } from '../../support/real-fleet.ts'
 import { TEST_SECRET } from '../../support/server.ts'
+import { runHere } from '../../support/process.ts'
 import { argvOf } from '../../support/settings.ts'
 
 const ORIGIN = 'https://app.example.com'
@@ -30,9 +33,11 @@ class PageSocket extends WebSocket {
 
 test("a page works with the production guide's configuration", async () => {
   const { upstream } = await RealFleet.start()
+  const starter = folderWith()
+  await runHere(starter, async () => init([starter]))
   const dir = folderWith({
     'jwt-secret': TEST_SECRET.toString(),
-    'users.acl': printed('users.acl').replace(/#\$\(.*\)/, '>password'),
+    'users.acl': readFileSync(join(starter, 'users.acl'), 'utf8'),
     'common.conf': printed('common.conf')
       .replace(':6379', `:${upstream.port}`)
       .replace('/etc/respcast/', '')
@@ -48,7 +53,7 @@ test("a page works with the production guide's configuration", async () => {
   await eventually(async () => (await fetch(`http://127.0.0.1:${admin}/readyz`)).status).toBe(200)
   expect((await fetch(`http://127.0.0.1:${http}/`)).status).toBe(404)
 
-  const claims = { iss: config.text('jwt-issuer'), aud: 'chat', sub: '42', claim: 'respcast' }
+  const claims = { iss: config.text('jwt-issuer'), aud: 'respcast', sub: '42', claim: 'respcast' }
   const grants = { roles: ['member'] }
   const token = await mintToken(
     TEST_SECRET,

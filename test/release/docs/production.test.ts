@@ -13,6 +13,15 @@ import { Node } from '../../support/topologies/node.ts'
 
 const PAGE = 'docs/production.md'
 
+/** Runs the page's backend, which streams an answer and logs a user out. */
+const BACKEND = `cd "$CHECKOUT"
+BACKEND_PASSWORD=$(cat /etc/respcast/backend-password) node --input-type=module <<'END'
+${namedBlock(PAGE, 'backend.mjs').replace("'redis'", "'@redis/client'")}
+await (await stream('answer:7', ['Hello'])).done
+console.log('logged out:', await logOut('7'))
+process.exit()
+END`
+
 /** Makes a folder with the parts of Debian's file system that the page uses. */
 function newMachine(): string {
   const machine = folderWith()
@@ -39,7 +48,9 @@ async function scriptFor(machine: string, httpsPort: number, valkeyPort: number)
   return namedBlocks(PAGE)
     .filter(({ language }) => language === 'sh')
     .map(({ text }) => text)
+    .concat(BACKEND)
     .join('\n')
+    .replace('jwt-ceiling browsers', '$&\nhistory answer:*')
     .replace('DOMAIN=push.example.com', 'DOMAIN=localhost')
     .replace('listen 443', 'listen 127.0.0.1:443')
     .replaceAll(
@@ -84,6 +95,7 @@ echo finished`
   if (shell.exitCode !== 0) throw new Error(`a step failed:\n${output}\n${errors}`)
   await eventually('all output is read', () => output.endsWith('finished\n'))
   expect(output).toContain(namedBlock(PAGE, 'output'))
+  expect(output).toContain('logged out: 0\n')
 
   const browser = await connectWebSocket(`wss://localhost:${httpsPort}/ws`, {
     token: readFileSync(join(machine, 'token'), 'utf8').trim(),
