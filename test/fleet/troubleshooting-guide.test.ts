@@ -268,6 +268,14 @@ const CAUSES: Record<string, ((project: Project) => void | Promise<void>)[]> = {
       page.presence('room:7')
     },
   ],
+  'The publish hook fails': [
+    async (project) => {
+      await project.start(`publish-hook room:* http://127.0.0.1:${await freePort()}/`)
+      await expect((await project.page()).publish('room:7', 'x')).rejects.toThrow(
+        'TRYAGAIN not published',
+      )
+    },
+  ],
   'Every reconnect causes a gap': [
     async (project) => {
       await project.start()

@@ -1,12 +1,12 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, expect, inject, onTestFinished, test } from 'vitest'
 import { complaintsOf, launchChromium } from '../../browser/chromium.ts'
 import { folderWith } from '../../support/folder.ts'
 import { freePort } from '../../support/free-port.ts'
-import { namedBlocks } from '../../support/named-blocks.ts'
+import { namedBlock, namedBlocks } from '../../support/named-blocks.ts'
 import { cloneWorkingTree, run, SHELL } from '../../support/packaged.ts'
 import { ROOT } from '../../support/process.ts'
 
@@ -97,7 +97,8 @@ test.each(['fresh clone', 'tarball', 'git URL'])(
   },
 )
 
-test('"Your first application" ends with a headline on the page', async () => {
+/** Follows "Your first application" until both servers run. `extend` changes the project before they start. */
+async function startFirstApplication(extend = async (_project: string) => {}) {
   const guide = 'docs/first-application.md'
   const [create, init, configure, serve = '', backend = '', publish, ...rest] = shellBlocks(guide)
   expect(rest).toEqual([])
@@ -107,14 +108,70 @@ test('"Your first application" ends with a headline on the page', async () => {
   await type(home, create)
   await type(project, init)
   await type(project, configure)
-  await leaveRunning(project, `${serve.trim()} ${portFlags()}`, /ready to accept connections/)
   for (const { file, text } of namedBlocks(guide))
     writeFileSync(join(project, file), localize(text))
-  const url = await leaveRunning(project, backend, /http:\S+(?=\s)/)
+  await extend(project)
+  await leaveRunning(project, `${serve.trim()} ${portFlags()}`, /ready to accept connections/)
+  return { project, publish, url: await leaveRunning(project, backend, /http:\S+(?=\s)/) }
+}
 
+test('"Your first application" ends with a headline on the page', async () => {
+  const { project, publish, url } = await startFirstApplication()
   const { page, complaints } = await openPage(url)
   await page.getByText('online').waitFor()
   await expect.poll(() => type(project, publish), { timeout: 10_000 }).toBe('{"receivers":1}')
   await page.getByRole('listitem').filter({ hasText: 'Hello, browser' }).waitFor()
   expect(complaints).toEqual([])
+})
+
+test('"A moderated chat" rejects a word, keeps messages and removes a member', async () => {
+  const guide = 'docs/moderated-chat.md'
+  const [configure, remove] = shellBlocks(guide)
+  const { project, url } = await startFirstApplication(async (folder) => {
+    await type(folder, configure)
+    appendFileSync(join(folder, 'server.mjs'), namedBlock(guide, 'server.mjs'))
+    writeFileSync(join(folder, 'index.html'), localize(namedBlock(guide, 'index.html')))
+  })
+  const { page: ann, complaints } = await openPage(`${url}/?ann`)
+  const { page: bob } = await openPage(`${url}/?bob`)
+  await ann.getByText('2 online').waitFor()
+  for (const [text, result] of [
+    ['Turnip!', /^That word is banned$/],
+    ['<b>hello', 'jwt:bob: <b>hello'],
+  ]) {
+    await bob.getByLabel('Message').fill(text)
+    await bob.getByRole('button').click()
+    await bob.getByText(result).waitFor()
+  }
+  await ann.reload()
+  await expect
+    .poll(() => ann.getByRole('listitem').allTextContents())
+    .toEqual(['jwt:bob: <b>hello'])
+
+  await type(project, remove)
+  await ann.getByText('1 online: jwt:ann').waitFor()
+  await bob.getByText('not a member').waitFor()
+  await bob.reload()
+  await bob.getByText('not a member').waitFor()
+  expect(complaints).toEqual([])
+})
+
+test('the first application reads a stream without a bundler', async () => {
+  const { url } = await startFirstApplication(async (folder) => {
+    appendFileSync(join(folder, 'respcast.conf'), 'history news:*\n')
+    appendFileSync(
+      join(folder, 'server.mjs'),
+      `import { publishStream } from 'respcast/stream'
+      app.post('/answers', async (request, response) => response.json(await publishStream(redis, 'news:7', ['a', 'b'])))`,
+    )
+  })
+  const { page } = await openPage(url)
+  const program = `(async () => {
+    const { connect } = await import('http://127.0.0.1:8080/client/client.js')
+    const { readStream } = await import('http://127.0.0.1:8080/client/stream.js')
+    const post = (path) => fetch(path, { method: 'POST' })
+    const client = connect('ws://127.0.0.1:8080/ws', { token: await (await post('/token')).text() })
+    return Array.fromAsync(readStream(client, await (await post('/answers')).json()))
+  })()`
+  expect(await page.evaluate(localize(program))).toEqual(['a', 'b'])
 })
