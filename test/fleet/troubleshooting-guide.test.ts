@@ -238,6 +238,12 @@ const CAUSES: Record<string, ((project: Project) => void | Promise<void>)[]> = {
       await project.backend(...login, 'PUBLISH', 'orders', 'hello')
     },
   ],
+  'The command went to the upstream': [
+    async (project) => {
+      project.ports.resp = await startUpstream()
+      await project.backend('TOKEN', 'REVOKE', 'SUB', '42')
+    },
+  ],
   'The subscription was denied': [
     async (project) => {
       await project.start()

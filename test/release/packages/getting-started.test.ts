@@ -156,22 +156,29 @@ test('"A moderated chat" rejects a word, keeps messages and removes a member', a
   expect(complaints).toEqual([])
 })
 
-test('the first application reads a stream without a bundler', async () => {
+test('the page of "Streamed answers" needs no bundler, and continues after a reload', async () => {
+  const [reader] = /import { readStream }[^`]+/.exec(
+    readFileSync(join(ROOT, 'docs/streams.md'), 'utf8'),
+  )
+  const script = reader
+    .replace('respcast/stream', localize('http://127.0.0.1:8080/client/stream.js'))
+    .replace('console.log', 'document.body.append')
   const { url } = await startFirstApplication(async (folder) => {
     appendFileSync(join(folder, 'respcast.conf'), 'history news:*\n')
     appendFileSync(
       join(folder, 'server.mjs'),
       `import { publishStream } from 'respcast/stream'
-      app.post('/answers', async (request, response) => response.json(await publishStream(redis, 'news:7', ['a', 'b'])))`,
+      const finished = new Promise((resolve) => app.post('/finish', (request, response) => resolve(response.end())))
+      let count = 0
+      async function* words() { yield 'Answer ' + ++count; await finished; yield ' ends' }
+      app.post('/answers', async (request, response) => response.json(await publishStream(redis, 'news:' + count, words())))`,
     )
+    const file = join(folder, 'index.html')
+    writeFileSync(file, readFileSync(file, 'utf8').replace('</script>', `${script}</script>`))
   })
   const { page } = await openPage(url)
-  const program = `(async () => {
-    const { connect } = await import('http://127.0.0.1:8080/client/client.js')
-    const { readStream } = await import('http://127.0.0.1:8080/client/stream.js')
-    const post = (path) => fetch(path, { method: 'POST' })
-    const client = connect('ws://127.0.0.1:8080/ws', { token: await (await post('/token')).text() })
-    return Array.fromAsync(readStream(client, await (await post('/answers')).json()))
-  })()`
-  expect(await page.evaluate(localize(program))).toEqual(['a', 'b'])
+  await page.getByText('Answer 1').waitFor()
+  await page.reload()
+  await fetch(`${url}/finish`, { method: 'POST' })
+  await expect.poll(() => page.innerText('body')).toContain('Answer 1 ends')
 })
