@@ -1,3 +1,4 @@
+/// <reference types="vitepress/client" />
 import type { Theme } from 'vitepress'
 import DefaultTheme from 'vitepress/theme'
 import { MermaidDiagram } from './diagram.ts'
