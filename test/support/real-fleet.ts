@@ -12,7 +12,7 @@ import { folderWith } from './folder.ts'
 import { recordedLog, type LogLine } from './recorded-log.ts'
 import { connectRaw } from './resp-client.ts'
 import { TEST_AUDIENCE, TEST_ISSUER, TEST_SECRET } from './server.ts'
-import { argvOf, type Directives } from './settings.ts'
+import { argvOf, IPV4_ONLY, type Directives } from './settings.ts'
 import { waitUntil } from './topologies/ask-node.ts'
 import { Node } from './topologies/node.ts'
 import { TcpProxy } from './topologies/tcp-proxy.ts'
@@ -80,7 +80,7 @@ export class Member {
     if (options.conf !== undefined) writeFileSync(confPath, options.conf)
     mkdirSync(this.dir, { recursive: true })
     const argv = argvOf({
-      ...{ bind: '127.0.0.1', 'http-bind': '127.0.0.1', 'admin-bind': '127.0.0.1' },
+      ...IPV4_ONLY,
       ...{ port: '0', 'http-port': '0', 'admin-port': '0', dir: this.dir },
       ...{ 'jwt-issuer': TEST_ISSUER, 'jwt-audience': TEST_AUDIENCE },
       upstream: `redis://127.0.0.1:${this.link.port}`,

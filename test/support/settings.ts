@@ -20,3 +20,6 @@ export function settingsOf(
 ): Config {
   return new Config(loadConfig({ argv: argvOf(directives), env, cwd }))
 }
+
+/** For `anyPort`: an HTTP listener takes the same port on all its addresses, and one that is free on IPv4 may be in use on IPv6. */
+export const IPV4_ONLY = { bind: '127.0.0.1', 'http-bind': '127.0.0.1', 'admin-bind': '127.0.0.1' }

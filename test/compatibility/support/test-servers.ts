@@ -6,6 +6,7 @@ import { loadConfig } from '../../../server/config/load.ts'
 import { Config } from '../../../server/config/store.ts'
 import { Gateway } from '../../../server/gateway.ts'
 import { folderWith } from '../../support/folder.ts'
+import { argvOf, IPV4_ONLY } from '../../support/settings.ts'
 import { waitUntil } from '../../support/topologies/ask-node.ts'
 import { createDataDirectory, type DirectoryOptions } from './data-directory.ts'
 import { RELEASES_DIR } from './releases.ts'
@@ -13,7 +14,7 @@ import { argumentsOf, Server, type ServerOptions } from './server.ts'
 
 /** Starts the current server in this process, and waits until it is ready. It ends with the test. */
 export async function serverForTest(options: ServerOptions): Promise<Server> {
-  const argv = argumentsOf(options, [0, 0, 0])
+  const argv = [...argumentsOf(options, [0, 0, 0]), ...argvOf(IPV4_ONLY)]
   const config = new Config(loadConfig({ argv, env: {}, cwd: options.dir }))
   const gateway = new Gateway({ config, log: silentLog(), anyPort: true })
   const { resp, http = 0, admin = 0 } = await gateway.start()

@@ -15,7 +15,7 @@ import { namedBlock } from '../../support/named-blocks.ts'
 import { eventually, RealFleet } from '../../support/real-fleet.ts'
 import { TEST_SECRET } from '../../support/server.ts'
 import { runHere } from '../../support/process.ts'
-import { argvOf } from '../../support/settings.ts'
+import { argvOf, IPV4_ONLY } from '../../support/settings.ts'
 
 const ORIGIN = 'https://app.example.com'
 
@@ -43,7 +43,7 @@ test("a page works with the production guide's configuration", async () => {
       .replace('/etc/respcast/', '')
       .replace('$ORIGIN', ORIGIN),
   })
-  const ports = argvOf({ dir, port: '0', 'http-port': '0', 'admin-port': '0' })
+  const ports = argvOf({ ...IPV4_ONLY, dir, port: '0', 'http-port': '0', 'admin-port': '0' })
   const config = new Config(
     loadConfig({ argv: [join(dir, 'common.conf'), ...ports], env: {}, cwd: dir }),
   )

@@ -17,7 +17,7 @@ import { folderWith } from '../../support/folder.ts'
 import { eventually, opener } from '../../support/opened.ts'
 import { runHere } from '../../support/process.ts'
 import { freePort } from '../../support/free-port.ts'
-import { argvOf, type Directives } from '../../support/settings.ts'
+import { argvOf, IPV4_ONLY, type Directives } from '../../support/settings.ts'
 import { startServer } from '../../support/server.ts'
 import { SAVED_FORMS } from '../../support/saved-forms.ts'
 import { visitWithTls } from '../../support/tls-session.ts'
@@ -228,7 +228,7 @@ describe('A renewed certificate', () => {
       `tls-cert-file ${cert}\ntls-key-file ${key}\n`
     writeFileSync(file, conf)
     const input = {
-      argv: [file, ...argvOf({ 'http-port': '0', 'admin-port': '0' })],
+      argv: [file, ...argvOf({ ...IPV4_ONLY, 'http-port': '0', 'admin-port': '0' })],
       env: {},
       cwd: folder,
     }
