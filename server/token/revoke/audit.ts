@@ -67,6 +67,7 @@ export class AuditLog {
   #last: Promise<void> = Promise.resolve()
   /** The last line may be unfinished, and must not swallow the next one. */
   #isTorn = false
+  #isClosed = false
   readonly #files: AuditFiles
 
   /**
@@ -102,8 +103,9 @@ export class AuditLog {
   async open(): Promise<void> {
     const path = this.#path
     if (path === '') return
+    this.#isClosed = false
     try {
-      await this.#openHandle()
+      if (!this.#handle) await this.#openHandle()
       const text = await readTail(path)
       const records = recordsOf(text)
       const rotated = `${path}.1`
@@ -161,7 +163,12 @@ export class AuditLog {
 
   /** Closes the file after the writes that are under way. */
   async close(): Promise<void> {
+    this.#isClosed = true
+    this.#last = this.#last.then(() => this.#release())
     await this.#last
+  }
+
+  async #release(): Promise<void> {
     this.#retry?.cancel()
     const handle = this.#handle
     this.#handle = undefined
@@ -186,6 +193,9 @@ export class AuditLog {
       this.#problem = `token-audit-file cannot be written (${code ?? String(error)})`
       this.#retry = this.#clock.after(RETRY_MS, () => void this.#writeNext().catch(() => {}))
       throw error
+    } finally {
+      // A revocation that was in flight at shutdown has opened the file again.
+      if (this.#isClosed) await this.#release()
     }
   }
 

@@ -157,6 +157,24 @@ describe('The audit log', () => {
   })
 })
 
+test.each([
+  ['after it was closed', (log) => log.close().then(() => log.append(entry(1)))],
+  ['while it closes', (log) => Promise.all([log.close(), log.append(entry(1))])],
+  [
+    'before it is opened again',
+    (log) =>
+      log
+        .append(entry(1))
+        .then(() => log.open())
+        .then(() => log.close()),
+  ],
+])('An audit log keeps an entry that comes %s, and leaves no handle open', async (_when, act) => {
+  const { files, handles } = recorded()
+  await act(await opened(undefined, files))
+  expect(handles.filter(({ fd }) => fd !== -1)).toHaveLength(0)
+  expect((await opened()).recent(9)).toEqual([entry(1)])
+})
+
 describe('The format version of the audit log', () => {
   const NEWER = '{"version":2,"event":"something new"}\n'
 
