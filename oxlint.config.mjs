@@ -115,7 +115,7 @@ export default {
     'typescript/consistent-type-imports': 'error',
     'typescript/no-explicit-any': 'error',
     'import/no-cycle': ['error', { ignoreTypes: false }],
-    'import/no-unassigned-import': ['error', { allow: ['reflect-metadata', '**/*.css'] }],
+    'import/no-unassigned-import': ['error', { allow: ['reflect-metadata'] }],
     'typescript/consistent-return': 'off',
     'typescript/no-unsafe-type-assertion': 'off',
     'unicorn/consistent-function-scoping': 'off',
