@@ -87,6 +87,7 @@ export class DirectoryLock {
   #file: number | undefined
   #beat: Timer | undefined
   #isLost = false
+  #isReleased = false
   #tookOver = false
 
   constructor(parts: LockParts) {
@@ -140,10 +141,17 @@ export class DirectoryLock {
   /**
    * Settles if this process still holds the directory, or can take it now. To be called before each write.
    *
-   * @throws RespcastError `ERR_DIR_IN_USE`: another process has it; the system's error.
+   * @throws RespcastError `ERR_DIR_IN_USE`: another process has it; `ERR_DATA_DIR`: it was released; the system's error.
    */
   async confirm(): Promise<void> {
-    if (this.#file === undefined) this.takeNow()
+    if (this.#file === undefined) {
+      // Nothing would release a lock that is taken after shutdown.
+      if (this.#isReleased) {
+        const text = `dir: ${this.#parts.folder} cannot be written after the server has stopped.`
+        throw new RespcastError('ERR_DATA_DIR', text)
+      }
+      this.takeNow()
+    }
     if (!this.#isLost) {
       try {
         await stat(this.#pathOf(this.#number))
@@ -158,6 +166,7 @@ export class DirectoryLock {
 
   /** Lets the directory go, for the next process. */
   release(): void {
+    this.#isReleased = true
     const file = this.#file
     if (file === undefined) return
     this.#stop()

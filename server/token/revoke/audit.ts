@@ -194,7 +194,7 @@ export class AuditLog {
       this.#retry = this.#clock.after(RETRY_MS, () => void this.#writeNext().catch(() => {}))
       throw error
     } finally {
-      // A revocation that was in flight at shutdown has opened the file again.
+      // A write after close() reopens the file.
       if (this.#isClosed) await this.#release()
     }
   }

@@ -75,6 +75,7 @@ export class Enforcement {
   readonly #returns: ReturnSlots
   /** Cuts under way, by the id of their record. */
   readonly #cutting = new Map<number, Promise<void>>()
+  readonly #inFlight = new Set<Promise<unknown>>()
   /** Called with a record in force here that gateways do not have so, and are to have. */
   onUncommitted: (record: Revocation) => void = () => {}
 
@@ -170,7 +171,17 @@ export class Enforcement {
       await this.#note('revoke', record, actor, sessions, durable)
       return { sessions, durable }
     }
-    return { record, enforced, done: finish() }
+    return { record, enforced, done: this.#track(finish()) }
+  }
+
+  /** Settles when every in-flight TOKEN REVOKE and UNREVOKE has written both logs. */
+  async settled(): Promise<void> {
+    await Promise.allSettled(this.#inFlight)
+  }
+
+  #track<T>(work: Promise<T>): Promise<T> {
+    this.#inFlight.add(work)
+    return work.finally(() => this.#inFlight.delete(work))
   }
 
   /**
@@ -261,7 +272,7 @@ export class Enforcement {
       await this.#note('unrevoke', record, actor, 0, durable)
       return durable
     }
-    return { record, done: finish() }
+    return { record, done: this.#track(finish()) }
   }
 
   /** Cuts a session, which the caller has to forget: see {@link Client.cut}. */

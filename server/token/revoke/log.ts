@@ -108,6 +108,7 @@ export class RevocationLog {
   #isWriting = false
   #mustRewrite = false
   #isBroken = false
+  #isClosed = false
   #reason = ''
   #retry: Timer | undefined
   #bytes = 0
@@ -206,7 +207,12 @@ export class RevocationLog {
 
   /** Closes the file after the writes that are under way. */
   async close(): Promise<void> {
+    this.#isClosed = true
     if (this.#isWriting) await this.append(NOTHING, 0)
+    else await this.#release()
+  }
+
+  async #release(): Promise<void> {
     this.#retry?.cancel()
     await this.#closeHandle()
   }
@@ -228,6 +234,8 @@ export class RevocationLog {
         this.#mustRewrite = true
         this.#setBroken(true, error)
       }
+      // A write after close() reopens the file.
+      if (this.#isClosed) await this.#release()
       for (const { resolve } of batch) resolve(isDurable)
     }
     this.#isWriting = false

@@ -196,7 +196,7 @@ export class TokenSessions {
     const { audit, authenticator, filesOpened, locks } = this.#parts
     this.#wheel.stop()
     authenticator.issuers.stop()
-    await filesOpened()
+    await Promise.all([filesOpened(), this.revocation.settled()])
     await Promise.all([this.revocations.close(), audit.close()])
     for (const lock of locks) lock.release()
   }

@@ -4,6 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { encodeCommand, push, type RawClient } from '../../support/resp-client.ts'
 import { startServer, type TestGateway } from '../../support/server.ts'
 import { DEFAULT_USER, NO_CHANNEL, opener, receiversOf } from '../../support/opened.ts'
+import { revocationOrder } from '../../support/tokens.ts'
 
 const open = opener()
 
@@ -104,6 +105,41 @@ describe('TOKEN REVOKE CHANNEL', () => {
       await client.assertReply(['PUBLISH', 'room:7', 'm'], NO_CHANNEL)
       await client.assertPong()
     }
+  })
+})
+
+describe('a server that stops', () => {
+  const ACTOR = { user: 'ops', address: '' }
+  const order = (target) => revocationOrder({ target })
+  const restarted = ({ dir }) =>
+    open.server({ directives: { 'token-log-file': join(dir, 'token.log') } })
+  const targetsOf = ({ gateway }) =>
+    [...gateway.core.tokens.revocations.list()].map(({ target }) => target)
+
+  test.each([
+    ['revoke', (revocation) => revocation.begin(order('b'), ACTOR), ['a', 'b']],
+    ['unrevoke', (revocation, id) => revocation.unrevoke(id, ACTOR), []],
+  ])('finishes an in-flight %s before it releases dir', async (action, begin, targets) => {
+    const server = await open.server()
+    const { revocation } = server.gateway.core.tokens
+    const first = revocation.begin(order('a'), ACTOR)
+    await first.done
+    const { done } = begin(revocation, first.record.id)
+    await server.gateway.stop()
+    const audit = readFileSync(join(server.dir, 'token-audit.log'), 'utf8').trim().split('\n')
+    expect(audit.slice(1).map((line) => JSON.parse(line))).toMatchObject([
+      { action, durable: true },
+    ])
+    await done
+    expect(targetsOf(await restarted(server))).toEqual(targets)
+  })
+
+  test('reports a later revocation as not durable, and leaves dir to the next server', async () => {
+    const server = await open.server()
+    await server.gateway.stop()
+    const outcome = await server.gateway.core.tokens.revocation.revoke(order('a'), ACTOR)
+    expect(targetsOf(await restarted(server))).toEqual([])
+    expect(outcome.durable).toBe(false)
   })
 })
 

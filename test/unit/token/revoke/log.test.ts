@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import * as nodeFiles from 'node:fs/promises'
 import { join } from 'node:path'
-import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import type { Clock } from '../../../../server/base/clock.ts'
 import { RevocationTable } from '../../../../server/token/revoke/table.ts'
 import type { RevocationOrder } from '../../../../server/token/revoke/revocation.ts'
@@ -426,6 +426,16 @@ function broken(hooks: { sync?: () => void; write?: () => void }): LogFiles {
     },
   }
 }
+
+test.each([
+  ['after it was closed', (table) => table.close().then(() => revoke(table, 'a'))],
+  ['while it closes', (table) => Promise.all([table.close(), revoke(table, 'a')])],
+])('A log keeps an entry that comes %s, and leaves no handle open', async (_when, act) => {
+  const open = vi.fn<typeof nodeFiles.open>(nodeFiles.open)
+  await act(await opened({ ...nodeFiles, open }))
+  expect(open.mock.settledResults.filter(({ value }) => value.fd !== -1)).toHaveLength(0)
+  expect([...(await opened()).list()]).toMatchObject([{ target: 'a' }])
+})
 
 describe('A disk that fails', () => {
   test('at fsync leaves the revocation in force, and says that it is not durable', async () => {
