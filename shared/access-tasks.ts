@@ -1,0 +1,88 @@
+// Each function returns the command for one of an operator's tasks. `user` is a subject (`42`) of any issuer, or the name that
+// Respcast shows (`jwt:42`). `channel` is a literal name, never a glob.
+
+import { escapeGlob } from './glob.ts'
+import { subjectOf } from './subject.ts'
+
+/** A command, with its name first. */
+export type TaskCommand = readonly [name: string, ...args: string[]]
+
+/** Options of every task that removes access. */
+export interface TaskOptions {
+  /** A note for the audit log. */
+  readonly reason?: string | undefined
+  /** Text for the affected clients. */
+  readonly message?: string | undefined
+  /** Counts the affected sessions, and changes nothing. */
+  readonly dryRun?: boolean | undefined
+}
+
+/** Options of a task that lasts for `seconds`, or without them until it is undone. */
+export interface TimedOptions extends TaskOptions {
+  readonly seconds?: number | undefined
+}
+
+/** Options of a task that affects the tokens issued up to `beforeMs`, a Unix time on the clock that mints them. */
+export interface CutoffOptions extends TaskOptions {
+  readonly beforeMs: number
+}
+
+/** Ends a user's current tokens. Without a cutoff, the server adds `jwt-leeway` to its own time. */
+export function signOut(user: string, options: Partial<CutoffOptions> = {}): TaskCommand {
+  return revoke([...subject(user), ...cutoff(options)], options)
+}
+
+/** Rejects all of a user's tokens. When a timed ban ends, those from before it stay revoked. */
+export function ban(user: string, options: TimedOptions = {}): TaskCommand {
+  return revoke([...subject(user), 'HARD', ...duration(options)], options)
+}
+
+/** Takes a channel from a user's current tokens. A later token can grant it again. */
+export function removeMember(channel: string, user: string, options: CutoffOptions): TaskCommand {
+  return revoke([...member(channel, user), ...cutoff(options)], options)
+}
+
+/** Lets a user read a channel, but not publish to it. */
+export function mute(channel: string, user: string, options: TimedOptions = {}): TaskCommand {
+  return revoke([...member(channel, user), 'ONLY', 'PUBLISH', ...duration(options)], options)
+}
+
+/** Denies a channel to all token sessions. */
+export function closeChannel(channel: string, options: TimedOptions = {}): TaskCommand {
+  return revoke(['CHANNEL', escapeGlob(channel), ...duration(options)], options)
+}
+
+/** Lifts the revocation that a task made. */
+export function undo(id: number): TaskCommand {
+  return ['TOKEN', 'UNREVOKE', String(id)]
+}
+
+function revoke(words: readonly string[], { reason, message, dryRun }: TaskOptions): TaskCommand {
+  return [
+    'TOKEN',
+    'REVOKE',
+    ...words,
+    ...(reason ? ['REASON', reason] : []),
+    ...(message ? ['MESSAGE', message] : []),
+    ...(dryRun ? ['DRYRUN'] : []),
+  ]
+}
+
+function subject(user: string): string[] {
+  const named = subjectOf(user)
+  if (named === undefined) return ['SUB', user]
+  // Alone, the subject of `jwt:jwt:42` would also name the user `jwt:42`.
+  return ['SUB', subjectOf(named.sub) ? user : named.sub, 'FROM', named.issuer]
+}
+
+function member(channel: string, user: string): string[] {
+  return ['CHANNEL', escapeGlob(channel), 'FOR', ...subject(user)]
+}
+
+function cutoff({ beforeMs }: Partial<CutoffOptions>): string[] {
+  return beforeMs === undefined ? [] : ['BEFORE', String(Math.ceil(beforeMs))]
+}
+
+function duration({ seconds }: TimedOptions): string[] {
+  return seconds === undefined ? ['PERSIST'] : ['TTL', String(seconds)]
+}
