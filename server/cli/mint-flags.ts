@@ -19,7 +19,7 @@ const LISTS: ReadonlyMap<string, ListName> = new Map([
 export const MINT_FLAGS: readonly (readonly [flag: string, text: string])[] = [
   ['--sub <text>', 'subject; required'],
   ['--ttl <seconds>', 'token lifetime, 3600 by default'],
-  ['--role <name>', 'role name, without the role prefix; may be repeated'],
+  ['--role <name>', 'role name, such as member; may be repeated'],
   ['--channel <pattern>', 'allow subscribing and publishing; may be repeated'],
   ['--subscribe <pattern>', 'allow subscribing only; may be repeated'],
   ['--publish <pattern>', 'allow publishing only; may be repeated'],
@@ -50,7 +50,8 @@ export function readMintFlags(
     const value = args[at + 1]
     if (value === undefined) return `${flag} requires a value`
     const list = LISTS.get(flag)
-    if (list !== undefined) (lists[list] ??= []).push(value)
+    if (list !== undefined)
+      (lists[list] ??= []).push(list === 'roles' ? value.replace(/^role:/, '') : value)
     else if (flag === '--claim') {
       const claim = readClaim(value)
       if (claim === undefined) return `--claim must be <name>=<json>, got '${value}'`

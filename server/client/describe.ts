@@ -220,6 +220,11 @@ function escapeField(value: string): string {
     .replace(/[\u0080-\u00ff]+/g, escapeInvisibleBytes)
 }
 
+/** Reverses {@link escapeField} for a name from a token, in which only a backslash needs an escape: `CORP\x5cann`. */
+export function unescapeName(shown: string): string {
+  return shown.replaceAll(hexEscape('\\'), '\\')
+}
+
 /** @param bytes Byte string; one that is not UTF-8 is escaped as a whole. */
 function escapeInvisibleBytes(bytes: string): string {
   const text = Buffer.from(bytes, 'latin1').toString('utf8')

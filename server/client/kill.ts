@@ -1,3 +1,4 @@
+import { unescapeName } from './describe.ts'
 import type { Client } from './client.ts'
 import type { ClientTable } from './clients.ts'
 import { CLOSES } from './close.ts'
@@ -52,7 +53,12 @@ const FILTERS: { readonly [Name in keyof KillOrder]-?: Filter<NonNullable<KillOr
     isValue: isCount,
     passes: ({ origin }, seconds, orderedMs) => origin.connectedMs <= orderedMs - seconds * 1000,
   },
-  sub: text(({ identity }) => identity.token?.sub),
+  sub: {
+    isValue: isText,
+    passes: ({ identity: { token, user } }, name) =>
+      token !== undefined &&
+      [name, unescapeName(name)].some((each) => each === token.sub || each === user.name),
+  },
   jti: text(({ identity }) => identity.token?.jti),
   iss: text(({ identity }) => identity.token?.iss),
   transport: text(({ origin }) => origin.transport),

@@ -1,3 +1,4 @@
+import { parseId } from '../../shared/id.ts'
 import type { Client } from '../client/client.ts'
 import type { ErrorLine } from '../resp/reply-writer.ts'
 import type { Request } from '../resp/request.ts'
@@ -33,6 +34,11 @@ export function parseInteger(text: string): number | undefined {
   if (Number.isSafeInteger(value)) return value
   const exact = BigInt(text)
   return BigInt.asIntN(64, exact) === exact ? value : undefined
+}
+
+/** Parses the id of a client or revocation: an integer, or a form that Respcast displays, such as `3:40127`. */
+export function parseIdArgument(text: string): number | undefined {
+  return /[:#=]/.test(text) ? parseId(text) : parseInteger(text)
 }
 
 /**

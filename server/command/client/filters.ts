@@ -1,3 +1,5 @@
+import { issuerLabel } from '../../token/revoke/revocation.ts'
+import { issuersOf } from '../../config/issuers.ts'
 import { toByteString } from '../../base/byte-string.ts'
 import type { Client } from '../../client/client.ts'
 import { describeClient } from '../../client/describe.ts'
@@ -9,7 +11,7 @@ import { noteRedirect } from './tracking.ts'
 import { actorOf, ALL_SOON, notConfirmedText } from '../commit.ts'
 import type { CommandContext, Completion, ReadContext, Services } from '../context.ts'
 import { SYNTAX_ERROR } from '../error-texts.ts'
-import { parseInteger } from '../arguments.ts'
+import { parseInteger, parseIdArgument } from '../arguments.ts'
 import type { ErrorLine, ReplyWriter } from '../../resp/reply-writer.ts'
 
 /** One option of CLIENT KILL: a filter, an error line, or SKIPME. */
@@ -32,7 +34,7 @@ export function list({ reply, server }: ReadContext, request: Request): void {
   } else if (option === 'id' && request.count > 3) {
     const chosen: Client[] = []
     for (let i = 3; i < request.count; i++) {
-      const id = parseInteger(request.text(i))
+      const id = parseIdArgument(request.text(i))
       if (id === undefined) {
         reply.error('ERR Invalid client ID')
         return
@@ -176,7 +178,7 @@ function readFilter(option: string, value: string, server: Services): ReadFilter
     case 'jwt-jti':
       return { filter: { jti: value } }
     case 'jwt-iss':
-      return { filter: { iss: value } }
+      return { filter: { iss: issOf(value, server) } }
     case 'transport':
       return { filter: { transport: value.toLowerCase() } }
     default:
@@ -184,8 +186,15 @@ function readFilter(option: string, value: string, server: Services): ReadFilter
   }
 }
 
+/** Accepts an issuer's alias, which TOKEN EXPLAIN shows, in place of its `iss`. */
+function issOf(name: string, { config }: Services): string {
+  const issuers = issuersOf(config)
+  if (issuers.some(({ issuer }) => issuer === name)) return name
+  return issuers.find(({ alias }) => issuerLabel(alias) === name)?.issuer ?? name
+}
+
 function idFilter(value: string): ReadFilter {
-  const id = parseInteger(value)
+  const id = parseIdArgument(value)
   if (id === undefined || id < 1) return { error: 'ERR client-id should be greater than 0' }
   return { filter: { id } }
 }

@@ -1,5 +1,5 @@
 import type { Request } from '../../resp/request.ts'
-import { parseInteger, parseTimeout } from '../arguments.ts'
+import { parseTimeout, parseIdArgument } from '../arguments.ts'
 import type { CommandContext } from '../context.ts'
 import { NOT_AN_INTEGER, subcommandArity } from '../error-texts.ts'
 
@@ -28,7 +28,7 @@ export function unblock({ reply, server }: CommandContext, request: Request): vo
     return
   }
   const word = request.count === 4 ? request.text(3).toLowerCase() : 'timeout'
-  const id = parseInteger(request.text(2))
+  const id = parseIdArgument(request.text(2))
   if (word !== 'timeout' && word !== 'error') {
     reply.error('ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR')
   } else if (id === undefined) {

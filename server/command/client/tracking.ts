@@ -4,7 +4,7 @@ import type { Request } from '../../resp/request.ts'
 import type { CommandContext, Services } from '../context.ts'
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../error-texts.ts'
 import { writeBulks, writeField } from '../replies.ts'
-import { nameTooLong, parseInteger } from '../arguments.ts'
+import { nameTooLong, parseIdArgument } from '../arguments.ts'
 import { errorLine, type ErrorLine } from '../../resp/reply-writer.ts'
 
 /** Options of CLIENT TRACKING ON|OFF. */
@@ -33,7 +33,7 @@ function readOptions(client: Client, request: Request, { clients }: Services): O
       if (options.redirect !== 0) {
         return 'ERR A client can only redirect to a single other client'
       }
-      const id = parseInteger(request.text(++i))
+      const id = parseIdArgument(request.text(++i))
       if (id === undefined) return NOT_AN_INTEGER
       if (!clients.get(id)) return 'ERR The client ID you want redirect to does not exist'
       options.redirect = id

@@ -1,3 +1,4 @@
+import { showId } from '../../../shared/id.ts'
 import type { Client } from '../../client/client.ts'
 import { clientSummary, SUMMARY_FIELDS } from '../../client/describe.ts'
 import { ReplyWriter, type ErrorLine } from '../../resp/reply-writer.ts'
@@ -64,7 +65,9 @@ function slowFirst(clients: readonly Client[]): readonly Client[] {
 
 function matches(summary: Summary, words: readonly string[]): boolean {
   if (words.length === 0) return true
-  const text = folded(`id=${summary.id}\n${SEARCHED.map((name) => summary[name]).join('\n')}`)
+  const text = folded(
+    `id=${summary.id}\n#${showId(Number(summary.id))}\n${SEARCHED.map((name) => summary[name]).join('\n')}`,
+  )
   return words.every((word) => text.includes(word))
 }
 

@@ -6,7 +6,7 @@ import type { AuditEntry } from '../../token/revoke/audit.ts'
 import { checkRoleRules } from '../../token/grant/role-check.ts'
 import type { ReplyWriter } from '../../resp/reply-writer.ts'
 import type { Request } from '../../resp/request.ts'
-import { parseInteger, textsFrom } from '../arguments.ts'
+import { parseInteger, textsFrom, parseIdArgument } from '../arguments.ts'
 import { ADMIN, CONTAINER, helpOf, readOnly } from '../container.ts'
 import type { CommandContext, ReadContext } from '../context.ts'
 import { authfailures } from '../diagnostics/auth-failures.ts'
@@ -35,7 +35,7 @@ function patterns({ reply, server }: ReadContext): void {
 
 /** RESPCAST SUBSCRIPTIONS <client-id>: the subscriptions of one client, each with the user who made it. */
 function subscriptions({ reply, server }: ReadContext, request: Request): void {
-  const id = parseInteger(request.text(2))
+  const id = parseIdArgument(request.text(2))
   if (id === undefined) {
     reply.error('ERR Invalid client ID')
     return

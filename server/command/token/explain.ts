@@ -10,7 +10,7 @@ import { questionAbout } from '../../token/explain/question.ts'
 import type { Request } from '../../resp/request.ts'
 import type { ReplyWriter } from '../../resp/reply-writer.ts'
 import { ArgumentList } from '../../resp/request.ts'
-import { InnerRequest, parseInteger } from '../arguments.ts'
+import { InnerRequest, parseIdArgument } from '../arguments.ts'
 import type { CommandContext, Completion, ReadContext } from '../context.ts'
 import { wrongArity, subcommandArity } from '../error-texts.ts'
 import { writeField } from '../replies.ts'
@@ -32,7 +32,7 @@ export function explainClient(context: ReadContext, request: Request): void {
     reply.error(subcommandArity(request))
     return undefined
   }
-  const id = parseInteger(request.text(3))
+  const id = parseIdArgument(request.text(3))
   const client = id === undefined ? undefined : server.clients.get(id)
   if (client === undefined) {
     reply.error(id === undefined ? 'ERR Invalid client ID' : 'ERR No such client ID')

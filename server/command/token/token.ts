@@ -1,28 +1,25 @@
+import { sum } from '../../base/eventually.ts'
 import { toByteString } from '../../base/byte-string.ts'
 import * as arg from '../argument.ts'
 import { describeClient } from '../../client/describe.ts'
 import type { CommitOutcome } from '../../control/control.ts'
 import type { ErrorLine, ReplyWriter } from '../../resp/reply-writer.ts'
 import type { Request } from '../../resp/request.ts'
-import type { RevocationActor } from '../../token/revoke/enforcement.ts'
-import { readFilter } from '../../token/revoke/filter.ts'
-import {
-  issuerLabel,
-  REVOCATION_KINDS,
-  type Revocation,
-  type RevocationOrder,
-} from '../../token/revoke/revocation.ts'
+import type { BegunRevocation, RevocationActor } from '../../token/revoke/enforcement.ts'
+import { REVOCATION_KINDS, type RevocationOrder } from '../../token/revoke/revocation.ts'
+import type { ReadOrder } from '../../token/revoke/order.ts'
+import { pairOf } from '../../token/revoke/user-pair.ts'
 import { BAD_WAIT, readWait, type Wait } from '../../token/revoke/wait.ts'
-import { parseInteger, textsFrom } from '../arguments.ts'
+import { textsFrom, parseIdArgument } from '../arguments.ts'
 import { actorOf, ALL_SOON, fencedWithinMs, localFirstError, NOT_SYNCED } from '../commit.ts'
 import { ADMIN, CONTAINER, helpOf } from '../container.ts'
 import type { CommandContext, Completion, ReadContext } from '../context.ts'
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../error-texts.ts'
 import { LISTING, PLAIN } from '../guards/description.ts'
-import { writeBulks, writeField, writeFields } from '../replies.ts'
+import { writeBulks, writeField } from '../replies.ts'
 import type { CommandData } from '../spec.ts'
 import { explain, explainClient, isAboutClient, why } from './explain.ts'
-import { fleetHits } from './hits.ts'
+import { revocations } from './revocations.ts'
 
 /** Number of sessions that a dry run shows. */
 const SAMPLE_SIZE = 10
@@ -30,9 +27,6 @@ const SAMPLE_SIZE = 10
 const NOT_DURABLE = 'MISCONF revocation is in effect but not durable'
 const LIFT_NOT_DURABLE = 'MISCONF revocation is lifted but not durable'
 type Committed = Extract<CommitOutcome, { readonly state: 'committed' }>
-
-const BAD_FILTER =
-  'ERR TOKEN REVOCATIONS accepts SUB <sub> and CHANNEL <channel>, each at most once'
 
 const TOO_MANY =
   'ERR too many active revocations. Remove some with TOKEN UNREVOKE, or give them a TTL'
@@ -44,15 +38,13 @@ function revoke(context: CommandContext, request: Request): void | Promise<Compl
   if ('error' in read) {
     reply.error(read.error)
   } else if (read.dryRun) {
-    writeDryRun(context, read.order)
+    writeDryRun(context, ordersOf(read))
   } else if (server.tokens.revocations.isFull) {
     reply.error(TOO_MANY)
   } else {
-    const { record, enforced, done } = revocation.begin(read.order, revokerOf(context))
+    const atMs = Math.floor(server.sharedClock.wallMs())
     return finish(context, {
-      record,
-      enforced,
-      done,
+      begun: ordersOf(read).map((order) => revocation.begin(order, revokerOf(context), atMs)),
       wait: read.wait,
       notDurable: NOT_DURABLE,
       answer: (later, sessions) => later.integer(sessions),
@@ -60,12 +52,16 @@ function revoke(context: CommandContext, request: Request): void | Promise<Compl
   }
 }
 
+function ordersOf({
+  order,
+  userOrder,
+}: Exclude<ReadOrder, { error: ErrorLine }>): RevocationOrder[] {
+  return userOrder ? [order, userOrder] : [order]
+}
+
 /** A revocation that was begun or taken back here, and the answer to that. */
 interface BegunChange {
-  readonly record: Revocation
-  readonly enforced: Promise<number>
-  /** Sessions that it hits here, and whether it is on disk. */
-  readonly done: Promise<{ readonly sessions: number; readonly durable: boolean }>
+  readonly begun: readonly BegunRevocation[]
   readonly wait: Wait | undefined
   readonly notDurable: ErrorLine
   readonly answer: (reply: ReplyWriter, sessions: number) => void
@@ -74,13 +70,17 @@ interface BegunChange {
 /** Has it done at the other gateways as well, and answers. */
 async function finish(
   context: CommandContext,
-  { record, enforced, done, wait, notDurable, answer }: BegunChange,
+  { begun, wait, notDurable, answer }: BegunChange,
 ): Promise<Completion> {
-  const committed = commit(context, record, enforced, wait)
-  const [here, outcome] = await Promise.all([done, committed])
-  const isDurable = here.durable && (!outcome || !('isDurable' in outcome) || outcome.isDurable)
+  const committed = commit(context, begun, wait)
+  const [outcome, ...here] = await Promise.all([committed, ...begun.map(({ done }) => done)])
+  const isDurable =
+    here.every(({ durable }) => durable) &&
+    (!outcome || !('isDurable' in outcome) || outcome.isDurable)
   const isCommitted = outcome?.state === 'committed'
-  const sessions = isCommitted ? outcome.sessions : here.sessions
+  const sessions = isCommitted
+    ? outcome.sessions
+    : here.reduce((total, each) => total + each.sessions, 0)
   return ({ reply }) => {
     const error = outcome && localFirstError(outcome, isDurable)
     if (wait && (!outcome || isCommitted)) writeResult(reply, sessions, isDurable, outcome)
@@ -93,14 +93,14 @@ async function finish(
 /** @returns Undefined where it concerns this gateway alone. */
 async function commit(
   context: CommandContext,
-  record: Revocation,
-  enforced: Promise<number>,
+  begun: readonly BegunRevocation[],
   wait = ALL_SOON,
 ): Promise<CommitOutcome | undefined> {
   const { control, sharedRevocations } = context.server
-  const change = sharedRevocations.changeOf(record)
-  if (!change) return undefined
-  return control.commit({ changes: [change], actor: actorOf(context), enforced, wait })
+  const changes = begun.flatMap(({ record }) => sharedRevocations.changeOf(record) ?? [])
+  if (changes.length === 0) return undefined
+  const enforced = Promise.resolve(sum(begun.map((each) => each.enforced)))
+  return control.commit({ changes, actor: actorOf(context), enforced, wait })
 }
 
 /** Writes the answer to a command with WAIT. */
@@ -131,11 +131,11 @@ function writeResult(
 function dryRun(context: ReadContext, request: Request): void {
   const read = context.server.tokens.revocation.read(textsFrom(request, 2))
   if ('error' in read) context.reply.error(read.error)
-  else writeDryRun(context, read.order)
+  else writeDryRun(context, ordersOf(read))
 }
 
-function writeDryRun({ reply, server }: ReadContext, order: RevocationOrder): void {
-  const targets = server.tokens.revocation.targets(order)
+function writeDryRun({ reply, server }: ReadContext, orders: readonly RevocationOrder[]): void {
+  const targets = orders.flatMap((order) => server.tokens.revocation.targets(order))
   const sample = targets.slice(0, SAMPLE_SIZE)
   const nowMs = server.clock.monotonicMs()
   reply.map(2)
@@ -148,7 +148,7 @@ function writeDryRun({ reply, server }: ReadContext, order: RevocationOrder): vo
 
 function unrevoke(context: CommandContext, request: Request): void | Promise<Completion> {
   const { reply, server } = context
-  const id = parseInteger(request.text(2))
+  const id = parseIdArgument(request.text(2))
   if (id === undefined) {
     reply.error(NOT_AN_INTEGER)
     return
@@ -179,15 +179,21 @@ function lift(
   wait: Wait | undefined,
 ): void | Promise<Completion> {
   const { reply, server } = context
-  const lifted = server.tokens.revocation.unrevoke(id, revokerOf(context))
-  if (!lifted) {
+  const { revocation, revocations: table } = server.tokens
+  const named = table.get(id)
+  if (!named) {
     reply.error(`ERR No active revocation with id ${id}`)
     return
   }
+  const lifted = pairOf(named, table).flatMap(
+    (each) => revocation.unrevoke(each.id, revokerOf(context)) ?? [],
+  )
   return finish(context, {
-    record: lifted.record,
-    enforced: Promise.resolve(0),
-    done: lifted.done.then((durable) => ({ sessions: 0, durable })),
+    begun: lifted.map(({ record, done }) => ({
+      record,
+      enforced: Promise.resolve(0),
+      done: done.then((durable) => ({ sessions: 0, durable })),
+    })),
     wait,
     notDurable: LIFT_NOT_DURABLE,
     answer: (later) => later.ok(),
@@ -197,50 +203,6 @@ function lift(
 /** The administrator, as the audit log names him. */
 function revokerOf(context: CommandContext): RevocationActor {
   return { ...actorOf(context), node: context.server.control.self.id || undefined }
-}
-
-function revocations(context: CommandContext, request: Request): void | Promise<Completion> {
-  const { reply, server } = context
-  const filter = readFilter(textsFrom(request, 2))
-  if (!filter) {
-    reply.error(BAD_FILTER)
-    return
-  }
-  const records = [...server.tokens.revocations.list()].filter(filter)
-  const write = (later: ReplyWriter, hits?: ReadonlyMap<number, number>): void => {
-    later.array(records.length)
-    for (const record of records) {
-      // The record holds the count of the gateway that made it, which may be gone.
-      const hit = Math.max(record.hit, hits?.get(record.id) ?? 0)
-      writeRecord(later, { ...record, hit }, server.tokens.revocations.endOf(record))
-    }
-  }
-  if (!server.control.calls || context.inTransaction || records.length === 0) return write(reply)
-  return fleetHits(server).then((hits) => (later) => write(later.reply, hits))
-}
-
-/** Writes the fields that every record has, then those that only some have. */
-function writeRecord(reply: ReplyWriter, record: Revocation, endsAtMs: number | undefined): void {
-  const { keys, scope, only, message } = record
-  const issuer = record.kind === 'issuer' ? issuerLabel(record.target) : record.issuer
-  const fields: [string, string | number | undefined][] = [
-    ['id', record.id],
-    ['kind', record.kind],
-    ['target', record.target],
-    ['issuer', issuer],
-    ['before', record.beforeMs],
-    ['hard', record.hard ? 1 : 0],
-    ['expires', endsAtMs],
-    ['by', record.by],
-    ['at', record.atMs],
-    ['reason', toByteString(record.reason)],
-    ['hit', record.hit],
-  ]
-  if (keys && keys.length > 0) fields.push(['keys', keys.join(' ')])
-  if (scope) fields.push(['for', `${scope.kind} ${scope.name}`])
-  if (only) fields.push(['only', only])
-  if (message !== '') fields.push(['message', toByteString(message)])
-  writeFields(reply, fields)
 }
 
 const COMMON = {
@@ -278,6 +240,7 @@ export const token: CommandData = {
         [
           'JTI <id> | SUB <sub> | GROUP <group> | ROLE <name> | KID <kid> | KEY <thumbprint> [FROM <issuer alias>] [<option> ...]',
           'Revokes the matching tokens and closes their sessions. Returns the number of sessions.',
+          'SUB also takes a user name, such as jwt:42.',
         ],
         [
           'ISSUER <alias> | ALL [<option> ...]',

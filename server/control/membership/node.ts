@@ -1,5 +1,4 @@
-/** Ids of clients and revocations are the number of their gateway times this, and a counter. */
-export const IDS_PER_NODE = 2 ** 40
+import { IDS_PER_NODE } from '../../../shared/id.ts'
 
 /**
  * Picks where the id counters of a process start. Gateway numbers are reused, and handed out again after the upstream has lost its state,

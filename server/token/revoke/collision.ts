@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
+import { IDS_PER_NODE } from '../../../shared/id.ts'
 import { asciiJson } from '../../base/ascii-json.ts'
-import { idOffset, IDS_PER_NODE } from '../../control/membership/node.ts'
+import { idOffset } from '../../control/membership/node.ts'
 import type { Revocation } from './revocation.ts'
 
 /** Gateway numbers are below this. Derived ids use the next as many numbers, which keeps them safe integers. */

@@ -33,7 +33,7 @@ export interface RevocationActor {
 }
 
 /** A revocation that was just ordered, and is in force here. */
-interface BegunRevocation {
+export interface BegunRevocation {
   readonly record: Revocation
   /** Settles when no session that it hits here gets anything any more, with their number. */
   readonly enforced: Promise<number>
@@ -161,9 +161,9 @@ export class Enforcement {
   }
 
   /** As {@link revoke}, with the record at once, so that others can be told of it meanwhile. */
-  begin(order: RevocationOrder, actor: RevocationActor): BegunRevocation {
+  begin(order: RevocationOrder, actor: RevocationActor, atMs?: number): BegunRevocation {
     const targets = this.targets(order)
-    const record = this.#table.add(order, actor.user, targets.length)
+    const record = this.#table.add(order, actor.user, targets.length, atMs)
     const enforced = this.#enforce(record, targets).then(() => targets.length)
     const written = this.#table.commit({ op: 'revoke', record })
     const finish = async (): Promise<RevocationOutcome> => {

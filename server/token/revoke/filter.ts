@@ -1,5 +1,6 @@
 import { targetTest } from './channels.ts'
 import type { Revocation } from './revocation.ts'
+import { subjectNameOf, readShownName } from './user-pair.ts'
 
 /** Selects the records that TOKEN REVOCATIONS lists. */
 export type RevocationFilter = (record: Revocation) => boolean
@@ -22,13 +23,19 @@ export function readFilter(words: readonly string[]): RevocationFilter | undefin
   }
   const sub = values.get('SUB')
   const channel = values.get('CHANNEL')
+  const namesSubject = sub === undefined ? () => true : subjectTest(sub)
   return (record) =>
-    (sub === undefined || namesSubject(record, sub)) &&
-    (channel === undefined || namesChannel(record, channel))
+    namesSubject(record) && (channel === undefined || namesChannel(record, channel))
 }
 
-function namesSubject({ kind, target, scope }: Revocation, sub: string): boolean {
-  return kind === 'sub' ? target === sub : scope?.kind === 'sub' && scope.name === sub
+/** @param name A subject, or the name of its user. */
+function subjectTest(name: string): RevocationFilter {
+  const { sub, issuer } = readShownName(name)
+  return (record) => {
+    const named = subjectNameOf(record)
+    const isOfIssuer = issuer === undefined || (record.issuer ?? issuer) === issuer
+    return named === name || (named === sub && isOfIssuer)
+  }
 }
 
 /** A pattern also finds itself, which as a glob it need not match. */

@@ -2,11 +2,14 @@ import { fromByteString } from '../../base/byte-string.ts'
 import { isOfKey, issuerLabel, REVOCATION_KINDS } from './revocation.ts'
 import type { Revocation, RevocationKind, RevocationOrder, RevocationScope } from './revocation.ts'
 import type { ErrorLine } from '../../resp/reply-writer.ts'
+import { userOrderOf, readShownName } from './user-pair.ts'
 import { BAD_WAIT, readWait, type Wait } from './wait.ts'
 
 /** The settings of an issuer that decide how long its tokens may live. */
 export interface IssuerTerms {
   readonly alias: string | undefined
+  /** The `iss` claim of its tokens, as a byte string. */
+  readonly issuer?: string
   readonly leewaySeconds: number
   readonly maxLifetimeSeconds: number
 }
@@ -25,6 +28,8 @@ interface OrderTerms {
 export type ReadOrder =
   | {
       readonly order: RevocationOrder
+      /** The same for the user whose name `order` gives as the subject: see `user-pair.ts`. */
+      readonly userOrder: RevocationOrder | undefined
       readonly dryRun: boolean
       /** WAIT: see {@link readWait}. */
       readonly wait: Wait | undefined
@@ -89,7 +94,14 @@ export function readOrder(words: readonly string[], terms: OrderTerms): ReadOrde
     const options = readOptions(words.slice(kind === 'all' ? 1 : 2))
     checkOptions(kind, options)
     const order = build(kind, target, options, terms)
-    return { order, dryRun: options.dryrun === true, wait: options.wait }
+    const ofUser = userOrderOf(order)
+    const isKnown = issuersNamed(ofUser?.issuer, terms.issuers).length > 0
+    return {
+      order,
+      userOrder: isKnown ? ofUser : undefined,
+      dryRun: options.dryrun === true,
+      wait: options.wait,
+    }
   } catch (error) {
     if (error instanceof OrderFault) return { error: `ERR ${error.message}` }
     throw error
@@ -118,7 +130,9 @@ function checkName(kind: Exclude<RevocationKind, 'all'>, word: string): string {
     throw new OrderFault(`${TARGET_WORDS[kind]} must be at most ${MOST_PATTERN_BYTES} bytes`)
   }
   if (kind === 'key') return readThumbprint(word)
-  if (name !== '' && name.length <= MOST_NAME_BYTES && !/[\u0000- \u007f]/.test(name)) return name
+  const mayBeShown = kind === 'sub' && name.length <= MOST_PATTERN_BYTES
+  const { length } = mayBeShown ? readShownName(name).sub : name
+  if (name !== '' && length <= MOST_NAME_BYTES && !/[\u0000- \u007f]/.test(name)) return name
   throw new OrderFault(
     `${TARGET_WORDS[kind]} must be 1 to ${MOST_NAME_BYTES} bytes without whitespace or control characters`,
   )
@@ -264,8 +278,8 @@ function build(
   options: Options,
   { nowMs, issuers, graceSeconds = 0 }: OrderTerms,
 ): RevocationOrder {
-  const from = kind === 'issuer' ? target : options.from
-  const named = issuers.filter(({ alias }) => from === undefined || issuerLabel(alias) === from)
+  const from = labelOf(kind === 'issuer' ? target : options.from, issuers)
+  const named = issuersNamed(from, issuers)
   if (named.length === 0) {
     throw new OrderFault(
       from === undefined
@@ -283,8 +297,8 @@ function build(
   const leastMs = lifetimeMs + graceMs + Math.max(leewayMs, (beforeMs ?? 0) - nowMs)
   return {
     kind,
-    target,
-    issuer: kind === 'issuer' ? undefined : options.from,
+    target: kind === 'issuer' ? (from ?? target) : target,
+    issuer: kind === 'issuer' ? undefined : from,
     scope: options.scope,
     only: options.only,
     beforeMs,
@@ -297,17 +311,33 @@ function build(
   }
 }
 
+/** The issuer with a label, or all without one. */
+function issuersNamed(label: string | undefined, issuers: readonly IssuerTerms[]): IssuerTerms[] {
+  return issuers.filter(({ alias }) => label === undefined || issuerLabel(alias) === label)
+}
+
+/** Accepts an issuer's `iss`, which CLIENT LIST shows, in place of its alias. */
+function labelOf(name: string | undefined, issuers: readonly IssuerTerms[]): string | undefined {
+  if (name === undefined || issuersNamed(name, issuers).length > 0) return name
+  const named = issuers.find(({ issuer }) => issuer === name)
+  return named ? issuerLabel(named.alias) : name
+}
+
 function expiryOf(
   kind: RevocationKind,
-  { ttl, persist, before }: Options,
+  { ttl, persist, before, hard }: Options,
   nowMs: number,
   leastMs: number,
 ): number | undefined {
   if (persist || (isOfKey(kind) && ttl === undefined)) return undefined
   const least = Math.ceil(leastMs / 1000)
-  if (ttl !== undefined && (kind !== 'channel' || before !== undefined) && ttl < least) {
+  // A ban's TTL ends it for new tokens only: the table keeps rejecting those issued by `issuedByMs`.
+  const takesAnyTtl = hard || (kind === 'channel' && before === undefined)
+  if (ttl !== undefined && !takesAnyTtl && ttl < least) {
+    const hint =
+      looksAtIssueTime(kind) && before === undefined ? '. To ban for a time, add HARD' : ''
     throw new OrderFault(
-      `TTL is too short: matching tokens may be valid for another ${least} seconds`,
+      `TTL is too short: matching tokens may be valid for another ${least} seconds${hint}`,
     )
   }
   return Math.ceil(nowMs) + (ttl ?? least) * 1000

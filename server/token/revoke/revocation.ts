@@ -1,3 +1,4 @@
+import { DEFAULT_ISSUER } from '../../../shared/subject.ts'
 import type { CompiledGrant } from '../grant/grants.ts'
 import type { KeyNames } from '../verify/keys.ts'
 
@@ -93,7 +94,7 @@ export const MAX_REVOCATIONS = 250_000
 
 /** The name of an issuer in FROM and ISSUER: its alias, or `default`. */
 export function issuerLabel(alias: string | undefined): string {
-  return alias ?? 'default'
+  return alias ?? DEFAULT_ISSUER
 }
 
 /**

@@ -1,6 +1,6 @@
+import { IDS_PER_NODE } from '../../../shared/id.ts'
 import { asciiJson } from '../../base/ascii-json.ts'
 import type { CommitRequest } from '../../control/control.ts'
-import { IDS_PER_NODE } from '../../control/membership/node.ts'
 import type { Change, SharedPart } from '../../control/part.ts'
 import { splitKey, type Register } from '../../control/register.ts'
 import type { Enforcement } from './enforcement.ts'

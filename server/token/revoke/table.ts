@@ -1,8 +1,9 @@
+import { IDS_PER_NODE } from '../../../shared/id.ts'
 import type { Clock } from '../../base/clock.ts'
 import { PeriodicJob } from '../../base/periodic-job.ts'
 import type { Scheduler } from '../../base/scheduler.ts'
 import type { Journal } from '../../control/journal.ts'
-import { idBase, IDS_PER_NODE } from '../../control/membership/node.ts'
+import { idBase } from '../../control/membership/node.ts'
 import type { CompiledGrant } from '../grant/grants.ts'
 import { RevokedChannels } from './channels.ts'
 import { RegisterJournal } from './journal.ts'
@@ -302,8 +303,12 @@ export class RevocationTable {
   }
 
   /** Puts a revocation in force. It survives a restart once {@link commit} has settled. */
-  add(order: RevocationOrder, by: string, hit: number): Revocation {
-    const atMs = Math.floor(this.#clock.wallMs())
+  add(
+    order: RevocationOrder,
+    by: string,
+    hit: number,
+    atMs = Math.floor(this.#clock.wallMs()),
+  ): Revocation {
     const record: Revocation = { ...order, id: this.#takeId(), by, atMs, hit }
     this.#insert(record)
     this.#own.add(record.id)

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
+import { IDS_PER_NODE } from '../../../shared/id.ts'
 import { ClientTable } from '../../../server/client/clients.ts'
 import { CLOSES } from '../../../server/client/close.ts'
-import { IDS_PER_NODE } from '../../../server/control/membership/node.ts'
 import { FakeClock } from '../../support/fake-clock.ts'
 import { testScheduler } from '../../support/scheduler.ts'
 import { TestCore } from '../../support/test-core.ts'

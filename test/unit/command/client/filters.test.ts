@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
+import { IDS_PER_NODE } from '../../../../shared/id.ts'
 import { readKill } from '../../../../server/client/shared-kills.ts'
-import { IDS_PER_NODE } from '../../../../server/control/membership/node.ts'
 import { coreWithControl } from '../../../support/fake-control.ts'
 import { command, TestCore, type TestClient } from '../../../support/test-core.ts'
 import { tokenFor } from '../../../support/tokens.ts'

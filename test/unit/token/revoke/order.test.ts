@@ -147,7 +147,10 @@ describe('A malformed order is refused with what is wrong', () => {
     ['SUB a HARD', 'ERR HARD requires TTL or PERSIST'],
     ['CHANNEL a', 'ERR CHANNEL requires TTL or PERSIST'],
     ['SUB a TTL 10 PERSIST', 'ERR TTL and PERSIST are mutually exclusive'],
-    ['SUB a TTL 10', 'ERR TTL is too short: matching tokens may be valid for another 3610 seconds'],
+    [
+      'SUB a TTL 10',
+      'ERR TTL is too short: matching tokens may be valid for another 3610 seconds. To ban for a time, add HARD',
+    ],
     [
       'KID a TTL 3609',
       'ERR TTL is too short: matching tokens may be valid for another 3610 seconds',

@@ -1,7 +1,7 @@
+import { IDS_PER_NODE } from '../../../../shared/id.ts'
 import { asciiJson } from '../../../../server/base/ascii-json.ts'
 import { describe, expect, test } from 'vitest'
 import { withDerivedId } from '../../../../server/token/revoke/collision.ts'
-import { IDS_PER_NODE } from '../../../../server/control/membership/node.ts'
 import type { Change } from '../../../../server/control/part.ts'
 import type { Register } from '../../../../server/control/register.ts'
 import type { Revocation, RevocationOrder } from '../../../../server/token/revoke/revocation.ts'
