@@ -1,8 +1,9 @@
 import { describeUser } from './acl/describe.ts'
-import { AclFile, usersOfConfig } from './acl/file.ts'
+import { AclFile } from './acl/file.ts'
 import { LocalConfig } from './acl/local-config.ts'
 import { AclLog } from './acl/log.ts'
 import { SharedUsers } from './acl/shared-users.ts'
+import { loadUsers } from './acl/startup.ts'
 import { UserTable } from './acl/users.ts'
 import { createBroker, type BrokerSetup } from './broker/create.ts'
 import type { BrokerStatus } from './broker/status.ts'
@@ -37,7 +38,6 @@ import { ConfigFile } from './command/server/config-file.ts'
 import { LoadSampler } from './stats/load-sampler.ts'
 import { processFacts, type MemoryFacts, type ProcessFacts } from './stats/process-facts.ts'
 import { CommandTable } from './command/table.ts'
-import { listensOnTcp, servesTheWorld } from './config/listeners.ts'
 import type { Config } from './config/store.ts'
 import { addValidators } from './config/validators.ts'
 import type { Control } from './control/control.ts'
@@ -434,7 +434,9 @@ export class Core implements Services {
       this.users.requirePassword(settings.text('requirepass'))
     })
     config.onChange(['loglevel'], (settings) => setLogLevel(log, settings.choice('loglevel')))
-    this.#loadUsers()
+    loadUsers(this)
+    const tooLarge = this.control.isAlone ? undefined : sharedUsers.sizeProblem
+    if (tooLarge !== undefined) throw new RespcastError('ERR_CONFIG', `upstream: ${tooLarge}`)
   }
 
   /**
@@ -532,31 +534,5 @@ export class Core implements Services {
       enforced: sharedRevocations.cutOf(name).then(() => 0),
       wait: { count: 0, ms: 0 },
     })
-  }
-
-  #loadUsers(): void {
-    const { config, log, users, table } = this
-    if (config.text('aclfile') !== '') {
-      const error = this.aclFile.load()
-      if (error !== undefined) throw new RespcastError('ERR_ACL_FILE', `aclfile: ${error}`)
-    } else {
-      const lines = config.lines('user').map(([name = '', ...rules]) => ({ name, rules }))
-      const result = usersOfConfig(table.catalog, lines, users.ruleOptions)
-      if ('error' in result) throw new RespcastError('ERR_CONFIG', `user: ${result.error}`)
-      users.replaceAll(result.users)
-      for (const notice of result.notices) log.info(notice)
-    }
-    const password = config.text('requirepass')
-    if (password !== '') users.requirePassword(password)
-    const tooLarge = this.control.isAlone ? undefined : this.sharedUsers.sizeProblem
-    if (tooLarge !== undefined) throw new RespcastError('ERR_CONFIG', `upstream: ${tooLarge}`)
-    if (users.defaultIsOpen && servesTheWorld(config) && listensOnTcp(config)) {
-      throw new RespcastError(
-        'ERR_CONFIG',
-        'requirepass: http-bind is on a public interface and the default user has no password, so any local process that reaches ' +
-          'the RESP port has full access. Set requirepass, or set user default off and define other users, or use ' +
-          'port 0 and a unixsocket.',
-      )
-    }
   }
 }

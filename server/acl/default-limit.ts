@@ -5,7 +5,8 @@ import type { User } from './user.ts'
 /** Applies `requirepass` to the `default` user, as the server does at its start. An empty password changes nothing. */
 export function withRequiredPassword(user: User, password: string): User {
   if (password === '') return user
-  return { ...user, noPassword: false, passwords: [hashPassword(password)] }
+  const { name, enabled, selectors } = user
+  return { name, enabled, noPassword: false, passwords: [hashPassword(password)], selectors }
 }
 
 /**

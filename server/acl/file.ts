@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
-import { issuersOf } from '../config/issuers.ts'
 import type { Settings } from '../config/settings.ts'
 import type { Clock, Timer } from '../base/clock.ts'
 import { replaceFileLater, SharedWrites } from '../storage/files.ts'
@@ -10,10 +9,11 @@ import { decodeTextFile } from '../base/text-encoding.ts'
 import type { WorkerLink } from '../base/worker-link.ts'
 import type { UserTable } from './users.ts'
 import type { CommandCatalog } from './catalog.ts'
+import { configuredUsers } from './configured-users.ts'
 import { describeUser } from './describe.ts'
 import { NO_COMMENTS, readComments, splitAclLine, trimBlanks, withComments } from './file-syntax.ts'
 import { digestOf, type LocalConfig } from './local-config.ts'
-import { isRoleName, isTokenUserName, isValidUserName, type User } from './user.ts'
+import { isRoleName, isValidUserName, type User } from './user.ts'
 import {
   BAD_USER_NAME,
   RULE_ERRORS,
@@ -103,6 +103,14 @@ export class AclFile {
     return this.#writes.isBusy
   }
 
+  /** Reports whether the file has changed since this process last loaded or wrote it. */
+  async hasEdits(): Promise<boolean> {
+    if (this.#path === '' || this.#delegate) return false
+    await this.settled()
+    const content = await readFile(this.#path).catch(() => undefined)
+    return content !== undefined && digestOf(content) !== (this.#loaded ?? this.#written)
+  }
+
   /** ACL SAVE: replaces the file as a whole or not at all. Never rejects. */
   save(): Promise<string | undefined> {
     if (this.#path === '') return Promise.resolve(NOT_CONFIGURED)
@@ -111,22 +119,14 @@ export class AclFile {
     return this.#writes.request()
   }
 
-  /** Reports whether `acl-autosave` covers one of these users. An issuer's ceiling can have any name. */
-  autosaveCovers(names: readonly string[]): boolean {
-    return (
-      names.some((name) => isRoleName(name) || isTokenUserName(name)) ||
-      issuersOf(this.#settings).some(({ ceiling }) => ceiling !== '' && names.includes(ceiling))
-    )
-  }
-
-  /** Saves after a change of a role or ceiling, if `acl-autosave` asks for it. Undefined if it does not. */
+  /** Saves after a change of a user, if `acl-autosave` asks for it. Undefined if it does not. */
   autosave(): Promise<string | undefined> | undefined {
-    return this.#isAutosaved ? this.save() : undefined
+    return this.isAutosaved ? this.save() : undefined
   }
 
   /** As {@link autosave}, after a change of a shared user. An edited file is left alone, so that a restart or ACL LOAD can apply it. */
   mirror(): Promise<string | undefined> | undefined {
-    return this.#isAutosaved ? this.#writes.request() : undefined
+    return this.isAutosaved ? this.#writes.request() : undefined
   }
 
   /** Settles when no write is under way or waits. */
@@ -141,7 +141,8 @@ export class AclFile {
     await this.settled()
   }
 
-  get #isAutosaved(): boolean {
+  /** This process writes the file after each change of a user. */
+  get isAutosaved(): boolean {
     return this.#path !== '' && !this.#delegate && this.#settings.boolean('acl-autosave')
   }
 
@@ -213,18 +214,18 @@ export class AclFile {
     }
     const { code } = error as NodeJS.ErrnoException
     if (this.#problem === undefined) {
-      const remedy = this.#isAutosaved ? "; if it is read-only, set 'acl-autosave no'" : ''
+      const remedy = this.isAutosaved ? "; if it is read-only, set 'acl-autosave no'" : ''
       this.#log.error({ err: error, path: this.#path }, `the ACL file cannot be written${remedy}`)
     }
     this.#problem = `aclfile cannot be written (${code ?? 'failed'}): user changes are in effect but not saved`
-    if (this.#isAutosaved && !this.#isClosed) {
+    if (this.isAutosaved && !this.#isClosed) {
       this.#retry = this.#clock.after(RETRY_MS, () => this.#tryAgain(mustWrite))
-    } else if (!this.#isAutosaved) this.#problem = undefined
+    } else if (!this.isAutosaved) this.#problem = undefined
     return CANNOT_SAVE
   }
 
   #tryAgain(mustWrite: boolean): void {
-    if (!this.#isAutosaved) this.#problem = undefined
+    if (!this.isAutosaved) this.#problem = undefined
     else void (mustWrite ? this.save() : this.mirror())
   }
 
@@ -242,7 +243,7 @@ export class AclFile {
     this.#loaded = digest
   }
 
-  /** The users that the file has now. */
+  /** The users that a start with the current file would have. */
   read(): FileContent | { readonly error: string } {
     const path = this.#path
     if (path === '') return { error: NOT_CONFIGURED }
@@ -256,8 +257,10 @@ export class AclFile {
     }
     const parsed = parseAclFile(this.#catalog, decodeTextFile(bytes), path, this.#users.ruleOptions)
     if ('error' in parsed) return parsed
+    const configured = configuredUsers(parsed.users, this.#users.builtInDefault, this.#settings)
+    if ('error' in configured) return configured
     this.#reported = digestOf(bytes)
-    return { ...parsed, digest: this.#reported }
+    return { ...configured, digest: this.#reported }
   }
 }
 

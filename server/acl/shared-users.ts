@@ -33,7 +33,7 @@ export class SharedUsers implements SharedPart {
   readonly #users: UserTable
   readonly #settings: Settings
   readonly #log: Logger
-  readonly #file: Pick<AclFile, 'mirror' | 'autosaveCovers'>
+  readonly #file: Pick<AclFile, 'mirror'>
   readonly #config: LocalConfig
   readonly #overrides: Overrides
   /** The shared definitions. The user table deviates from them for `default` and for edits that are not committed yet. */
@@ -46,7 +46,7 @@ export class SharedUsers implements SharedPart {
     users: UserTable,
     settings: Settings,
     log: Logger,
-    file: Pick<AclFile, 'mirror' | 'autosaveCovers'>,
+    file: Pick<AclFile, 'mirror'>,
     config: LocalConfig,
   ) {
     this.#users = users
@@ -75,10 +75,8 @@ export class SharedUsers implements SharedPart {
   }
 
   /** The write of the ACL file that changes in force have asked for (`acl-autosave`), if there is one; settles with the text of its error. */
-  savedWith(changes: UserValues): Promise<string | undefined> | undefined {
-    return this.#file.autosaveCovers(changes.map(({ key }) => splitKey(key)[1]))
-      ? this.#saved
-      : undefined
+  get saving(): Promise<string | undefined> | undefined {
+    return this.#saved
   }
 
   /** Reports whether this gateway has a user for itself: `upstream-local-users`. */
@@ -127,7 +125,7 @@ export class SharedUsers implements SharedPart {
   /** Completes an ACL LOAD whose changes are committed: applies the file's local users, and records the file as synced. */
   loaded(file: readonly User[]): void {
     const wanted = this.#byName(file)
-    this.#config.loaded([...wanted.values()])
+    this.#config.loaded(file)
     this.#overrides.clear()
     const local = this.#settings.list('upstream-local-users')
     const users = new Map(local.map((name) => [name, wanted.get(name)]))
@@ -191,6 +189,13 @@ export class SharedUsers implements SharedPart {
     void this.#users.replaceSome(new Map(edited.map((name) => [name, this.#effective(name)])))
     this.saved()
     this.#overrides.report(this.#overrides.names)
+    // Otherwise ACL LOAD here would undo what changed while this gateway was down. A reported difference is left to the operator.
+    if (
+      this.differing.length === 0 &&
+      [...this.#shared.keys()].some((name) => this.#differs(name))
+    ) {
+      this.#saved = this.#file.mirror()
+    }
   }
 
   accepts(name: string, value: string): boolean {
@@ -219,7 +224,7 @@ export class SharedUsers implements SharedPart {
     // The file keeps the users that a gateway came with until it has joined.
     if (!this.#isJoined) return hit
     this.#overrides.report(overridden.toSorted())
-    if (this.#file.autosaveCovers([...users.keys()])) this.#saved = this.#file.mirror()
+    if (users.size > 0) this.#saved = this.#file.mirror()
     return hit
   }
 
@@ -256,7 +261,7 @@ export class SharedUsers implements SharedPart {
   }
 
   #byName(file: readonly User[]): Map<string, User> {
-    return new Map([this.#users.builtInDefault, ...file].map((user) => [user.name, user]))
+    return new Map(file.map((user) => [user.name, user]))
   }
 
   #keyOf(name: string): string {

@@ -113,9 +113,9 @@ function usersText(password: string, backendPassword: string): string {
   return [
     'user default off',
     `user admin on #${hashPassword(password)} allkeys allchannels +@all`,
-    // @connection alone would include CLIENT KILL and CLIENT PAUSE.
+    // @connection alone would include CLIENT KILL and CLIENT PAUSE. Stock clients send INFO when they connect.
     `user backend on #${hashPassword(backendPassword)} resetchannels ${CHANNELS} ` +
-      '+@connection +@transaction -@dangerous +publish +spublish +@stream +presence|count +presence|scan ' +
+      '+@connection +@transaction -@dangerous +info +publish +spublish +@stream +presence|count +presence|scan ' +
       '+token|revoke|sub +token|revoke|jti +token|revoke|channel ' +
       `(resetchannels ${EVENT_CHANNELS} +subscribe +psubscribe +unsubscribe +punsubscribe +@stream -xtrim)`,
     `user role:${ROLE} off resetchannels ` +

@@ -29,8 +29,7 @@ export function answerFile(reply: ReplyWriter, error: string | undefined): void 
 }
 
 /**
- * Answers a change of users: after it is in the ACL file, if `acl-autosave` asks for it and a role or a ceiling has changed.
- * Other users wait for ACL SAVE, as in Redis.
+ * Answers a change of users: after it is in the ACL file, if `acl-autosave` asks for it.
  *
  * @param changed Names of users.
  */
@@ -40,7 +39,7 @@ function answerSaved(
   answer: (reply: ReplyWriter) => void,
 ): void | Promise<Completion> {
   const { aclFile } = context.server
-  const saved = aclFile.autosaveCovers(changed) ? aclFile.autosave() : undefined
+  const saved = changed.length > 0 ? aclFile.autosave() : undefined
   if (saved === undefined) return answerReviewed(context, answer)
   return Promise.all([saved, untilReviewed(context)]).then(([error]) => ({ reply }) => {
     if (error === undefined) answer(reply)

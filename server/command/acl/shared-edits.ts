@@ -76,8 +76,9 @@ async function deleteSharedUsers(
   })
   if ('error' in result) return ({ reply }) => reply.error(result.error)
   const local = users.deleteUsers(names.filter((name) => sharedUsers.isLocal(name)))
-  const count = existing + ('deleted' in local ? local.deleted.length : 0)
-  return answer(server, result, (reply) => reply.integer(count))
+  const localCount = 'deleted' in local ? local.deleted.length : 0
+  const saved = localCount > 0 ? server.aclFile.autosave() : undefined
+  return answer(server, result, (reply) => reply.integer(existing + localCount), saved)
 }
 
 /**
@@ -158,10 +159,11 @@ async function answer(
   { sharedUsers, tokens }: Services,
   result: EditResult,
   write: (reply: ReplyWriter) => void,
+  saved?: Promise<string | undefined>,
 ): Promise<Completion> {
   if ('error' in result) return ({ reply }) => reply.error(result.error)
-  const { changes, outcome } = result
-  const fileError = outcome?.isHere ? await sharedUsers.savedWith(changes) : undefined
+  const { outcome } = result
+  const fileError = await (saved ?? (outcome?.isHere ? sharedUsers.saving : undefined))
   // The commit has not waited for users of this gateway alone, nor for an equal edit that came first.
   await tokens.reviews.settled()
   const error = outcome && unconfirmedError(outcome)

@@ -1,0 +1,36 @@
+import { RespcastError } from '../base/errors.ts'
+import type { Logger } from '../base/log.ts'
+import type { Settings } from '../config/settings.ts'
+import type { CommandCatalog } from './catalog.ts'
+import { configuredUsers, OPEN_DEFAULT } from './configured-users.ts'
+import { usersOfConfig, type AclFile } from './file.ts'
+import type { UserTable } from './users.ts'
+
+interface UserSources {
+  readonly aclFile: AclFile
+  readonly config: Settings
+  readonly log: Logger
+  readonly table: { readonly catalog: CommandCatalog }
+  readonly users: UserTable
+}
+
+/**
+ * Fills the user table at startup, from the ACL file or the `user` lines.
+ *
+ * @throws RespcastError `ERR_ACL_FILE`, `ERR_CONFIG`
+ */
+export function loadUsers({ aclFile, config, log, table, users }: UserSources): void {
+  if (config.text('aclfile') !== '') {
+    const error = aclFile.load()
+    if (error === OPEN_DEFAULT) throw new RespcastError('ERR_CONFIG', error)
+    if (error !== undefined) throw new RespcastError('ERR_ACL_FILE', `aclfile: ${error}`)
+    return
+  }
+  const lines = config.lines('user').map(([name = '', ...rules]) => ({ name, rules }))
+  const defined = usersOfConfig(table.catalog, lines, users.ruleOptions)
+  if ('error' in defined) throw new RespcastError('ERR_CONFIG', `user: ${defined.error}`)
+  const configured = configuredUsers(defined.users, users.builtInDefault, config)
+  if ('error' in configured) throw new RespcastError('ERR_CONFIG', configured.error)
+  users.replaceAll(configured.users)
+  for (const notice of defined.notices) log.info(notice)
+}
