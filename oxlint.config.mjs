@@ -15,6 +15,7 @@ const WHO = 'see the layers in docs/architecture.md'
 export const LAYERS = {
   base: ['node:fs', 'node:net', 'pino'],
   storage: ['node:crypto', 'node:fs', 'node:os', 'node:path'],
+  audit: ['node:fs', 'node:path'],
   resp: [],
   config: ['node:child_process', 'node:fs', 'node:os', 'node:path'],
   delivery: ['node:buffer'],

@@ -154,6 +154,7 @@ export class Core implements Services {
   readonly explainer: TokenExplainer
   readonly login: Login
   readonly audit: Pick<AuditLog, 'recent'>
+  readonly commandLog: Services['commandLog']
   readonly userEdits: UserEdits
   readonly sharedKills: SharedKills | undefined
   /** Revocations as gateways share them. */
@@ -294,6 +295,7 @@ export class Core implements Services {
     this.tokens = tokens.sessions
     this.explainer = tokens.explainer
     this.audit = tokens.audit
+    this.commandLog = tokens.commandLog
     this.sharedRevocations = tokens.shared
     this.#openRevocations = tokens.open
     const localStartMs = clock.wallMs()

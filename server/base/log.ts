@@ -211,6 +211,8 @@ export const PEER_LINES = {
     level: 'warn',
     text: 'publish hook added late: until now, token sessions on a RESP port could publish without it; call onPublish directly after registering the plugin',
   },
+  dataCommand: { level: 'info', text: 'data command' },
+  auditFailed: { level: 'warn', text: 'a command could not be written to its audit log' },
   clientClosed: { level: 'debug', text: 'client closed' },
 } as const satisfies Record<string, PeerLine>
 

@@ -107,3 +107,20 @@ export class InnerRequest implements Request {
     return new InnerRequest(this.#request.detach(), this.#from)
   }
 }
+
+/** Truncates a command's arguments for a log, in number and in length, and says how much is left out. */
+export function keptArguments(
+  count: number,
+  show: (index: number) => string,
+  limit: { readonly count: number; readonly bytes: number },
+): string[] {
+  const args: string[] = []
+  const most = count > limit.count ? limit.count - 1 : count
+  for (let i = 0; i < most; i++) {
+    const text = show(i)
+    const more = text.length - limit.bytes
+    args.push(more > 0 ? `${text.slice(0, limit.bytes)}... (${more} more bytes)` : text)
+  }
+  if (most < count) args.push(`... (${count - most} more arguments)`)
+  return args
+}

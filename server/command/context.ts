@@ -2,6 +2,7 @@ import type { AclFile } from '../acl/file.ts'
 import type { AclLog } from '../acl/log.ts'
 import type { SharedUsers } from '../acl/shared-users.ts'
 import type { UserTable } from '../acl/users.ts'
+import type { CommandLog } from '../audit/command-log.ts'
 import type { BrokerStatus } from '../broker/status.ts'
 import type { Client } from '../client/client.ts'
 import type { ClientTable } from '../client/clients.ts'
@@ -76,6 +77,9 @@ export interface CommandContext {
 /** The context of a read that may run for another gateway, where there is no client. */
 export type ReadContext = Pick<CommandContext, 'reply' | 'server' | 'inTransaction'>
 
+/** The context of {@link Behavior.warnings}. The client may be closed. */
+export type WarningContext = Pick<CommandContext, 'client' | 'server'>
+
 /** The parts of the core that commands use. */
 export interface Services extends Pick<ReadinessHost, 'admission' | 'authenticator'> {
   readonly clock: Clock
@@ -115,6 +119,7 @@ export interface Services extends Pick<ReadinessHost, 'admission' | 'authenticat
   readonly userEdits: UserEdits
   /** Revocations by administrators. */
   readonly audit: Pick<AuditLog, 'recent'>
+  readonly commandLog: Pick<CommandLog, 'append' | 'recent'>
   readonly counters: Counters
   readonly pause: Pause
   readonly monitors: MonitorFeed
@@ -163,6 +168,8 @@ export interface Behavior {
   readonly read?: Reader
   /** Reports whether a request has the form that `read` serves. Absent if every form does. */
   readonly isRead?: (server: Services, request: Request) => boolean
+  /** After an audited change: the ways in which it may fall short of what was meant, as byte strings without secrets. */
+  readonly warnings?: (context: WarningContext, request: Request) => readonly string[]
 }
 
 /** A command of this server's table, with its functions. */

@@ -22,6 +22,7 @@ import {
   unknownSubcommand,
   wrongArity,
 } from './error-texts.ts'
+import { Auditor, type EndAudit } from './guards/audit.ts'
 import { askHook, hookErrorInMulti, hookOf } from './guards/hook.ts'
 import { namesError } from './guards/names.ts'
 import { denialOf, permissionError } from './guards/permissions.ts'
@@ -83,6 +84,8 @@ export class Dispatcher {
   readonly #context: SharedContext
   readonly #stopwatch: Stopwatch
   readonly #reviews: Reviews
+  readonly #auditor: Auditor
+  #lastErrorCode = ''
   /** Errors of the current reply that are no longer charged to a command, since one has ended. */
   #chargedErrors = 0
   /** The reply of EXEC has grown beyond what the client's output may hold. */
@@ -98,7 +101,11 @@ export class Dispatcher {
     this.#services = services
     this.#stopwatch = new Stopwatch(services)
     this.#reviews = services.tokens.reviews
-    const countError = (code: string): void => services.counters.countError(code)
+    this.#auditor = new Auditor(services)
+    const countError = (code: string): void => {
+      this.#lastErrorCode = code
+      services.counters.countError(code)
+    }
     this.#reply = new ReplyWriter(countError)
     this.#context = new SharedContext(this.#reply, new ReplyWriter(countError), services, (queue) =>
       this.#runTransaction(queue),
@@ -389,6 +396,7 @@ export class Dispatcher {
     const { monitors } = this.#services
     context.command = command
     context.nextSlice = undefined
+    const endAudit = command.isAudited ? this.#auditor.begin(client, command, request) : undefined
     try {
       const error = command.channels && namesError(context, command, request)
       if (error === undefined) waiting = command.handler?.(context, request)
@@ -398,18 +406,19 @@ export class Dispatcher {
     } catch (error) {
       this.#answerFault(error, mark)
     }
-    if (waiting) return this.#resumeLater(command, request, waiting)
-    this.#count(command)
+    if (waiting) return this.#resumeLater(command, request, waiting, endAudit)
+    this.#count(command, endAudit)
     return undefined
   }
 
   /** Counts a call at its end, as Redis does: CONFIG RESETSTAT counts itself, and INFO does not yet. */
-  #count(command: Command<CommandSpec>): void {
+  #count(command: Command<CommandSpec>, endAudit: EndAudit | undefined): void {
     if (command.hasLargeReply) this.#isLargeReply = true
     this.#services.counters.commandsProcessed++
     command.calls++
     // Errors within EXEC are charged to the commands that failed, as in Redis.
     const errors = this.#reply.errorCount
+    endAudit?.(errors === this.#chargedErrors ? 'ok' : this.#lastErrorCode)
     if (errors === this.#chargedErrors) return
     command.failedCalls++
     this.#chargedErrors = errors
@@ -423,7 +432,9 @@ export class Dispatcher {
     command: Command<CommandSpec>,
     request: Request,
     waiting: Later<Completion>,
+    endAudit: EndAudit | undefined,
   ): Later<Completion> {
+    if (endAudit) this.#auditor.wait(this.#context.client, endAudit)
     const slice = this.#context.nextSlice
     return afterwards(waiting, (completion): Completion => (context) => {
       this.#context.command = command
@@ -434,8 +445,8 @@ export class Dispatcher {
           namesError(context, command, part))
         : undefined
       const next = error === undefined ? completion(context) : context.reply.error(error)
-      if (next) return this.#resumeLater(command, request, next)
-      this.#count(command)
+      if (next) return this.#resumeLater(command, request, next, endAudit)
+      this.#count(command, endAudit)
     })
   }
 

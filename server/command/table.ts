@@ -12,6 +12,9 @@ const LONGEST_NAME = 1_024
 /** Commands within commands that are looked into for secrets. Whatever lies deeper is redacted. */
 const DEEPEST_WRAPPING = 2
 
+/** Stands in for a secret argument. */
+export const REDACTED = '(redacted)'
+
 /** A command within another's arguments. */
 interface Inner<Spec extends TableSpec> {
   /** Undefined if this server has none of that name. */
@@ -31,6 +34,8 @@ export class Command<Spec extends TableSpec = TableSpec> {
   readonly publishes: boolean
   readonly channels: TableSpec['channels']
   readonly hasLargeReply: boolean
+  /** Every administrative command and every write is, unless its guards exempt it. */
+  readonly isAudited: boolean
   /** The client needs permission for a second command too. */
   readonly actsForAnother: boolean
   /** Its reply shows channel data, so its permissions count when it answers, not only when it starts. */
@@ -65,6 +70,8 @@ export class Command<Spec extends TableSpec = TableSpec> {
     this.publishes = spec.publishes !== undefined
     this.channels = spec.channels
     this.hasLargeReply = spec.replySize === 'large'
+    this.isAudited =
+      !spec.isUnaudited && (spec.flags.includes('admin') || spec.flags.includes('write'))
     this.actsForAnother = spec.reveals !== undefined || spec.wraps?.runs === true
     this.reads = this.actsForAnother || ['subscribe', 'pattern'].includes(spec.channels?.kind ?? '')
     this.table = table
@@ -103,7 +110,7 @@ export class Command<Spec extends TableSpec = TableSpec> {
 
   /** An argument as MONITOR and the slow log show it: secrets are redacted. */
   shown(request: Request, index: number): string {
-    return this.#isSecret(request, index, 0) ? '(redacted)' : request.text(index)
+    return this.#isSecret(request, index, 0) ? REDACTED : request.text(index)
   }
 
   /** The command that a request wraps, if it does. */

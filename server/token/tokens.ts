@@ -1,5 +1,6 @@
 import type { CommandCatalog } from '../acl/catalog.ts'
 import type { UserTable } from '../acl/users.ts'
+import { CommandLog } from '../audit/command-log.ts'
 import type { Broker } from '../broker/broker.ts'
 import type { ClientTable } from '../client/clients.ts'
 import type { Clock } from '../base/clock.ts'
@@ -58,6 +59,8 @@ export function createTokens(
   sessions: TokenSessions
   explainer: TokenExplainer
   audit: Pick<AuditLog, 'recent'>
+  /** It shares the directory lock with the revocations. */
+  commandLog: CommandLog
   /** The revocations as gateways share them. */
   shared: SharedRevocations
   /**
@@ -129,12 +132,14 @@ export function createTokens(
     },
   })
   clock.onSet(() => revocations.followClock())
-  const audit = new AuditLog({
+  const auditOptions = {
     path: auditPath,
     clock,
     confirm,
     maxBytes: () => config.memory('token-audit-max'),
-  })
+  }
+  const audit = new AuditLog(auditOptions)
+  const commandLog = new CommandLog(auditOptions)
   let opening = Promise.resolve()
   const sessions: TokenSessions = new TokenSessions({
     scheduler: server.scheduler,
@@ -150,6 +155,7 @@ export function createTokens(
     registry,
     revocations,
     audit,
+    commandLog,
     locks,
     filesOpened: () => opening,
   })
@@ -172,7 +178,7 @@ export function createTokens(
     const tookOver = locks.some((lock) => lock.tookOver)
     await revocations.open(mustBeWritable, readOnly, tookOver)
     sessions.revocation.followKeys()
-    if (mustBeWritable) await audit.open()
+    if (mustBeWritable) for (const each of [audit, commandLog]) await each.open()
   }
   const open = async (readOnly: boolean): Promise<void> => {
     // A worker locks its directory even without an issuer, so that a second server on the same `dir` fails at once.
@@ -196,7 +202,7 @@ export function createTokens(
   })
   config.afterChange(ISSUER_DIRECTIVES, logWarnings)
   const shared = new SharedRevocations(revocations, sessions.revocation)
-  return { authenticator, sessions, explainer, audit, shared, open }
+  return { authenticator, sessions, explainer, audit, commandLog, shared, open }
 }
 
 /**

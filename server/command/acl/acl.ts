@@ -17,10 +17,11 @@ import { InnerRequest, parseInteger, textsFrom } from '../arguments.ts'
 import { ADMIN, CONTAINER, helpOf } from '../container.ts'
 import type { CommandContext, Completion, ReadContext } from '../context.ts'
 import { wrongArity, NOT_AN_INTEGER, subcommandArity, type Refusal } from '../error-texts.ts'
-import { LISTING, PLAIN } from '../guards/description.ts'
+import { LISTING, PLAIN, QUERY } from '../guards/description.ts'
 import { writeBulks, writeField } from '../replies.ts'
 import type { CommandData } from '../spec.ts'
 import { answerFile } from './local-edits.ts'
+import { delUserWarnings, loadWarnings, PASSWORD_RULE, setUserWarnings } from './warnings.ts'
 
 /** Longest part of an unknown category's name that an error repeats, in bytes. */
 const SHOWN_BYTES = 128
@@ -49,6 +50,15 @@ function cat({ reply, server }: CommandContext, request: Request): void {
 
 function setUser(context: CommandContext, request: Request): void | Promise<Completion> {
   return context.server.userEdits.set(context, request.text(2), textsFrom(request, 3))
+}
+
+/** Rules for commands, keys and channels, selectors, and keywords. */
+const PUBLIC_RULE =
+  /^([-+~%&()]|(on|off|clearselectors|(reset|all|no)(pass|keys|channels|commands)?)\)?$)/i
+
+function mayBePassword(request: Request, index: number): boolean {
+  const word = request.text(index)
+  return index === 2 ? PASSWORD_RULE.test(word) : !PUBLIC_RULE.test(word)
 }
 
 function delUser(context: CommandContext, request: Request): void | Promise<Completion> {
@@ -220,9 +230,10 @@ export const acl: CommandData = {
       summary: 'Deletes users and closes their connections.',
       tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
       awaitsDisk: true,
-      guards: { ...PLAIN, secret: 2 },
+      guards: { ...PLAIN, secret: 2, auditSecret: () => false },
       refuseInMulti,
       handler: delUser,
+      warnings: delUserWarnings,
     },
     dryrun: {
       ...RESTRICTED,
@@ -235,7 +246,7 @@ export const acl: CommandData = {
         arg.string('arg', { optional: true, multiple: true }),
       ],
       summary: 'Checks whether a user can run a command, without running it.',
-      guards: { ...PLAIN, wraps: { at: () => 3 } },
+      guards: { ...QUERY, wraps: { at: () => 3 } },
       handler: dryRun,
     },
     genpass: {
@@ -278,6 +289,7 @@ export const acl: CommandData = {
       guards: PLAIN,
       refuseInMulti,
       handler: load,
+      warnings: loadWarnings,
     },
     log: {
       ...RESTRICTED,
@@ -288,7 +300,7 @@ export const acl: CommandData = {
       ],
       history: [['7.2.0', 'Added the entry ID and the creation and last-update timestamps.']],
       summary: 'Lists recent ACL denials and failed logins, or clears the log.',
-      guards: LISTING,
+      guards: { ...LISTING, isUnaudited: false },
       handler: log,
       read: listLog,
       isRead: (_server, request) => !isLogReset(request),
@@ -314,9 +326,10 @@ export const acl: CommandData = {
       summary: 'Creates a user, or modifies its rules.',
       tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
       awaitsDisk: true,
-      guards: { ...PLAIN, secret: 2 },
+      guards: { ...PLAIN, secret: 2, auditSecret: mayBePassword },
       refuseInMulti,
       handler: setUser,
+      warnings: setUserWarnings,
     },
     users: {
       ...RESTRICTED,

@@ -5,7 +5,7 @@ import { parseInteger } from '../arguments.ts'
 import { CONTAINER, helpOf } from '../container.ts'
 import type { CommandContext, Handler } from '../context.ts'
 import { CLUSTER_DISABLED, NOT_AN_INTEGER } from '../error-texts.ts'
-import { PLAIN } from '../guards/description.ts'
+import { PLAIN, QUERY } from '../guards/description.ts'
 import type { CommandData, CommandRecord } from '../spec.ts'
 import { clusterInfoText, nodesText, writeShards, writeSlots, type ClusterView } from './view.ts'
 
@@ -110,7 +110,7 @@ export const cluster: CommandData = {
       summary: 'Returns 0: there are no failure reports.',
       help: [],
       tips: ['nondeterministic_output'],
-      guards: PLAIN,
+      guards: QUERY,
       handler: aboutNode(({ reply }) => reply.integer(0)),
     },
     countkeysinslot: {
@@ -237,7 +237,7 @@ export const cluster: CommandData = {
       arguments: [arg.string('node-id')],
       summary: 'Returns an empty list: there are no replicas.',
       tips: ['nondeterministic_output'],
-      guards: PLAIN,
+      guards: QUERY,
       handler: noReplicas,
     },
     replicate: { ...REFUSED, arity: 3, syntax: '<node-id>', arguments: [arg.string('node-id')] },
@@ -289,7 +289,7 @@ export const cluster: CommandData = {
       summary: 'Alias of CLUSTER REPLICAS.',
       help: [],
       tips: ['nondeterministic_output'],
-      guards: PLAIN,
+      guards: QUERY,
       handler: noReplicas,
     },
     slots: {

@@ -2,11 +2,11 @@ import type { Client } from '../../client/client.ts'
 import type { Clock } from '../../base/clock.ts'
 import type { Settings } from '../../config/settings.ts'
 import type { Request } from '../../resp/request.ts'
+import { keptArguments } from '../arguments.ts'
 import type { Command } from '../table.ts'
 
 /** Most arguments of a command that are kept, and most bytes of each. */
-const KEPT_ARGUMENTS = 32
-const KEPT_BYTES = 128
+const KEPT = { count: 32, bytes: 128 }
 
 /** One slow command. */
 interface SlowLogEntry {
@@ -57,7 +57,7 @@ export class SlowLog {
         id: this.#nextId++,
         atSeconds: Math.floor(this.#clock.wallMs() / 1000),
         microseconds: Math.floor(microseconds),
-        args: keptArguments(command, request),
+        args: keptArguments(request.count, (index) => command.shown(request, index), KEPT),
         address: client.origin.address,
         clientName: client.name,
       })
@@ -73,16 +73,4 @@ export class SlowLog {
   reset(): void {
     this.#entries = []
   }
-}
-
-function keptArguments(command: Command, request: Request): string[] {
-  const args: string[] = []
-  const most = request.count > KEPT_ARGUMENTS ? KEPT_ARGUMENTS - 1 : request.count
-  for (let i = 0; i < most; i++) {
-    const text = command.shown(request, i)
-    const more = text.length - KEPT_BYTES
-    args.push(more > 0 ? `${text.slice(0, KEPT_BYTES)}... (${more} more bytes)` : text)
-  }
-  if (most < request.count) args.push(`... (${request.count - most} more arguments)`)
-  return args
 }

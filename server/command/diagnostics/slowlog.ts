@@ -4,7 +4,7 @@ import { parseInteger } from '../arguments.ts'
 import { ADMIN, CONTAINER, helpOf } from '../container.ts'
 import type { CommandContext } from '../context.ts'
 import { subcommandArity } from '../error-texts.ts'
-import { LISTING, PLAIN } from '../guards/description.ts'
+import { LISTING, PLAIN, QUERY } from '../guards/description.ts'
 import { writeBulks } from '../replies.ts'
 import type { CommandData } from '../spec.ts'
 
@@ -69,7 +69,7 @@ export const slowlog: CommandData = {
       summary: 'Counts the entries of the slow log.',
       help: ['Counts the entries.'],
       tips: ['request_policy:all_nodes', 'response_policy:agg_sum', 'nondeterministic_output'],
-      guards: PLAIN,
+      guards: QUERY,
       handler: ({ reply, server }) => reply.integer(server.slowLog.length),
     },
     reset: {

@@ -26,6 +26,10 @@ export interface Guards {
   readonly secret: number | ((request: Request, index: number) => boolean) | undefined
   /** `large`: the output grows with what the server holds. Such a command is paced, and counts against `reply-rate-per-user`. */
   readonly replySize: 'small' | 'large'
+  /** Exempts an administrative command from the audit log of commands: it changes nothing, or has its own log. */
+  readonly isUnaudited?: boolean
+  /** Replaces `secret` in the audit log, which has to say what changed. */
+  readonly auditSecret?: (request: Request, index: number) => boolean
   readonly wraps?: Wrapped
   /** It reveals what this command would reveal of the channel at a position, so the client needs permission for that too. */
   readonly reveals?: { readonly command: string; readonly channelAt: number }
@@ -34,8 +38,11 @@ export interface Guards {
 /** No channel, no secret, and a reply that is about as small as the request. */
 export const PLAIN: Guards = { channels: undefined, secret: undefined, replySize: 'small' }
 
-/** No channel and no secret, but a large reply. */
-export const LISTING: Guards = { ...PLAIN, replySize: 'large' }
+/** As {@link PLAIN}, for an administrative command that only reads. */
+export const QUERY: Guards = { ...PLAIN, isUnaudited: true }
+
+/** A read with no channel and no secret, but a large reply. */
+export const LISTING: Guards = { ...QUERY, replySize: 'large' }
 
 /** The arguments from `first` on are names to unsubscribe from or to count. They need no permission, and no limit applies. */
 export function unlimitedNames(first: number): Guards {

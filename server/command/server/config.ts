@@ -4,7 +4,7 @@ import { resetHookStatistics } from '../../stats/hooks.ts'
 import type { Request } from '../../resp/request.ts'
 import { textsFrom } from '../arguments.ts'
 import { ADMIN, CONTAINER, helpOf } from '../container.ts'
-import type { CommandContext, Completion } from '../context.ts'
+import type { CommandContext, Completion, WarningContext } from '../context.ts'
 import { SYNTAX_ERROR } from '../error-texts.ts'
 import { LISTING, PLAIN } from '../guards/description.ts'
 import { writeFields } from '../replies.ts'
@@ -26,6 +26,22 @@ function set(context: CommandContext, request: Request): void | Promise<Completi
   const error = server.config.set(pairs)
   if (error === undefined) return answerReviewed(context, (later) => later.ok())
   reply.error(`ERR ${error}`)
+}
+
+function setWarnings({ server }: WarningContext): string[] {
+  const { worker, config: settings } = server
+  if (worker)
+    return [
+      'The change is local to this worker, and will not survive a restart. Edit the configuration and send SIGHUP',
+    ]
+  const remedy =
+    settings.file === undefined ? 'add it to the flags or the environment' : 'run CONFIG REWRITE'
+  return [
+    ...(settings.text('upstream') === ''
+      ? []
+      : ['The change is local to this gateway. Repeat it at each gateway']),
+    `The change will not survive a restart. To keep it, ${remedy}`,
+  ]
 }
 
 function resetStat({ reply, server }: CommandContext): void {
@@ -100,6 +116,7 @@ export const config: CommandData = {
       tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
       guards: { ...PLAIN, secret: isSecretValue },
       handler: set,
+      warnings: setWarnings,
     },
     resetstat: {
       ...COMMON,

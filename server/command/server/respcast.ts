@@ -2,27 +2,24 @@ import * as arg from '../argument.ts'
 import { hasCommand } from '../../acl/user.ts'
 import { CLOSES } from '../../client/close.ts'
 import type { KnownNode, NodeRecord } from '../../control/membership/node.ts'
-import type { AuditEntry } from '../../token/revoke/audit.ts'
 import { checkRoleRules } from '../../token/grant/role-check.ts'
 import type { ReplyWriter } from '../../resp/reply-writer.ts'
 import type { Request } from '../../resp/request.ts'
-import { parseInteger, textsFrom, parseIdArgument } from '../arguments.ts'
+import { textsFrom, parseIdArgument } from '../arguments.ts'
 import { ADMIN, CONTAINER, helpOf, readOnly } from '../container.ts'
 import type { CommandContext, ReadContext } from '../context.ts'
+import { AUDIT } from '../diagnostics/audit.ts'
 import { authfailures } from '../diagnostics/auth-failures.ts'
 import { FLEET } from '../diagnostics/fleet.ts'
 import { FOLLOWERS } from '../diagnostics/followers.ts'
 import { INSPECTIONS } from '../diagnostics/inspect.ts'
 import { MESSAGES } from '../diagnostics/messages.ts'
 import { RULES } from '../diagnostics/rules.ts'
-import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../error-texts.ts'
-import { LISTING, PLAIN } from '../guards/description.ts'
+import { SYNTAX_ERROR } from '../error-texts.ts'
+import { LISTING, PLAIN, QUERY } from '../guards/description.ts'
 import { writeBulks, writeField, writeFields } from '../replies.ts'
 import type { CommandData } from '../spec.ts'
 import { ticket } from './ticket.ts'
-
-/** Number of entries that AUDIT answers without COUNT, as ACL LOG does. */
-const AUDIT_ENTRIES = 10
 
 /** RESPCAST PATTERNS: each pattern with the number of its subscribers. */
 function patterns({ reply, server }: ReadContext): void {
@@ -57,53 +54,6 @@ function subscriptions({ reply, server }: ReadContext, request: Request): void {
     const names = client.subscriptions.names(space)
     reply.bulk(title)
     writeFields(reply, [...names])
-  }
-}
-
-/** RESPCAST AUDIT [COUNT n] [SINCE ms]: revocations with their authors, newest first. */
-function audit({ reply, server }: ReadContext, request: Request): void {
-  let count = AUDIT_ENTRIES
-  let sinceMs = 0
-  for (let at = 2; at < request.count; at += 2) {
-    const option = request.text(at).toLowerCase()
-    if ((option !== 'count' && option !== 'since') || at + 1 >= request.count) {
-      reply.error(SYNTAX_ERROR)
-      return
-    }
-    const value = parseInteger(request.text(at + 1))
-    if (value === undefined || value < (option === 'count' ? 1 : 0)) {
-      reply.error(NOT_AN_INTEGER)
-      return
-    }
-    if (option === 'count') count = value
-    else sinceMs = value
-  }
-  const entries = server.audit.recent(count, sinceMs)
-  reply.array(entries.length)
-  for (const entry of entries) writeEntry(reply, entry)
-}
-
-function writeEntry(reply: ReplyWriter, entry: AuditEntry): void {
-  const fields = Object.entries({
-    at: entry.atMs,
-    action: entry.action,
-    by: entry.by,
-    address: entry.address,
-    node: entry.node ?? '',
-    id: entry.id,
-    kind: entry.kind,
-    target: entry.target,
-    options: entry.options,
-    reason: entry.reason,
-    message: entry.message,
-    hit: entry.hit,
-    durable: entry.durable ? 1 : 0,
-  })
-  reply.map(fields.length)
-  for (const [name, value] of fields) {
-    reply.bulk(name)
-    if (typeof value === 'number') reply.integer(value)
-    else reply.utf8(value)
   }
 }
 
@@ -230,20 +180,7 @@ export const respcast: CommandData = {
   since: '0.1.0',
   summary: 'A container for Respcast-specific commands.',
   subcommands: {
-    audit: {
-      ...COMMON,
-      arity: -2,
-      syntax: '[COUNT <count>] [SINCE <unix-time-milliseconds>]',
-      arguments: [
-        arg.integer('count', { token: 'COUNT', optional: true }),
-        arg.integer('unix-time-milliseconds', { token: 'SINCE', optional: true }),
-      ],
-      summary: 'Lists who revoked what, when and why.',
-      help: ['Lists who revoked what, when and why, newest first.'],
-      complexity: 'O(N) with N the number of entries kept in memory.',
-      guards: LISTING,
-      ...readOnly(audit),
-    },
+    audit: AUDIT,
     authfailures,
     check: {
       ...COMMON,
@@ -252,7 +189,7 @@ export const respcast: CommandData = {
       arguments: [arg.string('rule', { multiple: true })],
       summary: 'Validates the rules of a role without storing them.',
       complexity: 'O(N) with N the number of rules.',
-      guards: { ...PLAIN, secret: 2 },
+      guards: { ...QUERY, secret: 2 },
       handler: check,
     },
     drain: {

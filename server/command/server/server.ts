@@ -6,7 +6,7 @@ import { ADMIN, CONTAINER, helpOf } from '../container.ts'
 import { invalidateAll } from '../client/tracking.ts'
 import type { CommandContext } from '../context.ts'
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../error-texts.ts'
-import { PLAIN } from '../guards/description.ts'
+import { PLAIN, QUERY } from '../guards/description.ts'
 import type { CommandData, CommandRecord } from '../spec.ts'
 import { Transaction } from '../transaction.ts'
 import { errorLine, type ErrorLine } from '../../resp/reply-writer.ts'
@@ -241,7 +241,7 @@ export const SERVER_COMMANDS = {
         summary: 'Returns an empty list: there are no modules.',
         complexity: 'O(1)',
         tips: ['nondeterministic_output_order'],
-        guards: PLAIN,
+        guards: QUERY,
         handler: ({ reply }) => reply.array(0),
       },
       load: {

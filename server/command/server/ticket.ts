@@ -39,6 +39,7 @@ export const ticket: CommandData = {
   arguments: [arg.oneOf('action', [arg.word('ISSUE'), arg.string('ticket', { token: 'REVOKE' })])],
   summary: 'Issues or revokes a session ticket for the console.',
   complexity: 'O(N) with N the number of tickets.',
-  guards: { ...PLAIN, secret: 2 },
+  // Tickets are part of a login.
+  guards: { ...PLAIN, secret: 2, isUnaudited: true },
   handler: run,
 }

@@ -307,7 +307,8 @@ export const token: CommandData = {
       summary: 'Removes a revocation. Closed sessions are not restored.',
       help: ['Removes a revocation.'],
       complexity: 'O(1)',
-      guards: PLAIN,
+      // Revocations have their own audit log.
+      guards: { ...PLAIN, isUnaudited: true },
       handler: unrevoke,
     },
     revocations: {

@@ -93,9 +93,7 @@ export class Enforcement {
   /** The problems that `/readyz` reports; empty if there are none. */
   get problems(): readonly string[] {
     const ofLocks = this.#parts.locks.map(({ problem }) => problem)
-    return [...ofLocks, this.#table.problem, this.#parts.audit.problem].filter(
-      (one) => one !== undefined,
-    )
+    return [...ofLocks, this.#table.problem, this.#auditProblem].filter((one) => one !== undefined)
   }
 
   /** The logs that cannot be written; a folder that another process has taken over holds neither. */
@@ -103,8 +101,12 @@ export class Enforcement {
     const isLost = this.#parts.locks.some(({ problem }) => problem !== undefined)
     return {
       revocations: isLost || this.#table.problem !== undefined,
-      audit: isLost || this.#parts.audit.problem !== undefined,
+      audit: isLost || this.#auditProblem !== undefined,
     }
+  }
+
+  get #auditProblem(): string | undefined {
+    return this.#parts.audit.problem ?? this.#parts.commandLog.problem
   }
 
   /** Parses the words after `TOKEN REVOKE`. */

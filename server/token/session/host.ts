@@ -8,6 +8,7 @@ import type { Logger } from '../../base/log.ts'
 import type { Registry } from '../../pubsub/registry.ts'
 import type { DirectoryLock } from '../../storage/directory-lock.ts'
 import type { Scheduler } from '../../base/scheduler.ts'
+import type { CommandLog } from '../../audit/command-log.ts'
 import type { AuditLog } from '../revoke/audit.ts'
 import type { RevocationTable } from '../revoke/table.ts'
 import type { TokenAuthenticator } from './authenticator.ts'
@@ -26,6 +27,7 @@ export interface SessionHost {
   readonly catalog: CommandCatalog
   readonly revocations: RevocationTable
   readonly audit: AuditLog
+  readonly commandLog: CommandLog
   /** Of the folders of revocations. */
   readonly locks: readonly DirectoryLock[]
   /** Settles when the files are no longer being opened for a first issuer that was added at runtime. */

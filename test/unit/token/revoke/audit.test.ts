@@ -2,11 +2,8 @@ import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:f
 import * as nodeFiles from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
-import {
-  AuditLog,
-  type AuditEntry,
-  type AuditFiles,
-} from '../../../../server/token/revoke/audit.ts'
+import type { AuditFiles } from '../../../../server/audit/file.ts'
+import { AuditLog, type AuditEntry } from '../../../../server/token/revoke/audit.ts'
 import { FakeClock } from '../../../support/fake-clock.ts'
 import { folderWith } from '../../../support/folder.ts'
 
