@@ -12,6 +12,7 @@ import {
   EXPLANATION_FIELDS,
   type Explanation,
   type TokenReview,
+  FIX_FIELDS,
 } from '../token/explain/explain.ts'
 import type { Question } from '../token/explain/fix.ts'
 import { questionAbout } from '../token/explain/question.ts'
@@ -208,9 +209,13 @@ export function questionOf(core: Core, words: readonly string[]): Question | str
 /** An explanation for people: one line for each field that applies. */
 export function explanationText(explanation: Explanation): string {
   const lines = [['allowed', explanation.allowed ? 'yes' : 'no']]
-  for (const field of EXPLANATION_FIELDS) {
+  const fields = EXPLANATION_FIELDS.flatMap((field) =>
+    field === 'fix' ? [field, ...FIX_FIELDS] : [field],
+  )
+  for (const field of fields) {
     const value = explanation[field]
-    if (value !== undefined) lines.push([field, fromByteString(value)])
+    const label = field.endsWith('-admits') ? '  admits' : field
+    if (value !== undefined) lines.push([label, fromByteString(value)])
   }
   return lines.map(([name = '', value = '']) => `${name.padEnd(10)} ${value}\n`).join('')
 }

@@ -1,5 +1,10 @@
 import { authorize } from '../../acl/authorize.ts'
-import { EXPLANATION_FIELDS, verdictOf, type Explanation } from '../../token/explain/explain.ts'
+import {
+  EXPLANATION_FIELDS,
+  verdictOf,
+  type Explanation,
+  FIX_FIELDS,
+} from '../../token/explain/explain.ts'
 import {
   FIX_FOR_EVENTS,
   isHiddenEvent,
@@ -104,9 +109,10 @@ function questionAt(
 }
 
 function writeExplanation(reply: ReplyWriter, explanation: Explanation): void {
-  reply.map(EXPLANATION_FIELDS.length + 1)
+  const fields = [...EXPLANATION_FIELDS, ...FIX_FIELDS.filter((field) => explanation[field])]
+  reply.map(fields.length + 1)
   writeField(reply, 'allowed', explanation.allowed ? 1 : 0)
-  for (const field of EXPLANATION_FIELDS) {
+  for (const field of fields) {
     writeField(reply, field, explanation[field])
   }
 }

@@ -26,17 +26,19 @@ import {
   fixForDeny,
   fixForGrant,
   fixForOff,
+  fixForRevocation,
   fixForRoles,
   FIX_FOR_EVENTS,
   FIX_FOR_FAULT,
   isHiddenEvent,
   isUnusable,
   type ExplainedGrant,
+  type Fix,
   type Question,
 } from './fix.ts'
 
 /** The answer of TOKEN EXPLAIN. Texts are byte strings; a field that does not apply is undefined. */
-export interface Explanation {
+export interface Explanation extends Omit<Fix, 'fix'> {
   readonly allowed: boolean
   /** The user that the token is compiled into. */
   readonly user: string | undefined
@@ -79,6 +81,13 @@ export const EXPLANATION_FIELDS = [
   'key',
   'hook',
 ] as const satisfies readonly (keyof Explanation)[]
+
+/** The fields that follow those, and only where they apply. */
+export const FIX_FIELDS = [
+  'fix-admits',
+  'wider-fix',
+  'wider-fix-admits',
+] as const satisfies readonly (keyof Fix)[]
 
 /** An explanation in which no field applies. */
 const UNEXPLAINED: Explanation = {
@@ -125,10 +134,10 @@ function explain(subject: ExplainedGrant, question: Question | undefined): Expla
   const bounds = joined(ceilings.map(({ name }) => name))
   if (revocation !== undefined) return { ...known, ...revocationOf(revocation) }
   const off = subject.isLive ? undefined : ceilings.find(({ enabled }) => !enabled)
-  if (off !== undefined) return { ...known, ceiling: off.name, fix: fixForOff(off) }
+  if (off !== undefined) return { ...known, ceiling: off.name, ...fixForOff(off) }
   if (question === undefined) {
     const role = joined(grant.roles)
-    return { ...known, allowed: true, role, ceiling: bounds, fix: fixForRoles(subject) }
+    return { ...known, allowed: true, role, ceiling: bounds, ...fixForRoles(subject) }
   }
   const denial = authorize(identity, subject.overlay, question.entry, question.request)
   if (denial) return { ...known, ...reasonOf(denial, subject, question) }
@@ -149,9 +158,9 @@ function reasonOf(
 ): Partial<Explanation> {
   switch (denial.by) {
     case 'ceiling':
-      return { ceiling: denial.ceiling.name, fix: fixForCeiling(denial.ceiling, question) }
+      return { ceiling: denial.ceiling.name, ...fixForCeiling(denial.ceiling, question) }
     case 'user':
-      return { fix: fixForGrant(subject, question) }
+      return fixForGrant(subject, question)
     case 'deny': {
       if (isHiddenEvent(denial)) {
         return { rule: 'notify-events', source: 'default', fix: FIX_FOR_EVENTS }
@@ -202,12 +211,10 @@ function joined(names: readonly string[]): string | undefined {
 /** The fields that tell which revocation refuses. */
 function revocationOf(revocation: Revocation | undefined): Partial<Explanation> {
   if (revocation === undefined) return {}
-  const { id, kind, target, beforeMs } = revocation
-  const lift = `TOKEN UNREVOKE ${id}`
-  const isRenewable = kind === 'channel' && beforeMs !== undefined
+  const { id, kind, target } = revocation
   return {
     revocation: `${id} ${kind.toUpperCase()} ${target}`.trimEnd(),
-    fix: isRenewable ? `issue a token with an 'iat' after ${beforeMs / 1000}, or ${lift}` : lift,
+    ...fixForRevocation(revocation),
   }
 }
 

@@ -11,7 +11,7 @@ import {
   type Identity,
 } from '../../acl/authorize.ts'
 import type { CatalogEntry, CommandCatalog } from '../../acl/catalog.ts'
-import { hasCommand, type User } from '../../acl/user.ts'
+import { hasCommand, isTokenUserName, type User } from '../../acl/user.ts'
 import type { Overlay } from '../../pubsub/subscriber.ts'
 import { ArgumentList, type Request } from '../../resp/request.ts'
 import type { CompiledGrant, SourcedSelector } from '../grant/grants.ts'
@@ -91,13 +91,47 @@ export function isHiddenEvent({ by, object }: Denial): boolean {
   return by === 'deny' && object.startsWith(EVENT_PREFIX)
 }
 
+/** The narrowest change that would allow something, and a wider one. Each says whom it admits, unless that is only this user. */
+export interface Fix {
+  readonly fix: string
+  readonly 'fix-admits'?: string
+  readonly 'wider-fix'?: string
+  readonly 'wider-fix-admits'?: string
+}
+
 /** The fix where a ceiling is off, so that no token logs in under it. */
-export function fixForOff(ceiling: User): string {
-  return `ACL SETUSER ${ceiling.name} on`
+export function fixForOff(ceiling: User): Fix {
+  return ceilingFix(ceiling, 'on')
+}
+
+function ceilingFix({ name }: User, rules: string): Fix {
+  const fix = `ACL SETUSER ${name} ${rules}`
+  if (isTokenUserName(name)) return { fix }
+  return { fix, 'fix-admits': `every token under the ceiling ${name}, as far as its own grants go` }
+}
+
+/** The fix where a revocation denies a token or a channel. Lifting it restores everything that it covers. */
+export function fixForRevocation({ id, kind, target, scope, beforeMs }: Revocation): Fix {
+  const lift = `TOKEN UNREVOKE ${id}`
+  const holder = kind === 'channel' ? scope : { kind, name: target }
+  const admits =
+    holder === undefined || holder.kind === 'all'
+      ? 'every token that it revoked'
+      : `every token with the ${holder.kind} ${holder.name} that it revoked`
+  if (beforeMs !== undefined) {
+    return {
+      fix: `issue a token with an 'iat' after ${beforeMs / 1000}`,
+      'wider-fix': lift,
+      'wider-fix-admits': admits,
+    }
+  }
+  return holder?.kind === 'sub' || kind === 'jti'
+    ? { fix: lift }
+    : { fix: lift, 'fix-admits': admits }
 }
 
 /** The fix where a ceiling refuses a command: the rules that its root permissions lack. */
-export function fixForCeiling(ceiling: User, { entry, request }: Question): string {
+export function fixForCeiling(ceiling: User, { entry, request }: Question): Fix {
   const root = ceiling.selectors[0]
   const isPattern = entry.channels?.kind === 'pattern'
   const lacking = channelsOf(entry, request).filter(
@@ -109,7 +143,7 @@ export function fixForCeiling(ceiling: User, { entry, request }: Question): stri
     ...(partsOf(entry, request).every((part) => allowsCommand(root, entry, part)) ? [] : [command]),
     ...channelRules(lacking, entry),
   ]
-  return `ACL SETUSER ${ceiling.name} ${rules.join(' ')}`
+  return ceilingFix(ceiling, rules.join(' '))
 }
 
 /** The fix where the token itself denies a channel. */
@@ -118,15 +152,19 @@ export function fixForDeny(pattern: string): string {
 }
 
 /** The fix for the first role that a token names and that gives it nothing, else for the first omitted rule; undefined if there is none. */
-export function fixForRoles({ grant, findUser, omissions }: ExplainedGrant): string | undefined {
+export function fixForRoles({ grant, findUser, omissions }: ExplainedGrant): Fix | undefined {
   for (const role of grant.roles) {
-    if (!mayNameRole(grant.token.issuer, role)) return boundLine(grant, role)
+    const admits = { 'fix-admits': holdersOf(role) }
+    if (!mayNameRole(grant.token.issuer, role)) return { fix: boundLine(grant, role), ...admits }
     if (findUser(`role:${role}`) === undefined) {
-      return `ACL SETUSER role:${role} off resetchannels <rules>: the role does not exist`
+      return {
+        fix: `ACL SETUSER role:${role} off resetchannels <rules>: the role does not exist`,
+        ...admits,
+      }
     }
   }
   const omission = omissions.find(isUnusable) ?? omissions[0]
-  return omission && describeOmission(omission)
+  return omission && { fix: describeOmission(omission) }
 }
 
 /** The token has a value for the rule. A missing claim is often intended. */
@@ -135,15 +173,17 @@ export function isUnusable({ cause }: Omission): boolean {
 }
 
 /** The fix where nothing that a token has allows a command. */
-export function fixForGrant(subject: ExplainedGrant, { entry, request }: Question): string {
+export function fixForGrant(subject: ExplainedGrant, { entry, request }: Question): Fix {
   const { grant } = subject
-  if (!CHANNEL_COMMANDS.includes(entry.name)) return `none: tokens cannot be granted ${entry.name}`
+  if (!CHANNEL_COMMANDS.includes(entry.name))
+    return { fix: `none: tokens cannot be granted ${entry.name}` }
   const names = channelsOf(entry, request)
   const missing = names.filter((name) => {
     const alone = ArgumentList.of(...entry.name.split('|'), name)
     return allowingSelector(grant.user.selectors, entry, alone) === undefined
   })
-  if (names.length > 1 && missing.length === 0) return 'send a separate command for each channel'
+  if (names.length > 1 && missing.length === 0)
+    return { fix: 'send a separate command for each channel' }
 
   const lacking = missing.length === 0 ? names : missing
   const bound = subject
@@ -157,24 +197,44 @@ export function fixForGrant(subject: ExplainedGrant, { entry, request }: Questio
           allowsChannel(selector, name, entry.channels?.kind === 'pattern', false),
         ),
     )
-  if (bound?.role !== undefined) return boundLine(grant, bound.role)
+  const isByGroup = grant.token.issuer.format.kind === 'groups'
+  const narrowest: Fix = {
+    fix: claimLine(grant, entry, lacking),
+    ...(isByGroup && { 'fix-admits': 'every token with that group' }),
+  }
+  const withRole = (role: string, line: string): Fix => ({
+    ...narrowest,
+    'wider-fix': line,
+    'wider-fix-admits': holdersOf(role),
+  })
+  if (bound?.role !== undefined) return withRole(bound.role, boundLine(grant, bound.role))
 
   const omission = subject.omissions.find(
     (one) => isUnusable(one) && lacking.some((name) => couldMatch(one, name)),
   )
-  if (omission !== undefined) return describeOmission(omission)
+  if (omission !== undefined) return { fix: describeOmission(omission) }
 
   const extra = extraRuleOf(entry)
   const widened = extra && widenedLine(subject, extra, lacking)
-  if (widened !== undefined) return widened
+  if (widened) return withRole(widened.role, widened.line)
 
   const named = grant.roles.filter((role) => mayNameRole(grant.token.issuer, role))
   const stored = named.find((role) => subject.findUser(`role:${role}`) !== undefined)
   const role = stored ?? named[0]
-  if (role === undefined) return claimLine(grant, entry, lacking)
-  const rules = [...commandRulesOf(entry), ...channelRules(lacking, entry)]
+  if (role === undefined) return narrowest
   const start = `ACL SETUSER role:${role}${stored === undefined ? ' off resetchannels' : ''}`
-  return `${start} (resetchannels ${rules.join(' ')})`
+  return withRole(role, `${start} (resetchannels ${roleRules(entry, lacking)})`)
+}
+
+function holdersOf(role: string): string {
+  return `every token with the role ${role}`
+}
+
+/** The rules by which a role allows a command. A single brace would begin a placeholder. */
+function roleRules(entry: CatalogEntry, names: readonly string[]): string {
+  return [...commandRulesOf(entry), ...channelRules(names, entry)]
+    .join(' ')
+    .replaceAll(/[{}]/g, '$&$&')
 }
 
 /** The rule that a role needs next to `+subscribe` for a history or presence command. */
@@ -201,7 +261,7 @@ function widenedLine(
   { catalog, findUser, sources }: ExplainedGrant,
   rule: string,
   names: readonly string[],
-): string | undefined {
+): { readonly role: string; readonly line: string } | undefined {
   const id = catalog.lookup('subscribe')?.id
   if (id === undefined) return undefined
   const subscribing = sources.filter(({ selector }) => hasCommand(selector, id))
@@ -215,12 +275,13 @@ function widenedLine(
       ),
   )?.role
   const stored = role === undefined ? undefined : findUser(`role:${role}`)
-  if (stored === undefined) return undefined
+  if (role === undefined || stored === undefined) return undefined
   const selectors = stored.selectors.filter((selector) => hasCommand(selector, id))
   const channels = selectors.some(({ allChannels }) => allChannels)
     ? ['&*']
     : selectors.flatMap((selector) => selector.channels.map(({ pattern }) => `&${pattern}`))
-  return `ACL SETUSER ${stored.name} (resetchannels ${[rule, ...new Set(channels)].join(' ')})`
+  const rules = [rule, ...new Set(channels)].join(' ')
+  return { role, line: `ACL SETUSER ${stored.name} (resetchannels ${rules})` }
 }
 
 /**
@@ -271,7 +332,7 @@ function claimLine(grant: CompiledGrant, entry: CatalogEntry, names: readonly st
   const { format, claim, alias } = grant.token.issuer
   const isPresence = PRESENCE_COMMANDS.includes(entry.name)
   if (isPresence && format.kind !== 'respcast' && format.kind !== 'groups') {
-    return `issue a token with a role that has ${[PRESENCE_RULE, ...channelRules(names, entry)].join(' ')}`
+    return `issue a token with a role that has ${roleRules(entry, names)}`
   }
   const direction = entry.channels?.kind === 'publish' ? 'publish' : 'subscribe'
   const action = isPresence ? 'presence' : direction
