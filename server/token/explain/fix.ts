@@ -114,19 +114,14 @@ function ceilingFix({ name }: User, rules: string): Fix {
 export function fixForRevocation({ id, kind, target, scope, beforeMs }: Revocation): Fix {
   const lift = `TOKEN UNREVOKE ${id}`
   const holder = kind === 'channel' ? scope : { kind, name: target }
-  const admits =
-    holder === undefined || holder.kind === 'all'
-      ? 'every token that it revoked'
-      : `every token with the ${holder.kind} ${holder.name} that it revoked`
-  if (beforeMs !== undefined) {
-    return {
-      fix: `issue a token with an 'iat' after ${beforeMs / 1000}`,
-      'wider-fix': lift,
-      'wider-fix-admits': admits,
-    }
+  const renewal = beforeMs && `issue a token with an 'iat' after ${beforeMs / 1000}`
+  if (holder?.kind === 'sub' || kind === 'jti') {
+    return { fix: renewal && kind === 'channel' ? `${renewal}, or ${lift}` : lift }
   }
-  return holder?.kind === 'sub' || kind === 'jti'
-    ? { fix: lift }
+  const among = holder && holder.kind !== 'all' ? ` with the ${holder.kind} ${holder.name}` : ''
+  const admits = `every token${among} that the revocation covers`
+  return renewal
+    ? { fix: renewal, 'wider-fix': lift, 'wider-fix-admits': admits }
     : { fix: lift, 'fix-admits': admits }
 }
 

@@ -114,7 +114,7 @@ describe('respcast token', () => {
     expect(denied.code).toBe(1)
     expect(denied.output).toMatch(/^allowed {4}no\n/)
     expect(denied.output).toContain(
-      'fix        ACL SETUSER role:member (resetchannels +subscribe +psubscribe +ssubscribe &room:7)\n',
+      'fix        issue a token with {"respcast":{"subscribe":["room:7"]}}\nwider-fix  ACL SETUSER role:member (resetchannels +subscribe +psubscribe +ssubscribe &room:7)\n',
     )
     const other = await token(dir, ['explain', text, FILE, '--jwt-audience', 'else'])
     expect(other).toMatchObject({ code: 1, errors: '' })

@@ -118,11 +118,11 @@ describe('TOKEN EXPLAIN', () => {
     expect(await ask(client, 'TOKEN', 'WHY', 'subscribe', 'news:1')).toBe('ok')
   })
 
-  test('the fix, carried out as it stands, fixes it', async () => {
+  test('the wider fix, carried out as it stands, fixes it', async () => {
     const { server, admin } = await started()
     const client = await open.session(server, '42', { roles: ['member'] })
     const line = ['SUBSCRIBE', 'a*b', '[x]']
-    const { fix } = (await ask(
+    const { 'wider-fix': fix } = (await ask(
       admin,
       'TOKEN',
       'EXPLAIN',
@@ -130,7 +130,7 @@ describe('TOKEN EXPLAIN', () => {
       await idOf(client),
       ...line,
     )) as {
-      fix: string
+      'wider-fix': string
     }
     await admin.assertReply(fix.split(' '), '+OK\r\n')
     await client.takeExactly(GRANTED)

@@ -83,6 +83,6 @@ describe('a rule that a token cannot fill', () => {
         )
       ).fix
     expect(await fixFor('user:f:1:ann')).toContain('&user:{sub} of role:r is omitted')
-    expect(await fixFor('news')).toContain('ACL SETUSER role:r')
+    expect(await fixFor('news')).toBe('issue a token with {"respcast":{"subscribe":["news"]}}')
   })
 })

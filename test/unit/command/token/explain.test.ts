@@ -71,7 +71,9 @@ describe('TOKEN EXPLAIN', () => {
     const { admin, explain } = session(MEMBER)
     const selector = '(resetchannels +@stream &room:{sub}:* &room:all)'
     const line = 'XSUBSCRIBE STREAMS room:42:a room:all $ $'
-    expect(explain(line)).toContain(`fix ACL SETUSER role:member ${selector} kid`)
+    expect(explain(line)).toContain(
+      `wider-fix ACL SETUSER role:member ${selector} wider-fix-admits every token with the role member`,
+    )
     expect(admin.send('ACL', 'SETUSER', 'role:member', selector)).toEqual(['OK'])
     expect(explain(line)).toMatch(/^allowed 1 /)
   })
@@ -132,7 +134,9 @@ describe('presence', () => {
     ['PRESENCE SET room:9 away', '(resetchannels +presence &room:9)'],
   ])('TOKEN EXPLAIN gives a fix that allows %s', (line, selector) => {
     const { admin, explain } = session(MEMBER)
-    expect(explain(line)).toContain(`fix ACL SETUSER role:member ${selector} kid`)
+    expect(explain(line)).toContain(
+      `wider-fix ACL SETUSER role:member ${selector} wider-fix-admits every token with the role member`,
+    )
     admin.send('ACL', 'SETUSER', 'role:member', selector)
     expect(explain(line)).toMatch(/^allowed 1 /)
   })
@@ -223,7 +227,9 @@ describe('XPUBLISH and XREAD', () => {
     const channel = line === XREAD ? 'room:2' : 'room:1'
     const verdict = (): string => why(line.replace(/ .*/, ''), channel)
     expect(verdict()).toMatch(ceiling === '' ? /\bcommand\b/ : /\bceiling\b/)
-    expect(explain(line)).toContain(`fix ACL SETUSER ${fix} kid`)
+    expect(explain(line)).toContain(
+      `fix ACL SETUSER ${fix} ${ceiling === '' ? 'wider-fix-admits' : 'kid'}`,
+    )
     expect(admin.send('ACL', 'SETUSER', ...fix.split(' '))).toEqual(['OK'])
     expect(explain(line)).toMatch(/^allowed 1 /)
     expect(verdict()).toContain('$2\r\nok\r\n')

@@ -151,7 +151,7 @@ describe('what a token may not do is explained with a fix that fixes it', () => 
     const { ask, roles } = explaining()
     roles.set('role:r', userOf('role:r', '(resetchannels +subscribe &other)'))
     const text = tokenFor({ roles: ['r'] })
-    const { fix } = await ask(text, 'PUBLISH a*b')
+    const { 'wider-fix': fix } = await ask(text, 'PUBLISH a*b')
     expect(fix).toBe('ACL SETUSER role:r (resetchannels +publish +spublish &a\\*b)')
     roles.set(
       'role:r',
@@ -167,7 +167,8 @@ describe('what a token may not do is explained with a fix that fixes it', () => 
   test('by making the role that it names', async () => {
     const { ask } = explaining()
     expect(await ask(tokenFor({ roles: ['new'] }), 'SUBSCRIBE a')).toMatchObject({
-      fix: 'ACL SETUSER role:new off resetchannels (resetchannels +subscribe +psubscribe +ssubscribe &a)',
+      'wider-fix':
+        'ACL SETUSER role:new off resetchannels (resetchannels +subscribe +psubscribe +ssubscribe &a)',
     })
   })
 
@@ -175,7 +176,8 @@ describe('what a token may not do is explained with a fix that fixes it', () => 
     const { ask, roles } = explaining()
     roles.set('role:r', userOf('role:r', '+subscribe &a'))
     expect(await ask(tokenFor({ roles: ['r'] }), 'SUBSCRIBE a b c')).toMatchObject({
-      fix: 'ACL SETUSER role:r (resetchannels +subscribe +psubscribe +ssubscribe &b &c)',
+      fix: 'issue a token with {"respcast":{"subscribe":["b","c"]}}',
+      'wider-fix': 'ACL SETUSER role:r (resetchannels +subscribe +psubscribe +ssubscribe &b &c)',
     })
   })
 

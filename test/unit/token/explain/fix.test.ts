@@ -92,45 +92,51 @@ function carryOut(fix: string, users: Map<string, User>, said: Said): boolean {
   return true
 }
 
-test('an explanation agrees with the check, and its fixes, carried out one by one, lead to what was asked', async () => {
-  await fc.assert(
-    fc.asyncProperty(claims, rules, ceiling, command, async (asked, role, bound, line) => {
-      const { authenticator, roles: users, clock } = testAuthenticator()
-      const revocations = new RevocationTable({ scheduler: testScheduler(), clock })
-      const explainer = new TokenExplainer({
-        catalog: CATALOG,
-        authenticator,
-        findUser: (userName) => users.get(userName),
-        grantOf: () => undefined,
-        revocations,
-      })
-      if (role !== undefined) users.set('role:r', userOf('role:r', role))
-      if (bound !== undefined) users.set('jwt:42', userOf('jwt:42', bound))
-      const said: Said = { ...asked }
-      for (let steps = 0; ; steps++) {
-        expect(steps, 'fixes come to an end').toBeLessThan(10)
-        const token = tokenFor(said)
-        const explanation = await explainer.explainToken(token, question(line))
-        const result = await authenticator.authenticate(token)
-        if ('refused' in result) throw new Error(result.refused.detail)
-        const grant = result.ok
-        const identity = authenticator.grants.identityOf(grant)
-        const mayLogIn = identity.ceilings.every(({ enabled }) => enabled)
-        const overlay = new TokenOverlay(grant, revocations.channels)
-        const { entry, request } = question(line)
-        const denial = authorize(identity, overlay, entry, request)
-        expect(explanation.allowed).toBe(mayLogIn && denial === undefined)
-        if (explanation.allowed) {
-          expect(explanation.fix).toBeUndefined()
-          expect(explanation.rule).toBeDefined()
-          return
+test.each(['fix', 'wider-fix'] as const)(
+  'an explanation agrees with the check, and each %s, carried out in turn, leads to what was asked',
+  async (field) => {
+    await fc.assert(
+      fc.asyncProperty(claims, rules, ceiling, command, async (asked, role, bound, line) => {
+        const { authenticator, roles: users, clock } = testAuthenticator()
+        const revocations = new RevocationTable({ scheduler: testScheduler(), clock })
+        const explainer = new TokenExplainer({
+          catalog: CATALOG,
+          authenticator,
+          findUser: (userName) => users.get(userName),
+          grantOf: () => undefined,
+          revocations,
+        })
+        if (role !== undefined) users.set('role:r', userOf('role:r', role))
+        if (bound !== undefined) users.set('jwt:42', userOf('jwt:42', bound))
+        const said: Said = { ...asked }
+        for (let steps = 0; ; steps++) {
+          expect(steps, 'fixes come to an end').toBeLessThan(10)
+          const token = tokenFor(said)
+          const explanation = await explainer.explainToken(token, question(line))
+          const result = await authenticator.authenticate(token)
+          if ('refused' in result) throw new Error(result.refused.detail)
+          const grant = result.ok
+          const identity = authenticator.grants.identityOf(grant)
+          const mayLogIn = identity.ceilings.every(({ enabled }) => enabled)
+          const overlay = new TokenOverlay(grant, revocations.channels)
+          const { entry, request } = question(line)
+          const denial = authorize(identity, overlay, entry, request)
+          expect(explanation.allowed).toBe(mayLogIn && denial === undefined)
+          if (explanation.allowed) {
+            expect(explanation.fix).toBeUndefined()
+            expect(explanation.rule).toBeDefined()
+            return
+          }
+          expect(explanation.fix, 'the first fix changes nothing for other users').not.toContain(
+            'role:',
+          )
+          const fix = explanation[field] ?? explanation.fix
+          expect(fix).toBeDefined()
+          if (fix === 'send a separate command for each channel') return
+          expect(carryOut(fix ?? '', users, said), fix).toBe(true)
         }
-        const { fix } = explanation
-        expect(fix).toBeDefined()
-        if (fix === 'send a separate command for each channel') return
-        expect(carryOut(fix ?? '', users, said), fix).toBe(true)
-      }
-    }),
-    { numRuns: 200 },
-  )
-})
+      }),
+      { numRuns: 200 },
+    )
+  },
+)
