@@ -178,6 +178,7 @@ export class SharedUsers implements SharedPart {
 
   joined(nowMs: number): void {
     const edited = [...this.#config.edited]
+    const isReturning = this.#config.sinceMs !== undefined
     this.#config.joined(nowMs)
     this.#isJoined = true
     warnAboutUsers(
@@ -191,6 +192,7 @@ export class SharedUsers implements SharedPart {
     this.#overrides.report(this.#overrides.names)
     // Otherwise ACL LOAD here would undo what changed while this gateway was down. A reported difference is left to the operator.
     if (
+      isReturning &&
       this.differing.length === 0 &&
       [...this.#shared.keys()].some((name) => this.#differs(name))
     ) {

@@ -27,7 +27,8 @@ describe('the ACL file', () => {
       .split('\n')
       .flatMap((line) => (line === '' ? [] : [line.split(' ')[1] ?? '']))
 
-  test('is not written when a user is made, changed or deleted: that takes ACL SAVE, as in Redis', async () => {
+  test('takes ACL SAVE with acl-autosave no, as in Redis', async () => {
+    await control.ask('CONFIG', 'SET', 'acl-autosave', 'no')
     expect(await control.ask('ACL', 'SETUSER', 'alice', 'on')).toBe('+OK\r\n')
     expect(await control.ask('ACL', 'DELUSER', 'bob')).toBe(':1\r\n')
     expect(readFileSync(file, 'latin1')).toBe('user bob on nopass\nuser role:old\n')
@@ -35,8 +36,8 @@ describe('the ACL file', () => {
     expect(names()).toEqual(['alice', 'default', 'role:old'])
   })
 
-  test.each(['role:new', 'jwt:42', 'jwt@partner:42'])(
-    'is written when the role or ceiling %s is changed or deleted, before the reply',
+  test.each(['alice', 'role:new', 'jwt:42', 'jwt@partner:42'])(
+    'is written when the user %s is changed or deleted, before the reply',
     async (name) => {
       expect(await control.ask('ACL', 'SETUSER', name, 'resetchannels')).toBe('+OK\r\n')
       expect(names()).toContain(name)

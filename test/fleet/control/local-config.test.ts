@@ -76,6 +76,28 @@ describe('an edit of the local configuration', () => {
     expect(await channelsOf(a, 'gone')).toBeNull()
   })
 
+  test('made by ACL LOAD does not undo what changed while the gateway was down', async () => {
+    const fleet = await RealFleet.start()
+    const acl = `${OPS}${WIDE}user gone on >pw\n`
+    const [a, b] = [await fleet.add('a', { acl }), await fleet.add('b', { acl })]
+    await a.stop()
+    await b.ask('ACL SETUSER role:member resetchannels', 'ACL DELUSER gone')
+    await a.start()
+    expect(await a.ask('ACL LOAD')).toBe('OK')
+    expect(await channelsOf(b, 'role:member')).toBe('')
+    expect(await channelsOf(b, 'gone')).toBeNull()
+  })
+
+  test.each([{}, { 'upstream-local-users': 'default' }])(
+    'made by ACL LOAD keeps requirepass, with %j',
+    async (directives) => {
+      const fleet = await RealFleet.start()
+      const a = await fleet.add('a', { acl: OPS, directives: { ...directives, requirepass: 'pw' } })
+      expect(await a.ask(AS_OPS, 'ACL LOAD')).toBe('OK')
+      expect([await a.ask('PING'), await a.ask('AUTH pw')]).toEqual([NO_AUTH, 'OK'])
+    },
+  )
+
   test('is applied once', async () => {
     const fleet = await RealFleet.start()
     const a = await fleet.add('a', { acl: OPS + NARROW, directives: { 'acl-autosave': 'no' } })

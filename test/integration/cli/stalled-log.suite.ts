@@ -80,13 +80,13 @@ async function overflowed(script: string) {
   onTestFinished(() => (fifo === undefined ? undefined : closeSync(fifo)))
   const server = await start(cwd, script)
   const client = await server.connect()
-  // Each failed ACL SAVE logs an error, and errors are never sampled.
+  // Each failed ACL SAVE logs an error and its audit line, and neither is ever sampled.
   rmSync(join(cwd, 'acl'), { recursive: true })
   let logged = 0
   do {
     for (let i = 0; i < 50; i++) client.command('ACL', 'SAVE')
     for (let i = 0; i < 50; i++) expect(await client.takeLine()).toMatch(/^-ERR /)
-    logged += 50
+    logged += 100
   } while (!((await droppedLines(client)) > 0))
   const read = (): (() => string) => {
     const source = fifo ?? server.child.stdout
@@ -115,7 +115,9 @@ export function testStalledReader(script: string): void {
       .split('\n')
       .map((line) => JSON.parse(line) as { msg: string })
     expect(lines.filter(({ msg }) => msg.startsWith(DROP_NOTICE))).toMatchObject([{ dropped }])
-    expect(lines.filter(({ msg }) => msg === FAILED_SAVE)).toHaveLength(logged - dropped)
+    expect(lines.filter(({ msg }) => [FAILED_SAVE, 'admin command'].includes(msg))).toHaveLength(
+      logged - dropped,
+    )
   })
 
   test('does not keep the server from exiting', async () => {

@@ -43,7 +43,13 @@ export function testSecrets(bed: GuardBed): void {
     await reader.raw.assertReply(['SLOWLOG', 'RESET'], '+OK\r\n')
     await monitor.raw.assertReply(['MONITOR'], '+OK\r\n')
     return async () => {
-      for (const command of ['SLOWLOG GET -1', 'ACL LOG', 'RESPCAST AUTHFAILURES', 'CLIENT LIST']) {
+      for (const command of [
+        'SLOWLOG GET -1',
+        'ACL LOG',
+        'RESPCAST AUTHFAILURES',
+        'RESPCAST AUDIT COMMANDS COUNT 1000',
+        'CLIENT LIST',
+      ]) {
         reader.raw.command(...command.split(' '))
       }
       reader.raw.command('ECHO', 'recorded')

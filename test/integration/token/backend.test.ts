@@ -54,6 +54,7 @@ describe('a rule for one target of TOKEN REVOKE', () => {
     expect(listed).toContainEqual(
       expect.stringContaining('+token -token|revoke +token|revoke|channel +token|revoke|sub'),
     )
+    await ask(admin, 'CONFIG', 'SET', 'acl-autosave', 'no')
     await ask(admin, 'ACL', 'SAVE')
     await ask(admin, 'ACL', 'SETUSER', 'backend', '+@all')
     expect(await ask(admin, 'ACL', 'LOAD')).toBe('OK')

@@ -317,6 +317,48 @@ for (const { name, commit, hasHistory } of releases().filter(({ hasGateways }) =
       expect(await outcomesAt(upgraded)).toEqual(['-NOPERM', 'allowed'])
     }, 180_000)
 
+    test('a timed ban never lets an older token back in at either version', async () => {
+      const upstream = await upstreamForTest()
+      const start = gatewaysOf(upstream)
+      const [oldDisk, currentDisk] = [newDirectory(), newDirectory()]
+      const old = await start('old', oldDisk, oldRoot)
+      const current = await start('current', currentDisk)
+      await expectMembers([old, current])
+      const iat = Math.floor(Date.now() / 1000)
+      for (const [sub, seconds] of [
+        ['hour', '3600'],
+        ['brief', '2'],
+      ] as const) {
+        const member = await session(old, sub, 'room:news')
+        const ban = ['TOKEN', 'REVOKE', 'SUB', `jwt:${sub}`, 'HARD', 'TTL', seconds, ...WAIT_ALL]
+        expect(await current.server.run(...ban)).toMatchObject({ sessions: 1, confirmed: ['old'] })
+        await member.closed
+      }
+
+      /** Tries the older tokens until the brief ban is over, and once after. */
+      const expectBans = async ({ server }: Gateway): Promise<void> => {
+        const outcome = (sub: string, at = Math.floor(Date.now() / 1000)) =>
+          outcomeOf(server, { claims: { sub, iat: at } })
+        const rejected = new Set<string>()
+        const probe = async (): Promise<string> => {
+          const fresh = await outcome('brief')
+          rejected
+            .add(await outcome('brief', iat))
+            .add(await outcome('hour', iat))
+            .add(await outcome('hour'))
+          return fresh
+        }
+        await expect.poll(probe, PATIENCE).toBe('accepted')
+        expect([...rejected]).toEqual([REVOKED])
+      }
+      await Promise.all([old, current].map(expectBans))
+      await expectBans(await start('joined', newDirectory(), oldRoot))
+      await old.server.stop()
+      await expectBans(await start('old', oldDisk, oldRoot))
+      await current.server.stop()
+      if (hasHistory) await expectBans(await start('rolled-back', currentDisk, oldRoot))
+    }, 180_000)
+
     if (!hasHistory) return
 
     test('loses nothing under load during an upgrade, a rolling restart and a rollback', async ({

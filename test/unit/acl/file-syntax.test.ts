@@ -19,7 +19,7 @@ test.each(SAVED_FORMS)('saving an ACL file in %s keeps its comments', async (_na
   const path = join(folderWith({ 'users.acl': save(FILE).toString('latin1') }), 'users.acl')
   const core = new TestCore({ aclfile: path })
   const admin = core.connect()
-  expect(admin.send('ACL', 'DELUSER', 'bob')).toBe(':1\r\n')
+  expect(await admin.sendAndWait('ACL', 'DELUSER', 'bob')).toBe(':1\r\n')
   for (let round = 0; round < 2; round++) {
     expect(await admin.sendAndWait('ACL', 'SAVE')).toBe('+OK\r\n')
     expect(readFileSync(path, 'utf8').replaceAll(/^(user \S+).*/gm, '$1')).toBe(

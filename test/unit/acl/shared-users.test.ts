@@ -222,7 +222,7 @@ describe('The ACL file', () => {
     }
   }
 
-  test('follows changes of roles and ceilings, once its gateway has joined', async () => {
+  test('follows changes of all users, once its gateway has joined', async () => {
     const { core, apply, part, saved } = withFile()
     const before = saved()
     apply({ 'role:m': MEMBER })
@@ -233,7 +233,7 @@ describe('The ACL file', () => {
     expect(saved()).toBe(before)
     apply({ ann: 'on' })
     await core.aclFile.settled()
-    expect(saved()).toBe(before)
+    expect(saved()).toContain('user ann on ')
     apply({ 'role:m': LESS })
     await core.aclFile.settled()
     expect(saved()).toContain(`user role:m ${LESS}\n`)

@@ -215,6 +215,8 @@ test('parts that serve peers write no line that is not sampled, but for their ow
   )
   expect(found.sort()).toEqual(
     [
+      // Only administrators cause these lines.
+      'command/guards/audit.ts',
       // A drain begins and ends once.
       'client/drain.ts',
       // Once a minute at most, with the number of deliveries.

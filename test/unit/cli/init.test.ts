@@ -156,6 +156,7 @@ test('its backend may run what the guides show, and may not write events', async
   const run = (line: string) => backend.sendAndWait(...line.split(' '))
   for (const line of [
     'XPUBLISH id room:7 hello',
+    'INFO',
     'XPOSITION',
     'XRANGE room:7 - +',
     'XREVRANGE room:7 + -',

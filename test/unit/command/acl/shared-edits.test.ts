@@ -149,7 +149,9 @@ describe('ACL SETUSER where gateways share users', () => {
     expect(await ask(SET, () => control.commitNext())).toBe(
       '-MISCONF the change is in effect but not saved: no room\r\n',
     )
-    expect(await ask(['ACL', 'SETUSER', 'a', 'on'], () => control.commitNext())).toBe('+OK\r\n')
+    expect(await ask(['ACL', 'SETUSER', 'a', 'on'], () => control.commitNext())).toMatch(
+      /^-MISCONF /,
+    )
   })
 })
 
