@@ -23,3 +23,18 @@ export function namedBlock(page: string, file: string): string {
   if (found === undefined) throw new Error(`${page} has no block ${file}`)
   return found.text
 }
+
+/** Moves a page's script below the folder `machine`, and replaces its ports. */
+export function relocated(
+  script: string,
+  machine: string,
+  ports: ReadonlyMap<number, number>,
+): string {
+  return script
+    .replaceAll(
+      /(\d+) \+ n/g,
+      (_sum, base: string) => `n == 1 ? ${Number(base) + 1} : ${Number(base) + 2}`,
+    )
+    .replaceAll(/\b\d+\b/g, (digits) => String(ports.get(Number(digits)) ?? digits))
+    .replaceAll(/(?<=[ ='])\/(?=etc|opt|var|usr\/local)/g, `${machine}/`)
+}

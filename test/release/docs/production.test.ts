@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { folderWith } from '../../support/folder.ts'
 import { freePort } from '../../support/free-port.ts'
-import { namedBlock, namedBlocks } from '../../support/named-blocks.ts'
+import { namedBlock, namedBlocks, relocated } from '../../support/named-blocks.ts'
 import { eventually } from '../../support/opened.ts'
 import { ROOT } from '../../support/process.ts'
 import { connectWebSocket, push } from '../../support/resp-client.ts'
@@ -45,7 +45,7 @@ async function scriptFor(machine: string, httpsPort: number, valkeyPort: number)
     [6379, valkeyPort],
   ])
   for (const port of [6381, 6382, 8081, 8082, 9081, 9082]) ports.set(port, await freePort())
-  return namedBlocks(PAGE)
+  const script = namedBlocks(PAGE)
     .filter(({ language }) => language === 'sh')
     .map(({ text }) => text)
     .concat(BACKEND)
@@ -53,12 +53,7 @@ async function scriptFor(machine: string, httpsPort: number, valkeyPort: number)
     .replace('jwt-ceiling browsers', '$&\nhistory answer:*')
     .replace('DOMAIN=push.example.com', 'DOMAIN=localhost')
     .replace('listen 443', 'listen 127.0.0.1:443')
-    .replaceAll(
-      /(\d+) \+ n/g,
-      (_sum, base: string) => `n == 1 ? ${Number(base) + 1} : ${Number(base) + 2}`,
-    )
-    .replaceAll(/\b\d+\b/g, (digits) => String(ports.get(Number(digits)) ?? digits))
-    .replaceAll(/(?<=[ =])\/(?=etc|opt|var|usr\/local)/g, `${machine}/`)
+  return relocated(script, machine, ports)
 }
 
 test(`${PAGE} leads to two gateways behind nginx with TLS`, { timeout: 300_000 }, async () => {

@@ -1,0 +1,125 @@
+import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, onTestFinished } from 'vitest'
+import { folderWith } from '../../support/folder.ts'
+import { freePort } from '../../support/free-port.ts'
+import { namedBlock, relocated } from '../../support/named-blocks.ts'
+import { respcast, ROOT, type Run } from '../../support/process.ts'
+import { UPSTREAM_CLI } from '../../support/programs.ts'
+import { runProgram } from '../../support/run-program.ts'
+import { waitUntil } from '../../support/topologies/ask-node.ts'
+import { Node } from '../../support/topologies/node.ts'
+
+/** The name of a setup's block in the runbooks. */
+export type Setup = 'standalone' | 'gateways'
+
+export const runbook = (name: string): string => namedBlock('docs/runbooks.md', name)
+
+/** Each server's configuration file, and its RESP, HTTP and admin ports as the manual has them. */
+const SERVERS = {
+  standalone: { 'respcast.conf': [6380, 8080, 8081] },
+  gateways: { '1.conf': [6381, 8081, 9081], '2.conf': [6382, 8082, 9082] },
+}
+
+const INSTALL = {
+  standalone: `respcast init | sed -n 's/.*admin with the password //p' > admin-password`,
+  gateways: ['names', 'configure'].map((name) => namedBlock('docs/production.md', name)).join(''),
+}
+
+export interface Server {
+  readonly conf: string
+  readonly port: number
+  readonly httpPort: number
+  readonly adminPort: number
+  readonly tlsPort: number
+  run?: Run
+}
+
+/** Server processes on the files that the manual's commands create, below a temporary folder and on free ports. */
+export class Deployment {
+  readonly machine = folderWith()
+  readonly folder = join(this.machine, 'etc/respcast')
+  readonly servers: Server[] = []
+  upstream: Node | undefined
+  readonly #ports = new Map<number, number>()
+  readonly #setup: Setup
+
+  constructor(setup: Setup) {
+    this.#setup = setup
+  }
+
+  async install(): Promise<void> {
+    mkdirSync(this.folder, { recursive: true })
+    if (this.#setup === 'gateways') {
+      const upstream = (this.upstream = await Node.start())
+      onTestFinished(() => upstream.stop())
+      this.#ports.set(6379, upstream.port)
+    }
+    for (const [conf, printed] of Object.entries(SERVERS[this.#setup])) {
+      for (const each of printed) this.#ports.set(each, await freePort())
+      const [port, httpPort, adminPort] = printed.map((each) => this.#ports.get(each)!)
+      this.servers.push({ conf, port, httpPort, adminPort, tlsPort: await freePort() })
+    }
+    await this.shell(INSTALL[this.#setup])
+    if (this.#setup === 'standalone')
+      this.write('respcast.conf', `${this.#relocated(this.read('respcast.conf'))}\n`)
+  }
+
+  read(name: string): string {
+    return readFileSync(join(this.folder, name), 'utf8').trim()
+  }
+
+  write(name: string, text: string | Buffer): string {
+    const path = join(this.folder, name)
+    writeFileSync(path, text, { mode: 0o600 })
+    return path
+  }
+
+  /** Adds lines to each server's configuration. */
+  configure(lines: (server: Server) => string): void {
+    for (const server of this.servers)
+      appendFileSync(join(this.folder, server.conf), `${lines(server)}\n`)
+  }
+
+  /** Runs commands in the shell of the runbooks, and waits for the reload if they ask for one. @returns Their output. */
+  async shell(commands: string): Promise<string> {
+    const reloads = () =>
+      this.servers.map(({ run }) => run?.output().split('configuration reloaded').length ?? 0)
+    const before = reloads()
+    const script = `
+      respcast() { "${process.execPath}" "${ROOT}/dist/server/main.js" "$@"; }
+      valkey-cli() { command ${UPSTREAM_CLI} "$@"; }
+      systemctl() { kill -HUP ${this.servers.map(({ run }) => run?.child.pid).join(' ')}; }
+      chown() { :; }
+      ${this.#relocated(runbook(this.#setup) + runbook('helpers') + commands)}`
+    const env = { PATH: process.env['PATH'], HOME: this.machine }
+    const bash = runProgram('bash', ['--norc', '-e', '-c', script], '', { cwd: this.folder, env })
+    expect(await bash.ended, `${commands}\n${bash.output()}`).toBe(0)
+    if (/^reload$/m.test(commands))
+      await expect.poll(reloads).toEqual(before.map((count) => count + 1))
+    return bash.output()
+  }
+
+  async start(servers = this.servers): Promise<void> {
+    const env = { RESPCAST_CONF_DRAIN_GRACE_SECONDS: '0', RESPCAST_CONF_DRAIN_SECONDS: '0' }
+    for (const server of servers) {
+      server.run = respcast({ onEnd: onTestFinished }, [server.conf], { cwd: this.folder, env })
+    }
+    for (const { conf, adminPort } of servers) {
+      await waitUntil(
+        `${conf} is ready`,
+        async () => (await fetch(`http://127.0.0.1:${adminPort}/readyz`, { method: 'HEAD' })).ok,
+        60_000,
+      )
+    }
+  }
+
+  async stop(servers = this.servers): Promise<void> {
+    for (const { run } of servers) run!.child.kill('SIGTERM')
+    for (const { run } of servers) expect((await run!.ended).code).toBe(0)
+  }
+
+  #relocated(script: string): string {
+    return relocated(script, this.machine, this.#ports)
+  }
+}

@@ -1,0 +1,4 @@
+/** @module-tag linux */
+import { testTasks } from './tasks.suite.ts'
+
+testTasks('standalone')
