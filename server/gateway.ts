@@ -263,17 +263,7 @@ export class Gateway {
    * was read is put in force when the whole change is final, so that one that is refused changes nothing.
    */
   #followTls(): void {
-    const { config } = this.core
-    let next = new Map<AuthDirective, ServerTls>()
-    config.onChange(TLS_DIRECTIVES, (settings) => {
-      try {
-        next = tlsOfListeners(settings)
-        return undefined
-      } catch (error) {
-        return (error as Error).message
-      }
-    })
-    config.afterChange(TLS_DIRECTIVES, () => {
+    this.core.config.onReload(TLS_DIRECTIVES, tlsOfListeners, (next) => {
       const resp = next.get('tls-auth-clients')
       if (resp) for (const listener of this.#listeners) listener.setTls(resp)
       for (const { listener, app } of this.#apps) {
@@ -348,16 +338,7 @@ export class Gateway {
   #followMetricsToken(): void {
     const { config } = this.core
     this.#metricsToken = readMetricsToken(config)
-    let next: string | undefined
-    config.onChange(['metrics-token', 'metrics-token-file'], (settings) => {
-      try {
-        next = readMetricsToken(settings)
-        return undefined
-      } catch (error) {
-        return (error as Error).message
-      }
-    })
-    config.afterChange(['metrics-token', 'metrics-token-file'], () => {
+    config.onReload(['metrics-token', 'metrics-token-file'], readMetricsToken, (next) => {
       this.#metricsToken = next
     })
   }

@@ -1,5 +1,5 @@
 import { systemClock } from '../base/clock.ts'
-import { loadConfig, type LoadInput } from '../config/load.ts'
+import { loadConfig } from '../config/load.ts'
 import { Config } from '../config/store.ts'
 import { logValueWarnings } from '../config/warnings/value-warnings.ts'
 import { Core } from '../core.ts'
@@ -45,19 +45,11 @@ export function readConfig(argv: readonly string[], devPassword?: string): Confi
   }
 }
 
-/**
- * Reads the configuration again (SIGHUP): its file, and the environment and the command line as they were at start. Live directives are
- * put in force, all of them or none; those that are read at start only are named in the log. Key files and certificates are
- * read again.
- */
-export function reloadConfiguration(config: Config, log: Logger, input: LoadInput): void {
-  if (config.file === undefined) {
-    log.warn('no configuration file to reload')
-    return
-  }
+/** Handles SIGHUP: runs {@link Config.reload}, and logs what it did and what it could not do. */
+export function reloadConfiguration(config: Config, log: Logger): void {
   let reloaded
   try {
-    reloaded = config.reload(loadConfig(input))
+    reloaded = config.reload()
   } catch (error) {
     if (!(error instanceof RespcastError)) throw error
     reloaded = error.message
@@ -66,12 +58,16 @@ export function reloadConfiguration(config: Config, log: Logger, input: LoadInpu
     log.error({ reason: reloaded }, 'configuration reload failed: no changes were applied')
     return
   }
-  const { changed, atNextStart } = reloaded
+  const { changed, atNextStart, pipes, kept, reverted } = reloaded
   log.info({ changed }, 'configuration reloaded')
   logValueWarnings(config, log)
-  if (atNextStart.length > 0) {
-    log.warn({ directives: atNextStart }, 'some changed directives require a restart')
+  const warn = (directives: readonly string[], text: string): void => {
+    if (directives.length > 0) log.warn({ directives }, text)
   }
+  warn(atNextStart, 'some changed directives require a restart')
+  warn(pipes, 'pipes cannot be read again: changes to these files require a restart')
+  warn(reverted, 'the reload reverted values that were set with CONFIG SET')
+  warn(kept, 'credentials from CONFIG SET override the configuration until the next restart')
 }
 
 /**

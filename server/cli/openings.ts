@@ -1,7 +1,8 @@
-import { accessSync, constants, realpathSync, statSync } from 'node:fs'
+import { accessSync, constants, realpathSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { isLoopback, leavesLoopback } from '../base/addresses.ts'
 import { DIRECTIVES } from '../config/directives.ts'
+import { configuredFiles, statOf } from '../config/files.ts'
 import { hookLinesOf } from '../config/hook-settings.ts'
 import { issuersOf, type IssuerSettings } from '../config/issuers.ts'
 import { isAdminExposed, listensOnTcp, meetsStrangers } from '../config/listeners.ts'
@@ -58,41 +59,13 @@ export function openingsOf(core: Core, machine: Machine): Opening[] {
 }
 
 function fileOpenings(config: Config): Opening[] {
-  const issuers = issuersOf(config)
-  const keyFile = config.path('tls-key-file')
   return [
     ...(config.file === undefined
       ? []
       : fileOpening('configuration file', config.file, holdsSecrets(config) ? SECRET : TRUSTED)),
-    ...fileOpening('dir', config.path('dir'), TRUSTED),
-    ...fileOpening('aclfile', config.path('aclfile'), SECRET),
-    ...fileOpening('metrics-token-file', config.path('metrics-token-file'), SECRET),
-    ...fileOpening('publish-hook-secret-file', config.path('publish-hook-secret-file'), SECRET),
-    ...fileOpening('tls-key-file', keyFile, SECRET),
-    ...fileOpening('tls-ticket-key-file', config.path('tls-ticket-key-file'), SECRET),
-    ...fileOpening('tls-client-key-file', config.path('tls-client-key-file'), SECRET),
-    ...fileOpening('tls-cert-file', config.path('tls-cert-file'), TRUSTED),
-    ...fileOpening('tls-ca-cert-file', config.path('tls-ca-cert-file'), TRUSTED),
-    ...fileOpening('tls-ca-cert-dir', config.path('tls-ca-cert-dir'), TRUSTED),
-    ...fileOpening('upstream-password-file', config.path('upstream-password-file'), SECRET),
-    ...fileOpening(
-      'upstream-sentinel-password-file',
-      config.path('upstream-sentinel-password-file'),
-      SECRET,
+    ...configuredFiles(config).flatMap(({ directive, path, content }) =>
+      content ? fileOpening(directive, path, content === 'secret' ? SECRET : TRUSTED) : [],
     ),
-    ...fileOpening('upstream-tls-key-file', config.path('upstream-tls-key-file'), SECRET),
-    ...fileOpening('upstream-tls-cert-file', config.path('upstream-tls-cert-file'), TRUSTED),
-    ...fileOpening('upstream-tls-ca-cert-file', config.path('upstream-tls-ca-cert-file'), TRUSTED),
-    ...fileOpening('upstream-control-key-file', config.path('upstream-control-key-file'), SECRET),
-    ...fileOpening('token-log-file', config.path('token-log-file'), SECRET),
-    ...fileOpening('token-audit-file', config.path('token-audit-file'), SECRET),
-    ...issuers.flatMap((issuer) => [
-      ...fileOpening(propertyOf(issuer, 'secret-file'), issuer.secretFile, SECRET),
-      ...fileOpening(propertyOf(issuer, 'previous-secret-file'), issuer.previousSecretFile, SECRET),
-      ...fileOpening(propertyOf(issuer, 'jwks-file'), issuer.jwksFile, TRUSTED),
-      ...fileOpening(propertyOf(issuer, 'jwks-ca-file'), issuer.jwksCaFile ?? '', TRUSTED),
-      ...fileOpening(propertyOf(issuer, 'public-key-file'), issuer.publicKeyFile, TRUSTED),
-    ]),
   ]
 }
 
@@ -100,8 +73,8 @@ function fileOpenings(config: Config): Opening[] {
 function fileOpening(directive: string, path: string, bits: number): Opening[] {
   const me = process.getuid?.()
   // Windows has no such permissions.
-  if (path === '' || me === undefined) return []
-  const found = statSync(path, { throwIfNoEntry: false })
+  if (me === undefined) return []
+  const found = statOf(path)
   if (found === undefined) return []
   const openings: Opening[] = []
   const mode = found.mode & 0o777

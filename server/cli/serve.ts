@@ -62,7 +62,7 @@ async function run(
   if (pidFile !== '') writeFileSync(pidFile, `${process.pid}\n`)
   onSignals(log, gateway, end, () => {
     reopen()
-    reloadConfiguration(config, log, { env: process.env, cwd: process.cwd(), argv })
+    reloadConfiguration(config, log)
   })
   await announce(configuration, output, addresses)
   await ended

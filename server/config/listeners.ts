@@ -1,28 +1,15 @@
 import { leavesLoopback } from '../base/addresses.ts'
 import type { DirectiveName } from './directives.ts'
 import type { Settings } from './settings.ts'
+import { TLS } from './tables/network.ts'
 
 /** The directives that say whether clients of a TLS listener need a certificate: RESP, public HTTP, administrators' HTTP. */
 export type AuthDirective = 'tls-auth-clients' | 'http-tls-auth-clients' | 'admin-tls-auth-clients'
 
 /** The directives whose change gives connections to come another certificate, or other rules for the handshake. */
-export const TLS_DIRECTIVES: readonly DirectiveName[] = [
-  'tls-cert-file',
-  'tls-key-file',
-  'tls-key-file-pass',
-  'tls-ca-cert-file',
-  'tls-ca-cert-dir',
-  'tls-auth-clients',
-  'http-tls-auth-clients',
-  'admin-tls-auth-clients',
-  'tls-protocols',
-  'tls-ciphers',
-  'tls-ciphersuites',
-  'tls-prefer-server-ciphers',
-  'tls-session-caching',
-  'tls-session-cache-timeout',
-  'tls-ticket-key-file',
-]
+export const TLS_DIRECTIVES = (Object.keys(TLS) as DirectiveName[]).filter(
+  (name) => !name.startsWith('tls-client-'),
+)
 
 /** The listeners that speak TLS, by the directive about their clients' certificates. */
 export function tlsListeners(settings: Settings): AuthDirective[] {

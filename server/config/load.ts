@@ -4,6 +4,7 @@ import { toByteString } from '../base/byte-string.ts'
 import { COMMENT_REMEDY, hasTrailingComment, loneHashes, unquotedHashes } from './comments.ts'
 import { findDirective, isForeignName, nearestName } from './directives.ts'
 import type { Directive } from './directives.ts'
+import { isReadOnce } from './files.ts'
 import { meetsStrangers } from './listeners.ts'
 import type { Spec } from './spec.ts'
 import { ACL } from './tables/access.ts'
@@ -41,6 +42,8 @@ export interface LoadedConfig {
   readonly isConfigured: boolean
   /** Names that were set and have no effect on this server, as written, each once. */
   readonly withoutEffect: readonly string[]
+  /** Reads the same sources again. Undefined if none of them can change. @throws {ConfigError} */
+  readonly reread: (() => LoadedConfig) | undefined
 }
 
 /**
@@ -89,12 +92,17 @@ export function loadSources(input: Sources): LoadedConfig {
     statements.some(({ name }) => saysWhoMayEnter(name)) ||
     LISTENER_ADDRESSES.some((name) => leavesLoopback(before.list(name)))
   if (meetsStrangers(before)) tightenDefaults(settings)
+  const canChange =
+    file === undefined
+      ? overrides.some(({ name }) => name.toLowerCase() === 'include')
+      : file !== '-' && !isReadOnce(resolve(input.cwd, file))
   return {
     settings,
     cwd: input.cwd,
     file: file === undefined || file === '-' ? undefined : resolve(input.cwd, file),
     isConfigured,
     withoutEffect: [...withoutEffect.values()],
+    reread: canChange ? () => loadSources(input) : undefined,
   }
 }
 

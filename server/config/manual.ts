@@ -181,7 +181,8 @@ function tableOf(entries: readonly Entry[]): string {
   return `| Directive | Value | Default | Change | Description |\n|---|---|---|---|---|\n${rows.join('')}`
 }
 
-function meaningOf({ text, closes }: Spec): string {
+function meaningOf({ text, closes, file, reloaded }: Spec): string {
+  if (file && reloaded) return `${text} Reread on \`SIGHUP\`.`
   if (!closes) return text
   const [harmless = ''] = closes.harmless
   const others =

@@ -32,6 +32,17 @@ interface Closing {
   readonly remedy: string
 }
 
+/** The file or directory that a directive names. */
+export interface FileTraits {
+  /**
+   * `input` is read. `output` is written in place, and may be a device. `socket` is created anew. `state` is kept by each worker,
+   * in a locked directory.
+   */
+  readonly kind: 'input' | 'output' | 'socket' | 'state' | 'directory'
+  /** Other users must not modify a `trusted` file, nor read a `secret` one. */
+  readonly content?: 'secret' | 'trusted'
+}
+
 /** Optional traits of a directive, beyond its type, default and text. */
 export interface Traits {
   /** Other names, accepted everywhere and reported by CONFIG GET where asked for. */
@@ -58,8 +69,14 @@ export interface Traits {
   readonly multi?: true
   /** Neither CONFIG GET nor CONFIG SET know it, as in Redis. */
   readonly fileOnly?: true
-  /** Setting the present value is a change too: it names a file to be read again. */
-  readonly volatile?: true
+  readonly file?: FileTraits
+  /** SIGHUP, or CONFIG SET to the present value, rereads the files that it names, even if only a restart can change their paths. */
+  readonly reloaded?: true
+  /**
+   * The password or key that it sets, alone or with other directives that give the same name here. A reload keeps a credential from
+   * CONFIG SET until one of its directives changes in the file.
+   */
+  readonly credential?: string
   /** Without effect, but its owner would believe something closed that stays open: refused, but for values that close nothing. */
   readonly closes?: Closing
   /** Returns the reason why the words are refused, in Redis' text where Redis has one. */
@@ -113,6 +130,10 @@ export const PORT = [0, 65_535] as const
 export const AT_START = { effect: 'start' } as const
 /** Refused by CONFIG SET as `can't set immutable config`. */
 export const IMMUTABLE = { mutable: false } as const
+/** A file with a secret or a private key. */
+export const SECRET_FILE = { file: { kind: 'input', content: 'secret' }, reloaded: true } as const
+/** A file with certificates or public keys. */
+export const TRUSTED_FILE = { file: { kind: 'input', content: 'trusted' }, reloaded: true } as const
 
 function spec<T extends DirectiveType>(
   type: T,

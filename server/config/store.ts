@@ -1,4 +1,7 @@
+import { RespcastError } from '../base/errors.ts'
 import type { DirectiveName, NameOf } from './directives.ts'
+import { configuredFiles, isReadOnce } from './files.ts'
+import { keepCredentials, type Merged } from './kept-credentials.ts'
 import { meetsStrangers } from './listeners.ts'
 import type { LoadedConfig } from './load.ts'
 import { ConfigError, type SourceKind } from './parse.ts'
@@ -30,12 +33,17 @@ type Applier = (
 /** Called after a change that is final; it cannot refuse any more. */
 type Follower = (settings: Settings, changed: ReadonlySet<DirectiveName>) => void
 
+/** Reads the files of a candidate configuration. @returns A function that puts their content into effect. */
+type Reader = (candidate: Settings) => () => void
+
 /** Outcome of {@link Config.reload}. */
-interface Reloaded {
+interface Reloaded extends Omit<Merged, 'settings'> {
   /** Directives that have another value now, or name a file that is to be read again. */
   readonly changed: readonly string[]
   /** Changed directives that are read at start only. */
   readonly atNextStart: readonly string[]
+  /** Directives whose file is a pipe, and was not read again. */
+  readonly pipes: readonly string[]
 }
 
 /** The highest value that the machine allows for a number. */
@@ -65,12 +73,18 @@ export class Config extends Settings {
   readonly #validators: Watch<Validator>[] = []
   readonly #appliers: Watch<Applier>[] = []
   readonly #followers: Watch<Follower>[] = []
+  readonly #readers: Watch<Reader>[] = []
+  readonly #reread: LoadedConfig['reread']
+  /** The sources as they were last read, to tell an edit of the file from a CONFIG SET. */
+  #base: SettingMap
 
   constructor(loaded: LoadedConfig) {
     super(loaded.settings, loaded.cwd)
     this.file = loaded.file
     this.isConfigured = loaded.isConfigured
     this.withoutEffect = loaded.withoutEffect
+    this.#reread = loaded.reread
+    this.#base = loaded.settings
   }
 
   /**
@@ -116,6 +130,22 @@ export class Config extends Settings {
   /** Registers a function that is called after changes of `names`, when every applier has accepted them. */
   afterChange(names: readonly DirectiveName[], call: Follower): void {
     this.#followers.push({ names, call })
+  }
+
+  /**
+   * Registers the reader of the files that `names` refer to. At each change or reload of them, `read` runs before anything is applied, and
+   * its RespcastError rejects the whole change. `use` gets the result once the change is final.
+   */
+  onReload<T>(
+    names: readonly DirectiveName[],
+    read: (candidate: Settings) => T,
+    use?: (value: T) => void,
+  ): void {
+    const call: Reader = (candidate) => {
+      const value = read(candidate)
+      return () => use?.(value)
+    }
+    this.#readers.push({ names, call })
   }
 
   /** Reports whether a value that is not empty comes from such a source. */
@@ -173,30 +203,67 @@ export class Config extends Settings {
   }
 
   /**
-   * Replaces this configuration by one that was read again, as far as a running server can change: all of it or nothing.
-   * Changes by CONFIG SET are lost.
+   * Applies the configuration file as it is now, as far as a running server can change, and rereads the files of `reloaded` directives:
+   * all of it or nothing. Values from CONFIG SET revert, except for credentials. Without a configuration file, all values stay.
    *
    * @returns The changes, or a sentence that names the directive that was refused and the reason.
+   * @throws {ConfigError} The configuration file cannot be used.
    */
-  reload(loaded: LoadedConfig): Reloaded | string {
+  reload(loaded = this.#reread?.()): Reloaded | string {
+    const current = this.settings
+    const { settings, kept, reverted } = loaded
+      ? keepCredentials({
+          base: this.#fitted(this.#base),
+          current,
+          next: this.#fitted(loaded.settings),
+        })
+      : { settings: current, kept: [], reverted: [] }
+    const readOnce = configuredFiles(this).filter(({ path }) => isReadOnce(path))
     const changes: Change[] = []
     const atNextStart: string[] = []
-    // The listeners are those of the start, whatever the file says now, and so are the defaults that go with them.
-    const isPublic = meetsStrangers(this)
-    for (const [name, read] of this.#lowered(loaded.settings)) {
-      const { directive } = read
-      const isTied = read.source.kind === 'default' && directive.beyondLoopback !== undefined
-      const setting = isTied ? defaultSetting(directive, isPublic) : read
-      const { text } = setting
-      const differs = this.settings.get(name)?.text !== text
-      if (directive.mutable && directive.protected !== true) {
-        const namesFile = directive.volatile === true && text !== ''
-        if (differs || namesFile) changes.push({ typed: name, setting })
-      } else if (differs) atNextStart.push(name)
+    const pipes: string[] = []
+    for (const [name, setting] of settings) {
+      const { directive, text, source } = setting
+      // A new source object marks the directive as set again.
+      const change = { typed: name, setting: { ...setting, source: { ...source } } }
+      if (current.get(name)?.text !== text) {
+        if (directive.mutable && directive.protected !== true) changes.push(change)
+        else atNextStart.push(name)
+      } else if (directive.reloaded && text !== '') {
+        if (readOnce.some((file) => file.directive.split(' ')[0] === name)) pipes.push(name)
+        else changes.push(change)
+      }
     }
     const refusal = this.#put(changes)
     if (refusal !== undefined) return `${refusal[0]}: ${refusal[1]}`
-    return { changed: changes.map(({ typed }) => typed), atNextStart }
+    if (loaded) this.#base = loaded.settings
+    return { changed: changes.map(({ typed }) => typed), atNextStart, pipes, kept, reverted }
+  }
+
+  /** The listeners are those of the start, whatever the file says now, and so are the defaults that go with them. */
+  #fitted(settings: SettingMap): SettingMap {
+    const isPublic = meetsStrangers(this)
+    const fitted = new Map(this.#lowered(settings))
+    for (const [name, { directive, source }] of fitted) {
+      if (source.kind === 'default' && directive.beyondLoopback !== undefined)
+        fitted.set(name, defaultSetting(directive, isPublic))
+    }
+    return fitted
+  }
+
+  /** Call after CONFIG REWRITE has replaced the file, so that the next reload does not take the saved values for edits. */
+  rewritten(): void {
+    const base = new Map(this.#base)
+    try {
+      // Read back, because the environment or an include may override a saved line.
+      for (const [name, saved] of this.#reread?.().settings ?? []) {
+        if (sortedLines(saved) === sortedLines(this.settings.get(name))) base.set(name, saved)
+      }
+    } catch (error) {
+      // The next reload reports it.
+      if (!(error instanceof RespcastError)) throw error
+    }
+    this.#base = base
   }
 
   /**
@@ -231,6 +298,16 @@ export class Config extends Settings {
   ): readonly [name: string, reason: string] | undefined {
     const before = this.settings
     const changed = changedNames(before, changes)
+    const uses: (() => void)[] = []
+    for (const { names, call } of this.#readers) {
+      if (!names.some((name) => changed.has(name))) continue
+      try {
+        uses.push(call(new Settings(candidate, this.cwd)))
+      } catch (error) {
+        if (!(error instanceof RespcastError)) throw error
+        return [blamed(changes, names), error.message]
+      }
+    }
     this.replace(candidate)
     const called: Watch<Applier>[] = []
     for (const applier of this.#appliers) {
@@ -242,6 +319,7 @@ export class Config extends Settings {
       for (const { call } of called.toReversed()) call(this, changed)
       return [blamed(changes, applier.names), reason]
     }
+    for (const use of uses) use()
     for (const { names, call } of this.#followers) {
       if (names.some((name) => changed.has(name))) call(this, changed)
     }
@@ -257,9 +335,14 @@ function blamed(changes: readonly Change[], names: readonly DirectiveName[]): st
 
 function changedNames(before: SettingMap, changes: readonly Change[]): ReadonlySet<DirectiveName> {
   const isNew = ({ directive, text }: Setting): boolean =>
-    directive.volatile === true || before.get(directive.name)?.text !== text
+    directive.reloaded === true || before.get(directive.name)?.text !== text
   const names = changes
     .filter(({ setting }) => isNew(setting))
     .map(({ setting }) => setting.directive.name)
   return new Set(names as DirectiveName[])
+}
+
+/** CONFIG REWRITE keeps the file's order of lines, not that of CONFIG SET. */
+function sortedLines(setting: Setting | undefined): string | undefined {
+  return setting?.text.split('\n').toSorted().join('\n')
 }

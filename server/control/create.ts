@@ -1,5 +1,5 @@
 import type { Clock } from '../base/clock.ts'
-import type { Settings } from '../config/settings.ts'
+import type { Config } from '../config/store.ts'
 import type { Logger } from '../base/log.ts'
 import type { Scheduler } from '../base/scheduler.ts'
 import type { ControlLine } from '../upstream/control-line.ts'
@@ -24,7 +24,7 @@ export function createControl(parts: {
   readonly scheduler: Scheduler
   readonly sharedClock: SharedClock
   readonly log: Logger
-  readonly settings: Settings
+  readonly settings: Config
   readonly line: ControlLine | undefined
   readonly journal: Journal
   readonly describe: () => NodeFacts
@@ -35,7 +35,7 @@ export function createControl(parts: {
   const { clock, settings, line, describe } = parts
   if (line === undefined) return aloneControl(clock, describe)
   const namespace = settings.text('upstream-namespace')
-  const signature = readSignature(settings)
+  const signature = readSignature(settings, () => control.keysRotated())
   const store = new RedisStore({
     line,
     namespace,

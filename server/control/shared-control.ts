@@ -124,6 +124,7 @@ export class SharedControl implements Control, ControlUser {
   #isJoining = true
   #isBeating = false
   #isFlushing = false
+  #hasNewKeys = false
   #isFenced = true
   #wasServing = false
   #fencedMs = 0
@@ -373,6 +374,11 @@ export class SharedControl implements Control, ControlUser {
     return this.#until(() => this.#lease.isRenewedSince(sinceMs))
   }
 
+  /** Rereads the shared state after the next heartbeat, as a restart would: the old signing keys may have rejected some of it. */
+  keysRotated(): void {
+    this.#hasNewKeys = true
+  }
+
   up(isOther: boolean): void {
     if (isOther) {
       this.#rejoin.nodeChanged()
@@ -570,6 +576,11 @@ export class SharedControl implements Control, ControlUser {
     if (beat === undefined) return
     const { epoch } = this.#follower.position
     if (!this.#follower.isCurrent) return
+    if (this.#hasNewKeys) {
+      this.#hasNewKeys = false
+      this.#follower.suspect()
+      return
+    }
     // Keys that are gone, or an entry whose message did not come.
     if (beat.epoch !== epoch || (wasWaiting && this.#lease.isWaiting)) this.#follower.catchUp()
     else {

@@ -1,5 +1,6 @@
 import { createHmac, createSecretKey, timingSafeEqual, type KeyObject } from 'node:crypto'
 import type { Settings } from '../config/settings.ts'
+import type { Config } from '../config/store.ts'
 import { RespcastError } from '../base/errors.ts'
 import { detectEncoding } from '../base/text-encoding.ts'
 import { readNamedFile } from '../storage/files.ts'
@@ -50,10 +51,23 @@ export function signatureBy(keys: readonly [Buffer, ...Buffer[]]): Signature {
  * The signature that `upstream-control-key-file` asks for. A file holds one key or two, a line each; spaces around a key, and empty lines,
  * do not count.
  *
+ * @param onRotated Called when a reload has changed the keys, which the signature uses from then on.
  * @throws RespcastError `ERR_CONFIG` names the directive and the file, and never repeats a key.
  */
-export function readSignature(settings: Settings): Signature {
-  if (settings.text('upstream-control-key-file') === '') return NO_SIGNATURE
+export function readSignature(config: Config, onRotated?: () => void): Signature {
+  if (config.text('upstream-control-key-file') === '') return NO_SIGNATURE
+  let keys = readKeys(config)
+  const signature = signatureBy(keys)
+  config.onReload(['upstream-control-key-file'], readKeys, (next) => {
+    if (next.length === keys.length && next.every((key, at) => keys[at]?.equals(key))) return
+    keys = next
+    Object.assign(signature, signatureBy(keys))
+    onRotated?.()
+  })
+  return signature
+}
+
+function readKeys(settings: Settings): [Buffer, ...Buffer[]] {
   const path = settings.path('upstream-control-key-file')
   const bytes = readNamedFile('upstream-control-key-file', path)
   const lines = bytes.toString('latin1').split('\n')
@@ -70,7 +84,7 @@ export function readSignature(settings: Settings): Signature {
   if ([first, ...others].some(({ length }) => length < LEAST_BYTES)) {
     throw unusable(`a key has fewer than ${LEAST_BYTES} bytes`)
   }
-  return signatureBy([first, ...others])
+  return [first, ...others]
 }
 
 function keyFileError(path: string, problem: string): RespcastError {

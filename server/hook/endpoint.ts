@@ -10,12 +10,12 @@ const ANSWER_BYTES = 1_048_576
 /** The HTTP endpoint of a `publish-hook` line. It keeps connections alive, follows no redirect and never retries. */
 export class HookEndpoint {
   readonly #url: URL
-  readonly #keys: readonly Buffer[]
+  readonly #keys: () => readonly Buffer[]
   readonly #clock: Clock
   /** undici is loaded only if a hook needs it. */
   readonly #pool: Promise<Pool>
 
-  constructor(url: URL, keys: readonly Buffer[], clock: Clock) {
+  constructor(url: URL, keys: () => readonly Buffer[], clock: Clock) {
     this.#url = url
     this.#keys = keys
     this.#clock = clock
@@ -49,7 +49,7 @@ export class HookEndpoint {
   #headers(body: Buffer): Record<string, string> {
     const id = `msg_${randomUUID()}`
     const timestamp = `${Math.floor(this.#clock.wallMs() / 1000)}`
-    const signatures = this.#keys.map(
+    const signatures = this.#keys().map(
       (key) =>
         `v1,${createHmac('sha256', key).update(`${id}.${timestamp}.`).update(body).digest('base64')}`,
     )

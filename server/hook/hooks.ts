@@ -3,7 +3,7 @@ import { fromByteString } from '../base/byte-string.ts'
 import type { Clock } from '../base/clock.ts'
 import { PeerLog, type LineLog } from '../base/log.ts'
 import { hookLinesOf, readHookKeys } from '../config/hook-settings.ts'
-import type { Settings } from '../config/settings.ts'
+import type { Config } from '../config/store.ts'
 import { HookEndpoint } from './endpoint.ts'
 import { Hook, type HookHandler, type HookParts } from './hook.ts'
 
@@ -12,7 +12,7 @@ const REGISTRATION_MS = 5_000
 
 interface HooksParts {
   readonly clock: Clock
-  readonly config: Settings
+  readonly config: Config
   readonly peerLog: PeerLog
 }
 
@@ -36,9 +36,10 @@ export class PublishHooks {
       hidesUserData: now.boolean('hide-user-data-from-log'),
     }))
     this.#parts = { clock, peerLog, limits }
-    const keys = readHookKeys(config)
+    let keys = readHookKeys(config)
+    config.onReload(['publish-hook-secret-file'], readHookKeys, (next) => (keys = next))
     for (const { pattern, url } of hookLinesOf(config)) {
-      const endpoint = new HookEndpoint(url, keys, clock)
+      const endpoint = new HookEndpoint(url, () => keys, clock)
       this.#endpoints.push(endpoint)
       this.add(pattern, url.origin + url.pathname, (message) => endpoint.ask(message))
     }

@@ -1,4 +1,5 @@
 import type { Clock, Timer } from '../base/clock.ts'
+import { lastGood } from '../base/last-good.ts'
 import type { Logger } from '../base/log.ts'
 import type { Credentials } from './settings.ts'
 
@@ -8,18 +9,17 @@ const POLL_MS = 1_000
 /** Rereads a password file once per second on behalf of all open links that use it. */
 export class PasswordWatch {
   readonly #clock: Clock
-  readonly #log: Logger
   readonly #listeners = new Set<(credentials: Credentials) => void>()
   #timer: Timer | undefined
-  #logged: string | undefined
 
-  /** Reads the current credentials. @throws RespcastError The password file cannot be read. */
+  /** Reads the current credentials, or returns the last usable ones. @throws RespcastError There never were any. */
   readonly read: () => Credentials | undefined
 
   constructor(clock: Clock, log: Logger, read: () => Credentials | undefined) {
     this.#clock = clock
-    this.#log = log
-    this.read = read
+    this.read = lastGood(read, (message) =>
+      log.warn(`${message} Open connections keep their login.`),
+    )
   }
 
   /** Passes the credentials to a listener after each poll, changed or not. @returns A function that removes the listener. */
@@ -35,16 +35,8 @@ export class PasswordWatch {
   }
 
   #poll(): void {
-    let credentials: Credentials | undefined
-    try {
-      credentials = this.read()
-    } catch (error) {
-      const { message } = error as Error
-      if (message !== this.#logged) this.#log.warn(`${message} Open connections keep their login.`)
-      this.#logged = message
-      return
-    }
-    this.#logged = undefined
+    // A link listens only after it has read its credentials, so this cannot throw.
+    const credentials = this.read()
     if (credentials === undefined) return
     for (const listener of this.#listeners) listener(credentials)
   }

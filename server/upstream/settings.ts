@@ -3,6 +3,8 @@ import type { NameOf } from '../config/directives.ts'
 import type { Settings } from '../config/settings.ts'
 import type { Config } from '../config/store.ts'
 import { RespcastError } from '../base/errors.ts'
+import { lastGood } from '../base/last-good.ts'
+import type { Logger } from '../base/log.ts'
 import { normalizePem } from '../base/pem.ts'
 import { findTextMistake } from '../base/text-mistakes.ts'
 import { readNamedFile } from '../storage/files.ts'
@@ -95,6 +97,14 @@ export function upstreamTls(settings: Settings): UpstreamTls {
   return options
 }
 
+/** Makes a reader of {@link upstreamTls} that keeps the last usable files, so that a bad renewal does not prevent reconnects. */
+export function upstreamTlsReader(settings: Settings, log: Logger): () => UpstreamTls {
+  return lastGood(
+    () => upstreamTls(settings),
+    (message) => log.warn(`${message} The previous files stay in use.`),
+  )
+}
+
 /**
  * Reads the files that links to the upstream need, as each connect does.
  *
@@ -120,6 +130,8 @@ export function addUpstreamValidators(config: Config): void {
   /** The first of these directives that is set. */
   const firstSet = (settings: Settings, names: readonly TextName[]): TextName | undefined =>
     names.find((name) => settings.text(name) !== '')
+  // Links read these files themselves, so a reload only has to reject unusable ones.
+  config.onReload([...CREDENTIALS, ...OF_SENTINELS, ...TLS], checkUpstreamFiles)
   config.addValidator(['upstream'], (settings) => {
     const address = read(settings)
     return typeof address === 'string' ? address : undefined
@@ -219,7 +231,9 @@ function readAuthorities(settings: Settings): Buffer | undefined {
 }
 
 function readPem(settings: Settings, name: TextName): Buffer | undefined {
-  return settings.text(name) === ''
-    ? undefined
-    : normalizePem(readNamedFile(name, settings.path(name)))
+  const path = settings.path(name)
+  if (path === '') return undefined
+  const pem = normalizePem(readNamedFile(name, path))
+  if (pem.length > 0) return pem
+  throw new RespcastError('ERR_CONFIG', `${name} ${path}: is empty. Use a PEM file.`)
 }

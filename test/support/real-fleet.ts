@@ -2,6 +2,7 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished } from 'vitest'
 import { systemClock } from '../../server/base/clock.ts'
+import { reloadConfiguration } from '../../server/cli/configuration.ts'
 import { loadConfig } from '../../server/config/load.ts'
 import { Config } from '../../server/config/store.ts'
 import { Gateway } from '../../server/gateway.ts'
@@ -113,6 +114,12 @@ export class Member {
   async restart(options: MemberOptions = {}): Promise<this> {
     await this.stop()
     return this.start(options)
+  }
+
+  /** Does what SIGHUP does. */
+  reload(): void {
+    const { config, log } = this.#gateway!.core
+    reloadConfiguration(config, log)
   }
 
   /** Stops it and gives it a new disk. */

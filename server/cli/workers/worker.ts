@@ -5,6 +5,7 @@ import { systemClock } from '../../base/clock.ts'
 import { RespcastError } from '../../base/errors.ts'
 import { openLog } from '../../base/log.ts'
 import type { AclRequest, WorkerLink } from '../../base/worker-link.ts'
+import { configuredFiles } from '../../config/files.ts'
 import type { Settings } from '../../config/settings.ts'
 import { asksForWorkers } from '../../config/workers.ts'
 import type { Core } from '../../core.ts'
@@ -77,7 +78,7 @@ async function serveAssignment(argv: readonly string[], assignment: Assignment):
   const reportDrain = (): void => void send({ type: 'draining', restMs: core.drain.restMs })
   const reload = (): void => {
     output.reopen()
-    reloadConfiguration(config, log, { env: process.env, cwd: process.cwd(), argv })
+    reloadConfiguration(config, log)
   }
   process.on('SIGTERM', (signal) => onSignal(signal, false))
   process.on('SIGINT', (signal) => onSignal(signal, false))
@@ -110,9 +111,9 @@ function send(message: ToPrimary): Promise<void> {
 }
 
 function createDirectories(settings: Settings, index: number): void {
-  for (const name of ['token-log-file', 'token-audit-file'] as const) {
-    if (settings.text(name) === '') continue
-    const directory = dirname(workerPath(settings.path(name), index))
+  for (const { kind, path } of configuredFiles(settings)) {
+    if (kind !== 'state') continue
+    const directory = dirname(workerPath(path, index))
     try {
       mkdirSync(directory, { recursive: true, mode: 0o700 })
     } catch (error) {

@@ -1,15 +1,24 @@
-import { AT_START, LONG_MAX, boolean, choice, integer, lines, string } from '../spec.ts'
+import {
+  AT_START,
+  SECRET_FILE,
+  LONG_MAX,
+  boolean,
+  choice,
+  integer,
+  lines,
+  string,
+} from '../spec.ts'
 
 /** Users, passwords and the rights of administrators. */
 export const ACL = {
   requirepass: string('', 'Password of the default user. Empty means no password.', {
     sensitive: true,
+    credential: 'password',
   }),
-  aclfile: string(
-    '',
-    'File that stores the ACL users. Cannot be combined with `user` lines.',
-    AT_START,
-  ),
+  aclfile: string('', 'File that stores the ACL users. Cannot be combined with `user` lines.', {
+    ...AT_START,
+    file: SECRET_FILE.file,
+  }),
   user: lines('Defines a user: a name and ACL rules, as for `ACL SETUSER`.', {
     ...AT_START,
     sensitive: true,

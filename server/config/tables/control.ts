@@ -1,4 +1,4 @@
-import { AT_START, boolean, choice, list, seconds, string } from '../spec.ts'
+import { AT_START, SECRET_FILE, boolean, choice, list, seconds, string } from '../spec.ts'
 
 export const MAX_NAMESPACE_LENGTH = 64
 
@@ -62,6 +62,6 @@ export const CONTROL = {
   'upstream-control-key-file': string(
     '',
     'File with one or two keys of at least 32 bytes, one per line. The first signs shared entries and calls between gateways, and either verifies them. If empty, any client with write access to the upstream can send admin commands to gateways.',
-    AT_START,
+    { ...AT_START, ...SECRET_FILE },
   ),
 }

@@ -1,6 +1,8 @@
 import { checkTlsVersions } from '../checks.ts'
 import {
   AT_START,
+  SECRET_FILE,
+  TRUSTED_FILE,
   INT_MAX,
   LONG_MAX,
   UINT_MAX,
@@ -29,7 +31,10 @@ export const LISTENERS = {
     'Addresses of the RESP listener. A `-` prefix makes an address optional, and `*` means all.',
     AT_START,
   ),
-  unixsocket: string('', 'Path of a Unix socket for RESP. Empty disables it.', AT_START),
+  unixsocket: string('', 'Path of a Unix socket for RESP. Empty disables it.', {
+    ...AT_START,
+    file: { kind: 'socket' },
+  }),
   unixsocketperm: octal(
     '0',
     [0, 0o777],
@@ -73,16 +78,26 @@ export const LISTENERS = {
 /** TLS for `tls-port` and, with `http-tls`, the HTTP listeners. */
 export const TLS = {
   'tls-port': integer(0, PORT, 'TCP port for RESP over TLS. 0 disables the listener.', AT_START),
-  'tls-cert-file': string('', 'Server certificate chain (PEM).', { volatile: true }),
-  'tls-key-file': string('', 'Private key of the server certificate (PEM).', { volatile: true }),
-  'tls-key-file-pass': string('', 'Passphrase of `tls-key-file`.', { sensitive: true }),
+  'tls-cert-file': string('', 'Server certificate chain (PEM).', {
+    ...TRUSTED_FILE,
+    credential: 'certificate',
+  }),
+  'tls-key-file': string('', 'Private key of the server certificate (PEM).', {
+    ...SECRET_FILE,
+    credential: 'certificate',
+  }),
+  'tls-key-file-pass': string('', 'Passphrase of `tls-key-file`.', {
+    sensitive: true,
+    credential: 'certificate',
+  }),
   'tls-ca-cert-file': string('', 'CA certificates that verify client certificates (PEM).', {
-    volatile: true,
+    ...TRUSTED_FILE,
+    credential: 'client CA',
   }),
   'tls-ca-cert-dir': string(
     '',
     'Directory of CA certificates. Uses files with OpenSSL hashed names if there are any, otherwise all PEM files.',
-    { volatile: true },
+    { file: { kind: 'directory', content: 'trusted' }, reloaded: true, credential: 'client CA' },
   ),
   'tls-auth-clients': choice(
     'yes',
@@ -102,8 +117,11 @@ export const TLS = {
   'tls-client-cert-file': string(
     '',
     'Client certificate of `respcast healthcheck` and `respcast publish`.',
+    { file: { kind: 'input' } },
   ),
-  'tls-client-key-file': string('', 'Private key of `tls-client-cert-file`.'),
+  'tls-client-key-file': string('', 'Private key of `tls-client-cert-file`.', {
+    file: SECRET_FILE.file,
+  }),
   'tls-client-key-file-pass': string('', 'Passphrase of `tls-client-key-file`.', {
     sensitive: true,
   }),
@@ -118,7 +136,7 @@ export const TLS = {
   'tls-ticket-key-file': string(
     '',
     'File with the secret of TLS session tickets, so that sessions resume across gateways and restarts. Empty uses a random secret.',
-    { volatile: true },
+    { ...SECRET_FILE, credential: 'ticket key' },
   ),
 }
 

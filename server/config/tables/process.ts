@@ -40,6 +40,7 @@ export const PROCESS = {
   dir: string('./', 'Data directory. Relative file paths are resolved against it.', {
     ...AT_START,
     protected: true,
+    file: { kind: 'directory', content: 'trusted' },
     check: ([path]) => (path === '' ? 'No such file or directory' : undefined),
   }),
   include: lines(
@@ -64,9 +65,12 @@ export const PROCESS = {
   pidfile: string(
     '',
     'File that contains the process ID while the server runs. Empty disables it.',
-    AT_START,
+    { ...AT_START, file: { kind: 'output' } },
   ),
-  logfile: string('', 'Log file. Empty logs to standard output.', AT_START),
+  logfile: string('', 'Log file. Empty logs to standard output.', {
+    ...AT_START,
+    file: { kind: 'output' },
+  }),
   loglevel: choice(
     'notice',
     ['debug', 'verbose', 'notice', 'warning', 'nothing'],

@@ -1,5 +1,5 @@
 import { readHookLine } from '../hook-lines.ts'
-import { AT_START, INT_MAX, integer, lines, string } from '../spec.ts'
+import { AT_START, SECRET_FILE, INT_MAX, integer, lines, string } from '../spec.ts'
 
 export const PUBLISHING = {
   'publish-hook': lines(
@@ -21,7 +21,7 @@ export const PUBLISHING = {
   'publish-hook-secret-file': string(
     '',
     'File with the secret (`whsec_...`) that signs hook requests. Each of several lines adds a signature, for rotation.',
-    AT_START,
+    { ...AT_START, ...SECRET_FILE },
   ),
   'publish-hook-timeout': integer(
     2_000,

@@ -1,5 +1,7 @@
 import {
   AT_START,
+  SECRET_FILE,
+  TRUSTED_FILE,
   LONG_MAX,
   boolean,
   choice,
@@ -17,7 +19,7 @@ const ALGORITHMS =
   'HS256 HS384 HS512 RS256 RS384 RS512 PS256 PS384 PS512 ES256 ES384 ES512 EdDSA Ed25519'.split(' ')
 
 const SECRET: Traits = { secret: true, sensitive: true }
-const KEY_FILE: Traits = { volatile: true }
+const STATE_FILE: Traits = { ...AT_START, file: { kind: 'state', content: 'secret' } }
 
 /** Alias of an issuer: part of user names, `jwt@<alias>:<sub>`. */
 const ALIAS = /^[a-z0-9-]{1,32}$/
@@ -62,33 +64,39 @@ export const ISSUER_PROPERTIES = {
   'jwks-url': string(
     '',
     'Key source: the URL of a JWKS or of an OIDC discovery document. Without a key source, the issuer URL is used for discovery.',
-    { ...KEY_FILE, sensitive: true },
+    { reloaded: true, sensitive: true, credential: 'key' },
   ),
   'jwks-ca-file': string(
     '',
     'CA certificates (PEM) to trust for the key server, instead of the default CAs.',
-    KEY_FILE,
+    { ...TRUSTED_FILE, credential: 'key server CA' },
   ),
-  'jwks-file': string('', 'Key source: a JWKS file.', KEY_FILE),
-  'public-key-file': string('', 'Key source: a public key (PEM).', KEY_FILE),
-  'secret-file': string(
-    '',
-    'Key source: a file with a shared secret of at least 32 bytes.',
-    KEY_FILE,
-  ),
+  'jwks-file': string('', 'Key source: a JWKS file.', { ...TRUSTED_FILE, credential: 'key' }),
+  'public-key-file': string('', 'Key source: a public key (PEM).', {
+    ...TRUSTED_FILE,
+    credential: 'key',
+  }),
+  'secret-file': string('', 'Key source: a file with a shared secret of at least 32 bytes.', {
+    ...SECRET_FILE,
+    credential: 'key',
+  }),
   secret: string(
     '',
     'Key source: a shared secret of at least 32 bytes. Not allowed on the command line.',
-    SECRET,
+    { ...SECRET, credential: 'key' },
   ),
-  'previous-secret-file': string('', 'File with the previous secret, for key rotation.', KEY_FILE),
+  'previous-secret-file': string('', 'File with the previous secret, for key rotation.', {
+    ...SECRET_FILE,
+    credential: 'previous key',
+  }),
   'previous-secret': string(
     '',
     'The previous secret, for key rotation. Not allowed on the command line.',
-    SECRET,
+    { ...SECRET, credential: 'previous key' },
   ),
   'previous-secret-until': integer(0, [0, LONG_MAX], 'When the previous secret expires.', {
     unit: 'seconds (Unix time)',
+    credential: 'previous key expiry',
   }),
   'require-kid': boolean('no', 'Reject tokens without a `kid` header. Applies only to a JWKS.'),
   'claims-format': choice(
@@ -149,7 +157,7 @@ export const TOKENS = {
     'Configures an additional issuer: alias, property (a `jwt-*` name without the prefix, or `roles`), value.',
     {
       sensitive: true,
-      volatile: true,
+      reloaded: true,
       check: issuerCheck({ ...ISSUER_PROPERTIES, ...NAMED_ISSUER_PROPERTIES }),
     },
   ),
@@ -176,11 +184,11 @@ export const TOKENS = {
     'no',
     'Allow `acl-pubsub-default allchannels` with a public WebSocket listener.',
   ),
-  'token-log-file': string('token.log', 'Revocation log, in `dir`.', AT_START),
+  'token-log-file': string('token.log', 'Revocation log, in `dir`.', STATE_FILE),
   'token-audit-file': string(
     'token-audit.log',
     'Audit log of who revoked what and why, in `dir`.',
-    AT_START,
+    STATE_FILE,
   ),
   'token-audit-max': memory('64mb', 'Size at which the audit log is rotated.', {
     range: [4096, LONG_MAX],
@@ -214,5 +222,5 @@ function issuerCheck(
 
 /** Reports whether the words of an `issuer` line give a secret itself. */
 export function holdsSecret(words: readonly string[]): boolean {
-  return words[1] === 'secret' || words[1] === 'previous-secret'
+  return Object.entries(ISSUER_PROPERTIES).some(([name, { secret }]) => secret && name === words[1])
 }

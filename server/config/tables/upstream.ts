@@ -1,4 +1,15 @@
-import { AT_START, INT_MAX, LONG_MAX, choice, integer, memory, seconds, string } from '../spec.ts'
+import {
+  AT_START,
+  SECRET_FILE,
+  TRUSTED_FILE,
+  INT_MAX,
+  LONG_MAX,
+  choice,
+  integer,
+  memory,
+  seconds,
+  string,
+} from '../spec.ts'
 
 /** The Redis or Valkey that several gateways share. */
 export const UPSTREAM = {
@@ -21,21 +32,27 @@ export const UPSTREAM = {
   'upstream-password-file': string(
     '',
     'File with the upstream password. Changes apply to open connections too.',
-    AT_START,
+    { ...AT_START, ...SECRET_FILE },
   ),
   'upstream-sentinel-user': string('', 'ACL user for the Sentinels.', AT_START),
   'upstream-sentinel-password-file': string(
     '',
     'File with the Sentinel password. Empty means no password.',
-    AT_START,
+    { ...AT_START, ...SECRET_FILE },
   ),
   'upstream-tls-ca-cert-file': string(
     '',
     'CA certificates that verify the upstream (PEM). Empty uses the CAs that Node.js trusts.',
-    AT_START,
+    { ...AT_START, ...TRUSTED_FILE },
   ),
-  'upstream-tls-cert-file': string('', 'Client certificate for the upstream (PEM).', AT_START),
-  'upstream-tls-key-file': string('', 'Private key of `upstream-tls-cert-file` (PEM).', AT_START),
+  'upstream-tls-cert-file': string('', 'Client certificate for the upstream (PEM).', {
+    ...AT_START,
+    ...TRUSTED_FILE,
+  }),
+  'upstream-tls-key-file': string('', 'Private key of `upstream-tls-cert-file` (PEM).', {
+    ...AT_START,
+    ...SECRET_FILE,
+  }),
   'upstream-tls-server-name': string(
     '',
     'Server name for SNI and certificate verification. Empty uses the host of each connection.',

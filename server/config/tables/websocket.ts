@@ -1,5 +1,6 @@
 import {
   AT_START,
+  SECRET_FILE,
   INT_MAX,
   boolean,
   choice,
@@ -61,10 +62,11 @@ export const HTTP = {
   'metrics-token': string(
     '',
     'Token required by `/metrics`, sent as a Bearer token or Basic password. Not allowed on the command line.',
-    { secret: true, sensitive: true },
+    { secret: true, sensitive: true, credential: 'metrics token' },
   ),
   'metrics-token-file': string('', 'File with the token required by `/metrics`.', {
-    volatile: true,
+    ...SECRET_FILE,
+    credential: 'metrics token',
   }),
   'trusted-proxies': list(
     '',

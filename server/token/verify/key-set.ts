@@ -3,6 +3,7 @@ import { readFileSync, statSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import type { Clock } from '../../base/clock.ts'
 import { RespcastError } from '../../base/errors.ts'
+import { lastGood } from '../../base/last-good.ts'
 import { normalizePem } from '../../base/pem.ts'
 import { PeriodicJob } from '../../base/periodic-job.ts'
 import { toUtf8 } from '../../base/text-encoding.ts'
@@ -76,16 +77,27 @@ export function createKeySet(
     case 'jwks-url': {
       const bounds = { timeoutMs: FETCH_TIMEOUT_MS, maxBytes: MAX_JWKS_BYTES }
       const caFile = source.caFile === undefined ? undefined : file(source.caFile, 'jwks-ca-file')
+      const readCa =
+        caFile &&
+        lastGood(
+          () => readCertificates(caFile),
+          (message) => listener.failed?.(message),
+        )
       // Read now to report a bad file at startup, and for each request to follow a renewed CA.
-      if (caFile) readCertificates(caFile)
-      const request: Fetch = caFile
-        ? (url, init) => fetch(url, { ...init, ca: readCertificates(caFile) })
-        : fetch
+      readCa?.()
+      const request: Fetch = readCa ? (url, init) => fetch(url, { ...init, ca: readCa() }) : fetch
       const load = (): Promise<string> =>
         fetchKeySet(source.url, issuer.iss, (url) => fetchText(request, url, bounds, clock))
       return new JwksCache({ load }, clock, listener, times)
     }
   }
+}
+
+/** Validates the CA file of an issuer whose key set outlasts a reload. @throws RespcastError `ERR_CONFIG` */
+export function checkCaFile(issuer: Issuer): void {
+  const { keys } = issuer
+  if (keys.kind !== 'jwks-url' || keys.caFile === undefined) return
+  readCertificates({ directive: issuerDirective(issuer, 'jwks-ca-file'), path: keys.caFile })
 }
 
 /** One key that never changes, and for a while its predecessor. A `kid` means nothing here. */

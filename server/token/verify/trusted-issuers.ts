@@ -6,7 +6,7 @@ import { issuerProblems, sessionKeyId } from './issuer.ts'
 import type { Issuer, KeySource } from './issuer.ts'
 import type { CacheTimes } from './jwks-cache.ts'
 import type { Fetch } from './key-fetch.ts'
-import { createKeySet } from './key-set.ts'
+import { checkCaFile, createKeySet } from './key-set.ts'
 import type { KeyNames } from './keys.ts'
 import type { KeySet } from './key-set-types.ts'
 import type { TrustedIssuer } from './verify.ts'
@@ -179,8 +179,10 @@ export class TrustedIssuers {
 
   #keysFor(issuer: Issuer, atOnce: boolean): KeySet {
     const old = this.#byAlias.get(issuer.alias)
-    if (old?.issuer.iss === issuer.iss && isSameSource(old.issuer.keys, issuer.keys))
+    if (old?.issuer.iss === issuer.iss && isSameSource(old.issuer.keys, issuer.keys)) {
+      checkCaFile(issuer)
       return old.keys
+    }
     const { clock, fetch, events, cacheTimes } = this.#parts
     const keys = createKeySet(issuer, {
       clock,

@@ -7,7 +7,7 @@ import { isSameNode, nodeText, type Node } from '../node.ts'
 import { PasswordWatch } from '../password-watch.ts'
 import { SentinelLink, type Vote } from './sentinel-link.ts'
 import { openSocket, type OpenSocket } from '../socket.ts'
-import { sentinelCredentials, upstreamTls } from '../settings.ts'
+import { sentinelCredentials, upstreamTlsReader } from '../settings.ts'
 
 /**
  * Longest time, in ms, for which a sentinel that came to name another node makes the old one doubtful: until then the others
@@ -170,7 +170,7 @@ export function sentinelsOf(
     clientName: 'respcast',
     login: { user: 'upstream-sentinel-user', password: 'upstream-sentinel-password-file' },
     credentials: new PasswordWatch(clock, log, () => sentinelCredentials(settings)),
-    tls: isTls ? () => upstreamTls(settings) : undefined,
+    tls: isTls ? upstreamTlsReader(settings, log) : undefined,
     problemOf: ({ node, mode }) =>
       mode === 'sentinel'
         ? undefined

@@ -251,7 +251,13 @@ describe('a configuration that is read again', () => {
       writeFileSync(file, base + text)
       return config.reload(loadConfig({ argv: [file], env: {}, cwd: folder }))
     }
-    expect(reload(lines.join(''))).toEqual({ changed: ['issuer'], atNextStart: [] })
+    expect(reload(lines.join(''))).toEqual({
+      changed: ['issuer'],
+      atNextStart: [],
+      pipes: [],
+      kept: [],
+      reverted: [],
+    })
     const client = await shopSession(open, server, '1', {})
     expect(reload('issuer shop audience shop\n')).toMatch(/^issuer: issuer shop \*: no key source/)
     await client.assertPong()
@@ -259,9 +265,18 @@ describe('a configuration that is read again', () => {
     expect(reload(lines.join('')), 'the same lines name a file that has changed').toEqual({
       changed: ['issuer'],
       atNextStart: [],
+      pipes: [],
+      kept: [],
+      reverted: [],
     })
     expect(await client.closed).toEqual(ISSUER_GONE)
-    expect(reload('port 7000\n')).toEqual({ changed: ['issuer'], atNextStart: ['port'] })
+    expect(reload('port 7000\n')).toEqual({
+      changed: ['issuer'],
+      atNextStart: ['port'],
+      pipes: [],
+      kept: [],
+      reverted: [],
+    })
     const gone = await open.webSocket(server, { token: await fromShop('1', {}, 'x'.repeat(32)) })
     expect(await gone.closed).toMatchObject({ code: 4401 })
   })

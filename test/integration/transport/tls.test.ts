@@ -240,10 +240,10 @@ describe('A renewed certificate', () => {
     install(certificates.renewed)
     // The issuer lacks everything, so nothing of the file counts, the certificate neither.
     writeFileSync(file, `${conf}jwt-issuer i\n`)
-    reloadConfiguration(config, silentLog(), input)
+    reloadConfiguration(config, silentLog())
     expect(await names()).toEqual(['server', 'server'])
     writeFileSync(file, conf)
-    reloadConfiguration(config, silentLog(), input)
+    reloadConfiguration(config, silentLog())
     expect(await names()).toEqual(['renewed', 'renewed'])
   })
 })

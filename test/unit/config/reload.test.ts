@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { reloadConfiguration } from '../../../server/cli/configuration.ts'
+import { DIRECTIVES } from '../../../server/config/directives.ts'
 import { loadConfig } from '../../../server/config/load.ts'
 import { Config } from '../../../server/config/store.ts'
 import type { Logger } from '../../../server/base/log.ts'
@@ -16,7 +17,7 @@ function reloadable(text: string, argv: readonly string[] = []) {
     writeFileSync(join(cwd, 'respcast.conf'), next, 'latin1')
     return config.reload(loadConfig(input))
   }
-  return { config, input, reload, cwd }
+  return { config, reload, cwd }
 }
 
 describe('a configuration that is read again', () => {
@@ -52,6 +53,9 @@ describe('a configuration that is read again', () => {
     expect(reload('jwt-secret-file key\n')).toEqual({
       changed: ['jwt-secret-file'],
       atNextStart: [],
+      pipes: [],
+      kept: [],
+      reverted: [],
     })
   })
 
@@ -106,10 +110,10 @@ describe('SIGHUP', () => {
   }
 
   test('logs what it changed, and what waits', () => {
-    const { config, input, cwd } = reloadable('timeout 5\n')
+    const { config, cwd } = reloadable('timeout 5\n')
     const { log, lines } = recording()
     writeFileSync(join(cwd, 'respcast.conf'), 'timeout 6\nport 1\n')
-    reloadConfiguration(config, log, input)
+    reloadConfiguration(config, log)
     expect(lines).toEqual([
       ['info', { changed: ['timeout'] }, 'configuration reloaded'],
       ['warn', { directives: ['port'] }, 'some changed directives require a restart'],
@@ -117,10 +121,10 @@ describe('SIGHUP', () => {
   })
 
   test('logs why a file is not used, and changes nothing', () => {
-    const { config, input, cwd } = reloadable('timeout 5\n')
+    const { config, cwd } = reloadable('timeout 5\n')
     const { log, lines } = recording()
     writeFileSync(join(cwd, 'respcast.conf'), 'timeout 6\ntimeout abc\n')
-    reloadConfiguration(config, log, input)
+    reloadConfiguration(config, log)
     expect(config.seconds('timeout')).toBe(5)
     expect(lines).toEqual([
       [
@@ -131,10 +135,99 @@ describe('SIGHUP', () => {
     ])
   })
 
-  test('has nothing to read where there is no file', () => {
-    const input = { argv: ['--timeout', '5'], env: {}, cwd: '/' }
+  test('rereads only the named files if there is no configuration file', () => {
+    const config = new Config(
+      loadConfig({ argv: ['--jwt-secret-file', 'key'], env: {}, cwd: folderWith() }),
+    )
+    config.set([['timeout', '6']])
     const { log, lines } = recording()
-    reloadConfiguration(new Config(loadConfig(input)), log, input)
-    expect(lines).toEqual([['warn', 'no configuration file to reload']])
+    reloadConfiguration(config, log)
+    expect(lines).toEqual([['info', { changed: ['jwt-secret-file'] }, 'configuration reloaded']])
+    expect(config.seconds('timeout')).toBe(6)
+  })
+
+  test('rereads a file that a flag includes', () => {
+    const cwd = folderWith({ more: 'requirepass old' })
+    const config = new Config(loadConfig({ argv: ['--include', 'more'], env: {}, cwd }))
+    writeFileSync(join(cwd, 'more'), 'requirepass new')
+    config.reload()
+    expect(config.text('requirepass')).toBe('new')
+  })
+
+  test('names a file that can be read only once', { tags: 'posix' }, () => {
+    const { log, lines } = recording()
+    reloadConfiguration(reloadable('tls-key-file /dev/null').config, log)
+    expect(lines).toEqual([
+      ['info', { changed: [] }, 'configuration reloaded'],
+      ['warn', { directives: ['tls-key-file'] }, expect.stringContaining('require a restart')],
+    ])
+  })
+})
+
+describe('a reload after CONFIG SET', () => {
+  const credentials = DIRECTIVES.filter(
+    ({ name, effect, secret, file, reloaded }) =>
+      effect === 'live' &&
+      !secret &&
+      ((file && reloaded) || /^requirepass$|-until$|jwks-url$/.test(name)),
+  )
+
+  test.each(credentials)('keeps $name until its line changes', ({ name }) => {
+    const { config, reload } = reloadable(`${name} 1`)
+    config.set([
+      [name, '2'],
+      ['maxclients', '77'],
+    ])
+    expect(reload(`${name} 1`)).toMatchObject({ kept: [name], reverted: ['maxclients'] })
+    expect(reload(`${name} 1\ntimeout 1`)).toMatchObject({ kept: [name], reverted: [] })
+    expect(config.get([name, 'maxclients'])).toEqual([
+      [name, '2'],
+      ['maxclients', '10000'],
+    ])
+    expect(reload(`${name} 3`)).toMatchObject({ kept: [], reverted: [] })
+    expect(config.get([name])).toEqual([[name, '3']])
+  })
+
+  test('keeps another kind of key with its algorithms, until the file names a new key', () => {
+    const { config, reload } = reloadable('jwt-secret-file old')
+    const pairs = Object.entries({
+      'jwt-secret-file': '',
+      'jwt-public-key-file': 'pem',
+      'jwt-algorithms': 'ES256',
+    })
+    const values = () => config.get(pairs.map(([name]) => name)).map(([, value]) => value)
+    config.set(pairs)
+    reload('jwt-secret-file old\njwt-leeway 9')
+    expect(values()).toEqual(['', 'pem', 'ES256'])
+    reload('jwt-secret new')
+    expect([...values(), config.text('jwt-secret')]).toEqual(['', '', '', 'new'])
+  })
+
+  test('merges named issuers by property, and drops one that the file removes', () => {
+    const file = (b: string) => `issuer a issuer a\nissuer a secret old\nissuer b secret-file ${b}`
+    const { config, reload } = reloadable(file('1'))
+    config.set([
+      [
+        'issuer',
+        'a issuer a\na secret-file new\na previous-secret-file p\nb secret-file 1\nb leeway 9',
+      ],
+    ])
+    expect(reload(file('2'))).toMatchObject({ reverted: ['issuer b leeway'] })
+    expect(config.lines('issuer').map((line) => line.join(' '))).toEqual([
+      'a issuer a',
+      'b secret-file 2',
+      'a secret-file new',
+      'a previous-secret-file p',
+    ])
+    reload('')
+    expect(config.lines('issuer')).toEqual([])
+  })
+
+  test('does not bring back a removed issuer', () => {
+    const file = 'issuer a issuer a\nissuer a secret leaked'
+    const { config, reload } = reloadable(file)
+    config.set([['issuer', '']])
+    reload(file)
+    expect(config.lines('issuer')).toEqual([])
   })
 })

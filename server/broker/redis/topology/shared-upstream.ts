@@ -27,7 +27,7 @@ import { openSocket, type OpenSocket } from '../../../upstream/socket.ts'
 import { Cover, type Source } from '../source.ts'
 import type { SubscriberLink } from '../subscriber-link.ts'
 import { UpstreamLine } from '../upstream-line.ts'
-import { upstreamCredentials, upstreamTls } from '../../../upstream/settings.ts'
+import { upstreamCredentials, upstreamTlsReader } from '../../../upstream/settings.ts'
 import { stepsToPubSubOnly, storageProblemOf } from '../../../upstream/topology/requirements.ts'
 
 /** Everything that an upstream depends on. */
@@ -123,7 +123,7 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
       clientName: `respcast:${this.#gatewayId}`,
       login: { user: 'upstream-user', password: 'upstream-password-file' },
       credentials: new PasswordWatch(clock, log, () => upstreamCredentials(settings)),
-      tls: isTls ? () => upstreamTls(settings) : undefined,
+      tls: isTls ? upstreamTlsReader(settings, log) : undefined,
       problemOf: (facts) =>
         loopOf(facts) ??
         this.problemOf(facts) ??

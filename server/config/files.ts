@@ -1,0 +1,42 @@
+import { statSync, type Stats } from 'node:fs'
+import { DIRECTIVES, findDirective, type NameOf } from './directives.ts'
+import type { Settings } from './settings.ts'
+import type { FileTraits } from './spec.ts'
+
+/** A file or directory that a configuration names. */
+export interface ConfiguredFile extends FileTraits {
+  /** As its line begins: `tls-key-file`, or `issuer shop secret-file`. */
+  readonly directive: string
+  /** Absolute. */
+  readonly path: string
+}
+
+/** Lists the files of all directives and `issuer` lines that have the trait `file` and are not empty. */
+export function configuredFiles(settings: Settings): ConfiguredFile[] {
+  const files = new Map<string, ConfiguredFile>()
+  for (const { name, file } of DIRECTIVES) {
+    if (file)
+      files.set(name, { ...file, directive: name, path: settings.path(name as NameOf<'string'>) })
+  }
+  for (const [alias, property, text = ''] of settings.lines('issuer')) {
+    const file = findDirective(`jwt-${property}`)?.file
+    const directive = `issuer ${alias} ${property}`
+    if (file) files.set(directive, { ...file, directive, path: settings.inDir(text) })
+  }
+  return [...files.values()].filter(({ path }) => path !== '')
+}
+
+/** The status of a file; undefined if it is missing or out of reach. */
+export function statOf(path: string): Stats | undefined {
+  try {
+    return statSync(path)
+  } catch {
+    return undefined
+  }
+}
+
+/** Reports whether a path is a pipe or the like, of which a second read would block or return nothing. */
+export function isReadOnce(path: string): boolean {
+  const stats = statOf(path)
+  return stats !== undefined && !stats.isFile() && !stats.isDirectory()
+}
