@@ -62,6 +62,7 @@ export class ConfigFile {
       const content = Buffer.from(step.value.replaceAll('\n', lineEnd), 'latin1')
       const write = (): Promise<void> => replaceFileLater(path, content, undefined, 'kept')
       await (users.length === 0 ? write() : this.#localConfig.saving(users, write))
+      config.rewritten()
       return undefined
     } catch (error) {
       this.#log.error({ err: error }, 'CONFIG REWRITE failed')

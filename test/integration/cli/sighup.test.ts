@@ -1,13 +1,21 @@
 /** @module-tag posix */
-import { readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { createHmac } from 'node:crypto'
+import { once } from 'node:events'
+import { copyFileSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
+import { text as readText } from 'node:stream/consumers'
+import { connect } from 'node:tls'
 import { expect, test } from 'vitest'
 import { systemClock } from '../../../server/base/clock.ts'
 import { mintToken } from '../../../server/token/mint.ts'
 import { respcast } from '../../support/process.ts'
 import { freePort } from '../../support/free-port.ts'
 import { connectRaw } from '../../support/resp-client.ts'
-import { ask } from '../../support/ask.ts'
+import { makeCertificates } from '../../support/certificates.ts'
+import { argvOf, IPV4_ONLY } from '../../support/settings.ts'
+import { ask, type Plain } from '../../support/ask.ts'
 import { eventually, opener } from '../../support/opened.ts'
 import { folderWith } from '../../support/folder.ts'
 
@@ -103,4 +111,166 @@ test('SIGHUP opens a log that was renamed anew, and no line is lost', async () =
   child.kill('SIGTERM')
   await eventually('the new file has its end', () => has(log, '"stopped"'))
   expect(has(log, 'ready to accept')).toBe(false)
+})
+
+/** Starts a server process. `reload` sends SIGHUP and waits for its outcome. `send` uses a new connection, and returns the last reply. */
+async function start(args: readonly string[], options: Parameters<typeof respcast>[2]) {
+  const [port, adminPort] = [await freePort(), await freePort()]
+  const listeners = {
+    ...IPV4_ONLY,
+    port: `${port}`,
+    'http-port': '0',
+    'admin-port': `${adminPort}`,
+  }
+  const run = respcast(open, [...args, ...argvOf(listeners)], options)
+  await run.says(`127.0.0.1:${port}`)
+  const outcomes = () => run.output().match(/configuration reload(ed| failed)/g) ?? []
+  const reload = async () => {
+    const before = outcomes().length
+    run.child.kill('SIGHUP')
+    await eventually('the reload is over', () => outcomes().length > before)
+    return outcomes().at(-1)
+  }
+  const send = async (...commands: string[]) => {
+    const client = await connectRaw(port)
+    let reply: Plain = null
+    for (const command of commands) reply = await ask(client, ...command.split(' '))
+    client.destroy()
+    return reply
+  }
+  return { run, adminPort, reload, send }
+}
+
+async function authBy(secret: string, iss = 'i'): Promise<string> {
+  const grants = { channels: ['*'], publish: ['*'] }
+  const request = {
+    iss,
+    aud: 'respcast',
+    sub: '1',
+    claim: 'respcast',
+    lifetimeSeconds: 600,
+    grants,
+  }
+  return `AUTH jwt ${await mintToken(Buffer.from(secret), request, systemClock)}`
+}
+
+const [OLD, NEW] = ['a'.repeat(32), 'b'.repeat(32)]
+
+test.each(['file', 'environment', 'flags', 'standard input'])(
+  'SIGHUP rotates all secrets or none, configured by %s',
+  async (source) => {
+    const certificates = await makeCertificates()
+    open.onEnd(() => certificates.remove())
+    let hookSecrets: string[] = []
+    const endpoint = createServer((request, response) => {
+      void readText(request).then((body) => {
+        const { headers } = request
+        const signed = [headers['webhook-id'], headers['webhook-timestamp'], body].join('.')
+        const macOf = (secret: string) =>
+          createHmac('sha256', Buffer.from(secret, 'base64')).update(signed).digest('base64')
+        hookSecrets = [OLD, NEW].filter((secret) =>
+          headers['webhook-signature']?.includes(macOf(secret)),
+        )
+        response.writeHead(204).end()
+      })
+    })
+    await once(endpoint.listen(0, '127.0.0.1'), 'listening')
+    open.onEnd(() => void endpoint.close())
+    const tlsPort = await freePort()
+    const directives = {
+      ...{ 'jwt-issuer': 'i', 'jwt-audience': 'respcast', 'jwt-secret-file': 'secret' },
+      ...{ 'tls-port': `${tlsPort}`, 'tls-cert-file': 'cert', 'tls-key-file': 'key' },
+      'tls-auth-clients': 'no',
+      'metrics-token-file': 'secret',
+      'publish-hook': `room:* http://127.0.0.1:${(endpoint.address() as AddressInfo).port}/`,
+      'publish-hook-secret-file': 'hook',
+    }
+    const pairs = Object.entries(directives)
+    const shop = ['issuer shop', 'audience respcast', 'secret-file secret'].flatMap((line) => [
+      '--issuer',
+      'shop',
+      ...line.split(' '),
+    ])
+    const input = pairs.map((pair) => pair.join(' ')).join('\n')
+    const variables = pairs.map(([name, value]) => [
+      `RESPCAST_CONF_${name.toUpperCase().replaceAll('-', '_')}`,
+      value,
+    ])
+    const cwd = folderWith({ 'a.conf': input })
+    const install = (secret: string, { cert, key } = certificates.renewed): void => {
+      writeFileSync(join(cwd, 'secret'), secret)
+      writeFileSync(join(cwd, 'hook'), `whsec_${secret}`)
+      copyFileSync(cert, join(cwd, 'cert'))
+      copyFileSync(key, join(cwd, 'key'))
+    }
+    install(OLD, certificates.server)
+    const args =
+      { file: ['a.conf'], flags: argvOf(directives), 'standard input': ['-'] }[source] ?? []
+    const env = Object.fromEntries(source === 'environment' ? variables : [])
+    const { adminPort, reload, send } = await start([...args, ...shop], { cwd, env, input })
+    const expectOnly = async (valid: string, certificate: string): Promise<void> => {
+      for (const secret of [OLD, NEW]) {
+        for (const iss of ['i', 'shop'])
+          expect(await send(await authBy(secret, iss))).toBe(
+            secret === valid ? 'OK' : '-WRONGPASS invalid token',
+          )
+        const headers = { authorization: `Bearer ${secret}` }
+        const { status } = await fetch(`http://127.0.0.1:${adminPort}/metrics`, { headers })
+        expect(status).toBe(secret === valid ? 200 : 401)
+      }
+      expect(await send(await authBy(valid), 'PUBLISH room:1 hello')).toBe(0)
+      expect(hookSecrets).toEqual([valid])
+      const socket = connect({
+        host: '127.0.0.1',
+        port: tlsPort,
+        ca: readFileSync(certificates.ca),
+      })
+      await once(socket, 'secureConnect')
+      expect(socket.getPeerCertificate().subject.CN).toBe(certificate)
+      socket.destroy()
+    }
+
+    install(NEW)
+    writeFileSync(join(cwd, 'hook'), 'whsec_short')
+    expect(await reload()).toBe('configuration reload failed')
+    await expectOnly(OLD, 'server')
+    install(NEW)
+    expect(await reload()).toBe('configuration reloaded')
+    await expectOnly(NEW, 'renewed')
+  },
+)
+
+test('SIGHUP keeps the development profile, and rereads its key', async () => {
+  const cwd = folderWith()
+  const { run, reload, send } = await start([], { cwd })
+  writeFileSync(join(cwd, '.respcast/dev-key'), NEW)
+  expect(await reload()).toBe('configuration reloaded')
+  expect(await send(await authBy(NEW, 'respcast-dev'))).toBe('OK')
+  expect(await send(`AUTH admin ${/password (\S+)\)/.exec(run.output())?.[1]}`)).toBe('OK')
+  expect(run.output()).not.toContain('restart')
+})
+
+test('SIGHUP keeps passwords and secrets that were set at run time, until the file changes them', async () => {
+  const conf = 'jwt-issuer i\njwt-audience respcast\njwt-secret-file old\n'
+  const cwd = folderWith({ 'a.conf': conf, old: OLD, new: NEW })
+  const { run, reload, send } = await start(['a.conf'], { cwd })
+  const expectAfterReload = async (valid: string, invalid: string): Promise<void> => {
+    await reload()
+    expect(await send(`AUTH default ${valid}`)).toBe('OK')
+    expect(await send(`AUTH default ${invalid}`)).toMatch(/^-WRONGPASS/)
+  }
+  await send('CONFIG SET requirepass one maxclients 77 jwt-secret-file new')
+  await expectAfterReload('one', 'any')
+  await run.says('"directives":["maxclients"],"msg":"the reload reverted')
+  expect(await send(await authBy(OLD))).toMatch(/^-WRONGPASS/)
+  expect(await send(await authBy(NEW))).toBe('OK')
+
+  await send('AUTH one', 'CONFIG REWRITE', 'CONFIG SET requirepass two')
+  await expectAfterReload('two', 'one')
+  await send('AUTH two', 'ACL SETUSER default resetpass >three')
+  await expectAfterReload('three', 'two')
+  writeFileSync(join(cwd, 'a.conf'), `${conf}requirepass four\nmetrics-token-file missing`)
+  await expectAfterReload('three', 'four')
+  writeFileSync(join(cwd, 'a.conf'), `${conf}requirepass four`)
+  await expectAfterReload('four', 'three')
 })
