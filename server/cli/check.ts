@@ -5,6 +5,7 @@ import { checkTls } from '../gateway.ts'
 import { readConfig, withOfflineCore } from './configuration.ts'
 import { CLOSED_TO_BROWSERS, isClosedToBrowsers } from './browsers.ts'
 import { openingsOf, thisMachine, type Opening } from './openings.ts'
+import { checkWrittenFiles } from './written-files.ts'
 
 /** Makes warnings faults. */
 const STRICT = '--strict'
@@ -30,8 +31,9 @@ export async function checkConfiguration(
   argv: readonly string[],
   warn: (warning: ValueWarning) => void = () => {},
 ): Promise<Checked> {
-  const { config } = readConfig(argv)
+  const { config, dev } = readConfig(argv, undefined, true)
   for (const warning of valueWarnings(config)) warn(warning)
+  checkWrittenFiles(config, dev !== undefined)
   const fetchNothing = (): Promise<never> =>
     Promise.reject(new Error('--check does not fetch keys'))
   return withOfflineCore(

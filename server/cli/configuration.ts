@@ -27,9 +27,14 @@ export interface Configuration {
  *
  * @param argv `[file] [--directive value ...]`
  * @param devPassword The admin password of the development profile; random by default.
+ * @param readOnly Do not create the development key.
  * @throws RespcastError The configuration cannot be used.
  */
-export function readConfig(argv: readonly string[], devPassword?: string): Configuration {
+export function readConfig(
+  argv: readonly string[],
+  devPassword?: string,
+  readOnly = false,
+): Configuration {
   const input = { env: process.env, cwd: process.cwd() }
   const loaded = loadConfig({ ...input, argv })
   const given = new Config(loaded)
@@ -38,9 +43,10 @@ export function readConfig(argv: readonly string[], devPassword?: string): Confi
     given.text('upstream') === ''
       ? [...devHistory(given), ...devPresence(given)]
       : devIsolation(given)
-  const dev = prepareDevProfile(input.cwd, devPassword)
+  const dev = prepareDevProfile(input.cwd, devPassword, readOnly)
+  const env = { ...input.env, ...dev.env }
   return {
-    config: new Config(loadConfig({ ...input, argv: [...dev.argv, ...argv, ...last] })),
+    config: new Config(loadConfig({ ...input, env, argv: [...dev.argv, ...argv, ...last] })),
     dev,
   }
 }

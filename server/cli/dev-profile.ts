@@ -24,6 +24,8 @@ const KEY_FILE = 'dev-key'
 export interface DevProfile {
   /** Directives, as on the command line. */
   readonly argv: readonly string[]
+  /** Further directives, as environment variables. */
+  readonly env: Readonly<Record<string, string>>
   /** The key that signs tokens. */
   readonly secret: Buffer
   /** The password of the user `admin`, new at every start. */
@@ -34,20 +36,24 @@ export interface DevProfile {
  * Prepares the development profile: a folder with a signing key (made once, readable by its owner only), the role
  * `role:demo`, and an administrator with a random password. It listens on loopback only.
  *
+ * @param readOnly Create nothing: a key in memory stands in for a missing one.
  * @throws RespcastError `ERR_DATA_DIR` where the folder cannot be written, or others can get at the key.
  */
 export function prepareDevProfile(
   cwd: string,
   adminPassword = randomBytes(9).toString('base64url'),
+  readOnly = false,
 ): DevProfile {
+  const standIn = readOnly && !hasDevKey(cwd) ? newKey() : undefined
   return {
-    secret: devKey(cwd),
+    secret: standIn ? Buffer.from(standIn) : devKey(cwd),
+    env: standIn ? { RESPCAST_CONF_JWT_SECRET: standIn } : {},
     adminPassword,
     argv: [
       ...directive('dir', DEV_DIR),
       ...directive('jwt-issuer', DEV_ISSUER.iss),
       ...directive('jwt-audience', DEV_ISSUER.aud),
-      ...directive('jwt-secret-file', KEY_FILE),
+      ...(standIn ? [] : directive('jwt-secret-file', KEY_FILE)),
       // Nobody else would take its clients over.
       ...directive('drain-grace-seconds', '0'),
       ...directive('drain-seconds', '0'),
@@ -116,7 +122,7 @@ export function devKey(cwd: string): Buffer {
   try {
     mkdirSync(folder, { recursive: true, mode: 0o700 })
     if (!existsSync(path)) {
-      writeFileSync(path, randomBytes(32).toString('base64url'), { mode: 0o600, flag: 'wx' })
+      writeFileSync(path, newKey(), { mode: 0o600, flag: 'wx' })
     }
     refuseShared(folder, 0o022, 'chmod 700')
     refuseShared(path, 0o077, 'chmod 600')
@@ -152,6 +158,10 @@ function refuseShared(path: string, bits: number, remedy: string): void {
       : `${path} has mode ${(mode & 0o777).toString(8)}, so other users could mint tokens. Remove it to generate a new key, or ` +
           `run: ${remedy} ${path}`,
   )
+}
+
+function newKey(): string {
+  return randomBytes(32).toString('base64url')
 }
 
 function directive(name: string, ...values: readonly string[]): string[] {

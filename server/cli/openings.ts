@@ -1,4 +1,4 @@
-import { accessSync, constants, realpathSync } from 'node:fs'
+import { realpathSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { isLoopback, leavesLoopback } from '../base/addresses.ts'
 import { DIRECTIVES } from '../config/directives.ts'
@@ -11,6 +11,7 @@ import type { Config } from '../config/store.ts'
 import type { Core } from '../core.ts'
 import { tokenWarnings } from '../token/warnings.ts'
 import { upstreamOf } from '../upstream/settings.ts'
+import { writeError } from './written-files.ts'
 
 /** Something that a configuration leaves open, in one line that names the remedy and no secret. */
 export interface Opening {
@@ -47,6 +48,7 @@ export function openingsOf(core: Core, machine: Machine): Opening[] {
   return [
     ...fileOpenings(config),
     ...autosaveOpenings(config, machine),
+    ...readOnlyStateOpenings(config, machine),
     ...inertOpenings(config),
     ...openFilesOpenings(config, machine),
     ...adminOpenings(config),
@@ -113,13 +115,13 @@ function autosaveOpenings(config: Config, machine: Machine): Opening[] {
   return [{ directive: 'acl-autosave', text }]
 }
 
-function writeError(path: string): string | undefined {
-  try {
-    accessSync(path, constants.W_OK)
-    return undefined
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code
-  }
+/** Not an error, because a server that replaces the file at its start needs only the directory. */
+function readOnlyStateOpenings(config: Config, machine: Machine): Opening[] {
+  return configuredFiles(config).flatMap(({ directive, kind, path }) => {
+    const code = kind === 'state' && statOf(path) ? machine.writeError(path) : undefined
+    if (code === undefined) return []
+    return { directive, text: `${path} cannot be written (${code}). Check its owner and mode.` }
+  })
 }
 
 function inertOpenings({ withoutEffect }: Config): Opening[] {

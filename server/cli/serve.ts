@@ -1,8 +1,7 @@
-import { rmSync, writeFileSync } from 'node:fs'
 import { systemClock } from '../base/clock.ts'
 import { Gateway } from '../gateway.ts'
 import { takeInheritedSockets } from '../transport/inherited-sockets.ts'
-import { openLog, type Logger, type OpenLog } from '../base/log.ts'
+import type { Logger, OpenLog } from '../base/log.ts'
 import { logValueWarnings } from '../config/warnings/value-warnings.ts'
 import { workerCount } from '../config/workers.ts'
 import { announce } from './announce.ts'
@@ -12,6 +11,7 @@ import { shutdownHandler } from './shutdown-signals.ts'
 import { runPrimary } from './workers/primary.ts'
 import { warnAboutRemovedWorkers } from './workers/removed-workers.ts'
 import { runWorker, workerAssignment } from './workers/worker.ts'
+import { checkWrittenFiles, openConfiguredLog, writePidFile } from './written-files.ts'
 
 /**
  * Serves until a signal ends it.
@@ -24,7 +24,8 @@ export async function serve(argv: readonly string[]): Promise<void> {
   if (assignment) return runWorker(argv, assignment)
   const configuration = readConfig(argv)
   const { config } = configuration
-  const output = openLog(config.choice('loglevel'), config.path('logfile'), systemClock)
+  checkWrittenFiles(config)
+  const output = openConfiguredLog(config)
   // A second signal and an uncaught exception end the process without unwinding this function.
   process.once('exit', output.flush)
   try {
@@ -58,8 +59,13 @@ async function run(
   const gateway = new Gateway({ config, log, sockets, onShutdown: () => end() })
   const addresses = await gateway.start()
   if (isClosedToBrowsers(config)) log.warn(CLOSED_TO_BROWSERS)
-  const pidFile = config.path('pidfile')
-  if (pidFile !== '') writeFileSync(pidFile, `${process.pid}\n`)
+  let removePidFile
+  try {
+    removePidFile = writePidFile(config, log)
+  } catch (error) {
+    await gateway.stop()
+    throw error
+  }
   onSignals(log, gateway, end, () => {
     reopen()
     reloadConfiguration(config, log)
@@ -67,7 +73,7 @@ async function run(
   await announce(configuration, output, addresses)
   await ended
   await gateway.stop()
-  if (pidFile !== '') rmSync(pidFile, { force: true })
+  removePidFile()
   log.info('stopped')
 }
 

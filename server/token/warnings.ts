@@ -2,6 +2,7 @@ import { isRoleName, type User } from '../acl/user.ts'
 import type { UserTable } from '../acl/users.ts'
 import { fromByteString } from '../base/byte-string.ts'
 import type { Logger } from '../base/log.ts'
+import { issuersOf } from '../config/issuers.ts'
 import type { Settings } from '../config/settings.ts'
 import type { CompiledGrant, GrantCompiler } from './grant/grants.ts'
 import { describeOmission } from './grant/omissions.ts'
@@ -42,6 +43,7 @@ export function tokenWarnings(
       ...missingRoles(trusted.issuer, users),
       ...unusableIssuer(trusted.issuer, users, separators),
     ]),
+    ...unusedPreviousSecrets(config, issuers),
     ...oversizedTokens(config),
   ]
 }
@@ -57,6 +59,20 @@ function shortSecrets({ issuer, keys }: TrustedIssuer): TokenWarning[] {
   if (bytes >= needed) return []
   const text = `${algorithm} requires a secret of at least ${needed} bytes (RFC 7518, section 3.2), but one has ${bytes}. Use a longer secret, or HS256.`
   return [{ directive: issuerDirective(issuer, 'algorithms'), text }]
+}
+
+function unusedPreviousSecrets(config: Settings, issuers: TrustedIssuers): TokenWarning[] {
+  return issuersOf(config).flatMap(({ alias, previousSecretUntil }) => {
+    const trusted = issuers.ofAlias(alias)
+    if (previousSecretUntil === 0 || trusted === undefined) return []
+    const { issuer, keys } = trusted
+    const hasPrevious = 'previous' in issuer.keys
+    if (hasPrevious && keys.ids().length > 1) return []
+    const text = hasPrevious
+      ? `${new Date(previousSecretUntil * 1000).toISOString()} is in the past, so tokens signed with the previous secret are rejected. Set a later Unix time in seconds, or remove it and the previous secret.`
+      : 'it has no effect without a current and a previous secret. Remove it.'
+    return { directive: issuerDirective(issuer, 'previous-secret-until'), text }
+  })
 }
 
 function missingRoles(issuer: Issuer, users: UserTable): TokenWarning[] {

@@ -1,5 +1,4 @@
 import cluster from 'node:cluster'
-import { rmSync, writeFileSync } from 'node:fs'
 import { keepProcessAlive, systemClock } from '../../base/clock.ts'
 import { RespcastError } from '../../base/errors.ts'
 import type { OpenLog } from '../../base/log.ts'
@@ -8,6 +7,7 @@ import { takeInheritedSockets } from '../../transport/inherited-sockets.ts'
 import { announce, type Announced } from '../announce.ts'
 import { CLOSED_TO_BROWSERS, isClosedToBrowsers } from '../browsers.ts'
 import type { Configuration } from '../configuration.ts'
+import { writePidFile } from '../written-files.ts'
 import { ASSIGNMENT_VARIABLE, type Assignment } from './messages.ts'
 import { Supervisor, type WorkerEvents, type WorkerProcess } from './supervisor.ts'
 
@@ -74,15 +74,14 @@ export async function runPrimary(
   supervisor.start()
 
   const addresses = await Promise.race([ready, ended.then(() => undefined)])
-  const pidFile = addresses ? config.path('pidfile') : ''
+  const removePidFile = addresses && writePidFile(config, log)
   if (addresses) {
     if (isClosedToBrowsers(config)) log.warn(CLOSED_TO_BROWSERS)
-    if (pidFile !== '') writeFileSync(pidFile, `${process.pid}\n`)
     await announce(configuration, output, addresses, count)
   }
   const failure = await ended
   keepAlive.cancel()
-  if (pidFile !== '') rmSync(pidFile, { force: true })
+  removePidFile?.()
   if (failure !== undefined) throw new RespcastError('ERR_WORKER', failure)
   log.info('stopped')
 }

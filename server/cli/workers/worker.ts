@@ -1,9 +1,7 @@
 import cluster from 'node:cluster'
 import { mkdirSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { systemClock } from '../../base/clock.ts'
 import { RespcastError } from '../../base/errors.ts'
-import { openLog } from '../../base/log.ts'
 import type { AclRequest, WorkerLink } from '../../base/worker-link.ts'
 import { configuredFiles } from '../../config/files.ts'
 import type { Settings } from '../../config/settings.ts'
@@ -13,6 +11,7 @@ import { Gateway } from '../../gateway.ts'
 import { workerPath } from '../../storage/worker-path.ts'
 import { readConfig, reloadConfiguration } from '../configuration.ts'
 import { shutdownHandler } from '../shutdown-signals.ts'
+import { openConfiguredLog } from '../written-files.ts'
 import {
   ASSIGNMENT_VARIABLE,
   Calls,
@@ -48,7 +47,7 @@ async function serveAssignment(argv: readonly string[], assignment: Assignment):
       'workers: the configuration that this worker read has no workers. Restart the server to apply that change.',
     )
   }
-  const output = openLog(config.choice('loglevel'), config.path('logfile'), systemClock)
+  const output = openConfiguredLog(config)
   process.once('exit', output.flush)
   const log = output.log.child({ worker: index })
   if (index > 0) createDirectories(config, index)

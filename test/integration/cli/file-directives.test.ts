@@ -1,13 +1,24 @@
 /** @module-tag posix */
-import { chmodSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  chmodSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
-import { checkConfiguration } from '../../../server/cli/check.ts'
+import { check, checkConfiguration } from '../../../server/cli/check.ts'
+import { serve } from '../../../server/cli/serve.ts'
 import { DIRECTIVES, takesEffect } from '../../../server/config/directives.ts'
 import { makeCertificates } from '../../support/certificates.ts'
 import { folderWith } from '../../support/folder.ts'
 import { freePort } from '../../support/free-port.ts'
 import { opener } from '../../support/opened.ts'
+import { respcast, runHere } from '../../support/process.ts'
 import { argvOf } from '../../support/settings.ts'
 import { jwks, makeKey } from '../../support/tokens.ts'
 
@@ -122,3 +133,70 @@ describe.each(RELOADED)('$label', ({ label, name, file }) => {
     expect(openings).toContainEqual({ directive: label, text: expect.stringContaining('chmod') })
   })
 })
+
+const WRITTEN = DIRECTIVES.filter(
+  ({ file }) => file && file.kind !== 'input' && file.kind !== 'directory',
+)
+const CLOSED = { port: '0', 'http-port': '0', 'admin-port': '0' }
+
+describe.each(WRITTEN)('$name', ({ name }) => {
+  test.for([
+    ['missing/file', 'ENOENT'],
+    ['secret/file', 'ENOTDIR'],
+    ['read-only', 'EISDIR'],
+    ['read-only/file', 'EACCES'],
+  ] as const)('%s is named by --check and at startup', async ([path, code], { skip }) => {
+    skip(code === 'EACCES' && process.getuid?.() === 0, 'root can write anywhere')
+    const dir = folderWith({ secret: SECRET })
+    mkdirSync(join(dir, 'read-only'), 0o500)
+    const argv = argvOf({ ...CLOSED, ...ISSUER, dir, 'jwt-secret-file': 'secret', [name]: path })
+    for (const run of [checkConfiguration, serve])
+      await expect(run(argv)).rejects.toThrow(
+        `${name} ${join(dir, path)}: cannot be written (${code})`,
+      )
+    expect(readdirSync(dir)).toEqual(['read-only', 'secret'])
+  })
+})
+
+test.each(WRITTEN.filter(({ file }) => file?.kind === 'output'))(
+  '$name that fails only when it is opened ends the start with one line',
+  async ({ name }) => {
+    const dir = folderWith()
+    symlinkSync('missing/file', join(dir, 'link'))
+    const { code, errors } = await respcast(open, argvOf({ ...CLOSED, dir, [name]: 'link' })).ended
+    expect(code).toBe(1)
+    expect(errors).toMatch(new RegExp(`^respcast: ${name} .*ENOENT.*\\n$`))
+  },
+)
+
+test('--check of the development profile writes nothing', async () => {
+  const cwd = folderWith()
+  const argv = WRITTEN.flatMap(({ name, default: path }) =>
+    path === '' ? [`--${name}`, name] : [],
+  )
+  expect(await runHere(cwd, () => check(argv))).toMatchObject({ code: 0 })
+  expect(readdirSync(cwd)).toEqual([])
+})
+
+test.each(['jwt-', 'issuer shop '])(
+  '%sprevious-secret-until in the past is a warning',
+  async (prefix) => {
+    const checkUntil = (seconds: number) => {
+      const lines = [
+        'issuer i',
+        'audience a',
+        `secret ${SECRET}`,
+        `previous-secret ${SECRET}b`,
+        `previous-secret-until ${seconds}`,
+      ]
+      const cwd = folderWith({ 'a.conf': lines.map((line) => prefix + line).join('\n') })
+      return runHere(cwd, () => check(['a.conf']))
+    }
+    const { code, errors } = await checkUntil(3600)
+    expect(code).toBe(0)
+    expect(errors).toContain(
+      `${prefix}previous-secret-until: 1970-01-01T01:00:00.000Z is in the past`,
+    )
+    expect((await checkUntil(9_999_999_999)).errors).not.toContain('previous-secret-until')
+  },
+)

@@ -1,0 +1,95 @@
+import { accessSync, constants, rmSync, writeFileSync } from 'node:fs'
+import { dirname } from 'node:path'
+import { systemClock } from '../base/clock.ts'
+import { RespcastError } from '../base/errors.ts'
+import { openLog, type Logger, type OpenLog } from '../base/log.ts'
+import { configuredFiles, statOf, type ConfiguredFile } from '../config/files.ts'
+import { issuersOf } from '../config/issuers.ts'
+import type { Settings } from '../config/settings.ts'
+import { workerCount } from '../config/workers.ts'
+
+/**
+ * Checks that the server could write its files, and writes nothing.
+ *
+ * @param createsDir A start would create a missing `dir`, as the development profile does.
+ * @throws RespcastError Names the directive.
+ */
+export function checkWrittenFiles(settings: Settings, createsDir = false): void {
+  const dir = settings.path('dir')
+  const isDirPending = createsDir && statOf(dir) === undefined
+  const keepsState = issuersOf(settings).length > 0 || workerCount(settings) > 1
+  for (const file of configuredFiles(settings)) {
+    const { kind, directive, path } = file
+    if (kind === 'input' || kind === 'directory' || (kind === 'state' && !keepsState)) continue
+    const isInDir = dirname(path) === dir
+    const code = isDirPending && isInDir ? folderError(dirname(dir)) : fileError(file)
+    if (code === undefined) continue
+    if (kind !== 'state') throw unwritable(directive, path, code)
+    throw new RespcastError(
+      'ERR_DATA_DIR',
+      `${directive} ${path}: cannot be written (${code}), so revocations cannot be persisted. ` +
+        `Set ${isInDir && !statOf(path) ? 'dir' : directive} to a path that this user can write to.`,
+    )
+  }
+}
+
+/** Opens the log of `logfile`. @throws RespcastError Names the directive. */
+export function openConfiguredLog(settings: Settings): OpenLog {
+  const path = settings.path('logfile')
+  try {
+    return openLog(settings.choice('loglevel'), path, systemClock)
+  } catch (error) {
+    throw unwritable('logfile', path, codeOf(error))
+  }
+}
+
+/** Writes `pidfile`, if it is set. @returns A function that removes it. @throws RespcastError Names the directive. */
+export function writePidFile(settings: Settings, log: Logger): () => void {
+  const path = settings.path('pidfile')
+  if (path === '') return () => {}
+  try {
+    writeFileSync(path, `${process.pid}\n`)
+  } catch (error) {
+    throw unwritable('pidfile', path, codeOf(error))
+  }
+  return () => {
+    try {
+      rmSync(path, { force: true })
+    } catch (error) {
+      log.warn({ path, code: codeOf(error) }, 'cannot remove pidfile')
+    }
+  }
+}
+
+/** The error code for writing to a path; undefined if it is writable. */
+export function writeError(path: string): string | undefined {
+  try {
+    accessSync(path, constants.W_OK)
+    return undefined
+  } catch (error) {
+    return codeOf(error)
+  }
+}
+
+function fileError({ kind, path }: ConfiguredFile): string | undefined {
+  const stats = statOf(path)
+  if (stats?.isDirectory()) return 'EISDIR'
+  if (stats && kind === 'output') return writeError(path)
+  return folderError(dirname(path))
+}
+
+/** The final `.` makes the call fail unless the path is a directory that can be entered. */
+function folderError(folder: string): string | undefined {
+  return writeError(`${folder}/.`)
+}
+
+function unwritable(directive: string, path: string, code: string): RespcastError {
+  return new RespcastError(
+    'ERR_CONFIG',
+    `${directive} ${path}: cannot be written (${code}). Name a file in a directory that exists and that this user can write to.`,
+  )
+}
+
+function codeOf(error: unknown): string {
+  return (error as NodeJS.ErrnoException).code ?? String(error)
+}
