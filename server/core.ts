@@ -314,7 +314,7 @@ export class Core implements Services {
         journal: tokens.sessions.revocations.journal,
         describe: () =>
           nodeFacts(
-            { ...described, drain: this.drain, worker },
+            { ...described, drain: this.drain, issuers: tokens.authenticator.issuers, worker },
             this.addresses,
             startedAtMs(),
             digests,
