@@ -107,6 +107,17 @@ tests:
               summary: 'a:8081 rejected a control log entry: forged.'
   - interval: 1m
     input_series:
+      - series: 'respcast_control_mismatched_nodes{job="respcast", instance="a:8081"}'
+        values: '1x30'
+    alert_rule_test:
+      - alertname: RespcastConfigurationMismatch
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { job: 'respcast', instance: 'a:8081', severity: 'warning' }
+            exp_annotations:
+              summary: 'a:8081 has other token keys or settings than another gateway. One of them may still accept an old secret.'
+  - interval: 1m
+    input_series:
       - series: 'respcast_connected_clients{job="respcast", instance="a:8081", transport="websocket", listener="public"}'
         values: '600x30'
       - series: 'respcast_connected_clients{job="respcast", instance="a:8081", transport="tcp", listener="resp"}'
@@ -399,6 +410,8 @@ tests:
         values: '0.02x30'
       - series: 'respcast_history_rules_differ{job="respcast", instance="a:8081"}'
         values: '0x10 1x15 0x5'
+      - series: 'respcast_control_mismatched_nodes{job="respcast", instance="a:8081"}'
+        values: '0x15 1x5 0x10'
       - series: 'respcast_history_evictions_total{job="respcast", instance="a:8081"}'
         values: '0x10 5x20'
       - series: 'respcast_history_gaps_total{job="respcast", instance="a:8081"}'
@@ -423,6 +436,7 @@ tests:
       - { alertname: RespcastDeliveryLag, eval_time: 20m }
       - { alertname: RespcastControlBehind, eval_time: 20m }
       - { alertname: RespcastEntriesRefused, eval_time: 20m }
+      - { alertname: RespcastConfigurationMismatch, eval_time: 20m }
       - { alertname: RespcastNearlyFull, eval_time: 20m }
       - { alertname: RespcastFull, eval_time: 20m }
       - { alertname: RespcastOpenFiles, eval_time: 20m }

@@ -55,6 +55,12 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} rejected a control log entry: {{ $labels.reason }}.'
+      - alert: RespcastConfigurationMismatch
+        expr: respcast_control_mismatched_nodes > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has other token keys or settings than another gateway. One of them may still accept an old secret.'
       - alert: RespcastNearlyFull
         expr: sum by (instance) (respcast_connected_clients) > 0.9 * sum by (instance) (respcast_max_clients)
         for: 5m

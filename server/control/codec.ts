@@ -277,7 +277,11 @@ export function decodeNode(id: string, number: number, text: string): NodeRecord
     applied: textOf(fields['applied']),
     isDraining: fields['isDraining'] === true,
     ...(fields['isJoining'] === true && { isJoining: true }),
-    digests: { issuers: textOf(digests['issuers']), acl: textOf(digests['acl']) },
+    digests: {
+      issuers: textOf(digests['issuers']),
+      acl: textOf(digests['acl']),
+      keys: textOf(digests['keys']) || undefined,
+    },
     parts: parts.filter((part) => isText(part, TEXT_UNITS, PART)),
     clockSkewMs: isCount(skewMs, Number.MIN_SAFE_INTEGER) ? skewMs : undefined,
     differingUsers: differingUsersOf(fields['differingUsers']),

@@ -15,6 +15,7 @@ import { LogFollower } from './follower.ts'
 import { Joining, marksPart } from './membership/joining.ts'
 import type { Journal } from './journal.ts'
 import { Lease } from './membership/lease.ts'
+import { MismatchWatch } from './membership/mismatches.ts'
 import { Ledger } from './ledger.ts'
 import type { ControlNames } from './names.ts'
 import type { KnownNode, NodeRecord } from './membership/node.ts'
@@ -118,8 +119,7 @@ export class SharedControl implements Control, ControlUser {
   readonly #pending = new Map<string, ControlEntry>()
   readonly #listeners: ((isFenced: boolean) => void)[] = []
   #number: number
-  /** Digests of the others that the log has named as different. */
-  readonly #differing = new Set<string>()
+  readonly #mismatches: MismatchWatch
   #isStarted = false
   #isJoining = true
   #isBeating = false
@@ -162,6 +162,7 @@ export class SharedControl implements Control, ControlUser {
     this.#acknowledgements = new Acknowledgements({ line, names, id })
     this.#rejoin = new Rejoin({ clock, log, settings, state: journal.local, id })
     this.#skew = new SkewWatch(parts.sharedClock, journal.local, log)
+    this.#mismatches = new MismatchWatch(clock, log)
     this.#joining = new Joining({
       clock: parts.sharedClock,
       scheduler: parts.scheduler,
@@ -463,7 +464,7 @@ export class SharedControl implements Control, ControlUser {
 
   #noteNodes(seen: readonly SeenNode[]): void {
     this.#roster.note(seen)
-    this.#compareDigests()
+    this.#mismatches.check(this.#parts.describe().digests, this.#roster.live)
   }
 
   /** A gateway has left a tombstone: nothing waits for it any longer. */
@@ -472,21 +473,6 @@ export class SharedControl implements Control, ControlUser {
     for (const { confirmations } of this.#works.values()) confirmations.stopped(id)
     this.questions.stopped(id)
     this.calls.stopped(id)
-  }
-
-  #compareDigests(): void {
-    const own = this.#parts.describe().digests
-    for (const { id, name, digests } of this.nodes) {
-      for (const what of ['issuers', 'acl'] as const) {
-        const key = `${id} ${what} ${digests[what]} ${own[what]}`
-        if (digests[what] === own[what] || this.#differing.has(key)) continue
-        this.#differing.add(key)
-        this.#parts.log.warn(
-          { node: name, what },
-          'configuration mismatch with another gateway: the same token may map to a different user there, or its messages may skip a publish hook',
-        )
-      }
-    }
   }
 
   async #isDurable(isKept: Promise<boolean>, waitMs: number): Promise<boolean> {

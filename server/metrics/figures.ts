@@ -2,6 +2,7 @@ import { CLOSE_NAMES } from '../client/close.ts'
 import { Counters, REJECTIONS } from '../stats/counters.ts'
 import type { Rejection as RejectedEntry } from '../control/codec.ts'
 import type { ControlFigures } from '../control/control.ts'
+import { COMPARED_DIGESTS, differsIn } from '../control/membership/mismatches.ts'
 import {
   RECORDER_STATES,
   workingRecorders,
@@ -384,6 +385,17 @@ const CONTROL_FIGURES: readonly Figure[] = [
     'respcast_control_differing_users',
     "Users whose shared definition overrides this gateway's configuration.",
     (_figures, { control }) => control.self.differingUsers?.count ?? 0,
+  ),
+  ofControl(
+    gauge,
+    'respcast_control_mismatched_nodes',
+    "Gateways with a valid lease whose token keys, issuers, ACL settings or publish hooks differ from this gateway's.",
+    (_figures, { clock, control: { nodes, self } }) =>
+      nodes.filter(
+        ({ digests, leaseEndsMs }) =>
+          leaseEndsMs > clock.monotonicMs() &&
+          COMPARED_DIGESTS.some((what) => differsIn(what, self.digests, digests)),
+      ).length,
   ),
   ofControl(
     gauge,

@@ -15,6 +15,7 @@ import type { TokenSessions } from '../token/session/sessions.ts'
 import { RESPCAST_VERSION } from '../base/version.ts'
 import type { WorkerLink } from '../base/worker-link.ts'
 import { MAX_TOKEN_BYTES } from '../token/verify/refusal.ts'
+import type { TrustedIssuers } from '../token/verify/trusted-issuers.ts'
 
 /** Where clients reach a gateway that has opened its listeners: `host:port`, empty where one is closed. */
 export type NodeAddresses = NodeFacts['addresses']
@@ -53,6 +54,7 @@ function shown(bound: readonly Bound[], everywhere: string): string {
 
 /** The parts of a server that its entry in the registry of gateways is about. */
 interface Described {
+  readonly issuers: TrustedIssuers
   readonly clients: ClientTable
   readonly clock: Clock
   readonly config: Config
@@ -87,7 +89,7 @@ function hookSuffix(config: Settings): string {
  * @param digests See {@link nodeDigests}.
  */
 export function nodeFacts(
-  { clients, config, drain, registry, sharedUsers, tokens, worker }: Described,
+  { clients, config, drain, issuers, registry, sharedUsers, tokens, worker }: Described,
   addresses: NodeAddresses,
   startedAtMs: number,
   digests: NodeFacts['digests'],
@@ -106,9 +108,22 @@ export function nodeFacts(
       registry.channelCount('shard') +
       registry.patternCount,
     isDraining: drain.isDraining,
-    digests,
+    digests: { ...digests, keys: keysDigest(issuers) },
     differingUsers: { names: sharedUsers.differing, count: sharedUsers.differing.length },
   }
+}
+
+/**
+ * Covers the keys that verify tokens now, so a previous secret counts until it expires. The thumbprint of a secret is a slow hash. Keys
+ * from a URL are left out, because each gateway refreshes them at its own time.
+ */
+function keysDigest({ byIss }: TrustedIssuers): string {
+  const terms = [...byIss].flatMap(([iss, { issuer, keys }]) =>
+    issuer.keys.kind === 'jwks-url'
+      ? []
+      : keys.thumbprints().map((thumbprint) => `${thumbprint} ${iss}`),
+  )
+  return digestOf(JSON.stringify([...new Set(terms)].toSorted()))
 }
 
 /** The machine, and the port that was opened, or that will be. */
@@ -117,7 +132,7 @@ function nameOf(config: Described['config'], { resp, http, admin }: NodeAddresse
   return hostAndPort(hostname(), open === '' ? config.integer('port') : splitAddress(open).port)
 }
 
-/** Keys and paths, which differ from machine to machine; and no digest of a secret leaves this one. */
+/** Keys and paths, which differ from machine to machine; and no fast hash of a secret leaves this one. */
 const KEYS = new Set([
   'secret',
   'previousSecret',

@@ -36,7 +36,12 @@ export interface NodeRecord {
   /** It has not read the shared state yet, and serves only after a heartbeat without this flag. */
   readonly isJoining?: true | undefined
   /** SHA-256, 16 digits, of its issuers and of its settings about the ACL, with a suffix for publish hooks: gateways of one namespace have the same. */
-  readonly digests: { readonly issuers: string; readonly acl: string }
+  readonly digests: {
+    readonly issuers: string
+    readonly acl: string
+    /** Of the thumbprints of its token keys. Undefined for a release that does not report them. */
+    readonly keys?: string | undefined
+  }
   /** Kinds of entries that it can apply: prefixes of parts. */
   readonly parts: readonly string[]
   /** How far its clock is ahead of the upstream's, in ms; undefined if it has not reported that. */

@@ -112,6 +112,10 @@ export class JwksCache implements KeySet {
     return this.#usable().map((key) => key.id)
   }
 
+  thumbprints(): readonly string[] {
+    return this.#usable().map((key) => key.names.thumbprint)
+  }
+
   names(): readonly KeyNames[] {
     return this.#keys.map((key) => key.names)
   }

@@ -17,6 +17,8 @@ export interface KeySet {
   startNow(): void
   /** Ids of the keys that are trusted now. */
   ids(): readonly string[]
+  /** Thumbprints of the keys that are trusted now. */
+  thumbprints(): readonly string[]
   /** Names of all keys that are held, those included that are no longer or not yet trusted. */
   names(): readonly KeyNames[]
   /** The reason why the last attempt to load keys failed: a key that is missing may exist. */

@@ -155,6 +155,10 @@ class FixedKeySet implements KeySet {
     return this.#valid().map((key) => key.id)
   }
 
+  thumbprints(): readonly string[] {
+    return this.#valid().map((key) => key.names.thumbprint)
+  }
+
   names(): readonly KeyNames[] {
     const previous = this.#previous
     return previous ? [this.#current.names, previous.key.names] : [this.#current.names]

@@ -190,6 +190,28 @@ describe('Workers', () => {
     expect([await resumptions(old), await resumptions(await visitWithTls(port))]).toEqual([0, 6])
   })
 
+  test('rotate a secret file on SIGHUP', async () => {
+    const group = await WorkerGroup.create(upstream.url)
+    const secret = readFileSync(group.path('secret'))
+    await group.start()
+    const token = await tokenOf('ann')
+    for (const [content, reloads, reply] of [
+      ['b'.repeat(32), 2, /^WRONGPASS/],
+      [secret, 4, /^OK/],
+    ] as const) {
+      writeFileSync(group.path('secret'), content)
+      group.run.child.kill('SIGHUP')
+      await waitUntil(
+        'both reload',
+        () => group.logged('configuration reloaded').length === reloads,
+      )
+      for (const index of [0, 1]) {
+        const connection = await group.connect(index)
+        expect((await connection.ask('AUTH', 'jwt', token)).join()).toMatch(reply)
+      }
+    }
+  })
+
   test('reload on SIGHUP, and count a SIGTERM to all processes once', async () => {
     const group = await started('drain-grace-seconds 600')
     const connections = [await group.connect(0), await group.connect(1)]

@@ -2,7 +2,8 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { folderWith } from '../../support/folder.ts'
-import { eventually, RealFleet, tokenOf } from '../../support/real-fleet.ts'
+import { eventually, fieldsOf, RealFleet, tokenOf } from '../../support/real-fleet.ts'
+import { TEST_SECRET } from '../../support/server.ts'
 
 const [OLD, NEW] = ['a'.repeat(32), 'b'.repeat(32)]
 
@@ -58,4 +59,26 @@ test('a gateway reconnects with its old password while the password file is empt
   expect(one.warnings(/reload failed/)).toHaveLength(1)
   await fleet.upstream.ask('CLIENT', 'KILL', 'USER', 'gateway')
   await eventually(() => one.ask('PUBLISH news hello')).toBe(0)
+})
+
+test('a gateway that misses a secret rotation is reported until it reloads', async () => {
+  const { path, one, two } = await twoWith('jwt-secret-file', { RESPCAST_CONF_JWT_SECRET: '' })
+  const auth = `AUTH jwt ${await tokenOf('ann')}`
+  const expectMismatches = async (count: number): Promise<void> => {
+    for (const member of [one, two]) {
+      await eventually(() => member.metric('respcast_control_mismatched_nodes')).toBe(count)
+      const keys = Object.values(await member.nodes()).map(
+        (node) => fieldsOf(node['digests']!)['keys'],
+      )
+      expect(new Set(keys).size).toBe(count + 1)
+    }
+  }
+  writeFileSync(path, TEST_SECRET)
+  one.reload()
+  expect([await one.ask(auth), await two.ask(auth)]).toEqual(['OK', '-WRONGPASS invalid token'])
+  await expectMismatches(1)
+  await eventually(() => one.warnings(/mismatch/)).toMatchObject([{ node: 'two', what: 'keys' }])
+  two.reload()
+  expect(await two.ask(auth)).toBe('OK')
+  await expectMismatches(0)
 })

@@ -231,6 +231,7 @@ describe('what gateways agree on', () => {
       'respcast_control_clock_skew_seconds 0',
       'respcast_control_namespaces_created_total 0',
       'respcast_control_differing_users 0',
+      'respcast_control_mismatched_nodes 0',
       'respcast_cluster_nodes 2',
       'respcast_fenced 1',
     ])

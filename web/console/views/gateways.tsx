@@ -178,6 +178,7 @@ function factsOf(gateway: WatchedGateway): FactList {
     ['Lagging for', behindMs === 0 ? '' : showSeconds(behindMs / 1000)],
     ['Lease expires in', leaseMs === undefined ? '' : showSeconds(leaseMs / 1000)],
     ['Issuer settings digest', digests.issuers],
+    ['Token keys digest', digests.keys ?? ''],
     ['ACL settings digest', digests.acl],
     ['Publish hooks digest', digests.hooks],
   ]

@@ -26,7 +26,13 @@ export interface Gateway {
   readonly leaseMs: number | undefined
   /** It is the gateway that this console is connected to. */
   readonly isSelf: boolean
-  readonly digests: { readonly issuers: string; readonly acl: string; readonly hooks: string }
+  readonly digests: {
+    readonly issuers: string
+    readonly acl: string
+    readonly hooks: string
+    /** Undefined for a release that does not report its token keys. */
+    readonly keys?: string | undefined
+  }
   /** How far its clock is ahead of the upstream's. */
   readonly clockSkewMs: number
   /** Users whose shared definition overrides its configuration. The count includes names that did not fit. */
@@ -67,7 +73,12 @@ export function readGateways(reply: RespValue): readonly Gateway[] {
       isFenced: number('fenced') === 1,
       leaseMs: numberOf(fields.get('lease')),
       isSelf: number('self') === 1,
-      digests: { issuers: textOf(digests.get('issuers')), acl, hooks },
+      digests: {
+        issuers: textOf(digests.get('issuers')),
+        acl,
+        hooks,
+        keys: textOf(digests.get('keys')) || undefined,
+      },
       clockSkewMs: number('clock-skew'),
       differingUsers: listOf(fields.get('differing-users') ?? []).map(textOf),
       differingCount: number('differing-users-count'),
@@ -154,6 +165,11 @@ export function warningsOf(gateways: readonly WatchedGateway[]): readonly string
       const titles = settings.map(([, title]) => title).join(' and ')
       different.push(
         `${name} has different ${titles} settings from this gateway: the same token may map to a different user there.`,
+      )
+    }
+    if (!isFenced && digests.keys && self?.digests.keys && digests.keys !== self.digests.keys) {
+      different.push(
+        `${name} trusts different token keys from this gateway: one of them may have missed a rotation. Install the same secrets and key files on both, and send SIGHUP.`,
       )
     }
     if (digests.hooks !== (self?.digests.hooks ?? '')) {

@@ -139,6 +139,21 @@ describe('Gateways need a look', () => {
     ])
   })
 
+  test.each([
+    ['new', 'old', 1],
+    ['new', 'new', 0],
+    ['new', undefined, 0],
+    [undefined, 'old', 0],
+  ])('if both report their token keys, and they differ: %s and %s', (own, keys, count) => {
+    const { server, control } = coreWithControl()
+    const two = nodeRecord({ id: 'b2', name: 'two', digests: { issuers: 'i', acl: 'a', keys } })
+    control.nodes = [{ ...two, leaseEndsMs: server.clock.monotonicMs() + 7_000 }]
+    const self = watched(ONE, { digests: { ...ONE.digests, keys: own } })
+    expect(warningsOf([self, watched(askAndRead(server)[1]!)])).toEqual(
+      Array(count).fill(expect.stringContaining('two trusts different token keys')),
+    )
+  })
+
   test('if one has other publish-hook lines', () => {
     const [plain, hooked] = [{}, { 'publish-hook': [['room:*', 'http://127.0.0.1:1/']] }].flatMap(
       (directives) => askAndRead(new TestCore(directives)),
