@@ -103,12 +103,14 @@ export class AclFile {
     return this.#writes.isBusy
   }
 
-  /** Reports whether the file has changed since this process last loaded or wrote it. */
-  async hasEdits(): Promise<boolean> {
-    if (this.#path === '' || this.#delegate) return false
+  /** Warns if the file has changed since this process last loaded or wrote it. Never rejects. */
+  async reportEdits(): Promise<void> {
+    const path = this.#path
+    if (path === '' || this.#delegate) return
     await this.settled()
-    const content = await readFile(this.#path).catch(() => undefined)
-    return content !== undefined && digestOf(content) !== (this.#loaded ?? this.#written)
+    const content = await readFile(path).catch(() => undefined)
+    if (content === undefined || digestOf(content) === (this.#loaded ?? this.#written)) return
+    this.#log.warn({ path }, 'aclfile was edited, but a reload does not apply it. Run ACL LOAD')
   }
 
   /** ACL SAVE: replaces the file as a whole or not at all. Never rejects. */

@@ -111,7 +111,7 @@ function autosaveOpenings(config: Config, machine: Machine): Opening[] {
   // The file is replaced by a rename, so its own mode does not matter. A read-only mount of the file itself does.
   const code = machine.writeError(dirname(target)) ?? (ofFile === 'EACCES' ? undefined : ofFile)
   if (code === undefined) return []
-  const text = `${path} cannot be replaced (${code}), so role changes cannot be saved. Set acl-autosave no, or make its directory writable.`
+  const text = `${path} cannot be replaced (${code}), so user changes cannot be saved. Set acl-autosave no, or make its directory writable.`
   return [{ directive: 'acl-autosave', text }]
 }
 

@@ -69,6 +69,7 @@ async function run(
   onSignals(log, gateway, end, () => {
     reopen()
     reloadConfiguration(config, log)
+    void gateway.core.aclFile.reportEdits()
   })
   await announce(configuration, output, addresses)
   await ended

@@ -42,7 +42,11 @@ export function keepCredentials(versions: Versions): Merged {
         ((credential !== undefined && edit.credential === credential) ||
           isRemoved(issuer, entries)),
     )
-  const candidates = set.filter((entry) => !isOverridden(entry))
+  // A password that was only cleared returns, so that a reload never leaves the server more open than its file.
+  const isCleared = ({ issuer, credential }: Entry): boolean =>
+    issuer === undefined &&
+    !set.some((each) => each.credential === credential && each.current !== '')
+  const candidates = set.filter((entry) => !isOverridden(entry) && !isCleared(entry))
   // A key works only with the rest of its issuer, such as the algorithms.
   const rekeyed = candidates
     .filter(({ credential }) => credential === 'key')

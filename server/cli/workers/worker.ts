@@ -78,6 +78,7 @@ async function serveAssignment(argv: readonly string[], assignment: Assignment):
   const reload = (): void => {
     output.reopen()
     reloadConfiguration(config, log)
+    void core.aclFile.reportEdits()
   }
   process.on('SIGTERM', (signal) => onSignal(signal, false))
   process.on('SIGINT', (signal) => onSignal(signal, false))

@@ -30,7 +30,7 @@ export const ACL = {
     ['allchannels', 'resetchannels'],
     'Default channel permissions of new users and token sessions: all or none.',
   ),
-  'acl-autosave': boolean('yes', 'Save `aclfile`, if set, after each change to a role or ceiling.'),
+  'acl-autosave': boolean('yes', 'Save `aclfile`, if set, after each change to a user.'),
   'acllog-max-len': integer(128, [0, LONG_MAX], 'Maximum length of the ACL LOG.', {
     unit: 'entries',
   }),

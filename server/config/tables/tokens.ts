@@ -187,10 +187,10 @@ export const TOKENS = {
   'token-log-file': string('token.log', 'Revocation log, in `dir`.', STATE_FILE),
   'token-audit-file': string(
     'token-audit.log',
-    'Audit log of who revoked what and why, in `dir`.',
+    'Audit log of who revoked what and why, in `dir`. The logs of other administrative commands are beside it.',
     STATE_FILE,
   ),
-  'token-audit-max': memory('64mb', 'Size at which the audit log is rotated.', {
+  'token-audit-max': memory('64mb', 'Size at which each audit log is rotated.', {
     range: [4096, LONG_MAX],
   }),
 }

@@ -274,3 +274,21 @@ test('SIGHUP keeps passwords and secrets that were set at run time, until the fi
   writeFileSync(join(cwd, 'a.conf'), `${conf}requirepass four`)
   await expectAfterReload('four', 'three')
 })
+
+test('SIGHUP restores a cleared password, and names an edited ACL file', async () => {
+  const port = await freePort()
+  const conf = `port ${port}\nbind 127.0.0.1\nhttp-port 0\nadmin-port 0\naclfile acl\nrequirepass pw\n`
+  const cwd = folderWith({ conf, acl: 'user ann on >pw\n' })
+  const server = respcast(open, ['conf'], { cwd })
+  await server.says('ready to accept')
+  const admin = await connectRaw(port)
+  open.onEnd(() => admin.destroy())
+  await ask(admin, 'AUTH', 'pw')
+  expect(await ask(admin, 'CONFIG', 'SET', 'requirepass', '')).toBe('OK')
+  writeFileSync(join(cwd, 'acl'), '')
+  server.child.kill('SIGHUP')
+  await server.says('aclfile was edited, but a reload does not apply it')
+  const visitor = await connectRaw(port)
+  open.onEnd(() => visitor.destroy())
+  expect(await ask(visitor, 'PING')).toMatch(/^-NOAUTH/)
+})
