@@ -116,7 +116,7 @@ function addressedTo({ path }: Source, { port, httpPort }: Ports): string {
   const text = readFileSync(compiled, 'utf8')
     .replaceAll(/\b6380\b/g, String(port))
     .replaceAll(origins, `ws://127.0.0.1:${httpPort}`)
-    .replaceAll('port: 3000', 'port: 0')
+    .replaceAll(/port: (3000|8080)/g, 'port: 0')
   const file = compiled.replace(/\.js$/, '.local.js')
   writeFileSync(file, text)
   return file
@@ -147,5 +147,7 @@ test('the programs that embed the server run, and every export exists at run tim
   }
   writeFileSync(join(folder, 'embedding.js'), script)
   const output = await outputOf(['embedding.js'], { port: 0, httpPort: 0 })
-  expect(output.split('\n')).toEqual(embedding.flatMap((source) => [source.path, source.output]))
+  // A program may turn on Fastify's logger.
+  const lines = output.split('\n').filter((line) => !line.startsWith('{"level":'))
+  expect(lines).toEqual(embedding.flatMap((source) => [source.path, source.output]))
 })

@@ -9,6 +9,7 @@ import { dumpKeys } from '../support/dump.ts'
 import { startProcess, type Server } from '../support/server.ts'
 import { runProbes, stateOf, type Expected } from '../support/state.ts'
 import { playChannels } from './channels.ts'
+import { playPublishIds } from './publish-ids.ts'
 import { newFolder, writeJson, type Recording } from './recording.ts'
 import { playScenario, PROBES, SETTINGS } from './scenario.ts'
 
@@ -55,9 +56,11 @@ async function recordGateways(
     }
     await playScenario(servers)
     const channels = recording.hasHistory ? await playChannels(servers, upstream) : undefined
+    const target = join(recording.target, 'gateway', name)
+    if (recording.hasPublishIds)
+      writeJson(join(target, 'publish-ids.json'), await playPublishIds(servers, upstream))
     for (const server of servers) await server.run('CLIENT', 'KILL', 'USER', 'publisher')
     for (const server of servers) await server.stop()
-    const target = join(recording.target, 'gateway', name)
     writeJson(join(target, 'upstream.json'), await dumpKeys(upstream))
     if (channels) {
       const recorded: RecordedChannels = { dumpedAtMs: Date.now(), ...channels }

@@ -1,5 +1,6 @@
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 
 /** A release that is being recorded. */
 export interface Recording {
@@ -11,6 +12,12 @@ export interface Recording {
   readonly scratch: string
   readonly hasGateways: boolean
   readonly hasHistory: boolean
+  readonly hasPublishIds: boolean
+}
+
+/** Imports a module of a release. */
+export function load(root: string, path: string): Promise<object> {
+  return import(pathToFileURL(join(root, path)).href) as Promise<object>
 }
 
 /** Creates an empty temporary folder. */

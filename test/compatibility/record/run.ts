@@ -9,6 +9,7 @@ import { RELEASES_DIR, type Release } from '../support/releases.ts'
 import { recordData } from './data.ts'
 import { recordPrograms } from './programs.ts'
 import { newFolder, writeJson } from './recording.ts'
+import { recordStreams } from './streams.ts'
 import { recordSurface } from './surface.ts'
 
 const [revision, ...rest] = process.argv.slice(2)
@@ -27,21 +28,25 @@ try {
   console.log(`building ${name}`)
   await run(root, 'npm', ['ci', '--prefer-offline', '--no-audit', '--no-fund', '--ignore-scripts'])
   await run(root, 'npm', ['run', 'build'])
-  const hasGateways = existsSync(join(root, 'server/control'))
-  const hasHistory = existsSync(join(root, 'server/history'))
-  const recording = { root, scratch, hasGateways, hasHistory, target: join(RELEASES_DIR, name) }
+  const features = {
+    hasGateways: existsSync(join(root, 'server/control')),
+    hasHistory: existsSync(join(root, 'server/history')),
+    hasPublishIds: existsSync(join(root, 'server/broker/once')),
+    hasStreams: existsSync(join(root, 'web/stream')),
+  }
+  const recording = { root, scratch, ...features, target: join(RELEASES_DIR, name) }
   for (const part of ['standalone', 'gateway', 'programs']) {
     rmSync(join(recording.target, part), { recursive: true, force: true })
   }
   writeJson(join(recording.target, 'release.json'), {
     name,
     commit,
-    hasGateways,
-    hasHistory,
+    ...features,
   } satisfies Release)
   recordPrograms(recording)
   await recordSurface(recording)
   await recordData(recording)
+  if (features.hasStreams) await recordStreams(recording)
   console.log(`recorded test/compatibility/releases/${name}`)
 } finally {
   rmSync(scratch, { recursive: true, force: true })

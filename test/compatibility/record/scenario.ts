@@ -46,6 +46,9 @@ const REVOCATIONS = [
   ['CHANNEL', 'room:muted', 'FOR', 'SUB', 'muted', 'ONLY', 'PUBLISH', ...LONG_TTL],
   ['CHANNEL', 'room:staff', 'FOR', 'ROLE', 'member', 'ONLY', 'SUBSCRIBE', 'PERSIST'],
   ['CHANNEL', 'room:paid', 'FOR', 'GROUP', 'tenant:free', 'FROM', 'default', 'PERSIST'],
+  // Subjects that look like user names.
+  ['SUB', 'jwt:lit', 'HARD', 'PERSIST'],
+  ['CHANNEL', 'room:literal', 'FOR', 'SUB', 'jwt:lit2', 'PERSIST'],
   ['CHANNEL', 'room:expired', 'TTL', '1'],
   ['SUB', 'lifted', 'HARD', 'PERSIST'],
   ['CHANNEL', 'room:lifted', 'PERSIST'],
@@ -96,6 +99,8 @@ export const PROBES: readonly Probe[] = [
   login('SUB FROM its issuer', { sub: 'banned-at-partner' }, { issuer: 'partner' }),
   login('SUB FROM another issuer', { sub: 'banned-at-partner' }),
   login('SUB that was lifted', { sub: 'lifted' }),
+  login('SUB that begins with jwt:', { sub: 'jwt:lit' }),
+  login('that SUB without jwt:', { sub: 'lit' }),
   login('JTI', { jti: 'stolen' }),
   login('another JTI', { jti: 'kept' }),
   login('GROUP', { respcast: { group: 'tenant:gone' } }),
@@ -121,6 +126,8 @@ export const PROBES: readonly Probe[] = [
   command('SUBSCRIBE room:staff', '42', everything),
   command('SUBSCRIBE room:paid', '42', { ...everything, group: 'tenant:free' }),
   command('SUBSCRIBE room:paid', '42', everything),
+  command('SUBSCRIBE room:literal', 'jwt:lit2', everything),
+  command('SUBSCRIBE room:literal', 'lit2', everything),
   command('SUBSCRIBE room:expired', '42', member),
   command('SUBSCRIBE room:lifted', '42', member),
 ]

@@ -1,10 +1,9 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { pathToFileURL } from 'node:url'
 import { createDataDirectory } from '../support/data-directory.ts'
 import { startProcess, type Server } from '../support/server.ts'
 import { commandsOf, metricsOf, requestAll, type Route, type Surface } from '../support/surface.ts'
-import { newFolder, writeJson, type Recording } from './recording.ts'
+import { load, newFolder, writeJson, type Recording } from './recording.ts'
 
 /** Requests to try on both listeners, besides the files of the client library. Add the routes of a new release here. */
 const REQUESTS = [
@@ -17,6 +16,7 @@ const REQUESTS = [
     ['/history', '/history/chat:1'].map((path) => ({ method, path })),
   ),
   ...['POST', 'OPTIONS'].map((method) => ({ method, path: '/presence/chat:1' })),
+  { method: 'GET', path: '/client/stream.js' },
 ]
 
 /** Records the public names of a release. */
@@ -37,10 +37,6 @@ export async function recordSurface(recording: Recording): Promise<void> {
   }
   await server.stop()
   writeJson(join(target, 'surface.json'), surface)
-}
-
-function load(root: string, path: string): Promise<object> {
-  return import(pathToFileURL(join(root, path)).href) as Promise<object>
 }
 
 async function routesOf(root: string, server: Server): Promise<Route[]> {

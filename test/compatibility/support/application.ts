@@ -5,7 +5,27 @@ import { ROOT } from '../../support/process.ts'
 import { TSC } from '../../support/tsc.ts'
 
 /** Packages that the programs import, besides `respcast`. */
-const PACKAGES = ['@types', 'fastify', 'ioredis', 'jose', 'pino', 'react', 'react-dom', 'vue', 'ws']
+const PACKAGES = [
+  '@ai-sdk',
+  '@types',
+  'ai',
+  'fastify',
+  'ioredis',
+  'jose',
+  'pino',
+  'react',
+  'react-dom',
+  'standardwebhooks',
+  'valibot',
+  'vue',
+  'ws',
+]
+
+/** Stands in for PostgreSQL: a query returns the row that the documented hook inserts. */
+const PG = `exports.Pool = class {
+  on() { return this }
+  async query(_sql, [author, , , text] = []) { return { rows: [{ seq: 1, author, text }] } }
+}`
 
 /** Turns an empty folder into an application that has the current build of `respcast` installed. */
 export function createApplication(folder: string): void {
@@ -15,6 +35,8 @@ export function createApplication(folder: string): void {
   link('respcast', ROOT)
   link('redis', join(ROOT, 'node_modules/@redis/client'))
   for (const name of PACKAGES) link(name, join(ROOT, 'node_modules', name))
+  mkdirSync(join(folder, 'node_modules/pg'))
+  writeFileSync(join(folder, 'node_modules/pg/index.js'), PG)
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }')
 }
 

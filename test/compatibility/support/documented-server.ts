@@ -18,6 +18,7 @@ const CONFIGURATION = `
 jwt-issuer ${ISSUER}
 jwt-audience chat
 user role:member off resetchannels +subscribe +psubscribe &news:* &user:{sub}:*
+user backend on >backend-password ~* &* +@all
 history room:* count 200 age 600 sender yes
 history answer:* count 10000 age 600
 history ticker:* count 1 age 86400 conflate 100
@@ -28,6 +29,8 @@ presence room:*
 export const KEY_FILES = {
   'jwt-secret': `${SECRET}\n`,
   'accounts-private.pem': KEY_PAIR.privateKey,
+  'backend-password': 'backend-password\n',
+  'respcast.conf': `${CONFIGURATION}port 0\njwt-secret-file jwt-secret\n`,
 }
 
 /** Starts the server that the documentation assumes. Each program has its own, because history and members outlast a program. */

@@ -76,7 +76,7 @@ function commandsFor(dumped: DumpedKey): string[][] {
 }
 
 /**
- * Moves the times in the keys of history and presence (format 1), and changes nothing else. These keys have no TTL: gateways compare the times
+ * Moves the times in the keys of history, presence and publish ids (format 1), and changes nothing else. These keys have no TTL: gateways compare the times
  * in them with the upstream's clock. An epoch looks like a time, but is only a name.
  */
 export function shiftTimes(keys: readonly DumpedKey[], byMs: number): DumpedKey[] {
@@ -85,6 +85,14 @@ export function shiftTimes(keys: readonly DumpedKey[], byMs: number): DumpedKey[
     const name = /^\{respcast:[^}]*:data\}:([^]*)/.exec(dumped.key)?.[1] ?? ''
     if (dumped.type === 'hash' && name === 'history') {
       return { ...dumped, fields: { ...dumped.fields, beat: shift(dumped.fields['beat'] ?? '0') } }
+    }
+    if (dumped.type === 'hash' && name === 'ids') {
+      // An id, a slot and a queue entry each begin with a time.
+      const fields = Object.entries(dumped.fields).map(
+        ([field, value]) =>
+          [field, /^[isq]/.test(field) ? value.replace(/^\d+/, shift) : value] as const,
+      )
+      return { ...dumped, fields: Object.fromEntries(fields) }
     }
     if (dumped.type === 'list' && name.startsWith('history:l:')) {
       // An entry begins with `<epoch> <number> <time>`.

@@ -52,6 +52,28 @@ const CLIENT = `${GUIDE}
   const client = connect(url, { token })
   await client.connect()`
 
+/** A backend that collects its routes, and a page that reads its streams. */
+const BACKEND = `${CLIENT}
+  import { createClient } from 'redis'
+  const redis = await createClient({ url: 'redis://127.0.0.1:6380' }).connect()
+  const routes = new Map()
+  const route = (method) => (_path, handler) => routes.set(method, handler)
+  const app = { post: route('POST'), get: route('GET'), delete: route('DELETE') }`
+
+/** Publishes a blank message and a valid one to the Fastify instance `hooked`, and prints what becomes of them. */
+const THROUGH_HOOK = `
+  import { connect } from 'respcast/client'
+  import { WebSocket } from 'ws'
+  const client = connect(hooked.listeningOrigin + '/ws', { token: process.env.TOKEN, WebSocket, retry: true })
+  const room = client.subscribe('room:7')
+  const next = room[Symbol.asyncIterator]().next()
+  await room.ready
+  const rejection = await client.publish('room:7', ' ').catch((error) => error.message)
+  await client.publish('room:7', ' hello ')
+  globalThis.console.log(rejection, (await next).value.text())
+  client.close()
+  await hooked.close()`
+
 /** By the name of the program. */
 export const HARNESSES: Readonly<Record<string, Harness>> = {
   embed: {
@@ -215,4 +237,162 @@ export const HARNESSES: Readonly<Record<string, Harness>> = {
       client.close()`,
     output: 'live ended',
   },
+  'history-stored': {
+    before: `${CLIENT}
+      const position = await client.position()
+      const fetch = async (_path, _init) => Response.json({ position })
+      for (const text of ['a', 'b']) await client.publish('room:9', text)
+      let stored = null
+      const sessionStorage = { getItem: (_key) => stored, setItem: (_key, value) => (stored = value) }`,
+    after: `
+      await printShown(3)
+      console.log(JSON.parse(stored).position === (await client.position()))
+      client.close()`,
+    output: ',a,ab\ntrue',
+  },
+  'history-caught-up': {
+    before: `${CLIENT}
+      for (const text of ['first', 'second']) await client.publish('room:7', text)`,
+    after: `
+      await printShown(0)
+      client.close()`,
+    output: 'first,second',
+  },
+  'presence-ttl': {
+    before: `${CLIENT}
+      const input = new EventTarget()
+      const document = { querySelector: (_selector) => input }
+      const draw = (typing) => typing.forEach(({ user }) => show(user))`,
+    after: `
+      input.dispatchEvent(new Event('input'))
+      await printShown()
+      client.close()`,
+    output: 'jwt:42',
+  },
+  'presence-joined': {
+    before: `${CLIENT}
+      const console = { log: (user, word = '', _state = '') => word === 'joined' && show(user) }`,
+    after: `
+      await until(() => shown.length > 1)
+      globalThis.console.log(shown[1])
+      client.close()`,
+    output: 'jwt:42',
+  },
+  // Its components need a DOM. The usages run the options that they use.
+  'react-unread': {
+    before: 'declare function Lines(props: { lines: string[] }): null',
+    output: null,
+  },
+  schema: {
+    before: `${GUIDE}
+      const client = connect(url, { token, codec: 'json' })
+      client.on('error', () => show('invalid'))
+      await client.connect()`,
+    after: `
+      for (const text of [7, 'hello']) await client.publish('room:7', { text })
+      await printShown(2)
+      client.close()`,
+    output: 'invalid,hello',
+  },
+  'hook-plugin': {
+    after: `const hooked = app${THROUGH_HOOK}`,
+    output: 'REJECTED write 1 to 500 characters {"author":"42","text":"hello"}',
+  },
+  // It uses none of Respcast's types, and was not written for a type checker.
+  'hook-endpoint': {
+    before: `// @ts-nocheck
+      import { writeFileSync } from 'node:fs'
+      process.env.HOOK_SECRET = 'whsec_' + btoa('compatibility-suite-test-secret-of-the-hook')
+      writeFileSync('hook-secret', process.env.HOOK_SECRET)
+      const console = { ...globalThis.console, log(_address) {} }`,
+    after: `
+      import { respcast } from 'respcast'
+      const hooked = fastify()
+      await hooked.register(respcast, {
+        file: 'respcast.conf',
+        directives: {
+          'publish-hook': [['room:*', app.listeningOrigin + '/respcast/publish']],
+          'publish-hook-secret-file': 'hook-secret',
+        },
+      })
+      await hooked.listen({ host: '127.0.0.1', port: 0 })
+      ${THROUGH_HOOK}
+      await app.close()`,
+    output: 'REJECTED write 1 to 500 characters {"seq":1,"author":"jwt:42","text":"hello"}',
+  },
+  'publish-retry': {
+    before: `${GUIDE}
+      const client = connect(url, { token })`,
+    after: `
+      for (const message of await client.history('room:7')) show(message.text())
+      await printShown()
+      client.close()`,
+    output: 'hello',
+  },
+  // It never ends by itself. The second message is published after its first read.
+  'xread-worker': {
+    before: `${CLIENT}
+      process.argv[2] = 'room:7'
+      await client.publish('room:7', 'kept')
+      const console = {
+        ...globalThis.console,
+        log(...words) {
+          const next = () => (words.includes('kept') ? client.publish('room:7', 'live') : process.exit())
+          process.stdout.write(words.join(' ') + ';', next)
+        },
+      }`,
+    output: 'jwt:42 kept;jwt:42 live;',
+  },
+  'remove-member': {
+    before: CLIENT,
+    after: `
+      await client.subscribe('room:7', { on: { denied: ({ code }) => show(code) } }).ready
+      await removeMember(['redis://127.0.0.1:6380'], 'room:7', '42')
+      await printShown()
+      client.close()`,
+    output: 'NOPERM',
+  },
+  'stream-publish': {
+    before: `${BACKEND}
+      const generateWords = () => ['Hello', 'world']`,
+    after: `
+      import { readStream } from 'respcast/stream'
+      const handle = await routes.get('POST')({ user: '42' })
+      for await (const chunk of readStream(client, handle)) console.log(chunk)
+      client.close()
+      await redis.close()`,
+    output: 'Hello\nworld',
+  },
+  'stream-read': {
+    before: `${BACKEND}
+      import { publishStream } from 'respcast/stream'
+      const fetch = async (_path, _init) => Response.json(await publishStream(redis, 'answer:1', ['Hello', 'world']))
+      const sessionStorage = { getItem: (_key) => null, setItem(_key, _value) {}, removeItem(_key) {} }`,
+    after: `
+      client.close()
+      await redis.close()`,
+    output: 'Hello\nworld',
+  },
+  'ai-routes': {
+    before: `${BACKEND}
+      import { MockLanguageModelV3 } from 'ai/test'
+      const stream = new ReadableStream({
+        start(controller) {
+          controller.enqueue({ type: 'text-start', id: '0' })
+          controller.enqueue({ type: 'text-delta', id: '0', delta: 'Hello' })
+          controller.close()
+        },
+      })
+      const model = new MockLanguageModelV3({ doStream: async () => ({ stream }) })`,
+    after: `
+      import { readStream } from 'respcast/stream'
+      const messages = [{ role: 'user', parts: [{ type: 'text', text: 'Hi' }] }]
+      const handle = await routes.get('POST')({ user: '42', body: { id: '7', messages } })
+      for await (const chunk of readStream(client, handle)) if (chunk['delta']) console.log(chunk['delta'])
+      client.close()
+      await redis.close()`,
+    output: 'Hello',
+  },
+  // It calls a hook outside a component. The usages run the transport.
+  'ai-transport': { before: `${CLIENT}\nconst id = '7'`, output: null },
 }

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import type { RunningServer } from '../../support/redis-servers.ts'
 import type { RecordedChannels } from './channels.ts'
 import { restoreKeys, shiftTimes, type DumpedKey } from './dump.ts'
+import type { RecordedPublish } from './publish-ids.ts'
 import { listFixtures, readFixture, releases } from './releases.ts'
 import type { Expected } from './state.ts'
 import { recordedDirectory } from './test-servers.ts'
@@ -15,17 +16,25 @@ export interface RecordedGateway {
   readonly expected: Expected
   /** Undefined if the release has no history and presence. */
   readonly channels: RecordedChannels | undefined
+  readonly publishes: readonly RecordedPublish[]
 }
 
 /** Lists the recorded gateways of all releases. */
 export function recordedGateways(): RecordedGateway[] {
   return releases()
     .filter(({ hasGateways }) => hasGateways)
-    .flatMap(({ name: release, hasHistory }) =>
+    .flatMap(({ name: release, hasHistory, hasPublishIds }) =>
       listFixtures(release, 'gateway').map((variant) => {
         const read = (file: string): unknown => readFixture(release, 'gateway', variant, file)
         const channels = hasHistory ? (read('channels.json') as RecordedChannels) : undefined
-        return { release, variant, expected: read('expected.json') as Expected, channels }
+        const publishes = hasPublishIds ? (read('publish-ids.json') as RecordedPublish[]) : []
+        return {
+          release,
+          variant,
+          expected: read('expected.json') as Expected,
+          channels,
+          publishes,
+        }
       }),
     )
 }

@@ -13,6 +13,10 @@ export interface Release {
   readonly hasGateways: boolean
   /** It has history and presence. */
   readonly hasHistory?: boolean
+  /** It has XPUBLISH, and its gateways keep the ids in the upstream. */
+  readonly hasPublishIds?: boolean
+  /** It has `respcast/stream`. */
+  readonly hasStreams?: boolean
 }
 
 /** Reads a JSON file of a release's fixtures. */

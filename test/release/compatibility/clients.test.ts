@@ -88,7 +88,9 @@ async function bed(server: Server, root: string, transport: (typeof TRANSPORTS)[
   }
 }
 
-for (const { name, commit } of releases().filter(({ hasHistory }) => hasHistory)) {
+for (const { name, commit, hasPublishIds } of releases().filter(({ hasHistory }) => hasHistory)) {
+  // Message times and state TTLs came in the same release as publish ids.
+  const expectedTime: unknown = hasPublishIds ? expect.any(Number) : undefined
   const oldRoot = folderWith({}, afterAll)
   beforeAll(() => buildServer(commit, oldRoot))
 
@@ -122,7 +124,7 @@ for (const { name, commit } of releases().filter(({ hasHistory }) => hasHistory)
         await publish('d', 'e')
         await proxy.accept()
         await eventually(() => seen).toEqual(['b', 'c', 'd', 'e'])
-        expect(messages.filter(({ time }) => time !== undefined)).toEqual([])
+        expect(messages.map(({ time }) => time)).toEqual(seen.map(() => expectedTime))
         const from = subscription.position ?? ''
         client.close()
         await publish('f')
@@ -151,8 +153,8 @@ for (const { name, commit } of releases().filter(({ hasHistory }) => hasHistory)
         const payloads = Array.from({ length: 3_000 }, (_, at) => `${at}`)
         await publish(...payloads)
         const { seen, take, on } = collector()
-        // The released client drops what does not fit in its buffer, with any server.
-        const buffer = isNewClient ? {} : { buffer: { messages: payloads.length } }
+        // The client of 0.1.0 drops what does not fit in its buffer, with any server.
+        const buffer = isNewClient || hasPublishIds ? {} : { buffer: { messages: payloads.length } }
         for await (const message of (await page()).subscribe(room, {
           from: 'start',
           on,
@@ -192,9 +194,9 @@ for (const { name, commit } of releases().filter(({ hasHistory }) => hasHistory)
         const newest = await client.history(room, { count: 2 })
         const older = await client.history(room, { before: newest.at(-1)?.position })
         expect([...newest, ...older].map((message) => [message.text(), message.time])).toEqual([
-          ['c', undefined],
-          ['b', undefined],
-          ['a', undefined],
+          ['c', expectedTime],
+          ['b', expectedTime],
+          ['a', expectedTime],
         ])
       })
 
@@ -228,7 +230,7 @@ for (const { name, commit } of releases().filter(({ hasHistory }) => hasHistory)
         expect(asked).toEqual([[], [room]])
       })
 
-      if (!isNewClient) return
+      if (!isNewClient && !hasPublishIds) return
 
       test('with retry, queues while offline but never sends a message twice', async () => {
         const { room, page, proxy, admin } = await start()
@@ -239,26 +241,47 @@ for (const { name, commit } of releases().filter(({ hasHistory }) => hasHistory)
         await publish('a')
         proxy.hold('down')
         const results = Promise.allSettled([publish('b'), publish('c')])
-        await eventually(kept).toEqual(['a', 'b'])
+        await eventually(kept).toContain('b')
+        if (!hasPublishIds) expect(await kept()).toEqual(['a', 'b'])
         proxy.cutAll()
         proxy.release()
         expect(await results).toMatchObject([
-          { reason: { code: 'ERR_LOST', mayBePublished: true } },
+          hasPublishIds ? { value: 0 } : { reason: { code: 'ERR_LOST', mayBePublished: true } },
           { value: 0 },
         ])
         expect(await kept()).toEqual(['a', 'b', 'c'])
       })
 
-      test.each([[[]], [['away']]])('rejects ttlMs, and leaves the state %j', async (before) => {
-        const { room, page, members } = await start()
-        const client = await page()
-        const presence = client.presence(room)
-        await Promise.all([client.subscribe(room, () => undefined).ready, presence.ready])
-        for (const state of before) await presence.setState(state)
-        const failure = await presence.setState('typing', { ttlMs: 60_000 }).catch(String)
-        expect(await members()).toEqual(['jwt:ann', ...before])
-        expect(failure).toContain('does not support a TTL')
-      })
+      const earlierStates = [[[]], [['away']]]
+
+      test.each(hasPublishIds ? earlierStates : [])(
+        'clears a state after its ttlMs, in place of %j',
+        async (before) => {
+          const { room, page, members } = await start()
+          const client = await page()
+          const presence = client.presence(room)
+          await Promise.all([client.subscribe(room, () => undefined).ready, presence.ready])
+          for (const state of before) await presence.setState(state)
+          await presence.setState('busy', { ttlMs: 60_000 })
+          expect(await members()).toEqual(['jwt:ann', 'busy'])
+          await presence.setState('typing', { ttlMs: 100 })
+          await eventually(async () => (await members()).filter(Boolean)).toEqual(['jwt:ann'])
+        },
+      )
+
+      test.each(hasPublishIds ? [] : earlierStates)(
+        'rejects ttlMs, and leaves the state %j',
+        async (before) => {
+          const { room, page, members } = await start()
+          const client = await page()
+          const presence = client.presence(room)
+          await Promise.all([client.subscribe(room, () => undefined).ready, presence.ready])
+          for (const state of before) await presence.setState(state)
+          const failure = await presence.setState('typing', { ttlMs: 60_000 }).catch(String)
+          expect(await members()).toEqual(['jwt:ann', ...before])
+          expect(failure).toContain('does not support a TTL')
+        },
+      )
     })
   })
 }

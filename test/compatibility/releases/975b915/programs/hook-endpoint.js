@@ -1,0 +1,29 @@
+import fastify from 'fastify'
+import pg from 'pg'
+import { Webhook } from 'standardwebhooks'
+
+const webhook = new Webhook(process.env.HOOK_SECRET)
+const db = new pg.Pool({ connectionString: process.env.DATABASE_URL }).on('error', console.error)
+await db.query(`CREATE TABLE IF NOT EXISTS messages
+  (seq serial PRIMARY KEY, author text, id text, room text, text text, UNIQUE (author, id))`)
+
+const app = fastify({ logger: { level: 'error' } })
+app.addContentTypeParser('application/json', { parseAs: 'string' }, async (request, body) => body)
+app.post('/respcast/publish', async (request, reply) => {
+  let message
+  try {
+    message = webhook.verify(request.body, request.headers)
+  } catch {
+    return reply.code(401).send()
+  }
+  const text = message.payload?.trim()
+  if (!text || text.length > 500) return { reject: 'write 1 to 500 characters' }
+  // The update changes nothing. It makes a repeat return the first row.
+  const { rows } = await db.query(
+    `INSERT INTO messages (author, id, room, text) VALUES ($1, $2, $3, $4)
+     ON CONFLICT (author, id) DO UPDATE SET id = excluded.id RETURNING seq, author, text`,
+    [message.user, message.id, message.channel, text],
+  )
+  return { payload: JSON.stringify(rows[0]) }
+})
+console.log(await app.listen({ host: '127.0.0.1', port: 3000 }))
