@@ -35,6 +35,14 @@ test('a burst leaves in as few frames as the server allows, and a disconnected c
   expect(lines).toEqual(['1000 9'])
 })
 
+test('a client whose tokens are rejected lets Node.js exit', async () => {
+  const lines = await outputOf(`
+    import { connect } from 'respcast/client'
+    const client = connect(url, { token: () => 'a.b.c', WebSocket, reconnect: { baseMs: 1 } })
+    client.on('error', ({ code }) => console.log(code))`)
+  expect(lines).toEqual(['ERR_DENIED'])
+})
+
 test('debug: true loads the logger, which writes to the console', async () => {
   const lines = await outputOf(`
     import { connect } from 'respcast/client'

@@ -1,5 +1,5 @@
 import { adaptWebSocket } from './connection/web-socket.ts'
-import type { ClientClock, Environment } from './environment.ts'
+import type { ClientClock, ClientTimer, Environment } from './environment.ts'
 import { SetupError } from './errors.ts'
 import type { WebSocketConstructor } from './options.ts'
 
@@ -18,7 +18,11 @@ export const systemClock: ClientClock = {
   monotonicMs: () => performance.now(),
   after(delayMs, callback) {
     const handle = setTimeout(callback, delayMs)
-    return { cancel: () => clearTimeout(handle) }
+    return {
+      cancel: () => clearTimeout(handle),
+      // In a browser, the handle is a number.
+      unref: () => (Object(handle) as Pick<ClientTimer, 'unref'>).unref?.(),
+    }
   },
 }
 

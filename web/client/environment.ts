@@ -4,6 +4,8 @@ import type { ConnectionState } from './types.ts'
 /** A pending timer. */
 export interface ClientTimer {
   cancel(): void
+  /** Lets Node.js exit while the timer is pending. */
+  unref?(): void
 }
 
 /** Opens a WebSocket. @throws {Error} If the address is not one that a WebSocket can be opened to. */

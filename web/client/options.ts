@@ -6,7 +6,7 @@ import type { Cause } from './types.ts'
 export interface ReconnectOptions {
   /** Maximum wait before the first attempt; later ones grow with the length of the outage. Default 500. */
   readonly baseMs?: number
-  /** Upper limit of the waits, unless the server asks for more. Default 20,000. */
+  /** Upper limit of the waits, unless the server asks for more. A denied client waits half to all of it. Default 20,000. */
   readonly maxMs?: number
   /** Time online after which a connection counts as good and the waits start over. Default 10,000. */
   readonly resetAfterMs?: number

@@ -164,7 +164,7 @@ export interface Cause {
  * The state of a connection.
  *
  * `connecting` → `authenticating` → `online`; from each of them to `waiting` or `offline` and back to `connecting`. Only the
- * application makes a client leave `idle` or `denied`; `closed` is final.
+ * application makes a client leave `idle`; `closed` is final.
  */
 export type ConnectionState =
   /** Not trying to connect: the client is lazy, `disconnect()` was called, or `reconnect.maxAttempts` ran out (with the last `cause`). */
@@ -176,7 +176,7 @@ export type ConnectionState =
   | { readonly status: 'waiting'; readonly retryInMs: number; readonly cause: Cause }
   /** The device reports no network. The next attempt starts when it has one, or, since the report may be wrong, after the time. */
   | { readonly status: 'offline'; readonly retryInMs: number; readonly cause: Cause }
-  /** Another attempt would be refused as well. */
+  /** The login failed. If the server rejected the tokens of a `token` function, the client retries slowly, and may become `online`. */
   | { readonly status: 'denied'; readonly cause: Cause }
   /** `close()` was called. */
   | { readonly status: 'closed'; readonly cause: Cause }

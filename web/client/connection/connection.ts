@@ -14,7 +14,10 @@ import type { Cause, ConnectionState } from '../types.ts'
 /** Upper limit of a server's retry hint, and of the application's own backoff: an hour. Timers overflow at 24.8 days. */
 const MAX_WAIT_MS = 3_600_000
 
-/** Number of tokens in a row that may be refused before the client stops: a provider that makes wrong ones makes more of them. */
+/** Default of `reconnect.maxMs`. */
+const MAX_BACKOFF_MS = 20_000
+
+/** Number of tokens in a row that may be refused before the client is denied: a provider that makes wrong ones makes more of them. */
 const MAX_REFUSED_TOKENS = 3
 
 /** Timers stand still in a frozen page, so this wait ends only in one that runs on without a wake-up event. Milliseconds. */
@@ -95,7 +98,7 @@ export class Connection {
     return this.#state.status === 'online' ? this.#link : undefined
   }
 
-  /** No attempt is running or planned. */
+  /** Calls must not wait for a connection. A denied client may still retry in the background. */
   get isStopped(): boolean {
     return ['idle', 'denied', 'closed'].includes(this.#state.status)
   }
@@ -104,8 +107,9 @@ export class Connection {
   start(): void {
     if (this.#state.status === 'closed') return
     if (this.isStopped) {
-      this.#attempt = 0
-      this.#refusedTokens = 0
+      // A background attempt may have a token from before the application's call.
+      this.#link?.drop(1000, '')
+      this.#resetBackoff()
     }
     if (this.isStopped || this.#isWaiting) void this.#connect()
   }
@@ -125,10 +129,8 @@ export class Connection {
   accepted(): void {
     const link = this.#link
     if (!link || this.#state.status === 'online') return
-    this.#arm(this.#settings.reconnect?.resetAfterMs ?? 10_000, () => {
-      this.#attempt = 0
-      this.#refusedTokens = 0
-    })
+    if (this.#isDenied) this.#resetBackoff()
+    this.#arm(this.#settings.reconnect?.resetAfterMs ?? 10_000, () => this.#resetBackoff())
     this.#enter({ status: 'online' })
     void this.#listener.online()
   }
@@ -180,10 +182,16 @@ export class Connection {
     this.#enter(state)
   }
 
-  async #connect(): Promise<void> {
+  #resetBackoff(): void {
+    this.#attempt = 0
+    this.#refusedTokens = 0
+  }
+
+  /** @param inBackground The state stays `denied` unless the login succeeds. */
+  async #connect(inBackground = false): Promise<void> {
     this.#timer?.cancel()
     const epoch = ++this.#epoch
-    this.#enter({ status: 'connecting' })
+    if (!inBackground) this.#enter({ status: 'connecting' })
     // Lets the subscriptions that directly follow `connect` join the first token request.
     if (this.#settings.askWhenDenied) await Promise.resolve()
     if (epoch !== this.#epoch) return
@@ -211,13 +219,17 @@ export class Connection {
     return this.#state.status === 'waiting' || this.#state.status === 'offline'
   }
 
+  get #isDenied(): boolean {
+    return this.#state.status === 'denied'
+  }
+
   #withoutToken(error: unknown): void {
     const text = error instanceof Error ? error.message : String(error)
     if (error instanceof SignedOutError) {
       this.#deny(ownCause('signed-out', text))
       return
     }
-    this.#events.failed(error)
+    if (!this.#isDenied) this.#events.failed(error)
     this.#wait(ownCause('token-failed', text))
   }
 
@@ -233,7 +245,7 @@ export class Connection {
         closed: (code, reason) => this.#closed(code, reason),
         failed: (error) => {
           this.#link?.drop(4400, 'protocol-error')
-          this.#events.failed(error)
+          if (!this.#isDenied) this.#events.failed(error)
           this.abandon(ownCause('protocol-error', error, 4400))
         },
       })
@@ -248,7 +260,7 @@ export class Connection {
 
   #opened(inBand: boolean): void {
     const { login } = this.#settings
-    this.#enter({ status: 'authenticating' })
+    if (!this.#isDenied) this.#enter({ status: 'authenticating' })
     if (login) void this.#logIn(login.user, login.password)
     else if (inBand) void this.#logIn('jwt', this.#token ?? '')
   }
@@ -294,8 +306,23 @@ export class Connection {
     }
     // The rest of its permissions is intact: it returns as fast as for the first time.
     if (close.name === 'permissions-changed') this.#attempt = 0
-    if (mayRetry) this.#wait(cause, parsed?.retryMs)
-    else this.#deny(cause)
+    // An operator can end any rejection of a token, by correcting a secret or lifting a ban.
+    const mayRecover =
+      this.tokens.canRefresh && (close.action === 'new-token' || close.name === 'forbidden')
+    if (mayRetry || this.#isDenied) return this.#wait(cause, parsed?.retryMs)
+    if (mayRecover && !this.isStopped) this.#retryInBackground(parsed?.retryMs)
+    this.#deny(cause)
+  }
+
+  /** Schedules the next attempt of a denied client, with a new token, after the hint and half to all of the longest backoff. */
+  #retryInBackground(hintMs = 0): void {
+    const { maxMs = MAX_BACKOFF_MS, maxAttempts = Infinity } = this.#settings.reconnect ?? {}
+    this.tokens.refuse(this.#token, 'refused')
+    if (this.#attempt++ >= maxAttempts) return
+    const waitMs = hintMs + (maxMs * (1 + this.#environment.random())) / 2
+    this.#arm(Math.min(waitMs, MAX_WAIT_MS), () => void this.#connect(true))
+    // A program that has nothing left to do but wait for this must exit.
+    this.#timer?.unref?.()
   }
 
   /** Ends the epoch: its link, timers and promises have no further effect. */
@@ -314,9 +341,10 @@ export class Connection {
    * Doubling alone would outlast a short outage several times, so the ceiling also grows by only a quarter of the time waited.
    */
   #wait(cause: Cause, hintMs?: number): void {
+    if (this.#isDenied) return this.#retryInBackground(hintMs)
     const {
       baseMs = 500,
-      maxMs = 20_000,
+      maxMs = MAX_BACKOFF_MS,
       maxAttempts = Infinity,
       delayMs,
     } = this.#settings.reconnect ?? {}
@@ -347,7 +375,7 @@ export class Connection {
   }
 
   #deny(cause: Cause): void {
-    if (!this.isStopped) this.#enter({ status: 'denied', cause })
+    if (this.#state.status !== 'idle') this.#enter({ status: 'denied', cause })
   }
 
   /** One timer is enough: login deadline, stability check and wait exclude each other. */

@@ -32,6 +32,9 @@ const LONGEST_SILENCE_MS = 60_000
 /** The close reason of a stream that was silent for longer. */
 export const STREAM_TIMED_OUT = 'event stream timed out'
 
+/** The close reason of a request that reached the server without credentials. A proxy may have removed them. */
+export const NO_CREDENTIALS = closeReason('unauthorized', undefined, 'Authentication required.')
+
 /** Servers and proxies should accept a URL of this length (RFC 9110 section 4.1). */
 const SAFE_URL_LENGTH = 8000
 
@@ -613,11 +616,12 @@ class EventSocket implements ClientSocket {
     if (!this.#isOver) this.#listener.received(encodeValue(value))
   }
 
-  #refused({ status, message, retryMs, isForeign, reason }: Refusal): void {
+  #refused({ status, code, message, retryMs, isForeign, reason }: Refusal): void {
     const name = reason === REJECTION_REASONS.revoked ? 'revoked' : CLOSES[status]
     // Only the server can deny a login. From anything else, it is a failure of this transport.
     if (name === undefined || (isForeign && [401, 403].includes(status)))
       this.#closed(LOST, message)
+    else if (code === 'NOAUTH') this.#closed(closeNamed(name).code, NO_CREDENTIALS)
     else this.#closed(closeNamed(name).code, closeReason(name, retryMs, message))
   }
 

@@ -1,5 +1,5 @@
 import type { ClientClock, Environment, OpenSocket } from '../environment.ts'
-import { opener, STREAM_TIMED_OUT } from './event-socket.ts'
+import { NO_CREDENTIALS, opener, STREAM_TIMED_OUT } from './event-socket.ts'
 
 /** Failures in a row after which the other transport is tried. */
 const TRIES = 2
@@ -15,7 +15,8 @@ const NORMAL_CLOSURE = 1000
 /** Close codes from here on are the server's own (RFC 6455 section 7.4.2). */
 const FIRST_SERVER_CODE = 4000
 
-const UNAUTHORIZED = 4401
+/** Close codes of a rejected login. They never stand for the status of a proxy. */
+const REJECTIONS = new Set([4401, 4403])
 
 /** The state of the transports for one URL. */
 interface Route {
@@ -100,9 +101,13 @@ function watched(
         listener.received(bytes)
       },
       closed: (code, reason) => {
+        const isRejection = REJECTIONS.has(code) && reason !== NO_CREDENTIALS
         // Before a stream is open, such a code may stand for the HTTP status of a proxy.
         const isOfServer = code >= FIRST_SERVER_CODE && (!isByEvents || firstMs !== undefined)
-        end(reason === STREAM_TIMED_OUT || !(isOfServer || isStable(clock.monotonicMs())))
+        end(
+          reason === STREAM_TIMED_OUT ||
+            !(isOfServer || isRejection || isStable(clock.monotonicMs())),
+        )
         listener.closed(code, reason)
       },
     })
@@ -138,6 +143,6 @@ function probe(
     opened: () => undefined,
     received: () => end(true),
     // The probe lacks the credentials of a client that logs in with AUTH.
-    closed: (code) => end(code === UNAUTHORIZED),
+    closed: (code) => end(REJECTIONS.has(code)),
   })
 }

@@ -182,7 +182,7 @@ describe('tokens', () => {
     for (let attempt = 0; attempt < 3; attempt++) {
       server.socket.open()
       await server.socket.end(4401, 'unauthorized||token expired')
-      await server.pass(20_000)
+      await server.pass(5000)
     }
     expect(waits).toEqual([495, 990])
     expect(reasons).toEqual(['initial', 'refused', 'refused'])

@@ -1,0 +1,52 @@
+import { describe, expect, test } from 'vitest'
+import { ask } from '../support/ask.ts'
+import { connectPages, PAGE_TRANSPORTS } from '../support/fallback-client.ts'
+import { opener } from '../support/opened.ts'
+import { record } from '../unit/web/client/support/fake-server.ts'
+
+const open = opener()
+
+describe.each(PAGE_TRANSPORTS)('pages over %s', (transport) => {
+  test.each([
+    ['a ban', 'TOKEN REVOKE SUB 42 HARD PERSIST', 'TOKEN UNREVOKE 1'],
+    ['a disabled ceiling', 'ACL SETUSER jwt:42 off &* +@all', 'ACL SETUSER jwt:42 on'],
+    ['invalid tokens', 'CONFIG SET jwt-max-lifetime 1', 'CONFIG SET jwt-max-lifetime 86400'],
+  ])('return with their subscriptions and presence after %s', async (_cause, begin, end) => {
+    const server = await open.server({
+      directives: { presence: 'room', 'auth-failure-delay': '0' },
+    })
+    const admin = await open.tcp(server)
+    let requests = 0
+    const token = (): Promise<string> => {
+      requests++
+      return server.mint('42', { channels: ['room'], presence: ['room'] })
+    }
+    const options = { token, reconnect: { baseMs: 10, maxMs: 80 } }
+    const pages = connectPages(transport, server.wsUrl, options).map((client) => {
+      open.onEnd(() => client.close())
+      const seen: string[] = []
+      const { ready } = client.subscribe('room', (message) => seen.push(message.text()))
+      return { client, seen, ready, room: client.presence('room'), errors: record(client, 'error') }
+    })
+    await Promise.all(pages.flatMap(({ ready, room }) => [ready, room.ready]))
+    await pages[0]?.room.setState('here')
+
+    await ask(admin, ...begin.split(' '))
+    await ask(admin, 'CLIENT', 'KILL', 'USER', 'jwt:42')
+    for (const { client } of pages) await expect.poll(() => client.state.status).toBe('denied')
+    const states = pages.map(({ client }) => record(client, 'state'))
+    await expect.poll(() => requests).toBeGreaterThan(requests + 2)
+    expect(states).toEqual([[], []])
+
+    expect([1, 'OK']).toContain(await ask(admin, ...end.split(' ')))
+    for (const { room } of pages)
+      await expect
+        .poll(() => [room.status, room.members?.get('jwt:42')?.state])
+        .toEqual(['live', 'here'])
+    await ask(admin, 'PUBLISH', 'room', 'back')
+    for (const { seen, errors } of pages) {
+      await expect.poll(() => seen).toEqual(['back'])
+      expect(errors).toMatchObject([{ code: 'ERR_DENIED' }])
+    }
+  })
+})
