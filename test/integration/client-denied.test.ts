@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { channelStore } from '../../web/store/channel-store.ts'
 import { ask } from '../support/ask.ts'
 import { connectPages, PAGE_TRANSPORTS } from '../support/fallback-client.ts'
 import { opener } from '../support/opened.ts'
@@ -7,6 +8,61 @@ import { record } from '../unit/web/client/support/fake-server.ts'
 const open = opener()
 
 describe.each(PAGE_TRANSPORTS)('pages over %s', (transport) => {
+  test.each([
+    ['close', 'room:1', 'NOPERM', 2],
+    ['close', 'room:*', 'NOPERM', 4],
+    ['close', 'room:\xff', 'NOPERM', 1],
+    ['unsubscribe', 'room:1', 'LOST', 2],
+    ['unsubscribe', 'room:*', 'LOST', 4],
+  ])(
+    'get the message in each denial, with ws-revocation %s of %s',
+    async (mode, target, code, count) => {
+      // Too long for a close frame.
+      const reason = 'A moderator removed you.'.repeat(8)
+      const directives = { presence: 'room:*', history: 'room:*', 'ws-revocation': mode }
+      const server = await open.server({ directives })
+      const token = await server.mint('42', { channels: ['room:*', 'news'], presence: ['room:*'] })
+      const options = { token, reconnect: { baseMs: 10 } }
+      const pages = connectPages(transport, server.wsUrl, options).map((client) => {
+        open.onEnd(() => client.close())
+        const store = channelStore(client, Buffer.from(target.replace('*', '1'), 'latin1'), {})
+        store.subscribe(() => undefined)
+        const handles = [
+          ...['news', 'room:1', 'room:\xff'].map((name) =>
+            client.subscribe(Buffer.from(name, 'latin1')),
+          ),
+          client.subscribe('room:2', { from: 'start' }),
+          client.presence('room:1'),
+        ]
+        return { client, store, handles, denials: record(client, 'denied') }
+      })
+      await Promise.all(pages.flatMap(({ handles }) => handles.map(({ ready }) => ready)))
+      await ask(
+        await open.tcp(server),
+        'TOKEN',
+        'REVOKE',
+        'CHANNEL',
+        target,
+        'PERSIST',
+        'MESSAGE',
+        reason,
+      )
+
+      const start =
+        code === 'LOST' ? 'the server ended the subscription' : 'NOPERM No permissions.*'
+      const denial = {
+        code,
+        reason,
+        message: expect.stringMatching(new RegExp(`^${start}: ${reason}$`)) as string,
+      }
+      for (const { client, store, denials } of pages) {
+        await expect.poll(() => denials).toMatchObject(Array.from({ length: count }, () => denial))
+        expect(store.snapshot().denial).toMatchObject(denial)
+        await expect(client.subscribe('secret').ready).rejects.toThrow(/channel$/)
+      }
+    },
+  )
+
   test.each([
     ['a ban', 'TOKEN REVOKE SUB 42 HARD PERSIST', 'TOKEN UNREVOKE 1'],
     ['a disabled ceiling', 'ACL SETUSER jwt:42 off &* +@all', 'ACL SETUSER jwt:42 on'],

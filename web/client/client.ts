@@ -142,9 +142,9 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     this.#connection = new Connection(url, settings, environment, this.#events, {
       state: (state) => this.#enter(state),
       online: () => this.#online(),
-      offline: () => {
+      offline: (cause) => {
         this.#refresh.stop()
-        for (const registry of this.#registries) registry.offline()
+        for (const registry of this.#registries) registry.offline(cause)
       },
       channels: () => [
         ...new Set([
@@ -483,6 +483,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     if (this.#connection.isStopped) {
       this.#stopPulse?.()
       this.#stopPulse = undefined
+      this.#forgetReasons()
     } else {
       this.#stopPulse ??= startPulse(this.#connection, this.#environment, this.#settings)
     }
@@ -501,6 +502,10 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     return this.#askAll()
   }
 
+  #forgetReasons(): void {
+    for (const registry of this.#registries) registry.forgetReasons()
+  }
+
   async #askAll(): Promise<void> {
     await Promise.all(this.#registries.map((registry) => registry.online(this.#connection.online)))
   }
@@ -516,6 +521,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
       // Who logs in by password is accepted by the reply.
       if (this.#settings.login) return
       const expiresAtMs = this.#environment.clock.wallMs() + Number(second)
+      if (this.#identity?.user !== textOf(first)) this.#forgetReasons()
       this.#identity = { user: textOf(first), expiresAtMs }
       this.#rooms.signedIn(this.#identity.user)
       this.#connection.tokens.lasts(expiresAtMs)
@@ -525,6 +531,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     } else if (name === 'channels' && Array.isArray(first)) {
       this.#sharedChannels = first.map(textOf)
     } else if (name === 'granted') {
+      this.#forgetReasons()
       this.#events.emit(name, undefined)
       void this.#askAll()
     } else if (name === 'expiring') {
@@ -534,6 +541,8 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
       this.#events.emit(name, { graceMs: Number(first) })
       this.#refresh.start(name)
     } else if (name === 'revoked') {
+      const key = first instanceof Uint8Array ? byteString(first) : ''
+      for (const registry of this.#registries) registry.revoked(key, textOf(second))
       this.#events.emit(name, { channel: textOf(first) || undefined, message: textOf(second) })
     }
   }

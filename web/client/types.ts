@@ -197,6 +197,8 @@ export interface Denial {
   /** The code of the error reply (`NOPERM`); `LOST` where the server took a subscription away. */
   readonly code: string
   readonly message: string
+  /** The server's text for the revocation that took the name away: its `MESSAGE`, or a default. `message` ends with it. */
+  readonly reason?: string
   /** Set if it is about `client.presence(name)`, not about a subscription. */
   readonly presence?: true
 }

@@ -1,4 +1,5 @@
 import { byteString, utf8Bytes, utf8Text } from '../../shared/bytes.ts'
+import { closeReason } from '../../shared/close-codes.ts'
 import { compileGlob, type Glob } from '../../shared/glob.ts'
 import { formatPosition } from '../../shared/position.ts'
 import type { PublishHook } from '../../shared/publish-hook.ts'
@@ -149,9 +150,17 @@ export class TestServer {
    * `permissions-changed`, as after an `ACL SETUSER`.
    */
   deny(pattern: string): void {
+    this.revokeChannel(pattern, '')
+  }
+
+  /** As {@link deny}, with the `MESSAGE` of `TOKEN REVOKE CHANNEL`, which becomes the `reason` of the denials. */
+  revokeChannel(pattern: string, message: string): void {
     this.#denied.set(pattern, compileGlob(byteString(utf8Bytes(pattern))))
-    for (const session of this.#sessions)
-      if (session.holdsDenied()) session.close(4403, 'permissions-changed||')
+    for (const session of this.#sessions) {
+      if (!session.holdsDenied()) continue
+      if (message) session.push('token', 'revoked', '', message)
+      session.close(4403, closeReason('permissions-changed', undefined, message))
+    }
   }
 
   /** Takes back what {@link deny} did, and tells the clients, who subscribe again. */

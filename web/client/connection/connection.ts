@@ -31,8 +31,8 @@ interface ConnectionListener {
   state(state: ConnectionState): void
   /** A login was accepted: the first of the link, or one with another token. */
   online(): Promise<void>
-  /** The link that was online has ended. */
-  offline(): void
+  /** The link that was online has ended. @param cause Set if the server or the network closed it. */
+  offline(cause?: Cause): void
   pushed(kind: string, items: readonly RespValue[]): void
   /** The channels that a new token should grant. */
   channels(): string[]
@@ -295,7 +295,7 @@ export class Connection {
     const text = parsed?.text ?? (reason || (status === 'connecting' ? NO_CONNECTION : ''))
     const cause: Cause = { code, name: close.name, text }
     const token = this.#token
-    this.#lost()
+    this.#lost(cause)
 
     let mayRetry = close.action === 'reconnect'
     if (close.action === 'new-token') {
@@ -326,12 +326,12 @@ export class Connection {
   }
 
   /** Ends the epoch: its link, timers and promises have no further effect. */
-  #lost(): void {
+  #lost(cause?: Cause): void {
     const link = this.online
     this.#epoch++
     this.#timer?.cancel()
     this.#link = undefined
-    if (link) this.#listener.offline()
+    if (link) this.#listener.offline(cause)
   }
 
   /**

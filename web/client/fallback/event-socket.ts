@@ -586,7 +586,7 @@ class EventSocket implements ClientSocket {
   #token(data: EventData): void {
     const about = field(data, 'about')
     const rest = ['user', 'channel', 'message', 'leftMs', 'graceMs']
-      .filter((name) => name in data)
+      .filter((name) => name in data || has(data, name))
       .map((name) => (typeof data[name] === 'number' ? data[name] : field(data, name)))
     this.#push('token', about, ...rest)
     if (about !== 'accepted') return

@@ -6,12 +6,15 @@ import type { Emitter } from '../emitter.ts'
 import type { ClientTimer, Environment } from '../environment.ts'
 import { ClosedError, ConnectionError, DeniedError, ReplyError, RespcastError } from '../errors.ts'
 import { COMMANDS } from '../subscription/pushes.ts'
-import type { Denial, SubscriptionKind } from '../types.ts'
+import type { Cause, Denial, SubscriptionKind } from '../types.ts'
 import type { Handle } from './handle.ts'
 import type { Renewals } from './renewals.ts'
 
 /** Waits before the retry of a command that got a temporary error. */
 export const RETRY = { baseMs: 500, maxMs: 5000 }
+
+/** The longest wait for the `revoked` notice that follows an unsubscribe. None comes if the cause is not a revocation. */
+const NOTICE_WAIT_MS = 250
 
 /** One name with all its handles. */
 export interface Entry<Held extends Handle> {
@@ -28,6 +31,8 @@ export interface Entry<Held extends Handle> {
   isOnServer?: boolean
   /** When the name was last sent to the server, by `elapsedMs`. */
   askedMs: number
+  /** The text of the revocation that took the name away, until it is live again. */
+  reason?: string | undefined
 }
 
 export interface RegistryParts {
@@ -50,6 +55,11 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
   protected link: Link | undefined
   /** The ids of entries whose denial was printed, and that have not been live since. */
   readonly #printed = new Set<string>()
+  /** Names that the server has ended, whose denial waits for its reason. */
+  readonly #lost = new Set<Name>()
+  #noticeWait: ClientTimer | undefined
+  /** The last `revoked` notice of this link, in case a close follows it. */
+  #notice: { readonly key: string; readonly text: string } | undefined
   #retry: ClientTimer | undefined
   /** Retries in a row that left a name waiting. */
   #attempt = 0
@@ -74,8 +84,17 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
   }
 
   /** The connection ended: no name is live. */
-  offline(): void {
+  offline(cause?: Cause): void {
     this.link = undefined
+    // A close repeats the text of its own notice, cut to fit.
+    if (
+      cause?.name === 'permissions-changed' &&
+      cause.text &&
+      this.#notice?.text.startsWith(cause.text)
+    )
+      this.#explain(this.all().filter(({ isOnServer }) => isOnServer))
+    this.#notice = undefined
+    this.#denyLost()
     this.#retry?.cancel()
     this.#retry = undefined
     for (const entry of this.all()) {
@@ -83,6 +102,18 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
       this.release(entry, 'idle')
       for (const handle of entry.handles) handle.enter('pending')
     }
+  }
+
+  /** Takes a `revoked` notice. @param key Empty if several names were lost. */
+  revoked(key: string, text: string): void {
+    this.#notice = { key, text }
+    this.#explain(this.#lost)
+    this.#denyLost()
+  }
+
+  /** The permissions or the user may have changed, so a further denial may have another cause. */
+  forgetReasons(): void {
+    for (const entry of this.all()) entry.reason = undefined
   }
 
   /** Ends the handles that were never ready; with a `ClosedError`, all. */
@@ -105,7 +136,12 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
 
   /** Asks for those names that the server does not hold. @param others Further requests: the backoff starts over only if they succeed too. */
   protected async askAll(entries: readonly Name[], others: Promise<void>[] = []): Promise<void> {
-    const wanted = entries.filter((entry) => !isHeld(entry) && entry.state !== 'preparing')
+    // The answer to this request replaces a denial that is still waiting.
+    for (const entry of entries)
+      if (this.#lost.delete(entry)) for (const handle of entry.handles) handle.enter('pending')
+    const wanted = entries.filter(
+      (entry) => entry.handles.size > 0 && !isHeld(entry) && entry.state !== 'preparing',
+    )
     // A name that has been live is no news to the token, so a reconnect needs no checks.
     const isNew = ({ handles }: Name): boolean => ![...handles].some(({ wasReady }) => wasReady)
     const doubtful = new Set(
@@ -149,6 +185,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
   protected confirmed(entry: Name): void {
     entry.state = 'live'
     entry.isOnServer = true
+    entry.reason = undefined
     this.#printed.delete(entry.id)
   }
 
@@ -200,7 +237,9 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
   /** The server has taken a name away. */
   protected lose(entry: Name): void {
     entry.isOnServer = false
-    this.deny(entry, { prefix: 'LOST', message: 'the server ended the subscription' })
+    this.release(entry, 'denied')
+    this.#lost.add(entry)
+    this.#noticeWait ??= this.parts.environment.clock.after(NOTICE_WAIT_MS, () => this.#denyLost())
   }
 
   /**
@@ -214,8 +253,10 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
     only?: readonly Held[],
   ): void {
     if (!only) this.release(entry, 'denied')
-    const message = prefix === 'NOHISTORY' ? `${text}: add a history directive on the server` : text
-    const denial = this.denialOf(entry, prefix, message)
+    const reason = prefix === 'NOPERM' || prefix === 'LOST' ? entry.reason : undefined
+    const detail = prefix === 'NOHISTORY' ? 'add a history directive on the server' : reason
+    const message = detail ? `${text}: ${detail}` : text
+    const denial = { ...this.denialOf(entry, prefix, message), ...(reason && { reason }) }
     const error = new DeniedError('ERR_DENIED', `${denial.name}: ${message}`, prefix)
     // A listener may retry, which adds its handle again.
     const handles = only ?? [...entry.handles]
@@ -274,6 +315,22 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
 
   protected all(): Name[] {
     return [...this.entries.values()]
+  }
+
+  /** Gives the text of the last notice to the names that it may be about. Those that are confirmed again drop it. */
+  #explain(entries: Iterable<Name>): void {
+    const { key, text } = this.#notice ?? {}
+    for (const entry of entries) if (key === '' || key === entry.key) entry.reason = text
+  }
+
+  #denyLost(): void {
+    this.#noticeWait?.cancel()
+    this.#noticeWait = undefined
+    for (const entry of this.#lost) {
+      this.#lost.delete(entry)
+      if (entry.handles.size > 0)
+        this.deny(entry, { prefix: 'LOST', message: 'the server ended the subscription' })
+    }
   }
 
   /** Undefined if a name may not cause a token request. */

@@ -14,7 +14,7 @@ import { follow } from './follow.ts'
 import { Subscriber } from './subscriber.ts'
 import type { SubscribeOptions } from './subscriber.ts'
 import { COMMANDS, FOLLOW, KINDS, messageOf } from './pushes.ts'
-import type { Bytes, MessageHandler, SubscriptionKind } from '../types.ts'
+import type { Bytes, Cause, MessageHandler, SubscriptionKind } from '../types.ts'
 
 /** A server accepts 128 arguments and 64 KiB in one command of a browser; batches use half of that. */
 const MAX_BATCH_NAMES = 64
@@ -95,10 +95,10 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
     })
   }
 
-  override offline(): void {
+  override offline(cause?: Cause): void {
     for (const entry of this.all())
       if (entry.state === 'live') entry.gapSinceMs ??= this.#deliveredMs(entry)
-    super.offline()
+    super.offline(cause)
   }
 
   /**

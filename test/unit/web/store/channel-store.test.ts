@@ -195,6 +195,7 @@ describe('a channel as a store', () => {
     const { store } = lines()
     server.socket.confirm('subscribe', 'news')
     server.socket.push('unsubscribe', 'news', 0)
+    server.clock.advance(250)
     expect(store.snapshot()).toMatchObject({ status: 'denied', denial: { code: 'LOST' } })
   })
 

@@ -26,6 +26,14 @@ function client(options?: ConnectOptions): RespcastClient {
 const online = (made: RespcastClient): Promise<void> =>
   expect.poll(() => made.state.status).toBe('online')
 
+test('revokeChannel gives the denial its reason', async () => {
+  const made = client()
+  const denials = record(made, 'denied')
+  await made.subscribe('room').ready
+  server.revokeChannel('room', 'Removed')
+  await expect.poll(() => denials).toMatchObject([{ code: 'NOPERM', reason: 'Removed' }])
+})
+
 describe('A message', () => {
   test('reaches channels, patterns and shard channels, each as the subscription is made', async () => {
     const seen: string[] = []

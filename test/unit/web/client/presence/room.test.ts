@@ -110,6 +110,7 @@ describe('a room', () => {
     const { seen } = await hearing(server, client, 'room')
     const denials = record(client, 'denied')
     server.socket.push('unwatch', 'room', 1)
+    server.clock.advance(250)
     server.socket.push('message', 'room', 'hi')
     expect([room.status, seen]).toEqual(['denied', ['hi']])
     expect(denials).toMatchObject([{ name: 'room', code: 'LOST', presence: true }])

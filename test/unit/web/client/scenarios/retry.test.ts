@@ -14,6 +14,7 @@ describe('retry() of a subscription', () => {
     server.socket.commands()
     await news.retry()
     server.socket.confirm('unsubscribe', 'news', 'sport')
+    server.socket.push('token', 'revoked', '', 'Removed')
     const refused = news.retry()
     expect(news.retry()).toBe(refused)
     expect(server.socket.commands()).toEqual([['SUBSCRIBE', 'news']])

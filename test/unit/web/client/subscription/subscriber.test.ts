@@ -175,6 +175,7 @@ describe('a subscription as an event target', () => {
     await server.online()
     server.socket.confirm('subscribe', 'news')
     server.socket.push('unsubscribe', 'news', 0)
+    server.clock.advance(250)
     void news.unsubscribe()
     expect(seen).toEqual([
       'live',

@@ -249,6 +249,7 @@ describe('a refused name', () => {
     server.socket.confirm('psubscribe', 'room:*')
     server.socket.push('punsubscribe', 'room:*', 0)
     server.socket.push('pmessage', 'room:*', 'room:1', 'late')
+    server.clock.advance(250)
     expect(denied).toMatchObject([{ kind: 'pattern', name: 'room:*', code: 'LOST' }])
     expect(seen).toEqual([])
   })

@@ -120,6 +120,7 @@ describe('tabs that share a connection', () => {
     server.socket.confirm('psubscribe', 'n*')
     server.socket.push('pmessage', 'n*', 'news', 'x')
     server.socket.push('punsubscribe', 'n*', 0)
+    server.clock.advance(250)
     expect(seen).toEqual(['news'])
     expect(deniedFirst).toMatchObject([{ name: 'n*', code: 'LOST' }])
     expect(denied).toEqual([])

@@ -51,5 +51,6 @@ test('A tab that closes its room, or is denied, does not end the watch of anothe
 test('A revoked watch is denied in every tab', async () => {
   const { server, listed, counted } = await tabs()
   server.socket.push('unwatch', 'room', 0)
+  server.socket.push('token', 'revoked', 'room', 'Removed')
   expect([listed.status, counted.status]).toEqual(['denied', 'denied'])
 })
