@@ -1,8 +1,9 @@
 import { Fragment } from 'preact'
 import { utf8Bytes } from '../../../shared/bytes.ts'
+import { showId } from '../../../shared/id.ts'
+import { userOf } from '../../../shared/subject.ts'
 import type { SubscriptionKind } from '../../client/index.ts'
-import { userOf } from '../model/access/subject.ts'
-import { hexText, showId, showRevocationOptions } from '../model/format.ts'
+import { hexText, showRevocationOptions } from '../model/format.ts'
 import { labelOf, strictText } from '../model/reply.ts'
 import { linkTo } from '../model/route.ts'
 

@@ -1,7 +1,7 @@
+import { parseId } from '../../../shared/id.ts'
 import type { Answer } from './answers.ts'
 import { readClients, type ConnectionRow } from './client-list.ts'
 import type { Command } from './commands.ts'
-import { parseId } from './format.ts'
 import { numberOf, recordOf } from './reply.ts'
 
 const MIN_ROWS_PER_GATEWAY = 50

@@ -26,23 +26,6 @@ export function plural(count: number, noun: string): string {
   return `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`
 }
 
-/** Gateways that share users number their clients and revocations from their own number times this. */
-const IDS_PER_GATEWAY = 2 ** 40
-
-/** Formats a client or revocation ID: `27`, or `3:40127` for counter 40127 of gateway 3. {@link parseId} reverses it. */
-export function showId(id: number): string {
-  if (id < IDS_PER_GATEWAY) return String(id)
-  return `${Math.floor(id / IDS_PER_GATEWAY)}:${id % IDS_PER_GATEWAY}`
-}
-
-/** Parses an ID in any form that the console displays: `27`, `3:40127`, `#3:40127`, `id=27`. Undefined for anything else. */
-export function parseId(text: string): number | undefined {
-  const [, gateway, counter] = /^(?:#|id=)?(?:(\d+):)?(\d+)$/.exec(text.trim()) ?? []
-  if (gateway !== undefined && Number(counter) >= IDS_PER_GATEWAY) return undefined
-  const id = Number(gateway ?? 0) * IDS_PER_GATEWAY + Number(counter)
-  return Number.isSafeInteger(id) ? id : undefined
-}
-
 /** A span for people: `8 s`, `1:05 min`, `2:30 h`, `3 d`. */
 export function showSeconds(seconds: number): string {
   const whole = Math.max(0, Math.round(seconds))

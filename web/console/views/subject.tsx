@@ -1,4 +1,6 @@
 import { useMemo, useState } from 'preact/hooks'
+import { showId } from '../../../shared/id.ts'
+import { subjectOf, type Subject } from '../../../shared/subject.ts'
 import {
   connectionColumns,
   KillButton,
@@ -16,10 +18,9 @@ import { ViewHeader } from '../components/view-header.tsx'
 import { mergeAclLog } from '../model/access/audit.ts'
 import { parseExplanation } from '../model/access/explanation.ts'
 import { parseRevocation } from '../model/access/revocations.ts'
-import { subjectOf, type Subject } from '../model/access/subject.ts'
 import { readClients, type ConnectionRow } from '../model/client-list.ts'
 import type { Command } from '../model/commands.ts'
-import { showId, showLeft, showSeconds } from '../model/format.ts'
+import { showLeft, showSeconds } from '../model/format.ts'
 import { bytesOf, fieldsOf, listOf, recordOf } from '../model/reply.ts'
 import { useResource } from '../model/resource.ts'
 import { go, linkTo, route } from '../model/route.ts'

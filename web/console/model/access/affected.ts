@@ -1,4 +1,5 @@
 import type { RespValue } from '../../../../shared/resp/types.ts'
+import { subjectOf, type Subject } from '../../../../shared/subject.ts'
 import { userKind } from './acl-rules.ts'
 import { parseClient, readClients } from '../client-list.ts'
 import type { ConnectionRow } from '../client-list.ts'
@@ -8,7 +9,6 @@ import { announceFailure, announceOutcome, messageOf, confirm } from '../message
 import { readUpstream } from '../monitor/upstream.ts'
 import { listOf, numberOf, recordOf, textOf } from '../reply.ts'
 import type { Session } from '../session.ts'
-import { subjectOf, type Subject } from './subject.ts'
 
 /** The live connections that a change affects. */
 export interface Affected {
