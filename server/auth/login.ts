@@ -21,6 +21,8 @@ import type { ClientTable } from '../client/clients.ts'
 import { CLOSES, closeWith, type CodedCause } from '../client/close.ts'
 import { describeClient } from '../client/describe.ts'
 import { LoginFailures, type LoginFailure } from './login-failures.ts'
+import { RecentUsers } from './recent-users.ts'
+import { signedUser } from './signed-user.ts'
 import { Tickets } from './tickets.ts'
 import { KNOWN_ERRORS } from '../resp/known-errors.ts'
 import { errorLine, type ErrorLine } from '../resp/reply-writer.ts'
@@ -181,6 +183,7 @@ interface LoginHost {
  */
 export class Login {
   readonly tickets: Tickets
+  readonly recentUsers: RecentUsers
   readonly #parts: LoginHost
   readonly #nobody: Identity
   /** Whoever comes over TCP, one object for all of them. */
@@ -191,9 +194,21 @@ export class Login {
     this.#parts = parts
     this.#failures = new LoginFailures(parts)
     this.tickets = new Tickets(parts)
+    this.recentUsers = new RecentUsers(parts.clock)
+    parts.tokens.onChange(({ before, after }) => {
+      if (after) this.recentUsers.noteLogin(after)
+      else if (before) this.recentUsers.noteLogout(before)
+    })
     const user = newUser(parts.table.catalog, '', { pubsubDefault: 'resetchannels' })
     this.#nobody = { user, ceilings: [], token: undefined }
     this.#stranger = this.#nobody
+  }
+
+  /** The latest `iat` that an issuer's tokens can log in with now, in Unix ms. Undefined for an unknown issuer. */
+  latestIssueTimeMs(alias: string | undefined): number | undefined {
+    const { authenticator, clock } = this.#parts
+    const issuer = authenticator.issuers.ofAlias(alias)?.issuer
+    return issuer && Math.ceil(clock.wallMs() + issuer.leewaySeconds * 1000)
   }
 
   /** The identity before any login. */
@@ -382,10 +397,12 @@ export class Login {
     const { authenticator } = this.#parts
     if (!authenticator.enabled) return { refusal: REFUSALS.token }
     if (this.#isCutOff()) return { refusal: REFUSALS.cutOff }
-    return andThen(authenticator.authenticate(token), (result) => this.#judgement(client, result))
+    return andThen(authenticator.authenticate(token), (result) =>
+      this.#judgement(client, token, result),
+    )
   }
 
-  #judgement(client: Client, result: Authentication): Judgement {
+  #judgement(client: Client, token: string, result: Authentication): Judgement {
     if ('refused' in result) {
       this.#logRefused(client, result.refused)
       const { code, reply, exceededLimit } = result.refused
@@ -393,6 +410,8 @@ export class Login {
         this.#parts.counters.countLoginFailure(`token-${code}`)
         return { refusal: REFUSALS.keysUnavailable }
       }
+      const user = signedUser(this.#parts.authenticator, token, result.refused)
+      if (user !== undefined) this.recentUsers.noteRejection(user, `token-${code}`)
       if (exceededLimit !== undefined) {
         const text = `${CLOSES.invalidToken.text}: ${exceededLimit}`
         const cause = closeWith(CLOSES.invalidToken, { text })
@@ -403,6 +422,7 @@ export class Login {
     }
     const grant = result.ok
     const refusal = this.#refusalOfRevoked(client, grant) ?? this.#refusalOfSubject(client, grant)
+    if (refusal?.reason) this.recentUsers.noteRejection(grant.userName, refusal.reason, grant)
     return refusal ? { refusal } : { grant }
   }
 
