@@ -1,6 +1,6 @@
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import { TextField } from '../components/fields.tsx'
-import { CHANNEL_COMMANDS, type GrantRow } from '../model/access/grants.ts'
+import { ROW_CHOICES, type GrantRow } from '../model/access/grants.ts'
 
 /** The grants of a role as rows: channels, and the commands that are allowed on them. */
 export function GrantRows(props: {
@@ -31,7 +31,7 @@ export function GrantRows(props: {
             value={row.channels}
             onInput={(channels) => onChange(rows.with(at, { ...row, channels }))}
           />
-          {CHANNEL_COMMANDS.map((name) => (
+          {[...ROW_CHOICES].map(([name, label]) => (
             <label key={name} class="check">
               <input
                 type="checkbox"
@@ -42,9 +42,10 @@ export function GrantRows(props: {
                   onChange(rows.with(at, { ...row, commands }))
                 }}
               />
-              {name}
+              {label}
             </label>
           ))}
+          <OtherCommands names={row.commands.filter((name) => !ROW_CHOICES.has(name))} />
           <button
             type="button"
             class="plain"
@@ -76,4 +77,9 @@ export function GrantRows(props: {
       </div>
     </>
   )
+}
+
+function OtherCommands({ names }: { readonly names: readonly string[] }) {
+  if (names.length === 0) return null
+  return <span class="quiet small">Also allows {names.join(', ')}</span>
 }

@@ -23,6 +23,22 @@ const OTHER_COMMANDS: readonly string[] = [
   'presence',
 ]
 
+/** Rules that stand for several commands, which RESPCAST CHECK lists one by one. */
+const GROUPS: ReadonlyMap<string, readonly string[]> = new Map([
+  ['@stream', ['xsubscribe', 'xunsubscribe', 'xrange', 'xrevrange', 'xread', 'xposition', 'xtrim']],
+  [
+    'presence',
+    ['watch', 'unwatch', 'set', 'count', 'scan', 'help'].map((name) => `presence|${name}`),
+  ],
+])
+
+/** The check boxes of a row: the label of each rule. */
+export const ROW_CHOICES: ReadonlyMap<string, string> = new Map([
+  ...CHANNEL_COMMANDS.map((name) => [name, name] as const),
+  ['@stream', 'history'],
+  ['presence', 'presence'],
+])
+
 /** The effect of one selector: each of its commands is allowed on each of its channels. */
 export interface Grant {
   readonly commands: readonly string[]
@@ -59,21 +75,36 @@ export function readCheck(reply: RespValue): CheckedRules {
 /** The grants of a role as rows; undefined if rows would lose something, as of `+publish|channel` or the empty channel. */
 export function rowsOf(grants: readonly Grant[]): readonly GrantRow[] | undefined {
   const isSpecial = ({ commands, channels }: Grant): boolean =>
-    channels.includes('') || commands.some((name) => needsChannel(name) && name.includes('|'))
+    channels.includes('') || commands.some(hasFirstArgument)
   if (grants.some(isSpecial)) return undefined
   return grants
     .map(({ commands, channels }) => ({
-      commands,
+      commands: grouped(commands),
       channels: channels.join(' '),
     }))
     .filter(({ commands, channels }) => commands.length > 0 || channels !== '')
+}
+
+function hasFirstArgument(name: string): boolean {
+  return needsChannel(name) && name.includes('|') && !name.startsWith('presence|')
+}
+
+function grouped(commands: readonly string[]): readonly string[] {
+  const whole = [...GROUPS].filter(([, names]) => names.every((name) => commands.includes(name)))
+  const covered = whole.flatMap(([, names]) => names)
+  return [...commands.filter((name) => !covered.includes(name)), ...whole.map(([rule]) => rule)]
 }
 
 /** The rules of a role with one selector for each row. */
 export function rulesOfRows(rows: readonly GrantRow[]): string[] {
   const selectors = rows.map(({ commands, channels }) => {
     const patterns = wordsOf(channels).map((channel) => inSelector(`&${channel}`))
-    return `(${['resetchannels', ...patterns, '-@all', ...commands.map((name) => inSelector(`+${name}`))].join(' ')})`
+    // A rule for XRANGE also allows XREAD, unless that has its own.
+    const denied =
+      commands.includes('xrange') && !commands.includes('xread') && !commands.includes('@stream')
+        ? ['-xread']
+        : []
+    return `(${['resetchannels', ...patterns, '-@all', ...commands.map((name) => inSelector(`+${name}`)), ...denied].join(' ')})`
   })
   return ['resetchannels', '-@all', ...selectors]
 }

@@ -46,3 +46,24 @@ test('rows come back from the server as they were typed, whatever their characte
 test('rules that rows would change have no rows', () => {
   expect(rowsOf(grantsOf('&* +publish|news'))).toBeUndefined()
 })
+
+test('history and presence are one choice each', () => {
+  expect(rowsOf(grantsOf('&a +subscribe +@stream +presence'))).toEqual([
+    { commands: ['subscribe', '@stream', 'presence'], channels: 'a' },
+  ])
+})
+
+test.each([
+  '+subscribe +@stream +presence',
+  '+@stream -xtrim',
+  '+@stream -xread',
+  '+xread',
+  '+presence -presence|set',
+  '+presence|count',
+  '+@pubsub',
+  '+@all',
+])('rows keep exactly the permissions of %s', (rules) => {
+  const before = grantsOf(`&a ${rules}`)
+  const after = grantsOf(rulesOfRows(rowsOf(before) ?? []).join(' '))
+  expect(compareGrants(before, after, false)).toEqual({ added: [], removed: [] })
+})
