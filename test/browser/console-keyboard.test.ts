@@ -141,7 +141,7 @@ describeInChromium('the console by keyboard alone', (browser) => {
     await focused(grid()).waitFor()
     await retype(page.getByRole('searchbox'), 'ada')
     await reach(field('Select all shown rows'), ' ')
-    await press('Revoke selected')
+    await press('Sign out selected')
     await confirm()
     expect(await ada.closed).toMatchObject({ code: 4403 })
   })
@@ -175,9 +175,9 @@ describeInChromium('the console by keyboard alone', (browser) => {
     await press('Kill sessions')
     await confirm()
     await ada.closed
-    await press('Revoke tokens')
+    await press('Sign out')
     await confirm()
-    await console.waitFor('notice', 'Revoked')
+    await console.waitFor('notice', 'jwt:ada is signed out')
   })
 
   test('a revocation is previewed, made, undone, and found in the audit', async () => {

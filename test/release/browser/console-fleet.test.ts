@@ -139,8 +139,12 @@ describeInChromium('the console of one gateway, with users on another', (browser
   test('previews and counts a revocation on all gateways', async () => {
     const sessions = [await join(left, 'bob'), await join(right, 'bob')]
     await console.goTo('subject?user=jwt:bob')
-    await console.button('Revoke tokens').click()
-    await console.page.getByText('This closes 2 live connections.').waitFor()
+    await console.button('Mute').click()
+    await console.button('news').click()
+    await console.waitFor('task-effect', 'This applies to 2 sessions and')
+    await console.button('Cancel').click()
+    await console.button('Sign out').click()
+    await console.page.getByText('This closes 2 sessions and').waitFor()
     await console.page.getByTestId('confirm').click()
     await Promise.all(sessions.map(({ socket }) => socket.closed))
     for (const view of ['revocations', 'audit']) {

@@ -1,8 +1,9 @@
-import { useEffect, useState } from 'preact/hooks'
+import { useState } from 'preact/hooks'
 import type { ConnectionRow } from '../model/client-list.ts'
 import { readSearch, searchCommand } from '../model/connection-search.ts'
 import type { Resource } from '../model/resource.ts'
 import { useSession } from '../model/session.ts'
+import { useSettled } from '../model/settled.ts'
 import { useFleetResource } from './fleet-bar.tsx'
 
 /** Rows that are loaded at first, and the factor by which *Load more* raises that. */
@@ -12,9 +13,6 @@ const MORE = 5
 /** A longer list is reloaded less often. */
 const REFRESH_MS = 3_000
 const SLOW_REFRESH_MS = 15_000
-
-/** Pause in typing after which the gateways are asked. Milliseconds. */
-const TYPING_MS = 120
 
 /** The list of connections. If it is too long to load, the gateways search for the words. */
 export function useConnections(words: string): {
@@ -43,14 +41,4 @@ export function useConnections(words: string): {
     unloaded: list ? list.total - list.rows.length : 0,
     loadMore: () => setLimit(limit * MORE),
   }
-}
-
-/** Follows a text once it has stopped changing. */
-function useSettled(text: string): string {
-  const [settled, setSettled] = useState(text)
-  useEffect(() => {
-    const timer = setTimeout(() => setSettled(text), TYPING_MS)
-    return () => clearTimeout(timer)
-  }, [text])
-  return settled
 }

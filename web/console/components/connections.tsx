@@ -1,6 +1,6 @@
 import { showId } from '../../../shared/id.ts'
 import { subjectOf } from '../../../shared/subject.ts'
-import { killConnections, revokeSubjects } from '../model/access/affected.ts'
+import { killConnections, signOutUsers } from '../model/access/affected.ts'
 import type { ConnectionRow } from '../model/client-list.ts'
 import { showBytes, showSeconds } from '../model/format.ts'
 import { numberOf } from '../model/reply.ts'
@@ -23,15 +23,15 @@ export function useOwnId(): string | undefined {
 }
 
 /** Revokes the tokens of those users that are subjects, after a question. */
-export function RevokeButton(props: {
+export function SignOutButton(props: {
   readonly users: readonly string[]
   readonly text: string
   readonly onDone: () => void
 }) {
   const session = useSession()
-  const subjects = [...new Set(props.users)].flatMap((user) => subjectOf(user) ?? [])
+  const subjects = [...new Set(props.users)].filter((user) => subjectOf(user))
   const revoke = async (): Promise<void> => {
-    if (await revokeSubjects(session, subjects)) props.onDone()
+    if (await signOutUsers(session, subjects)) props.onDone()
   }
   return (
     <ActionButton

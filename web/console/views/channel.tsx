@@ -1,6 +1,8 @@
 import { useEffect, useMemo, useRef } from 'preact/hooks'
 import { byteString, utf8Bytes } from '../../../shared/bytes.ts'
 import { compileGlob } from '../../../shared/glob.ts'
+import { useRevocations, RevocationPanel } from '../components/access/revocations.tsx'
+import { TaskButton } from '../components/access/task-button.tsx'
 import { ActionButton } from '../components/action-button.tsx'
 import { useChannelAccess } from '../components/channel/access.ts'
 import { HistoryAndPresence } from '../components/channel/history-presence.tsx'
@@ -10,10 +12,11 @@ import { FleetBar, useFleetResource } from '../components/fleet-bar.tsx'
 import { ChannelLink, UserLink } from '../components/links.tsx'
 import { PublishForm } from '../components/publish-form.tsx'
 import { ViewHeader } from '../components/view-header.tsx'
+import { TASKS } from '../model/access/tasks.ts'
 import { mergePatterns } from '../model/channel/patterns.ts'
 import { parseHex, plural, showBytes, showFigure } from '../model/format.ts'
 import { kindOf, mergeChannel, WINDOW_MS } from '../model/monitor/activity.ts'
-import { labelOf } from '../model/reply.ts'
+import { labelOf, strictText } from '../model/reply.ts'
 import { route } from '../model/route.ts'
 import { useSession } from '../model/session.ts'
 import { SUBSCRIBE_COMMANDS, Tail } from '../model/tail.ts'
@@ -53,6 +56,8 @@ export function ChannelView() {
   )
   const access = useChannelAccess(name)
   const { whyNot } = access
+  const revocations = useRevocations(name)
+  const text = strictText(name)
   const subscribe = SUBSCRIBE_COMMANDS[kind]
   const publish = kind === 'shard' ? 'SPUBLISH' : 'PUBLISH'
 
@@ -83,6 +88,8 @@ export function ChannelView() {
         commands={[
           'RESPCAST CHANNEL name',
           'RESPCAST PATTERNS',
+          'TOKEN REVOCATIONS CHANNEL name',
+          'TOKEN REVOKE CHANNEL name ...',
           subscribe,
           publish,
           ...(kind === 'channel' ? HISTORY_COMMANDS : []),
@@ -95,6 +102,14 @@ export function ChannelView() {
         >
           {isOn ? 'Stop listening' : 'Listen'}
         </ActionButton>
+        {kind !== 'pattern' && (
+          <TaskButton
+            task={TASKS.close}
+            channel={text ?? ''}
+            unless={text === undefined && 'This name is binary. Revoke it over RESP.'}
+            onSent={revocations.refresh}
+          />
+        )}
       </ViewHeader>
       <FleetBar />
       <Tiles
@@ -111,6 +126,7 @@ export function ChannelView() {
           ['Payload', `${rates ? showBytes(rates.bytes) : '–'}/s`, measured],
         ]}
       />
+      <RevocationPanel resource={revocations} empty="No revocations match this name." />
       {kind === 'channel' && <HistoryAndPresence channel={name} access={access} />}
       <div class="split">
         <div class="stack">

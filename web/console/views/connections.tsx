@@ -8,7 +8,7 @@ import { useConnections } from '../components/connection-list.ts'
 import {
   connectionColumns,
   KillButton,
-  RevokeButton,
+  SignOutButton,
   useOwnId,
 } from '../components/connections.tsx'
 import { ChannelLink, UserLink } from '../components/links.tsx'
@@ -74,7 +74,11 @@ export function ConnectionsView() {
         ]}
       >
         <RefreshButton loading={resource.loading} onClick={resource.refresh} />
-        <RevokeButton users={victims.map((row) => row.user)} text="Revoke selected" onDone={done} />
+        <SignOutButton
+          users={victims.map((row) => row.user)}
+          text="Sign out selected"
+          onDone={done}
+        />
         <KillButton victims={victims} text={`Kill ${victims.length || 'selected'}`} onDone={done} />
       </ViewHeader>
       <FleetBar />
@@ -224,7 +228,7 @@ function ConnectionDetails(props: {
           <div class="dialog-footer">
             {props.isOwn && <span class="quiet">This is the console's own connection.</span>}
             {subjectOf(row.user) && (
-              <RevokeButton users={[row.user]} text="Revoke" onDone={props.onCut} />
+              <SignOutButton users={[row.user]} text="Sign out" onDone={props.onCut} />
             )}
             <KillButton victims={props.isOwn ? [] : [row]} text="Kill" onDone={props.onCut} />
           </div>

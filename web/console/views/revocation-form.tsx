@@ -5,6 +5,7 @@ import { Field, Form, SelectField, TextField } from '../components/fields.tsx'
 import { Problem } from '../components/problem.tsx'
 import { previewOf } from '../model/access/affected.ts'
 import type { Affected } from '../model/access/affected.ts'
+import { effectOf, effectText } from '../model/access/effect.ts'
 import { plural } from '../model/format.ts'
 import { announce, confirm } from '../model/messages.ts'
 import { numberOf } from '../model/reply.ts'
@@ -14,8 +15,10 @@ import {
   optionsOf,
   REVOCATION_KINDS,
   revokeCommand,
+  restrictionOf,
 } from '../model/access/revocations.ts'
-import type { RevocationForm } from '../model/access/revocations.ts'
+import type { Restriction, RevocationForm } from '../model/access/revocations.ts'
+import { useServerTimeMs } from '../model/server-time.ts'
 import { useSession } from '../model/session.ts'
 import { useAction } from '../model/resource.ts'
 import { ActionButton } from '../components/action-button.tsx'
@@ -28,6 +31,7 @@ export function RevocationFormCard({ onRevoked }: { readonly onRevoked: () => vo
   const [preview, setPreview] = useState<Affected>()
   const { error, run, clear } = useAction()
   const [field, explanation] = KIND_TEXTS[form.kind]
+  const restriction = restrictionOf(form, useServerTimeMs())
   const change = (changed: Partial<RevocationForm>): void => {
     setForm({ ...form, ...changed })
     setPreview(undefined)
@@ -48,7 +52,12 @@ export function RevocationFormCard({ onRevoked }: { readonly onRevoked: () => vo
     const command = revokeCommand(form, false)
     const confirmed = await confirm({
       title: `Revoke ${form.kind} ${form.target}`.trimEnd() + '?',
-      body: <AffectedList affected={affected} />,
+      body: (
+        <>
+          <FormEffect restriction={restriction} />
+          <AffectedList affected={affected} />
+        </>
+      ),
       commands: [command],
       action: 'Revoke',
       isDanger: true,
@@ -70,7 +79,9 @@ export function RevocationFormCard({ onRevoked }: { readonly onRevoked: () => vo
           label="Revoke"
           value={form.kind}
           options={REVOCATION_KINDS.map((kind) => [kind, kindLabel(kind)] as const)}
-          onChange={(kind) => change({ kind, ...(kind === 'CHANNEL' ? { lasts: 'ttl' } : {}) })}
+          onChange={(kind) =>
+            change({ kind, hard: false, lasts: kind === 'CHANNEL' ? 'ttl' : 'default' })
+          }
         />
         {field !== '' && (
           <TextField
@@ -98,6 +109,7 @@ export function RevocationFormCard({ onRevoked }: { readonly onRevoked: () => vo
           />
         </Field>
       </div>
+      {(form.target !== '' || field === '') && <FormEffect restriction={restriction} />}
       <CommandList commands={[revokeCommand(form, false)]} />
       <div class="row">
         <ActionButton needs="token|revoke">Preview</ActionButton>
@@ -117,6 +129,17 @@ export function RevocationFormCard({ onRevoked }: { readonly onRevoked: () => vo
       </div>
       <Problem error={error} />
     </Form>
+  )
+}
+
+function FormEffect({ restriction }: { readonly restriction: Restriction }) {
+  return (
+    <p class="caution" data-testid="form-effect">
+      {effectText(effectOf(restriction, 0))}
+      {restriction.beforeMs !== undefined &&
+        ' This is a sign-out, whatever its duration. To ban, also reject new tokens.'}
+      {restriction.only === 'publish' && ' No connection is closed, so none counts as affected.'}
+    </p>
   )
 }
 
@@ -147,8 +170,9 @@ function RevocationOptions(props: {
   const takes = optionsOf(form.kind)
   // A revocation without an issue time needs a duration.
   const mustSay = takes.channel || (takes.issueTime && form.hard)
+  const usual = form.kind === 'KID' || form.kind === 'KEY' ? 'permanent' : 'maximum token lifetime'
   const durations = [
-    ...(mustSay ? [] : ([['default', 'maximum token lifetime']] as const)),
+    ...(mustSay ? [] : ([['default', usual]] as const)),
     ['ttl', 'custom (seconds)'],
     ['persist', 'until undone'],
   ] as const
@@ -220,11 +244,12 @@ function RevocationOptions(props: {
             checked={form.hard}
             onChange={(event) => {
               const hard = event.currentTarget.checked
-              const lasts = hard && form.lasts === 'default' ? 'ttl' : form.lasts
-              onChange({ hard, lasts })
+              // A ban's duration is usually too short for a sign-out.
+              const timed = hard ? 'ttl' : 'default'
+              onChange({ hard, lasts: form.lasts === 'persist' ? 'persist' : timed })
             }}
           />
-          Regardless of issue time (HARD)
+          Ban: also reject new tokens (HARD)
         </label>
       )}
     </div>

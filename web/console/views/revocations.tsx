@@ -1,54 +1,26 @@
 import { useMemo, useState } from 'preact/hooks'
 import { showId } from '../../../shared/id.ts'
-import { DataTable } from '../components/table/data-table.tsx'
+import { EffectSentence, UndoButton, useRevocations } from '../components/access/revocations.tsx'
 import type { Column } from '../components/table/data-table.tsx'
 import { FactsDialog } from '../components/dialog.tsx'
-import { Problem } from '../components/problem.tsx'
 import { MissingGateways } from '../components/fleet-bar.tsx'
+import { FilteredTable } from '../components/table/filtered-table.tsx'
 import { RefreshButton, ViewHeader } from '../components/view-header.tsx'
-import { announceOutcome, confirm } from '../model/messages.ts'
-import { showDate, showLeft } from '../model/format.ts'
-import { listOf } from '../model/reply.ts'
-import { useResource } from '../model/resource.ts'
-import { parseRevocation } from '../model/access/revocations.ts'
+import { searchTextsOf } from '../model/access/effect.ts'
+import { showDate } from '../model/format.ts'
 import type { RevocationRow } from '../model/access/revocations.ts'
-import { useSession } from '../model/session.ts'
-import type { Command } from '../model/commands.ts'
+import { useServerTimeMs } from '../model/server-time.ts'
 import { RevocationFormCard } from './revocation-form.tsx'
 import type { FactList } from '../components/dialog.tsx'
-import { ActionButton } from '../components/action-button.tsx'
-import { RevocationTarget, UserLink } from '../components/links.tsx'
-
-const REFRESH_MS = 5_000
+import { UserLink } from '../components/links.tsx'
 
 /** Revokes tokens and channels, and lists the revocations in force. */
 export function RevocationsView() {
-  const session = useSession()
   const [opened, setOpened] = useState<RevocationRow>()
-  const { value, error, loading, refresh } = useResource(
-    async (source) =>
-      listOf(await session.send(['TOKEN', 'REVOCATIONS'], source)).map(parseRevocation),
-    '',
-    REFRESH_MS,
-  )
-  const columns = useMemo(() => {
-    const undo = async (row: RevocationRow): Promise<void> => {
-      const command: Command = ['TOKEN', 'UNREVOKE', String(row.id)]
-      const confirmed = await confirm({
-        title: `Undo revocation ${row.id}?`,
-        body: `${row.kind} ${row.target} will be accepted again. Clients that were disconnected must reconnect.`,
-        commands: [command],
-        action: 'Undo',
-      })
-      if (!confirmed) return
-      await announceOutcome(async () => {
-        await session.send(command)
-        return `Revocation ${row.id} undone`
-      })
-      refresh()
-    }
-    return columnsOf((row) => void undo(row))
-  }, [session])
+  const resource = useRevocations()
+  const { loading, refresh } = resource
+  const nowMs = useServerTimeMs()
+  const columns = useMemo(() => columnsOf(refresh), [])
 
   return (
     <>
@@ -66,19 +38,21 @@ export function RevocationsView() {
       <MissingGateways />
       <RevocationFormCard onRevoked={refresh} />
       <h2 class="section">Active revocations</h2>
-      <Problem error={error} />
-      <DataTable
+      <FilteredTable
+        resource={resource}
+        filterLabel="Filter by user, channel, ID or reason"
+        textsOf={(row) => searchTextsOf(row, nowMs)}
         label="Active revocations"
-        rows={value ?? []}
+        wraps
         columns={columns}
         rowKey={(row) => String(row.id)}
         initialSorting={{ key: 'id', descending: true }}
-        empty={value ? 'No active revocations.' : loading ? 'Loading ...' : 'Not loaded.'}
+        empty="No active revocations."
         onOpen={(row) => setOpened(row)}
       />
       {opened && (
         <FactsDialog
-          title={`Revocation ${opened.id}`}
+          title={`Revocation ${showId(opened.id)}`}
           facts={factsOf(opened)}
           onClose={() => setOpened(undefined)}
         />
@@ -89,16 +63,17 @@ export function RevocationsView() {
 
 function factsOf(row: RevocationRow): FactList {
   return [
-    ['Target', <RevocationTarget {...row} />],
+    ['Effect', <EffectSentence restriction={row} />],
     ['Created', row.atMs ? showDate(row.atMs) : ''],
-    ['Expires', row.expiresAtMs ? showDate(row.expiresAtMs) : 'never'],
+    ['Listed until', row.expiresAtMs ? showDate(row.expiresAtMs) : 'undone'],
     ['Revoked by', row.by],
     ['Reason', row.reason],
+    ['Message', row.message],
     ['Connections affected', String(row.hit)],
   ]
 }
 
-function columnsOf(onUndo: (row: RevocationRow) => void): readonly Column<RevocationRow>[] {
+function columnsOf(onUndone: () => void): readonly Column<RevocationRow>[] {
   return [
     {
       key: 'id',
@@ -107,30 +82,22 @@ function columnsOf(onUndo: (row: RevocationRow) => void): readonly Column<Revoca
       align: 'end',
       // The ids of several gateways are in no useful order.
       value: (row) => row.atMs ?? 0,
-      cell: (row) => <span title={String(row.id)}>{showId(row.id)}</span>,
+      cell: (row) => showId(row.id),
     },
     {
-      key: 'target',
-      title: 'Target',
-      width: 'minmax(7rem, 1.4fr)',
+      key: 'effect',
+      title: 'Effect',
+      width: 'minmax(7rem, 3fr)',
       narrow: true,
-      value: (row) => `${row.kind} ${row.target}`,
-      cell: (row) => <RevocationTarget {...row} />,
+      value: ({ holder }) => `${holder.kind} ${holder.name}`,
+      cell: (row) => <EffectSentence restriction={row} />,
     },
     {
       key: 'hit',
       title: 'Affected',
       width: '4.4rem',
-      narrow: true,
       align: 'end',
       value: (row) => row.hit,
-    },
-    {
-      key: 'expires',
-      title: 'Expires',
-      width: '7rem',
-      value: (row) => row.expiresAtMs ?? Infinity,
-      cell: (row) => (row.expiresAtMs ? showLeft(row.expiresAtMs, Date.now()) : 'never'),
     },
     {
       key: 'by',
@@ -149,16 +116,7 @@ function columnsOf(onUndo: (row: RevocationRow) => void): readonly Column<Revoca
       width: '5rem',
       narrow: true,
       align: 'end',
-      cell: (row) => (
-        <ActionButton
-          needs="token|unrevoke"
-          class="small"
-          label={`Undo revocation ${row.id}`}
-          onClick={() => onUndo(row)}
-        >
-          Undo
-        </ActionButton>
-      ),
+      cell: (row) => <UndoButton row={row} onDone={onUndone} />,
     },
   ]
 }

@@ -1,27 +1,25 @@
 import { useMemo, useState } from 'preact/hooks'
 import { showId } from '../../../shared/id.ts'
-import { subjectOf, type Subject } from '../../../shared/subject.ts'
-import {
-  connectionColumns,
-  KillButton,
-  RevokeButton,
-  useOwnId,
-} from '../components/connections.tsx'
+import { subjectOf } from '../../../shared/subject.ts'
+import { useRevocations } from '../components/access/revocations.tsx'
+import { TaskButton } from '../components/access/task-button.tsx'
+import { UserStatus } from '../components/access/user-status.tsx'
+import { connectionColumns, KillButton, useOwnId } from '../components/connections.tsx'
 import { DataTable } from '../components/table/data-table.tsx'
 import { ChannelMatrix, ExplanationCard } from '../components/explanation.tsx'
 import { SelectField } from '../components/fields.tsx'
 import { Ranking } from '../components/figures.tsx'
 import { FleetBar, useFleetResource } from '../components/fleet-bar.tsx'
-import { ChannelLink, RevocationTarget } from '../components/links.tsx'
+import { ChannelLink } from '../components/links.tsx'
 import { Problem } from '../components/problem.tsx'
 import { ViewHeader } from '../components/view-header.tsx'
 import { mergeAclLog } from '../model/access/audit.ts'
 import { parseExplanation } from '../model/access/explanation.ts'
-import { parseRevocation } from '../model/access/revocations.ts'
+import { TASKS } from '../model/access/tasks.ts'
 import { readClients, type ConnectionRow } from '../model/client-list.ts'
 import type { Command } from '../model/commands.ts'
-import { showLeft, showSeconds } from '../model/format.ts'
-import { bytesOf, fieldsOf, listOf, recordOf } from '../model/reply.ts'
+import { showSeconds } from '../model/format.ts'
+import { bytesOf, fieldsOf, recordOf } from '../model/reply.ts'
 import { useResource } from '../model/resource.ts'
 import { go, linkTo, route } from '../model/route.ts'
 import { useSession } from '../model/session.ts'
@@ -29,30 +27,42 @@ import { useSession } from '../model/session.ts'
 const REFRESH_MS = 3_000
 const SLOW_REFRESH_MS = 10_000
 
+const USER_TASKS = [TASKS.signOut, TASKS.ban, TASKS.mute, TASKS.remove]
+
 /** One subject of tokens, or one ACL user: its sessions, grants and refusals, and the means to cut it off. */
 export function SubjectView() {
   const session = useSession()
   const user = route.value.parameters.get('user') ?? ''
   const subject = subjectOf(user)
   const ownId = useOwnId()
-  const [revoked, setRevoked] = useState(0)
+  const revocations = useRevocations()
   const { value, error, loading, refresh } = useFleetResource(
     async (source) =>
       readClients(await session.fleet.ask(['RESPCAST', 'CLIENTS', 'USER', user], source)).filter(
         (row) => row.user === user,
       ),
-    String(revoked),
+    '',
     REFRESH_MS,
   )
   const rows = value ?? []
   const columns = useMemo(() => connectionColumns(rows), [value])
   const isPartial = session.fleet.chosen.value !== 0 || session.fleet.failures.value.length > 0
   const absent = isPartial ? 'Not connected to the gateways shown.' : 'Not connected.'
-  const forTokens = ['TOKEN EXPLAIN CLIENT id', 'TOKEN REVOCATIONS', 'TOKEN REVOKE SUB subject']
+  const forTokens = [
+    'TOKEN EXPLAIN CLIENT id',
+    'TOKEN REVOCATIONS',
+    'TOKEN REVOKE kind target ...',
+    'TOKEN UNREVOKE id',
+    'RESPCAST USER name',
+  ]
+  const reload = (): void => {
+    refresh()
+    revocations.refresh()
+  }
   return (
     <>
       <ViewHeader
-        title={subject?.sub ?? user}
+        title={user}
         kind={subject ? `Subject of issuer ${subject.issuer}` : 'ACL user'}
         commands={[
           'RESPCAST CLIENTS USER name',
@@ -62,11 +72,9 @@ export function SubjectView() {
         ]}
       >
         {subject ? (
-          <RevokeButton
-            users={[user]}
-            text="Revoke tokens"
-            onDone={() => setRevoked(revoked + 1)}
-          />
+          USER_TASKS.map((task) => (
+            <TaskButton key={task.label} task={task} user={user} onSent={reload} />
+          ))
         ) : (
           <a href={linkTo('users', { name: user })}>Rules</a>
         )}
@@ -78,6 +86,9 @@ export function SubjectView() {
       </ViewHeader>
       <Problem error={error} />
       <FleetBar />
+      {subject && (
+        <UserStatus subject={subject} isOffline={value?.length === 0} revocations={revocations} />
+      )}
       <h2>
         Sessions <span class="quiet">{value?.length}</span>
       </h2>
@@ -90,10 +101,7 @@ export function SubjectView() {
         onOpen={(row) => go('connections', { id: row.id })}
       />
       {subject && rows.length > 0 && <Grants sessions={rows} />}
-      <div class="columns">
-        <Refusals user={user} />
-        {subject && <Revocations key={revoked} subject={subject} />}
-      </div>
+      <Refusals user={user} />
     </>
   )
 }
@@ -162,35 +170,6 @@ function Refusals({ user }: { readonly user: string }) {
       columns={['Target', 'Count', 'Age']}
       rows={rows}
       empty="No entries in the ACL log."
-      error={error}
-    />
-  )
-}
-
-function Revocations({ subject }: { readonly subject: Subject }) {
-  const session = useSession()
-  const { value, error } = useResource(async () =>
-    listOf(await session.send(['TOKEN', 'REVOCATIONS']))
-      .map(parseRevocation)
-      .filter(
-        ({ sub, issuer }) => sub === subject.sub && (issuer === '' || issuer === subject.issuer),
-      ),
-  )
-  const rows = value?.map((row) => ({
-    key: String(row.id),
-    name: (
-      <>
-        <RevocationTarget {...row} /> {row.reason}
-      </>
-    ),
-    figures: [row.expiresAtMs ? showLeft(row.expiresAtMs, Date.now()) : 'never'],
-  }))
-  return (
-    <Ranking
-      title="Revocations"
-      columns={['Target', 'Expires']}
-      rows={rows}
-      empty="No revocations for this subject."
       error={error}
     />
   )

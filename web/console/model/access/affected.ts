@@ -1,5 +1,6 @@
+import { signOut } from '../../../../shared/access-tasks.ts'
 import type { RespValue } from '../../../../shared/resp/types.ts'
-import { subjectOf, type Subject } from '../../../../shared/subject.ts'
+import { subjectOf } from '../../../../shared/subject.ts'
 import { userKind } from './acl-rules.ts'
 import { parseClient, readClients } from '../client-list.ts'
 import type { ConnectionRow } from '../client-list.ts'
@@ -49,40 +50,31 @@ export async function affectedBy(session: Session, user: string): Promise<Affect
 function dryRunFor(user: string): Command | undefined {
   const kind = userKind(user)
   if (kind === 'role') return ['TOKEN', 'REVOKE', 'ROLE', user.slice('role:'.length), 'DRYRUN']
-  const subject = subjectOf(user)
-  return subject && [...revocationOf(subject), 'DRYRUN']
-}
-
-function revocationOf({ sub, issuer }: Subject): Command {
-  return ['TOKEN', 'REVOKE', 'SUB', sub, 'FROM', issuer]
+  return subjectOf(user) && signOut(user, { dryRun: true })
 }
 
 /**
- * Asks, with the number of affected connections, then revokes the tokens of subjects.
+ * Asks, with the number of affected connections, then signs token users out.
  *
  * @returns True if the commands were sent.
  */
-export async function revokeSubjects(
-  session: Session,
-  subjects: readonly Subject[],
-): Promise<boolean> {
-  const commands = subjects.map(revocationOf)
+export async function signOutUsers(session: Session, users: readonly string[]): Promise<boolean> {
+  const commands = users.map((user) => signOut(user))
   const previews = await Promise.all(
-    commands.map((command) => previewOf(session, [...command, 'DRYRUN'])),
+    users.map((user) => previewOf(session, signOut(user, { dryRun: true }))),
   ).catch((error: unknown) => announceFailure(messageOf(error)))
   if (!previews) return false
   const count = previews.reduce((sum, each) => sum + each.count, 0)
   const confirmed = await confirm({
-    title: `Revoke the tokens of ${plural(subjects.length, 'subject')}?`,
-    body: `This closes ${plural(count, 'live connection')}${coverageOf(session)}. Tokens issued up to now will be rejected. Newer tokens remain valid.`,
+    title: `Sign out ${plural(users.length, 'user')}?`,
+    body: `This closes ${plural(count, 'session')}${coverageOf(session)} and revokes their current tokens. They can return within seconds if your application issues a new token.`,
     commands,
-    action: 'Revoke',
+    action: 'Sign out',
     isDanger: true,
   })
   if (!confirmed) return false
   await announceOutcome(
-    async () =>
-      `Revoked: ${plural(totalOf(await session.sendAll(commands)), 'live connection')} affected`,
+    async () => `Signed out: ${plural(totalOf(await session.sendAll(commands)), 'session')} closed`,
   )
   return true
 }

@@ -43,9 +43,14 @@ export function denialReason(entry: RespValue, failures: AuthFailures): string {
   return `No permission to ${action} this ${type}${where}`
 }
 
+/** Explains the code of a failed login. */
+export function loginFailureText(reason: string): string {
+  return LOGIN_FAILURES.get(reason) ?? reason.replace(/^token-/, 'Invalid token: ')
+}
+
 function loginReason(reasons: readonly (readonly [string, number])[]): string {
   const texts = reasons.map(([reason, count]) => {
-    const text = LOGIN_FAILURES.get(reason) ?? reason.replace(/^token-/, 'Invalid token: ')
+    const text = loginFailureText(reason)
     return reasons.length > 1 ? `${text} (${count})` : text
   })
   return texts.join(', ') || 'Login rejected'

@@ -1,6 +1,8 @@
 import type { RespValue } from '../../../../shared/resp/types.ts'
+import { subjectOf } from '../../../../shared/subject.ts'
 import type { Command } from '../commands.ts'
 import { fieldsOf } from '../reply.ts'
+import { wordsOf } from './acl-rules.ts'
 
 /** Kinds of TOKEN REVOKE. */
 export const REVOCATION_KINDS = [
@@ -21,10 +23,10 @@ type RevocationKind = (typeof REVOCATION_KINDS)[number]
 /** Display texts of each kind: the label of its field, and the effect. */
 export const KIND_TEXTS: Readonly<Record<RevocationKind, readonly [field: string, text: string]>> =
   {
-    SUB: ['Subject', 'All tokens issued to one subject up to now.'],
+    SUB: ['Subject', 'The tokens of one user, such as 42 or jwt:42.'],
     JTI: ['Token ID', 'A single token, identified by its jti claim.'],
-    GROUP: ['Group', 'All tokens with this group issued up to now.'],
-    ROLE: ['Role', 'All tokens with this role issued up to now.'],
+    GROUP: ['Group', 'All tokens with this group.'],
+    ROLE: ['Role', 'All tokens with this role.'],
     KID: ['Key ID', 'All tokens verified by a key with this ID, including future tokens.'],
     KEY: [
       'Thumbprint',
@@ -35,8 +37,8 @@ export const KIND_TEXTS: Readonly<Record<RevocationKind, readonly [field: string
       'Revokes channel access for token sessions. A subscribed browser is disconnected and reconnects with its other subscriptions. ' +
         'With "ws-revocation unsubscribe", it stays connected and loses only that subscription.',
     ],
-    ISSUER: ['Issuer alias', 'All tokens from one issuer, issued up to now.'],
-    ALL: ['', 'All tokens from all issuers, issued up to now.'],
+    ISSUER: ['Issuer alias', 'All tokens from one issuer.'],
+    ALL: ['', 'All tokens from all issuers.'],
   }
 
 /** Contents of the form of a revocation. */
@@ -109,22 +111,42 @@ export function revokeCommand(form: RevocationForm, dryRun: boolean): Command {
   return ['TOKEN', ...words]
 }
 
-/** A revocation in force, from TOKEN REVOCATIONS. Times are milliseconds since 1970. */
-export interface RevocationRow {
-  readonly id: number
+/** The tokens that a revocation names. */
+export interface Holder {
+  /** A kind of TOKEN REVOKE other than CHANNEL. */
   readonly kind: string
-  readonly target: string
-  /** The subject that it names, as its target or after FOR. */
-  readonly sub: string | undefined
+  readonly name: string
   /** Alias; empty is any. */
   readonly issuer: string
-  /** The options, in the words of TOKEN REVOKE. */
-  readonly options: string
-  readonly atMs: number | undefined
+}
+
+/** The effect of a revocation. Times are milliseconds since 1970. */
+export interface Restriction {
+  readonly holder: Holder
+  /** The glob that is denied; undefined if the tokens are rejected altogether. */
+  readonly channel: string | undefined
+  /** `subscribe`, `publish`, or empty for both. */
+  readonly only: string
+  /** Tokens issued later are not affected. */
+  readonly beforeMs: number | undefined
+  readonly isHard: boolean
+  /** The end of the ban on new tokens, if the record lasts longer. */
+  readonly hardUntilMs: number | undefined
   /** Undefined for no expiry. */
   readonly expiresAtMs: number | undefined
+}
+
+/** A record of TOKEN REVOCATIONS. */
+export interface RevocationRow extends Restriction {
+  readonly id: number
+  /** The kind and name as they were typed, such as `sub jwt:42`, and further keys as `key <thumbprint>`. */
+  readonly names: readonly string[]
+  /** FROM; empty is any issuer. */
+  readonly from: string
+  readonly atMs: number | undefined
   readonly by: string
   readonly reason: string
+  readonly message: string
   /** Number of live sessions that it has hit. */
   readonly hit: number
 }
@@ -132,24 +154,54 @@ export interface RevocationRow {
 /** Reads one record of TOKEN REVOCATIONS. */
 export function parseRevocation(record: RespValue): RevocationRow {
   const text = fieldsOf(record)
-  const options: string[] = []
-  if (text('for') !== '') options.push(`FOR ${text('for')}`)
-  if (text('issuer') !== '') options.push(`FROM ${text('issuer')}`)
-  if (text('only') !== '') options.push(`ONLY ${text('only')}`)
-  if (text('kind') === 'channel' && text('before') !== '') options.push(`BEFORE ${text('before')}`)
-  if (text('hard') === '1') options.push('HARD')
+  const isChannel = text('kind') === 'channel'
+  const [kind = '', name = ''] = isChannel
+    ? (text('for') || 'all').split(' ')
+    : [text('kind'), text('target')]
+  const user = subjectOf(text('user'))
   return {
     id: Number(text('id')),
-    kind: text('kind').toUpperCase(),
-    target: text('target'),
-    sub: text('kind') === 'sub' ? text('target') : /^sub (.*)/i.exec(text('for'))?.[1],
-    issuer: text('issuer'),
-    options: options.join(' '),
+    holder: {
+      kind: kind.toUpperCase(),
+      name: user?.sub ?? name,
+      issuer: user?.issuer ?? text('issuer'),
+    },
+    names: [`${kind} ${name}`, ...wordsOf(text('keys')).map((key) => `key ${key}`)],
+    from: text('issuer'),
+    channel: isChannel ? text('target') : undefined,
+    only: text('only'),
+    beforeMs: timeOf(text('before')),
+    isHard: text('hard') === '1',
+    hardUntilMs: timeOf(text('hard-until')),
     atMs: timeOf(text('at')),
     expiresAtMs: timeOf(text('expires')),
     by: text('by'),
     reason: text('reason'),
+    message: text('message'),
     hit: Number(text('hit')),
+  }
+}
+
+/** The effect that a form would have at the server's time `nowMs`, for display. */
+export function restrictionOf(form: RevocationForm, nowMs: number): Restriction {
+  const takes = optionsOf(form.kind)
+  const kind = takes.channel ? form.forKind || 'ALL' : form.kind
+  const typed = (takes.channel ? form.forName : form.target) || '...'
+  const name = kind === 'ROLE' ? typed.replace(/^role:/, '') : typed
+  const user = kind === 'SUB' ? subjectOf(name) : undefined
+  const cutoffMs = form.before === '' ? nowMs : new Date(form.before).getTime()
+  return {
+    holder: {
+      kind,
+      name: user?.sub ?? name,
+      issuer: user?.issuer ?? (takes.from ? form.from : ''),
+    },
+    channel: takes.channel ? form.target || '...' : undefined,
+    only: takes.channel ? form.only.toLowerCase() : '',
+    beforeMs: takes.issueTime && !form.hard ? cutoffMs : undefined,
+    isHard: takes.issueTime && form.hard,
+    hardUntilMs: undefined,
+    expiresAtMs: form.lasts === 'ttl' ? nowMs + Number(form.ttlSeconds) * 1000 : undefined,
   }
 }
 

@@ -1,0 +1,108 @@
+import {
+  ban,
+  closeChannel,
+  mute,
+  removeMember,
+  signOut,
+  type TaskCommand,
+  type TimedOptions,
+} from '../../../../shared/access-tasks.ts'
+import type { RespValue } from '../../../../shared/resp/types.ts'
+import { numberOf, recordOf } from '../reply.ts'
+
+/** The durations on offer: seconds, or empty for no end, and their labels. */
+export const DURATIONS = [
+  ['600', '10 minutes'],
+  ['3600', '1 hour'],
+  ['86400', '1 day'],
+  ['604800', '1 week'],
+  ['', 'until undone'],
+] as const
+
+/** The contents of a task's dialog. */
+export interface TaskInput extends TimedOptions {
+  readonly user: string
+  readonly channel: string
+}
+
+type Send = (command: TaskCommand) => Promise<RespValue>
+
+/** An operator's task that removes access. */
+export interface Task {
+  readonly label: string
+  readonly isTimed: boolean
+  readonly asksForRoom: boolean
+  readonly command: (input: TaskInput, send: Send) => TaskCommand | Promise<TaskCommand>
+  /** The dry run that counts its sessions, if its own does not. */
+  readonly count?: (input: TaskInput) => TaskCommand
+  /** Says what will happen to `sessions`, such as `2 sessions`. */
+  readonly sentence: (input: TaskInput, sessions: string) => string
+  readonly outcome: (input: TaskInput) => string
+}
+
+/** The tasks of a user's page and of a channel's page. */
+export const TASKS = {
+  signOut: {
+    label: 'Sign out',
+    isTimed: false,
+    asksForRoom: false,
+    command: (input) => signOut(input.user, input),
+    sentence: ({ user }, sessions) =>
+      `This closes ${sessions} and revokes the current tokens of ${user}. They can return within seconds if your application issues a new token.`,
+    outcome: ({ user }) => `${user} is signed out`,
+  },
+  ban: {
+    label: 'Ban',
+    isTimed: true,
+    asksForRoom: false,
+    command: (input) => ban(input.user, input),
+    sentence: (input, sessions) =>
+      `This closes ${sessions}, and ${input.user} cannot connect ${span(input)}, even with a new token.`,
+    outcome: (input) => `${input.user} is banned ${span(input)}`,
+  },
+  mute: {
+    label: 'Mute',
+    isTimed: true,
+    asksForRoom: true,
+    command: (input) => mute(input.channel, input.user, input),
+    // A mute ends no subscription, so its own dry run counts 0.
+    count: ({ user }) => signOut(user, { dryRun: true }),
+    sentence: (input, sessions) =>
+      `${input.user} cannot publish to ${input.channel} ${span(input)}, but can still read it. This applies to ${sessions} and to new ones, and closes none.`,
+    outcome: (input) => `${input.user} is muted in ${input.channel} ${span(input)}`,
+  },
+  remove: {
+    label: 'Remove from a room',
+    isTimed: false,
+    asksForRoom: true,
+    command: async (input, send) =>
+      removeMember(input.channel, input.user, {
+        ...input,
+        beforeMs: await cutoffOf(input.user, send),
+      }),
+    sentence: ({ user, channel }, sessions) =>
+      `This removes ${sessions} from ${channel}, and the current tokens of ${user} lose the room. A new token can grant it again, so end the membership in your application first.`,
+    outcome: ({ user, channel }) => `${user} is removed from ${channel}`,
+  },
+  close: {
+    label: 'Close',
+    isTimed: true,
+    asksForRoom: false,
+    command: (input) => closeChannel(input.channel, input),
+    sentence: (input, sessions) =>
+      `This removes ${sessions} from ${input.channel}, and no token can read or publish to it ${span(input)}. Password users, such as your backend, keep their access.`,
+    outcome: (input) => `${input.channel} is closed ${span(input)}`,
+  },
+} as const satisfies Record<string, Task>
+
+function span({ seconds }: TimedOptions): string {
+  if (seconds === undefined) return 'until you undo it'
+  return `for ${DURATIONS.find(([value]) => value === String(seconds))?.[1] ?? `${seconds} s`}`
+}
+
+/** A cutoff from a browser whose clock is behind would leave the newest tokens valid. */
+async function cutoffOf(user: string, send: Send): Promise<number> {
+  const cutoffMs = numberOf(recordOf(await send(['RESPCAST', 'USER', user])).get('cutoff'))
+  if (cutoffMs === undefined) throw new Error(`The issuer of ${user} is not configured.`)
+  return cutoffMs
+}

@@ -1,0 +1,49 @@
+import type { RespValue } from '../../../../shared/resp/types.ts'
+import type { Subject } from '../../../../shared/subject.ts'
+import { listOf, numberOf, recordOf, textOf } from '../reply.ts'
+import type { RevocationRow } from './revocations.ts'
+
+/** The gateways' knowledge of a token user. Times are milliseconds since 1970. */
+export interface TokenUser {
+  readonly seenAtMs: number | undefined
+  readonly rejection: { readonly reason: string; readonly atMs: number } | undefined
+  /** Current and last tokens, with names such as `role member`. */
+  readonly tokens: readonly { readonly issuedAtMs: number; readonly names: readonly string[] }[]
+}
+
+/** Merges the gateways' replies to RESPCAST USER. */
+export function mergeTokenUser(replies: readonly RespValue[]): TokenUser {
+  const all = replies.map(recordOf)
+  const latest = (field: string) =>
+    all.toSorted((a, b) => (numberOf(b.get(field)) ?? 0) - (numberOf(a.get(field)) ?? 0))[0]
+  const rejected = latest('rejected-at')
+  const atMs = numberOf(rejected?.get('rejected-at'))
+  return {
+    seenAtMs: numberOf(latest('seen-at')?.get('seen-at')),
+    rejection:
+      atMs === undefined ? undefined : { atMs, reason: textOf(rejected?.get('rejection')) },
+    tokens: all
+      .flatMap((fields) => listOf(fields.get('tokens')).map(recordOf))
+      .map((token) => ({
+        issuedAtMs: numberOf(token.get('issued-at')) ?? 0,
+        names: listOf(token.get('names')).map((name) => textOf(name)),
+      })),
+  }
+}
+
+/** Reports whether a revocation names a user or covers one of their tokens. Without a known token, any role, group or key may be theirs. */
+export function concerns(
+  row: RevocationRow,
+  { sub, issuer }: Subject,
+  tokens: TokenUser['tokens'],
+): boolean {
+  const { holder, names, from, beforeMs = Infinity } = row
+  if (from !== '' && from !== issuer) return false
+  if (holder.kind === 'SUB') {
+    return names.includes(`sub ${sub}`) || (holder.name === sub && holder.issuer === issuer)
+  }
+  if (tokens.length === 0) return holder.kind !== 'JTI'
+  return tokens.some(
+    (token) => token.issuedAtMs <= beforeMs && names.some((name) => token.names.includes(name)),
+  )
+}
