@@ -4,6 +4,7 @@ import { CHANNEL_COMMANDS } from '../model/access/grants.ts'
 import type { Command } from '../model/commands.ts'
 import { useAction } from '../model/resource.ts'
 import { useSession } from '../model/session.ts'
+import { EffectivePermissions } from './access/effective.tsx'
 import { ActionButton } from './action-button.tsx'
 import { Facts, type FactList } from './dialog.tsx'
 import { Form, TextField } from './fields.tsx'
@@ -12,7 +13,12 @@ import { Problem } from './problem.tsx'
 import { useDraft } from '../model/draft.ts'
 
 /** Card of the answer of TOKEN EXPLAIN. */
-export function ExplanationCard({ explanation }: { readonly explanation: Explanation }) {
+export function ExplanationCard(props: {
+  readonly explanation: Explanation
+  readonly subject: Command
+}) {
+  const { explanation, subject } = props
+  const id = subject[2] === 'CLIENT' ? subject[3] : undefined
   const facts: FactList = [
     ['User', explanation.user && <UserLink user={explanation.user} />],
     ['Issuer', explanation.issuer],
@@ -23,7 +29,6 @@ export function ExplanationCard({ explanation }: { readonly explanation: Explana
     ['Source', explanation.source],
     ['Ceiling', explanation.ceiling],
     ['Revocation', explanation.revocation],
-    ['Suggested fix', explanation.fix],
   ]
   return (
     <section class="card explanation" data-testid="explanation">
@@ -33,8 +38,28 @@ export function ExplanationCard({ explanation }: { readonly explanation: Explana
         </span>
       </h2>
       <Facts facts={facts} />
-      {explanation.allowed && <Alternatives explanation={explanation} />}
+      <Fixes fixes={explanation.fixes} />
+      {explanation.allowed && typeof id === 'string' && <EffectivePermissions id={id} />}
+      {explanation.allowed && (
+        <details open={id === undefined}>
+          <summary>Grants of the token, before ceilings and revocations</summary>
+          <Alternatives explanation={explanation} />
+        </details>
+      )}
     </section>
+  )
+}
+
+function Fixes({ fixes }: Pick<Explanation, 'fixes'>) {
+  return (
+    <>
+      {fixes.map(({ change, admits }, at) => (
+        <span key={at} class="fix">
+          <b>{at === 0 ? 'Suggested fix:' : 'Wider fix:'}</b> {change}
+          {admits !== '' && <span class="warn"> (admits {admits})</span>}
+        </span>
+      ))}
+    </>
   )
 }
 
@@ -43,9 +68,8 @@ function Alternatives({ explanation }: { readonly explanation: Explanation }) {
   const { alternatives } = explanation
   return (
     <>
-      <h3>Permissions</h3>
       <p class="quiet small">
-        A command is allowed if any one line matches. The first line lists the commands that every
+        A command is granted if any one line matches. The first line lists the commands that every
         token can run, such as <code>ping</code>.
       </p>
       <ul class="alternatives">
@@ -118,7 +142,10 @@ export function ChannelMatrix({ subject }: { readonly subject: Command }) {
                   <b class={answer.allowed ? 'good' : 'bad'}>
                     {answer.allowed ? 'allowed' : 'denied'}
                   </b>
-                  <span>{reasonOf(answer)}</span>
+                  <span>
+                    {reasonOf(answer)}
+                    <Fixes fixes={answer.fixes} />
+                  </span>
                 </li>
               )
             )
@@ -137,6 +164,5 @@ function reasonOf(answer: Explanation): string {
   if (!answer.allowed && answer.ceiling !== '') parts.push(`ceiling ${answer.ceiling}`)
   if (answer.revocation !== '') parts.push(`revocation ${answer.revocation}`)
   if (answer.hook !== '') parts.push(`if the publish hook ${answer.hook} consents`)
-  if (answer.fix !== '') parts.push(`suggested fix: ${answer.fix}`)
   return parts.join(' ')
 }

@@ -54,6 +54,7 @@ export function SubjectView() {
     'TOKEN REVOKE kind target ...',
     'TOKEN UNREVOKE id',
     'RESPCAST USER name',
+    'RESPCAST PERMISSIONS id',
   ]
   const reload = (): void => {
     refresh()
@@ -132,7 +133,7 @@ function Grants({ sessions }: { readonly sessions: readonly ConnectionRow[] }) {
         </div>
       )}
       <Problem error={error} />
-      {value && <ExplanationCard explanation={value} />}
+      {value && <ExplanationCard explanation={value} subject={command} />}
       <ChannelMatrix key={id} subject={command} />
     </>
   )

@@ -51,6 +51,7 @@ export function TokensView() {
           'TOKEN EXPLAIN token',
           'TOKEN EXPLAIN CLIENT id',
           'TOKEN EXPLAIN ... command channel',
+          'RESPCAST PERMISSIONS id',
         ]}
       />
       <div class="columns">
@@ -92,7 +93,7 @@ export function TokensView() {
       <MissingGateways />
       {explanation && subject && (
         <>
-          <ExplanationCard explanation={explanation} />
+          <ExplanationCard explanation={explanation} subject={subject} />
           <ChannelMatrix subject={subject} />
         </>
       )}

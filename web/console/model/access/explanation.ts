@@ -1,4 +1,5 @@
 import { bytesOfString } from '../../../../shared/bytes.ts'
+import { showId } from '../../../../shared/id.ts'
 import type { RespValue } from '../../../../shared/resp/types.ts'
 import { alternativesOf, splitRules } from './acl-rules.ts'
 import type { Alternative } from './acl-rules.ts'
@@ -20,8 +21,8 @@ export interface Explanation {
   readonly source: string
   readonly ceiling: string
   readonly revocation: string
-  /** The smallest change that would allow it. */
-  readonly fix: string
+  /** The changes that would allow it, narrowest first. `admits` is empty if one affects only this user. */
+  readonly fixes: readonly { readonly change: string; readonly admits: string }[]
   /** Id and thumbprint of the key that verified the token. */
   readonly kid: string
   readonly key: string
@@ -53,12 +54,21 @@ export function parseExplanation(reply: RespValue): Explanation {
     rule: text('rule'),
     source: text('source'),
     ceiling: text('ceiling'),
-    revocation: text('revocation'),
-    fix: text('fix'),
+    revocation: text('revocation').replace(/^\d+(?= )/, shownId),
+    fixes: ['fix', 'wider-fix']
+      .filter((name) => text(name) !== '')
+      .map((name) => ({
+        change: text(name).replace(/(?<=TOKEN UNREVOKE )\d+$/, shownId),
+        admits: text(`${name}-admits`),
+      })),
     kid: text('kid'),
     key: text('key'),
     hook: text('hook'),
   }
+}
+
+function shownId(digits: string): string {
+  return showId(Number(digits))
 }
 
 /** Contents of a token, not verified. */

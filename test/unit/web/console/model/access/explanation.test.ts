@@ -42,3 +42,19 @@ describe('tokens', () => {
     }
   })
 })
+
+test('the narrowest fix comes first, and IDs appear as in the lists', () => {
+  const reply = Object.entries({
+    revocation: '1419419744793 ROLE member',
+    'wider-fix': 'TOKEN UNREVOKE 1419419744793',
+    'wider-fix-admits': 'every member',
+    fix: 'issue a token',
+  })
+  expect(parseExplanation(reply.flat())).toMatchObject({
+    revocation: '1:319908117017 ROLE member',
+    fixes: [
+      { change: 'issue a token', admits: '' },
+      { change: 'TOKEN UNREVOKE 1:319908117017', admits: 'every member' },
+    ],
+  })
+})
