@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { hashPassword } from '../../../server/acl/password.ts'
-import { showId } from '../../../shared/id.ts'
+import { showId, parseId } from '../../../shared/id.ts'
 import { plain } from '../../support/ask.ts'
 import { connectWebSocket } from '../../support/resp-client.ts'
 import { askNode, textOf } from '../../support/topologies/ask-node.ts'
@@ -152,6 +152,27 @@ describeInChromium('the console of one gateway, with users on another', (browser
       await rowWith('bob').getByRole('gridcell', { name: '2', exact: true }).waitFor()
       expect(await rowWith('bob').count()).toBe(1)
     }
+  })
+
+  test('an ID has one form in lists, dialogs and commands', async () => {
+    const { page } = console
+    await askNode(right, 'TOKEN', 'REVOKE', 'SUB', 'hal')
+    await console.goTo('revocations')
+    const id = await rowWith('jwt:hal')
+      .getByText(/^\d+:\d+$/)
+      .innerText()
+    await page.getByRole('searchbox').fill(id)
+    await console.button(`Undo revocation ${id}`).click()
+    await console.waitFor('commands', `TOKEN UNREVOKE ${id}`)
+    expect(await page.locator('body').innerText()).not.toContain(String(parseId(id)))
+    await page.getByTestId('confirm').click()
+    await console.waitFor('notice', `Revocation ${id} undone`)
+
+    const ida = await join(right, 'ida')
+    onTestFinished(() => ida.socket.destroy())
+    await console.goTo(`connections?id=${showId(Number(ida.id))}`)
+    await console.waitFor('client-fields', 'jwt:ida')
+    expect(await page.locator('body').innerText()).not.toContain(ida.id)
   })
 
   test('shows denials from another gateway', async () => {

@@ -101,7 +101,7 @@ export function connectionColumns(
       value: (row) => Number(row.id),
       cell: (row) => (
         <>
-          <span title={row.id}>{showId(Number(row.id))}</span>
+          <span>{showId(Number(row.id))}</span>
           {row.gateway !== '' && <small title={row.gateway}>{row.gateway}</small>}
         </>
       ),

@@ -1,9 +1,9 @@
 import { Fragment } from 'preact'
 import { utf8Bytes } from '../../../shared/bytes.ts'
 import { showId } from '../../../shared/id.ts'
-import { userOf } from '../../../shared/subject.ts'
 import type { SubscriptionKind } from '../../client/index.ts'
 import { hexText, showRevocationOptions } from '../model/format.ts'
+import { tokenUserOf } from '../model/names.ts'
 import { labelOf, strictText } from '../model/reply.ts'
 import { linkTo } from '../model/route.ts'
 
@@ -64,7 +64,7 @@ export function RoleLinks({ roles }: { readonly roles: readonly string[] }) {
 /** The id of a connection, linked to its details. */
 export function ConnectionLink({ id }: { readonly id: string }) {
   return (
-    <a class="name" href={linkTo('connections', { id })} title={`Connection ${id}`}>
+    <a class="name" href={linkTo('connections', { id })} title="Connection details">
       #{showId(Number(id))}
     </a>
   )
@@ -81,7 +81,7 @@ export function RevocationTarget(props: {
   const options = showRevocationOptions(props.options)
   const issuer = /(?:^| )FROM (\S+)/i.exec(options)?.[1] ?? ''
   const [, before, scoped, after] = /^(.*FOR SUB )(\S+)(.*)$/i.exec(options) ?? []
-  const subject = (sub: string) => <UserLink user={userOf({ sub, issuer })} text={sub} />
+  const subject = (sub: string) => <UserLink user={tokenUserOf(sub, issuer)} text={sub} />
   const links = new Map([
     ['SUB', subject(target)],
     ['ROLE', <RoleLinks roles={[target]} />],

@@ -1,3 +1,4 @@
+import { parseId, showId } from '../../../shared/id.ts'
 import type { CommandArgument } from '../../../shared/resp/command.ts'
 import { labelOf } from './reply.ts'
 
@@ -15,6 +16,9 @@ const MAX_WORD = 160
 
 /** Maximum number of words. */
 const MAX_WORDS = 40
+
+/** The words before an ID, which appears as it does in the lists. */
+const TAKES_ID = /^(TOKEN UNREVOKE|CLIENT KILL ID)$/
 
 /**
  * A command as typed into redis-cli: words with spaces are quoted, long ones cut, and secrets hidden.
@@ -34,6 +38,8 @@ export function hiddenReply(command: Command): string | undefined {
 function showWord(words: readonly string[], word: string, at: number): string {
   const secret = hiddenAs(words, word, at)
   if (secret !== undefined) return secret
+  const id = at <= 3 && TAKES_ID.test(words.slice(0, at).join(' ')) ? parseId(word) : undefined
+  if (id !== undefined) return showId(id)
   const short = word.length > MAX_WORD ? `${word.slice(0, MAX_WORD)}...` : word
   if (short !== '' && !/[\s"'\\\p{Cc}]/u.test(short)) return short
   const escaped = short

@@ -15,7 +15,7 @@ interface ConnectionList {
 /** The command that lists the connections which contain all words. The gateways share `rowCount` equally. */
 export function searchCommand(words: string, rowCount: number, gatewayCount: number): Command {
   const count = Math.max(MIN_ROWS_PER_GATEWAY, Math.floor(rowCount / gatewayCount))
-  const match = words === '' ? [] : ['MATCH', words.replaceAll(/\S+/g, withPlainId)]
+  const match = words === '' ? [] : ['MATCH', words.replaceAll(/\S+/g, asStored)]
   return ['RESPCAST', 'CLIENTS', ...match, 'COUNT', String(count)]
 }
 
@@ -25,8 +25,8 @@ export function readSearch(answers: readonly Answer[]): ConnectionList {
   return { rows: readClients(answers), total: totals.reduce((sum, each) => sum + each, 0) }
 }
 
-/** The server knows IDs only as plain numbers. A number alone, or with a port's five digits, may be part of an address. */
-function withPlainId(word: string): string {
+/** The server searches IDs as plain numbers, and roles without `role:`. A number alone, or with a port's five digits, may be part of an address. */
+function asStored(word: string): string {
   const id = /^(#|id=|\d+:\d{6})/.test(word) ? parseId(word) : undefined
-  return id === undefined ? word : `id=${id}`
+  return id === undefined ? word.replace(/^role:(?=.)/, '') : `id=${id}`
 }

@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
+import { showId } from '../../../shared/id.ts'
 import type { Column } from '../components/table/data-table.tsx'
 import { FactsDialog } from '../components/dialog.tsx'
 import { Choice } from '../components/fields.tsx'
@@ -15,6 +16,7 @@ import {
 import { denialReason, readAuthFailures } from '../model/access/denials.ts'
 import type { AuthFailures } from '../model/access/denials.ts'
 import { showDate, showRevocationOptions } from '../model/format.ts'
+import { aclNamesIn, idForms } from '../model/names.ts'
 import { bytesOf, fieldsOf, recordOf } from '../model/reply.ts'
 import { useSession } from '../model/session.ts'
 import type { FactList } from '../components/dialog.tsx'
@@ -71,7 +73,15 @@ export function AuditView() {
       <FilteredTable
         resource={resource}
         filterLabel="Filter"
-        textsOf={(row) => [row.action, row.by, row.address, row.what, row.reason]}
+        textsOf={(row) => [
+          row.action,
+          row.by,
+          row.address,
+          row.what,
+          row.reason,
+          ...aclNamesIn(row.what),
+          ...(row.id === undefined ? [] : idForms(row.id)),
+        ]}
         choice={
           <Choice
             label="Feed"
@@ -102,6 +112,7 @@ export function AuditView() {
 
 function factsOf(row: AuditRow, isAudit: boolean): FactList {
   return [
+    ['ID', row.id === undefined ? '' : showId(row.id)],
     ['Time', showDate(row.atMs)],
     ['User', row.by && <UserLink user={row.by} />],
     ['Address', row.address],
@@ -167,6 +178,8 @@ function columnsOf(isAudit: boolean): readonly Column<AuditRow>[] {
 /** One line of a feed: an action of an operator, or a refusal. Texts are for display. */
 interface AuditRow {
   readonly key: string
+  /** Of a revocation. */
+  readonly id?: number
   /** Milliseconds since 1970. */
   readonly atMs: number
   readonly action: string
@@ -188,6 +201,7 @@ function parseAuditEntry({ record, hit }: AuditRecord): AuditRow {
   if (text('durable') === '0') notes.push('not persisted')
   return {
     key: `${text('at')}-${text('id')}-${text('action')}`,
+    id: Number(text('id')),
     atMs: Number(text('at')),
     action: text('action'),
     by: text('by'),

@@ -1,8 +1,9 @@
 import { useCallback, useMemo, useState } from 'preact/hooks'
 import { byteString } from '../../../shared/bytes.ts'
-import { showId } from '../../../shared/id.ts'
+import { showId, parseId } from '../../../shared/id.ts'
 import { subjectOf } from '../../../shared/subject.ts'
 import type { SubscriptionKind } from '../../client/index.ts'
+import { UserMatches } from '../components/access/user-matches.tsx'
 import { DeniedNote } from '../components/action-button.tsx'
 import { useConnections } from '../components/connection-list.ts'
 import {
@@ -20,6 +21,7 @@ import { RefreshButton, ViewHeader } from '../components/view-header.tsx'
 import { clientFields, parseClient } from '../model/client-list.ts'
 import type { ConnectionRow } from '../model/client-list.ts'
 import { plural } from '../model/format.ts'
+import { idForms } from '../model/names.ts'
 import { bytesOf, pairsOf, recordOf, textOf } from '../model/reply.ts'
 import { useResource } from '../model/resource.ts'
 import { linkTo, route, setParameter } from '../model/route.ts'
@@ -44,7 +46,7 @@ export function ConnectionsView() {
   const facets = Object.keys(FACETS).flatMap((name) => parameters.get(name) ?? [])
   const { resource, unloaded, loadMore } = useConnections([filter, ...facets].join(' ').trim())
   const ownId = useOwnId()
-  const open = parameters.get('id')
+  const open = openId()
   const rows = resource.value ?? []
   const where = useCallback(
     (row: ConnectionRow) =>
@@ -68,6 +70,7 @@ export function ConnectionsView() {
         title="Connections"
         commands={[
           'RESPCAST CLIENTS',
+          'RESPCAST SEEN text',
           'CLIENT LIST ID id',
           'CLIENT KILL ID id',
           'TOKEN REVOKE SUB subject',
@@ -92,17 +95,20 @@ export function ConnectionsView() {
         ))}
         onFilter={setFilter}
         note={
-          unloaded > 0 && (
-            <p class="row" data-testid="unloaded">
-              <span class="quiet">
-                {plural(unloaded, 'more connection')} not listed. The search and filters cover all
-                of them.
-              </span>
-              <button type="button" class="small" onClick={loadMore}>
-                Load more
-              </button>
-            </p>
-          )
+          <>
+            <UserMatches filter={filter} />
+            {unloaded > 0 && (
+              <p class="row" data-testid="unloaded">
+                <span class="quiet">
+                  {plural(unloaded, 'more connection')} not listed. The search and filters cover all
+                  of them.
+                </span>
+                <button type="button" class="small" onClick={loadMore}>
+                  Load more
+                </button>
+              </p>
+            )}
+          </>
         }
         label="Connections"
         columns={columns}
@@ -112,13 +118,13 @@ export function ConnectionsView() {
         empty="No connections."
         onOpen={(row) => setParameter('id', row.id)}
       />
-      {open !== null && (
+      {open !== undefined && (
         <ConnectionDetails
           id={open}
           isOwn={open === ownId}
           onCut={() => {
             done()
-            if (route.value.parameters.get('id') === open) setParameter('id', '')
+            if (openId() === open) setParameter('id', '')
           }}
           onClose={() => setParameter('id', '')}
         />
@@ -127,17 +133,19 @@ export function ConnectionsView() {
   )
 }
 
+function openId(): string | undefined {
+  return parseId(route.value.parameters.get('id') ?? '')?.toString()
+}
+
 function searchable(row: ConnectionRow): readonly string[] {
   return [
-    `id=${row.id}`,
-    `id=${showId(Number(row.id))}`,
-    `#${showId(Number(row.id))}`,
+    ...idForms(Number(row.id)),
     row.user,
     row.address,
     row.name,
     row.origin,
     row.transport,
-    ...row.roles,
+    ...row.roles.map((role) => `role:${role}`),
     row.command,
   ]
 }
@@ -197,7 +205,7 @@ function ConnectionDetails(props: {
   const held = useResource(() => subscriptionsOf(session, id), id)
   const row = line.value?.text ? parseClient(line.value.text, line.value.gateway) : undefined
   return (
-    <Dialog title={`Connection ${id}`} wide onClose={props.onClose}>
+    <Dialog title={`Connection ${showId(Number(id))}`} wide onClose={props.onClose}>
       <Problem error={line.error} />
       {line.value?.text === '' &&
         (session.fleet.failures.value.length > 0 ? (
@@ -210,7 +218,9 @@ function ConnectionDetails(props: {
           <p class="row">
             <UserLink user={row.user} /> <span class="quiet">{row.origin || row.address}</span>
             {row.gateway !== '' && <span class="badge">on {row.gateway}</span>}
-            {subjectOf(row.user) && <a href={linkTo('tokens', { client: id })}>View permissions</a>}
+            {subjectOf(row.user) && (
+              <a href={linkTo('tokens', { client: showId(Number(id)) })}>View permissions</a>
+            )}
           </p>
           <h3>Subscriptions</h3>
           <Problem error={held.error} />
@@ -220,7 +230,7 @@ function ConnectionDetails(props: {
           {held.value?.every(({ names }) => names.length === 0) && <p class="quiet">None.</p>}
           <h3>CLIENT LIST</h3>
           <Facts
-            facts={[...clientFields(line.value?.text ?? '')]}
+            facts={[...new Map(clientFields(line.value?.text ?? '')).set('id', showId(Number(id)))]}
             empty="–"
             testId="client-fields"
           />

@@ -1,4 +1,6 @@
 import { useMemo, useState } from 'preact/hooks'
+import { subjectOf } from '../../../shared/subject.ts'
+import { UserMatches } from '../components/access/user-matches.tsx'
 import type { Column } from '../components/table/data-table.tsx'
 import { Field, Form, TextField } from '../components/fields.tsx'
 import { FilteredTable } from '../components/table/filtered-table.tsx'
@@ -7,12 +9,15 @@ import { MissingGateways } from '../components/fleet-bar.tsx'
 import { RefreshButton, ViewHeader } from '../components/view-header.tsx'
 import { alternativesOf, readUsers } from '../model/access/acl-rules.ts'
 import type { AclUser } from '../model/access/acl-rules.ts'
+import { parseExplanation } from '../model/access/explanation.ts'
+import { readClients } from '../model/client-list.ts'
 import { splitWords } from '../model/commands.ts'
+import { storedUserOf, tokenUserOf } from '../model/names.ts'
 import { countsOf, textOf } from '../model/reply.ts'
 import { useAction, useResource } from '../model/resource.ts'
 import { go, linkTo, route } from '../model/route.ts'
 import { sumCounts } from '../model/answers.ts'
-import { useSession } from '../model/session.ts'
+import { useSession, type Session } from '../model/session.ts'
 import { UserEditor } from './user-editor.tsx'
 import { announceOutcome } from '../model/messages.ts'
 import { ActionButton } from '../components/action-button.tsx'
@@ -94,6 +99,7 @@ export function UsersView() {
     USAGE_REFRESH_MS,
   )
   const columns = useMemo(() => columnsOf(usage), [usage])
+  const [filter, setFilter] = useState('')
   const all = resource.value ?? []
   const { parameters } = route.value
   const name = parameters.get('name')
@@ -135,6 +141,8 @@ export function UsersView() {
         resource={resource}
         filterLabel="Filter by name or rule"
         textsOf={(user) => [user.name, user.kind, ...user.rules]}
+        onFilter={setFilter}
+        note={<UserMatches filter={filter} />}
         label="Users and roles"
         columns={columns}
         rowKey={(user) => user.name}
@@ -168,6 +176,24 @@ function summaryOf({ rules }: AclUser): string {
   return (rules.includes('nopass') ? 'no password: ' : '') + (alternatives.join('; ') || 'nothing')
 }
 
+/** A token user is not stored, so one of their sessions answers in place of ACL DRYRUN. */
+async function dryRun(
+  session: Session,
+  name: string,
+  words: readonly string[],
+  stored: readonly string[],
+): Promise<string> {
+  // An operator who may not list the users can still ask about one.
+  if (stored.includes(name) || (stored.length === 0 && !subjectOf(name))) {
+    return textOf(await session.send(['ACL', 'DRYRUN', name, ...words]))
+  }
+  const user = tokenUserOf(name)
+  const [client] = readClients(await session.fleet.askAll(['RESPCAST', 'CLIENTS', 'USER', user]))
+  if (!client) return `No user or role is named ${name}, and ${user} has no session to check.`
+  const reply = await session.fleet.find(['TOKEN', 'EXPLAIN', 'CLIENT', client.id, ...words])
+  return parseExplanation(reply).allowed ? 'OK' : `The token of ${user} does not allow this.`
+}
+
 /** Asks whether a user may run a command, without running it. */
 function DryRunBox({ names }: { readonly names: readonly string[] }) {
   const session = useSession()
@@ -178,7 +204,7 @@ function DryRunBox({ names }: { readonly names: readonly string[] }) {
   const ask = (): void => {
     setAnswer('')
     void run(async () => {
-      setAnswer(textOf(await session.send(['ACL', 'DRYRUN', name, ...splitWords(text)])))
+      setAnswer(await dryRun(session, storedUserOf(name, names) ?? name, splitWords(text), names))
     })
   }
   return (

@@ -13,6 +13,10 @@ test('displayed IDs are searched as numbers, and addresses as text', () => {
   )
 })
 
+test('a role is searched by its ACL name too', () => {
+  expect(searchCommand('role:member', 5_000, 1)[3]).toBe('member')
+})
+
 test('rows name their gateway, and the total includes those that were left out', () => {
   const answer = (name: string, total: number, ...ids: number[]) => ({
     gateway: { id: name, name },
