@@ -36,8 +36,8 @@ describeInChromium('history and presence in the console', (browser) => {
   test('a channel shows its messages, followers and members', async () => {
     await console.goTo('channel?name=room:1')
     await console.waitForPanel('Kept messages', /1 to 20 of 22.*message 22/)
-    await console.waitFor('follower', /jwt:ann .*live/)
-    await console.waitFor('member', 'jwt:ann')
+    await console.waitFor('person', /jwt:ann member1 session.*follower .*live/)
+    expect(await console.page.getByRole('link', { name: 'jwt:ann' }).count()).toBe(1)
     expect(console.complaints).toEqual([])
   })
 
@@ -55,7 +55,7 @@ describeInChromium('history and presence in the console', (browser) => {
       await narrow.goTo('channel?name=room:1')
       await narrow.waitFor('channel-note', 'User narrow has no permission to XREVRANGE here')
       await narrow.waitFor('channel-note', 'Members are hidden')
-      await narrow.waitFor('follower', 'jwt:ann')
+      await narrow.waitFor('person', /jwt:ann .*follower/)
     } finally {
       await narrow.page.close()
     }

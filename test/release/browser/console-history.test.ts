@@ -97,6 +97,13 @@ describeInChromium('history and presence in the console', (browser) => {
 
     const texts = (testId: string) => console.page.getByTestId(testId).allTextContents()
 
+    const members = () =>
+      console.page
+        .getByTestId('person')
+        .filter({ hasText: ' member' })
+        .getByRole('link')
+        .allTextContents()
+
     async function choose(name: string): Promise<void> {
       const select = console.page.getByLabel('Filter by gateway')
       const value = await select.locator('option', { hasText: name }).getAttribute('value')
@@ -128,13 +135,13 @@ describeInChromium('history and presence in the console', (browser) => {
       expect(newest).toContain(`payload ${HOSTILE}`)
       expect(second).toContain('message 21')
 
-      await console.waitForPanel('Followers', '3 (0 behind)')
+      await console.waitForPanel('Users', '3 followers (0 behind)')
       for (const gateway of ['left', 'right']) {
-        await console.waitFor('follower', new RegExp(`jwt:ann #.* ${gateway}live`))
+        await console.waitFor('person', new RegExp(`jwt:ann .*#.* ${gateway} live`))
       }
-      await console.waitForPanel('Members', 'Members 2')
-      await console.waitFor('member', `state typing ${HOSTILE}info {"name":"${HOSTILE}"}`)
-      await console.waitForPanel('Subscribers by user', 'jwt:ann2')
+      await console.waitForPanel('Users', 'Users 2 members')
+      await console.waitFor('person', `state typing ${HOSTILE}info {"name":"${HOSTILE}"}`)
+      await console.waitFor('person', 'jwt:ann member2 sessions')
       await console.waitForPanel('Matching patterns', 'room:*12')
       expect(await console.page.locator('main img').count()).toBe(0)
       await expectGoodLook()
@@ -145,9 +152,9 @@ describeInChromium('history and presence in the console', (browser) => {
       await console.waitForPanel('Kept messages', '1 to 20 of 22')
 
       await choose('right')
-      await console.waitForPanel('Followers', '2 (0 behind)')
-      await console.waitForPanel('Subscribers by user', 'jwt:ann1')
-      await console.waitForPanel('Members', '2 on all gateways')
+      await console.waitForPanel('Users', '2 followers (0 behind)')
+      await console.waitFor('person', 'jwt:ann member1 session')
+      await console.waitForPanel('Users', '2 members on all gateways')
       await choose('Whole fleet')
     })
 
@@ -179,8 +186,8 @@ describeInChromium('history and presence in the console', (browser) => {
       await console.goTo('channel?name=room:slow')
       await console.waitFor('kept-message', /truncated to 4,096 bytesaéé/)
       await expect
-        .poll(async () => (await texts('follower'))[0], POLL)
-        .toMatch(/^jwt:slow .* right\d+ messages behind/)
+        .poll(async () => (await texts('person'))[0], POLL)
+        .toMatch(/^jwt:slow .* right \d+ messages behind/)
       await console.button('Trim').click()
       await console.page.getByRole('dialog').filter({ hasText: 'gets a gap' }).waitFor()
       await console.button('Cancel').click()
@@ -191,7 +198,7 @@ describeInChromium('history and presence in the console', (browser) => {
       await console.waitFor('notice', /\d+ messages erased/)
       await console.waitForPanel('Kept messages', 'No messages are kept.')
       await console.goTo('channel?name=room:slow')
-      await console.waitFor('follower', /jwt:slow .*will get a gap/)
+      await console.waitFor('person', /jwt:slow .*will get a gap/)
     })
 
     test('the members of a large room are paged', async () => {
@@ -200,12 +207,10 @@ describeInChromium('history and presence in the console', (browser) => {
       await Promise.all(subs.map((sub) => join(right, sub, 'SUBSCRIBE', 'room:large')))
       await expect.poll(() => ask(atLeft, 'PRESENCE', 'COUNT', 'room:large'), POLL).toEqual([70])
       await console.goTo('channel?name=room:large')
-      await console.waitForPanel('Members', 'Members 70')
-      const first = await texts('member')
+      await console.waitForPanel('Users', 'Users 70 members')
+      const first = await members()
       await console.button('Next').click()
-      await expect
-        .poll(async () => new Set([...first, ...(await texts('member'))]).size, POLL)
-        .toBe(70)
+      await expect.poll(async () => new Set([...first, ...(await members())]).size, POLL).toBe(70)
     })
 
     test('the list sums patterns, and opens a channel that has no subscriber', async () => {
@@ -221,7 +226,7 @@ describeInChromium('history and presence in the console', (browser) => {
       await console.page.getByLabel('Open by name').fill('room:empty')
       await console.button('Open').click()
       await console.waitFor('kept-message', 'left behind')
-      await console.waitForPanel('Members', 'No members.')
+      await console.waitForPanel('Users', 'Users 0 members')
     })
 
     // The last two tests leave the fleet unhealthy.

@@ -5,11 +5,14 @@ import { useRevocations, RevocationPanel } from '../components/access/revocation
 import { TaskButton } from '../components/access/task-button.tsx'
 import { ActionButton } from '../components/action-button.tsx'
 import { useChannelAccess } from '../components/channel/access.ts'
-import { HistoryAndPresence } from '../components/channel/history-presence.tsx'
+import { useChannelFeatures } from '../components/channel/features.ts'
+import { KeptMessages } from '../components/channel/kept-messages.tsx'
+import { People } from '../components/channel/people.tsx'
 import { Feed } from '../components/feed.tsx'
 import { Ranking, Tiles } from '../components/figures.tsx'
 import { FleetBar, useFleetResource } from '../components/fleet-bar.tsx'
-import { ChannelLink, UserLink } from '../components/links.tsx'
+import { ChannelLink } from '../components/links.tsx'
+import { Problem } from '../components/problem.tsx'
 import { PublishForm } from '../components/publish-form.tsx'
 import { ViewHeader } from '../components/view-header.tsx'
 import { TASKS } from '../model/access/tasks.ts'
@@ -56,6 +59,7 @@ export function ChannelView() {
   )
   const access = useChannelAccess(name)
   const { whyNot } = access
+  const features = useChannelFeatures(kind === 'channel' ? name : undefined, access)
   const revocations = useRevocations(name)
   const text = strictText(name)
   const subscribe = SUBSCRIBE_COMMANDS[kind]
@@ -127,27 +131,33 @@ export function ChannelView() {
         ]}
       />
       <RevocationPanel resource={revocations} empty="No revocations match this name." />
-      {kind === 'channel' && <HistoryAndPresence channel={name} access={access} />}
+      <Problem error={features.error} />
+      {features.hook !== undefined && (
+        <p class="quiet" data-testid="channel-hook">
+          The publish hook <code>{features.hook}</code> checks messages from tokens. Those that you
+          publish here bypass it.
+        </p>
+      )}
+      {features.notes.map((note) => (
+        <p key={note} class="denied" data-testid="channel-note">
+          {note}
+        </p>
+      ))}
       <div class="split">
         <div class="stack">
-          <Ranking
-            title="Subscribers by user"
-            note={value && value.userCount > value.users.size ? `top ${value.users.size}` : ''}
-            columns={['User', 'Sessions']}
-            rows={
-              value &&
-              [...value.users].map(([user, count]) => ({
-                key: user,
-                name: <UserLink user={user} />,
-                figures: [showFigure(count)],
-              }))
-            }
-            empty="No subscribers."
+          <People
+            channel={name}
+            subscribers={value}
             error={error}
+            showsFollowers={features.showsFollowers}
+            showsMembers={features.showsMembers}
           />
           {kind === 'channel' && <MatchingPatterns channel={byteString(name)} />}
         </div>
         <div class="stack">
+          {features.history && (
+            <KeptMessages channel={name} rule={features.history} whyNotTrim={whyNot('XTRIM')} />
+          )}
           {kind !== 'pattern' && (
             <PublishForm
               draftKey={`publish ${kind} ${byteString(name)}`}

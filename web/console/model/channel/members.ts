@@ -5,7 +5,8 @@ import { bytesOf, listOf, pairsOf, textOf } from '../reply.ts'
 /** The cursor that begins a scan, and that its last page returns. */
 export const FIRST_CURSOR = '0'
 
-interface Member {
+/** A user who is present in a room. */
+export interface Member {
   readonly user: string
   /** Both are ready for display, and empty if unset. */
   readonly info: string
