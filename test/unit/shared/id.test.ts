@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { showId } from '../../../shared/id.ts'
+import { parseId, showId } from '../../../shared/id.ts'
 import { coreWithControl } from '../../support/fake-control.ts'
 import { tokenFor } from '../../support/tokens.ts'
 import { revocable } from '../token/revoke/support.ts'
@@ -34,3 +34,22 @@ describe.each([
     expect(server.tokens.revocations.size).toBe(0)
   })
 })
+
+test('an id is the number of its gateway and a counter, if gateways share what has ids', () => {
+  expect([27, 2 ** 40 - 1].map(showId)).toEqual(['27', '1099511627775'])
+  expect([3 * 2 ** 40 + 27, 4_095 * 2 ** 40].map(showId)).toEqual(['3:27', '4095:0'])
+  expect(showId(3 * 2 ** 40 + 412_345_640_127)).toBe('3:412345640127')
+})
+
+test.each([0, 27, 2 ** 40 - 1, 2 ** 40 + 1, 3 * 2 ** 40 + 412_345_640_127, 4_096 * 2 ** 40 - 1])(
+  'parses every displayed form of the id %d',
+  (id) => {
+    const forms = [String(id), showId(id), `#${showId(id)}`, `id=${id}`, ` ${showId(id)}\n`]
+    expect(forms.map(parseId)).toEqual(forms.map(() => id))
+  },
+)
+
+test.each(['', '#', '3:', ':1', '1:2:3', '-1', '1e3', '3:…40127', `1:${2 ** 40}`, '9'.repeat(20)])(
+  'rejects the id "%s"',
+  (text) => expect(parseId(text)).toBeUndefined(),
+)

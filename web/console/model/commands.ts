@@ -18,7 +18,8 @@ const MAX_WORD = 160
 const MAX_WORDS = 40
 
 /** The words before an ID, which appears as it does in the lists. */
-const TAKES_ID = /^(TOKEN UNREVOKE|CLIENT KILL ID)$/
+const TAKES_ID =
+  /^(RESPCAST FLEET )?(TOKEN (UNREVOKE|EXPLAIN CLIENT)|CLIENT (KILL|LIST) ID|RESPCAST (SUBSCRIPTIONS|PERMISSIONS))$/
 
 /**
  * A command as typed into redis-cli: words with spaces are quoted, long ones cut, and secrets hidden.
@@ -38,7 +39,7 @@ export function hiddenReply(command: Command): string | undefined {
 function showWord(words: readonly string[], word: string, at: number): string {
   const secret = hiddenAs(words, word, at)
   if (secret !== undefined) return secret
-  const id = at <= 3 && TAKES_ID.test(words.slice(0, at).join(' ')) ? parseId(word) : undefined
+  const id = TAKES_ID.test(words.slice(0, at).join(' ')) ? parseId(word) : undefined
   if (id !== undefined) return showId(id)
   const short = word.length > MAX_WORD ? `${word.slice(0, MAX_WORD)}...` : word
   if (short !== '' && !/[\s"'\\\p{Cc}]/u.test(short)) return short

@@ -50,11 +50,6 @@ export function showDate(ms: number): string {
   return `${day.join('-')} ${showTime(ms)}`
 }
 
-/** Time left until a time: `in 5:00 min`, `expired`. Milliseconds since 1970. */
-export function showLeft(ms: number, nowMs: number): string {
-  return ms <= nowMs ? 'expired' : `in ${showSeconds((ms - nowMs) / 1000)}`
-}
-
 /** Formats the times in the options of a revocation. The patterns are anchored because names precede them. */
 export function showRevocationOptions(options: string): string {
   return options
