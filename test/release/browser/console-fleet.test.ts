@@ -29,7 +29,17 @@ describeInChromium('the console of one gateway, with users on another', (browser
     const start = (name: string) =>
       GatewayProcess.start({
         upstream: upstream.url,
-        directives: ['--node-name', name, '--user', ...ADMIN, '--user', ...LOCAL],
+        directives: [
+          '--node-name',
+          name,
+          '--upstream-local-users',
+          'default',
+          'local',
+          '--user',
+          ...ADMIN,
+          '--user',
+          ...LOCAL,
+        ],
       })
     ;[left, right] = await Promise.all([start('left'), start('right')])
     console = await openConsole(browser(), left)
@@ -173,6 +183,27 @@ describeInChromium('the console of one gateway, with users on another', (browser
     await console.goTo(`connections?id=${showId(Number(ida.id))}`)
     await console.waitFor('client-fields', 'jwt:ida')
     expect(await page.locator('body').innerText()).not.toContain(ida.id)
+  })
+
+  test('says that a change is local to one gateway, and audits those of all gateways', async () => {
+    const { page } = console
+    await console.goTo('users?name=local')
+    const rules = page.getByTestId('rules')
+    await rules.fill(`${await rules.inputValue()} -xtrim`)
+    await page.getByTestId('save-user').click()
+    await page.getByTestId('confirm').click()
+    await console.waitFor('edit-warnings', /local to this gateway.*will not survive a restart/)
+
+    await console.goTo('configuration?name=maxclients')
+    await page.getByText('It applies only to the gateway that you logged in to.').waitFor()
+    await page.getByTestId('directive-value').fill('500')
+    await console.button('Set').click()
+    await console.waitFor('edit-warnings', 'local to this gateway')
+
+    await askNode(right, 'CONFIG', 'SET', 'maxclients', '600')
+    await console.goTo('audit?feed=commands')
+    expect(await rowWith('maxclients 500').textContent()).toContain('on left')
+    expect(await rowWith('maxclients 600').textContent()).toContain('on right')
   })
 
   test('shows denials from another gateway', async () => {

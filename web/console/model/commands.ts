@@ -31,17 +31,27 @@ export function commandText(words: readonly CommandArgument[]): string {
   return shown.join(' ')
 }
 
+/** As {@link commandText}, without truncation, which could hide a rule from an audit. */
+export function fullCommandText(words: readonly string[]): string {
+  return words.map((word, at) => showWord(words, word, at, Infinity)).join(' ')
+}
+
 /** Placeholder for a reply that is a secret; undefined for any other reply. */
 export function hiddenReply(command: Command): string | undefined {
   return /^RESPCAST TICKET ISSUE$/i.test(commandText(command)) ? '(ticket)' : undefined
 }
 
-function showWord(words: readonly string[], word: string, at: number): string {
+function showWord(
+  words: readonly string[],
+  word: string,
+  at: number,
+  maxLength = MAX_WORD,
+): string {
   const secret = hiddenAs(words, word, at)
   if (secret !== undefined) return secret
   const id = TAKES_ID.test(words.slice(0, at).join(' ')) ? parseId(word) : undefined
   if (id !== undefined) return showId(id)
-  const short = word.length > MAX_WORD ? `${word.slice(0, MAX_WORD)}...` : word
+  const short = word.length > maxLength ? `${word.slice(0, maxLength)}...` : word
   if (short !== '' && !/[\s"'\\\p{Cc}]/u.test(short)) return short
   const escaped = short
     .replaceAll(/["\\]/g, String.raw`\$&`)

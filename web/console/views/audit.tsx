@@ -7,6 +7,7 @@ import { Choice } from '../components/fields.tsx'
 import { FilteredTable } from '../components/table/filtered-table.tsx'
 import { FleetBar, useFleetResource } from '../components/fleet-bar.tsx'
 import { RefreshButton, ViewHeader } from '../components/view-header.tsx'
+import { readAdminCommands } from '../model/access/admin-commands.ts'
 import {
   mergeAclLog,
   mergeAudit,
@@ -15,6 +16,8 @@ import {
 } from '../model/access/audit.ts'
 import { denialReason, readAuthFailures } from '../model/access/denials.ts'
 import type { AuthFailures } from '../model/access/denials.ts'
+import type { Answer } from '../model/answers.ts'
+import { fullCommandText } from '../model/commands.ts'
 import { showDate, showRevocationOptions } from '../model/format.ts'
 import { aclNamesIn, idForms } from '../model/names.ts'
 import { bytesOf, fieldsOf, recordOf } from '../model/reply.ts'
@@ -25,26 +28,53 @@ import { route, setParameter } from '../model/route.ts'
 
 /** The server keeps a thousand entries in memory. */
 const AUDIT = ['RESPCAST', 'AUDIT', 'COUNT', '1000'] as const
+const COMMANDS = ['RESPCAST', 'AUDIT', 'COMMANDS', 'COUNT', '1000'] as const
 const REFUSALS = ['ACL', 'LOG', '128'] as const
 const AUTH_FAILURES = ['RESPCAST', 'AUTHFAILURES'] as const
 
 const REFRESH_MS = 5_000
 
+/** Each feed with the titles of its columns. One without a count has an empty title. */
 const FEEDS = [
-  ['audit', 'Revocations'],
-  ['refusals', 'Denials'],
+  {
+    name: 'audit',
+    title: 'Revocations',
+    action: 'Action',
+    what: 'Target',
+    reason: 'Reason',
+    count: 'Affected',
+  },
+  {
+    name: 'commands',
+    title: 'Admin commands',
+    action: 'Result',
+    what: 'Command',
+    reason: 'Warnings',
+    count: '',
+  },
+  {
+    name: 'refusals',
+    title: 'Denials',
+    action: 'Type',
+    what: 'Target',
+    reason: 'Reason',
+    count: 'Count',
+  },
 ] as const
 
-/** Revocations by operators, and refusals of the server, newest first. */
+type Feed = (typeof FEEDS)[number]
+
+/** Revocations, administrative commands and denials, newest first. */
 export function AuditView() {
   const session = useSession()
-  const feed = route.value.parameters.get('feed') === 'refusals' ? 'refusals' : 'audit'
+  const feed = FEEDS.find(({ name }) => name === route.value.parameters.get('feed')) ?? FEEDS[0]
   const [opened, setOpened] = useState<AuditRow>()
-  const isAudit = feed === 'audit'
   const resource = useFleetResource(
     async (source) => {
       const { fleet } = session
-      if (isAudit) return mergeAudit(await fleet.ask(AUDIT, source)).map(parseAuditEntry)
+      if (feed.name === 'commands') return (await fleet.ask(COMMANDS, source)).flatMap(commandRows)
+      if (feed.name === 'audit')
+        return mergeAudit(await fleet.ask(AUDIT, source)).map(parseAuditEntry)
       const [entries, reasons] = await Promise.all([
         fleet.ask(REFUSALS, source),
         // The log is useful without it, and the header reports a missing permission.
@@ -57,15 +87,20 @@ export function AuditView() {
         parseLogEntry(entry, failures.get(entry.gateway.id) ?? new Map()),
       )
     },
-    feed,
+    feed.name,
     REFRESH_MS,
   )
-  const columns = useMemo(() => columnsOf(isAudit), [isAudit])
+  const columns = useMemo(() => columnsOf(feed).filter(({ title }) => title !== ''), [feed])
   return (
     <>
       <ViewHeader
         title="Audit"
-        commands={['RESPCAST AUDIT COUNT 1000', 'ACL LOG 128', 'RESPCAST AUTHFAILURES']}
+        commands={[
+          'RESPCAST AUDIT COUNT 1000',
+          'RESPCAST AUDIT COMMANDS COUNT 1000',
+          'ACL LOG 128',
+          'RESPCAST AUTHFAILURES',
+        ]}
       >
         <RefreshButton loading={resource.loading} onClick={resource.refresh} />
       </ViewHeader>
@@ -85,13 +120,13 @@ export function AuditView() {
         choice={
           <Choice
             label="Feed"
-            value={feed}
-            options={FEEDS}
+            value={feed.name}
+            options={FEEDS.map(({ name, title }) => [name, title] as const)}
             onChange={(chosen) => setParameter('feed', chosen)}
           />
         }
-        tableKey={feed}
-        label={isAudit ? 'Revocations, newest first' : 'Denials, newest first'}
+        tableKey={feed.name}
+        label={`${feed.title}, newest first`}
         columns={columns}
         wraps
         rowKey={(row) => row.key}
@@ -102,7 +137,7 @@ export function AuditView() {
       {opened && (
         <FactsDialog
           title={`${opened.action} ${opened.what}`}
-          facts={factsOf(opened, isAudit)}
+          facts={factsOf(opened, feed)}
           onClose={() => setOpened(undefined)}
         />
       )}
@@ -110,19 +145,19 @@ export function AuditView() {
   )
 }
 
-function factsOf(row: AuditRow, isAudit: boolean): FactList {
+function factsOf(row: AuditRow, feed: Feed): FactList {
   return [
     ['ID', row.id === undefined ? '' : showId(row.id)],
     ['Time', showDate(row.atMs)],
     ['User', row.by && <UserLink user={row.by} />],
     ['Address', row.address],
-    ['Target', row.showWhat()],
-    ['Reason', row.reason],
-    [isAudit ? 'Connections affected' : 'Count', String(row.count)],
+    [feed.what, row.showWhat()],
+    [feed.reason, row.reason],
+    [feed.count, feed.count && String(row.count)],
   ]
 }
 
-function columnsOf(isAudit: boolean): readonly Column<AuditRow>[] {
+function columnsOf(feed: Feed): readonly Column<AuditRow>[] {
   return [
     {
       key: 'at',
@@ -133,14 +168,14 @@ function columnsOf(isAudit: boolean): readonly Column<AuditRow>[] {
     },
     {
       key: 'action',
-      title: isAudit ? 'Action' : 'Type',
+      title: feed.action,
       width: '4.8rem',
       narrow: true,
       value: (row) => row.action,
     },
     {
       key: 'what',
-      title: 'Target',
+      title: feed.what,
       width: 'minmax(0, 1.4fr)',
       narrow: true,
       value: (row) => row.what,
@@ -160,13 +195,13 @@ function columnsOf(isAudit: boolean): readonly Column<AuditRow>[] {
     },
     {
       key: 'reason',
-      title: 'Reason',
+      title: feed.reason,
       width: 'minmax(0, 1.4fr)',
       value: (row) => row.reason,
     },
     {
       key: 'count',
-      title: isAudit ? 'Affected' : 'Count',
+      title: feed.count,
       width: '4.4rem',
       narrow: true,
       align: 'end',
@@ -217,6 +252,23 @@ function parseAuditEntry({ record, hit }: AuditRecord): AuditRow {
     reason: notes.filter((note) => note !== '').join(', '),
     count: hit,
   }
+}
+
+function commandRows({ gateway, reply }: Answer): AuditRow[] {
+  return readAdminCommands(reply).map(({ atMs, by, address, words, result, warnings }, at, all) => {
+    const what = fullCommandText(words)
+    return {
+      key: `${gateway.id} ${atMs} ${all.length - at}`,
+      atMs,
+      action: result,
+      by,
+      address: gateway.name === '' ? address : `${address} on ${gateway.name}`,
+      what,
+      showWhat: () => what,
+      reason: warnings.map((warning) => `${warning}.`).join(' '),
+      count: 1,
+    }
+  })
 }
 
 /** Reads one record of ACL LOG. */

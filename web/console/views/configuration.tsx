@@ -1,11 +1,14 @@
 import { useCallback, useState } from 'preact/hooks'
 import { CommandList } from '../components/commands.tsx'
+import { EditWarnings, type Edit } from '../components/edit-warnings.tsx'
+import { useIsOneOfSeveral } from '../components/gateways.tsx'
 import type { Column } from '../components/table/data-table.tsx'
 import { Dialog } from '../components/dialog.tsx'
 import { Choice, Field, Form } from '../components/fields.tsx'
 import { FilteredTable } from '../components/table/filtered-table.tsx'
 import { Problem } from '../components/problem.tsx'
 import { RefreshButton, ViewHeader } from '../components/view-header.tsx'
+import { sendEdit } from '../model/access/admin-commands.ts'
 import type { Command } from '../model/commands.ts'
 import { DIRECTIVES, isEditable, isIgnored } from '../model/directives.ts'
 import { plural } from '../model/format.ts'
@@ -82,6 +85,7 @@ type Scope = (typeof SCOPES)[number][0]
 /** All directives with their values; live ones can be changed. */
 export function ConfigurationView() {
   const session = useSession()
+  const [edit, setEdit] = useState<Edit>()
   const resource = useResource(async (source) => {
     const [values, changed] = await Promise.all([
       session.send(['CONFIG', 'GET', '*'], source),
@@ -145,6 +149,7 @@ export function ConfigurationView() {
           Write to file
         </ActionButton>
       </ViewHeader>
+      <EditWarnings edit={edit} onDismiss={() => setEdit(undefined)} />
       <FilteredTable
         resource={resource}
         filterLabel="Filter by name, value or description"
@@ -173,7 +178,10 @@ export function ConfigurationView() {
         <DirectiveEditor
           key={edited.name}
           row={edited}
-          onSaved={resource.refresh}
+          onSaved={(saved) => {
+            setEdit(saved)
+            resource.refresh()
+          }}
           onClose={() => go('configuration')}
         />
       )}
@@ -188,7 +196,7 @@ function meaning(row: ConfigurationRow): string {
 /** One directive, which can be changed if the server accepts that at run time. */
 function DirectiveEditor(props: {
   readonly row: { readonly name: string; readonly value: string }
-  readonly onSaved: () => void
+  readonly onSaved: (edit: Edit) => void
   readonly onClose: () => void
 }) {
   const { name } = props.row
@@ -201,13 +209,14 @@ function DirectiveEditor(props: {
   }
   const { error, run } = useAction()
   const directive = DIRECTIVES.get(name)
+  const isOneOfSeveral = useIsOneOfSeveral()
   const editable = isEditable(name)
   const command: Command = ['CONFIG', 'SET', name, value]
   const save = (): Promise<boolean> =>
     run(async () => {
-      await session.send(command)
+      const warnings = await sendEdit(session, command)
       announce(`${name} set to ${value === '' ? '(empty)' : value}`)
-      props.onSaved()
+      props.onSaved({ name, warnings })
       finish()
     })
   return (
@@ -238,6 +247,7 @@ function DirectiveEditor(props: {
             <p class="quiet small">
               {isIgnored(name) ? 'Stored, but has no effect.' : 'Takes effect immediately.'} The
               change is lost on restart unless you write it to the config file.
+              {isOneOfSeveral && ' It applies only to the gateway that you logged in to.'}
             </p>
           </>
         ) : (

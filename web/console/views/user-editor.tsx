@@ -3,6 +3,7 @@ import { hasInvisible } from '../../../shared/words.ts'
 import { ActionButton, DeniedNote } from '../components/action-button.tsx'
 import { changeBody } from '../components/affected.tsx'
 import { Dialog } from '../components/dialog.tsx'
+import type { Edit } from '../components/edit-warnings.tsx'
 import { Choice, Field, Form, TextField } from '../components/fields.tsx'
 import { Problem } from '../components/problem.tsx'
 import {
@@ -13,8 +14,10 @@ import {
   readUsers,
   splitRules,
   userKind,
+  ruleWarnings,
 } from '../model/access/acl-rules.ts'
 import type { AclUser, RuleChange } from '../model/access/acl-rules.ts'
+import { sendEdit } from '../model/access/admin-commands.ts'
 import { affectedBy } from '../model/access/affected.ts'
 import type { Affected } from '../model/access/affected.ts'
 import type { Command } from '../model/commands.ts'
@@ -37,6 +40,12 @@ const MODES = [
   ['text', 'ACL text'],
 ] as const
 
+const DELETION = {
+  role: 'Tokens with this role lose the permissions it grants.',
+  ceiling: "This removes only the limit on this user's tokens. It does not ban them.",
+  user: "The user's connections will be closed.",
+} as const
+
 /** Unsaved contents of the editor. */
 interface Draft {
   readonly name: string
@@ -53,7 +62,7 @@ export function UserEditor(props: {
   readonly original: AclUser | undefined
   /** Names that are taken. */
   readonly names: readonly string[]
-  readonly onSaved: () => void
+  readonly onSaved: (edit: Edit) => void
   readonly onClose: () => void
 }) {
   const { user, original } = props
@@ -75,12 +84,13 @@ export function UserEditor(props: {
     (isBinary && 'These rules contain binary data. Edit them over RESP.') ||
     (!user && props.names.includes(name) && `${name} already exists.`)
 
-  const act = (work: () => Promise<boolean>): Promise<boolean> =>
+  const act = (work: () => Promise<Edit | undefined>): Promise<boolean> =>
     run(async () => {
-      if (!(await work())) return
+      const edit = await work()
+      if (!edit) return
       setDraft(undefined)
       void session.loadPermissions()
-      props.onSaved()
+      props.onSaved(edit)
       props.onClose()
     })
   return (
@@ -123,6 +133,11 @@ export function UserEditor(props: {
             Contains invisible characters: <code>{hidden.join(' ')}</code>
           </p>
         )}
+        {ruleWarnings(rules).map((warning) => (
+          <p key={warning} class="caution" data-testid="rule-warning">
+            {warning}
+          </p>
+        ))}
         <RuleCheck name={name} rules={rules} />
         <DeniedNote needs={['acl|setuser', 'acl|deluser']} />
         <Problem error={error} />
@@ -274,14 +289,14 @@ function RuleCheck(props: { readonly name: string; readonly rules: readonly stri
 /**
  * Asks for confirmation, with the changes and the affected connections, then replaces the rules of a user.
  *
- * @returns True if it was done.
+ * @returns Undefined if it was canceled.
  * @throws {RespcastError} As {@link Session.send}.
  */
 async function saveUser(
   session: Session,
   name: string,
   rules: readonly string[],
-): Promise<boolean> {
+): Promise<Edit | undefined> {
   // Somebody may have changed the user since the editor was opened, and saving replaces that too.
   const users = session.permissions.whyNot('acl|list')
     ? []
@@ -295,35 +310,31 @@ async function saveUser(
     commands: [command],
     action: 'Save',
   })
-  if (!confirmed) return false
-  await session.send(command)
+  if (!confirmed) return undefined
+  const warnings = await sendEdit(session, command)
   announce(`${name} saved`)
-  return true
+  return { name, warnings }
 }
 
 /**
  * Asks for confirmation, with the affected connections, then deletes a user.
  *
- * @returns True if it was done.
+ * @returns Undefined if it was canceled.
  * @throws {RespcastError} As {@link Session.send}.
  */
-async function deleteUser(session: Session, name: string): Promise<boolean> {
+async function deleteUser(session: Session, name: string): Promise<Edit | undefined> {
   const command: Command = ['ACL', 'DELUSER', name]
-  const text =
-    userKind(name) === 'role'
-      ? 'Tokens with this role lose the permissions it grants.'
-      : "The user's connections will be closed."
   const confirmed = await confirm({
     title: `Delete ${name}?`,
-    body: changeBody(await reach(session, name), text),
+    body: changeBody(await reach(session, name), DELETION[userKind(name)]),
     commands: [command],
     action: 'Delete',
     isDanger: true,
   })
-  if (!confirmed) return false
-  await session.send(command)
+  if (!confirmed) return undefined
+  const warnings = await sendEdit(session, command)
   announce(`${name} deleted`)
-  return true
+  return { name, warnings }
 }
 
 function consequence(name: string): string {

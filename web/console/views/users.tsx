@@ -1,6 +1,7 @@
 import { useMemo, useState } from 'preact/hooks'
 import { subjectOf } from '../../../shared/subject.ts'
 import { UserMatches } from '../components/access/user-matches.tsx'
+import { EditWarnings, type Edit } from '../components/edit-warnings.tsx'
 import type { Column } from '../components/table/data-table.tsx'
 import { Field, Form, TextField } from '../components/fields.tsx'
 import { FilteredTable } from '../components/table/filtered-table.tsx'
@@ -87,6 +88,7 @@ const columnsOf = (usage: ReadonlyMap<string, number> | undefined): readonly Col
 /** Users, roles for tokens, and ceilings: all of them are ACL users. */
 export function UsersView() {
   const session = useSession()
+  const [edit, setEdit] = useState<Edit>()
   const resource = useResource(async (source) =>
     readUsers(await session.send(['ACL', 'LIST'], source)),
   )
@@ -133,6 +135,7 @@ export function UsersView() {
           New
         </ActionButton>
       </ViewHeader>
+      <EditWarnings edit={edit} onDismiss={() => setEdit(undefined)} />
       <MissingGateways />
       {name !== null && resource.value && !edited && (
         <p class="warn">No user or role named {name}.</p>
@@ -157,7 +160,10 @@ export function UsersView() {
           user={edited}
           original={original}
           names={all.map((user) => user.name)}
-          onSaved={resource.refresh}
+          onSaved={(saved) => {
+            setEdit(saved)
+            resource.refresh()
+          }}
           onClose={() => go('users')}
         />
       )}

@@ -120,3 +120,23 @@ export function alternativesOf(rules: readonly string[]): readonly Alternative[]
 function isGrant(rule: string): boolean {
   return rule.startsWith('+') || rule === 'allcommands'
 }
+
+/** Warns of rules that look like a replacement but keep the old access. The server cannot, because the editor resends the old rules. */
+export function ruleWarnings(rules: readonly string[]): string[] {
+  const last = (pattern: RegExp): number => rules.findLastIndex((rule) => pattern.test(rule))
+  const warnings: string[] = []
+  const earlier = rules.slice(last(/^(reset|clearselectors)$/i) + 1, last(/^resetchannels$/i) + 1)
+  const selectors = earlier.filter((rule) => rule.startsWith('('))
+  const kept = alternativesOf(selectors).flatMap(({ channels }) => channels)
+  if (kept.length > 0) {
+    warnings.push(
+      `resetchannels does not change selectors, which still allow ${kept.join(' ')}. Edit or delete the rules in parentheses.`,
+    )
+  }
+  if (Math.min(last(/^#/), last(/^>/)) > last(/^(reset|resetpass|nopass|[<!].*)$/i)) {
+    warnings.push(
+      'The previous password still works. To replace it, delete the rule that starts with #.',
+    )
+  }
+  return warnings
+}

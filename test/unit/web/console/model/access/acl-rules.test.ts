@@ -5,6 +5,7 @@ import {
   compareRules,
   parseAclLine,
   splitRules,
+  ruleWarnings,
 } from '../../../../../../web/console/model/access/acl-rules.ts'
 
 const bytes = (text: string): Uint8Array => Buffer.from(text, 'latin1')
@@ -54,4 +55,18 @@ describe('rules of ACL users', () => {
     expect(checkableRules('backend', rules)).toEqual(['on', '&a'])
     expect(checkableRules('role:a', rules)).toEqual(rules)
   })
+})
+
+test.each([
+  ['(+subscribe &user:*) resetchannels &news:*', ['still allow &user:*.']],
+  ['resetchannels (resetchannels +subscribe &user:*)', []],
+  ['(+subscribe &user:*) resetchannels clearselectors', []],
+  ['(+ping) resetchannels', []],
+  ['#abc >new', ['previous password still works']],
+  ['#abc resetpass >new', []],
+  ['>new', []],
+])('the editor warns about %s: %j', (text, warnings) => {
+  expect(ruleWarnings(splitRules(text))).toEqual(
+    warnings.map((each) => expect.stringContaining(each)),
+  )
 })

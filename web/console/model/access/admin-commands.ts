@@ -1,0 +1,55 @@
+import type { RespValue } from '../../../../shared/resp/types.ts'
+import type { Command } from '../commands.ts'
+import { fieldsOf, listOf, recordOf, textOf } from '../reply.ts'
+
+/** An entry of RESPCAST AUDIT COMMANDS. */
+export interface AdminCommand {
+  readonly atMs: number
+  readonly by: string
+  readonly address: string
+  /** The command and its arguments, with secrets redacted. */
+  readonly words: readonly string[]
+  /** `ok`, an error code, or `unknown`. */
+  readonly result: string
+  readonly warnings: readonly string[]
+}
+
+const UNKNOWN =
+  'The audit log could not say whether this change reaches all gateways and survives a restart'
+
+/** Reads the reply of RESPCAST AUDIT COMMANDS. */
+export function readAdminCommands(reply: RespValue): AdminCommand[] {
+  return listOf(reply).map((record) => {
+    const text = fieldsOf(record)
+    const texts = (name: string) => listOf(recordOf(record).get(name)).map((each) => textOf(each))
+    return {
+      atMs: Number(text('at')),
+      by: text('by'),
+      address: text('address'),
+      words: [...text('command').toUpperCase().split('|'), ...texts('arguments')],
+      result: text('result'),
+      warnings: texts('warnings'),
+    }
+  })
+}
+
+/**
+ * Sends an edit of a user or directive.
+ *
+ * @returns The server's warnings about it, which are only in the audit log because the reply is that of Redis.
+ * @throws {RespcastError} The edit failed.
+ */
+export async function sendEdit(
+  session: { readonly user: string; send(command: Command): Promise<RespValue> },
+  command: Command,
+): Promise<readonly string[]> {
+  await session.send(command)
+  const entries = await session
+    .send(['RESPCAST', 'AUDIT', 'COMMANDS', 'COUNT', '20'])
+    .then(readAdminCommands, () => [])
+  const own = entries.find(
+    ({ by, words }) =>
+      by === session.user && command.slice(0, 3).every((word, at) => word === words[at]),
+  )
+  return own?.warnings ?? [UNKNOWN]
+}
