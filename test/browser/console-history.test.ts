@@ -36,7 +36,7 @@ describeInChromium('history and presence in the console', (browser) => {
   test('a channel shows its messages, followers and members', async () => {
     await console.goTo('channel?name=room:1')
     await console.waitForPanel('Kept messages', /1 to 20 of 22.*message 22/)
-    await console.waitFor('person', /jwt:ann member1 session.*follower .*live/)
+    await console.waitFor('person', /jwt:ann present1 session.*follower .*live/)
     expect(await console.page.getByRole('link', { name: 'jwt:ann' }).count()).toBe(1)
     expect(console.complaints).toEqual([])
   })

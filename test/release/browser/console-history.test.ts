@@ -100,7 +100,7 @@ describeInChromium('history and presence in the console', (browser) => {
     const members = () =>
       console.page
         .getByTestId('person')
-        .filter({ hasText: ' member' })
+        .filter({ hasText: ' present' })
         .getByRole('link')
         .allTextContents()
 
@@ -141,7 +141,7 @@ describeInChromium('history and presence in the console', (browser) => {
       }
       await console.waitForPanel('Users', 'Users 2 members')
       await console.waitFor('person', `state typing ${HOSTILE}info {"name":"${HOSTILE}"}`)
-      await console.waitFor('person', 'jwt:ann member2 sessions')
+      await console.waitFor('person', 'jwt:ann present2 sessions')
       await console.waitForPanel('Matching patterns', 'room:*12')
       expect(await console.page.locator('main img').count()).toBe(0)
       await expectGoodLook()
@@ -153,7 +153,7 @@ describeInChromium('history and presence in the console', (browser) => {
 
       await choose('right')
       await console.waitForPanel('Users', '2 followers (0 behind)')
-      await console.waitFor('person', 'jwt:ann member1 session')
+      await console.waitFor('person', 'jwt:ann present1 session')
       await console.waitForPanel('Users', '2 members on all gateways')
       await choose('Whole fleet')
     })

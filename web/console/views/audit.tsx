@@ -176,7 +176,7 @@ function columnsOf(feed: Feed): readonly Column<AuditRow>[] {
     {
       key: 'what',
       title: feed.what,
-      width: 'minmax(0, 1.4fr)',
+      width: feed.name === 'commands' ? 'minmax(0, 3fr)' : 'minmax(0, 1.4fr)',
       narrow: true,
       value: (row) => row.what,
       cell: (row) => row.showWhat(),

@@ -60,7 +60,7 @@ export function ChannelView() {
   const access = useChannelAccess(name)
   const { whyNot } = access
   const features = useChannelFeatures(kind === 'channel' ? name : undefined, access)
-  const revocations = useRevocations(name)
+  const revocations = useRevocations({ channel: name })
   const text = strictText(name)
   const subscribe = SUBSCRIBE_COMMANDS[kind]
   const publish = kind === 'shard' ? 'SPUBLISH' : 'PUBLISH'

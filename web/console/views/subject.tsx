@@ -35,7 +35,7 @@ export function SubjectView() {
   const user = route.value.parameters.get('user') ?? ''
   const subject = subjectOf(user)
   const ownId = useOwnId()
-  const revocations = useRevocations()
+  const revocations = useRevocations({ isOn: subject !== undefined })
   const { value, error, loading, refresh } = useFleetResource(
     async (source) =>
       readClients(await session.fleet.ask(['RESPCAST', 'CLIENTS', 'USER', user], source)).filter(

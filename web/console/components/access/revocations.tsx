@@ -21,12 +21,17 @@ const REFRESH_MS = 5_000
 const MAX_PANEL_ROWS = 50
 
 /** Polls the active revocations, newest first: all of them, or those that match a channel. */
-export function useRevocations(channel?: Uint8Array): Resource<readonly RevocationRow[]> {
+export function useRevocations({
+  channel,
+  isOn = true,
+}: { readonly channel?: Uint8Array; readonly isOn?: boolean } = {}): Resource<
+  readonly RevocationRow[]
+> {
   const session = useSession()
   const filter = channel ? ['CHANNEL', channel] : []
   return useResource(
     async (source) =>
-      listOf(await session.send(['TOKEN', 'REVOCATIONS', ...filter], source))
+      listOf(isOn ? await session.send(['TOKEN', 'REVOCATIONS', ...filter], source) : [])
         .map(parseRevocation)
         .reverse(),
     '',

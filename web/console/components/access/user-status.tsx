@@ -44,10 +44,8 @@ export function UserStatus(props: {
       )}
       {value && !value.rejection && props.isOffline && (
         <p class="quiet" data-testid="last-login">
-          {value.seenAtMs === undefined
-            ? 'Not seen recently.'
-            : `Last seen at ${showDate(value.seenAtMs)}.`}{' '}
-          A login whose signature cannot be verified has no known user, and appears only under{' '}
+          {value.seenAtMs !== undefined && `Last seen at ${showDate(value.seenAtMs)}.`} A login
+          whose signature cannot be verified has no known user, and appears only under{' '}
           <a href={linkTo('audit', { feed: 'refusals' })}>Denials</a>.
         </p>
       )}

@@ -93,7 +93,7 @@ function PersonRow({ user, sessions, followers, member }: Person) {
   return (
     <li data-testid="person">
       <span>
-        <UserLink user={user} /> {member && <span class="badge">member</span>}
+        <UserLink user={user} /> {member && <span class="badge">present</span>}
       </span>
       {sessions !== undefined && <span class="quiet">{plural(sessions, 'session')}</span>}
       {(['state', 'info'] as const).map(

@@ -51,7 +51,7 @@ export function effectOf(restriction: Restriction, nowMs: number): Effect {
   if (beforeMs !== undefined) {
     return say(
       'Signed out',
-      ` can connect with any token issued after ${showDate(beforeMs)}. Older tokens are rejected.`,
+      ` can connect only with a token issued after ${showDate(beforeMs)}. Older tokens are rejected.`,
     )
   }
   if (!isHard) return say('Revoked', ` cannot connect ${until}.`)

@@ -85,7 +85,7 @@ export const TASKS = {
     outcome: ({ user, channel }) => `${user} is removed from ${channel}`,
   },
   close: {
-    label: 'Close',
+    label: 'Close channel',
     isTimed: true,
     asksForRoom: false,
     command: (input) => closeChannel(input.channel, input),

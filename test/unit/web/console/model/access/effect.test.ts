@@ -29,7 +29,7 @@ test.each([
   [
     'SUB 42 PERSIST',
     'Signed out',
-    `jwt:42 (from any issuer) can connect with any token issued after ${at(5)}.`,
+    `jwt:42 (from any issuer) can connect only with a token issued after ${at(5)}.`,
   ],
   ['SUB jwt:42 HARD TTL 3600', 'Banned', `jwt:42 cannot connect until ${at(3600)},`],
   ['ROLE member HARD PERSIST', 'Banned', 'the role member cannot connect until this is undone'],
@@ -48,7 +48,7 @@ test('a ban that is over says so while its record lasts', async () => {
 })
 
 test.each([
-  [{ lasts: 'persist' }, 'jwt:42 can connect with any token issued after'],
+  [{ lasts: 'persist' }, 'jwt:42 can connect only with a token issued after'],
   [{ hard: true, lasts: 'ttl' }, `jwt:42 cannot connect until ${at(3600)}`],
 ] as const)('the general form with %o says what it would do', (fields, sentence) => {
   const restriction = restrictionOf({ ...EMPTY_FORM, target: 'jwt:42', ...fields }, NOW_MS)

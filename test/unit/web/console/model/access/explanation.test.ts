@@ -18,7 +18,7 @@ describe('tokens', () => {
       bytes('ceiling'),
       null,
     ])
-    expect(explanation).toMatchObject({ allowed: true, user: 'jwt:a', ceiling: '', fix: '' })
+    expect(explanation).toMatchObject({ allowed: true, user: 'jwt:a', ceiling: '', fixes: [] })
     expect(explanation.alternatives).toEqual([
       { commands: ['-@all', '+ping'], channels: [] },
       { commands: ['-@all', '+subscribe'], channels: ['&n:*'] },
