@@ -204,13 +204,6 @@ export class Login {
     this.#stranger = this.#nobody
   }
 
-  /** The latest `iat` that an issuer's tokens can log in with now, in Unix ms. Undefined for an unknown issuer. */
-  latestIssueTimeMs(alias: string | undefined): number | undefined {
-    const { authenticator, clock } = this.#parts
-    const issuer = authenticator.issuers.ofAlias(alias)?.issuer
-    return issuer && Math.ceil(clock.wallMs() + issuer.leewaySeconds * 1000)
-  }
-
   /** The identity before any login. */
   initialIdentity(transport: Client['origin']['transport']): Identity {
     if (comesByHttp(transport)) return this.#nobody

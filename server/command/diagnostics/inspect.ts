@@ -1,14 +1,10 @@
-import { parseId } from '../../../shared/id.ts'
-import { DEFAULT_ISSUER, subjectOf, userOf } from '../../../shared/subject.ts'
 import { mayEverRun } from '../../acl/authorize.ts'
-import { factsOf, type TokenFacts } from '../../auth/recent-users.ts'
-import { toByteString, fromByteString } from '../../base/byte-string.ts'
+import { toByteString } from '../../base/byte-string.ts'
 import { Client } from '../../client/client.ts'
 import type { NameTraffic } from '../../pubsub/meter.ts'
 import type { Subscriber } from '../../pubsub/subscriber.ts'
 import type { ReplyWriter } from '../../resp/reply-writer.ts'
 import type { Request } from '../../resp/request.ts'
-import { effectivePermissions } from '../../token/explain/effective.ts'
 import * as arg from '../argument.ts'
 import { parseInteger } from '../arguments.ts'
 import { ADMIN, readOnly } from '../container.ts'
@@ -24,12 +20,6 @@ import { listClients } from './client-search.ts'
 
 /** Most users that RESPCAST CHANNEL lists. */
 const LISTED_USERS = 200
-
-/** Most users that RESPCAST SEEN lists. */
-const LISTED_SEEN = 20
-
-/** Most sessions whose tokens RESPCAST USER lists. */
-const LISTED_TOKENS = 100
 
 /** RESPCAST HISTORY [AFTER end-ms | LAST ms]: a table of intervals; the last one is still open. */
 function history({ reply, server }: ReadContext, request: Request): void {
@@ -136,70 +126,6 @@ function usage(context: ReadContext): void | Promise<ReadCompletion> {
   return visitThenAnswer(context, clients.all(), count, ({ reply }) =>
     writeFields(reply, [...counts]),
   )
-}
-
-/** RESPCAST USER <name>: a token user's current or last tokens, last rejected login, and the cutoff that covers all tokens so far. */
-function tokenUser({ reply, server }: ReadContext, request: Request): void {
-  const subject = subjectOf(request.text(2)) ?? { sub: request.text(2), issuer: DEFAULT_ISSUER }
-  const name = userOf(subject)
-  const alias = subject.issuer === DEFAULT_ISSUER ? undefined : subject.issuer
-  const recent = server.login.recentUsers.get(name)
-  const tokens: TokenFacts[] = []
-  for (const client of server.clients.ofUser(name)) {
-    const grant = server.tokens.grantOf(client)
-    if (grant && tokens.push(factsOf(grant)) === LISTED_TOKENS) break
-  }
-  if (recent?.token) tokens.push(recent.token)
-  reply.map(5)
-  writeField(reply, 'cutoff', server.login.latestIssueTimeMs(alias))
-  writeField(reply, 'seen-at', recent && Math.floor(recent.seenAtMs))
-  writeField(reply, 'rejected-at', recent?.rejection && Math.floor(recent.rejection.atMs))
-  writeField(reply, 'rejection', recent?.rejection?.reason)
-  reply.bulk('tokens')
-  reply.array(tokens.length)
-  for (const { issuedAtMs, names } of tokens) {
-    reply.map(2)
-    writeField(reply, 'issued-at', Math.ceil(issuedAtMs))
-    reply.bulk('names')
-    writeBulks(
-      reply,
-      names.map((pair) => pair.join(' ')),
-    )
-  }
-}
-
-/** RESPCAST SEEN <text>: the recently disconnected or rejected token users whose name contains the text, ignoring case. */
-function seen({ reply, server }: ReadContext, request: Request): void {
-  const folded = (bytes: string): string => fromByteString(bytes).toLowerCase()
-  const text = folded(request.text(2))
-  const names = server.login.recentUsers.names().filter((name) => folded(name).includes(text))
-  writeBulks(reply, names.slice(0, LISTED_SEEN))
-}
-
-/** RESPCAST PERMISSIONS <id>: the channels that a token session can use, and the grants that its ceilings remove. */
-function permissions({ reply, server }: ReadContext, request: Request): void {
-  const id = parseId(request.text(2))
-  if (id === undefined) return reply.error('ERR Invalid client ID')
-  const client = server.clients.get(id)
-  if (client === undefined) return reply.error('ERR No such client ID')
-  if (!client.identity.token) return reply.error('ERR The client is not logged in with a token')
-  const { channels, removals } = effectivePermissions(
-    server.table.catalog,
-    client.identity,
-    client.overlay,
-  )
-  reply.map(2)
-  reply.bulk('channels')
-  reply.map(Object.keys(channels).length)
-  for (const [action, patterns] of Object.entries(channels)) {
-    reply.bulk(action)
-    writeBulks(reply, patterns)
-  }
-  reply.bulk('removals')
-  reply.array(removals.length)
-  for (const { ceiling, action, pattern, isPartial } of removals) {
-    writeFields(reply, Object.entries({ ceiling, action, pattern, partial: isPartial ? 1 : 0 }))
-  }
 }
 
 /** RESPCAST DENIED [channel]: the commands that the caller may not run at all, or not on that channel. */
@@ -318,26 +244,6 @@ export const INSPECTIONS: Readonly<Record<string, CommandData>> = {
     guards: LISTING,
     ...readOnly(history),
   },
-  permissions: {
-    ...COMMON,
-    arity: 3,
-    syntax: '<client-id>',
-    arguments: [arg.integer('client-id')],
-    summary: 'Lists the channels that a token session can use under its ceilings.',
-    complexity: 'O(N*M) with N the patterns of the token and M those of its ceilings.',
-    guards: LISTING,
-    ...readOnly(permissions),
-  },
-  seen: {
-    ...COMMON,
-    arity: 3,
-    syntax: '<text>',
-    arguments: [arg.string('text')],
-    summary: 'Searches the token users that recently disconnected or were rejected.',
-    complexity: 'O(N) with N the number of remembered users, at most 1,000.',
-    guards: LISTING,
-    ...readOnly(seen),
-  },
   top: {
     ...COMMON,
     arity: 2,
@@ -357,15 +263,5 @@ export const INSPECTIONS: Readonly<Record<string, CommandData>> = {
     complexity: 'O(N) with N the number of clients.',
     guards: LISTING,
     ...readOnly(usage),
-  },
-  user: {
-    ...COMMON,
-    arity: 3,
-    syntax: '<username>',
-    arguments: [arg.string('username')],
-    summary: 'Describes the tokens and the last rejected login of a token user.',
-    complexity: 'O(N) with N the number of its sessions.',
-    guards: LISTING,
-    ...readOnly(tokenUser),
   },
 }

@@ -15,6 +15,7 @@ import { FOLLOWERS } from '../diagnostics/followers.ts'
 import { INSPECTIONS } from '../diagnostics/inspect.ts'
 import { MESSAGES } from '../diagnostics/messages.ts'
 import { RULES } from '../diagnostics/rules.ts'
+import { TOKEN_USERS } from '../diagnostics/token-users.ts'
 import { SYNTAX_ERROR } from '../error-texts.ts'
 import { LISTING, PLAIN, QUERY } from '../guards/description.ts'
 import { writeBulks, writeField, writeFields } from '../replies.ts'
@@ -246,6 +247,7 @@ export const respcast: CommandData = {
     },
     ticket,
     ...INSPECTIONS,
+    ...TOKEN_USERS,
     help: helpOf('respcast', '0.1.0'),
   },
 }
