@@ -96,9 +96,10 @@ function openConnections({ client, server, user: { name }, rules }: Edit): strin
     return `off has no effect on a role. To remove its grants, run ACL SETUSER ${name} reset`
   }
   if (!rules.includes('off') && !removesPassword(rules)) return undefined
-  const connections = server.clients.ofUser(name)
-  const others = connections.size - (connections.has(client) ? 1 : 0)
-  if (others === 0 && server.control.isAlone) return undefined
+  const hasOthers = [...server.clients.ofUser(name)].some(
+    (each) => each !== client && each.authenticated,
+  )
+  if (!hasOthers && server.control.isAlone) return undefined
   return `Open connections of ${name} stay logged in. To close them, run CLIENT KILL USER ${name}`
 }
 

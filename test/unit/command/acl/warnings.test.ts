@@ -47,6 +47,7 @@ test.each([
     control,
   )
   server.connect().send('AUTH', 'backend', 'pw')
+  server.connect()
   const admin = server.connect()
   admin.send('AUTH', 'ops', 'pw')
   expect(await admin.sendAndWait(...line.split(' '))).toMatch(/^[+:]/)
