@@ -63,6 +63,42 @@ describe.each(PAGE_TRANSPORTS)('pages over %s', (transport) => {
     },
   )
 
+  test('that load during a ban get their subscriptions when it is lifted', async () => {
+    const server = await open.server({
+      directives: { presence: 'room', 'auth-failure-delay': '0' },
+    })
+    const admin = await open.tcp(server)
+    await ask(admin, 'TOKEN', 'REVOKE', 'SUB', '42', 'HARD', 'PERSIST')
+    const token = () => server.mint('42', { channels: ['*'], presence: ['room'] })
+    const options = { token, reconnect: { baseMs: 10, maxMs: 80 } }
+    const pages = connectPages(transport, server.wsUrl, options).map((client) => {
+      open.onEnd(() => client.close())
+      record(client, 'error')
+      const seen: string[] = []
+      const listen = (name) => client.subscribe(name, (message) => seen.push(message.text()))
+      const [kept, left, awaited, replaced] = ['room', 'left', 'awaited', 'again'].map(listen)
+      client.on('state', ({ status }) => void (status === 'online' && listen('again')))
+      return {
+        seen,
+        left,
+        awaited,
+        handles: [kept, client.presence('room'), left, awaited, replaced],
+      }
+    })
+    for (const { left, awaited } of pages) {
+      await expect(awaited.ready).rejects.toMatchObject({ code: 'ERR_DENIED' })
+      await left.unsubscribe()
+    }
+    await ask(admin, 'TOKEN', 'UNREVOKE', '1')
+    for (const { handles } of pages) {
+      await expect
+        .poll(() => handles.map(({ status }) => status).join())
+        .toBe('live,live,ended,ended,ended')
+    }
+    await ask(admin, 'PUBLISH', 'room', 'back')
+    for (const { seen } of pages) await expect.poll(() => seen).toEqual(['back'])
+  })
+
   test.each([
     ['a ban', 'TOKEN REVOKE SUB 42 HARD PERSIST', 'TOKEN UNREVOKE 1'],
     ['a disabled ceiling', 'ACL SETUSER jwt:42 off &* +@all', 'ACL SETUSER jwt:42 on'],

@@ -491,6 +491,10 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     for (const check of this.#waiters.splice(0)) check()
     const isHeard = this.#events.emit('state', state)
     this.#serve()
+    const { status } = this.state
+    // Only a background attempt leads from `denied` directly to `online`.
+    if (status !== 'denied')
+      for (const registry of this.#registries) registry.denialEnded(status === 'online')
     if (state.status !== 'denied') return
     const error = errorOf(state)
     // A client must not stop in silence.

@@ -91,6 +91,11 @@ export class Handle extends Target {
     )
   }
 
+  /** No promise, loop or binding would throw or retry if it ended. */
+  get isUnattended(): boolean {
+    return !this.isAwaited && !this.#parts.options.showsDenial
+  }
+
   get status(): SubscriptionStatus {
     return this.#status
   }
@@ -103,10 +108,15 @@ export class Handle extends Target {
   retry(mayAsk = true): Promise<void> {
     if (this.#status === 'denied' || this.error instanceof DeniedError) {
       this.mayAsk = mayAsk
-      this.#ready = deferred()
-      this.start()
+      this.restart()
     }
     return this.ready
+  }
+
+  /** Starts again, with a new `ready`. */
+  restart(): void {
+    this.#ready = deferred()
+    this.start()
   }
 
   override addEventListener(...args: Parameters<EventTarget['addEventListener']>): void {

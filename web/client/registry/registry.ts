@@ -57,6 +57,8 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
   readonly #printed = new Set<string>()
   /** Names that the server has ended, whose denial waits for its reason. */
   readonly #lost = new Set<Name>()
+  /** Handles that a denied login ended, with the ids of their entries. */
+  readonly #stranded = new Map<Held, string>()
   #noticeWait: ClientTimer | undefined
   /** The last `revoked` notice of this link, in case a close follows it. */
   #notice: { readonly key: string; readonly text: string } | undefined
@@ -120,9 +122,23 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
   reject(error: RespcastError): void {
     for (const entry of this.all()) {
       for (const handle of entry.handles) {
-        if (error instanceof ClosedError || !handle.wasReady) this.drop(entry, handle, error)
+        if (handle.wasReady && !(error instanceof ClosedError)) continue
+        if (error instanceof DeniedError) this.#stranded.set(handle, entry.id)
+        this.drop(entry, handle, error)
       }
     }
+  }
+
+  /**
+   * The client is no longer denied. If it recovered by itself, a page that loaded during the denial would be online but receive
+   * nothing, so its handles start again, unless the application has dealt with their end or asked for the name anew.
+   */
+  denialEnded(hasRecovered: boolean): void {
+    const unnoticed = [...this.#stranded].filter(
+      ([handle, id]) => handle.isUnattended && !this.entries.has(id),
+    )
+    this.#stranded.clear()
+    if (hasRecovered) for (const [handle] of unnoticed) handle.restart()
   }
 
   /** Groups names that can share a command. */
@@ -287,6 +303,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
   /** Ends a handle, and gives its name up if it was the last. If the connection ends first, the name ends with it. */
   protected async remove(id: string, handle: Held, error: RespcastError): Promise<void> {
     const { link } = this
+    this.#stranded.delete(handle)
     const entry = this.entries.get(id)
     if (!entry?.handles.has(handle)) return handle.end(error)
     const isLast = entry.handles.size === 1 && (isHeld(entry) || entry.isOnServer)
