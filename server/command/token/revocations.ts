@@ -11,9 +11,9 @@ import { writeFields } from '../replies.ts'
 import { fleetHits } from './hits.ts'
 
 const BAD_FILTER =
-  'ERR TOKEN REVOCATIONS accepts SUB <sub> and CHANNEL <channel>, each at most once'
+  'ERR TOKEN REVOCATIONS accepts SUB <sub>, USER <user> and CHANNEL <channel>, each at most once'
 
-/** TOKEN REVOCATIONS [SUB <sub>] [CHANNEL <channel>]. */
+/** TOKEN REVOCATIONS [SUB <sub>] [USER <user>] [CHANNEL <channel>]. */
 export function revocations(context: CommandContext, request: Request): void | Promise<Completion> {
   const { reply, server } = context
   const filter = readFilter(textsFrom(request, 2))

@@ -314,9 +314,10 @@ export const token: CommandData = {
     revocations: {
       ...COMMON,
       arity: -2,
-      syntax: '[SUB <sub>] [CHANNEL <channel>]',
+      syntax: '[SUB <sub>] [USER <user>] [CHANNEL <channel>]',
       arguments: [
         arg.string('sub', { token: 'SUB', optional: true }),
+        arg.string('user', { token: 'USER', optional: true }),
         arg.string('channel', { token: 'CHANNEL', optional: true }),
       ],
       summary: 'Lists the active revocations, oldest first.',

@@ -6,26 +6,34 @@ import { subjectNameOf, readShownName } from './user-pair.ts'
 export type RevocationFilter = (record: Revocation) => boolean
 
 /**
- * Parses `[SUB <sub>] [CHANNEL <channel>]`, in any order. A record must satisfy both.
+ * Parses `[SUB <sub>] [USER <user>] [CHANNEL <channel>]`, in any order. A record must satisfy all.
  *
  * @param words Byte strings.
  * @returns Undefined for a syntax error.
  */
 export function readFilter(words: readonly string[]): RevocationFilter | undefined {
-  const values = new Map<string, string>()
+  const tests = new Map<string, RevocationFilter>()
   for (let at = 0; at < words.length; at += 2) {
-    const name = words[at]?.toUpperCase()
+    const name = words[at]?.toUpperCase() ?? ''
     const value = words[at + 1]
-    if ((name !== 'SUB' && name !== 'CHANNEL') || value === undefined || values.has(name)) {
-      return undefined
-    }
-    values.set(name, value)
+    const testOf = OPTIONS.get(name)
+    if (testOf === undefined || value === undefined || tests.has(name)) return undefined
+    tests.set(name, testOf(value))
   }
-  const sub = values.get('SUB')
-  const channel = values.get('CHANNEL')
-  const namesSubject = sub === undefined ? () => true : subjectTest(sub)
-  return (record) =>
-    namesSubject(record) && (channel === undefined || namesChannel(record, channel))
+  const all = [...tests.values()]
+  return (record) => all.every((test) => test(record))
+}
+
+const OPTIONS = new Map<string, (value: string) => RevocationFilter>([
+  ['SUB', subjectTest],
+  ['USER', userTest],
+  ['CHANNEL', (channel) => (record) => namesChannel(record, channel)],
+])
+
+/** Also selects the records that name no subject, since they may apply to any user. */
+function userTest(name: string): RevocationFilter {
+  const namesSubject = subjectTest(name)
+  return (record) => subjectNameOf(record) === undefined || namesSubject(record)
 }
 
 /** @param name A subject, or the name of its user. */

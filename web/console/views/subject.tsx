@@ -35,7 +35,7 @@ export function SubjectView() {
   const user = route.value.parameters.get('user') ?? ''
   const subject = subjectOf(user)
   const ownId = useOwnId()
-  const revocations = useRevocations({ isOn: subject !== undefined })
+  const revocations = useRevocations({ user, isOn: subject !== undefined })
   const { value, error, loading, refresh } = useFleetResource(
     async (source) =>
       readClients(await session.fleet.ask(['RESPCAST', 'CLIENTS', 'USER', user], source)).filter(
@@ -50,7 +50,7 @@ export function SubjectView() {
   const absent = isPartial ? 'Not connected to the gateways shown.' : 'Not connected.'
   const forTokens = [
     'TOKEN EXPLAIN CLIENT id',
-    'TOKEN REVOCATIONS',
+    'TOKEN REVOCATIONS USER name',
     'TOKEN REVOKE kind target ...',
     'TOKEN UNREVOKE id',
     'RESPCAST USER name',

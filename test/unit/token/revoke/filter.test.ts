@@ -12,6 +12,7 @@ const ORDERS = [
 
 test.each([
   ['SUB 42', [1, 3]],
+  ['USER jwt:42', [1, 2, 3, 4]],
   ['CHANNEL room:9', [3, 4, 5]],
   ['CHANNEL room:[89]', [5]],
   ['channel room:9 sub 7', [5]],
@@ -25,6 +26,6 @@ test.each([
 
 test.each(['SUB', 'ROLE a', 'SUB a SUB b'])('TOKEN REVOCATIONS %s is an error', async (filter) => {
   expect(await revocable().token(`REVOCATIONS ${filter}`)).toBe(
-    '-ERR TOKEN REVOCATIONS accepts SUB <sub> and CHANNEL <channel>, each at most once\r\n',
+    '-ERR TOKEN REVOCATIONS accepts SUB <sub>, USER <user> and CHANNEL <channel>, each at most once\r\n',
   )
 })

@@ -20,15 +20,18 @@ import { Problem } from '../problem.tsx'
 const REFRESH_MS = 5_000
 const MAX_PANEL_ROWS = 50
 
-/** Polls the active revocations, newest first: all of them, or those that match a channel. */
+/** Polls the active revocations, newest first: all of them, those that match a channel, or those that may apply to a user. */
 export function useRevocations({
   channel,
+  user,
   isOn = true,
-}: { readonly channel?: Uint8Array; readonly isOn?: boolean } = {}): Resource<
-  readonly RevocationRow[]
-> {
+}: {
+  readonly channel?: Uint8Array
+  readonly user?: string
+  readonly isOn?: boolean
+} = {}): Resource<readonly RevocationRow[]> {
   const session = useSession()
-  const filter = channel ? ['CHANNEL', channel] : []
+  const filter = [...(channel ? ['CHANNEL', channel] : []), ...(user ? ['USER', user] : [])]
   return useResource(
     async (source) =>
       listOf(isOn ? await session.send(['TOKEN', 'REVOCATIONS', ...filter], source) : [])
