@@ -1,4 +1,7 @@
-import { expect, test } from 'vitest'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { Redis } from 'ioredis'
+import { expect, test, vi } from 'vitest'
 import { folderWith } from '../../support/folder.ts'
 import { freePort } from '../../support/free-port.ts'
 import { opener } from '../../support/opened.ts'
@@ -20,4 +23,17 @@ test('a server that respcast init has configured lets its first token in', async
     headers: { authorization: `Bearer ${token.trim()}` },
   })
   expect(await answer.json()).toEqual({ receivers: 0 })
+})
+
+test('ioredis connects as its backend without a warning or a denied command', async () => {
+  const cwd = folderWith()
+  await respcast(open, ['init'], { cwd }).ended
+  const server = await open.server({ directives: { aclfile: join(cwd, 'users.acl') } })
+  const warn = vi.spyOn(console, 'warn')
+  open.onEnd(() => warn.mockRestore())
+  const password = readFileSync(join(cwd, 'backend-password'), 'utf8').trim()
+  const redis = new Redis({ host: '127.0.0.1', port: server.port, username: 'backend', password })
+  open.onEnd(() => redis.disconnect())
+  expect(await redis.publish('news', 'hello')).toBe(0)
+  expect([warn.mock.calls, server.gateway.core.aclLog.denied.command]).toEqual([[], 0])
 })

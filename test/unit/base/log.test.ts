@@ -229,6 +229,7 @@ test('parts that serve peers write no line that is not sampled, but for their ow
       'upstream/topology/sentinel-link.ts',
       // Each problem with the password file once.
       'upstream/password-watch.ts',
+      'upstream/settings.ts',
       // Once.
       'broker/redis/native-subscriptions.ts',
       'broker/redis/liveness.ts',
