@@ -71,7 +71,9 @@ export default defineConfig({
       project('standalone:isolated', [], { include: ISOLATED, isolate: true }),
       BUILT_CLIENT,
 
-      project('fleet:gateways', ['fleet']),
+      // Projects start in the order of their names, and these two files take longest.
+      project('fleet:access', ['fleet/access']),
+      project('fleet:gateways', ['fleet'], { exclude: ['test/fleet/access/**'] }),
       project('fleet:conformance', ['conformance']),
 
       project('browser', ['browser'], { ...IN_CHROMIUM, ...alone(1, 2) }),

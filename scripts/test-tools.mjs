@@ -122,6 +122,7 @@ const release = [
 /** By tier, or by the project of vitest.config.ts that needs less than its tier. */
 const TOOLS = {
   fleet: [upstream, oracle],
+  'fleet:access': [upstream],
   'fleet:gateways': [upstream],
   browser: [chromium],
   release,

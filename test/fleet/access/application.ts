@@ -23,7 +23,11 @@ class Page {
   readonly #received = new Set<string>()
 
   constructor({ httpPort }: Server, token: string | (() => Promise<string>)) {
-    this.client = connect(`ws://127.0.0.1:${httpPort}/ws`, { token }, PROMPT)
+    this.client = connect(
+      `ws://127.0.0.1:${httpPort}/ws`,
+      { token, reconnect: { maxMs: 2_000 } },
+      PROMPT,
+    )
     this.client.on('error', () => {})
     const subscribe = (channel: string) =>
       this.client.subscribe(

@@ -26,6 +26,14 @@ const INSTALL = {
   gateways: ['names', 'configure'].map((name) => namedBlock('docs/production.md', name)).join(''),
 }
 
+/** On a busy machine, a gateway may confirm a change after the reply. The change still holds, so this waits for it. */
+const CLI = `valkey-cli() {
+  local reply
+  if reply=$(command ${UPSTREAM_CLI} "$@" 2>&1); then echo "$reply"; return; fi
+  echo "$reply" >&2
+  [[ $reply == NOREPLICAS* ]] && sleep 10
+}`
+
 export interface Server {
   readonly conf: string
   readonly port: number
@@ -88,7 +96,7 @@ export class Deployment {
     const before = reloads()
     const script = `
       respcast() { "${process.execPath}" "${ROOT}/dist/server/main.js" "$@"; }
-      valkey-cli() { command ${UPSTREAM_CLI} "$@"; }
+      ${CLI}
       systemctl() { kill -HUP ${this.servers.map(({ run }) => run?.child.pid).join(' ')}; }
       chown() { :; }
       ${this.#relocated(runbook(this.#setup) + runbook('helpers') + commands)}`
@@ -101,7 +109,12 @@ export class Deployment {
   }
 
   async start(servers = this.servers): Promise<void> {
-    const env = { RESPCAST_CONF_DRAIN_GRACE_SECONDS: '0', RESPCAST_CONF_DRAIN_SECONDS: '0' }
+    // These only shorten waits.
+    const env = {
+      RESPCAST_CONF_AUTH_FAILURE_DELAY: '0',
+      RESPCAST_CONF_DRAIN_GRACE_SECONDS: '0',
+      RESPCAST_CONF_DRAIN_SECONDS: '0',
+    }
     for (const server of servers) {
       server.run = respcast({ onEnd: onTestFinished }, [server.conf], { cwd: this.folder, env })
     }

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'vitest'
 import { ROOT } from '../../support/process.ts'
@@ -202,7 +202,7 @@ export const TASKS: readonly Task[] = [
       }
       const second = deployment.servers.slice(1)
       await deployment.stop(second)
-      await deployment.shell('rm /var/lib/respcast/2/token.log')
+      rmSync(join(deployment.machine, 'var/lib/respcast/2/token.log'))
       await deployment.start(second)
     },
     outcome: user('42', ''),
@@ -215,7 +215,10 @@ export const TASKS: readonly Task[] = [
       await deployment.shell(runbook('backup'))
       await deployment.stop()
       await deployment.upstream?.ask('FLUSHALL')
-      await deployment.shell(`rm -rf ./* ~/var\n${runbook('restore')}`)
+      for (const name of ['etc', 'var'])
+        rmSync(join(deployment.machine, name), { recursive: true, force: true })
+      mkdirSync(deployment.folder, { recursive: true })
+      await deployment.shell(runbook('restore'))
       await deployment.start()
     },
     outcome: { ...user('42', ''), backend: '+news:a' },
