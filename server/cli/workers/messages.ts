@@ -30,7 +30,7 @@ export type ToPrimary =
   | { readonly type: 'failed'; readonly reason: string }
   /** Answers `signal` and `drain` with the time that the worker's drain may still take. */
   | { readonly type: 'draining'; readonly restMs: number }
-  | { readonly type: 'shutdown' | 'drain' }
+  | { readonly type: 'reload' | 'shutdown' | 'drain' }
 
 /** One end of the requests between the primary and a worker. */
 export class Calls {

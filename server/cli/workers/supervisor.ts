@@ -108,6 +108,9 @@ export class Supervisor {
         // Only the worker knows its drain settings, which CONFIG SET may have changed.
         if (!this.#isHurried) this.#killAfter(index, worker, message.restMs + EXIT_MS)
         return
+      case 'reload':
+        this.reload()
+        return
       case 'shutdown':
       case 'drain':
         this.#stop(message)

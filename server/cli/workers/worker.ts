@@ -82,7 +82,8 @@ async function serveAssignment(argv: readonly string[], assignment: Assignment):
   }
   process.on('SIGTERM', (signal) => onSignal(signal, false))
   process.on('SIGINT', (signal) => onSignal(signal, false))
-  process.on('SIGHUP', reload)
+  // INFO shows a worker's pid, and a secret must not change at one worker alone.
+  process.on('SIGHUP', () => void send({ type: 'reload' }))
   process.on('message', (message: ToWorker) => {
     switch (message.type) {
       case 'signal':

@@ -190,17 +190,17 @@ describe('Workers', () => {
     expect([await resumptions(old), await resumptions(await visitWithTls(port))]).toEqual([0, 6])
   })
 
-  test('rotate a secret file on SIGHUP', async () => {
+  test('rotate a secret file on SIGHUP to the primary or to one of them', async () => {
     const group = await WorkerGroup.create(upstream.url)
     const secret = readFileSync(group.path('secret'))
     await group.start()
     const token = await tokenOf('ann')
-    for (const [content, reloads, reply] of [
-      ['b'.repeat(32), 2, /^WRONGPASS/],
-      [secret, 4, /^OK/],
+    for (const [content, reloads, reply, pid] of [
+      ['b'.repeat(32), 2, /^WRONGPASS/, group.run.child.pid],
+      [secret, 4, /^OK/, group.logged('worker started')[1].pid],
     ] as const) {
       writeFileSync(group.path('secret'), content)
-      group.run.child.kill('SIGHUP')
+      process.kill(Number(pid), 'SIGHUP')
       await waitUntil(
         'both reload',
         () => group.logged('configuration reloaded').length === reloads,
