@@ -1,8 +1,15 @@
 // Edits of users keep Redis' semantics, so some succeed without doing what they appear to do. These warnings say so.
 
+import { issuerLabel } from '../../token/revoke/revocation.ts'
 import { describeChannels } from '../../acl/describe.ts'
 import { joinSelectors } from '../../acl/rules.ts'
-import { isRoleName, isTokenUserName, type User } from '../../acl/user.ts'
+import {
+  isRoleName,
+  isTokenUserName,
+  type User,
+  hasCommand,
+  type Selector,
+} from '../../acl/user.ts'
 import { issuersOf } from '../../config/issuers.ts'
 import type { Request } from '../../resp/request.ts'
 import { textsFrom } from '../arguments.ts'
@@ -28,7 +35,7 @@ export function setUserWarnings(context: WarningContext, request: Request): stri
   }
   const edit = { ...context, user, rules: joined.rules.map((rule) => rule.toLowerCase()) }
   return [
-    ...[keptChannels, mistakenRole, keptPassword, openConnections].flatMap(
+    ...[keptChannels, keptCommands, mistakenRole, keptPassword, openConnections].flatMap(
       (check) => check(edit) ?? [],
     ),
     ...scopeWarnings(context.server, [user.name]),
@@ -62,10 +69,35 @@ export function loadWarnings({ server }: WarningContext): string[] {
   return ["The default user needs no password. To close it, add 'user default off' to the ACL file"]
 }
 
-function keptChannels({ user, rules }: Edit): string | undefined {
-  if (!rules.includes('resetchannels')) return undefined
+/** The selectors that the user had before the edit, and still has. */
+function olderSelectors({ user: { selectors }, rules }: Edit): Selector[] {
   const added = rules.filter((rule) => rule.startsWith('(')).length
-  const older = user.selectors.slice(1, Math.max(1, user.selectors.length - added))
+  return selectors.slice(1, Math.max(1, selectors.length - added))
+}
+
+function keptCommands(edit: Edit): string | undefined {
+  const { server, user, rules } = edit
+  const older = olderSelectors(edit)
+  const removals = rules.filter((rule) => rule.startsWith('-') || rule === 'nocommands')
+  if (older.length === 0 || removals.length === 0) return undefined
+  const rest = server.users.read('rest', ['+@all', ...removals])?.selectors[0]
+  const kept = [...server.table.all()].find(
+    ({ acl: { id } }) =>
+      rest &&
+      !hasCommand(rest, id) &&
+      !hasCommand(user.selectors[0], id) &&
+      older.some((selector) => hasCommand(selector, id)),
+  )
+  return (
+    kept &&
+    `Command rules do not change selectors; use clearselectors to remove them. ${user.name} can still run ${kept.name}`
+  )
+}
+
+function keptChannels(edit: Edit): string | undefined {
+  const { user, rules } = edit
+  if (!rules.includes('resetchannels')) return undefined
+  const older = olderSelectors(edit)
   const channels = older.map((selector) => describeChannels(selector)).filter((text) => text !== '')
   if (channels.length === 0) return undefined
   return `resetchannels does not change selectors; use clearselectors to remove them. ${user.name} still has ${channels.join(' ')}`
@@ -96,6 +128,9 @@ function openConnections({ client, server, user: { name }, rules }: Edit): strin
     return `off has no effect on a role. To remove its grants, run ACL SETUSER ${name} reset`
   }
   if (!rules.includes('off') && !removesPassword(rules)) return undefined
+  const issuer = issuersOf(server.config).find(({ ceiling }) => ceiling !== '' && ceiling === name)
+  if (issuer)
+    return `Open sessions under ${name} stay logged in. To close them, run CLIENT KILL JWT-ISS ${issuerLabel(issuer.alias)}`
   const hasOthers = [...server.clients.ofUser(name)].some(
     (each) => each !== client && each.authenticated,
   )
@@ -119,7 +154,7 @@ function scopeWarnings(
   }
   if (worker) {
     warnings.push(
-      `The change to ${local.join(', ')} is local to this worker (upstream-local-users). Edit the user's line, and restart`,
+      `The change to ${local.join(', ')} is local to this worker (upstream-local-users). Edit the ACL file, and run ACL LOAD`,
     )
   } else if (!control.isAlone) {
     warnings.push(
