@@ -1,3 +1,4 @@
+import { messageOf } from '../token/revoke/revocation.ts'
 import type { Identity } from '../acl/authorize.ts'
 import type { CommandCatalog } from '../acl/catalog.ts'
 import type { AclLogEvent, AclLog } from '../acl/log.ts'
@@ -453,7 +454,11 @@ export class Login {
     if (!record) return undefined
     this.#logRevoked(client, grant, record.id)
     const retryMs = revocations.retryAfterMs(record)
-    return { ...REFUSALS.revoked, retryMs, cause: closeWith(CLOSES.tokenRevoked, { retryMs }) }
+    return {
+      ...REFUSALS.revoked,
+      retryMs,
+      cause: closeWith(CLOSES.tokenRevoked, { retryMs, text: messageOf(record) }),
+    }
   }
 
   #refusalOfSubject(client: Client, grant: CompiledGrant): LoginRefusal | undefined {

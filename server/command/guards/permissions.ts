@@ -17,7 +17,7 @@ export function permissionError(
   if (denial === undefined) return undefined
   logDenial(services, client, denial)
   const text = denialText(client.identity.user, denial)
-  const cause = services.explainer.roleProblem(client, command.acl, denial)
+  const cause = services.explainer.denialCause(client, command.acl, denial)
   return cause === undefined ? text : `${text}: ${cause}`
 }
 

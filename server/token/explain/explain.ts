@@ -295,9 +295,20 @@ export class TokenExplainer {
     return { ...effectivePermissions(catalog, identity, overlay), problems }
   }
 
-  /** The missing or misspelt role that may have caused a session's denial, as a byte string for its error reply. */
-  roleProblem(client: Client, { name }: CatalogEntry, { by }: Denial): string | undefined {
+  /**
+   * What a session's error reply adds about a denial, as a byte string: a missing or misspelt role, or the MESSAGE of the revocation that
+   * denies a publish. A subscriber gets that in a push.
+   */
+  denialCause(
+    client: Client,
+    { name, channels }: CatalogEntry,
+    { by, object }: Denial,
+  ): string | undefined {
     const grant = this.#parts.grantOf(client)
+    if (grant && by === 'deny' && channels?.kind === 'publish') {
+      const message = this.#parts.revocations.channels.find(grant, object, 'publish')?.message
+      return message ? toByteString(message) : undefined
+    }
     if (grant === undefined || by !== 'user' || !CHANNEL_COMMANDS.includes(name)) return undefined
     const problem = describeRoleProblem(grant, this.#parts.findUser)
     return problem && toByteString(problem)

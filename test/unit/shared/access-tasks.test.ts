@@ -7,8 +7,8 @@ import {
   signOut,
   undo,
 } from '../../../shared/access-tasks.ts'
-import { NOW } from '../../support/tokens.ts'
-import { revocable } from '../token/revoke/support.ts'
+import { NOW, tokenFor } from '../../support/tokens.ts'
+import { closeOf, revocable } from '../token/revoke/support.ts'
 
 const ROOM = 'room:*'
 const beforeMs = NOW * 1000
@@ -70,4 +70,18 @@ test('a timed ban lists its end, and that of the older tokens', async () => {
   const listed = await token('REVOCATIONS')
   expect(listed).toContain(`hard-until\r\n:${beforeMs + 3_600_000}\r\n`)
   expect(listed).toContain(`expires\r\n:${beforeMs + 86_405_000}\r\n`)
+})
+
+test('a muted user gets the message at each publish, and a banned one at each login', async () => {
+  const { server, admin, session } = revocable()
+  const muted = await session()
+  await admin.sendAndWait(...mute('room', '42', { message: 'Calm\r\ndown' }))
+  expect(muted.send('PUBLISH', 'room', 'x')).toBe(
+    '-NOPERM No permissions to access a channel: Calm  down\r\n',
+  )
+  await admin.sendAndWait(...ban('42', { message: 'No spam' }))
+  const banned = server.connect({ transport: 'websocket', token: tokenFor({}) })
+  await banned.settled()
+  banned.read()
+  expect(closeOf(banned)).toEqual({ code: 4403, reason: 'revoked||No spam' })
 })
