@@ -158,6 +158,16 @@ export const TASKS: readonly Task[] = [
     outcome: { '42 old': '', '43 old': '', '44 old': '' },
   },
   {
+    name: 'replace leaked secrets in mid-rotation',
+    only: 'standalone',
+    run: async (deployment, application) => {
+      await deployment.shell(runbook('planned-rotation'))
+      await deployment.shell(runbook('leaked-secret'))
+      application.deploySecret()
+    },
+    outcome: { '42 old': '', '43 old': '', '44 old': '' },
+  },
+  {
     name: 'rotate the token secret',
     run: async (deployment, application) => {
       const ids = () =>
