@@ -296,8 +296,8 @@ export class TokenExplainer {
   }
 
   /**
-   * What a session's error reply adds about a denial, as a byte string: a missing or misspelt role, or the MESSAGE of the revocation that
-   * denies a publish. A subscriber gets that in a push.
+   * What a session's error reply adds about a denial, as a byte string: a missing or misspelt role, or the MESSAGE of a mute. Other
+   * revocations send theirs in a push.
    */
   denialCause(
     client: Client,
@@ -306,8 +306,9 @@ export class TokenExplainer {
   ): string | undefined {
     const grant = this.#parts.grantOf(client)
     if (grant && by === 'deny' && channels?.kind === 'publish') {
-      const message = this.#parts.revocations.channels.find(grant, object, 'publish')?.message
-      return message ? toByteString(message) : undefined
+      const { only, message } =
+        this.#parts.revocations.channels.find(grant, object, 'publish') ?? {}
+      return only && message ? toByteString(message) : undefined
     }
     if (grant === undefined || by !== 'user' || !CHANNEL_COMMANDS.includes(name)) return undefined
     const problem = describeRoleProblem(grant, this.#parts.findUser)
