@@ -280,7 +280,7 @@ export function decodeNode(id: string, number: number, text: string): NodeRecord
     digests: {
       issuers: textOf(digests['issuers']),
       acl: textOf(digests['acl']),
-      keys: textOf(digests['keys']) || undefined,
+      ...(textOf(digests['keys']) !== '' && { keys: textOf(digests['keys']) }),
     },
     parts: parts.filter((part) => isText(part, TEXT_UNITS, PART)),
     clockSkewMs: isCount(skewMs, Number.MIN_SAFE_INTEGER) ? skewMs : undefined,
