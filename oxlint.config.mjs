@@ -14,7 +14,7 @@ const WHO = 'see the layers in docs/architecture.md'
  */
 export const LAYERS = {
   base: ['node:fs', 'node:net', 'pino'],
-  storage: ['node:crypto', 'node:fs', 'node:os', 'node:path'],
+  storage: ['node:crypto', 'node:fs', 'node:os', 'node:path', 'node:zlib'],
   audit: ['node:fs', 'node:path'],
   resp: [],
   config: ['node:child_process', 'node:fs', 'node:os', 'node:path'],
@@ -23,7 +23,7 @@ export const LAYERS = {
   upstream: ['node:crypto', 'node:net', 'node:tls'],
   broker: ['node:crypto'],
   control: ['node:crypto'],
-  history: ['node:crypto', 'node:os'],
+  history: ['node:crypto', 'node:fs', 'node:os'],
   acl: ['node:crypto', 'node:fs'],
   client: [],
   token: ['jose', 'node:crypto', 'node:fs', 'node:util', 'node:zlib', 'undici'],

@@ -49,6 +49,8 @@ import { Flusher } from './delivery/flusher.ts'
 import { BlockedReads } from './history/blocked-reads.ts'
 import { Followers } from './history/followers.ts'
 import { createHistory } from './history/create.ts'
+import { SnapshotFile } from './history/snapshot/snapshot-file.ts'
+import { DirectoryLocks } from './storage/directory-locks.ts'
 import type { HistoryStore } from './history/store.ts'
 import { PublishHooks } from './hook/hooks.ts'
 import { deliveryOptions } from './pubsub/options.ts'
@@ -137,6 +139,7 @@ export class Core implements Services {
   readonly brokerStatus: BrokerStatus
   readonly control: Control
   readonly history: HistoryStore
+  readonly snapshot: SnapshotFile
   readonly followers: Followers
   readonly blockedReads: BlockedReads
   readonly hooks: PublishHooks
@@ -175,6 +178,7 @@ export class Core implements Services {
   readonly worker: WorkerLink | undefined
   /** Where its listeners are, once they are open. */
   addresses: NodeAddresses = { resp: '', http: '', admin: '' }
+  readonly #locks: DirectoryLocks
   readonly #fence: ClientFence
   readonly #openRevocations: (readOnly: boolean) => Promise<void>
 
@@ -273,12 +277,15 @@ export class Core implements Services {
 
     this.users.onChange((changes) => applyUserChanges(this.clients, changes))
     const { aclLog, sharedClock, sharedUsers, table, users } = this
+    const locks = new DirectoryLocks(clock, log)
+    this.#locks = locks
     const tokens = createTokens(
       {
         broker,
         clients,
         clock,
         config,
+        locks,
         log,
         registry,
         scheduler,
@@ -349,6 +356,8 @@ export class Core implements Services {
       control: this.control,
       line: dataLine,
     })
+    const { history } = this
+    this.snapshot = new SnapshotFile({ clock, config, history, ids: broker.memoryIds, locks, log })
     this.blockedReads = new BlockedReads(this.history)
     this.followers = new Followers({
       blockedReads: this.blockedReads,
@@ -442,12 +451,14 @@ export class Core implements Services {
   }
 
   /**
-   * Loads the state that the first client needs: revocations, and the keys of the issuers.
+   * Loads the state that the first client needs: saved history, revocations, and the keys of the issuers.
    *
    * @param options `readOnly`: nothing is written, since `dir` may be that of a running server.
    * @throws RespcastError `ERR_CONFIG` if a key file cannot be used, `ERR_DATA_DIR` if revocations cannot be kept.
    */
   async start({ readOnly = false } = {}): Promise<void> {
+    // First, so that a start that fails later saves it again.
+    if (!readOnly) await this.snapshot.load()
     await this.#openRevocations(readOnly)
     await this.authenticator.issuers.start()
     this.guard.start()
@@ -478,7 +489,9 @@ export class Core implements Services {
       this.configFile.settled(),
       this.broker.stop(),
       this.hooks.stop(),
+      this.snapshot.save(),
     ])
+    this.#locks.release()
   }
 
   /**

@@ -28,7 +28,7 @@ export interface EmbedOptions {
    * as for a standalone process (allowed origins, a password for the default user); otherwise `app.listen()` fails.
    */
   readonly directives?: Readonly<Record<string, DirectiveValue>>
-  /** Without one, only warnings about the configuration and failures of publish hooks are logged, to the application's logger. */
+  /** Without one, only warnings about the configuration, failures of publish hooks and `history-save` are logged, to the application's logger. */
   readonly log?: Logger
   /** With `port 0`: any free port instead of none. */
   readonly anyPort?: boolean
@@ -62,7 +62,10 @@ export const respcast: FastifyPluginAsync<EmbedOptions> = async (app, options) =
   checkRoutes(config, routes)
   checkHttpTls(config, app)
   const gateway = gatewayFor(app, config, options)
-  if (options.log === undefined) gateway.core.hooks.logTo(app.log)
+  if (options.log === undefined) {
+    gateway.core.hooks.logTo(app.log)
+    gateway.core.snapshot.log = app.log
+  }
   // The RESP port opens before the application can call `onPublish`.
   const endRegistration = gateway.core.hooks.beginRegistration()
   app.addHook('onReady', async () => endRegistration())

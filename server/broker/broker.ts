@@ -35,10 +35,11 @@ export interface Gap {
  * Callbacks run synchronously in the order of the upstream's stream, so a subscription made in one receives the very next message.
  */
 export abstract class Broker {
+  /** The ids of {@link publishOnce}, unless an upstream keeps them. */
+  readonly memoryIds = new MemoryIds()
   /** See {@link record}. */
   protected recorder: ((message: Message) => number) | undefined
   readonly #registry: Registry
-  readonly #ids = new MemoryIds()
 
   constructor(registry: Registry) {
     this.#registry = registry
@@ -59,7 +60,7 @@ export abstract class Broker {
     once: Once,
     done: (answer: PublishAnswer) => void,
   ): PublishAnswer | undefined {
-    return this.#ids.once(once, (later) => this.publish(message, later), done)
+    return this.memoryIds.once(once, (later) => this.publish(message, later), done)
   }
 
   /** Every server that a client may reconnect to knows the ids of {@link publishOnce}. */

@@ -154,6 +154,9 @@ jwt-secret-file ${SECRET}
 # add them to the users ${CEILING} and backend in ${USERS}.
 jwt-ceiling ${CEILING}
 
+# Keep history and publish ids across a clean restart. This writes message payloads to dir, by default the working directory.
+history-save yes
+
 # Optional: let clients resume after a reconnect, and see who is in a room.
 # history room:*
 # presence room:*

@@ -3,7 +3,7 @@ import { dirname } from 'node:path'
 import { systemClock } from '../base/clock.ts'
 import { RespcastError } from '../base/errors.ts'
 import { openLog, type Logger, type OpenLog } from '../base/log.ts'
-import { configuredFiles, statOf, type ConfiguredFile } from '../config/files.ts'
+import { configuredFiles, savesHistory, statOf, type ConfiguredFile } from '../config/files.ts'
 import { issuersOf } from '../config/issuers.ts'
 import type { Settings } from '../config/settings.ts'
 import { workerCount } from '../config/workers.ts'
@@ -31,6 +31,12 @@ export function checkWrittenFiles(settings: Settings, createsDir = false): void 
         `Set ${isInDir && !statOf(path) ? 'dir' : directive} to a path that this user can write to.`,
     )
   }
+  const code = savesHistory(settings) ? folderError(isDirPending ? dirname(dir) : dir) : undefined
+  if (code === undefined) return
+  throw new RespcastError(
+    'ERR_DATA_DIR',
+    `history-save: ${dir} cannot be written (${code}). Set dir to a directory that this user can write to.`,
+  )
 }
 
 /** Opens the log of `logfile`. @throws RespcastError Names the directive. */

@@ -40,3 +40,8 @@ export function isReadOnce(path: string): boolean {
   const stats = statOf(path)
   return stats !== undefined && !stats.isFile() && !stats.isDirectory()
 }
+
+/** Reports whether `history-save` applies. A gateway's history is in its upstream. */
+export function savesHistory(settings: Settings): boolean {
+  return settings.boolean('history-save') && settings.text('upstream') === ''
+}

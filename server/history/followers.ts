@@ -129,8 +129,8 @@ export class Followers {
     const follower = followerOf(subscriber) ?? new Follower(subscriber, this.#followerParts)
     subscriber.output.pacer = follower
     follower.remove(feed)
-    const { log, head } = this.#followerParts.store
-    const { after, epoch, forgiven } = bookmarkAt(start, log.read(channel, feed.rule), head)
+    const { store } = this.#followerParts
+    const { after, epoch, forgiven } = bookmarkAt(start, store.log.read(channel, feed.rule), store)
     follower.add({ feed, isLatest, hasTime, after, epoch, forgiven })
   }
 

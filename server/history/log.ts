@@ -1,6 +1,7 @@
 import type { Clock, Timer } from '../base/clock.ts'
 import type { Progress, Scheduler } from '../base/scheduler.ts'
 import type { HistoryRule } from '../config/history-rules.ts'
+import type { Jump } from './jumps.ts'
 import { Shares } from './shares.ts'
 import { Tail, type Recorded } from './tail.ts'
 
@@ -22,6 +23,8 @@ export class HistoryLog {
   messageCount = 0
   /** Channels that were dropped for memory. */
   evictions = 0
+  /** One for each restart that the log has been saved across. */
+  jumps: readonly Jump[] = []
   readonly #clock: Pick<Clock, 'monotonicMs'>
   readonly #maxBytes: number
   readonly #evicted: ((channel: string) => void) | undefined
@@ -56,6 +59,20 @@ export class HistoryLog {
     return tail
   }
 
+  /** All channels, the least recently written first. */
+  tails(): Tail[] {
+    return [...this.#tails.values()].sort((a, b) => a.lastNumber - b.lastNumber)
+  }
+
+  /** The floor of a rule's channels that have no tail. */
+  floorOf(rule: HistoryRule): number {
+    return this.#ruleFloors.get(rule) ?? 0
+  }
+
+  raiseFloor(rule: HistoryRule, number: number): void {
+    this.#ruleFloors.set(rule, Math.max(this.floorOf(rule), number))
+  }
+
   append(channel: string, rule: HistoryRule, message: Recorded): void {
     const tail = this.#written(channel, rule)
     this.#count(tail, -1)
@@ -77,7 +94,7 @@ export class HistoryLog {
     return length
   }
 
-  /** Adds messages from the upstream that precede those of the channel, and replaces its floor. */
+  /** Adds messages from the upstream or a snapshot that precede those of the channel, and replaces its floor. */
   prepend(channel: string, rule: HistoryRule, floor: number, messages: readonly Recorded[]): void {
     const tail = this.#written(channel, rule)
     this.#count(tail, -1)
@@ -119,7 +136,7 @@ export class HistoryLog {
   }
 
   #emptyTail(channel: string, rule: HistoryRule): Tail {
-    return new Tail(channel, rule, this.#ruleFloors.get(rule) ?? 0)
+    return new Tail(channel, rule, this.floorOf(rule))
   }
 
   /** Finds or creates a tail, and makes it the last to be evicted. */
@@ -138,8 +155,7 @@ export class HistoryLog {
       const tail = this.#shares.nextToEvict
       if (tail === undefined) return
       this.delete(tail.channel)
-      const floor = Math.max(this.#ruleFloors.get(tail.rule) ?? 0, tail.lastNumber)
-      this.#ruleFloors.set(tail.rule, floor)
+      this.raiseFloor(tail.rule, tail.lastNumber)
       this.evictions++
       this.#evicted?.(tail.channel)
     }

@@ -18,10 +18,11 @@ interface MemoryStoreParts {
   readonly scheduler: Scheduler
 }
 
-/** The history of a standalone server. Each start begins a new epoch. */
+/** The history of a standalone server. Each start begins a new epoch, unless a snapshot replaces the head and the log. */
 export class MemoryHistoryStore implements HistoryStore {
   readonly rules: HistoryRules
-  readonly log: HistoryLog
+  log: HistoryLog
+  recordedCount = 0
   readonly isAvailable = true
   readonly problems = []
   readonly receivedCount = 0
@@ -38,10 +39,6 @@ export class MemoryHistoryStore implements HistoryStore {
     this.log = new HistoryLog(clock, config.memory('history-max-memory'))
     this.head = { epoch: Math.floor(clock.wallMs()), number: 0 }
     if (this.rules.all.length > 0) broker.record((message) => this.#record(message))
-  }
-
-  get recordedCount(): number {
-    return this.head.number
   }
 
   start(): void {
@@ -92,6 +89,7 @@ export class MemoryHistoryStore implements HistoryStore {
       this.log.append(key, rule, message)
     }
     this.head = position
+    this.recordedCount++
     return followers
   }
 }

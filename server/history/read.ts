@@ -1,7 +1,8 @@
 import { comparePositions, type Position } from '../../shared/position.ts'
 import { SortedList } from '../base/sorted-list.ts'
+import { isJumpedOver } from './jumps.ts'
 import { MAX_RANGE_BYTES } from './range.ts'
-import type { FollowExtent, Start } from './store.ts'
+import type { FollowExtent, Numbering, Start } from './store.ts'
 import type { Recorded, Tail } from './tail.ts'
 
 /** What an entry counts against the size of a reply besides its payload, so that empty messages are bounded too. */
@@ -49,12 +50,12 @@ export function extentOf(start: Start, head: Position): FollowExtent {
  */
 export function readStreams(
   sources: readonly ReadSource[],
-  head: Position,
+  history: Numbering,
   { count, maxMessageBytes }: ReadLimits,
 ): readonly (readonly Recorded[])[] | ReadGap {
   const readings: Reading[] = []
   for (const [serial, { tail, start }] of sources.entries()) {
-    const index = firstIndexOf(tail, start, head)
+    const index = firstIndexOf(tail, start, history)
     if (typeof index !== 'number') return { channel: tail.channel, position: index }
     const first = tail.at(index)
     if (first && first.payload.length > maxMessageBytes) {
@@ -69,7 +70,7 @@ export function readStreams(
 }
 
 /** @returns The index of the first message after a start, or the position at which its gap ends. */
-function firstIndexOf(tail: Tail, start: Start, head: Position): number | Position {
+function firstIndexOf(tail: Tail, start: Start, { head, log }: Numbering): number | Position {
   if ('last' in start) return Math.max(0, tail.length - start.last)
   const isIssued = comparePositions(start, head) <= 0
   // Numbers continue across epochs, and a follower's resume position has the current epoch even among older messages.
@@ -78,7 +79,8 @@ function firstIndexOf(tail: Tail, start: Start, head: Position): number | Positi
     isCurrent ? message.number > start.number : comparePositions(message, start) > 0
   const after = isIssued ? tail.search(isAfter) : 0
   const isUnbroken = isCurrent || (tail.at(after) ?? head).epoch === start.epoch
-  if (isIssued && isUnbroken && tail.floor <= start.number) return after
+  const isLost = tail.floor > start.number || isJumpedOver(log.jumps, start.number)
+  if (isIssued && isUnbroken && !isLost) return after
   const aboveFloor = tail.search(({ number }) => number > tail.floor)
   const next = tail.at(Math.max(after, aboveFloor))
   return next ? { epoch: next.epoch, number: next.number - 1 } : head

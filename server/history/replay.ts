@@ -4,7 +4,8 @@ import type { Subscriber } from '../pubsub/subscriber.ts'
 import type { Feed } from './feed.ts'
 import { gapFrame, messageFrame, type FollowMode } from './frames.ts'
 import { SortedList } from '../base/sorted-list.ts'
-import type { HistoryStore, Start } from './store.ts'
+import { isJumpedOver } from './jumps.ts'
+import type { HistoryStore, Numbering, Start } from './store.ts'
 import type { Tail } from './tail.ts'
 
 /** Bytes of one step of a replay. A larger message is sent alone. */
@@ -25,9 +26,10 @@ export interface Cursor extends Bookmark, FollowMode {
   readonly feed: Feed
 }
 
-export function bookmarkAt(start: Start, tail: Tail, head: Position): Bookmark {
+export function bookmarkAt(start: Start, tail: Tail, { head, log }: Numbering): Bookmark {
   if ('epoch' in start) {
-    const epoch = start.epoch === head.epoch && start.number > head.number ? NaN : start.epoch
+    const isUnknown = start.number > head.number || isJumpedOver(log.jumps, start.number)
+    const epoch = start.epoch === head.epoch && isUnknown ? NaN : start.epoch
     return { after: start.number, epoch, forgiven: 0 }
   }
   const first = tail.at(Math.max(0, tail.length - start.last))

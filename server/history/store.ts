@@ -53,6 +53,9 @@ export interface StoreListener {
   unsent(channel: string): Iterable<FollowExtent>
 }
 
+/** The part of a store that decides whether it has issued a position. */
+export type Numbering = Pick<HistoryStore, 'head' | 'log'>
+
 /** Numbers and keeps the messages of channels that have a rule. Channels are byte strings. */
 export interface HistoryStore {
   readonly rules: HistoryRules

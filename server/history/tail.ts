@@ -47,6 +47,11 @@ export class Tail {
     return this.#messages.length - this.#start
   }
 
+  /** A copy. */
+  get messages(): Recorded[] {
+    return this.#messages.slice(this.#start) as Recorded[]
+  }
+
   get newest(): Recorded | undefined {
     return this.#messages.at(-1)
   }

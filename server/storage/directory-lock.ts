@@ -17,6 +17,8 @@ import { hostname } from 'node:os'
 import { dirname, join } from 'node:path'
 import { sleep, type Clock, type Timer } from '../base/clock.ts'
 import { RespcastError } from '../base/errors.ts'
+import { isDiskFull } from './files.ts'
+import { stampOf, type LockStamp } from './lock-stamp.ts'
 
 /** Name of a lock file, before its number. */
 const LOCK_NAME = 'respcast.lock.'
@@ -89,6 +91,7 @@ export class DirectoryLock {
   #isLost = false
   #isReleased = false
   #tookOver = false
+  #previous: LockStamp | undefined
 
   constructor(parts: LockParts) {
     this.#parts = parts
@@ -102,6 +105,18 @@ export class DirectoryLock {
   /** The holder before this one did not release it: it crashed, was suspended, or there was none. */
   get tookOver(): boolean {
     return this.#tookOver
+  }
+
+  /** The stamp of the holder before this one, if there was one. */
+  get previous(): LockStamp | undefined {
+    return this.#previous
+  }
+
+  /** The stamp of this holder. */
+  stamp(): LockStamp | undefined {
+    // Only a file that has changed shows whether its birth time is real.
+    this.#show()
+    return stampOf(this.#pathOf(this.#number), this.#number)
   }
 
   get isHeld(): boolean {
@@ -186,19 +201,21 @@ export class DirectoryLock {
    * @returns The lock that is in the way, if there is one.
    */
   #attempt(silent?: number): Found | undefined {
+    if (this.isHeld) return undefined
     try {
       for (;;) {
         const last = Math.max(0, ...this.#numbers())
         const found = last > 0 ? this.#look(last) : undefined
         if (found && found.verdict !== 'gone' && last !== silent) return found
         this.#tookOver = found?.isReleased !== true
+        this.#previous = found && stampOf(found.path, last)
         if (this.#create(last + 1)) return undefined
       }
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException
       throw new RespcastError(
         'ERR_DATA_DIR',
-        `dir: ${this.#parts.folder} cannot be locked (${code ?? String(error)}), so revocations cannot be persisted. ` +
+        `dir: ${this.#parts.folder} cannot be locked (${code ?? String(error)}), so history and revocations cannot be persisted. ` +
           'Set dir to a directory that this user can write to.',
         { cause: error },
       )
@@ -219,7 +236,7 @@ export class DirectoryLock {
       throw error
     }
     try {
-      writeSync(file, `${JSON.stringify(self(this.#parts.clock))}\n`)
+      const isSigned = this.#sign(file)
       // Others may have gone on since the files were listed, and have removed this number.
       const numbers = this.#numbers()
       if (numbers.some((other) => other > number || (isAgain && other < number))) {
@@ -230,6 +247,8 @@ export class DirectoryLock {
       for (const other of numbers) {
         if (other < number) rmSync(this.#pathOf(other), { force: true })
       }
+      // Removing the older lock has freed a block.
+      if (!isSigned) this.#sign(file)
     } catch (error) {
       rmSync(path, { force: true })
       closeSync(file)
@@ -237,6 +256,17 @@ export class DirectoryLock {
     }
     this.#hold(number, file)
     return true
+  }
+
+  /** Names the holder. @returns False on a full disk, where the empty file still locks through its heartbeat. */
+  #sign(file: number): boolean {
+    try {
+      writeSync(file, `${JSON.stringify(self(this.#parts.clock))}\n`)
+      return true
+    } catch (error) {
+      if (isDiskFull(error)) return false
+      throw error
+    }
   }
 
   #hold(number: number, file: number): void {

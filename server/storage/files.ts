@@ -43,7 +43,7 @@ type Permissions = typeof SECRET_MODE | 'kept'
  */
 export async function replaceFileLater(
   path: string,
-  content: Buffer | AsyncIterable<Buffer>,
+  content: Buffer | Iterable<Buffer> | AsyncIterable<Buffer>,
   files: Files = asyncFiles,
   permissions: Permissions = SECRET_MODE,
 ): Promise<void> {
@@ -152,4 +152,10 @@ export async function writeWhole(file: FileHandle, content: Buffer): Promise<voi
     const { bytesWritten } = await file.write(content, at, content.length - at)
     at += bytesWritten
   }
+}
+
+/** Reports whether a system error means that the disk or the user's quota is full. */
+export function isDiskFull(error: unknown): boolean {
+  const code = (error as NodeJS.ErrnoException | undefined)?.code
+  return code === 'ENOSPC' || code === 'EDQUOT'
 }

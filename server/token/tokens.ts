@@ -10,7 +10,7 @@ import type { Config } from '../config/store.ts'
 import type { SharedClock } from '../control/shared-clock.ts'
 import type { WorkerLink } from '../base/worker-link.ts'
 import { workerPath } from '../storage/worker-path.ts'
-import { DirectoryLock, foldersOf } from '../storage/directory-lock.ts'
+import type { DirectoryLocks } from '../storage/directory-locks.ts'
 import { RespcastError } from '../base/errors.ts'
 import { andThen } from '../base/eventually.ts'
 import { shown, type Logger } from '../base/log.ts'
@@ -36,6 +36,7 @@ interface TokenHost {
   readonly clock: Clock
   readonly scheduler: Scheduler
   readonly config: Config
+  readonly locks: DirectoryLocks
   readonly log: Logger
   readonly registry: Registry
   readonly table: { readonly catalog: CommandCatalog }
@@ -99,17 +100,12 @@ export function createTokens(
   })
   const path = workerPath(config.path('token-log-file'), server.worker?.index)
   const auditPath = workerPath(config.path('token-audit-file'), server.worker?.index)
-  const locks = foldersOf([path, auditPath]).map((folder) => {
-    const onWait = (holder: string): void => {
-      log.warn(
-        { folder, holder },
-        'dir is locked: waiting to see whether the server that holds the lock is still running',
-      )
-    }
-    return new DirectoryLock({ folder, clock: server.clock, onWait })
-  })
+  const locks = server.locks.of([path, auditPath])
+  // Not the same as `isHeld`, because `history-save` takes the lock too.
+  let isTaken = locks.length === 0
   const confirm = async (): Promise<void> => {
     for (const lock of locks) await lock.confirm()
+    isTaken = true
   }
   const terms = config.cached((now) => ({ issuers: issuersOf(now) }))
   const revocations = new RevocationTable({
@@ -184,15 +180,17 @@ export function createTokens(
     // A worker locks its directory even without an issuer, so that a second server on the same `dir` fails at once.
     const mustBeWritable = (authenticator.enabled || server.worker !== undefined) && !readOnly
     if (mustBeWritable) for (const lock of locks) await lock.take()
+    isTaken ||= mustBeWritable
     await openFiles(mustBeWritable, readOnly)
     if (revocations.size > 0) log.info({ revocations: revocations.size }, 'revocations loaded')
     if ((server.worker?.index ?? 0) === 0) logWarnings()
   }
   reloadIssuers(server, authenticator, sessions, {
     take: () => {
-      const missing = locks.filter(({ isHeld }) => !isHeld)
-      for (const lock of missing) lock.takeNow()
-      return missing.length > 0
+      if (isTaken) return false
+      for (const lock of locks) lock.takeNow()
+      isTaken = true
+      return true
     },
     openFiles: () => {
       opening = openFiles(true).catch((error: unknown) => {

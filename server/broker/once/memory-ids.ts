@@ -1,5 +1,5 @@
 import { UNKNOWN, type PublishAnswer } from '../answer.ts'
-import { KEY_REUSED, SAMPLED_USERS, type Once } from './once.ts'
+import { KEY_REUSED, SAMPLED_USERS, type IdLimits, type Once } from './once.ts'
 
 type Done = (answer: PublishAnswer) => void
 
@@ -11,6 +11,14 @@ interface Used {
   /** By index: the first answer, or the repeats that wait for it. */
   readonly answers: (PublishAnswer | Done[] | undefined)[]
 }
+
+/** An id as a snapshot keeps it. */
+export interface SavedId extends Pick<Once, 'user' | 'id'>, Pick<Used, 'digest' | 'endsMs'> {
+  /** By index: the receivers of a message that was published. */
+  readonly counts: readonly (number | undefined)[]
+}
+
+type NewId = Pick<Once, 'user' | 'id' | 'digest' | 'nowMs' | 'limits' | 'evicted'>
 
 /** The ids of one user, oldest first. */
 type Ids = Map<string, Used>
@@ -56,6 +64,24 @@ export class MemoryIds {
     return atOnce
   }
 
+  *saved(): Generator<SavedId> {
+    for (const [user, ids] of this.#users) {
+      for (const [id, { digest, endsMs, answers }] of ids) {
+        const counts = Array.from(answers, (one) => (typeof one === 'number' ? one : undefined))
+        yield { user, id, digest, endsMs, counts }
+      }
+    }
+  }
+
+  /** Adds saved ids, within limits that may have been lowered since. */
+  restore(saved: readonly SavedId[], limits: IdLimits, nowMs: number): void {
+    for (const { user, id, digest, endsMs, counts } of saved) {
+      const rest = { ...limits, windowMs: Math.min(limits.windowMs, endsMs - nowMs) }
+      const { answers } = this.#add({ user, id, digest, nowMs, limits: rest, evicted: 0 })
+      for (const [index, count] of counts.entries()) answers[index] = count
+    }
+  }
+
   /** A publish that certainly failed does not use up its id. */
   #settle({ user, id, index }: Once, used: Used, answer: PublishAnswer): void {
     used.answers[index] = typeof answer === 'number' || answer === UNKNOWN ? answer : undefined
@@ -64,7 +90,7 @@ export class MemoryIds {
     if (ids?.get(id) === used) this.#delete(ids, id)
   }
 
-  #add(once: Once): Used {
+  #add(once: NewId): Used {
     const { user, id, digest, nowMs, limits } = once
     // Two, so that the rotation outruns new users.
     this.#nextUser(nowMs)
@@ -103,7 +129,7 @@ export class MemoryIds {
     return ids
   }
 
-  #evict(ids: Ids, once: Once): void {
+  #evict(ids: Ids, once: NewId): void {
     const [oldest] = ids
     if (oldest === undefined) return
     if (oldest[1].endsMs > once.nowMs) once.evicted++

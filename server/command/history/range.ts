@@ -1,7 +1,7 @@
 import { formatPosition, parsePosition, type Position } from '../../../shared/position.ts'
 import { MAX_RANGE_COUNT, readRange, type RangeQuery } from '../../history/range.ts'
 import { bookmarkAt, hasGap } from '../../history/replay.ts'
-import { NEWEST } from '../../history/store.ts'
+import { NEWEST, type Numbering } from '../../history/store.ts'
 import type { Recorded, Tail } from '../../history/tail.ts'
 import type { ErrorLine, ReplyWriter } from '../../resp/reply-writer.ts'
 import type { Request } from '../../resp/request.ts'
@@ -44,9 +44,9 @@ export function range(isReversed: boolean): Handler {
     const extent = after ? { start: after, isLatest: false } : query
     const need = { channels: [channel], extents: [extent], upTo: NEWEST }
     return whenLoaded(context, need, (current) => {
-      const { log, head } = server.history
-      const tail = log.read(channel, rule)
-      const messages = after ? readAfter(after, tail, head, query) : readRange(tail, query)
+      const { history } = server
+      const tail = history.log.read(channel, rule)
+      const messages = after ? readAfter(after, tail, history, query) : readRange(tail, query)
       if (!messages || messages.some(({ payload }) => payload.length > client.maxMessageBytes)) {
         current.reply.error(GAP)
       } else writeMessages(current.reply, messages, hasTime)
@@ -58,10 +58,11 @@ export function range(isReversed: boolean): Handler {
 function readAfter(
   after: Position,
   tail: Tail,
-  head: Position,
+  history: Numbering,
   query: RangeQuery,
 ): readonly Recorded[] | undefined {
-  if (hasGap(bookmarkAt(after, tail, head), tail, head)) return undefined
+  const { head } = history
+  if (hasGap(bookmarkAt(after, tail, history), tail, head)) return undefined
   // Numbers continue across epochs, so a bound of the current epoch may stand for a message of an earlier one.
   const firstAfter = (bound: Position): Recorded | undefined =>
     tail.at(tail.search(({ number }) => number > bound.number))

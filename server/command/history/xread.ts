@@ -60,7 +60,10 @@ function answer(context: CommandContext, read: Read): void | Later<Completion> {
     tail: log.read(channel, rules[at] as HistoryRule),
     start: starts[at] as Start,
   }))
-  const result = readStreams(sources, head, { count, maxMessageBytes: client.maxMessageBytes })
+  const result = readStreams(sources, server.history, {
+    count,
+    maxMessageBytes: client.maxMessageBytes,
+  })
   if ('position' in result) return reply.error(gapLine(result))
   if (result.some(({ length }) => length > 0)) return writeStreams(reply, channels, result)
   if (client.hasEnded || server.clock.monotonicMs() >= deadlineMs) return reply.nullArray()

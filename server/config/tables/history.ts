@@ -1,5 +1,5 @@
 import { readHistoryRule } from '../history-rules.ts'
-import { AT_START, LONG_MAX, lines, memory } from '../spec.ts'
+import { AT_START, LONG_MAX, boolean, lines, memory } from '../spec.ts'
 
 export const HISTORY = {
   history: lines(
@@ -16,5 +16,10 @@ export const HISTORY = {
     '128mb',
     'Memory for all history. Above it, channels are evicted from the rule that holds the most.',
     { ...AT_START, range: [1_024, LONG_MAX] },
+  ),
+  'history-save': boolean(
+    'no',
+    'Saves kept messages and publish ids to `dir` at a clean stop, and continues from them at the next start. A gateway ignores it, because its upstream keeps both.',
+    AT_START,
   ),
 }

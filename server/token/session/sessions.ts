@@ -191,14 +191,13 @@ export class TokenSessions {
     )
   }
 
-  /** Stops all timers, closes the files of revocations after the writes that are under way, and lets their folders go. */
+  /** Stops all timers, and closes the files of revocations after the writes in flight. */
   async stop(): Promise<void> {
-    const { audit, authenticator, commandLog, filesOpened, locks } = this.#parts
+    const { audit, authenticator, commandLog, filesOpened } = this.#parts
     this.#wheel.stop()
     authenticator.issuers.stop()
     await Promise.all([filesOpened(), this.revocation.settled()])
     await Promise.all([this.revocations.close(), audit.close(), commandLog.close()])
-    for (const lock of locks) lock.release()
   }
 
   /**

@@ -1,0 +1,148 @@
+import { existsSync } from 'node:fs'
+import * as files from 'node:fs/promises'
+import type { Clock } from '../../base/clock.ts'
+import type { Logger } from '../../base/log.ts'
+import type { MemoryIds } from '../../broker/once/memory-ids.ts'
+import { idLimitsOf } from '../../broker/once/once.ts'
+import { savesHistory } from '../../config/files.ts'
+import type { Settings } from '../../config/settings.ts'
+import type { DirectoryLock } from '../../storage/directory-lock.ts'
+import type { DirectoryLocks } from '../../storage/directory-locks.ts'
+import { isDiskFull, removeLeftovers, replaceFileLater, syncFolderOf } from '../../storage/files.ts'
+import { MemoryHistoryStore } from '../memory-store.ts'
+import type { HistoryStore } from '../store.ts'
+import { decodeSnapshot, encodeSnapshot } from './format.ts'
+import { Restore } from './restore.ts'
+
+interface SnapshotParts {
+  readonly clock: Clock
+  readonly config: Settings
+  readonly history: HistoryStore
+  readonly ids: MemoryIds
+  readonly locks: DirectoryLocks
+  readonly log: Logger
+}
+
+/**
+ * Carries a standalone server's history and publish ids across a clean restart (`history-save`). The file exists only while no server
+ * runs, so a crash cannot bring back an older state.
+ */
+export class SnapshotFile {
+  /** The plugin replaces it with the application's logger. */
+  log: Pick<Logger, 'info' | 'warn' | 'error'>
+  readonly #parts: SnapshotParts
+  readonly #path: string
+  /** Set once this server owns the file. */
+  #owned: { readonly store: MemoryHistoryStore; readonly lock: DirectoryLock } | undefined
+
+  constructor(parts: SnapshotParts) {
+    this.#parts = parts
+    this.log = parts.log
+    this.#path = parts.config.inDir('history.snapshot')
+  }
+
+  /**
+   * Loads and removes the file. One that cannot be used is logged and renamed.
+   *
+   * @throws RespcastError `dir` is in use, or this user cannot write to it.
+   */
+  async load(): Promise<void> {
+    const { config, history: store, locks } = this.#parts
+    if (!savesHistory(config) || !(store instanceof MemoryHistoryStore)) {
+      // A later start must not continue from it as if this run had not happened.
+      if (existsSync(this.#path)) await this.#setAside('this server does not use history-save')
+      return
+    }
+    const [lock] = locks.of([this.#path]) as [DirectoryLock]
+    await lock.take().catch((error: unknown) => {
+      if (!isDiskFull((error as Error).cause)) throw error
+    })
+    this.#owned = { store, lock }
+    try {
+      await lock.confirm()
+      await removeLeftovers(this.#path)
+      if (existsSync(this.#path)) await this.#read(store, lock)
+      else if (lock.previous && lock.tookOver) {
+        this.log.warn(
+          'history: nothing was saved, because the last server did not stop cleanly; followers get a gap. ' +
+            'A server needs SIGTERM, and the plugin needs app.close()',
+        )
+      }
+    } catch (error) {
+      await this.#setAside((error as Error).message)
+    }
+  }
+
+  /** Writes the file. Nothing may be published from this call on. A failure is logged. */
+  async save(): Promise<void> {
+    if (this.#owned === undefined) return
+    const { store, lock } = this.#owned
+    this.#owned = undefined
+    const { clock, ids } = this.#parts
+    const { head, log, rules } = store
+    const path = this.#path
+    const monotonicMs = clock.monotonicMs()
+    const wallMs = Math.floor(clock.wallMs())
+    try {
+      await lock.confirm()
+      const stamp = lock.stamp()
+      if (stamp === undefined) throw new Error('the lock file was removed')
+      if (existsSync(path)) await this.#rename()
+      const floors = rules.all.map((rule) => ({ pattern: rule.pattern, floor: log.floorOf(rule) }))
+      const summary = { lock: stamp, wallMs, monotonicMs, head, jumps: log.jumps, rules: floors }
+      await replaceFileLater(path, encodeSnapshot(summary, log.tails(), ids.saved()))
+      this.log.info(this.#facts(monotonicMs), 'history: saved')
+    } catch (error) {
+      this.log.error(
+        { path, reason: (error as Error).message },
+        'history: cannot save the snapshot; followers get a gap after the restart',
+      )
+    }
+  }
+
+  async #read(store: MemoryHistoryStore, { previous }: DirectoryLock): Promise<void> {
+    const { clock, config, ids } = this.#parts
+    const startMs = clock.monotonicMs()
+    const maxBytes = config.memory('history-max-memory')
+    // Opening a pipe would block.
+    if (!(await files.stat(this.#path)).isFile()) throw new Error('it is not a regular file')
+    const file = await files.open(this.#path)
+    const restored = await decodeSnapshot(
+      file,
+      (summary) => new Restore(summary, { clock, maxBytes, previous, rules: store.rules }),
+    ).finally(() => file.close())
+    await files.rm(this.#path)
+    await syncFolderOf(this.#path, files)
+    store.head = restored.head
+    store.log = restored.log
+    ids.restore(restored.ids, idLimitsOf(config), clock.monotonicMs())
+    const facts = { ...this.#facts(startMs), reason: restored.doubt }
+    if (restored.doubt === undefined) this.log.info(facts, 'history: loaded')
+    else this.log.warn(facts, 'history: loaded under a new epoch; followers get a gap')
+  }
+
+  async #setAside(reason: string): Promise<void> {
+    // If this fails, the save tries again.
+    const renamedTo = await this.#rename().catch(() => undefined)
+    this.log.error(
+      { path: this.#path, reason, renamedTo },
+      'history: cannot load the snapshot; followers get a gap',
+    )
+  }
+
+  async #rename(): Promise<string> {
+    for (let suffix = Math.floor(this.#parts.clock.wallMs()); ; suffix++) {
+      const target = `${this.#path}.unused-${suffix}`
+      if (existsSync(target)) continue
+      await files.rename(this.#path, target)
+      return target
+    }
+  }
+
+  #facts(startMs: number): object {
+    const { clock, history, ids } = this.#parts
+    const { messageCount: messages, channelCount: channels } = history.log
+    const ms = Math.round(clock.monotonicMs() - startMs)
+    return { path: this.#path, messages, channels, ids: ids.size, ms }
+  }
+}
