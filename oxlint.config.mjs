@@ -51,6 +51,7 @@ export const LAYERS = {
     'ws',
   ],
   'core.ts': [],
+  'shutdown.ts': [],
   'gateway.ts': ['fastify'],
   'embed.ts': ['fastify'],
   cli: ['node:cluster', 'node:crypto', 'node:fs', 'node:http', 'node:https', 'node:path'],

@@ -432,6 +432,7 @@ export class Core implements Services {
       clients: this.clients,
       clock,
       config,
+      control: this.control,
       log,
       random,
       refuse: () => {
@@ -501,7 +502,13 @@ export class Core implements Services {
    *   `ERR_NOT_PUBLISHED` and the answer of PUBLISH.
    */
   publish(space: PublishSpace, channel: Buffer, payload: Buffer): number | Promise<number> {
-    const { broker, counters } = this
+    const { broker, counters, history, snapshot } = this
+    if (snapshot.saving && space === 'channel' && history.rules.match(channel.toString('latin1'))) {
+      // Only after the save, which an unhandled rejection would cut short.
+      return snapshot.saving.then(() => {
+        throw new RespcastError('ERR_NOT_PUBLISHED', 'the server has stopped')
+      })
+    }
     if (broker.isFull) {
       const room = new Promise<void>((resolve) => broker.whenRoom(resolve))
       return room.then(() => this.publish(space, channel, payload))

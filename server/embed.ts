@@ -1,4 +1,5 @@
 import type { FastifyInstance, FastifyPluginAsync } from 'fastify'
+import { savesHistory } from './config/files.ts'
 import { loadSources } from './config/load.ts'
 import { optionStatements, type DirectiveValue } from './config/options.ts'
 import type { Statement } from './config/parse.ts'
@@ -9,6 +10,9 @@ import { asksForWorkers } from './config/workers.ts'
 import { RespcastError } from './base/errors.ts'
 import { Gateway } from './gateway.ts'
 import { publicAddressOf, rejectPublicListener } from './http/host/listener.ts'
+import { afterCloseHooks } from './http/host/close-hooks.ts'
+import { HostRequests } from './http/host/requests.ts'
+import { beforeUnhandledSignal } from './http/host/signals.ts'
 import { respcastPlugin } from './http/plugin.ts'
 import { ROUTE_NAMES, type RespcastRoute } from './http/route-names.ts'
 import { silentLog, type Logger } from './base/log.ts'
@@ -70,8 +74,7 @@ export const respcast: FastifyPluginAsync<EmbedOptions> = async (app, options) =
   const endRegistration = gateway.core.hooks.beginRegistration()
   app.addHook('onReady', async () => endRegistration())
   await gateway.start()
-  // Before Fastify closes the server, which waits for open WebSockets and streams.
-  app.addHook('preClose', () => gateway.stop())
+  stopWith(app, gateway)
   const { core, keepAlive, tracing } = gateway
   try {
     await app.register(respcastPlugin, {
@@ -85,6 +88,31 @@ export const respcast: FastifyPluginAsync<EmbedOptions> = async (app, options) =
     await gateway.stop()
     throw error
   }
+}
+
+/** Closes the pages with the application's listener, and the rest after its requests and close hooks, which may still publish. */
+function stopWith(app: FastifyInstance, gateway: Gateway): void {
+  const requests = new HostRequests(app.server)
+  // Fastify then destroys all HTTP connections directly after `preClose`.
+  const isForced = app.initialConfig.forceCloseConnections === true
+  const hasOwnRequests = (): boolean => {
+    const clients = [...gateway.core.clients.all()]
+    return requests.count > clients.filter(({ origin }) => origin.transport === 'sse').length
+  }
+  app.addHook('preClose', async () => {
+    requests.isClosing = true
+    const closed = gateway.shutdown.closePages(() => !isForced && hasOwnRequests())
+    // Otherwise the listener waits for the pages, and later hooks can end the application's own streams meanwhile.
+    if (isForced) await closed
+  })
+  const endSignals = savesHistory(gateway.core.config)
+    ? beforeUnhandledSignal(() => gateway.stop())
+    : undefined
+  afterCloseHooks(app, async () => {
+    requests.stop()
+    await gateway.stop()
+    endSignals?.()
+  })
 }
 
 function checkRouteNames(routes: unknown): void {

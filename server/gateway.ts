@@ -1,6 +1,5 @@
 import type { FastifyInstance } from 'fastify'
 import { bindAddress, hostAndPort, isLoopback, leavesLoopback } from './base/addresses.ts'
-import { CLOSES, closeWith } from './client/close.ts'
 import { atEndOfTurn, systemClock, type Clock } from './base/clock.ts'
 import { TLS_DIRECTIVES, tlsListeners, type AuthDirective } from './config/listeners.ts'
 import { readMetricsToken } from './config/metrics-token.ts'
@@ -9,6 +8,7 @@ import type { Settings } from './config/settings.ts'
 import type { Config } from './config/store.ts'
 import { RespcastError } from './base/errors.ts'
 import { Core } from './core.ts'
+import { Shutdown } from './shutdown.ts'
 import { changeTls, tlsOptions, type ServerTls } from './transport/tls.ts'
 import { createAdminApp } from './http/admin.ts'
 import { createPublicApp } from './http/public.ts'
@@ -81,15 +81,10 @@ const SOCKET_NAMES = {
 
 const NO_SOCKETS: InheritedSockets = { resp: [], http: [], admin: [] }
 
-/** Time that clients have to read their output when the server ends, in ms. */
-const DRAIN_MS = 3_000
-
-/** Span over which reconnects of WebSockets are spread, in ms. */
-const RECONNECT_SPREAD_MS = 5_000
-
 /** The whole server: the core and its listeners, and the order in which they start and stop. */
 export class Gateway {
   readonly core: Core
+  readonly shutdown: Shutdown
   readonly #clock: Clock
   readonly #log: Logger
   readonly keepAlive: KeepAlive
@@ -131,6 +126,7 @@ export class Gateway {
       shutdown: parts.onShutdown ?? (() => void this.stop()),
       stopListening: () => this.#stopListening(),
     })
+    this.shutdown = new Shutdown(this.core)
     this.keepAlive = new KeepAlive(this.#clock, this.core.scheduler, config, Math.random)
     const { http } = this.core.counters
     this.#waiting = {
@@ -162,30 +158,18 @@ export class Gateway {
     }
   }
 
-  /**
-   * Ends at once, in good order: admits no connection, closes WebSockets with 4503, and lets clients read their output for at most
-   * three seconds. May be called again, with the same promise.
-   */
+  /** Stops without a drain, in the order of docs/architecture.md. May be called again, with the same promise. */
   stop(): Promise<void> {
     this.#stopping ??= this.#stop()
     return this.#stopping
   }
 
   async #stop(): Promise<void> {
-    const { admission, clients, drain } = this.core
+    const { admission, drain } = this.core
     drain.stop()
     admission.close()
     for (const listener of this.#listeners) listener.close()
-    const leaving = [...clients.all()]
-    for (const client of leaving) {
-      const retryMs = Math.floor(Math.random() * RECONNECT_SPREAD_MS)
-      client.close(closeWith(CLOSES.draining, { retryMs }))
-    }
-    const timer = this.#clock.after(DRAIN_MS, () => {
-      for (const client of leaving) client.output.terminate()
-    })
-    await clients.drained()
-    timer.cancel()
+    await this.shutdown.closeAll()
     await Promise.all(this.#apps.map(({ app }) => app.close()))
     await this.core.stop()
     await this.tracing?.flush().catch((error: unknown) => {

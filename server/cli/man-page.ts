@@ -39,7 +39,7 @@ export function manPage(): string {
     '.SH SIGNALS',
     '.TP',
     '.B SIGTERM, SIGINT',
-    'Drain connections, then exit. A second signal skips the drain.',
+    'Drain connections if another gateway can take them, then exit. A second signal skips the drain.',
     '.TP',
     '.B SIGHUP',
     'Reload the configuration file, keys and certificates.',

@@ -3,6 +3,7 @@ import { Gateway } from '../gateway.ts'
 import { takeInheritedSockets } from '../transport/inherited-sockets.ts'
 import type { Logger, OpenLog } from '../base/log.ts'
 import { logValueWarnings } from '../config/warnings/value-warnings.ts'
+import { savesHistory } from '../config/files.ts'
 import { workerCount } from '../config/workers.ts'
 import { announce } from './announce.ts'
 import { CLOSED_TO_BROWSERS, isClosedToBrowsers } from './browsers.ts'
@@ -57,6 +58,9 @@ async function run(
   const ended = new Promise<void>((resolve) => (end = resolve))
   const sockets = takeInheritedSockets(process.env, process.pid)
   const gateway = new Gateway({ config, log, sockets, onShutdown: () => end() })
+  // The start removes the snapshot, so a signal must not end the process before it is saved again.
+  const isSaving = savesHistory(config)
+  if (isSaving) stopOnSignals(log, gateway, end)
   const addresses = await gateway.start()
   if (isClosedToBrowsers(config)) log.warn(CLOSED_TO_BROWSERS)
   let removePidFile
@@ -66,7 +70,9 @@ async function run(
     await gateway.stop()
     throw error
   }
-  onSignals(log, gateway, end, () => {
+  if (!isSaving) stopOnSignals(log, gateway, end)
+  // A terminal that is closed does not end a server, as with Redis.
+  process.on('SIGHUP', () => {
     reopen()
     reloadConfiguration(config, log)
     void gateway.core.aclFile.reportEdits()
@@ -78,10 +84,8 @@ async function run(
   log.info('stopped')
 }
 
-function onSignals(log: Logger, { core }: Gateway, end: () => void, reload: () => void): void {
+function stopOnSignals(log: Logger, { core }: Gateway, end: () => void): void {
   const onSignal = shutdownHandler(log, core, end)
   process.on('SIGTERM', onSignal)
   process.on('SIGINT', onSignal)
-  // A terminal that is closed does not end a server, as with Redis.
-  process.on('SIGHUP', reload)
 }

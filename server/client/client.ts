@@ -159,6 +159,8 @@ export class Client implements Subscriber {
   /** Its command waits for the end of CLIENT PAUSE, the upstream, a publish hook or a message. */
   isHeld = false
   blocked: BlockedRead | undefined
+  /** The number up to which its last XREAD has read each channel. */
+  lastRead: readonly { readonly channel: string; readonly number: number }[] | undefined
   /** A publish hook is deciding about its message. */
   awaitsHook = false
   /** The peer sends nothing more. */

@@ -1,5 +1,6 @@
 import type { Clock, Timer } from '../base/clock.ts'
 import type { Settings } from '../config/settings.ts'
+import type { Control } from '../control/control.ts'
 import type { Logger } from '../base/log.ts'
 import type { Progress, Scheduler } from '../base/scheduler.ts'
 import type { Client } from './client.ts'
@@ -18,12 +19,15 @@ const PATIENCE_MS = 2_000
 /** Closes are spread already, so that clients may return within so many ms. */
 const RETURN_MS = 1_000
 
+const DIRECTIVES = ['drain-grace-seconds', 'drain-seconds'] as const
+
 /** Environment of a {@link Drain}. */
 interface DrainParts {
   readonly scheduler: Scheduler
   readonly clients: ClientTable
   readonly clock: Clock
   readonly config: Settings
+  readonly control: Pick<Control, 'isAlone' | 'nodes' | 'refusal' | 'self'>
   readonly log: Logger
   /** 0 to 1. */
   readonly random: () => number
@@ -39,7 +43,7 @@ interface DrainParts {
  */
 type DrainState = 'serving' | 'grace' | 'leaving' | 'over'
 
-/** Clients that are closed evenly over the time that there is, the oldest connection first. */
+/** Clients that are closed evenly over the time that there is, subscribers last, and otherwise the oldest connection first. */
 interface Departures {
   readonly clients: readonly Client[]
   /** So many of them have come due. */
@@ -56,7 +60,8 @@ interface Leaver {
 /**
  * The way of a server out of service, while others take its clients over (SIGTERM, RESPCAST DRAIN): a grace in which it says that
  * it goes (`drain-grace-seconds`), then a span over which clients are closed evenly (`drain-seconds`), WebSockets and RESP each. One
- * is closed when it is quiet, so that everything it has sent is answered. Administrators' WebSockets stay until the end.
+ * is closed when it is quiet, so that everything it has sent is answered. Administrators' WebSockets and backends that read stay until
+ * the end.
  */
 export class Drain {
   readonly #parts: DrainParts
@@ -100,6 +105,32 @@ export class Drain {
     return false
   }
 
+  /**
+   * Reports whether clients may have another gateway to move to. A gateway that cannot see the others assumes so.
+   *
+   * @param withWorkers The other workers of this server stop too.
+   */
+  hasSuccessor(withWorkers = false): boolean {
+    const { clock, config, control } = this.#parts
+    if (config.text('upstream') === '') return false
+    if (control.isAlone || control.refusal !== undefined) return true
+    const { self } = control
+    return control.nodes.some(
+      ({ id, name, isDraining, leaseEndsMs }) =>
+        id !== self.id &&
+        !isDraining &&
+        leaseEndsMs > clock.monotonicMs() &&
+        !(withWorkers && serverNameOf(name) === serverNameOf(self.name)),
+    )
+  }
+
+  /** Reports whether a signal drains. Without a successor that only prolongs the outage, so it has to be configured. */
+  isWanted(withWorkers = false): boolean {
+    const { config } = this.#parts
+    const isConfigured = DIRECTIVES.some((name) => config.source(name).kind !== 'default')
+    return isConfigured || this.hasSuccessor(withWorkers)
+  }
+
   /** Begins, unless it has begun. */
   begin(): void {
     if (this.#state !== 'serving') return
@@ -128,7 +159,9 @@ export class Drain {
     const { clients, clock, log, refuse } = this.#parts
     refuse()
     this.#state = 'leaving'
-    const leaving = [...clients.all()].filter(mustLeave)
+    const leaving = [...clients.all()]
+      .filter(leavesEarly)
+      .sort((a, b) => Number(a.subscriptions.any) - Number(b.subscriptions.any))
     log.info({ clients: leaving.length }, 'draining: closing clients and rejecting new connections')
     if (this.#spanMs === 0 || leaving.length === 0) {
       this.#end()
@@ -169,12 +202,14 @@ export class Drain {
     if (!client.closed && !isQuiet(client, nowMs) && nowMs - sinceMs < PATIENCE_MS) return
     this.#leavers.delete(leaver)
     if (client.closed || this.#state !== 'leaving') return
+    if (!leavesEarly(client)) return this.#endIfEmpty()
     const retryMs = Math.floor(this.#parts.random() * RETURN_MS)
     client.close(closeWith(CLOSES.draining, { retryMs }))
   }
 
   #endIfEmpty(): void {
-    if (!this.anyClient) this.#end()
+    for (const client of this.#parts.clients.all()) if (leavesEarly(client)) return
+    this.#end()
   }
 
   #end(): void {
@@ -191,10 +226,19 @@ function mustLeave({ origin }: Client): boolean {
   return origin.listener !== 'admin'
 }
 
+/** A backend that reads stays, so that it gets every message that is acknowledged during the drain. */
+function leavesEarly(client: Client): boolean {
+  const reads = client.lastRead !== undefined || (!client.isWeb && client.subscriptions.any)
+  return mustLeave(client) && !reads
+}
+
+/** A node name without the index of its worker. */
+function serverNameOf(nodeName: string): string {
+  return nodeName.replace(/\/\d+$/, '')
+}
+
 /** Reports whether everything that a client has sent is executed and answered, and nothing more seems to be on its way. */
 function isQuiet(client: Client, nowMs: number): boolean {
-  // It would wait for a message that the client can read elsewhere.
-  if (client.blocked) return true
   const { inFlight, isWaiting, lastHeardMs, queryBytes, transaction } = client
   return (
     !isWaiting &&

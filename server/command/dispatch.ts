@@ -26,7 +26,7 @@ import { Auditor, type EndAudit } from './guards/audit.ts'
 import { askHook, hookErrorInMulti, hookOf } from './guards/hook.ts'
 import { namesError } from './guards/names.ts'
 import { denialOf, permissionError } from './guards/permissions.ts'
-import { untilAnswered, untilRoom } from './guards/waits.ts'
+import { untilAnswered, untilClosed, untilRoom } from './guards/waits.ts'
 import { prepare } from './prepare.ts'
 import type { PreparedTransaction } from './prepared.ts'
 import { PublishRequest } from './pubsub/publish-request.ts'
@@ -284,7 +284,9 @@ export class Dispatcher {
     request: Request,
   ): Later<Completion> | undefined {
     const transaction = Transaction.of(client)
-    const room = untilRoom(this.#services, client, command, transaction)
+    const room =
+      untilClosed(this.#services, client, command, request) ??
+      untilRoom(this.#services, client, command, transaction)
     if (room) return this.#hold(client, command, request, room)
     const hook = command.publishes ? hookOf(this.#context, request) : undefined
     if (hook && namesError(this.#context, command, request) === undefined) {

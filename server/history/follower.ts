@@ -82,6 +82,10 @@ export class Follower implements Pacer {
     if (isDropped) this.#parts.scheduler.enqueue('replay', () => this.checkpoint())
   }
 
+  get isBehind(): boolean {
+    return this.#behind !== undefined
+  }
+
   /** Undefined while the channel is live. */
   cursorBehind(channel: string): Cursor | undefined {
     const cursor = this.#cursors.get(channel)

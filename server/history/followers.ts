@@ -144,6 +144,11 @@ export class Followers {
     return followerOf(subscriber)?.cursorBehind(channel)
   }
 
+  /** Reports whether a follower has a channel to catch up on. */
+  isBehind(subscriber: Subscriber): boolean {
+    return followerOf(subscriber)?.isBehind === true
+  }
+
   *#unsent(channel: string): IterableIterator<FollowExtent> {
     for (const subscriber of this.#registry.subscribersOf('follow', channel)) {
       const cursor = this.cursorBehind(subscriber, channel)

@@ -50,6 +50,11 @@ export class Events {
     this.#retry?.cancel()
   }
 
+  /** Settles when the events so far have been published. */
+  flush(): Promise<void> {
+    return new Promise((resolve) => this.#parts.scheduler.enqueue('events', resolve))
+  }
+
   /** The error line if a client may not publish to a channel, because backends trust it to come from the server. */
   publishError(channel: string): ErrorLine | undefined {
     if (!(this.hasMembers || this.hasOccupancy || this.hasSessions)) return undefined

@@ -55,6 +55,17 @@ export class Members implements LocalRooms {
     this.#graces.stop()
   }
 
+  /** Removes every member, in its grace period or not. */
+  clear(): void {
+    for (const room of this.#rooms.values()) {
+      for (const member of room.values()) {
+        member.subscriptions = 0
+        this.#graces.cancel(member)
+        this.#removeIfGone(member)
+      }
+    }
+  }
+
   room(name: string): ReadonlyMap<string, LocalMember> | undefined {
     return this.#rooms.get(name)
   }

@@ -61,6 +61,12 @@ export class Presence {
     this.store.start()
   }
 
+  /** Publishes the last events of a server whose sessions are closed. Members that no upstream keeps leave now, or they never would. */
+  flush(): Promise<void> {
+    if (!this.isShared) this.members.clear()
+    return this.events.flush()
+  }
+
   stop(): Promise<void> {
     this.events.stop()
     this.members.stop()

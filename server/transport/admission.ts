@@ -72,7 +72,8 @@ export class Admission {
   /** Undefined once all listeners are open. */
   #early: EarlyArrival[] | undefined = []
   #closing = false
-  #isDraining = false
+  /** The listeners that admit no more connections. */
+  readonly #closed = new Set<ClientOrigin['listener']>()
 
   constructor(server: AdmissionServer) {
     this.#server = server
@@ -92,7 +93,12 @@ export class Admission {
 
   /** Rejects all connections but administrators' WebSockets from now on. */
   drain(): void {
-    this.#isDraining = true
+    this.#closed.add('public').add('resp')
+  }
+
+  /** Rejects connections to the public HTTP listener from now on. */
+  closePublic(): void {
+    this.#closed.add('public')
   }
 
   /** Rejects all connections from now on. If the server was never open, nobody has been answered. */
@@ -182,7 +188,7 @@ export class Admission {
     listener: ClientOrigin['listener'],
   ): Rejection | undefined {
     const { clients, config, users } = this.#server
-    if (this.#closing || (this.#isDraining && listener !== 'admin')) return 'shutdown'
+    if (this.#closing || this.#closed.has(listener)) return 'shutdown'
     const isHopeless = !clients.anyLingers && this.#oldestWithoutLogin(listener) === undefined
     if (isHopeless && this.#isFull(listener)) return 'maxclients'
     const isWeb = comesByHttp(transport)

@@ -88,6 +88,7 @@ async function serveAssignment(argv: readonly string[], assignment: Assignment):
     switch (message.type) {
       case 'signal':
         onSignal(message.signal, message.isRepeated)
+        if (!core.drain.isWanted(true)) return end()
         return reportDrain()
       case 'reload':
         return reload()

@@ -2,8 +2,9 @@ import type { Client } from '../../client/client.ts'
 import type { PublishesInFlight } from '../../client/in-flight.ts'
 import type { Request } from '../../resp/request.ts'
 import type { Services } from '../context.ts'
+import { PublishRequest } from '../pubsub/publish-request.ts'
 import type { Command } from '../table.ts'
-import type { Transaction } from '../transaction.ts'
+import { Transaction } from '../transaction.ts'
 
 /**
  * Settles when there may be room for a command's output: in the broker and the flusher for a message, in the client's socket and rate
@@ -24,6 +25,21 @@ export function untilRoom(
     return roomIn(broker.isFull ? broker : flusher)
   }
   return hasLargeReply(command, transaction) ? replyRates.whenReady(client) : undefined
+}
+
+/**
+ * Holds a new message during a shutdown, until its connection closes. Redis clients resend an unanswered command, but not one that got
+ * an error. A message that its hook has seen still goes through.
+ */
+export function untilClosed(
+  { clients }: Services,
+  client: Client,
+  command: Command,
+  request: Request,
+): Promise<void> | undefined {
+  if (!clients.holdsPublishesOf?.(client) || !publishes(command, Transaction.of(client)))
+    return undefined
+  return request instanceof PublishRequest && request.verdict ? undefined : new Promise(() => {})
 }
 
 function roomIn(full: Pick<Services['flusher'], 'whenRoom'>): Promise<void> {

@@ -65,6 +65,10 @@ function answer(context: CommandContext, read: Read): void | Later<Completion> {
     maxMessageBytes: client.maxMessageBytes,
   })
   if ('position' in result) return reply.error(gapLine(result))
+  client.lastRead = channels.map((channel, at) => ({
+    channel,
+    number: (result[at]?.at(-1) ?? head).number,
+  }))
   if (result.some(({ length }) => length > 0)) return writeStreams(reply, channels, result)
   if (client.hasEnded || server.clock.monotonicMs() >= deadlineMs) return reply.nullArray()
   // Every channel is complete up to the head, which also fixes what `$` means.

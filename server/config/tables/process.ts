@@ -94,7 +94,7 @@ export const PROCESS = {
   ),
   'drain-seconds': seconds(
     30,
-    'Period after `drain-grace-seconds` over which clients are gradually disconnected, so that they move to other servers. 0 disconnects all at once.',
+    'Period after `drain-grace-seconds` over which clients are gradually disconnected, so that they move to other servers. 0 disconnects all at once. With no other gateway to move to, a signal drains only if you set one of the two.',
   ),
 }
 

@@ -30,10 +30,12 @@ interface SnapshotParts {
 export class SnapshotFile {
   /** The plugin replaces it with the application's logger. */
   log: Pick<Logger, 'info' | 'warn' | 'error'>
+  /** Set once the save has begun. It settles when that has ended. */
+  saving: Promise<void> | undefined
   readonly #parts: SnapshotParts
   readonly #path: string
   /** Set once this server owns the file. */
-  #owned: { readonly store: MemoryHistoryStore; readonly lock: DirectoryLock } | undefined
+  #lock: DirectoryLock | undefined
 
   constructor(parts: SnapshotParts) {
     this.#parts = parts
@@ -57,7 +59,7 @@ export class SnapshotFile {
     await lock.take().catch((error: unknown) => {
       if (!isDiskFull((error as Error).cause)) throw error
     })
-    this.#owned = { store, lock }
+    this.#lock = lock
     try {
       await lock.confirm()
       await removeLeftovers(this.#path)
@@ -65,7 +67,7 @@ export class SnapshotFile {
       else if (lock.previous && lock.tookOver) {
         this.log.warn(
           'history: nothing was saved, because the last server did not stop cleanly; followers get a gap. ' +
-            'A server needs SIGTERM, and the plugin needs app.close()',
+            'Stop it with SIGTERM, and in an application await app.close() before process.exit()',
         )
       }
     } catch (error) {
@@ -75,11 +77,12 @@ export class SnapshotFile {
 
   /** Writes the file. Nothing may be published from this call on. A failure is logged. */
   async save(): Promise<void> {
-    if (this.#owned === undefined) return
-    const { store, lock } = this.#owned
-    this.#owned = undefined
-    const { clock, ids } = this.#parts
-    const { head, log, rules } = store
+    if (this.#lock) await (this.saving ??= this.#write(this.#lock))
+  }
+
+  async #write(lock: DirectoryLock): Promise<void> {
+    const { clock, history, ids } = this.#parts
+    const { head, log, rules } = history
     const path = this.#path
     const monotonicMs = clock.monotonicMs()
     const wallMs = Math.floor(clock.wallMs())

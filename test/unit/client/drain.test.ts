@@ -132,6 +132,17 @@ describe('after the grace', () => {
     expect(webSockets.map((client) => client.read())).toEqual(['', message, message])
   })
 
+  test('publishers are closed before subscribers, and a subscribed backend stays', () => {
+    const { core, webSockets, tcps } = crowd(2, 2)
+    for (const [oldest] of [webSockets, tcps]) oldest?.send('SUBSCRIBE', 'a')
+    core.drain.begin()
+    const closed = () => [...webSockets, ...tcps].map(({ client }) => client.closed)
+    pass(core, 5_020)
+    expect(closed()).toEqual([false, true, false, true])
+    pass(core, 15_000)
+    expect([closed(), core.shutdowns]).toEqual([[true, true, false, true], 1])
+  })
+
   test('the server ends as soon as nobody is left', () => {
     const { core, webSockets } = crowd(3, 0)
     core.drain.begin()

@@ -168,18 +168,21 @@ describe('A blocked read', () => {
   test.each<[string, (bed: HistoryBed, client: LineClient) => unknown]>([
     ['a revocation', (bed) => bed.publisher.sendAndWait('TOKEN', 'REVOKE', 'SUB', '42')],
     ['its expiry', ({ core }) => core.clock.advance(7_200_000)],
-    ['a drain', ({ core }) => (core.set('drain-seconds', '30'), core.drain.begin())],
     ['the end of its input', (_bed, { client }) => client.connection.peerEnded()],
   ])('is closed by %s', async (_cause, end) => {
-    const { bed, client, core } = await blocked(
-      undefined,
-      TOKEN,
-      new HistoryBed({ 'drain-grace-seconds': '0' }),
-    )
+    const { bed, client, core } = await blocked(undefined, TOKEN)
     await end(bed, client)
-    if (core.drain.isDraining) core.clock.advance(15_020)
     await replyOf(client)
     expect([client.client.client.closed, core.clients.blocked.size]).toEqual([true, 0])
+  })
+
+  test('outlasts the publishers in a drain, and does not hold up its end', async () => {
+    const { bed, client, core } = await blocked(undefined, TOKEN)
+    core.drain.begin()
+    core.clock.advance(5_020)
+    core.turn.end()
+    const closed = [bed.publisher.client.closed, client.client.client.closed]
+    expect([closed, core.shutdowns]).toEqual([[true, false], 1])
   })
 
   test.each([
