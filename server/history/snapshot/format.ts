@@ -1,6 +1,6 @@
 /** The history snapshot: a line with the format version, then blocks of whole records. The first record is the summary. */
 
-import type { FileHandle } from 'node:fs/promises'
+import { open, stat, type FileHandle } from 'node:fs/promises'
 import type { Position } from '../../../shared/position.ts'
 import type { SavedId } from '../../broker/once/memory-ids.ts'
 import { BlockWriter, damaged, readBlocks, type BlockReader } from '../../storage/blocks.ts'
@@ -63,7 +63,21 @@ export function* encodeSnapshot(
 }
 
 /** Reads a whole file into the sink that `begin` returns. @throws If the file is damaged or has a newer format. */
-export async function decodeSnapshot<Sink extends SnapshotSink>(
+export async function readSnapshot<Sink extends SnapshotSink>(
+  path: string,
+  begin: (summary: Summary) => Sink,
+): Promise<Sink> {
+  // Opening a pipe would block.
+  if (!(await stat(path)).isFile()) throw new Error('it is not a regular file')
+  const file = await open(path)
+  try {
+    return await decode(file, begin)
+  } finally {
+    await file.close()
+  }
+}
+
+async function decode<Sink extends SnapshotSink>(
   file: FileHandle,
   begin: (summary: Summary) => Sink,
 ): Promise<Sink> {

@@ -11,7 +11,7 @@ import type { DirectoryLocks } from '../../storage/directory-locks.ts'
 import { isDiskFull, removeLeftovers, replaceFileLater, syncFolderOf } from '../../storage/files.ts'
 import { MemoryHistoryStore } from '../memory-store.ts'
 import type { HistoryStore } from '../store.ts'
-import { decodeSnapshot, encodeSnapshot } from './format.ts'
+import { encodeSnapshot, readSnapshot } from './format.ts'
 import { Restore } from './restore.ts'
 
 interface SnapshotParts {
@@ -107,13 +107,8 @@ export class SnapshotFile {
     const { clock, config, ids } = this.#parts
     const startMs = clock.monotonicMs()
     const maxBytes = config.memory('history-max-memory')
-    // Opening a pipe would block.
-    if (!(await files.stat(this.#path)).isFile()) throw new Error('it is not a regular file')
-    const file = await files.open(this.#path)
-    const restored = await decodeSnapshot(
-      file,
-      (summary) => new Restore(summary, { clock, maxBytes, previous, rules: store.rules }),
-    ).finally(() => file.close())
+    const parts = { clock, maxBytes, previous, rules: store.rules }
+    const restored = await readSnapshot(this.#path, (summary) => new Restore(summary, parts))
     await files.rm(this.#path)
     await syncFolderOf(this.#path, files)
     store.head = restored.head

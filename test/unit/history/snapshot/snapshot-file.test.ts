@@ -184,6 +184,21 @@ describe('a clean restart', () => {
   })
 })
 
+const FORMAT_1 = `
+  cmVzcGNhc3QtaGlzdG9yeSAxCpABAAAz9SeBygAAAHsibG9jayI6eyJudW1iZXIiOjEsImlub2RlIjoiMjI1NDgyMyIsImJp
+  cnRoIjoiMTc5ODU4MDQ1NTkwNDkwNjA0NyJ9LCJ3YWxsTXMiOjE3MDAwMDAwMDAwMDAsIm1vbm90b25pY01zIjowLCJoZWFk
+  Ijp7ImVwb2NoIjoxNzAwMDAwMDAwMDAwLCJudW1iZXIiOjJ9LCJqdW1wcyI6W10sInJ1bGVzIjpbeyJwYXR0ZXJuIjoicm9v
+  bToqIiwiZmxvb3IiOjB9XX0AAAAAAADwPwYAAAByb29tOjEAAAAAAAAAAAAAAAAAAABAAACAVv68eEIAAAAAAADwPwEAAABh
+  AAAAAAAAAAAAAAAAAACAVv68eEIAAIBW/rx4QgAAAAAAAABAAgAAAGJiAAAAAAAAAAAAAAAAAACAVv68eEIAAAAAAAAAQAcA
+  AABkZWZhdWx0AgAAAGlkGAAAAFYycTFpSVNSS25vRU92cFhkYzB1ZEl0YQAAAACATxJBAAAAAAAA8D8AAAAAAAAAAAAAAAAz
+  9SeB`
+
+test('a stored file of format 1 opens with its messages and ids', async () => {
+  const server = await start(folderWith({ [FILE]: atob(FORMAT_1) }), 1)
+  server.send('XPUBLISH', 'id', 'room:1', 'a')
+  expect(server.kept()).toEqual(['a', 'bb'])
+})
+
 describe('changed rules', () => {
   test.each([
     ['room:* count 1', ['bb'], 'gap'],
