@@ -78,6 +78,7 @@ import { RoundRobin } from './transport/round-robin.ts'
 import type { Broker, PublishAnswer } from './broker/broker.ts'
 import { addUpstreamValidators, checkUpstreamFiles } from './upstream/settings.ts'
 import { Scheduler } from './base/scheduler.ts'
+import { Startup } from './base/startup.ts'
 
 /** The environment of a core, which tests replace. */
 interface CoreParts {
@@ -122,6 +123,7 @@ export class Core implements Services {
   readonly config: Config
   readonly clock: Clock
   readonly scheduler: Scheduler
+  readonly startup: Startup
   /** For the times of tokens and revocations. */
   readonly sharedClock: SharedClock
   readonly log: Logger
@@ -190,6 +192,7 @@ export class Core implements Services {
     this.clock = clock
     const scheduler = parts.scheduler ?? new Scheduler(clock, atEndOfTurn)
     this.scheduler = scheduler
+    this.startup = new Startup(clock)
     this.log = log
     const peerLog = new PeerLog(log, clock)
     this.peerLog = peerLog
@@ -392,6 +395,7 @@ export class Core implements Services {
       control: this.control,
       counters,
       peerLog,
+      startup: this.startup,
       table,
       tokens: tokens.sessions,
       users,
@@ -471,10 +475,12 @@ export class Core implements Services {
     this.history.start()
     this.presence.start()
     this.broker.start()
+    this.startup.begin([this.brokerStatus, this.history, this.presence])
   }
 
   /** Ends all background work, after the writes that are under way. Clients are the caller's. */
   async stop(): Promise<void> {
+    this.startup.end()
     this.guard.stop()
     this.eviction.stop()
     this.gapNotices.stop()
@@ -496,19 +502,20 @@ export class Core implements Services {
   }
 
   /**
-   * Publishes from within the process, after those before it if the upstream has no room.
+   * Publishes from within the process, after those before it if the gateway is starting or the upstream has no room.
    *
    * @returns Receivers, as PUBLISH counts them; within the call on a standalone server. The promise rejects with
    *   `ERR_NOT_PUBLISHED` and the answer of PUBLISH.
    */
   publish(space: PublishSpace, channel: Buffer, payload: Buffer): number | Promise<number> {
-    const { broker, counters, history, snapshot } = this
+    const { broker, counters, history, snapshot, startup } = this
     if (snapshot.saving && space === 'channel' && history.rules.match(channel.toString('latin1'))) {
       // Only after the save, which an unhandled rejection would cut short.
       return snapshot.saving.then(() => {
         throw new RespcastError('ERR_NOT_PUBLISHED', 'the server has stopped')
       })
     }
+    if (startup.pending) return startup.pending.then(() => this.publish(space, channel, payload))
     if (broker.isFull) {
       const room = new Promise<void>((resolve) => broker.whenRoom(resolve))
       return room.then(() => this.publish(space, channel, payload))

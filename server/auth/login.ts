@@ -12,6 +12,7 @@ import type { Config } from '../config/store.ts'
 import type { Control } from '../control/control.ts'
 import { andThen, type Eventually } from '../base/eventually.ts'
 import { shown, type PeerFields, type PeerLog } from '../base/log.ts'
+import type { Startup } from '../base/startup.ts'
 import type { CompiledGrant } from '../token/grant/grants.ts'
 import { hasNoGrants, unknownRoles } from '../token/grant/role-problems.ts'
 import type { Authentication, TokenAuthenticator } from '../token/session/authenticator.ts'
@@ -161,6 +162,7 @@ interface LoginHost {
     countLoginFailure(reason: LoginFailure): void
   }
   readonly peerLog: PeerLog
+  readonly startup: Pick<Startup, 'pending'>
   readonly table: { readonly catalog: CommandCatalog }
   readonly tokens: TokenSessions
   readonly users: UserTable
@@ -388,8 +390,9 @@ export class Login {
   }
 
   #judge(client: Client, token: string): Eventually<Judgement> {
-    const { authenticator } = this.#parts
+    const { authenticator, startup } = this.#parts
     if (!authenticator.enabled) return { refusal: REFUSALS.token }
+    if (startup.pending) return startup.pending.then(() => this.#judge(client, token))
     if (this.#isCutOff()) return { refusal: REFUSALS.cutOff }
     return andThen(authenticator.authenticate(token), (result) =>
       this.#judgement(client, token, result),
@@ -438,6 +441,8 @@ export class Login {
       ? REFUSALS.cutOff
       : (this.#refusalOfRevoked(client, grant) ?? this.#refusalOfChange(client, grant))
     if (refusal) return this.#refuse(client, refusal, object)
+    // Logins that waited together were all verified before any of them counted.
+    if (this.#isCrowded(client, grant)) return this.#refuse(client, REFUSALS.crowded, object)
     this.tickets.noteLogout(client)
     const pushes = this.#parts.tokens.begin(client, grant)
     if (!client.closed) {
@@ -517,8 +522,11 @@ export class Login {
   #armDeadline(client: Client, seconds: number): void {
     if (seconds === 0) return
     client.deadline?.cancel()
+    // Its login may be held, so only a period that begins after the start counts.
+    const isStarting = this.#parts.startup.pending !== undefined
     client.deadline = this.#parts.clock.after(seconds * 1000, () => {
       if (client.authenticated) return
+      if (isStarting) return this.#armDeadline(client, seconds)
       client.close(closeWith(CLOSES.authTimeout, { text: `no login within ${seconds} s` }))
     })
   }

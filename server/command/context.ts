@@ -17,6 +17,7 @@ import type { Control } from '../control/control.ts'
 import type { Flusher } from '../delivery/flusher.ts'
 import type { Logger, PeerLog } from '../base/log.ts'
 import type { Scheduler } from '../base/scheduler.ts'
+import type { Startup } from '../base/startup.ts'
 import type { WorkerLink } from '../base/worker-link.ts'
 import type { BlockedReads } from '../history/blocked-reads.ts'
 import type { Followers } from '../history/followers.ts'
@@ -85,6 +86,7 @@ export interface Services extends Pick<ReadinessHost, 'admission' | 'authenticat
   readonly clock: Clock
   readonly sharedClock: SharedClock
   readonly scheduler: Scheduler
+  readonly startup: Pick<Startup, 'pending'>
   readonly log: Logger
   /** For lines that a peer can cause. */
   readonly peerLog: PeerLog

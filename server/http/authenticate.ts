@@ -19,7 +19,7 @@ const OBJECT = 'http'
  * @returns The failure, if it is not logged in.
  */
 export function authenticate(
-  { core, tracing }: Entrance<Pick<HttpHost, 'login'>>,
+  { core, tracing }: Entrance<Pick<HttpHost, 'login' | 'startup'>>,
   request: FastifyRequest,
   client: Client,
   options: { readonly query: boolean },
@@ -29,12 +29,16 @@ export function authenticate(
 }
 
 async function logIn(
-  core: Pick<HttpHost, 'config' | 'login'>,
+  core: Pick<HttpHost, 'config' | 'login' | 'startup'>,
   request: FastifyRequest,
   client: Client,
   options: { readonly query: boolean },
 ): Promise<Failure | undefined> {
-  const { login } = core
+  const { login, startup } = core
+  if (startup.pending) {
+    await startup.pending
+    if (client.closed) return failureOf(rejectionRefusal('maxclients'))
+  }
   const basic = basicOf(request.headers.authorization)
   const read = basic && login.read(basic.user, basic.password)
   const token = read?.kind === 'token' ? read.token : tokenOf(request, core, options)

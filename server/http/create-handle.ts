@@ -10,7 +10,7 @@ import type { Tracing } from './tracing.ts'
 
 /** `app.respcast` of a core. */
 export function handleOf(
-  core: Pick<HttpHost, 'history' | 'hooks' | 'publish'>,
+  core: Pick<HttpHost, 'history' | 'hooks' | 'publish' | 'startup'>,
   tracing: Tracing | undefined,
 ): RespcastDecorator {
   const method =
@@ -29,7 +29,7 @@ export function handleOf(
   return {
     publish: method('publish', 'channel'),
     spublish: method('spublish', 'shard'),
-    position: (channel) => positionOf(core.history, channel),
+    position: (channel) => positionOf(core, channel),
     onPublish: (pattern, hook) => {
       if (typeof pattern !== 'string' || pattern === '' || typeof hook !== 'function') {
         throw new TypeError(
@@ -41,13 +41,17 @@ export function handleOf(
   }
 }
 
-function positionOf(history: HttpHost['history'], channel: string | Uint8Array): Promise<string> {
+async function positionOf(
+  { history, startup }: Pick<HttpHost, 'history' | 'startup'>,
+  channel: string | Uint8Array,
+): Promise<string> {
+  const key = bytesOf(channel).toString('latin1')
+  if (startup.pending) await startup.pending
   return new Promise((resolve, reject) => {
     const settle = (failure: string | undefined): void => {
       if (failure === undefined) resolve(formatPosition(history.head))
       else reject(new RespcastError('ERR_NO_POSITION', failure))
     }
-    const key = bytesOf(channel).toString('latin1')
     const answer = history.rules.match(key)
       ? history.want({ channels: [], upTo: NEWEST }, settle)
       : noRuleError(key)

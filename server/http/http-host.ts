@@ -1,5 +1,6 @@
 import type { Clock } from '../base/clock.ts'
 import type { Scheduler } from '../base/scheduler.ts'
+import type { Startup } from '../base/startup.ts'
 import type { Broker } from '../broker/broker.ts'
 import type { Config } from '../config/store.ts'
 import type { HistoryStore } from '../history/store.ts'
@@ -19,6 +20,7 @@ export interface HttpHost extends ReceptionHost, EventStreamHost {
   readonly flusher: ReceptionHost['flusher']
   readonly config: Config
   readonly scheduler: Scheduler
+  readonly startup: Pick<Startup, 'pending'>
   readonly admission: Pick<Admission, 'admit' | 'closing' | 'isTooFast' | 'joined' | 'whenDue'>
   /** The clock of token expiry. */
   readonly sharedClock: Pick<Clock, 'wallMs'>

@@ -6,18 +6,25 @@ import { PublishRequest } from '../pubsub/publish-request.ts'
 import type { Command } from '../table.ts'
 import { Transaction } from '../transaction.ts'
 
+/** Health checks and the ways out do not wait for a starting gateway. */
+const WHILE_STARTING = new Set(['ping', 'info', 'quit', 'shutdown'])
+
 /**
  * Settles when there may be room for a command's output: in the broker and the flusher for a message, in the client's socket and rate
- * for a large reply. A token's message also waits until an application has added its hooks.
+ * for a large reply. A token's message also waits until an application has added its hooks, and nearly every command until the
+ * gateway has started.
  *
  * @returns Undefined if there is room now.
  */
 export function untilRoom(
-  { broker, flusher, hooks, replyRates }: Services,
+  { broker, flusher, hooks, replyRates, startup }: Services,
   client: Client,
   command: Command,
   transaction: Transaction | undefined,
 ): Promise<void> | undefined {
+  if (startup.pending && client.origin.listener !== 'admin' && !WHILE_STARTING.has(command.name)) {
+    return startup.pending
+  }
   if (hooks.registration && client.identity.token && publishes(command, transaction)) {
     return hooks.registration
   }

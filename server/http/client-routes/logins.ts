@@ -20,7 +20,7 @@ import { DISCONNECTED, failureOf, failureOfLine, type Failure, isFailure } from 
 import type { HttpHost } from '../http-host.ts'
 
 /** A listener whose requests become clients. */
-export type ClientEntrance = Entrance<ReceptionHost & Pick<HttpHost, 'sharedClock'>>
+export type ClientEntrance = Entrance<ReceptionHost & Pick<HttpHost, 'sharedClock' | 'startup'>>
 
 /** The client of a connection, as long as its requests bring the same credentials. */
 interface Lasting {
