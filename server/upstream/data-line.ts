@@ -6,6 +6,8 @@ export interface PublishRouting {
   /** In a cluster, routed channels are published at the owner of this key, so that they do not cross the bus to get there. */
   readonly key: string
   isRouted(channel: string): boolean
+  /** The message belongs in the history but might not get there, because this gateway is starting or stopping. */
+  wouldMiss(message: Message): boolean
   /** A message that has to be published directly before this one, in the same transaction. */
   noteFor(message: Message): Message | undefined
 }
@@ -15,4 +17,6 @@ export interface DataLine {
   /** Opens a connection that follows the owner of a key through failovers and slot migrations. */
   connect(key: string, user: DataLinkUser): DataLink
   route(routing: PublishRouting): void
+  /** Publishes of this gateway are in flight. */
+  readonly isPublishing: boolean
 }

@@ -111,6 +111,13 @@ export class Member {
     this.#gateway = undefined
   }
 
+  /** Stops it as `kill -9` looks to the upstream: its connections end, and its records stay. */
+  async crash(): Promise<void> {
+    await this.link.stop()
+    await this.stop()
+    await this.link.accept()
+  }
+
   async restart(options: MemberOptions = {}): Promise<this> {
     await this.stop()
     return this.start(options)

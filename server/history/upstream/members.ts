@@ -50,6 +50,11 @@ export function workingRecorders({ recorders }: SharedHistory): number {
   return recorders.filter(isWorking).length
 }
 
+/** The least number of members that claim to record but are gone. Their records outlive their connections by up to a lease. */
+export function crashedRecorders(members: readonly Member[], connected: number): number {
+  return Math.max(0, members.filter(({ state }) => state !== undefined).length - connected)
+}
+
 export function writeMember(member: Member): string {
   return Buffer.from(JSON.stringify(member)).toString('latin1')
 }

@@ -13,7 +13,7 @@ import type { RecorderState } from './members.ts'
 import type { HistoryNames } from './names.ts'
 import type { Policy } from './policy.ts'
 import { Reindexer } from './reindex.ts'
-import { BEGIN, JOIN } from './scripts.ts'
+import { BARRIER, BEGIN, JOIN } from './scripts.ts'
 import { bytesOf, Writer, type Heard } from './writer.ts'
 
 /** The longest wait for a working recorder to answer a mark. */
@@ -104,6 +104,11 @@ export class Recorder {
   /** Why it cannot join or write. */
   get problem(): string | undefined {
     return this.#writer && this.rejectedMs === undefined ? undefined : this.#link.problem
+  }
+
+  /** Calls back when it has heard everything that was published before the call, or has lost its connection. */
+  barrier(done: () => void): void {
+    this.#link.run(BARRIER, [], done)
   }
 
   stop(): void {

@@ -135,6 +135,9 @@ ${findDenied('history')}
 if #denied > 0 then return redis.error_reply('NOPERM history needs ' .. table.concat(denied, ' ')) end
 `
 
+/** The number of recorders that are connected. They ignore an empty message, and this needs no permission for PUBSUB. */
+const CONNECTED = `redis.call('SPUBLISH', state .. ':marks', '')`
+
 /** Only APPEND is rejected above `maxmemory`: the others free memory, or keep the fleet informed. */
 const ALWAYS = `#!lua flags=allow-oom${OPENING}`
 
@@ -394,7 +397,7 @@ return length
  * in effect, 8 the digest of their globs, 9 their rank or nothing, and the dissent.
  *
  * @returns Epoch, head, rules, memory, channels, evictions, ms since a recorder was alive, the records of all members, rank, and the dissent:
- *   key and vote of each entry with other rules than this gateway's.
+ *   key and vote of each entry with other rules than this gateway's. Last, at a gateway's first check-in, the number of connected recorders.
  */
 export const CHECK_IN = scriptOf(`${ALWAYS}${PERMISSIONS}${AGREEMENT}
 if not stored[1] then redis.call('HSET', state, 'format', '${FORMAT}') end
@@ -407,13 +410,14 @@ if isMixed and more[3] then
   end
   redis.call('HDEL', state, 'skipped')
 end
-return {live, head, rules, memory, redis.call('HLEN', index), tonumber(more[1]) or 0, now - (tonumber(more[2]) or 0), records, rank, dissent}
+return {live, head, rules, memory, redis.call('HLEN', index), tonumber(more[1]) or 0, now - (tonumber(more[2]) or 0), records, rank, dissent,
+  ARGV[9] == '' and ${CONNECTED} or nil}
 `)
 
 /**
  * Ends a gateway's membership, so that another takes over its recording at once. ARGV: its id.
  *
- * @returns The records of the remaining members.
+ * @returns The number of connected recorders, and the records of the remaining members.
  */
 export const CHECK_OUT = scriptOf(`${ALWAYS}
 local members, records = state .. ':members', {}
@@ -423,5 +427,10 @@ for at = 2, #all, 2 do
   local endsAt, record = string.match(all[at], '^(%d+) %x+ (.*)$')
   if endsAt and tonumber(endsAt) > now then records[#records + 1] = record end
 end
-return records
+return {${CONNECTED}, records}
+`)
+
+/** Does nothing. Its reply follows all messages that were published before it. */
+export const BARRIER = scriptOf(`#!lua flags=no-writes
+return 1
 `)

@@ -1,4 +1,5 @@
 import { hostname } from 'node:os'
+import { EVENT_PREFIX } from '../../../shared/event-channels.ts'
 import type { Position } from '../../../shared/position.ts'
 import type { RespValue } from '../../../shared/resp/types.ts'
 import type { Clock, Timer } from '../../base/clock.ts'
@@ -22,7 +23,15 @@ import { senderNote } from './codec.ts'
 import { endEpoch } from './end-epoch.ts'
 import { handOver } from './handover.ts'
 import { LinkLag } from './link-lag.ts'
-import { readMembers, shouldRecord, writeMember, type SharedHistory } from './members.ts'
+import {
+  crashedRecorders,
+  isWorking,
+  readMembers,
+  shouldRecord,
+  writeMember,
+  type Member,
+  type SharedHistory,
+} from './members.ts'
 import { historyNames, type HistoryNames } from './names.ts'
 import { Pause, stuckMs } from './pause.ts'
 import { Policy } from './policy.ts'
@@ -70,6 +79,8 @@ export class UpstreamHistoryStore implements HistoryStore {
   #storedEvictions = Infinity
   /** A gateway that has to record serves nobody before it has joined: the epoch that it finds may be about to end. */
   #hasJoined = false
+  /** Until this monotonic time, the chosen recorders may be gateways that crashed before this one started. */
+  #spareUntilMs = -Infinity
   #wasMixed = false
   /** The head at the last check-in, and the monotonic time at which it was seen to move. */
   #progress: { readonly number: number; readonly atMs: number } | undefined
@@ -105,6 +116,7 @@ export class UpstreamHistoryStore implements HistoryStore {
     line.route({
       key: names.state,
       isRouted: (channel) => this.rules.match(channel) !== undefined,
+      wouldMiss: (message) => this.#wouldMiss(message),
       noteFor: (message) => this.#noteFor(message),
     })
   }
@@ -221,6 +233,14 @@ export class UpstreamHistoryStore implements HistoryStore {
     this.#cache.listener?.paused()
   }
 
+  #wouldMiss({ space, key }: Message): boolean {
+    if (this.#hasJoined && this.#link !== undefined) return false
+    // The gateway's own events are not retried, so rejecting them would lose them for certain.
+    return (
+      space === 'channel' && !key.startsWith(EVENT_PREFIX) && this.rules.match(key) !== undefined
+    )
+  }
+
   #noteFor(message: Message): Message | undefined {
     const { space, key, sender } = message
     if (sender === undefined || space !== 'channel' || !this.rules.match(key)?.hasSender) {
@@ -291,10 +311,19 @@ export class UpstreamHistoryStore implements HistoryStore {
     }
     this.#pause.answered(this.#isRecorded())
     this.#checkNumbering(members.some(({ hasShares }) => !hasShares))
-    this.#record(shouldRecord(id, members))
+    const connected = items[10]
+    if (typeof connected === 'number' && crashedRecorders(members, connected) > 0) {
+      this.#spareUntilMs = nowMs + LEASE_MS + CHECK_IN_MS
+    }
+    this.#record(shouldRecord(id, members) || this.#isSpare(members, nowMs))
     this.#cache.see({ epoch, number })
     this.#hasJoined ||= this.#recorder?.state !== 'joining'
     this.#cache.setOpen(this.#hasJoined && control.refusal === undefined)
+  }
+
+  /** A starting gateway records although it is not chosen, unless it can rely on another to record what it acknowledges. */
+  #isSpare(members: readonly Member[], nowMs: number): boolean {
+    return nowMs < this.#spareUntilMs || !(this.#hasJoined || members.some(isWorking))
   }
 
   /** Recorders that number different messages would lose some silently, so the epoch ends while an older release may have recorded. */
@@ -331,7 +360,8 @@ export class UpstreamHistoryStore implements HistoryStore {
     this.#parts.log.info(`history: this gateway ${isWanted ? 'starts' : 'stops'} recording`)
     this.#recorder?.stop()
     this.#recorder = undefined
-    if (!isWanted) return
+    // A recorder that stops must not take this gateway for its successor.
+    if (!isWanted) return this.#parts.atEndOfTurn(() => this.#sendCheckIn())
     this.#recorder = new Recorder({
       ...this.#parts,
       names: this.#names,

@@ -47,6 +47,31 @@ describe('recorders', () => {
     await eventually(() => follower.events).toEqual(['before', 'meanwhile', 'after'])
   })
 
+  test.each(['its next run', 'a third gateway'])(
+    'hand over to %s while a crashed one is still a member',
+    async (successor) => {
+      const { fleet, members, publish, follow } = await fleetOf('a', 'b')
+      const [a, b] = members
+      const last = successor === 'a third gateway' ? await fleet.add('c', ROOMS) : a
+      const start = (await follow(b)).position
+      await a.crash()
+      if (last === a) await a.start()
+      await publish('before')
+      await b.stop()
+      await publish('after')
+      const follower = await follow(last, start)
+      await eventually(() => follower.events).toEqual(['before', 'after'])
+    },
+  )
+
+  test('record the first message after both have crashed', async () => {
+    const [a, b] = (await fleetOf('a', 'b')).members
+    await Promise.all([a.crash(), b.crash()])
+    await a.start()
+    expect(await a.ask('PUBLISH room:1 first')).toBe(1)
+    await eventually(() => a.ask('XRANGE room:1 - +')).toHaveLength(1)
+  })
+
   test('replace a writer that falls silent, and write nothing twice when it returns', async () => {
     const { members, publish, follow } = await fleetOf('a', 'b')
     const [atA, atB] = [await follow(members[0]), await follow(members[1])]

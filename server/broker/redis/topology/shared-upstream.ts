@@ -166,7 +166,7 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
 
   publish(message: Message, done: (answer: PublishAnswer) => void): PublishAnswer | undefined {
     const { space, key, payload } = message
-    const refusal = this.control?.refusal
+    const refusal = this.#refusalOf(message)
     if (refusal !== undefined) return refusal
     const note = this.#routing?.noteFor(message)
     if (note === undefined) return this.send(space, key, payload, done)
@@ -179,7 +179,7 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
     done: (answer: PublishAnswer) => void,
   ): PublishAnswer | undefined {
     if (!this.sharesIds) return super.publishOnce(message, once, done)
-    const refusal = this.control?.refusal
+    const refusal = this.#refusalOf(message)
     if (refusal !== undefined) return refusal
     const key = this.#idsKey
     const owner = this.ownerOf(key)
@@ -202,6 +202,8 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
   ): readonly PublishAnswer[] | undefined {
     const refusal = this.control?.refusal
     if (refusal !== undefined) return messages.map(() => refusal)
+    if (messages.some((one) => this.#routing?.wouldMiss(one)))
+      return messages.map(() => NOT_PUBLISHED)
     const sent: Message[] = []
     const indexes = messages.map((message) => {
       const note = this.#routing?.noteFor(message)
@@ -212,6 +214,14 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
       indexes.map((index) => answers[index] as PublishAnswer)
     const atOnce = this.sendAll(sent, (answers) => done(withoutNotes(answers)))
     return atOnce && withoutNotes(atOnce)
+  }
+
+  #refusalOf(message: Message): ErrorLine | undefined {
+    return this.control?.refusal ?? (this.#routing?.wouldMiss(message) ? NOT_PUBLISHED : undefined)
+  }
+
+  get isPublishing(): boolean {
+    return this.#traffic.inFlightBytes > 0
   }
 
   connect(key: string, user: DataLinkUser): DataLink {
