@@ -16,16 +16,16 @@ test('an application publishes from its first moment to its last, in order and r
   const app = hostApplication()
   const upstream = `redis://127.0.0.1:${fleet.upstream.port}`
   await embedIn(app, { directives: { upstream, ...RULES } })
-  const { publish, spublish, position } = app.respcast
-  app.addHook('onReady', async () => void (await publish('room:1', '3')))
+  const { respcast } = app
+  app.addHook('onReady', async () => void (await respcast.publish('room:1', '3')))
   await Promise.all([
-    position('room:1'),
-    publish('room:1', '1'),
-    spublish('shard', 'x'),
-    publish('room:1', '2'),
+    respcast.position('room:1'),
+    respcast.publish('room:1', '1'),
+    respcast.spublish('shard', 'x'),
+    respcast.publish('room:1', '2'),
     app.ready(),
   ])
-  await Promise.all([publish('room:1', '4'), app.close()])
+  await Promise.all([respcast.publish('room:1', '4'), app.close()])
   expect(await recorded(await fleet.add('a', { directives: RULES }))).toEqual(['1', '2', '3', '4'])
 })
 
@@ -58,7 +58,9 @@ test('logins and commands wait for a gateway that starts, and health checks do n
   expect(await a.problems()).not.toEqual([])
   a.link.release()
 
-  expect((await Promise.all(replies)).flat().filter((one) => /^-/.test(String(one)))).toEqual([])
+  expect((await Promise.all(replies)).flat().filter((one) => String(one).startsWith('-'))).toEqual(
+    [],
+  )
   expect((await Promise.all(requests)).map(({ status }) => status)).toEqual([200, 200, 200])
   await page.takeAccepted('jwt:42')
   await eventually(() => recorded(a)).toHaveLength(5)
