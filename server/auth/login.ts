@@ -112,6 +112,9 @@ const REFUSALS = {
   },
 } as const satisfies Record<string, LoginRefusal>
 
+/** A gateway that has never served may be ready at any moment, and has no crowd of its own to spread. */
+const STARTING = { ...REFUSALS.cutOff, cause: closeWith(CLOSES.cutOff, { retryMs: 500 }) }
+
 /** No such user, off, a role, another password, or one that may not log in by password here. */
 const WRONG_PASSWORD = 'WRONGPASS invalid username-password pair or user is disabled.'
 
@@ -188,6 +191,7 @@ export class Login {
   readonly tickets: Tickets
   readonly recentUsers: RecentUsers
   readonly #parts: LoginHost
+  #cutOff: LoginRefusal
   readonly #nobody: Identity
   /** Whoever comes over TCP, one object for all of them. */
   #stranger: Identity
@@ -195,6 +199,10 @@ export class Login {
 
   constructor(parts: LoginHost) {
     this.#parts = parts
+    this.#cutOff = this.#isCutOff() ? STARTING : REFUSALS.cutOff
+    parts.control.onFence((isFenced) => {
+      if (!isFenced) this.#cutOff = REFUSALS.cutOff
+    })
     this.#failures = new LoginFailures(parts)
     this.tickets = new Tickets(parts)
     this.recentUsers = new RecentUsers(parts.clock)
@@ -393,7 +401,7 @@ export class Login {
     const { authenticator, startup } = this.#parts
     if (!authenticator.enabled) return { refusal: REFUSALS.token }
     if (startup.pending) return startup.pending.then(() => this.#judge(client, token))
-    if (this.#isCutOff()) return { refusal: REFUSALS.cutOff }
+    if (this.#isCutOff()) return { refusal: this.#cutOff }
     return andThen(authenticator.authenticate(token), (result) =>
       this.#judgement(client, token, result),
     )
@@ -438,7 +446,7 @@ export class Login {
     }
     const { grant } = verdict
     const refusal = this.#isCutOff()
-      ? REFUSALS.cutOff
+      ? this.#cutOff
       : (this.#refusalOfRevoked(client, grant) ?? this.#refusalOfChange(client, grant))
     if (refusal) return this.#refuse(client, refusal, object)
     // Logins that waited together were all verified before any of them counted.

@@ -7,7 +7,7 @@ export interface PublishRouting {
   readonly key: string
   isRouted(channel: string): boolean
   /** The message belongs in the history but might not get there, because this gateway is starting or stopping. */
-  wouldMiss(message: Message): boolean
+  wouldMiss(message: Message, hasId?: boolean): boolean
   /** A message that has to be published directly before this one, in the same transaction. */
   noteFor(message: Message): Message | undefined
 }

@@ -106,6 +106,10 @@ export class Recorder {
     return this.#writer && this.rejectedMs === undefined ? undefined : this.#link.problem
   }
 
+  get isRejected(): boolean {
+    return this.#link.isRejected
+  }
+
   /** Calls back when it has heard everything that was published before the call, or has lost its connection. */
   barrier(done: () => void): void {
     this.#link.run(BARRIER, [], done)

@@ -116,7 +116,7 @@ export class UpstreamHistoryStore implements HistoryStore {
     line.route({
       key: names.state,
       isRouted: (channel) => this.rules.match(channel) !== undefined,
-      wouldMiss: (message) => this.#wouldMiss(message),
+      wouldMiss: (message, hasId) => this.#wouldMiss(message, hasId),
       noteFor: (message) => this.#noteFor(message),
     })
   }
@@ -233,8 +233,12 @@ export class UpstreamHistoryStore implements HistoryStore {
     this.#cache.listener?.paused()
   }
 
-  #wouldMiss({ space, key }: Message): boolean {
+  #wouldMiss({ space, key }: Message, hasId = false): boolean {
     if (this.#hasJoined && this.#link !== undefined) return false
+    // These last until an operator acts. As in a pause, plain subscribers must still get their messages.
+    const isBlocked =
+      this.#link?.isRejected || this.#recorder?.isRejected || this.#policyProblem !== undefined
+    if (isBlocked && !hasId) return false
     // The gateway's own events are not retried, so rejecting them would lose them for certain.
     return (
       space === 'channel' && !key.startsWith(EVENT_PREFIX) && this.rules.match(key) !== undefined

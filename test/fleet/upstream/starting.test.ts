@@ -66,17 +66,24 @@ test('logins and commands wait for a gateway that starts, and health checks do n
   await eventually(() => recorded(a)).toHaveLength(5)
 })
 
-test('a gateway that cannot begin to record rejects only messages for the history', async () => {
+test('a gateway that cannot begin to record rejects XPUBLISH, and still serves plain subscribers', async () => {
   const fleet = await RealFleet.start()
   await fleet.upstream.ask('HSET', '{respcast:default:data}:history', 'format', '2')
   const a = await fleet.add('a', { directives: RULES, isUnready: true })
   await eventually(() => a.ask('PUBLISH news x')).toBe(0)
   const rejected = '-TRYAGAIN not published'
-  expect(await a.ask('PUBLISH room:1 x')).toBe(rejected)
+  expect(await a.ask('PUBLISH room:1 x')).toBe(0)
   expect(await a.ask('XPUBLISH id room:1 x')).toBe(rejected)
-  expect(await a.ask('MULTI', 'PUBLISH news x', 'PUBLISH room:1 x', 'EXEC')).toEqual([
-    rejected,
-    rejected,
-  ])
+  expect(await a.ask('MULTI', 'PUBLISH news x', 'PUBLISH room:1 x', 'EXEC')).toEqual([0, 0])
   expect(await a.ask('SPUBLISH room:1 x')).toBe(0)
+})
+
+test('a gateway that takes long to start does not send pages away for seconds', async () => {
+  const a = await (await RealFleet.start()).add('a')
+  await a.stop()
+  a.link.hold('up')
+  await a.start({ isUnready: true })
+  const page = await connectWebSocket(`ws://127.0.0.1:${a.httpPort}/ws`, { token: TOKEN })
+  expect(await page.closed).toMatchObject({ reason: expect.stringContaining('|500|') })
+  a.link.release()
 })

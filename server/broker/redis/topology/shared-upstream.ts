@@ -179,7 +179,7 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
     done: (answer: PublishAnswer) => void,
   ): PublishAnswer | undefined {
     if (!this.sharesIds) return super.publishOnce(message, once, done)
-    const refusal = this.#refusalOf(message)
+    const refusal = this.#refusalOf(message, true)
     if (refusal !== undefined) return refusal
     const key = this.#idsKey
     const owner = this.ownerOf(key)
@@ -216,8 +216,11 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
     return atOnce && withoutNotes(atOnce)
   }
 
-  #refusalOf(message: Message): ErrorLine | undefined {
-    return this.control?.refusal ?? (this.#routing?.wouldMiss(message) ? NOT_PUBLISHED : undefined)
+  #refusalOf(message: Message, hasId = false): ErrorLine | undefined {
+    return (
+      this.control?.refusal ??
+      (this.#routing?.wouldMiss(message, hasId) ? NOT_PUBLISHED : undefined)
+    )
   }
 
   get isPublishing(): boolean {
