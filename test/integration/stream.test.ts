@@ -102,6 +102,24 @@ describe.each(REDIS_CLIENTS)('%s', (_, targetOf) => {
     expect(await seen.settled).toMatchObject({ chunks: ['a', 'b'], outcome: 'end' })
   })
 
+  test('continues a stream across a restart that erases the history', async () => {
+    const [{ app, port, respPort }, source] = [await start(), manualSource()]
+    const target = await targetOf({ respPort })
+    const handle = await publishStream(target, 'answer:9', source.chunks)
+    const seen = watch(readStream(pageOf(port), handle))
+    source.write('a')
+    await expect.poll(() => seen.chunks).toEqual(['a'])
+    await app.close()
+    source.write('b')
+    source.end()
+    await new Promise((resolve) => target.once('error', resolve))
+    const next = hostApplication()
+    await embedIn(next, { directives: { port: respPort, history: 'answer:*' } })
+    await handle.done
+    await next.listen({ port, host: '127.0.0.1' })
+    expect(await seen.settled).toMatchObject({ chunks: ['a', 'b'], outcome: 'end' })
+  })
+
   test.each(['xposition', 'xrevrange', 'publish'])(
     'names a missing permission for %s',
     async (command) => {
@@ -134,6 +152,14 @@ describe.each(CLIENTS)('a reader over %s', (_name, connect) => {
     const handle = await publishStream(app.respcast, 'answer:9', LONG)
     await handle.done
     expect(await watch(readStream(pageOf(port, connect), handle)).settled).toMatchObject(expected)
+  })
+
+  test('gives up on a kept frame that is too large for it', async () => {
+    const { app, port } = await start({ 'ws-max-message-out': '64kb' })
+    const handle = await publishStream(app.respcast, 'answer:9', ['x'.repeat(100_000)])
+    await handle.done
+    const stream = readStream(pageOf(port, connect), handle, { timeoutMs: Infinity })
+    expect(await watch(stream).settled).toMatchObject({ chunks: [], outcome: 'ERR_STREAM_GAP' })
   })
 
   test.each([['answer:*'], [[]]])('names a missing rule, beside the rules %j', async (history) => {

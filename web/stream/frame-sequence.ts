@@ -3,6 +3,8 @@ import type { Frame } from './frame.ts'
 
 /** Picks the frames of one stream from the messages of its channel, each once. */
 export class FrameSequence {
+  /** The channel has had a frame of another stream. */
+  isShared = false
   readonly #position: string
   #id: string | undefined
   #next = 0
@@ -24,6 +26,7 @@ export class FrameSequence {
         'Two streams started at the same position of one channel. Give each stream its own channel',
       )
     }
+    this.isShared ||= id !== this.#id
     if (id !== this.#id || seq < this.#next) return false
     if (seq > this.#next)
       throw new StreamError('ERR_STREAM_GAP', `Frame ${this.#next} of the stream was lost`)
@@ -32,10 +35,10 @@ export class FrameSequence {
   }
 
   /** The error for frames that the history does not have. */
-  lost(): StreamError {
+  lost(hasStarted = this.hasStarted): StreamError {
     const causes =
       'expired, outgrew the count or bytes of its history rule, or was lost in a restart'
-    return this.hasStarted
+    return hasStarted
       ? new StreamError('ERR_STREAM_GAP', `Part of the stream is missing: it ${causes}`)
       : new StreamError('ERR_STREAM_EXPIRED', `No stream starts at this handle: it ${causes}`)
   }

@@ -1,12 +1,3 @@
-import type {
-  MessageHandler,
-  ReplyError,
-  RespcastClient,
-  SubscribeOptions,
-  Subscription,
-} from '../client/index.ts'
-import { comparePositions } from '../client/positions.ts'
-import { entriesOf } from '../client/subscription/history.ts'
 import { ChunkQueue } from './chunk-queue.ts'
 import type { ChunkStream } from './chunk-queue.ts'
 import { missingRule, StreamError } from './error.ts'
@@ -14,20 +5,13 @@ import { FrameSequence } from './frame-sequence.ts'
 import { decodeFrame } from './frame.ts'
 import { handleOf } from './handle.ts'
 import type { StreamHandle } from './handle.ts'
+import { KeptMessages } from './kept-messages.ts'
+import type { StreamClient } from './kept-messages.ts'
 import { checkSignal } from './signal.ts'
 import { Watchdog } from './watchdog.ts'
 
 /** A longer delay makes a timer fire at once. */
 const MAX_DELAY_MS = 2 ** 31 - 1
-
-/** The result of `connect`, with any codec and channel types. */
-export interface StreamClient extends Pick<RespcastClient, 'call' | 'on' | 'state'> {
-  subscribe(
-    channel: string,
-    handler: MessageHandler<unknown>,
-    options: SubscribeOptions,
-  ): Subscription<unknown>
-}
 
 /** Options of {@link readStream}. */
 export interface ReadStreamOptions {
@@ -59,29 +43,42 @@ export function readStream<Chunk = unknown>(
   const { channel, position } = handleOf(handle)
   const sequence = new FrameSequence(position)
   const reading = new AbortController()
+  /** No frame has followed the last gap, so that may have taken the last ones. */
+  let mayLackEnd = false
+  /** A reader that begins with a gap gets no chunk until the replay shows that the stream is intact. */
+  let held: (readonly Chunk[])[] | undefined
   const watchdog = new Watchdog({
     timeoutMs: delayOf('timeoutMs', timeoutMs),
     offlineMs: delayOf('offlineMs', offlineMs),
-    isCurrent: () => isCurrent(client, subscription),
+    isCurrent: () => messages.isCurrent(),
     expired(cause) {
       if (cause === 'offline')
         end(new StreamError('ERR_STREAM_OFFLINE', 'The server of the stream cannot be reached'))
-      else if (!sequence.hasStarted) end(sequence.lost())
+      else if (!sequence.hasStarted || mayLackEnd) end(sequence.lost())
       else end(new StreamError('ERR_STREAM_TIMEOUT', `The producer was silent for ${timeoutMs} ms`))
     },
   })
 
   function end(error?: Error): void {
-    queue.end(error)
+    const isExpired = held && error instanceof StreamError && error.code === 'ERR_STREAM_GAP'
+    if (!isExpired) release()
+    queue.end(isExpired ? sequence.lost(false) : error)
     reading.abort()
+  }
+
+  function release(): void {
+    if (held) queue.push(held.flat())
+    held = undefined
   }
 
   function receive(text: string): void {
     try {
       const frame = decodeFrame(text)
       if (!sequence.accept(frame)) return
+      mayLackEnd = false
       watchdog.reset()
-      queue.push((frame.chunks ?? []) as readonly Chunk[])
+      const target = held ?? queue
+      target.push((frame.chunks ?? []) as readonly Chunk[])
       if (frame.error !== undefined)
         end(
           new StreamError(frame.aborted ? 'ERR_STREAM_ABORTED' : 'ERR_STREAM_FAILED', frame.error),
@@ -99,7 +96,10 @@ export function readStream<Chunk = unknown>(
     if (state.status === 'denied') end(denied(state.cause.text || state.cause.name))
   }
 
-  const removeListener = client.on('state', checkClient)
+  const removeListener = client.on('state', ({ status }) => {
+    if (status === 'online') watchdog.connected()
+    checkClient()
+  })
   watchdog.reset()
   reading.signal.addEventListener('abort', () => {
     removeListener()
@@ -107,33 +107,21 @@ export function readStream<Chunk = unknown>(
   })
   const queue = new ChunkQueue<Chunk>(signal, () => reading.abort())
   checkClient()
-  const subscription = client.subscribe(channel, (message) => receive(message.text()), {
-    codec: 'bytes',
-    from: position,
-    signal: reading.signal,
-    on: {
-      gap: () => end(sequence.lost()),
-      denied: ({ code, message }) =>
-        end(code === 'NOHISTORY' ? missingRule(channel) : denied(`${channel}: ${message}`)),
+  const messages = new KeptMessages(client, { channel, position }, reading.signal, {
+    message: receive,
+    gap() {
+      if (!sequence.hasStarted) held = []
     },
+    replayed(isTruncated) {
+      if (!sequence.hasStarted || (isTruncated && !sequence.isShared)) return end(sequence.lost())
+      mayLackEnd = true
+      release()
+    },
+    unreadable: () => end(sequence.lost()),
+    denied: (code, message) =>
+      end(code === 'NOHISTORY' ? missingRule(channel) : denied(`${channel}: ${message}`)),
   })
   return queue.stream
-}
-
-/** Reports whether the server confirms that a subscription has the newest message. A live status alone may hide a dead link. */
-async function isCurrent(
-  client: StreamClient,
-  subscription: Subscription<unknown>,
-): Promise<boolean> {
-  if (subscription.status !== 'live') return false
-  try {
-    const reply = await client.call('XREVRANGE', subscription.name, '+', '-', 'COUNT', '1')
-    const [newest] = entriesOf(new Uint8Array(), reply)
-    return !newest || comparePositions(newest.position, subscription.position ?? '0') <= 0
-  } catch (error) {
-    // A permanent error, as for a role without XREVRANGE, still shows that the server is there.
-    return (error as Partial<ReplyError>).isTemporary === false
-  }
 }
 
 function denied(reason: string): StreamError {

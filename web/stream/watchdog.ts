@@ -1,4 +1,6 @@
 const RECHECK_MS = 1000
+/** After a restart of the server, the producer may be back this much later than the reader. */
+const RETURN_MS = 5000
 
 /** The limits and callbacks of a {@link Watchdog}. */
 export interface WatchdogParts {
@@ -14,6 +16,9 @@ export class Watchdog {
   readonly #parts: WatchdogParts
   #check: ReturnType<typeof setTimeout> | undefined
   #deadline: ReturnType<typeof setTimeout> | undefined
+  #connectedMs = -Infinity
+  /** Once for each frame, so that an unstable connection cannot hide a silent producer. */
+  #mayExtend = true
 
   constructor(parts: WatchdogParts) {
     this.#parts = parts
@@ -22,7 +27,13 @@ export class Watchdog {
   /** Starts the wait over. */
   reset(): void {
     this.stop()
+    this.#mayExtend = true
     this.#checkIn(this.#parts.timeoutMs)
+  }
+
+  /** The reader has a new connection. */
+  connected(): void {
+    this.#connectedMs = performance.now()
   }
 
   stop(): void {
@@ -38,10 +49,19 @@ export class Watchdog {
       this.#deadline ??= setTimeout(() => parts.expired('offline'), parts.offlineMs)
       void parts.isCurrent().then((isCurrent) => {
         if (check !== this.#check) return
-        if (isCurrent) parts.expired('silent')
+        if (isCurrent) this.#silent()
         else this.#checkIn(RECHECK_MS)
       })
     }, delayMs)
     this.#check = check
+  }
+
+  #silent(): void {
+    const leftMs =
+      this.#connectedMs + Math.min(RETURN_MS, this.#parts.timeoutMs) - performance.now()
+    if (leftMs <= 0 || !this.#mayExtend) return this.#parts.expired('silent')
+    this.stop()
+    this.#mayExtend = false
+    this.#checkIn(leftMs)
   }
 }

@@ -85,6 +85,48 @@ test('times out 15 s after its last frame, whatever another stream sends', async
   expect(seen).toMatchObject({ chunks: ['a', 'b'], outcome: 'ERR_STREAM_TIMEOUT' })
 })
 
+test('silence is a timeout again once a frame has followed a gap', async () => {
+  const { server, client, handle, send } = started()
+  const seen = watch(readStream(client, handle))
+  await pass(0)
+  server.closeAll()
+  send({ id: 'y', seq: 1 })
+  server.trim('answer:9')
+  await pass(5000)
+  send({ seq: 1, chunks: ['c'] })
+  await pass(15_000)
+  expect(seen).toMatchObject({ chunks: ['a', 'b', 'c'], outcome: 'ERR_STREAM_TIMEOUT' })
+})
+
+test.each([
+  [4900, 'end'],
+  [6000, 'ERR_STREAM_TIMEOUT'],
+])('a producer that is back %i ms after its reader leads to %s', async (ms, outcome) => {
+  const { server, client, handle, send } = started()
+  const seen = watch(readStream(client, handle))
+  await pass(4000)
+  server.stop()
+  await pass(10_000)
+  server.start()
+  client.retry()
+  await pass(ms)
+  send({ seq: 1, end: true })
+  await pass(0)
+  expect(seen.outcome).toBe(outcome)
+})
+
+test('repeated reconnects do not hide a silent producer', async () => {
+  const { server, client, handle } = started()
+  const seen = watch(readStream(client, handle))
+  for (let count = 0; count < 11; count++) {
+    await pass(2000)
+    server.closeAll()
+    await pass(0)
+    client.retry()
+  }
+  expect(seen.outcome).toBe('ERR_STREAM_TIMEOUT')
+})
+
 test.each([
   ['a quiet source', () => {}],
   ['an outage', (server) => server.stop()],
