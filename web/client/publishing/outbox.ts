@@ -52,6 +52,8 @@ export class Outbox {
   #user: string | undefined
   /** The link whose server was asked for its window. */
   #probed: Link | undefined
+  /** The link of the last command. */
+  #used: Link | undefined
   #flight: Flight | undefined
   /** Failures in a row, also of earlier messages. */
   #failures = 0
@@ -124,6 +126,8 @@ export class Outbox {
       this.#user = link.user
     }
     if (this.#messages.size === 0) return this.#timer?.cancel()
+    // The wait was for a server that may be gone, and the reconnect had its own.
+    if (link && link !== this.#used) this.#failures = this.#notBeforeMs = 0
     const nowMs = this.#nowMs
     if (this.#flight && this.#flight.deadlineMs <= nowMs) {
       const text = `No reply within ${this.#settings.replyTimeoutMs} ms`
@@ -181,6 +185,7 @@ export class Outbox {
     const deadlineMs = this.#nowMs + this.#settings.replyTimeoutMs
     const flight = { message, hasId: args[0] === 'XPUBLISH', deadlineMs }
     this.#flight = flight
+    this.#used = link
     try {
       // Not `call`: a reply must take effect before a notice of another user that follows it.
       link.request(args, (result) => {

@@ -473,3 +473,11 @@ describe('shared tabs', () => {
     expect(second.results[large]).toBe('ERR_LIMIT false')
   })
 })
+
+test('a new connection ends the wait after a temporary error', async () => {
+  const scene = await inFlight()
+  await scene.reply(NOT_PUBLISHED)
+  await scene.reconnect()
+  await scene.window()
+  scene.expectSent('XPUBLISH 1 c a')
+})
