@@ -19,3 +19,11 @@ export function fullJitter(attempt: number, limits: BackoffLimits, random: () =>
   const ceilingMs = Math.min(limits.maxMs, limits.baseMs * 2 ** Math.max(attempt, 0))
   return Math.floor(random() * ceilingMs)
 }
+
+/**
+ * Returns a wait of 40 to 60 % of a ceiling, for clients that are spread already. They try as often as with {@link fullJitter}, but the
+ * slowest returns sooner.
+ */
+export function narrowJitter(ceilingMs: number, random: () => number): number {
+  return Math.floor((0.4 + 0.2 * random()) * ceilingMs)
+}

@@ -1,4 +1,4 @@
-import { fullJitter } from '../../../shared/backoff.ts'
+import { fullJitter, narrowJitter } from '../../../shared/backoff.ts'
 import { classifyClose, parseCloseReason } from '../../../shared/close-codes.ts'
 import type { RespValue } from '../../../shared/resp/types.ts'
 import { fitsSubprotocol, offerSubprotocols } from '../../../shared/subprotocol.ts'
@@ -16,6 +16,9 @@ const MAX_WAIT_MS = 3_600_000
 
 /** Default of `reconnect.maxMs`. */
 const MAX_BACKOFF_MS = 20_000
+
+/** The hint of a stopping server grows with its number of clients. Below this, they are too few for a storm. */
+const SMALL_HINT_MS = 500
 
 /** Number of tokens in a row that may be refused before the client is denied: a provider that makes wrong ones makes more of them. */
 const MAX_REFUSED_TOKENS = 3
@@ -61,6 +64,8 @@ export class Connection {
   #attempt = 0
   /** The sum of the waits since the first attempt: the length of the outage so far. */
   #waitedMs = 0
+  /** Waits since a server with few clients announced its stop. Undefined after any other loss. */
+  #restartWaits: number | undefined
   #refusedTokens = 0
   /** The server asked for no attempt before this time of the wall clock. */
   #notBeforeMs = 0
@@ -130,6 +135,7 @@ export class Connection {
     const link = this.#link
     if (!link || this.#state.status === 'online') return
     if (this.#isDenied) this.#resetBackoff()
+    this.#restartWaits = undefined
     this.#arm(this.#settings.reconnect?.resetAfterMs ?? 10_000, () => this.#resetBackoff())
     this.#enter({ status: 'online' })
     void this.#listener.online()
@@ -183,6 +189,7 @@ export class Connection {
   }
 
   #resetBackoff(): void {
+    this.#restartWaits = undefined
     this.#attempt = 0
     this.#refusedTokens = 0
   }
@@ -306,6 +313,8 @@ export class Connection {
     }
     // The rest of its permissions is intact: it returns as fast as for the first time.
     if (close.name === 'permissions-changed') this.#attempt = 0
+    if (wasOnline && close.name === 'draining' && (parsed?.retryMs ?? Infinity) < SMALL_HINT_MS)
+      this.#restartWaits = this.#waitedMs = 0
     // An operator can end any rejection of a token, by correcting a secret or lifting a ban.
     const mayRecover =
       this.tokens.canRefresh && (close.action === 'new-token' || close.name === 'forbidden')
@@ -354,16 +363,12 @@ export class Connection {
     if (this.#attempt === 0) this.#waitedMs = 0
     const firstMs = Math.max(baseMs, hint)
     const ceilingMs = Math.min(Math.max(maxMs, hint), 2 * firstMs + this.#waitedMs / 4)
-    const spread = { baseMs: firstMs, maxMs: ceilingMs }
     const ownMs = Number(this.#events.guard(() => delayMs?.(this.#attempt + 1, cause)))
     // The application may have stopped or restarted the client from a callback.
     if (this.isStopped) return
     this.#epoch++
     if (this.#attempt >= maxAttempts) return this.stop({ status: 'idle', cause })
-    const jitterMs =
-      ownMs >= 0
-        ? Math.min(ownMs, MAX_WAIT_MS)
-        : fullJitter(this.#attempt, spread, () => this.#environment.random())
+    const jitterMs = ownMs >= 0 ? Math.min(ownMs, MAX_WAIT_MS) : this.#jitter(firstMs, ceilingMs)
     const retryInMs = hint + (isOffline ? maxMs : jitterMs)
     if (!isOffline) {
       this.#attempt++
@@ -372,6 +377,16 @@ export class Connection {
     this.#notBeforeMs = clock.wallMs() + hint
     this.#arm(retryInMs, () => void this.#connect())
     this.#enter({ status: isOffline ? 'offline' : 'waiting', retryInMs, cause })
+  }
+
+  /** In a restart, the first wait spreads the clients. Later ones are even, not shorter: browsers delay WebSockets after many failures. */
+  #jitter(baseMs: number, maxMs: number): number {
+    const random = (): number => this.#environment.random()
+    if (this.#restartWaits === undefined)
+      return fullJitter(this.#attempt, { baseMs, maxMs }, random)
+    return this.#restartWaits++ === 0
+      ? fullJitter(0, { baseMs, maxMs }, random)
+      : narrowJitter(maxMs, random)
   }
 
   #deny(cause: Cause): void {

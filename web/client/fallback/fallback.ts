@@ -1,3 +1,4 @@
+import { parseCloseReason } from '../../../shared/close-codes.ts'
 import type { ClientClock, Environment, OpenSocket } from '../environment.ts'
 import { NO_CREDENTIALS, opener, STREAM_TIMED_OUT } from './event-socket.ts'
 
@@ -6,6 +7,9 @@ const TRIES = 2
 
 /** A connection that breaks sooner counts as a failure: a middlebox may pass the handshake and the first bytes. */
 const STABLE_MS = 30_000
+
+/** For so long after the server announced its stop, failed streams do not lead to WebSockets, which may each take a timeout to fail. */
+const RESTART_MS = 30_000
 
 const PROBE_TIMEOUT_MS = 10_000
 
@@ -28,6 +32,8 @@ interface Route {
   /** The server has answered a probe since WebSockets began to fail. */
   isReachable: boolean
   isProbing: boolean
+  /** When a stopping server last closed a stream, by the monotonic clock. */
+  stoppedMs: number
 }
 
 /** By URL: clients of one page share it. */
@@ -48,6 +54,7 @@ export function fallBack(
     hasWorked: false,
     isReachable: false,
     isProbing: false,
+    stoppedMs: -Infinity,
   }
   routes.set(url, route)
   return (address, protocols, listener) => {
@@ -56,10 +63,14 @@ export function fallBack(
       received: () => {
         route.hasWorked ||= !isByEvents
       },
+      stopping: () => {
+        if (isByEvents) route.stoppedMs = clock.monotonicMs()
+      },
       ended: (isFailure) => {
         // Another client of the page has switched already.
         if (isByEvents !== route.isByEvents) return
         if (!isFailure) return use(route, isByEvents)
+        if (isByEvents && clock.monotonicMs() - route.stoppedMs < RESTART_MS) return
         if (++route.failures < TRIES) return
         if (isByEvents || !route.hasWorked || wasReachable) use(route, !isByEvents)
         else probe(route, clock, address, protocols)
@@ -80,7 +91,7 @@ function watched(
   open: OpenSocket,
   clock: ClientClock,
   isByEvents: boolean,
-  report: { received(): void; ended(isFailure: boolean): void },
+  report: { received(): void; stopping(): void; ended(isFailure: boolean): void },
 ): OpenSocket {
   return (address, protocols, listener) => {
     let firstMs: number | undefined
@@ -104,6 +115,7 @@ function watched(
         const isRejection = REJECTIONS.has(code) && reason !== NO_CREDENTIALS
         // Before a stream is open, such a code may stand for the HTTP status of a proxy.
         const isOfServer = code >= FIRST_SERVER_CODE && (!isByEvents || firstMs !== undefined)
+        if (isOfServer && parseCloseReason(reason)?.name === 'draining') report.stopping()
         end(
           reason === STREAM_TIMED_OUT ||
             !(isOfServer || isRejection || isStable(clock.monotonicMs())),

@@ -177,6 +177,38 @@ describe('connecting again', () => {
     expect(client.state).toEqual({ status: 'waiting', retryInMs: 14_000, cause })
   })
 
+  test.each([
+    ['a stop with few clients', 'draining|100|', 0, [100, 410, 451]],
+    ['a stop with few clients', 'draining|100|', 0.999, [599, 689, 792]],
+    ['a stop with many clients', 'draining|500|', 0.999, [999, 999, 1498]],
+    ['a stop without a hint', 'draining||', 0.999, [499, 999, 1373]],
+    ['another close', 'cut-off|100|', 0.999, [599, 999, 1398]],
+  ])('after %s (%s) and with random %d, waits %j', async (_, reason, random, expected) => {
+    const { server, client } = await online()
+    const states = record(client, 'state')
+    server.randomValue = random
+    await server.socket.end(4503, reason)
+    for (let count = 0; count < 2; count++) {
+      await server.pass(2000)
+      await server.socket.end()
+    }
+    expect(states.flatMap((state) => state.retryInMs ?? [])).toEqual(expected)
+  })
+
+  test('a restart is not slowed by the one before it, and does not affect the next loss', async () => {
+    const { server, client } = await online()
+    server.randomValue = 0.5
+    for (let count = 0; count < 3; count++) {
+      await server.socket.end(4503, 'draining|100|')
+      expect(client.state).toMatchObject({ retryInMs: 350 })
+      await server.pass(350)
+      await server.online()
+    }
+    server.randomValue = 0
+    await server.socket.end()
+    expect(client.state).toMatchObject({ retryInMs: 0 })
+  })
+
   test('believes a hint up to an hour', async () => {
     const { server, client } = await online()
     await server.socket.end(4429, 'rate-limited|999999999999|')

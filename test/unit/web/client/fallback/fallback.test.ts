@@ -66,6 +66,21 @@ test('an outage of any length does not move a client from WebSockets to SSE', as
   }
 })
 
+test('a client on SSE tries no WebSocket while its server restarts, unless that takes long', async () => {
+  const network = new FakeNetwork()
+  network.socketFault = 'unanswered'
+  network.client()
+  await network.pass(60)
+  network.attempts.length = 0
+  network.streamFault = STREAM_FAULTS.refused
+  network.stopStreams()
+  await network.pass(25)
+  expect(new Set(network.attempts)).toEqual(new Set(['sse']))
+  network.socketFault = undefined
+  await network.pass(35)
+  expect(network.working).toEqual(['websocket'])
+})
+
 test('disconnecting is not a failure of the transport', async () => {
   const network = new FakeNetwork()
   network.socketFault = 'unanswered'

@@ -52,6 +52,7 @@ export class FakeNetwork {
   /** Open streams get no keep-alive comments. */
   silencesStreams = false
   readonly #open = new Map<() => void, 'websocket' | 'sse'>()
+  readonly #streams = new Set<ReadableStreamDefaultController<Uint8Array>>()
 
   constructor() {
     vi.stubGlobal('fetch', (url: string, { signal }: { signal: AbortSignal }) => {
@@ -84,6 +85,12 @@ export class FakeNetwork {
   cut(): void {
     for (const end of this.#open.keys()) end()
     this.#open.clear()
+  }
+
+  /** Closes the streams as a server that stops. */
+  stopStreams(): void {
+    const event = 'event: close\ndata: {"code":4503,"reason":"draining|0|"}\n\n'
+    for (const controller of this.#streams) controller.enqueue(Buffer.from(event))
   }
 
   async pass(seconds: number): Promise<void> {
@@ -125,10 +132,12 @@ export class FakeNetwork {
         })
         const end = (): void => {
           pings.cancel()
+          this.#streams.delete(controller)
           this.#open.delete(end)
           controller.error(new Error('cut'))
         }
         this.#open.set(end, 'sse')
+        this.#streams.add(controller)
         signal.addEventListener('abort', end)
       },
     })
