@@ -126,6 +126,12 @@ export const PROGRAMS = {
       file: 'test/chaos/restart/run.ts',
     },
     {
+      name: 'deploy',
+      summary: 'restarts and crashes of a single server that saves its history',
+      file: 'test/chaos/deploy/run.ts',
+      steps: ['server', 'client', 'page', 'console'],
+    },
+    {
       name: 'soak',
       summary: 'hostile clients against a server with a small heap',
       file: 'test/chaos/soak/run.ts',
