@@ -8,6 +8,8 @@ import { sleep } from './sleep.ts'
 
 /** By then, readers have given up on the stream. */
 const GIVE_UP_MS = 15_000
+/** Readers wait this long if they cannot reach the server either, as in a restart. */
+const GIVE_UP_OFFLINE_MS = 60_000
 const RETRY = { baseMs: 100, maxMs: 1000 }
 
 /** A client of node-redis or ioredis, `app.respcast`, or a `TestServer`. */
@@ -26,6 +28,7 @@ interface AnyTarget extends StreamTarget {
   // node-redis
   sendCommand?(command: string[]): Promise<unknown>
   readonly isOpen?: boolean
+  readonly isReady?: boolean
 }
 
 /** Returns the newest position, if the channel has a `history` rule. @throws {StreamError} */
@@ -34,14 +37,16 @@ export async function takePosition(
   channel: string,
   signal: AbortSignal | undefined,
 ): Promise<string> {
-  const position = String(await retry(target, channel, () => askPosition(target, channel), signal))
+  const position = String(
+    await retry(target, channel, () => askPosition(target, channel), GIVE_UP_MS, signal),
+  )
   if (isExactPosition(position)) return position
   throw new TypeError(UNKNOWN_TARGET)
 }
 
 /** Publishes a frame at least once. @throws {StreamError} */
 export function sendFrame(target: StreamTarget, channel: string, frame: string): Promise<unknown> {
-  return retry(target, channel, () => target.publish(channel, frame))
+  return retry(target, channel, () => target.publish(channel, frame), GIVE_UP_OFFLINE_MS)
 }
 
 /** The message for a first argument of the wrong kind. */
@@ -62,13 +67,16 @@ async function askPosition(target: AnyTarget, channel: string): Promise<unknown>
   return position
 }
 
+/** @param offlineMs The time limit while the target is reconnecting. */
 async function retry(
   target: AnyTarget,
   channel: string,
   run: () => unknown,
+  offlineMs: number,
   signal?: AbortSignal,
 ): Promise<unknown> {
-  const deadlineMs = performance.now() + GIVE_UP_MS
+  const startMs = performance.now()
+  let deadlineMs = startMs + GIVE_UP_MS
   for (let attempt = 0; ; attempt++) {
     try {
       signal?.throwIfAborted()
@@ -83,6 +91,8 @@ async function retry(
         target.isOpen === false ||
         target.status === 'end' ||
         (/^[A-Z]+ /.test(message) && !isTemporaryError(message))
+      if (target.isReady === false || (target.status ?? 'ready') !== 'ready')
+        deadlineMs = Math.min(startMs + offlineMs, performance.now() + GIVE_UP_MS)
       if (isPermanent || performance.now() + RETRY.baseMs > deadlineMs)
         throw failureOf(channel, message, cause)
       await sleep(fullJitter(attempt, RETRY, Math.random))

@@ -1,6 +1,6 @@
 const RECHECK_MS = 1000
-/** After a restart of the server, the producer may be back this much later than the reader. */
-const RETURN_MS = 5000
+/** After a restart of the server, the producer may be back this much later than the reader: Redis clients back off too. */
+const RETURN_MS = 7000
 
 /** The limits and callbacks of a {@link Watchdog}. */
 export interface WatchdogParts {

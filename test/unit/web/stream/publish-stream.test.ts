@@ -171,6 +171,21 @@ test.each([
 })
 
 test.each([
+  [{ isReady: false }, 55_000, undefined],
+  [{ status: 'reconnecting' }, 55_000, undefined],
+  [{ isReady: false }, 62_000, 'ERR_STREAM_PUBLISH'],
+  [{ status: 'ready' }, 16_000, 'ERR_STREAM_PUBLISH'],
+])('a client with %j that replies after %i ms gives the error %s', async (state, ms, code) => {
+  const { target, source, handle } = await start()
+  const failure = handle.done.catch((error) => error.code)
+  Object.assign(target, state)
+  target.publish.mockReturnValue(new Promise((resolve) => setTimeout(resolve, ms)))
+  source.end()
+  await pass(ms + 1000)
+  expect(await failure).toBe(code)
+})
+
+test.each([
   ['node-redis or ioredis', [undefined, 'a', []]],
   ['node-redis or ioredis', [{ publish() {} }, 'a', []]],
   ['signal must be', [recorder(), 'a', [], { signal: new AbortController() }]],

@@ -99,8 +99,8 @@ test('silence is a timeout again once a frame has followed a gap', async () => {
 })
 
 test.each([
-  [4900, 'end'],
-  [6000, 'ERR_STREAM_TIMEOUT'],
+  [6900, 'end'],
+  [8000, 'ERR_STREAM_TIMEOUT'],
 ])('a producer that is back %i ms after its reader leads to %s', async (ms, outcome) => {
   const { server, client, handle, send } = started()
   const seen = watch(readStream(client, handle))
@@ -118,7 +118,7 @@ test.each([
 test('repeated reconnects do not hide a silent producer', async () => {
   const { server, client, handle } = started()
   const seen = watch(readStream(client, handle))
-  for (let count = 0; count < 11; count++) {
+  for (let count = 0; count < 12; count++) {
     await pass(2000)
     server.closeAll()
     await pass(0)
