@@ -44,7 +44,7 @@ export async function prepareDeployment(
     `dir ${JSON.stringify(dir)}`,
     `jwt-issuer ${TEST_ISSUER}`,
     `jwt-audience ${TEST_AUDIENCE}`,
-    `jwt-secret ${TEST_SECRET}`,
+    `jwt-secret ${TEST_SECRET.toString()}`,
     'history-save yes',
     ...['room', 'answer', 'secret', 'ballast'].map(
       (name) => `history ${name}:* count 100000 age 86400 bytes 16mb`,

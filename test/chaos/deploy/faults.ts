@@ -44,8 +44,8 @@ export const FAULTS = {
   },
 
   async 'kill-load'(scene) {
-    const { child, dir, stop } = scene.deployment
-    await stop()
+    const { child, dir } = scene.deployment
+    await scene.deployment.stop()
     const isLocked = watchFor(scene, 'respcast.lock.')
     child.spawn()
     await killWhen(scene, isLocked)
