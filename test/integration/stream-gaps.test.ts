@@ -26,7 +26,8 @@ describe.each(PAGE_TRANSPORTS)('readers over %s', (transport) => {
     ['0 others 1 2 read', 'ERR_STREAM_EXPIRED', 0],
     ['0 read wait cut 1 others epoch 2', 'ERR_STREAM_GAP', 1],
   ])('%s: %s', async (steps, outcome, count) => {
-    const { server, history, url, cut, beginEpoch } = await untilEnd(startStage())
+    const stage = await untilEnd(startStage())
+    const { server, history, url, cut } = stage
     const call = await callerAt(server)
     const token = await server.mint('ann', { subscribe: [channel] })
     const pages = connectPages(transport, url, { token, reconnect: { baseMs: 10 } })
@@ -38,7 +39,7 @@ describe.each(PAGE_TRANSPORTS)('readers over %s', (transport) => {
     const sent: number[] = []
     let readers: ReturnType<typeof watch>[] = []
     for (const step of steps.split(' ')) {
-      if (step === 'epoch') beginEpoch()
+      if (step === 'epoch') stage.beginEpoch()
       else if (step === 'cut') cut()
       else if (step === 'trim') await call('XTRIM', channel, 'MAXLEN', '0')
       else if (step === 'others') for (let seq = 1; seq <= KEPT; seq++) publish({ id: 'y', seq })

@@ -480,4 +480,6 @@ test('a new connection ends the wait after a temporary error', async () => {
   await scene.reconnect()
   await scene.window()
   scene.expectSent('XPUBLISH 1 c a')
+  await scene.reply(':1')
+  expect(scene.results).toEqual({ a: 1 })
 })
