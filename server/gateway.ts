@@ -168,7 +168,7 @@ export class Gateway {
     const { admission, drain } = this.core
     drain.stop()
     admission.close()
-    for (const listener of this.#listeners) listener.close()
+    this.#stopListening()
     await this.shutdown.closeAll()
     await Promise.all(this.#apps.map(({ app }) => app.close()))
     await this.core.stop()

@@ -3,7 +3,7 @@ import type { Client } from '../client/client.ts'
 import type { HttpHost } from './http-host.ts'
 import type { ErrorLine } from '../resp/reply-writer.ts'
 import { basicOf } from './credentials.ts'
-import { rejectionRefusal, tokenOf, type Entrance } from './entrance.ts'
+import { closedRefusal, tokenOf, type Entrance } from './entrance.ts'
 import { failureOf, failureOfLine, type Failure } from './failure.ts'
 
 /** Redis' own answer to who has not logged in. */
@@ -37,7 +37,7 @@ async function logIn(
   const { login, startup } = core
   if (startup.pending) {
     await startup.pending
-    if (client.closed) return failureOf(rejectionRefusal('maxclients'))
+    if (client.closed) return failureOf(closedRefusal(client))
   }
   const basic = basicOf(request.headers.authorization)
   const read = basic && login.read(basic.user, basic.password)
@@ -53,7 +53,7 @@ async function logIn(
     return failureOfLine(NO_AUTH)
   }
   // It gave way to others, or the server ends.
-  return client.closed ? failureOf(rejectionRefusal('maxclients')) : undefined
+  return client.closed ? failureOf(closedRefusal(client)) : undefined
 }
 
 /** Adds the hint that a WebSocket gets in its close reason. Without it, the SSE fallback uses up its attempts before a logout's cutoff. */

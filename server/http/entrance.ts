@@ -1,4 +1,5 @@
 import type { IncomingMessage } from 'node:http'
+import type { Client } from '../client/client.ts'
 import { isLoopback, leavesLoopback, plainAddress } from '../base/addresses.ts'
 import type { Rejection } from '../stats/counters.ts'
 import type { HttpHost } from './http-host.ts'
@@ -120,12 +121,19 @@ export function isUndeclared(localAddress: string, binds: readonly string[]): bo
 
 /** The answer to a client that admission rejects. */
 export function rejectionRefusal(rejection: Rejection): Refusal {
+  if (rejection === 'shutdown')
+    return { status: 503, error: 'the server is shutting down', headers: { 'retry-after': '1' } }
   const isOfAddress = rejection === 'address' || rejection === 'rate'
   return {
     status: isOfAddress ? 429 : 503,
     error: isOfAddress ? 'too many connections from this address' : 'max number of clients reached',
     headers: { 'retry-after': String(RETRY_AFTER_SECONDS) },
   }
+}
+
+/** The answer to a request whose client was closed before it was served. */
+export function closedRefusal({ closeCause }: Client): Refusal {
+  return rejectionRefusal(closeCause?.name === 'draining' ? 'shutdown' : 'maxclients')
 }
 
 /** The token of a request, from wherever the directives allow one. */

@@ -5,7 +5,7 @@ import { EventSink } from '../transport/event-sink.ts'
 import { EventStream, type EventStreamHost } from '../transport/event-stream.ts'
 import type { KeepAlive } from '../transport/keep-alive.ts'
 import type { ClientRoute, Exchange } from './client-routes/route.ts'
-import { rejectionRefusal, type Entrance } from './entrance.ts'
+import { closedRefusal, type Entrance } from './entrance.ts'
 import { EVENT_HEADERS } from './events-retry.ts'
 import { badRequest, failureOf, failureOfReply, type Failure } from './failure.ts'
 import { readFollows } from './history/follow-query.ts'
@@ -158,5 +158,5 @@ async function subscribe(
     const reply = await caller.call(...command)
     if (isError(reply) && !caller.client.closed) return failureOfReply(reply.message)
   }
-  return caller.client.closed ? failureOf(rejectionRefusal('maxclients')) : undefined
+  return caller.client.closed ? failureOf(closedRefusal(caller.client)) : undefined
 }
