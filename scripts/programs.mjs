@@ -57,6 +57,12 @@ export const PROGRAMS = {
       nodeFlags: ['--expose-gc'],
     },
     {
+      name: 'startup',
+      summary: 'CPU time from start to ready',
+      file: 'test/bench/measure/startup.ts',
+      steps: ['server', 'bindings', 'page', 'console'],
+    },
+    {
       name: 'upstream',
       summary: 'gateway latency and recovery',
       file: 'test/bench/measure/upstream.ts',
