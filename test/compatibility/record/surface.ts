@@ -25,7 +25,7 @@ export async function recordSurface(recording: Recording): Promise<void> {
   const dir = newFolder(recording)
   createDataDirectory(dir, { hasHistory })
   const server = await startProcess(root, { dir, skipWarmUp: false })
-  const { directiveNames } = (await load(root, 'dist/server/config/directives.js')) as {
+  const { directiveNames } = (await load(root, 'server/config/directives.ts')) as {
     directiveNames: () => Iterable<[string, unknown]>
   }
   const surface: Surface = {

@@ -75,10 +75,11 @@ process.send('ready')
 
 test('Of several processes that start at once exactly one gets the dir, also after a crash', async () => {
   const folder = folderWith({ 'contender.mjs': CONTENDER })
-  const built = (name: string): string => pathToFileURL(join(ROOT, 'dist/server', name)).href
-  const env = { LOCK: built('storage/directory-lock.js'), CLOCK: built('base/clock.js') }
+  // The bundle does not export the lock, and whole servers would not reach it at the same moment.
+  const source = (name: string): string => pathToFileURL(join(ROOT, 'server', name)).href
+  const env = { LOCK: source('storage/directory-lock.ts'), CLOCK: source('base/clock.ts') }
   const children: ChildProcess[] = [1, 2, 3, 4].map(() =>
-    fork(join(folder, 'contender.mjs'), { env, execArgv: [] }),
+    fork(join(folder, 'contender.mjs'), { env, cwd: ROOT, execArgv: ['--import', 'tsx'] }),
   )
   open.onEnd(async () => {
     for (const child of children) child.kill()
