@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
-import { dirname, join, relative } from 'node:path'
+import { join, relative } from 'node:path'
+import { followTypes, importsOf } from './build/declarations.mjs'
 
 /**
  * Finds what would be missing from a package for those who install it: `node scripts/check-package.mjs FOLDER...` prints a line for
@@ -53,26 +54,6 @@ function pathsOf({ bin = {}, exports, unpkg, jsdelivr, sideEffects = [] }) {
     ...Object.values(bin),
     ...sideEffects.filter((path) => !path.includes('*')),
   ]
-}
-
-/** Modules that a declaration file names. */
-function importsOf(file) {
-  const text = readFileSync(file, 'utf8').replaceAll(/\/\*[^]*?\*\/|^\s*\/\/.*$/gm, '')
-  return [
-    ...text.matchAll(/(?:(?<!['"])\bfrom|\bimport\(|^import|declare module)\s*['"]([^'"]+)['"]/gm),
-  ].map((match) => match[1])
-}
-
-/** Visits the declaration files that one leads to. */
-function followTypes(file, seen, failed) {
-  if (seen.has(file) || !existsSync(file)) return
-  seen.add(file)
-  for (const to of importsOf(file)) {
-    if (!to.startsWith('.')) continue
-    const target = join(dirname(file), to.replace(/\.[jt]s$/, '.d.ts'))
-    if (existsSync(target)) followTypes(target, seen, failed)
-    else failed(file, to)
-  }
 }
 
 function packagesOf(files) {

@@ -1,6 +1,9 @@
 #!/usr/bin/env node
 import { RespcastError } from './base/errors.ts'
 
+/** A server loads this at its start: by the time it stops, an upgrade may have replaced its files. */
+let fatal: { printFatal(message: string): void } | undefined
+
 /** Runs the command line, and loads only the command that it names. @returns The exit code. */
 async function run(args: readonly string[]): Promise<number> {
   const [first, ...rest] = args
@@ -44,9 +47,7 @@ async function start(args: readonly string[]): Promise<number> {
   const argv = (await import('./cli/server-arguments.ts')).serverArguments(args)
   const flag = ['--help', '--version', '--check'].find((name) => argv.includes(name))
   if (flag !== undefined) return run([flag, ...argv.filter((arg) => arg !== flag)])
-  // In steps: the loader opens all modules of one depth at once, more than a low `ulimit -n` allows.
-  await import('./command/commands.ts')
-  await import('./core.ts')
+  fatal = await import('./cli/fatal.ts')
   await (await import('./cli/serve.ts')).serve(argv)
   return 0
 }
@@ -64,7 +65,7 @@ try {
   process.exit(await run(process.argv.slice(2)))
 } catch (error) {
   if (!(error instanceof RespcastError)) throw error
-  const { printFatal } = await import('./cli/fatal.ts')
-  printFatal(error.message)
+  fatal ??= await import('./cli/fatal.ts')
+  fatal.printFatal(error.message)
   process.exit(1)
 }

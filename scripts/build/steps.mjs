@@ -28,6 +28,9 @@ const vite = (folder) => [
   '--logLevel=warn',
 ]
 
+/** @param {string[]} folders */
+const prune = (...folders) => ['scripts/build/prune-declarations.mjs', ...folders]
+
 const COMMON = ['package.json', 'package-lock.json', 'tsconfig.json', 'scripts/build', 'shared']
 const WEB = [...COMMON, 'web/tsconfig.json', 'web/client']
 
@@ -49,7 +52,11 @@ export const STEPS = [
     name: 'server',
     inputs: [...COMMON, 'tsconfig.build.json', 'server'],
     outputs: ['dist/server', 'dist/shared'],
-    commands: [tsc('tsconfig.build.json'), ['scripts/build/executable.mjs']],
+    commands: [
+      tsc('tsconfig.build.json'),
+      prune('dist/server', 'dist/shared'),
+      ['scripts/build/bundle-server.mjs'],
+    ],
   },
   {
     name: 'man',
@@ -62,7 +69,7 @@ export const STEPS = [
     name: 'client',
     inputs: [...WEB, 'web/package/report-sizes.ts'],
     outputs: ['dist/client'],
-    commands: [vite('web/client'), tsc('web/client/tsconfig.json')],
+    commands: [vite('web/client'), tsc('web/client/tsconfig.json'), prune('dist/client')],
   },
   {
     name: 'bindings',
@@ -73,7 +80,7 @@ export const STEPS = [
       ...BINDINGS.map((name) => `dist/${name}`),
       ...[...BINDINGS, 'store'].map((name) => `dist/client/types/web/${name}`),
     ],
-    commands: [vite('web/package'), tsc('web/package/tsconfig.json')],
+    commands: [vite('web/package'), tsc('web/package/tsconfig.json'), prune('dist/client')],
   },
   {
     name: 'page',

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process'
 import { cpSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ROOT } from '../support/process.ts'
@@ -7,7 +8,7 @@ import type { ChaosOptions } from './chaos.ts'
 export interface Mutant {
   /** What no longer holds. */
   readonly name: string
-  /** Of the built program. */
+  /** A source file. */
   readonly file: string
   /** Occurs exactly once. */
   readonly search: string
@@ -23,7 +24,7 @@ export interface Mutant {
 export const MUTANTS: readonly Mutant[] = [
   {
     name: 'a pattern gets its messages from its own cover alone',
-    file: 'server/broker/redis/subscribing.js',
+    file: 'server/broker/redis/subscribing.ts',
     search: '(pattern) => interest.isUnder(pattern, source)',
     replace: '() => true',
     topology: 'standalone',
@@ -31,7 +32,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a subscription is confirmed when the upstream has confirmed it',
-    file: 'server/broker/redis/interest.js',
+    file: 'server/broker/redis/interest.ts',
     search: 'if (missing === 0) {',
     replace: 'if (missing >= 0) {',
     topology: 'standalone',
@@ -39,7 +40,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a gap is told',
-    file: 'server/broker/redis/gaps.js',
+    file: 'server/broker/redis/gaps.ts',
     search: 'if (!gap.missing.delete(source) || gap.missing.size > 0)',
     replace: 'if (true)',
     topology: 'standalone',
@@ -47,24 +48,24 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a gap begins at the last proof, and not when the end of the link is noticed',
-    file: 'server/broker/redis/gaps.js',
-    search: 'const fromMs = toMs - (this.#clock.monotonicMs() - lastProofMs);',
-    replace: 'const fromMs = toMs;',
+    file: 'server/broker/redis/gaps.ts',
+    search: 'const fromMs = toMs - (this.#clock.monotonicMs() - lastProofMs)',
+    replace: 'const fromMs = toMs',
     topology: 'standalone',
     faults: ['one-way-down'],
     isLong: true,
   },
   {
     name: 'a beacon proves what was before it was sent, and not what is when it is read',
-    file: 'server/broker/redis/liveness.js',
-    search: 'this.#provenMs = sentMs;',
-    replace: 'this.#provenMs = clock.monotonicMs();',
+    file: 'server/broker/redis/liveness.ts',
+    search: 'this.#provenMs = sentMs',
+    replace: 'this.#provenMs = clock.monotonicMs()',
     topology: 'standalone',
     faults: ['kill-subscribers-unseen'],
   },
   {
     name: 'a gap lasts until the names are confirmed again',
-    file: 'server/broker/redis/gaps.js',
+    file: 'server/broker/redis/gaps.ts',
     search: 'toMs: Math.ceil(toMs)',
     replace: 'toMs: Math.ceil(fromMs)',
     topology: 'standalone',
@@ -72,7 +73,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'names are subscribed to again after a reconnect',
-    file: 'server/broker/redis/interest.js',
+    file: 'server/broker/redis/interest.ts',
     search: 'if (linkOf(source) !== link)',
     replace: 'if (true)',
     topology: 'standalone',
@@ -80,7 +81,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: "the gateway's own subscriptions are taken from the number of PUBLISH",
-    file: 'server/broker/redis/flight.js',
+    file: 'server/broker/redis/flight.ts',
     search: 'Math.max(this.#answer - this.#met, 0)',
     replace: 'this.#answer',
     topology: 'standalone',
@@ -88,7 +89,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'PUBLISH is answered when the message has come back',
-    file: 'server/broker/redis/flight.js',
+    file: 'server/broker/redis/flight.ts',
     search: 'if (this.#answer === undefined || !this.hasCome)',
     replace: 'if (this.#answer === undefined)',
     topology: 'standalone',
@@ -96,7 +97,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'what was sent when the link broke is unknown',
-    file: 'server/upstream/reply-queue.js',
+    file: 'server/upstream/reply-queue.ts',
     search: '?.lost(at < sent)',
     replace: '?.lost(false)',
     topology: 'standalone',
@@ -105,25 +106,25 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a silent link is noticed',
-    file: 'server/broker/redis/liveness.js',
-    search: 'const SILENT_MS = 3_000;',
-    replace: 'const SILENT_MS = 3_000_000;',
+    file: 'server/broker/redis/liveness.ts',
+    search: 'const SILENT_MS = 3_000',
+    replace: 'const SILENT_MS = 3_000_000',
     topology: 'standalone',
     faults: ['one-way-down'],
     isLong: true,
   },
   {
     name: 'links follow the master',
-    file: 'server/broker/redis/topology/single.js',
-    search: 'this.#node.connectTo(node);',
-    replace: 'if (!this.#node.node) this.#node.connectTo(node);',
+    file: 'server/broker/redis/topology/single.ts',
+    search: 'this.#node.connectTo(node)',
+    replace: 'if (!this.#node.node) this.#node.connectTo(node)',
     topology: 'sentinel',
     faults: ['failover'],
   },
   {
     name: 'a shard channel whose slot has moved is subscribed to again',
-    file: 'server/broker/redis/subscriber-link.js',
-    search: 'this.#user.lost(source);',
+    file: 'server/broker/redis/subscriber-link.ts',
+    search: 'this.#user.lost(source)',
     replace: '',
     topology: 'cluster',
     faults: ['move-slot'],
@@ -133,7 +134,7 @@ export const MUTANTS: readonly Mutant[] = [
 const FOLDER = join(ROOT, 'dist/mutants')
 
 /**
- * A copy of the built program with one change, in a folder where its packages are found.
+ * Bundles a copy of the source with one change, as a release is bundled, in a folder where its packages are found.
  *
  * @throws Error What is to be changed is not there exactly once.
  */
@@ -141,21 +142,22 @@ export function buildMutant(
   { name, file, search, replace }: Pick<Mutant, 'name' | 'file' | 'search' | 'replace'>,
   serial: number,
 ): string {
-  const dist = join(FOLDER, `${serial}`, 'dist')
-  rmSync(join(FOLDER, `${serial}`), { recursive: true, force: true })
+  const root = join(FOLDER, `${serial}`)
+  const dist = join(root, 'dist')
+  rmSync(root, { recursive: true, force: true })
   mkdirSync(dist, { recursive: true })
-  for (const part of ['server', 'shared'])
-    cpSync(join(ROOT, 'dist', part), join(dist, part), { recursive: true })
-  cpSync(join(ROOT, 'package.json'), join(dist, '../package.json'))
+  for (const part of ['server', 'shared', 'package.json', 'tsconfig.json'])
+    cpSync(join(ROOT, part), join(root, part), { recursive: true })
   for (const part of ['page', 'console', 'client'])
     symlinkSync(join(ROOT, 'dist', part), join(dist, part))
-  const path = join(dist, file)
+  const path = join(root, file)
   const code = readFileSync(path, 'utf8')
   const pieces = code.split(search)
   if (pieces.length !== 2) {
     throw new Error(`'${name}': ${file} has '${search}' ${pieces.length - 1} times instead of once`)
   }
   writeFileSync(path, pieces.join(replace))
+  execFileSync(process.execPath, [join(ROOT, 'scripts/build/bundle-server.mjs')], { cwd: root })
   return dist
 }
 

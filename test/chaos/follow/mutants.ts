@@ -1,7 +1,7 @@
 import type { Mutant } from '../mutants.ts'
 import type { Guarantee } from './checker.ts'
 
-/** A change to the built server that breaks a guarantee under some faults or operations. */
+/** A change to the server's source that breaks a guarantee under some faults or operations. */
 export interface HistoryMutant extends Pick<
   Mutant,
   'name' | 'file' | 'search' | 'replace' | 'faults'
@@ -16,7 +16,7 @@ export const HISTORY_MUTANTS: readonly HistoryMutant[] = [
   {
     name: 'a resume repeats the message at its position',
     breaks: 'exactly once, in order',
-    file: 'server/history/replay.js',
+    file: 'server/history/replay.ts',
     search: 'number > cursor.after)',
     replace: 'number >= cursor.after)',
     faults: ['stop-spare', 'cut-spare'],
@@ -24,7 +24,7 @@ export const HISTORY_MUTANTS: readonly HistoryMutant[] = [
   {
     name: 'a cache renumbers the messages that it loads',
     breaks: 'stable positions',
-    file: 'server/history/upstream/cache.js',
+    file: 'server/history/upstream/cache.ts',
     search: 'messages.push(entry)',
     replace: 'messages.push({ ...entry, number: entry.number - 1 })',
     faults: ['cut-spare', 'cut-writer', 'cut-spare'],
@@ -32,7 +32,7 @@ export const HISTORY_MUTANTS: readonly HistoryMutant[] = [
   {
     name: 'a new epoch is not announced',
     breaks: 'no silent loss',
-    file: 'server/history/replay.js',
+    file: 'server/history/replay.ts',
     search: 'cursor.epoch !== head.epoch || tail.floor',
     replace: 'tail.floor',
     faults: ['cut-recorders'],
@@ -40,15 +40,15 @@ export const HISTORY_MUTANTS: readonly HistoryMutant[] = [
   {
     name: 'a recorder drops some messages before it numbers them',
     breaks: 'no silent loss',
-    file: 'server/history/upstream/recorder.js',
-    search: "let body = '';",
-    replace: "let body = ''; if (byteStringOf(payload).endsWith('7')) return;",
+    file: 'server/history/upstream/recorder.ts',
+    search: "let body = ''",
+    replace: "let body = ''; if (byteStringOf(payload).endsWith('7')) return",
     faults: ['script-flush'],
   },
   {
     name: 'a follower that falls behind forgets its epoch',
     breaks: 'no needless gap',
-    file: 'server/history/follower.js',
+    file: 'server/history/follower.ts',
     search: 'cursor.epoch = this.#parts.store.head.epoch',
     replace: 'cursor.epoch = 0',
     faults: ['cut-spare', 'cut-writer'],
@@ -56,7 +56,7 @@ export const HISTORY_MUTANTS: readonly HistoryMutant[] = [
   {
     name: 'entries are also published on a global channel',
     breaks: 'plain subscribers are unaffected',
-    file: 'server/history/upstream/scripts.js',
+    file: 'server/history/upstream/scripts.ts',
     search: "redis.call('SPUBLISH', companions .. channel, entry)",
     replace:
       "for _, verb in ipairs({'SPUBLISH', 'PUBLISH'}) do redis.call(verb, companions .. channel, entry) end",
@@ -65,15 +65,15 @@ export const HISTORY_MUTANTS: readonly HistoryMutant[] = [
   {
     name: 'a revocation replies before it takes effect',
     breaks: 'revocation stops replay',
-    file: 'server/token/revoke/enforcement.js',
-    search: 'act(client, grant);',
-    replace: 'setTimeout(() => act(client, grant), 5000);',
+    file: 'server/token/revoke/enforcement.ts',
+    search: 'act(client, grant)',
+    replace: 'setTimeout(() => act(client, grant), 5000)',
     faults: ['revoke-replay'],
   },
   {
     name: "clients may publish a sender's note",
     breaks: 'unforgeable sender',
-    file: 'server/broker/redis/topology/shared-upstream.js',
+    file: 'server/broker/redis/topology/shared-upstream.ts',
     search: 'head.startsWith(RESERVED_PREFIX) ? RESERVED : undefined',
     replace: 'undefined',
     faults: ['script-flush'],
@@ -81,7 +81,7 @@ export const HISTORY_MUTANTS: readonly HistoryMutant[] = [
   {
     name: 'password users get a sender',
     breaks: 'unforgeable sender',
-    file: 'server/command/pubsub/publish.js',
+    file: 'server/command/pubsub/publish.ts',
     search: 'identity.token && identity.user.name',
     replace: 'identity.user.name',
     faults: [],
@@ -89,7 +89,7 @@ export const HISTORY_MUTANTS: readonly HistoryMutant[] = [
   {
     name: 'an outage counts as agreement',
     breaks: 'rules change by agreement',
-    file: 'server/history/upstream/agreement.js',
+    file: 'server/history/upstream/agreement.ts',
     search: 'VOTE_MS = 300_000',
     replace: 'VOTE_MS = 0',
     faults: ['canary'],
@@ -97,7 +97,7 @@ export const HISTORY_MUTANTS: readonly HistoryMutant[] = [
   {
     name: 'changed rules never take effect',
     breaks: 'rules change by agreement',
-    file: 'server/history/upstream/agreement.js',
+    file: 'server/history/upstream/agreement.ts',
     search: 'elseif rules ~= own and #dissent == 0 then',
     replace: 'elseif false then',
     faults: ['rule-change'],
@@ -105,7 +105,7 @@ export const HISTORY_MUTANTS: readonly HistoryMutant[] = [
   {
     name: 'a replaced master is not observed',
     breaks: 'no silent loss',
-    file: 'server/broker/redis/topology/single.js',
+    file: 'server/broker/redis/topology/single.ts',
     search: 'this.lostEverywhere(fromMs)',
     replace: '{}',
     topology: 'sentinel',
@@ -114,7 +114,7 @@ export const HISTORY_MUTANTS: readonly HistoryMutant[] = [
   {
     name: 'a full upstream counts as recording',
     breaks: 'paused recording is reported',
-    file: 'server/history/upstream/upstream-store.js',
+    file: 'server/history/upstream/upstream-store.ts',
     search: 'Math.max(idleMs, stalledMs)',
     replace: 'idleMs',
     faults: ['full-upstream'],
@@ -122,9 +122,9 @@ export const HISTORY_MUTANTS: readonly HistoryMutant[] = [
   {
     name: 'a tombstone is ignored',
     breaks: 'a clean stop blocks no revocation',
-    file: 'server/control/shared-control.js',
-    search: '#noteStopped(id) {',
-    replace: '#noteStopped(id) { return;',
+    file: 'server/control/shared-control.ts',
+    search: '#noteStopped(id: string): void {',
+    replace: '#noteStopped(id: string): void { return',
     faults: ['rolling-restart'],
   },
 ]

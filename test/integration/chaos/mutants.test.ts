@@ -20,7 +20,7 @@ const ALL = [
 ]
 
 test.each(ALL)('The guard is where it can be taken out: $name', ({ file, search }) => {
-  const code = readFileSync(join(ROOT, 'dist', file), 'utf8')
+  const code = readFileSync(join(ROOT, file), 'utf8')
   expect(code.split(search).length - 1).toBe(1)
 })
 

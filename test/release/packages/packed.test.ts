@@ -36,6 +36,13 @@ describe('what is packed', () => {
     expect(faultsOf('.') + faultsOf('dist/package')).toBe('')
   })
 
+  test('is under 500 files and 6 MB', async () => {
+    const { stdout } = await run(ROOT, 'npm', ['pack', '--dry-run', '--json', '--ignore-scripts'])
+    const [packed] = JSON.parse(stdout) as [{ entryCount: number; unpackedSize: number }]
+    expect(packed.entryCount).toBeLessThan(500)
+    expect(packed.unpackedSize).toBeLessThan(6_000_000)
+  })
+
   test.each<[string, string, (copy: string) => void]>([
     ['./react/react.js was not built', 'a file', (copy) => rmSync(join(copy, 'react/react.js'))],
     [
