@@ -1,9 +1,10 @@
 import fastifySwagger from '@fastify/swagger'
-import type { FastifyInstance, FastifySchema } from 'fastify'
+import fastify, { type FastifyInstance, type FastifySchema, type RouteOptions } from 'fastify'
 import { RESPCAST_VERSION } from '../base/version.ts'
 import { MAX_STATE_BYTES, MAX_STATE_TTL_MS } from '../presence/store.ts'
 import { DEFAULT_COUNT } from './history/page.ts'
 import { MOST_MESSAGES } from './publish/messages.ts'
+import { NO_COMPILERS } from './schema-compilers.ts'
 
 /** Values in JSON. */
 type Json = string | number | boolean | null | readonly Json[] | { readonly [name: string]: Json }
@@ -103,7 +104,28 @@ const PUBLISH_HEADERS = objectOf({
 })
 
 /** Serves `/openapi.json`, made by @fastify/swagger from the routes that are added afterwards. A page of any origin may read it. */
-export async function serveOpenApi(app: FastifyInstance): Promise<void> {
+export function serveOpenApi(app: FastifyInstance): void {
+  const routes: RouteOptions[] = []
+  app.addHook('onRoute', ({ method, url, config }) => {
+    if (config?.respcastOperation) routes.push({ method, url, config, handler: () => {} })
+  })
+  let document: Promise<object> | undefined
+  app.get('/openapi.json', async (_request, reply) => {
+    document ??= describe(routes).catch((error: unknown) => {
+      // The cause may be temporary, such as a lack of file descriptors.
+      document = undefined
+      throw error
+    })
+    return reply.header('access-control-allow-origin', '*').send(await document)
+  })
+}
+
+/**
+ * Generates the document. Registering @fastify/swagger loads about 90 modules, so that waits for the first request. A running
+ * application accepts no plugins, so this uses one that never listens.
+ */
+async function describe(routes: readonly RouteOptions[]): Promise<object> {
+  const app = fastify({ schemaController: NO_COMPILERS })
   for (const [$id, schema] of Object.entries(SCHEMAS)) app.addSchema({ $id, ...schema })
   await app.register(fastifySwagger, {
     openapi: {
@@ -128,9 +150,9 @@ export async function serveOpenApi(app: FastifyInstance): Promise<void> {
       schema: route.config?.respcastOperation ?? { hide: true },
     }),
   })
-  app.get('/openapi.json', (_request, reply) =>
-    reply.header('access-control-allow-origin', '*').send(app.swagger()),
-  )
+  for (const route of routes) app.route({ ...route })
+  await app.ready()
+  return app.swagger()
 }
 
 /** Names the wildcard of the publish, history and presence routes, which the router needs for channels with slashes. */

@@ -31,7 +31,7 @@ export async function createPublicApp(
   const app = createHttpServer(core, 'public', waiting, tls, rewriteUrl)
   const entrance = { core, keepAlive, listener: 'public', waiting, tracing } as const
   const clientRoutes = new ClientRoutes(entrance)
-  await serveOpenApi(app)
+  serveOpenApi(app)
   await openWebSocketRoute(app, entrance, config.text('ws-path'))
   for (const { routes, path } of groups) await clientRoutes.open(app, routes(entrance, path))
   if (config.boolean('http-playground')) await serveFolders(app, ['page'], '/')

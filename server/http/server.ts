@@ -19,6 +19,7 @@ import type { WaitingSockets } from '../transport/waiting-sockets.ts'
 import { headerProblem, MAX_HEADERS, SECURITY_HEADERS } from './headers.ts'
 import { limitPipelines, rejectIfPipelined } from './pipelines.ts'
 import { keepProxiesConnected } from './proxy-idle.ts'
+import { NO_COMPILERS } from './schema-compilers.ts'
 import { endInTime, REQUEST_TIMEOUT_MS } from './stalled.ts'
 import { isUpgrade } from './websocket-endpoint.ts'
 
@@ -62,6 +63,7 @@ export function createHttpServer(
     forceCloseConnections: true,
     // Routes reject new clients themselves. Fastify's own 503 would stop an EventSource for good.
     return503OnClosing: listener === 'admin',
+    schemaController: NO_COMPILERS,
     frameworkErrors: refuseAddress,
     ...(rewriteUrl && { rewriteUrl }),
   }
