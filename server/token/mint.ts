@@ -1,4 +1,4 @@
-import { SignJWT } from 'jose'
+import { SignJWT } from 'jose/jwt/sign'
 import type { Clock } from '../base/clock.ts'
 
 /** The content of a development token. An absent list differs from an empty one. */

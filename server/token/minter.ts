@@ -1,5 +1,5 @@
 import { createPrivateKey, createPublicKey, KeyObject, randomUUID } from 'node:crypto'
-import { SignJWT } from 'jose'
+import { SignJWT } from 'jose/jwt/sign'
 import { systemClock, type Clock } from '../base/clock.ts'
 import { RespcastError } from '../base/errors.ts'
 import { normalizePem } from '../base/pem.ts'

@@ -1,5 +1,5 @@
 import { createHmac, timingSafeEqual } from 'node:crypto'
-import { compactVerify } from 'jose'
+import { compactVerify } from 'jose/jws/compact/verify'
 import type { Eventually } from '../../base/eventually.ts'
 import type { VerificationKey } from './keys.ts'
 import { digestOf } from './proven.ts'
