@@ -1,7 +1,6 @@
 import { existsSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import { fileURLToPath } from 'node:url'
-import fastifyStatic from '@fastify/static'
 import fastify, {
   type FastifyError,
   type FastifyInstance,
@@ -191,6 +190,9 @@ function endRefusedUpgrades(app: FastifyInstance): void {
   })
 }
 
+/** Loads @fastify/static when a listener opens, so that applications with the plugin do not pay for it. */
+const loadStatic = async () => (await import('@fastify/static')).default
+
 /**
  * Serves folders of the build below one prefix, if they were built.
  *
@@ -205,7 +207,7 @@ export async function serveFolders(
   const root = names.flatMap((name) => builtFolder(name) ?? [])
   // Only one of the folders of a listener can have `reply.sendFile`, and none needs it.
   if (root.length === 0) return
-  await app.register(fastifyStatic, {
+  await app.register(await loadStatic(), {
     root,
     prefix,
     decorateReply: false,
@@ -220,7 +222,7 @@ export async function serveFolders(
 export async function serveConsole(app: FastifyInstance): Promise<void> {
   const root = builtFolder('console')
   if (root === undefined) return
-  await app.register(fastifyStatic, {
+  await app.register(await loadStatic(), {
     root,
     decorateReply: false,
     preCompressed: true,
