@@ -57,6 +57,12 @@ export const PROGRAMS = {
       nodeFlags: ['--expose-gc'],
     },
     {
+      name: 'snapshot',
+      summary: 'saving and loading a full history',
+      file: 'test/bench/measure/snapshot.ts',
+      steps: ['server'],
+    },
+    {
       name: 'startup',
       summary: 'CPU time from start to ready',
       file: 'test/bench/measure/startup.ts',

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { deployChaos } from '../../chaos/deploy/deploy-chaos.ts'
 
-const SMALL = { seed: 1, pages: 4, rate: 40, directives: ['warm-up no'] }
+const SMALL = { seed: 1, pages: 4, rate: 40, directives: [] }
 
 test.each([
   ['plugin', ['clean']],
@@ -13,7 +13,7 @@ test.each([
 })
 
 test('the checker fails a clean restart that saves nothing', async () => {
-  const directives = [...SMALL.directives, 'history-save no']
+  const directives = ['history-save no']
   const { violations } = await deployChaos({
     ...SMALL,
     server: 'standalone',
