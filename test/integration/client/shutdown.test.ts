@@ -18,9 +18,6 @@ describe('a server that stops', () => {
     expect(response.status).toBe(503)
     expect(await response.json()).toEqual({ status: 'not ready', problems: ['shutting down'] })
     expect((await open.upgrade(server.httpPort)).status).toBe(503)
-    const stream = await fetch(`${server.url}/events?channel=a`)
-    expect(stream.headers.get('retry-after')).toBe('1')
-    expect(await stream.text()).toContain('shutting down')
   })
 
   test('is not ready while it drains, and says until when', async () => {

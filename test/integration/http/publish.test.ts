@@ -531,6 +531,6 @@ test('a server that drains takes no new publishers', async () => {
     authorization: `Bearer ${await server.mint('43', { channels: ['*'] })}`,
   })
   expect(outcomeOf(await other.post('/publish/a', 'x'))).toEqual(
-    failed(503, 'NOROOM', 'max number of clients reached'),
+    failed(503, 'NOROOM', 'the server is shutting down'),
   )
 })

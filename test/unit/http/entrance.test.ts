@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { REJECTIONS } from '../../../server/stats/counters.ts'
 import { isUndeclared, rejectionRefusal } from '../../../server/http/entrance.ts'
 
-test('an address with too many connections is told so, any other rejection is a server without room', () => {
+test('an address with too many connections is told so, and any other rejection names a full or stopping server', () => {
   const ofAddress = ['address', 'rate'] as const
   for (const rejection of ofAddress) {
     expect(rejectionRefusal(rejection)).toEqual({
@@ -12,10 +12,11 @@ test('an address with too many connections is told so, any other rejection is a 
     })
   }
   for (const rejection of REJECTIONS.filter((each) => !ofAddress.some((of) => of === each))) {
+    const isStopping = rejection === 'shutdown'
     expect(rejectionRefusal(rejection)).toEqual({
       status: 503,
-      error: 'max number of clients reached',
-      headers: { 'retry-after': '5' },
+      error: isStopping ? 'the server is shutting down' : 'max number of clients reached',
+      headers: { 'retry-after': isStopping ? '1' : '5' },
     })
   }
 })
