@@ -44,6 +44,7 @@ export const LAYERS = {
     'node:fs',
     'node:http',
     'node:net',
+    'node:os',
     'node:stream',
     'node:tls',
     'node:url',

@@ -496,8 +496,8 @@ export class Core implements Services {
       this.configFile.settled(),
       this.broker.stop(),
       this.hooks.stop(),
-      this.snapshot.save(),
     ])
+    this.snapshot.save()
     this.#locks.release()
   }
 
@@ -509,11 +509,12 @@ export class Core implements Services {
    */
   publish(space: PublishSpace, channel: Buffer, payload: Buffer): number | Promise<number> {
     const { broker, counters, history, snapshot, startup } = this
-    if (snapshot.saving && space === 'channel' && history.rules.match(channel.toString('latin1'))) {
-      // Only after the save, which an unhandled rejection would cut short.
-      return snapshot.saving.then(() => {
-        throw new RespcastError('ERR_NOT_PUBLISHED', 'the server has stopped')
-      })
+    if (
+      snapshot.isFinal &&
+      space === 'channel' &&
+      history.rules.match(channel.toString('latin1'))
+    ) {
+      return Promise.reject(new RespcastError('ERR_NOT_PUBLISHED', 'the server has stopped'))
     }
     if (startup.pending) return startup.pending.then(() => this.publish(space, channel, payload))
     if (broker.isFull) {

@@ -7,10 +7,12 @@ import { checkRoutes, mountableRoutes } from './config/routes.ts'
 import { Config } from './config/store.ts'
 import { logValueWarnings } from './config/warnings/value-warnings.ts'
 import { asksForWorkers } from './config/workers.ts'
+import type { Timer } from './base/clock.ts'
 import { RespcastError } from './base/errors.ts'
 import { Gateway } from './gateway.ts'
 import { publicAddressOf, rejectPublicListener } from './http/host/listener.ts'
 import { afterCloseHooks } from './http/host/close-hooks.ts'
+import { visibleLogOf } from './http/host/log.ts'
 import { HostRequests } from './http/host/requests.ts'
 import { beforeUnhandledSignal } from './http/host/signals.ts'
 import { respcastPlugin } from './http/plugin.ts'
@@ -20,6 +22,9 @@ import { silentLog, type Logger } from './base/log.ts'
 export type { PublishHook, PublishHookAnswer, PublishHookMessage } from '../shared/publish-hook.ts'
 export type { RespcastDecorator, RespcastHandle } from './http/handle.ts'
 export type { RespcastRoute }
+
+/** Before the 10 s after which Docker kills a process. */
+const SLOW_CLOSE_MS = 5_000
 
 /** Options of an application that embeds the server. */
 export interface EmbedOptions {
@@ -68,11 +73,12 @@ export const respcast: FastifyPluginAsync<EmbedOptions> = async (app, options) =
   const gateway = gatewayFor(app, config, options)
   if (options.log === undefined) {
     gateway.core.hooks.logTo(app.log)
-    gateway.core.snapshot.log = app.log
+    gateway.core.snapshot.log = visibleLogOf(app)
   }
   // The RESP port opens before the application can call `onPublish`.
   const endRegistration = gateway.core.hooks.beginRegistration()
   app.addHook('onReady', async () => endRegistration())
+  if (savesHistory(config)) saveWith(app, gateway)
   await gateway.start()
   stopWith(app, gateway)
   const { core, keepAlive, tracing } = gateway
@@ -105,13 +111,33 @@ function stopWith(app: FastifyInstance, gateway: Gateway): void {
     // Otherwise the listener waits for the pages, and later hooks can end the application's own streams meanwhile.
     if (isForced) await closed
   })
-  const endSignals = savesHistory(gateway.core.config)
-    ? beforeUnhandledSignal(() => gateway.stop())
-    : undefined
-  afterCloseHooks(app, async () => {
+  afterCloseHooks(app, () => {
     requests.stop()
+    return gateway.stop()
+  })
+}
+
+/** Saves history in an application that ends without finishing `close()`: by a signal, a failed start or `process.exit()`. */
+function saveWith(app: FastifyInstance, gateway: Gateway): void {
+  const { clock, snapshot } = gateway.core
+  const onExit = (): void => snapshot.saveAtExit()
+  process.once('exit', onExit)
+  const endSignals = beforeUnhandledSignal(() => gateway.stop())
+  let warning: Timer | undefined
+  app.addHook('preClose', async () => {
+    warning = clock.after(SLOW_CLOSE_MS, () => {
+      snapshot.log.warn(
+        { waitedMs: SLOW_CLOSE_MS },
+        "history: not saved yet, because app.close() waits for the application's requests or close hooks. " +
+          'End your own streams in a preClose hook',
+      )
+    })
+  })
+  afterCloseHooks(app, async () => {
+    warning?.cancel()
     await gateway.stop()
-    endSignals?.()
+    process.off('exit', onExit)
+    endSignals()
   })
 }
 

@@ -46,11 +46,13 @@ export class Shutdown {
     const { clients, clock, presence } = this.#core
     await this.#pagesClosed
     await this.#finishPublishes(isAny)
-    const pages = await this.#closeReaders(isPage)
+    // At once, so that their Redis clients queue the next message instead of sending it in vain.
+    const publishers = await this.#close((client) => !isPage(client) && !client.isReader)
+    const pages = await this.#close(isPage)
     await presence.flush()
-    const backends = await this.#closeReaders(isAny)
+    const backends = await this.#close(isAny)
     const timer = clock.after(PATIENCE_MS, () => {
-      for (const client of [...pages, ...backends]) client.output.terminate()
+      for (const client of [...publishers, ...pages, ...backends]) client.output.terminate()
     })
     await clients.drained()
     timer.cancel()
@@ -60,7 +62,7 @@ export class Shutdown {
     this.#core.admission.closePublic()
     if (!this.#core.drain.hasSuccessor()) await waitWhile(isHostBusy, PATIENCE_MS)
     await this.#finishPublishes(isPage)
-    await this.#closeReaders(isPage)
+    await this.#close(isPage)
   }
 
   /** Token sessions finish first, because their hooks may publish through a backend's connection. */
@@ -74,7 +76,8 @@ export class Shutdown {
     }
   }
 
-  async #closeReaders(selection: Selection): Promise<Client[]> {
+  /** Lets readers catch up first. */
+  async #close(selection: Selection): Promise<Client[]> {
     const { config, history } = this.#core
     const isResumable = history.shared !== undefined || savesHistory(config)
     const behind = this.#select(selection).filter(this.#isBehind)

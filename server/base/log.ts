@@ -299,3 +299,6 @@ export class PeerLog {
     this.#begin(name, FLOOD_PERIOD_MS)
   }
 }
+
+/** The least that a stand-in for a logger has to offer. */
+export type PlainLog = Record<'info' | 'warn' | 'error', (fields: object, text: string) => void>

@@ -3,7 +3,7 @@ import type { Core } from '../core.ts'
 
 /**
  * Returns the handler of SIGTERM and SIGINT. The first signal drains or calls `end`, the second calls `end`, and the third exits the
- * process. The second must not interrupt a save, because npx and the terminal both deliver one Ctrl-C.
+ * process. The second must not skip the save, because npx and the terminal both deliver one Ctrl-C.
  */
 export function shutdownHandler(
   log: Logger,

@@ -211,6 +211,11 @@ export class Client implements Subscriber {
     return this.origin.transport === 'sse' ? 'events' : this.protocol
   }
 
+  /** It subscribes, or has used XREAD. */
+  get isReader(): boolean {
+    return this.lastRead !== undefined || this.subscriptions.any
+  }
+
   get closed(): boolean {
     return this.#cause !== undefined
   }

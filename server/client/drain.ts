@@ -161,7 +161,7 @@ export class Drain {
     this.#state = 'leaving'
     const leaving = [...clients.all()]
       .filter(leavesEarly)
-      .sort((a, b) => Number(a.subscriptions.any) - Number(b.subscriptions.any))
+      .sort((a, b) => Number(a.isReader) - Number(b.isReader))
     log.info({ clients: leaving.length }, 'draining: closing clients and rejecting new connections')
     if (this.#spanMs === 0 || leaving.length === 0) {
       this.#end()
@@ -228,7 +228,7 @@ function mustLeave({ origin }: Client): boolean {
 
 /** A backend that reads stays, so that it gets every message that is acknowledged during the drain. */
 function leavesEarly(client: Client): boolean {
-  const reads = client.lastRead !== undefined || (!client.isWeb && client.subscriptions.any)
+  const reads = client.isWeb ? client.lastRead !== undefined : client.isReader
   return mustLeave(client) && !reads
 }
 

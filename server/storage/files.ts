@@ -1,5 +1,13 @@
 import { randomBytes } from 'node:crypto'
-import { readFileSync } from 'node:fs'
+import {
+  closeSync,
+  fsyncSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import * as asyncFiles from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
@@ -43,7 +51,7 @@ type Permissions = typeof SECRET_MODE | 'kept'
  */
 export async function replaceFileLater(
   path: string,
-  content: Buffer | Iterable<Buffer> | AsyncIterable<Buffer>,
+  content: Buffer | AsyncIterable<Buffer>,
   files: Files = asyncFiles,
   permissions: Permissions = SECRET_MODE,
 ): Promise<void> {
@@ -67,6 +75,28 @@ export async function replaceFileLater(
     throw error
   }
   await syncFolderOf(target, files)
+}
+
+/** Creates a file for its owner only, whole or not at all. It blocks, so it also works while the process exits. */
+export function createFileNow(path: string, pieces: Iterable<Buffer>): void {
+  const temporary = temporaryOf(path)
+  try {
+    syncNow(openSync(temporary, 'wx', SECRET_MODE), pieces)
+    renameSync(temporary, path)
+  } finally {
+    rmSync(temporary, { force: true })
+  }
+  if (process.platform !== 'win32') syncNow(openSync(dirname(path), 'r'), [])
+}
+
+/** Writes to a descriptor, waits for the disk, and closes it. */
+function syncNow(file: number, pieces: Iterable<Buffer>): void {
+  try {
+    for (const piece of pieces) writeFileSync(file, piece)
+    fsyncSync(file)
+  } finally {
+    closeSync(file)
+  }
 }
 
 /** Undefined if the file does not exist. */

@@ -5,7 +5,7 @@ import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { Redis } from 'ioredis'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { EVENT_FEED } from '../../shared/event-channels.ts'
 import { closesAfterTheApplication } from './shutdown.suite.ts'
 import { folderWith } from '../support/folder.ts'
@@ -156,6 +156,15 @@ describe('a server with the files of init', () => {
 describe('the plugin', () => {
   closesAfterTheApplication(async () => ({ 'history-save': 'yes' }))
 
+  test('warns of a damaged snapshot in an application without a logger', async () => {
+    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+    open.onEnd(() => warn.mockRestore())
+    const directives = hostDirectives()
+    appendFileSync(join(directives['dir']!, 'history.snapshot'), 'damaged')
+    await embedIn(hostApplication(), { directives: { ...directives, 'history-save': true } })
+    expect(warn.mock.calls[0]?.[0]).toContain('cannot load the snapshot')
+  })
+
   test('rejects a message that it can no longer save', async () => {
     const app = hostApplication()
     await embedIn(app, { directives: { history: 'room:*', 'history-save': true } })
@@ -167,6 +176,16 @@ describe('the plugin', () => {
 
   test.each([
     ['without a signal listener', '', [null, 'SIGTERM'], ['hello']],
+    ['that exits at once', `process.on('SIGTERM', () => process.exit(1))`, [1, null], ['hello']],
+    ['that throws', `process.on('SIGTERM', () => { throw new Error() })`, [1, null], ['hello']],
+    [
+      'that raises the signal again if no other listener is there',
+      `process.on('SIGTERM', function last() {
+        if (process.listenerCount('SIGTERM') === 1) process.off('SIGTERM', last).kill(process.pid)
+      })`,
+      [null, 'SIGTERM'],
+      ['hello'],
+    ],
     [
       'with its own',
       `process.once('SIGTERM', () => setTimeout(() => app.respcast.publish('room:1', 'bye').then(() => app.close()), 100))`,

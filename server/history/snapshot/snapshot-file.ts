@@ -1,14 +1,15 @@
-import { existsSync } from 'node:fs'
+import { existsSync, renameSync } from 'node:fs'
 import * as files from 'node:fs/promises'
+import { EVENT_PREFIX } from '../../../shared/event-channels.ts'
 import type { Clock } from '../../base/clock.ts'
-import type { Logger } from '../../base/log.ts'
+import type { PlainLog } from '../../base/log.ts'
 import type { MemoryIds } from '../../broker/once/memory-ids.ts'
 import { idLimitsOf } from '../../broker/once/once.ts'
 import { savesHistory } from '../../config/files.ts'
 import type { Settings } from '../../config/settings.ts'
 import type { DirectoryLock } from '../../storage/directory-lock.ts'
 import type { DirectoryLocks } from '../../storage/directory-locks.ts'
-import { isDiskFull, removeLeftovers, replaceFileLater, syncFolderOf } from '../../storage/files.ts'
+import { createFileNow, isDiskFull, removeLeftovers, syncFolderOf } from '../../storage/files.ts'
 import { MemoryHistoryStore } from '../memory-store.ts'
 import type { HistoryStore } from '../store.ts'
 import { encodeSnapshot, readSnapshot } from './format.ts'
@@ -20,7 +21,7 @@ interface SnapshotParts {
   readonly history: HistoryStore
   readonly ids: MemoryIds
   readonly locks: DirectoryLocks
-  readonly log: Logger
+  readonly log: PlainLog
 }
 
 /**
@@ -29,9 +30,9 @@ interface SnapshotParts {
  */
 export class SnapshotFile {
   /** The plugin replaces it with the application's logger. */
-  log: Pick<Logger, 'info' | 'warn' | 'error'>
-  /** Set once the save has begun. It settles when that has ended. */
-  saving: Promise<void> | undefined
+  log: PlainLog
+  /** Set by the save. A later message would be lost without a gap. */
+  isFinal = false
   readonly #parts: SnapshotParts
   readonly #path: string
   /** Set once this server owns the file. */
@@ -52,7 +53,7 @@ export class SnapshotFile {
     const { config, history: store, locks } = this.#parts
     if (!savesHistory(config) || !(store instanceof MemoryHistoryStore)) {
       // A later start must not continue from it as if this run had not happened.
-      if (existsSync(this.#path)) await this.#setAside('this server does not use history-save')
+      if (existsSync(this.#path)) this.#setAside('this server does not use history-save')
       return
     }
     const [lock] = locks.of([this.#path]) as [DirectoryLock]
@@ -66,34 +67,33 @@ export class SnapshotFile {
       if (existsSync(this.#path)) await this.#read(store, lock)
       else if (lock.previous && lock.tookOver) {
         this.log.warn(
-          'history: nothing was saved, because the last server did not stop cleanly; followers get a gap. ' +
-            'Stop it with SIGTERM, and in an application await app.close() before process.exit()',
+          { path: this.#path },
+          'history: nothing was saved, because the last server was killed; followers get a gap',
         )
       }
     } catch (error) {
-      await this.#setAside((error as Error).message)
+      this.#setAside((error as Error).message)
     }
   }
 
   /** Writes the file. Nothing may be published from this call on. A failure is logged. */
-  async save(): Promise<void> {
-    if (this.#lock) await (this.saving ??= this.#write(this.#lock))
-  }
-
-  async #write(lock: DirectoryLock): Promise<void> {
+  save(): void {
+    const lock = this.#lock
+    if (lock === undefined || this.isFinal) return
+    this.isFinal = true
     const { clock, history, ids } = this.#parts
     const { head, log, rules } = history
     const path = this.#path
     const monotonicMs = clock.monotonicMs()
     const wallMs = Math.floor(clock.wallMs())
     try {
-      await lock.confirm()
+      lock.takeNow()
       const stamp = lock.stamp()
-      if (stamp === undefined) throw new Error('the lock file was removed')
-      if (existsSync(path)) await this.#rename()
+      if (stamp === undefined) throw new Error('another server has taken over dir')
+      if (existsSync(path)) this.#rename()
       const floors = rules.all.map((rule) => ({ pattern: rule.pattern, floor: log.floorOf(rule) }))
       const summary = { lock: stamp, wallMs, monotonicMs, head, jumps: log.jumps, rules: floors }
-      await replaceFileLater(path, encodeSnapshot(summary, log.tails(), ids.saved()))
+      createFileNow(path, encodeSnapshot(summary, log.tails(), ids.saved()))
       this.log.info(this.#facts(monotonicMs), 'history: saved')
     } catch (error) {
       this.log.error(
@@ -101,6 +101,16 @@ export class SnapshotFile {
         'history: cannot save the snapshot; followers get a gap after the restart',
       )
     }
+  }
+
+  /** Saves in a process that exits without a stop. The last events of its sessions are never published, so their channels get a gap. */
+  saveAtExit(): void {
+    const { head, log, recordedCount } = this.#parts.history
+    if (recordedCount > 0 && !this.isFinal) {
+      for (const { channel, rule } of log.tails())
+        if (channel.startsWith(EVENT_PREFIX)) log.skip(channel, rule, head.number + 1)
+    }
+    this.save()
   }
 
   async #read(store: MemoryHistoryStore, { previous }: DirectoryLock): Promise<void> {
@@ -119,20 +129,24 @@ export class SnapshotFile {
     else this.log.warn(facts, 'history: loaded under a new epoch; followers get a gap')
   }
 
-  async #setAside(reason: string): Promise<void> {
-    // If this fails, the save tries again.
-    const renamedTo = await this.#rename().catch(() => undefined)
+  #setAside(reason: string): void {
+    let renamedTo: string | undefined
+    try {
+      renamedTo = this.#rename()
+    } catch {
+      // The save tries again.
+    }
     this.log.error(
       { path: this.#path, reason, renamedTo },
       'history: cannot load the snapshot; followers get a gap',
     )
   }
 
-  async #rename(): Promise<string> {
+  #rename(): string {
     for (let suffix = Math.floor(this.#parts.clock.wallMs()); ; suffix++) {
       const target = `${this.#path}.unused-${suffix}`
       if (existsSync(target)) continue
-      await files.rename(this.#path, target)
+      renameSync(this.#path, target)
       return target
     }
   }

@@ -1,7 +1,12 @@
-const SIGNALS = ['SIGINT', 'SIGTERM'] as const
+import { constants } from 'node:os'
+
+/** nodemon restarts with SIGUSR2. */
+const SIGNALS = ['SIGHUP', 'SIGINT', 'SIGTERM', 'SIGUSR2'] as const
 
 /** Of all instances of the plugin, which must not mistake each other's listeners for the application's. */
 const stops = new Set<() => Promise<void>>()
+
+let isEnding = false
 
 /**
  * Runs `stop` before a signal ends a process that has no listener for it.
@@ -9,24 +14,37 @@ const stops = new Set<() => Promise<void>>()
  * @returns A function that undoes this.
  */
 export function beforeUnhandledSignal(stop: () => Promise<void>): () => void {
-  // First and once, so that it sees the application's listeners and they do not see it.
-  if (stops.size === 0) for (const signal of SIGNALS) process.prependOnceListener(signal, onSignal)
+  if (stops.size === 0) {
+    for (const signal of SIGNALS) process.prependListener(signal, onSignal)
+    process.on('removeListener', onRemoved)
+  }
   stops.add(stop)
   return () => {
     stops.delete(stop)
-    if (stops.size === 0) for (const signal of SIGNALS) process.off(signal, onSignal)
+    if (stops.size === 0) stopListening()
   }
 }
 
+function stopListening(): void {
+  process.off('removeListener', onRemoved)
+  for (const signal of SIGNALS) process.off(signal, onSignal)
+}
+
+/** A `once` listener leaves a repeated signal unhandled, and signal-exit removes its listener to raise the signal again. */
+function onRemoved(event: string | symbol): void {
+  const signal = SIGNALS.find((name) => name === event)
+  if (signal && process.listenerCount(signal) === 0) process.prependListener(signal, onSignal)
+}
+
 function onSignal(signal: NodeJS.Signals): void {
-  if (process.listenerCount(signal) > 0) return
-  // npm and the terminal both deliver one Ctrl-C.
-  const ignore = (): void => {}
-  process.once(signal, ignore)
+  // Another listener may also act only if it is alone, so this one steps aside.
+  if (process.listenerCount(signal) > 1) return void process.off(signal, onSignal)
+  if (isEnding) return
+  isEnding = true
   void Promise.allSettled(Array.from(stops, (stop) => stop())).then(() => {
-    process.off(signal, ignore)
+    stopListening()
     process.kill(process.pid, signal)
     // PID 1 ignores a signal that has no listener.
-    process.exit(signal === 'SIGINT' ? 130 : 143)
+    process.exit(128 + constants.signals[signal])
   })
 }

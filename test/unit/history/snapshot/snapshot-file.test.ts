@@ -10,7 +10,6 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs'
-import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { comparePositions, formatPosition, parsePosition } from '../../../../shared/position.ts'
@@ -60,7 +59,7 @@ async function start(dir: string, seconds: number, directives: Directives = {}) 
       return followed
     },
     crash: () => {
-      core.snapshot.save = () => Promise.resolve()
+      core.snapshot.save = () => {}
       return core.stop()
     },
   }
@@ -239,6 +238,17 @@ describe('where continuity is not certain', () => {
     },
   )
 
+  test('an exit without a stop is a gap on event channels only', async () => {
+    const [dir, rules, events] = [folderWith(), { history: [['*']] }, '__respcast__:events']
+    const first = await start(dir, 0, rules)
+    const position = first.publish('join', events)
+    first.publish('a')
+    first.core.snapshot.saveAtExit()
+    await first.crash()
+    const server = await start(dir, 1, rules)
+    expect([server.after(position), server.after(position, events)]).toEqual([['a'], 'gap'])
+  })
+
   test('a run without history-save is a gap', async () => {
     const { dir, b } = await saved()
     await (await start(dir, 1, { 'history-save': 'no' })).core.stop()
@@ -318,14 +328,15 @@ describe('a file that cannot be used', () => {
     expect((await start(dir, 0)).problems()).toMatchObject([{ reason: 'it is not a regular file' }])
   })
 
-  test('because the disk is full is logged, and leaves nothing behind', async () => {
+  test('because its write failed is logged, and leaves nothing behind', async () => {
     const { dir, path, b } = await saved()
     const server = await start(dir, 1)
-    const handle = await open(import.meta.filename)
-    await handle.close()
-    const write = vi.spyOn(Object.getPrototypeOf(handle), 'write')
-    write.mockRejectedValue(new Error('ENOSPC: no space left on device'))
-    await server.core.stop().finally(() => write.mockRestore())
+    // Thrown between two writes, when the temporary file has content.
+    vi.spyOn(server.core.broker.memoryIds, 'saved').mockImplementation(function* () {
+      yield* []
+      throw new Error('ENOSPC: no space left on device')
+    })
+    await server.core.stop()
     expect(server.problems()).toMatchObject([{ reason: expect.stringContaining('ENOSPC') }])
     expect([existsSync(path), setAside(dir)]).toEqual([false, []])
     expect((await start(dir, 2)).after(b)).toBe('gap')
