@@ -33,7 +33,9 @@ export function loadReleased(parent: string): Promise<Library[]> {
       const [client, stream] = [await load('client'), await load('stream')]
       return {
         name: `release ${name}`,
-        connect: (url, options) => client.connect(url, { ...options, WebSocket }),
+        // Restarts come faster than its backoff resets, which would keep it offline until its messages time out.
+        connect: (url, options) =>
+          client.connect(url, { ...options, WebSocket, reconnect: { resetAfterMs: 100 } }),
         readStream: stream.readStream,
       }
     }),
