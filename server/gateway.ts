@@ -168,8 +168,9 @@ export class Gateway {
     const { admission, drain } = this.core
     drain.stop()
     admission.close()
-    this.#stopListening()
-    await this.shutdown.closeAll()
+    for (const listener of this.#listeners) listener.close()
+    // HTTP closes later: a page on SSE whose POST fails would take the stop for a network failure.
+    await this.shutdown.closeAll(() => this.#stopListening())
     await Promise.all(this.#apps.map(({ app }) => app.close()))
     await this.core.stop()
     await this.tracing?.flush().catch((error: unknown) => {

@@ -42,7 +42,7 @@ export class Shutdown {
   }
 
   /** Closes every client. The caller has stopped admitting new ones. */
-  async closeAll(): Promise<void> {
+  async closeAll(onPagesClosed: () => void): Promise<void> {
     const { clients, clock, presence } = this.#core
     await this.#pagesClosed
     await this.#finishPublishes(isAny)
@@ -50,6 +50,7 @@ export class Shutdown {
     const publishers = await this.#close((client) => !isPage(client) && !client.isReader)
     const pages = await this.#close(isPage)
     await presence.flush()
+    onPagesClosed()
     const backends = await this.#close(isAny)
     const timer = clock.after(PATIENCE_MS, () => {
       for (const client of [...publishers, ...pages, ...backends]) client.output.terminate()

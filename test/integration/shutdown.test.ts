@@ -11,6 +11,7 @@ import { closesAfterTheApplication } from './shutdown.suite.ts'
 import { folderWith } from '../support/folder.ts'
 import { freePort } from '../support/free-port.ts'
 import { embedIn, hostApplication, hostDirectives } from '../support/host-application.ts'
+import { HttpClient } from '../support/http-client.ts'
 import { LineConnection } from '../support/line-connection.ts'
 import { eventually, opener } from '../support/opened.ts'
 import { respcast, ROOT } from '../support/process.ts'
@@ -43,10 +44,14 @@ describe('a stop', () => {
     const server = await open.server()
     const backend = redisAt(server.port)
     await backend.ping()
+    const http = new HttpClient(server.httpPort)
+    open.onEnd(() => http.close())
     const seen: string[] = []
     server.core.hooks.add('room:*', 'test', async ({ payload }) => {
       seen.push(payload)
       await eventually('it stops', () => server.core.admission.closing)
+      // Rejects if the listener has closed before the pages.
+      await http.post('/publish/room:1', 'x')
       await backend.publish('room:1', 'from the hook')
     })
     const reader = await open.session(server, 'bob', { channels: ['*'] })
