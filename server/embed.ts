@@ -78,8 +78,9 @@ export const respcast: FastifyPluginAsync<EmbedOptions> = async (app, options) =
   // The RESP port opens before the application can call `onPublish`.
   const endRegistration = gateway.core.hooks.beginRegistration()
   app.addHook('onReady', async () => endRegistration())
-  if (savesHistory(config)) saveWith(app, gateway)
-  await gateway.start()
+  const started = gateway.start()
+  if (savesHistory(config)) saveWith(app, gateway, started)
+  await started
   stopWith(app, gateway)
   const { core, keepAlive, tracing } = gateway
   try {
@@ -118,11 +119,11 @@ function stopWith(app: FastifyInstance, gateway: Gateway): void {
 }
 
 /** Saves history in an application that ends without finishing `close()`: by a signal, a failed start or `process.exit()`. */
-function saveWith(app: FastifyInstance, gateway: Gateway): void {
+function saveWith(app: FastifyInstance, gateway: Gateway, started: Promise<unknown>): void {
   const { clock, snapshot } = gateway.core
   const onExit = (): void => snapshot.saveAtExit()
   process.once('exit', onExit)
-  const endSignals = beforeUnhandledSignal(() => gateway.stop())
+  const endSignals = beforeUnhandledSignal(() => started.then(() => gateway.stop()))
   let warning: Timer | undefined
   app.addHook('preClose', async () => {
     warning = clock.after(SLOW_CLOSE_MS, () => {

@@ -19,6 +19,14 @@ import { argvOf } from '../support/settings.ts'
 
 const open = opener()
 
+const PLUGIN = pathToFileURL(join(ROOT, 'dist/server/embed.js')).href
+
+function runProgram(program: string) {
+  const child = spawn(process.execPath, ['--input-type=module', '-e', program], { cwd: ROOT })
+  open.onEnd(() => void child.kill('SIGKILL'))
+  return child
+}
+
 /** A stock client that does not reconnect. */
 function redisAt(port: number, login = {}): Redis {
   const redis = new Redis({ host: '127.0.0.1', port, retryStrategy: () => null, ...login })
@@ -170,6 +178,24 @@ describe('the plugin', () => {
     expect(warn.mock.calls[0]?.[0]).toContain('cannot load the snapshot')
   })
 
+  test('keeps its history if a signal comes during the load', async () => {
+    const port = await freePort()
+    const directives = { ...hostDirectives(), port, history: 'room:*', 'history-save': true }
+    const first = hostApplication()
+    await embedIn(first, { directives })
+    const position = await first.respcast.position('room:1')
+    await first.respcast.publish('room:1', 'hello')
+    await first.close()
+    const child = runProgram(`
+      import fastify from 'fastify'
+      import { respcast } from '${PLUGIN}'
+      process.on('newListener', (name) => name === 'SIGTERM' && process.kill(process.pid))
+      await fastify().register(respcast, ${JSON.stringify({ directives })})`)
+    expect(await once(child, 'exit')).toEqual([null, 'SIGTERM'])
+    await embedIn(hostApplication(), { directives })
+    expect((await LineConnection.follow(port, 'room:1', position)).events).toEqual(['hello'])
+  })
+
   test('rejects a message that it can no longer save', async () => {
     const app = hostApplication()
     await embedIn(app, { directives: { history: 'room:*', 'history-save': true } })
@@ -204,15 +230,14 @@ describe('the plugin', () => {
     const program = `
       import fastify from 'fastify'
       const app = fastify()
-      const { respcast } = await import('${pathToFileURL(join(ROOT, 'dist/server/embed.js')).href}')
+      const { respcast } = await import('${PLUGIN}')
       await app.register(respcast, ${JSON.stringify({ directives })})
       ${line}
       await app.ready()
       const position = await app.respcast.position('room:1')
       await app.respcast.publish('room:1', 'hello')
       console.log(position)`
-    const child = spawn(process.execPath, ['--input-type=module', '-e', program], { cwd: ROOT })
-    open.onEnd(() => void child.kill('SIGKILL'))
+    const child = runProgram(program)
     const position = String(await once(child.stdout, 'data')).trim()
     child.kill('SIGTERM')
     expect(await once(child, 'exit')).toEqual(exit)

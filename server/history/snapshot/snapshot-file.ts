@@ -35,7 +35,7 @@ export class SnapshotFile {
   isFinal = false
   readonly #parts: SnapshotParts
   readonly #path: string
-  /** Set once this server owns the file. */
+  /** Set after the load, so that an earlier exit saves no empty history. */
   #lock: DirectoryLock | undefined
 
   constructor(parts: SnapshotParts) {
@@ -60,7 +60,6 @@ export class SnapshotFile {
     await lock.take().catch((error: unknown) => {
       if (!isDiskFull((error as Error).cause)) throw error
     })
-    this.#lock = lock
     try {
       await lock.confirm()
       await removeLeftovers(this.#path)
@@ -74,6 +73,7 @@ export class SnapshotFile {
     } catch (error) {
       this.#setAside((error as Error).message)
     }
+    this.#lock = lock
   }
 
   /** Writes the file. Nothing may be published from this call on. A failure is logged. */
