@@ -1,4 +1,5 @@
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { historyNames } from '../../../server/history/upstream/names.ts'
 import { keySlot } from '../../../shared/key-slot.ts'
 import type { RespValue } from '../../../shared/resp/types.ts'
 import { LineConnection } from '../../support/line-connection.ts'
@@ -10,7 +11,8 @@ import type { Node } from '../../support/topologies/node.ts'
 import { startStableTrio } from '../../support/topologies/sentinel.ts'
 import type { Topology } from '../../support/topologies/topology.ts'
 
-const SLOT = keySlot('{respcast:default:data}')
+const STATE = historyNames('default').state
+const SLOT = keySlot(STATE)
 
 /** Checks native and gateway publishes, then the fault, then that a gap was announced and recording goes on. */
 async function survives(topology: Topology, fault: () => Promise<void>): Promise<string[]> {
@@ -65,8 +67,13 @@ describe('history continues in a new epoch', () => {
         return created()
       }).not.toBe(before)
       await other.ask('CONFIG', 'SET', 'cluster-link-sendbuf-limit', '0')
+      // Each gateway ends the epoch when it sees the new link. A publish before the last one has could fall into that gap.
+      await eventually(created).toBeDefined()
+      const polled = Number(await polls())
+      await eventually(async () => Number(await polls())).toBeGreaterThanOrEqual(polled + 6)
+      await eventually(async () => textOf(await owner.ask('HGET', STATE, 'broken'))).toBe('0')
     }
-    expect((await survives(cluster, breakLinks)).slice(0, 2)).toEqual(['native', 'signed'])
+    expect(await survives(cluster, breakLinks)).toEqual(['native', 'signed', 'after'])
   })
 
   test('after a failover in a cluster', async () => {
