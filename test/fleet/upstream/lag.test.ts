@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest'
+import { parsePosition } from '../../../shared/position.ts'
 import { connectBrowser } from '../../support/browser-client.ts'
 import { eventually, RealFleet, tokenOf } from '../../support/real-fleet.ts'
 import { askNode } from '../../support/topologies/ask-node.ts'
@@ -33,7 +34,7 @@ async function burst(channel, options, messages = MESSAGES) {
   expect(await gateway.ask('CONFIG SET upstream-max-lag 200')).toBe('OK')
   const script = `for i = 1, ${messages} do redis.call('PUBLISH', ARGV[1], i .. ARGV[2]) end`
   await askNode(fleet.upstream, 'EVAL', script, '0', channel, PADDING)
-  return { fleet, gateway, seen }
+  return { fleet, gateway, seen, subscription }
 }
 
 test('above upstream-max-lag, a subscriber skips the backlog, gets a gap and continues', async () => {
@@ -58,9 +59,12 @@ test('above upstream-max-lag, a follower catches up from history without a loss'
 })
 
 test('a reload that takes too long counts as lag, and ends in a gap', async () => {
-  const { fleet, gateway, seen } = await burst('kept', { resume: true }, MESSAGES * 30)
+  const messages = MESSAGES * 30
+  const { fleet, gateway, seen, subscription } = await burst('kept', { resume: true }, messages)
   await eventually(() => gateway.metric('respcast_upstream_lag_seconds')).toBeGreaterThan(1)
   await eventually(() => seen.gaps).toBe(1)
+  // What was recorded after the reload began is a second backlog, whose gap would cover the next message.
+  await eventually(() => parsePosition(subscription.position)?.number).toBe(messages)
   await askNode(fleet.upstream, 'PUBLISH', 'kept', '-1')
   await eventually(() => seen.numbers.at(-1)).toBe(-1)
 })
