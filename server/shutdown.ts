@@ -70,9 +70,11 @@ export class Shutdown {
   async #finishPublishes(selection: Selection): Promise<void> {
     const { clients, config } = this.#core
     const limitMs = Math.max(PATIENCE_MS, config.integer('publish-hook-timeout'))
+    const isPublishing: Selection = (client) =>
+      clients.hooked.has(client) || (client.inFlight?.count ?? 0) > 0
     for (const publishers of [hasToken, selection]) {
       clients.holdsPublishesOf = publishers
-      const busy = this.#select(publishers).filter(isPublishing)
+      const busy = [...clients.hooked, ...this.#select(publishers).filter(isPublishing)]
       await waitWhile(() => busy.some(isPublishing), limitMs)
     }
   }
@@ -103,10 +105,6 @@ export class Shutdown {
   #select(selection: Selection): Client[] {
     return [...this.#core.clients.all()].filter(selection)
   }
-}
-
-function isPublishing({ awaitsHook, closed, inFlight }: Client): boolean {
-  return !closed && (awaitsHook || (inFlight?.count ?? 0) > 0)
 }
 
 async function waitWhile(condition: () => boolean, limitMs: number): Promise<void> {

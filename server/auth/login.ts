@@ -461,6 +461,16 @@ export class Login {
     return { pushes }
   }
 
+  /** The permissions that a token would get by a login now, whatever its age. Undefined if it would be denied. */
+  identityNow(earlier: CompiledGrant): Identity | undefined {
+    const { authenticator, tokens } = this.#parts
+    const grant = authenticator.recompile(earlier)
+    if (this.#isCutOff() || !authenticator.trusts(grant) || tokens.revocation.refusing(grant))
+      return undefined
+    const identity = authenticator.grants.identityOf(grant)
+    return identity.ceilings.every(({ enabled }) => enabled) ? identity : undefined
+  }
+
   #refusalOfRevoked(client: Client, grant: CompiledGrant): LoginRefusal | undefined {
     const { revocation, revocations } = this.#parts.tokens
     const record = revocation.refusing(grant)

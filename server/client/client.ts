@@ -174,6 +174,7 @@ export class Client implements Subscriber {
   readonly #host: ClientHost
   #cause: CloseCause | undefined
   #isForgotten = false
+  #isSocketGone = false
 
   constructor(
     origin: ClientOrigin,
@@ -298,6 +299,12 @@ export class Client implements Subscriber {
     if (this.#cause === undefined || this.#isForgotten) return
     this.#isForgotten = true
     this.#host.closed(this, this.#cause)
+    if (this.#isSocketGone) this.#host.gone(this)
+  }
+
+  /** The socket is gone, but the client stays open for the commands that it has sent. */
+  outliveSocket(): void {
+    this.#isSocketGone = true
   }
 
   /** The socket is gone. */

@@ -15,6 +15,8 @@ type ClosedListener = (client: Client, cause: CloseCause) => void
 export class ClientTable implements ClientHost {
   /** Clients that have a `blocked` read. */
   readonly blocked = new Set<Client>()
+  /** Clients, also closed ones, with a message that has gone to its hook and not yet to the broker. */
+  readonly hooked = new Set<Client>()
   /** During a shutdown, selects the clients whose further messages are neither published nor answered. */
   holdsPublishesOf: ((client: Client) => boolean) | undefined
   readonly #nodeNumber: () => number

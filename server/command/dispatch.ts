@@ -24,6 +24,7 @@ import {
 } from './error-texts.ts'
 import { Auditor, type EndAudit } from './guards/audit.ts'
 import { askHook, hookErrorInMulti, hookOf } from './guards/hook.ts'
+import { HookedSenders } from './guards/hooked-senders.ts'
 import { namesError } from './guards/names.ts'
 import { denialOf, permissionError } from './guards/permissions.ts'
 import { untilAnswered, untilClosed, untilRoom } from './guards/waits.ts'
@@ -85,6 +86,7 @@ export class Dispatcher {
   readonly #stopwatch: Stopwatch
   readonly #reviews: Reviews
   readonly #auditor: Auditor
+  readonly #hooked: HookedSenders
   #lastErrorCode = ''
   /** Errors of the current reply that are no longer charged to a command, since one has ended. */
   #chargedErrors = 0
@@ -102,6 +104,7 @@ export class Dispatcher {
     this.#stopwatch = new Stopwatch(services)
     this.#reviews = services.tokens.reviews
     this.#auditor = new Auditor(services)
+    this.#hooked = new HookedSenders(services)
     const countError = (code: string): void => {
       this.#lastErrorCode = code
       services.counters.countError(code)
@@ -163,14 +166,16 @@ export class Dispatcher {
 
   /** @throws RespcastError A completion came within another command. */
   #complete(client: Client, completion: Completion): Promise<void> | undefined {
-    if (client.closed) return undefined
-    if (this.#isRunning) {
+    if (this.#isRunning && !client.closed) {
       throw new RespcastError(
         'ERR_NESTED_COMMAND',
         'a command completed while another command was running',
       )
     }
-    if (!this.#isOpenAfterReviews(client)) return undefined
+    if (!this.#isOpenAfterReviews(client) && !this.#hooked.reauthorize(client)) {
+      this.#hooked.delete(client)
+      return undefined
+    }
     this.startBatch(this.#services.clock.monotonicMs())
     this.#begin(client)
     this.#chargedErrors = 0
@@ -180,6 +185,7 @@ export class Dispatcher {
     } catch (error) {
       this.#answerFault(error, 0)
     }
+    if (!waiting) this.#hooked.delete(client)
     return this.#settle(client, waiting ?? undefined)
   }
 
@@ -291,6 +297,7 @@ export class Dispatcher {
     const hook = command.publishes ? hookOf(this.#context, request) : undefined
     if (hook && namesError(this.#context, command, request) === undefined) {
       const own = PublishRequest.from(request)
+      this.#hooked.add(client)
       return this.#hold(client, command, own, askHook(this.#context, hook, own))
     }
     return transaction && command.isExec && !transaction.dirty

@@ -235,6 +235,13 @@ export class Connection {
     else this.client.close(CLOSES.peerEnded)
   }
 
+  /** The peer has closed the connection on purpose. Messages behind one that waits for its hook are still published. */
+  peerLeft(): void {
+    if (!this.client.awaitsHook || this.client.closed) return this.peerClosed()
+    this.client.outliveSocket()
+    this.peerEnded()
+  }
+
   /** The connection is gone. */
   peerClosed(): void {
     this.#unfinished?.cancel()

@@ -10,6 +10,7 @@ import { hasSoundParser, SocketSink } from './raw-socket.ts'
 
 /** RFC 6455 section 7.4.1. */
 const NORMAL_CLOSURE = 1000
+const ABNORMAL_CLOSURE = 1006
 const MESSAGE_TOO_BIG = 1009
 
 /** ws's codes for a message over `ws-max-payload`, and for one over 2^53 bytes. */
@@ -174,8 +175,8 @@ function onError(this: WebSocket & Linked, error: NodeJS.ErrnoException): void {
   this.link?.failed(error)
 }
 
-function onClose(this: WebSocket & Linked): void {
-  this.link?.closed()
+function onClose(this: WebSocket & Linked, code: number): void {
+  this.link?.closed(code)
 }
 
 /** Passes messages of a WebSocket to its connection, and watches the peer for signs of life and for too many control frames. */
@@ -262,9 +263,10 @@ class WebSocketLink implements Pingable {
     this.#connection.client.close(cause)
   }
 
-  closed(): void {
+  closed(code: number): void {
     this.#host.keepAlive.remove(this)
-    this.#connection.peerClosed()
+    if (code === ABNORMAL_CLOSURE) this.#connection.peerClosed()
+    else this.#connection.peerLeft()
   }
 
   #heard(): void {

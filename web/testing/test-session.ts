@@ -237,7 +237,7 @@ export class TestSession {
     this.#isWaiting = true
     const verdict = await asked
     this.#isWaiting = false
-    if (!this.#isClosed) this.#finishPublish(command, verdict)
+    this.#finishPublish(command, verdict)
     this.#run()
   }
 

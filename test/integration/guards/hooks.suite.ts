@@ -19,11 +19,11 @@ export function testHooks(bed: GuardBed): void {
     await until(() => bed.hookCalls.has(channel))
     const outcome = async (answer: object) => {
       bed.hookCalls.get(channel)!(answer)
-      const reply = await peer.answer()
+      const reply = peer.raw.isClosed ? '' : await peer.answer()
       await bed.settle()
       return { reply, observer }
     }
-    return { user, outcome }
+    return { user, peer, outcome }
   }
 
   test.each(PUBLISHERS)('$label delivers only what the hook returns', async (subject) => {
@@ -38,6 +38,27 @@ export function testHooks(bed: GuardBed): void {
     const { reply, observer } = await outcome({})
     expect(reply).toMatch(/NOPERM/)
     expect(observer.text).not.toContain(WRITTEN)
+  })
+
+  /** The same, and its sender has gone. */
+  async function orphaned(subject: Subject) {
+    const { user, peer, outcome } = await held(subject)
+    // The socket is not read during the wait, so the server would notice only at its next write.
+    for (const client of user.clients()) client.peerClosed()
+    peer.raw.destroy()
+    await peer.raw.closed
+    return { user, outcome }
+  }
+
+  test.each(PUBLISHERS)('$label is delivered after its sender has gone', async (subject) => {
+    const { observer } = await (await orphaned(subject)).outcome({})
+    await expect.poll(() => observer.text).toContain(WRITTEN)
+  })
+
+  test.each(PUBLISHERS)('$label is denied after its sender has gone', async (subject) => {
+    const { user, outcome } = await orphaned(subject)
+    expect(bed.server.core.users.setUser(user.name, ['-@all'])).not.toHaveProperty('error')
+    expect((await outcome({})).observer.text).not.toContain(WRITTEN)
   })
 
   test.each(PUBLISHERS.filter(({ spec }) => spec))(

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { CLOSES } from '../../../../server/client/close.ts'
 import type { HookHandler } from '../../../../server/hook/hook.ts'
 import type { PublishHookMessage } from '../../../../shared/publish-hook.ts'
 import { LineClient } from '../../../support/history-bed.ts'
@@ -185,6 +186,37 @@ test.each([
   ).toMatch(reply)
   expect(bed.delivered()).toEqual([])
 })
+
+const DEPARTURES = ['peerClosed', 'draining', 'tokenExpired', 'outputLimit', 'killed'] as const
+
+const AFTERWARDS: [line: string, delivered: string[]][] = [
+  ['PING', ['x']],
+  ['CLIENT PAUSE 100 WRITE', ['x']],
+  ['TOKEN REVOKE SUB 43', ['x']],
+  ['TOKEN REVOKE SUB 42', []],
+  ['TOKEN REVOKE CHANNEL room:1 FOR SUB 42 TTL 60', []],
+  ['ACL SETUSER jwt:42 on resetchannels +@all', []],
+  ['ACL SETUSER jwt:42 off allchannels +@all', []],
+]
+
+test.each(DEPARTURES.flatMap((cause) => AFTERWARDS.map((row) => [cause, ...row] as const)))(
+  'a sender is closed during the call (%s), and %s follows: delivers %j',
+  async (cause, line, delivered) => {
+    const bed = new Bed()
+    const session = await bed.session()
+    await bed.ask(session, 'PUBLISH', 'room:1', 'x')
+    session.client.connection.client.close(CLOSES[cause])
+    expect(await bed.admin.client.sendAndWait(...line.split(' '))).not.toMatch(/^-/)
+    bed.calls[0]!.answer()
+    await bed.settle()
+    bed.core.clock.advance(100)
+    await bed.settle()
+    expect([bed.delivered(), bed.core.clients.hooked.size]).toEqual([delivered, 0])
+    expect(bed.admin.send('XRANGE', 'room:1', '-', '+').join()).toBe(
+      delivered.map((text) => `1 payload ${text} sender jwt:42`).join(),
+    )
+  },
+)
 
 test.each(['before', 'after'])(
   'a transaction cannot use a hook that was added %s it began',
