@@ -50,6 +50,13 @@ const STEP = fc.oneof(
 
 type Step = typeof STEP extends fc.Arbitrary<infer Value> ? Value : never
 
+/** The gap arrives while the denial still waits for its reason. */
+const GAP_AFTER_LOSS: Step[] = [
+  { do: 'subscribe', name: 'c' },
+  { do: 'take', name: 'c' },
+  { do: 'miss', names: ['c'], ms: 1 },
+]
+
 /** One subscription, and the model of what it has to tell. */
 interface Heard {
   readonly subscription: Subscription
@@ -180,7 +187,7 @@ describe('Over random histories', () => {
           for (const step of steps) await history.take(step)
           history.client.close()
         }),
-        { numRuns: HISTORIES },
+        { numRuns: HISTORIES, examples: [[GAP_AFTER_LOSS]] },
       )
     },
   )

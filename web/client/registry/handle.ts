@@ -56,6 +56,8 @@ export class Handle extends Target {
   wasReady = false
   /** It got a temporary error, and has not been live or denied since. */
   isPaused = false
+  /** The server has ended it, and the denial waits for its reason. No event reports this: listeners expect `denied` after `live`. */
+  isLost = false
   /** A denial may cost a token request: none has been made for it since it was started or live. */
   mayAsk = true
   /** The application has taken a promise or an iterator, which throws a denial that comes before the first confirmation. */
@@ -97,7 +99,7 @@ export class Handle extends Target {
   }
 
   get status(): SubscriptionStatus {
-    return this.#status
+    return this.isLost ? 'pending' : this.#status
   }
 
   unsubscribe(): Promise<void> {
@@ -140,6 +142,7 @@ export class Handle extends Target {
 
   /** Changes the status. */
   enter(status: SubscriptionStatus): void {
+    this.isLost = false
     if (this.#status === status || (this.error && status !== 'ended')) return
     this.#status = status
     if (status !== 'pending') this.isPaused = false

@@ -254,6 +254,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
   protected lose(entry: Name): void {
     entry.isOnServer = false
     this.release(entry, 'denied')
+    for (const handle of entry.handles) handle.isLost = true
     this.#lost.add(entry)
     this.#noticeWait ??= this.parts.environment.clock.after(NOTICE_WAIT_MS, () => this.#denyLost())
   }
