@@ -7,6 +7,20 @@ export function utf8Bytes(text: string): Uint8Array {
   return encoder.encode(text)
 }
 
+/** Completes the error for a text that {@link hasLoneSurrogate}. */
+export const LONE_SURROGATE = 'contains a lone surrogate, which is not valid Unicode'
+
+/** Reports whether a text has half of a surrogate pair, as `slice` can leave of an emoji. UTF-8 cannot encode it. */
+export function hasLoneSurrogate(text: string): boolean {
+  return /[\ud800-\udfff]/u.test(text)
+}
+
+/** Returns a text that UTF-8 can encode. @param what Named in the error. @throws {TypeError} For any other. */
+export function wellFormed(text: string, what: string): string {
+  if (hasLoneSurrogate(text)) throw new TypeError(`${what} ${LONE_SURROGATE}`)
+  return text
+}
+
 /** The text of UTF-8 bytes. Bytes that are not UTF-8 become U+FFFD: for display, never as a key. */
 export function utf8Text(bytes: Uint8Array): string {
   return decoder.decode(bytes)

@@ -1,3 +1,5 @@
+import { hasLoneSurrogate } from '../../shared/bytes.ts'
+
 /** An encoding that editors and shells save text in. `UTF-8` also stands for any bytes that are none of the others. */
 export type Encoding = 'UTF-8' | 'UTF-16LE' | 'UTF-16BE' | 'UTF-32LE' | 'UTF-32BE'
 
@@ -36,10 +38,15 @@ export function detectEncoding(bytes: Buffer): DetectedEncoding {
 export function toUtf8(bytes: Buffer): Buffer {
   const { encoding, bomBytes } = detectEncoding(bytes)
   const body = bytes.subarray(bomBytes)
-  if (encoding === 'UTF-8') return body
-  const isLittleEndian = encoding.endsWith('LE')
-  const decode = encoding.startsWith('UTF-16') ? decodeUtf16 : decodeUtf32
-  return Buffer.from(decode(body, isLittleEndian), 'utf8')
+  return encoding === 'UTF-8' ? body : Buffer.from(decodeWide(body, encoding), 'utf8')
+}
+
+/** Reports whether bytes are valid in their detected encoding, so that {@link toUtf8} loses nothing. */
+export function isValidText(bytes: Buffer): boolean {
+  const { encoding } = detectEncoding(bytes)
+  return encoding === 'UTF-8'
+    ? Buffer.from(bytes.toString('utf8')).equals(bytes)
+    : !hasLoneSurrogate(decodeWide(bytes, encoding))
 }
 
 /**
@@ -62,7 +69,13 @@ export function normalizeLines(text: string): string {
   return (usesCr ? lines.replaceAll('\r', '\n') : lines).replaceAll(/(?<=^|\n)\xef\xbb\xbf/g, '')
 }
 
-const REPLACEMENT = '\ufffd'
+/** A lone surrogate: it becomes U+FFFD in UTF-8, but until then differs from a U+FFFD in the text. */
+const REPLACEMENT = '\ud800'
+
+function decodeWide(bytes: Buffer, encoding: Encoding): string {
+  const decode = encoding.startsWith('UTF-16') ? decodeUtf16 : decodeUtf32
+  return decode(bytes, encoding.endsWith('LE'))
+}
 
 function decodeUtf16(bytes: Buffer, isLittleEndian: boolean): string {
   const rest = bytes.length % 2
@@ -77,7 +90,8 @@ function decodeUtf32(bytes: Buffer, isLittleEndian: boolean): string {
   let text = ''
   for (let at = 0; at + 4 <= bytes.length; at += 4) {
     const point = isLittleEndian ? bytes.readUInt32LE(at) : bytes.readUInt32BE(at)
-    text += point <= 0x10ffff ? String.fromCodePoint(point) : REPLACEMENT
+    const isScalar = point < 0xd800 || (point > 0xdfff && point <= 0x10ffff)
+    text += isScalar ? String.fromCodePoint(point) : REPLACEMENT
   }
   return bytes.length % 4 === 0 ? text : text + REPLACEMENT
 }

@@ -1,3 +1,4 @@
+import { wellFormed } from '../../shared/bytes.ts'
 import { formatPosition } from '../../shared/position.ts'
 import type { HttpHost } from './http-host.ts'
 import { RespcastError } from '../base/errors.ts'
@@ -16,7 +17,7 @@ export function handleOf(
   const method =
     (name: keyof RespcastHandle, space: 'channel' | 'shard') =>
     (channel: string | Uint8Array, payload: string | Uint8Array): Promise<number> => {
-      const message = { channel: bytesOf(channel), payload: bytesOf(payload) }
+      const message = { channel: bytesOf(channel, 'channel'), payload: bytesOf(payload, 'payload') }
       let count: number | undefined
       const run = (): Promise<number> => {
         const receivers = core.publish(space, message.channel, message.payload)
@@ -45,7 +46,7 @@ async function positionOf(
   { history, startup }: Pick<HttpHost, 'history' | 'startup'>,
   channel: string | Uint8Array,
 ): Promise<string> {
-  const key = bytesOf(channel).toString('latin1')
+  const key = bytesOf(channel, 'channel').toString('latin1')
   if (startup.pending) await startup.pending
   return new Promise((resolve, reject) => {
     const settle = (failure: string | undefined): void => {
@@ -81,6 +82,8 @@ function withCount(promise: Promise<number>, count: number | undefined): Promise
 }
 
 /** A copy, since the core keeps the bytes and the caller may change them. */
-function bytesOf(value: string | Uint8Array): Buffer {
-  return typeof value === 'string' ? Buffer.from(value, 'utf8') : Buffer.from(value)
+function bytesOf(value: string | Uint8Array, name: string): Buffer {
+  return typeof value === 'string'
+    ? Buffer.from(wellFormed(value, name), 'utf8')
+    : Buffer.from(value)
 }

@@ -364,3 +364,13 @@ test.each([
     })
   },
 )
+
+test('app.respcast rejects a lone surrogate', async () => {
+  const handle = (await embed({ history: '*' })).respcast
+  for (const send of ['publish', 'spublish'] as const) {
+    expect(() => handle[send]('\ud83d', 'a')).toThrow('channel contains a lone surrogate')
+    expect(() => handle[send]('a', '\ude00')).toThrow('payload contains a lone surrogate')
+    expect(await handle[send]('😀', '😀')).toBe(0)
+  }
+  await expect(handle.position('\ud83d')).rejects.toThrow('channel contains a lone surrogate')
+})

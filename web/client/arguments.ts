@@ -1,5 +1,5 @@
 import type { CommandArgument } from '../../shared/resp/command.ts'
-import { utf8Bytes, utf8Text } from '../../shared/bytes.ts'
+import { utf8Bytes, utf8Text, wellFormed } from '../../shared/bytes.ts'
 import type { Codec } from './codec.ts'
 
 /**
@@ -8,14 +8,15 @@ import type { Codec } from './codec.ts'
  * @param what Named in the error: `A channel`.
  * @param remedy Completes the error.
  * @returns A text, which is sent as UTF-8, or bytes, as they lie in memory.
- * @throws {TypeError} For anything else.
+ * @throws {TypeError} For anything else, and for a text with a lone surrogate.
  */
 export function argumentOf(
   value: unknown,
   what: string,
   remedy = 'pass a string or bytes',
 ): CommandArgument {
-  if (typeof value === 'string' || value instanceof Uint8Array) return value
+  if (typeof value === 'string') return wellFormed(value, what)
+  if (value instanceof Uint8Array) return value
   if (ArrayBuffer.isView(value)) {
     return new Uint8Array(value.buffer, value.byteOffset, value.byteLength)
   }

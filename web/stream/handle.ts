@@ -1,3 +1,4 @@
+import { hasLoneSurrogate, LONE_SURROGATE } from '../../shared/bytes.ts'
 import { parsePosition } from '../../shared/position.ts'
 import { StreamError } from './error.ts'
 
@@ -21,6 +22,7 @@ export function handleOf(value: unknown): StreamHandle {
   const { channel, position } = value as Record<string, unknown>
   if (typeof channel !== 'string' || channel === '')
     throw invalid('channel must be a non-empty string')
+  if (hasLoneSurrogate(channel)) throw invalid(`channel ${LONE_SURROGATE}`)
   if (!isExactPosition(position)) throw invalid('position must have the form <epoch>-<number>')
   return { channel, position }
 }

@@ -1,3 +1,4 @@
+import { wellFormed } from '../../shared/bytes.ts'
 import { Batcher } from './batcher.ts'
 import type { Outcome } from './batcher.ts'
 import { encodeFrame } from './frame.ts'
@@ -46,6 +47,7 @@ export async function publishStream(
   if (typeof target?.publish !== 'function') throw new TypeError(UNKNOWN_TARGET)
   if (typeof channel !== 'string' || channel === '')
     throw new TypeError('channel must be a non-empty string')
+  wellFormed(channel, 'channel')
   if (errorMessage !== undefined && typeof errorMessage !== 'function')
     throw new TypeError('errorMessage must be a function')
   checkSignal(signal)

@@ -1,4 +1,4 @@
-import { byteString, utf8Bytes, utf8Text } from '../../shared/bytes.ts'
+import { byteString, utf8Bytes, utf8Text, wellFormed } from '../../shared/bytes.ts'
 import { closeReason } from '../../shared/close-codes.ts'
 import { compileGlob, type Glob } from '../../shared/glob.ts'
 import { formatPosition } from '../../shared/position.ts'
@@ -98,17 +98,17 @@ export class TestServer {
 
   /** Erases the history of a channel, as `XTRIM` does: a client that resumes across it gets a gap. */
   trim(channel: string): void {
-    this.#history.trim(byteString(utf8Bytes(channel)), 0)
+    this.#history.trim(byteString(bytesOf(channel, 'channel')), 0)
   }
 
   /** The users that are members of a channel with a presence rule. */
   members(channel: string): string[] {
-    return this.#presence.members(byteString(utf8Bytes(channel)))
+    return this.#presence.members(byteString(bytesOf(channel, 'channel')))
   }
 
   /** The number of subscriptions that would get a message of a channel. */
   subscribers(channel: string): number {
-    const key = byteString(utf8Bytes(channel))
+    const key = byteString(bytesOf(channel, 'channel'))
     return [...this.#sessions].reduce((sum, session) => sum + session.countOf(key), 0)
   }
 
@@ -123,12 +123,17 @@ export class TestServer {
     payload: CommandArgument,
     options?: { readonly sender?: string },
   ): number {
-    return this.#deliver('channel', bytesOf(channel), bytesOf(payload), options?.sender)
+    return this.#deliver(
+      'channel',
+      bytesOf(channel, 'channel'),
+      bytesOf(payload, 'payload'),
+      options?.sender,
+    )
   }
 
   /** Publishes to a shard channel. @returns The number of subscriptions that got it. */
   spublish(channel: CommandArgument, payload: CommandArgument): number {
-    return this.#deliver('shard', bytesOf(channel), bytesOf(payload))
+    return this.#deliver('shard', bytesOf(channel, 'channel'), bytesOf(payload, 'payload'))
   }
 
   /**
@@ -155,7 +160,7 @@ export class TestServer {
 
   /** As {@link deny}, with the `MESSAGE` of `TOKEN REVOKE CHANNEL`, which becomes the `reason` of the denials. */
   revokeChannel(pattern: string, message: string): void {
-    this.#denied.set(pattern, compileGlob(byteString(utf8Bytes(pattern))))
+    this.#denied.set(pattern, compileGlob(byteString(bytesOf(pattern, 'pattern'))))
     for (const session of this.#sessions) {
       if (!session.holdsDenied()) continue
       if (message) session.push('token', 'revoked', '', message)
@@ -247,6 +252,6 @@ export class TestServer {
   }
 }
 
-function bytesOf(value: CommandArgument): Uint8Array {
-  return typeof value === 'string' ? utf8Bytes(value) : value
+function bytesOf(value: CommandArgument, name: string): Uint8Array {
+  return typeof value === 'string' ? utf8Bytes(wellFormed(value, name)) : value
 }

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer'
 import { MIMEType, TextDecoder } from 'node:util'
-import { detectEncoding, toUtf8 } from '../../base/text-encoding.ts'
+import { detectEncoding, isValidText, toUtf8 } from '../../base/text-encoding.ts'
 import { badRequest, type Failure } from '../failure.ts'
 
 /**
@@ -16,12 +16,8 @@ const WEAK_ENCODINGS = new Set(['utf-8', 'windows-1252', 'utf-16le', 'utf-16be']
  */
 export function jsonAsUtf8(body: Buffer, contentType = ''): Buffer | Failure {
   const { encoding, bomBytes } = detectEncoding(body)
-  if (encoding !== 'UTF-8' || bomBytes > 0) {
-    const json = toUtf8(body)
-    const hasReplacedBytes =
-      json.includes('\ufffd') && encoding !== 'UTF-8' && !hasReplacement(body)
-    return isUtf8(json) && !hasReplacedBytes ? json : invalid(encoding)
-  }
+  if (encoding !== 'UTF-8' || bomBytes > 0)
+    return isValidText(body) ? toUtf8(body) : invalid(encoding)
   const charset = charsetOf(contentType)
   const decoder = charset === undefined ? undefined : decoderOf(charset)
   if ((decoder === undefined || WEAK_ENCODINGS.has(decoder.encoding)) && isUtf8(body)) return body
@@ -36,11 +32,6 @@ export function jsonAsUtf8(body: Buffer, contentType = ''): Buffer | Failure {
   } catch {
     return invalid(charset)
   }
-}
-
-/** Reports whether UTF-16 or UTF-32 itself contains U+FFFD, in either byte order. */
-function hasReplacement(body: Buffer): boolean {
-  return body.includes('fdff', 'hex') || body.includes('fffd', 'hex')
 }
 
 function charsetOf(contentType: string): string | undefined {

@@ -1,4 +1,4 @@
-import { isBase64 } from '../../../shared/bytes.ts'
+import { hasLoneSurrogate, isBase64, LONE_SURROGATE } from '../../../shared/bytes.ts'
 import { percentDecoded } from '../percent.ts'
 
 /** A message to be published. */
@@ -64,7 +64,9 @@ export function readMessages(json: Buffer): readonly Message[] | string {
 function bytesOf(fields: ReadonlyMap<string, unknown>, name: string): Buffer | string {
   const text = fields.get(name)
   const encoded = fields.get(`b64${name}`)
-  if (typeof text === 'string' && encoded === undefined) return Buffer.from(text, 'utf8')
+  if (typeof text === 'string' && encoded === undefined) {
+    return hasLoneSurrogate(text) ? `${name} ${LONE_SURROGATE}` : Buffer.from(text, 'utf8')
+  }
   if (typeof encoded === 'string' && text === undefined && isBase64(encoded)) {
     return Buffer.from(encoded, 'base64')
   }

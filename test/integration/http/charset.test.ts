@@ -31,3 +31,24 @@ test('A batch is decoded by its charset, and a single payload stays bytes', asyn
   await http.post('/publish/a', latin1, declared)
   await assertReceived(latin1)
 })
+
+test.each(['channel', 'payload'])(
+  'A lone surrogate in a %s rejects the whole batch',
+  async (field) => {
+    const server = await open.server()
+    const authorization = `Bearer ${await server.mint('42', { channels: ['*'] })}`
+    const http = new HttpClient(server.httpPort, { authorization })
+    open.onEnd(() => http.close())
+    const valid = { channel: 'a', payload: '😀\ufffd' }
+    for (const text of ['\ud83d', '\ude00', 'a\ude00\ud83db']) {
+      expect(
+        await http.post('/publish', JSON.stringify([valid, { ...valid, [field]: text }])),
+      ).toMatchObject({
+        status: 400,
+        text: expect.stringContaining(`message 1: ${field} contains a lone surrogate`),
+      })
+    }
+    await http.post('/publish', String.raw`{"channel":"a","payload":"\ud83d\ude00"}`)
+    expect(server.core.counters.messagesPublished).toBe(1)
+  },
+)

@@ -1,4 +1,4 @@
-import { utf8Bytes } from '../../../shared/bytes.ts'
+import { utf8Bytes, wellFormed } from '../../../shared/bytes.ts'
 import type { CommandArgument } from '../../../shared/resp/command.ts'
 import { MAX_STATE_BYTES, MAX_STATE_TTL_MS } from '../../../shared/state-limits.ts'
 import { mayBeUnsupported, ReplyError } from '../errors.ts'
@@ -32,7 +32,12 @@ export function ownStateOf(
   if (typeof text !== 'string') throw new TypeError('state must be a string')
   if (ttlMs !== undefined && !(Number.isFinite(ttlMs) && ttlMs > 0 && ttlMs <= MAX_STATE_TTL_MS))
     throw new TypeError('ttlMs must be a positive number of milliseconds, at most one day')
-  return { text, untilMs: nowMs + (ttlMs ?? Infinity), user, phase: 'kept' }
+  return {
+    text: wellFormed(text, 'state'),
+    untilMs: nowMs + (ttlMs ?? Infinity),
+    user,
+    phase: 'kept',
+  }
 }
 
 /** @param isRestore It must not replace a state that another page of the user has set since. */

@@ -32,6 +32,10 @@ test.each([
   ['application/json; charset=utf-8', '"\xfc"', 400, 'not valid utf-8'],
   ['application/json; charset=latin1', '\xef\xbb\xbf"\xfc"', 400, 'not valid UTF-8'],
   ['application/json', '"\0\0\xd8"\0', 400, 'not valid UTF-16LE'],
+  // A real U+FFFD does not excuse an invalid character.
+  ['application/json', '"\0\xfd\xff\0\xd8"\0', 400, 'not valid UTF-16LE'],
+  ['application/json', '"\0\0\0\xfd\xff\0\0\0\xd8\0\0', 400, 'not valid UTF-32LE'],
+  ['application/json', '"\0\0\0\0\0\x11\0\0\xdc\0\0', 400, 'not valid UTF-32LE'],
   ['application/json; charset=Shift_JIS', '"\x93', 400, 'not valid Shift_JIS'],
   ['application/json; charset=cp437', '"\x81"', 415, '"cp437" is not supported'],
 ])('A body of type %s with %j is rejected with the encoding named', (type, sent, status, cause) => {
