@@ -1,4 +1,3 @@
-import { isBase64 } from './bytes.ts'
 import type { Glob } from './glob.ts'
 
 /** A message of a token session, before it is published. */
@@ -46,41 +45,4 @@ export function hookMatches(
   channel: string,
 ): boolean {
   return hook.pattern === '*' || hook.glob.matches(channel)
-}
-
-/**
- * Reads what a hook returned. It is strict, because a misspelled `reject` must not pass a message.
- *
- * @throws Error It is malformed; the message is for the log.
- */
-export function readHookAnswer(answer: unknown): PublishHookAnswer {
-  if (answer === undefined) return {}
-  if (!isPlainObject(answer)) throw new Error('the answer must be nothing, or a plain object')
-  const members = Object.entries(answer).filter(
-    ([name, value]) => value !== undefined && !(name === 'drop' && value === false),
-  )
-  const [member] = members
-  if (member === undefined) return {}
-  const valid = members.length === 1 ? answerOfMember(...member) : undefined
-  if (valid) return valid
-  const found = members.map(([name, value]) => `${name} (${value === null ? null : typeof value})`)
-  throw new Error(
-    `the answer has ${found.join(', ')}; expected one of payload (string), b64payload (base64), drop (true) or reject (string)`,
-  )
-}
-
-function answerOfMember(name: string, value: unknown): PublishHookAnswer | undefined {
-  if (name === 'drop' && value === true) return { drop: true }
-  if (name === 'payload' && value instanceof Uint8Array) return { payload: value }
-  if (typeof value !== 'string') return undefined
-  if (name === 'payload') return { payload: value }
-  if (name === 'b64payload' && isBase64(value)) return { b64payload: value }
-  return name === 'reject' ? { reject: value || 'the message was rejected' } : undefined
-}
-
-/** An `Error` or a `Response` that is returned by mistake has no members of its own. */
-function isPlainObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  if (typeof value !== 'object' || value === null) return false
-  const prototype: unknown = Object.getPrototypeOf(value)
-  return prototype === null || Object.getPrototypeOf(prototype) === null
 }

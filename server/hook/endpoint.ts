@@ -7,6 +7,12 @@ import type { PublishHookMessage } from '../../shared/publish-hook.ts'
 /** An answer may have this many bytes, plus twice those of its request. */
 const ANSWER_BYTES = 1_048_576
 
+/**
+ * An idle connection is closed after this time, unless the endpoint announces its own. Many announce none and close after a second or
+ * two. A request that crosses their close cannot be resent, since a crash after storing the message looks the same.
+ */
+const KEEP_ALIVE_MS = 500
+
 /** The HTTP endpoint of a `publish-hook` line. It keeps connections alive, follows no redirect and never retries. */
 export class HookEndpoint {
   readonly #url: URL
@@ -19,7 +25,9 @@ export class HookEndpoint {
     this.#url = url
     this.#keys = keys
     this.#clock = clock
-    this.#pool = import('undici').then(({ Pool }) => new Pool(url.origin))
+    this.#pool = import('undici').then(
+      ({ Pool }) => new Pool(url.origin, { keepAliveTimeout: KEEP_ALIVE_MS }),
+    )
   }
 
   /** @returns The JSON of the response; undefined for 204. @throws Error The cause, for the log. */
@@ -92,9 +100,21 @@ const UTF8 = new TextDecoder('utf-8', { fatal: true })
 
 /** The parser's own error would quote the body. */
 function parse(body: Buffer): unknown {
+  let text: string
+  let answer: unknown
   try {
-    return JSON.parse(UTF8.decode(toUtf8(body)))
+    text = UTF8.decode(toUtf8(body))
+    answer = JSON.parse(text)
   } catch {
     throw new Error('the response with status 200 is not JSON in UTF-8; send {} or 204 to pass')
   }
+  if (repeatsMember(text, answer)) throw new Error('the answer has a member twice')
+  return answer
+}
+
+/** `JSON.parse` keeps the last value, which may undo a rejection. Nested objects are malformed anyway. */
+function repeatsMember(json: string, parsed: unknown): boolean {
+  const structure = json.replaceAll(/\\./g, '').replaceAll(/"[^"]*"/g, '')
+  const isFlat = structure.trimStart().lastIndexOf('{') === 0
+  return isFlat && structure.split(':').length - 1 > Object.keys(parsed as object).length
 }

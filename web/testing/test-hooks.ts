@@ -1,8 +1,8 @@
 import { bytesOfString, byteString, utf8Bytes, utf8Text } from '../../shared/bytes.ts'
 import { compileGlob, type Glob } from '../../shared/glob.ts'
+import { readHookAnswer } from '../../shared/hook-answer.ts'
 import {
   hookMatches,
-  readHookAnswer,
   type PublishHook,
   type PublishHookMessage,
 } from '../../shared/publish-hook.ts'

@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import { createServer, type IncomingHttpHeaders, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { Webhook } from 'standardwebhooks'
 import { expect, test } from 'vitest'
 import { folderWith } from '../../support/folder.ts'
@@ -89,6 +90,13 @@ test.each<[string, Respond, string, string?]>([
   ['drop', status(200, '{"drop":true}'), ':0\r\n'],
   ['reject', status(200, '{"reject":"no"}'), '-REJECTED no\r\n'],
   ['an empty 200', status(200), FAILED],
+  ['a member twice', status(200, '{"reject":"no","reject":null}'), FAILED],
+  [
+    'JSON in a payload',
+    status(200, JSON.stringify({ payload: '{"a":"\\\\"}' })),
+    ':1\r\n',
+    '{"a":"\\\\"}',
+  ],
   ['HTML', status(200, '<html>'), FAILED],
   ['null', status(200, 'null'), FAILED],
   ['Latin-1', status(200, Buffer.from('{"payload":"\xe9"}', 'latin1')), FAILED],
@@ -130,6 +138,15 @@ test.each<[string, Respond]>([
     expect(isClosed).toBe(true)
   },
 )
+
+test('an idle connection is closed before an endpoint with a keep-alive of one second would', async () => {
+  // This header replaces Node.js' announcement.
+  const { session, requests } = await hooked(status(204, '', { connection: 'keep-alive' }))
+  await session.assertReply(['PUBLISH', 'room:1', 'x'], ':1\r\n')
+  await sleep(900)
+  await session.assertReply(['PUBLISH', 'room:1', 'x'], ':1\r\n')
+  expect(requests[1]!.port).not.toBe(requests[0]!.port)
+})
 
 test('an endpoint that is down fails closed', async () => {
   const url = `http://127.0.0.1:${await freePort()}/`

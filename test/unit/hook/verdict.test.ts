@@ -29,14 +29,41 @@ test.each<[unknown]>([
   [new Map()],
   [{ rejected: 'typo' }],
   [{ reject: true }],
-  [{ reject: null }],
+  [{ rejected: null }],
+  [{ reject: null, Reject: null }],
   [{ drop: 'yes' }],
-  [{ payload: null }],
+  [{ payload: false }],
+  [{ payload: '\ud83d' }],
+  [{ payload: '', drop: false, reject: '' }],
+  [{ Payload: '', Drop: false }],
+  [{ payload: '', b64payload: null }],
+  [{ Payload: 'a', Drop: true, Reject: null }],
   [{ payload: { text: 'hi' } }],
   [{ b64payload: 'not base64!' }],
   [{ payload: 'a', reject: 'b' }],
 ])('%j is malformed', (answer) => {
   expect(() => verdictOf(answer)).toThrow(/^the answer /)
+})
+
+/** A result object with no member set, as each serializer writes it. */
+const RESULTS = {
+  'Python dataclass or Pydantic': { payload: null, b64_payload: null, drop: false, reject: null },
+  'Jackson or ASP.NET': { payload: null, b64Payload: null, drop: null, reject: null },
+  'System.Text.Json': { Payload: null, B64Payload: null, Drop: false, Reject: null },
+  'Go with tags': { payload: '', b64payload: '', drop: false, reject: '' },
+  'Go without tags': { Payload: '', B64Payload: null, Drop: false, Reject: '' },
+}
+
+test.each(Object.entries(RESULTS))('reads the answers of %s', (serializer, unset) => {
+  const plain = [{ payload: 'a' }, { b64payload: '/w==' }, { drop: true }, { reject: 'no' }]
+  const names = Object.keys(unset)
+  for (const [at, answer] of plain.entries())
+    expect(verdictOf({ ...unset, [names[at]!]: Object.values(answer)[0] })).toEqual(
+      verdictOf(answer),
+    )
+  const rest = () => [unset, { ...unset, [names[0]!]: '' }].map((one) => verdictOf(one).outcome)
+  if (serializer.startsWith('Go')) expect(rest).toThrow('omitempty')
+  else expect(rest()).toEqual(['passed', 'replaced'])
 })
 
 test('the text of a rejection is bounded, and stays on one line', () => {
