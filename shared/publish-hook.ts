@@ -34,7 +34,7 @@ export interface PublishHookAnswer {
   readonly reject?: string | undefined
 }
 
-/** Decides about a message. If it throws or times out, the publisher gets `TRYAGAIN` and nothing is delivered. */
+/** Decides about a message. If it throws or times out, nothing is delivered: the publisher gets `TRYAGAIN`, or `REJECTED` once only this message keeps failing. */
 export type PublishHook = (
   message: PublishHookMessage,
 ) => PublishHookAnswer | void | Promise<PublishHookAnswer | void>

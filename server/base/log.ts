@@ -207,6 +207,10 @@ export const PEER_LINES = {
     text: 'upstream-max-lag: skipped a backlog; subscribers get a gap',
   },
   hookFailed: { level: 'warn', text: 'publish hook failed; the message was not published' },
+  hookGaveUp: {
+    level: 'warn',
+    text: 'publish hook failed because of one message, which was rejected',
+  },
   hookLate: {
     level: 'warn',
     text: 'publish hook added late: until now, token sessions on a RESP port could publish without it; call onPublish directly after registering the plugin',

@@ -23,7 +23,7 @@ import {
   wrongArity,
 } from './error-texts.ts'
 import { Auditor, type EndAudit } from './guards/audit.ts'
-import { askHook, hookErrorInMulti, hookOf } from './guards/hook.ts'
+import { askHook, callsHook, hookErrorInMulti, hookOf } from './guards/hook.ts'
 import { HookedSenders } from './guards/hooked-senders.ts'
 import { namesError } from './guards/names.ts'
 import { denialOf, permissionError } from './guards/permissions.ts'
@@ -295,10 +295,14 @@ export class Dispatcher {
       untilRoom(this.#services, client, command, transaction)
     if (room) return this.#hold(client, command, request, room)
     const hook = command.publishes ? hookOf(this.#context, request) : undefined
-    if (hook && namesError(this.#context, command, request) === undefined) {
+    if (
+      hook &&
+      callsHook(this.#context, hook, command) &&
+      namesError(this.#context, command, request) === undefined
+    ) {
       const own = PublishRequest.from(request)
       this.#hooked.add(client)
-      return this.#hold(client, command, own, askHook(this.#context, hook, own))
+      return this.#hold(client, command, own, askHook(this.#context, hook, command, own))
     }
     return transaction && command.isExec && !transaction.dirty
       ? this.#exec(client, command, request, transaction)

@@ -100,6 +100,8 @@ export interface CommandFacts {
   readonly follows?: string
   /** The space that it publishes to. Its last two arguments are the channel and the payload. */
   readonly publishes?: PublishSpace
+  /** It passes the guards of a publishing command and calls the hook, but delivers nothing. */
+  readonly onlyAsksHook?: true
   /** A pause of writes holds it although it writes no key: Redis would tell its replicas. */
   readonly mayReplicate?: boolean
   /** A RESP2 client with subscriptions may still send it. */

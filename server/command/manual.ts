@@ -10,6 +10,7 @@ the ACL rule that allows the command, and its categories. \`COMMAND DOCS\` descr
 /** The pages that explain the commands with an entry. A subcommand defaults to the page of its container. */
 const DETAILS: Readonly<Record<string, string>> = {
   xpublish: 'protocol.md#publishing-once',
+  xcheck: 'protocol.md#checking-a-waiting-message',
   xsubscribe: 'protocol.md#history',
   xunsubscribe: 'protocol.md#history',
   xrange: 'protocol.md#history',

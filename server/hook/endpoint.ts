@@ -3,6 +3,7 @@ import type { Dispatcher, Pool } from 'undici'
 import type { Clock } from '../base/clock.ts'
 import { toUtf8 } from '../base/text-encoding.ts'
 import type { PublishHookMessage } from '../../shared/publish-hook.ts'
+import { StatusError } from './call-error.ts'
 
 /** An answer may have this many bytes, plus twice those of its request. */
 const ANSWER_BYTES = 1_048_576
@@ -41,12 +42,10 @@ export class HookEndpoint {
       body: request,
       signal: message.signal,
     })
-    if (statusCode === 200) return parse(await read(body, ANSWER_BYTES + 2 * request.length))
-    await body.dump()
-    if (statusCode === 204) return undefined
-    const hint =
-      statusCode === 401 || statusCode === 403 ? '; does the endpoint have the same secret?' : ''
-    throw new Error(`unexpected HTTP status ${statusCode}, expected 200 or 204${hint}`)
+    const bytes = read(body, ANSWER_BYTES + 2 * request.length)
+    if (statusCode === 200) return parse(await bytes)
+    if (statusCode === 204) return void (await bytes)
+    throw new StatusError(statusCode, await bytes.then(parse).catch(() => undefined))
   }
 
   async close(): Promise<void> {

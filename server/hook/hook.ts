@@ -1,8 +1,11 @@
 import { inspect } from 'node:util'
 import { compileGlob, type Glob } from '../../shared/glob.ts'
+import { HookHealth, UNPROCESSABLE, type HookCall } from '../../shared/hook-health.ts'
 import { fromByteString } from '../base/byte-string.ts'
 import type { Clock } from '../base/clock.ts'
 import { shown, type PeerFields, type PeerLog } from '../base/log.ts'
+import { kindOf } from './call-error.ts'
+import { CheckedVerdicts } from './checked.ts'
 import { CallQueue, type CallLimits, type Claim } from './calls.ts'
 import type { PublishHookMessage } from '../../shared/publish-hook.ts'
 import { failure, HOOK_OUTCOMES, verdictOf, type HookOutcome, type Verdict } from './verdict.ts'
@@ -21,9 +24,11 @@ export interface HookParts {
 }
 
 /** A message that needs a hook's consent. */
-export interface HookRequest {
-  /** A byte string. */
-  readonly user: string
+export interface HookRequest extends Pick<HookCall, 'user' | 'key'> {
+  /** A byte string, like `user`. */
+  readonly id: string | undefined
+  /** XCHECK: the verdict is kept for the XPUBLISH that follows. */
+  readonly isCheck: boolean
   /** Called when the call begins. @returns Undefined if the publisher has gone meanwhile. */
   readonly message: () => Omit<PublishHookMessage, 'signal'> | undefined
 }
@@ -39,6 +44,8 @@ export class Hook {
   readonly outcomes = new Map<HookOutcome, number>(HOOK_OUTCOMES.map((outcome) => [outcome, 0]))
   /** Calls that have ended, and their total duration. */
   readonly durations = { count: 0, seconds: 0 }
+  readonly health = new HookHealth()
+  readonly #checked = new CheckedVerdicts()
   readonly #parts: HookParts
   readonly #handler: HookHandler
   readonly #aborts = new Set<AbortController>()
@@ -53,7 +60,16 @@ export class Hook {
   }
 
   /** Never rejects. */
-  check({ user, message }: HookRequest): Promise<Verdict> {
+  async check(request: HookRequest): Promise<Verdict> {
+    const { clock } = this.#parts
+    const key = (): string => `${request.key()}${request.id ?? ''}`
+    const verdict = this.#checked.take(key, clock.monotonicMs()) ?? (await this.#enqueue(request))
+    if (request.isCheck && typeof verdict.answer !== 'string')
+      this.#checked.add(key(), verdict, clock.monotonicMs())
+    return verdict
+  }
+
+  #enqueue(request: HookRequest): Promise<Verdict> {
     const { clock, limits } = this.#parts
     return new Promise((resolve) => {
       const end = (verdict: Verdict): void => {
@@ -63,9 +79,9 @@ export class Hook {
       const start = (): void => {
         waiting.cancel()
         // Later, because the handler may publish, and must not run inside a command.
-        queueMicrotask(() => void this.#call(message).then(end))
+        queueMicrotask(() => void this.#call(request).then(end))
       }
-      const claim: Claim = { user, start }
+      const claim: Claim = { user: request.user, start }
       // The call gets its own time limit. With a shared one, every call of a long queue would start too late to finish.
       const waiting = clock.after(limits.timeoutMs, () =>
         end(this.fail('overloaded', 'no call was free in time (publish-hook-max-calls)')),
@@ -76,13 +92,18 @@ export class Hook {
     })
   }
 
-  /** Counts and logs a failure. */
-  fail(outcome: 'failed' | 'timeout' | 'overloaded', cause: string, more?: PeerFields): Verdict {
+  /** Counts and logs a failure. @param isFinal The message is its cause. */
+  fail(
+    outcome: 'failed' | 'timeout' | 'overloaded',
+    cause: string,
+    more?: PeerFields,
+    isFinal = false,
+  ): Verdict {
     const { pattern, target } = this
-    this.#parts.peerLog.write('hookFailed', () => {
+    this.#parts.peerLog.write(isFinal ? 'hookGaveUp' : 'hookFailed', () => {
       return { hook: fromByteString(pattern), target, outcome, cause, ...more }
     })
-    return this.#count(failure(outcome))
+    return this.#count(isFinal ? { outcome, answer: UNPROCESSABLE } : failure(outcome))
   }
 
   /** Aborts the calls in flight. */
@@ -90,11 +111,14 @@ export class Hook {
     for (const abort of this.#aborts) abort.abort(new Error('the server is stopping'))
   }
 
-  async #call(message: HookRequest['message']): Promise<Verdict> {
+  async #call({ user, key, id, message }: HookRequest): Promise<Verdict> {
     const { clock, limits } = this.#parts
     const { timeoutMs } = limits
     const abort = new AbortController()
     const startMs = clock.monotonicMs()
+    const call = { user, key, hasId: id !== undefined, startMs }
+    const isFunction = this.target === IN_APPLICATION
+    let hasAnswered = false
     let giveUp: (error: Error) => void
     let hasTimedOut = false
     const timer = clock.after(timeoutMs, () => {
@@ -114,13 +138,23 @@ export class Hook {
         this.durations.count++
         this.durations.seconds += (clock.monotonicMs() - startMs) / 1000
       })
-      return this.#count(verdictOf(answer))
+      hasAnswered = true
+      const verdict = verdictOf(answer)
+      this.health.answered(call, verdict.answer === undefined, clock.monotonicMs())
+      return this.#count(verdict)
     } catch (error) {
       const cause = describe(error)
-      if (hasTimedOut) return this.fail('timeout', cause)
-      if (this.target !== IN_APPLICATION) return this.fail('failed', cause)
+      const kind = kindOf(error, hasAnswered || (isFunction && !abort.signal.aborted))
+      const isFinal = this.health.failed(call, kind, clock.monotonicMs())
+      if (hasTimedOut) return this.fail('timeout', cause, {}, isFinal)
+      if (!isFunction) return this.fail('failed', cause, {}, isFinal)
       // An application's error may quote the payload.
-      return this.fail('failed', shown(cause, limits.hidesUserData), { at: placeOf(error) })
+      return this.fail(
+        'failed',
+        shown(cause, limits.hidesUserData),
+        { at: placeOf(error) },
+        isFinal,
+      )
     } finally {
       timer.cancel()
       this.#aborts.delete(abort)

@@ -26,7 +26,7 @@ export interface Verdict {
   readonly answer?: 0 | ErrorLine
 }
 
-/** All failures look alike to the publisher. */
+/** A failure that may be retried. Its cause is for the log only. */
 export function failure(outcome: 'failed' | 'timeout' | 'overloaded'): Verdict {
   return { outcome, answer: NOT_PUBLISHED }
 }

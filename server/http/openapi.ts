@@ -177,12 +177,20 @@ export const PUBLISH_ONE: FastifySchema = {
   },
 }
 
+const CHECK = {
+  description: 'XCHECK: asks only the publish hook. Requires Idempotency-Key.',
+  type: 'object',
+  properties: { check: MESSAGE },
+  required: ['check'],
+  additionalProperties: false,
+}
+
 /** `POST /publish`. */
 export const PUBLISH_LIST: FastifySchema = {
   operationId: 'publishAll',
   summary: 'Publishes a batch of messages in order.',
   headers: PUBLISH_HEADERS,
-  body: { oneOf: [{ type: 'array', items: MESSAGE, maxItems: MOST_MESSAGES }, MESSAGE] },
+  body: { oneOf: [{ type: 'array', items: MESSAGE, maxItems: MOST_MESSAGES }, MESSAGE, CHECK] },
   response: {
     200: {
       ...jsonOf(

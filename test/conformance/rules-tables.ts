@@ -9,6 +9,7 @@ export const OWN_COMMANDS: readonly string[] = [
   'xunsubscribe',
   'xposition',
   'xpublish',
+  'xcheck',
   'presence',
 ]
 

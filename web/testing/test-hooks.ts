@@ -1,6 +1,7 @@
 import { bytesOfString, byteString, utf8Bytes, utf8Text } from '../../shared/bytes.ts'
 import { compileGlob, type Glob } from '../../shared/glob.ts'
 import { readHookAnswer } from '../../shared/hook-answer.ts'
+import { HookHealth, isOutage, UNPROCESSABLE } from '../../shared/hook-health.ts'
 import {
   hookMatches,
   type PublishHook,
@@ -18,7 +19,9 @@ const TIMEOUT_MS = 2000
 
 /** The publish hooks of a test server. */
 export class TestHooks {
-  readonly #hooks: { pattern: string; glob: Glob; hook: PublishHook }[] = []
+  readonly #hooks: { pattern: string; glob: Glob; hook: PublishHook; health: HookHealth }[] = []
+  /** The verdicts of XCHECK, by user and id. */
+  readonly #checked = new Map<string, Verdict>()
   readonly #infoOf: (user: string) => unknown
 
   constructor(infoOf: (user: string) => unknown) {
@@ -26,13 +29,28 @@ export class TestHooks {
   }
 
   add(pattern: string, hook: PublishHook): void {
-    this.#hooks.push({ pattern, glob: compileGlob(byteString(utf8Bytes(pattern))), hook })
+    this.#hooks.push({
+      pattern,
+      glob: compileGlob(byteString(utf8Bytes(pattern))),
+      hook,
+      health: new HookHealth(),
+    })
   }
 
-  /** @returns Undefined if no hook matches. Never rejects. */
-  ask({ channel, payload, id }: Command<'publish'>, user: string): Promise<Verdict> | undefined {
-    const hook = this.#hooks.find((entry) => hookMatches(entry, channel))?.hook
-    if (!hook) return undefined
+  /** @returns Undefined if no hook is asked. Never rejects. */
+  ask(
+    { name, channel, payload, id }: Command<'publish'>,
+    user: string,
+  ): Promise<Verdict> | undefined {
+    const { hook, health } = this.#hooks.find((entry) => hookMatches(entry, channel)) ?? {}
+    const isCheck = name === 'XCHECK'
+    if (!hook || !health || (isCheck && !health.isInDoubt(user, Date.now()))) return undefined
+    const checkKey = JSON.stringify([user, id])
+    const checked = this.#checked.get(checkKey)
+    if (!isCheck) this.#checked.delete(checkKey)
+    if (checked !== undefined) return Promise.resolve(checked)
+    const key = (): string => JSON.stringify([user, channel, byteString(payload)])
+    const call = { user, key, hasId: id !== undefined, startMs: Date.now() }
     const controller = new AbortController()
     const timer = setTimeout(() => controller.abort(), TIMEOUT_MS)
     const message: PublishHookMessage = {
@@ -50,8 +68,18 @@ export class TestHooks {
       controller.signal.addEventListener('abort', reject)
       Promise.resolve(hook(message)).then(resolve, reject)
     })
-      .then((answer) => verdictOf(answer, payload))
-      .catch(() => FAILED)
+      .then((answer) => {
+        const verdict = verdictOf(answer, payload)
+        health.answered(call, typeof verdict === 'object', Date.now())
+        if (isCheck && typeof verdict !== 'string') this.#checked.set(checkKey, verdict)
+        return verdict
+      })
+      .catch((error: unknown) => {
+        const kind = controller.signal.aborted ? 'silence' : 'error'
+        return health.failed(call, isOutage(error) ? 'outage' : kind, Date.now())
+          ? UNPROCESSABLE
+          : FAILED
+      })
       .finally(() => clearTimeout(timer))
   }
 }

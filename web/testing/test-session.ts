@@ -230,7 +230,7 @@ export class TestSession {
     const isDenied = this.#host.isDenied(command.channel)
     const asked = isTrusted || isDenied ? undefined : this.#host.hooks.ask(command, user)
     if (asked) void this.#waitForHook(command, asked)
-    else this.#finishPublish(command, command.payload)
+    else this.#finishPublish(command, command.name === 'XCHECK' ? 0 : command.payload)
   }
 
   async #waitForHook(command: Command<'publish'>, asked: Promise<Verdict>): Promise<void> {
@@ -248,7 +248,11 @@ export class TestSession {
       typeof verdict === 'object'
         ? host.published(space, bytesOfString(channel), verdict, this.#tokenUser)
         : verdict
-    const reply = host.isDenied(channel) ? NO_CHANNEL : host.ids.once(command, this.user, publish)
+    const run = (): number | string => {
+      if (command.name !== 'XCHECK') return host.ids.once(command, this.user, publish)
+      return typeof verdict === 'object' ? 1 : verdict
+    }
+    const reply = host.isDenied(channel) ? NO_CHANNEL : run()
     if (host.losesReply()) this.close(1006, '')
     else if (typeof reply === 'string') this.#refuse(reply)
     else this.#write(reply)

@@ -1,5 +1,6 @@
 import { isUtf8 } from 'node:buffer'
 import { fromByteString } from '../../base/byte-string.ts'
+import { digestOf } from '../../broker/once/once.ts'
 import type { Client } from '../../client/client.ts'
 import type { Hook } from '../../hook/hook.ts'
 import type { PublishHookMessage } from '../../../shared/publish-hook.ts'
@@ -7,6 +8,7 @@ import type { ErrorLine } from '../../resp/reply-writer.ts'
 import type { Request } from '../../resp/request.ts'
 import type { CommandContext } from '../context.ts'
 import { hasId, idError, PublishRequest } from '../pubsub/publish-request.ts'
+import type { Command } from '../table.ts'
 
 export type Session = Pick<CommandContext, 'client' | 'server'>
 
@@ -38,10 +40,17 @@ export function hookErrorInMulti(session: Session, request: Request): ErrorLine 
   return hookOf(session, request) && 'ERR a channel with a publish hook is not allowed inside MULTI'
 }
 
+/** Reports whether a command calls its hook. XCHECK does so only to decide about an earlier message, because the hook may store it. */
+export function callsHook({ client, server }: Session, hook: Hook, command: Command): boolean {
+  const { name } = client.identity.user
+  return !command.spec.onlyAsksHook || hook.health.isInDoubt(name, server.clock.monotonicMs())
+}
+
 /** Settles when the request has its verdict. */
 export async function askHook(
   { client, server }: Session,
   hook: Hook,
+  command: Command,
   request: PublishRequest,
 ): Promise<void> {
   const { clock, config } = server
@@ -55,8 +64,12 @@ export async function askHook(
     return
   }
   client.awaitsHook = true
+  const user = client.identity.user.name
   const verdict = await hook.check({
-    user: client.identity.user.name,
+    user,
+    key: () => digestOf([user, request.bytes(request.count - 2), request.bytes(request.count - 1)]),
+    id: idOf(request)?.toString('latin1'),
+    isCheck: command.spec.onlyAsksHook === true,
     message: () => messageOf({ client, server }, request),
   })
   client.awaitsHook = false

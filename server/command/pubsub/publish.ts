@@ -157,6 +157,14 @@ export const xpublish: Handler = (context, request) => {
   reply.integer(answer)
 }
 
+/** XCHECK: 1 if the hook has passed the message, and 0 if it was not asked or has dropped it. */
+export const xcheck: Handler = ({ server, reply }, request) => {
+  const verdict = verdictOf(request)
+  const answer = idError(server.config, request) ?? (verdict ? (verdict.answer ?? 1) : 0)
+  if (typeof answer === 'string') reply.error(answer)
+  else reply.integer(answer)
+}
+
 /** @returns The answer; undefined if it comes later, into its place in the output. */
 function send(context: CommandContext, message: Message): PublishAnswer | undefined {
   const later = new LaterAnswer(context, message.payload.length)

@@ -10,7 +10,7 @@ import { LISTING, PLAIN, unlimitedNames } from '../guards/description.ts'
 import { writeBulks } from '../replies.ts'
 import type { CommandData, CommandRecord } from '../spec.ts'
 import { splitXpublish } from './publish-request.ts'
-import { publish, xpublish } from './publish.ts'
+import { publish, xcheck, xpublish } from './publish.ts'
 import { subscribe, unsubscribe } from './subscribe.ts'
 
 /** Who is asked about all gateways; undefined alone, and within EXEC, which runs in one go and counts this gateway. */
@@ -92,6 +92,17 @@ const PUBLISHER = {
   guards: { ...PLAIN, channels: { kind: 'publish', first: 1, last: 1 } },
   mayReplicate: true,
 } as const satisfies Partial<CommandData>
+
+const WITH_ID = {
+  ...PUBLISHER,
+  arity: 4,
+  flags: [...PUBLISHER.flags, 'no_multi'],
+  syntax: '<id> <channel> <message>',
+  arguments: [arg.string('id'), arg.string('channel'), arg.string('message')],
+  guards: { ...PLAIN, channels: { ...PUBLISHER.guards.channels, split: splitXpublish } },
+  authorizedAs: 'publish',
+  publishes: 'channel',
+} as const
 
 const SUBSCRIBER = {
   flags: ['pubsub', 'noscript', 'loading', 'stale'],
@@ -267,18 +278,19 @@ export const PUBSUB_COMMANDS: CommandRecord = {
     handler: publish('shard'),
   },
   xpublish: {
-    ...PUBLISHER,
-    arity: 4,
-    flags: [...PUBLISHER.flags, 'no_multi'],
+    ...WITH_ID,
     since: '0.2.0',
-    syntax: '<id> <channel> <message>',
-    arguments: [arg.string('id'), arg.string('channel'), arg.string('message')],
     summary: 'Publishes a message once, however often it is sent with the same id.',
     complexity: 'As PUBLISH.',
-    guards: { ...PLAIN, channels: { ...PUBLISHER.guards.channels, split: splitXpublish } },
-    authorizedAs: 'publish',
-    publishes: 'channel',
     handler: xpublish,
+  },
+  xcheck: {
+    ...WITH_ID,
+    since: '0.3.0',
+    summary: 'Asks the publish hook about a message that waits behind one that keeps failing.',
+    complexity: 'O(1).',
+    onlyAsksHook: true,
+    handler: xcheck,
   },
   pubsub,
 }

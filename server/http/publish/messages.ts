@@ -5,6 +5,8 @@ import { percentDecoded } from '../percent.ts'
 export interface Message {
   readonly channel: Buffer
   readonly payload: Buffer
+  /** For XCHECK. */
+  readonly isCheck?: true
 }
 
 /** Most messages of one request. */
@@ -42,7 +44,11 @@ export function readMessages(json: Buffer): readonly Message[] | string {
   } catch {
     return 'the request body is not valid JSON'
   }
-  const list: readonly unknown[] = Array.isArray(value) ? value : [value]
+  // A form that an older server rejects. It would ignore a header or a parameter, and publish the message.
+  const [only, other] =
+    Array.isArray(value) || typeof value !== 'object' ? [] : Object.entries(value ?? {})
+  const isCheck = only?.[0] === 'check' && other === undefined
+  const list: readonly unknown[] = Array.isArray(value) ? value : [isCheck ? only[1] : value]
   if (list.length > MOST_MESSAGES) return `at most ${MOST_MESSAGES} messages in one request`
   const messages: Message[] = []
   for (const [at, one] of list.entries()) {
@@ -55,7 +61,7 @@ export function readMessages(json: Buffer): readonly Message[] | string {
     const payload = bytesOf(fields, 'payload')
     if (typeof channel === 'string') return where + channel
     if (typeof payload === 'string') return where + payload
-    messages.push({ channel, payload })
+    messages.push({ channel, payload, ...(isCheck && { isCheck }) })
   }
   return messages
 }

@@ -17,6 +17,7 @@ import { readMessages, type Message } from './messages.ts'
 
 const PUBLISH = Buffer.from('PUBLISH')
 const XPUBLISH = Buffer.from('XPUBLISH')
+const XCHECK = Buffer.from('XCHECK')
 
 type PublishEntrance = Entrance<Pick<HttpHost, 'broker'>>
 
@@ -76,7 +77,8 @@ async function publish(
   }
   const key = request.headers['idempotency-key']
   if (key !== undefined) void reply.header(RETRY_WINDOW_HEADER, retryWindowMs(core))
-  if (key === undefined || core.config.seconds('http-idempotency-window') === 0) {
+  const hasIds = key !== undefined && core.config.seconds('http-idempotency-window') > 0
+  if (!hasIds && !messages[0]?.isCheck) {
     return publishAll(
       messages.map(({ channel, payload }) => new ArgumentList([PUBLISH, channel, payload])),
     )
@@ -98,8 +100,8 @@ async function publish(
 function commandsOf(id: Buffer, messages: readonly Message[]): PublishRequest[] {
   const digest = digestOf(messages.flatMap(({ channel, payload }) => [channel, payload]))
   return messages.map(
-    ({ channel, payload }, index) =>
-      new PublishRequest([XPUBLISH, id, channel, payload], {
+    ({ channel, payload, isCheck }, index) =>
+      new PublishRequest([isCheck ? XCHECK : XPUBLISH, id, channel, payload], {
         digest,
         index,
         count: messages.length,

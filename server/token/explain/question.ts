@@ -6,7 +6,7 @@ import type { Question } from './fix.ts'
 /** The parts of a command that a question needs. */
 interface AskedCommand {
   readonly acl: CatalogEntry
-  readonly spec: { readonly name: string; readonly publishes?: string | undefined }
+  readonly spec: { readonly arity: number; readonly publishes?: string | undefined }
 }
 
 /**
@@ -21,7 +21,8 @@ export function questionAbout(
 ): Question | undefined {
   if (entry.channels === undefined || entry.channels.kind === 'none') return { entry, request }
   // In any other form, the id would be taken for the channel.
-  if (spec.name === 'xpublish' && request.count !== 2 && request.count !== 4) return undefined
+  if (spec.publishes && spec.arity === 4 && request.count !== 2 && request.count !== 4)
+    return undefined
   const [channel] = channelsOf(entry, request)
   if (channel === undefined) return undefined
   return { entry, request, hook: spec.publishes && hooks.match(channel)?.pattern }

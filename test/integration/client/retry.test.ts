@@ -1,5 +1,6 @@
 /** The client library's `retry` with a real server. */
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { UNPROCESSABLE } from '../../../shared/hook-health.ts'
 import type { PublishHook } from '../../../shared/publish-hook.ts'
 import { opener as eventsOpener } from '../../../web/client/fallback/event-socket.ts'
 import { connect, type ConnectOptions, type OpenSocket } from '../../../web/client/index.ts'
@@ -77,6 +78,25 @@ describe.each(Object.entries(TRANSPORTS))('over %s', (_name, transport) => {
       { value: 1 },
     ])
     await expect.poll(() => seen, SOON).toEqual(['a', 'c'])
+  })
+
+  test('ends a message that the hook fails on, and stores the others once', async () => {
+    const stored: string[] = []
+    const { seen, publish } = await start(transport(), ({ payload }) => {
+      if (payload.includes('\0')) throw new Error('invalid byte sequence')
+      return payload === 'spam'
+        ? { reject: 'spam' }
+        : { payload: `${payload}${stored.push(payload)}` }
+    })
+    expect(await Promise.allSettled(['pasted\0text', 'spam', 'é', 'b'].map(publish))).toMatchObject(
+      [
+        { reason: { message: UNPROCESSABLE, mayBePublished: false } },
+        { reason: { message: 'REJECTED spam', mayBePublished: false } },
+        { value: 1 },
+        { value: 1 },
+      ],
+    )
+    await expect.poll(() => seen, SOON).toEqual(['é1', 'b2'])
   })
 
   test('sends no message as the next user', async () => {

@@ -4,7 +4,7 @@ import { SUBJECTS, WRITTEN, type Subject } from './subjects.ts'
 
 /** Writes whose result a subscriber would receive. */
 const PUBLISHERS = SUBJECTS.filter(
-  ({ use, label }) => use === 'writes' && !label.includes('presence'),
+  ({ use, label }) => use === 'writes' && !/presence|xcheck/.test(label),
 )
 
 export function testHooks(bed: GuardBed): void {

@@ -4,6 +4,7 @@ import type { AddressInfo } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Webhook } from 'standardwebhooks'
 import { expect, test } from 'vitest'
+import { UNPROCESSABLE } from '../../../shared/hook-health.ts'
 import { folderWith } from '../../support/folder.ts'
 import { freePort } from '../../support/free-port.ts'
 import { HttpClient } from '../../support/http-client.ts'
@@ -102,6 +103,9 @@ test.each<[string, Respond, string, string?]>([
   ['Latin-1', status(200, Buffer.from('{"payload":"\xe9"}', 'latin1')), FAILED],
   ['201', status(201, '{}'), FAILED],
   ['500', status(500, '{}'), FAILED],
+  ['403', status(403, 'Forbidden'), `-${UNPROCESSABLE}\r\n`],
+  ['422', status(422, '{}'), `-${UNPROCESSABLE}\r\n`],
+  ['400 for a refused database', status(400, '{"code":"ECONNREFUSED"}'), FAILED],
   ['a redirect', status(307, '', { location: '/other' }), FAILED],
   ['too much', status(200, JSON.stringify({ payload: 'x'.repeat(1_100_000) })), FAILED],
   ['a reset', (response) => response.destroy(), FAILED],
@@ -181,4 +185,17 @@ test('HTTP publishes get statuses, and each message of a batch its own result an
   }
   const ids = requests.slice(4, 8).map(({ body }) => (JSON.parse(body) as { id: string }).id)
   expect([ids, server.core.counters.messagesPublished]).toEqual([['k:0', 'k:1', 'k:2', 'k:3'], 2])
+})
+
+test('a check over HTTP never publishes', async () => {
+  const { server } = await hooked(status(204))
+  const token = await server.mint('42', { channels: ['*'] })
+  const http = new HttpClient(server.httpPort, { authorization: `Bearer ${token}` })
+  open.onEnd(() => http.close())
+  const body = JSON.stringify({ check: { channel: 'room:1', payload: 'x' } })
+  expect((await http.post('/publish', body, { 'idempotency-key': 'k' })).json).toEqual({
+    results: [{ receivers: 0 }],
+  })
+  expect((await http.post('/publish', body)).status).toBe(400)
+  expect(server.core.counters.messagesPublished).toBe(0)
 })

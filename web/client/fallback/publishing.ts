@@ -1,3 +1,4 @@
+import { byteString } from '../../../shared/bytes.ts'
 import { OTHER_USER, USER_HEADER } from '../../../shared/expected-user.ts'
 import { isError } from '../../../shared/resp/types.ts'
 import type { RespValue } from '../../../shared/resp/types.ts'
@@ -17,9 +18,15 @@ export interface PublisherHost {
   lose(): void
 }
 
+interface BatchResponse {
+  readonly results: [{ receivers?: number; error?: { code: string; message: string } }]
+}
+
+const PROBE_ID = 'probe'
+
 const NOT_PUBLISHED = { type: 'error', message: 'TRYAGAIN not published' } as const
 
-/** PUBLISH, XPUBLISH and the question for the retry window, as HTTP requests. */
+/** PUBLISH, XPUBLISH, XCHECK and the question for the retry window, as HTTP requests. */
 export class Publisher {
   /** The user that the stream was accepted as; a byte string. */
   user: string | undefined
@@ -31,7 +38,10 @@ export class Publisher {
     this.#host = host
   }
 
-  async publish({ id, channel, payload }: Command<'publish'>): Promise<void> {
+  async publish(command: Command<'publish'>): Promise<void> {
+    if (command.name === 'XCHECK')
+      return this.#host.reply(await this.#check(command).catch(() => NOT_PUBLISHED))
+    const { id, channel, payload } = command
     const host = this.#host
     try {
       const response = await this.#post(`/${percentEncoded(channel)}`, payload, id)
@@ -55,7 +65,7 @@ export class Publisher {
 
   /** Answers `PING respcast-retry` with an empty batch, which publishes nothing. */
   async probe(echo: Uint8Array): Promise<void> {
-    const response = await this.#post('', '[]', 'probe').catch(() => undefined)
+    const response = await this.#post('', '[]', PROBE_ID).catch(() => undefined)
     if (!response) return this.#host.reply(NOT_PUBLISHED)
     const { message } = await errorOf(response)
     // A failure says nothing about the window. An older server may reject the empty batch.
@@ -63,6 +73,14 @@ export class Publisher {
       return this.#host.reply(NOT_PUBLISHED)
     this.#pushWindow(response)
     this.#host.reply(echo)
+  }
+
+  /** @throws If the response has no result, as from an older server. */
+  async #check({ id, channel, payload }: Command<'publish'>): Promise<RespValue> {
+    const check = { b64channel: btoa(channel), b64payload: btoa(byteString(payload)) }
+    const response = await this.#post('', JSON.stringify({ check }), id)
+    const [{ receivers = 0, error }] = ((await response.json()) as BatchResponse).results
+    return error ? { type: 'error', message: `${error.code} ${error.message}` } : receivers
   }
 
   #pushWindow(response: Response): void {
@@ -74,7 +92,7 @@ export class Publisher {
     const { headers, credentials } = this.#host.login()
     // Each request logs in with the cookie of the moment. The probe is exempt, because an older server may not allow the header.
     const user =
-      id !== undefined && path !== '' && credentials === 'include' ? this.user : undefined
+      id !== undefined && id !== PROBE_ID && credentials === 'include' ? this.user : undefined
     return fetch(this.#host.at('publish') + path, {
       method: 'POST',
       headers: {

@@ -45,7 +45,7 @@ export interface Commands {
     readonly space: 'channel' | 'shard'
     readonly channel: string
     readonly payload: Uint8Array
-    /** Only XPUBLISH has one. */
+    /** Only XPUBLISH and XCHECK have one. */
     readonly id?: string
   }
   auth: { readonly user: string; readonly secret: string }
@@ -134,6 +134,7 @@ const TABLE = new Map<string, Row>([
   ['PUBLISH', publish('channel')],
   ['SPUBLISH', publish('shard')],
   ['XPUBLISH', [3, 3, readPublishOnce]],
+  ['XCHECK', [3, 3, readPublishOnce]],
   ['AUTH', [1, 2, ([user = '', secret = '']) => ({ type: 'auth', user, secret })]],
   ['PING', [0, 1, readPing]],
 ])

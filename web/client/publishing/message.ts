@@ -21,6 +21,8 @@ export interface Outgoing {
   firstSentMs?: number
   /** An attempt that has ended had an unknown outcome. */
   mayBePublished: boolean
+  /** The hook has passed it in an XCHECK. */
+  isChecked?: true
   /** The failure of the last attempt. */
   failure?: RespcastError
   /** Takes the number of receivers, or the error. */

@@ -13,6 +13,7 @@ import {
   RespcastError,
 } from '../errors.ts'
 import type { Settings } from '../options.ts'
+import { checksAfter } from './checks.ts'
 import { isUnknownOutcome, randomId } from './message.ts'
 import type { Outgoing } from './message.ts'
 
@@ -27,13 +28,17 @@ const USABLE_WINDOW = 0.8
 const MIN_WAIT_MS = 250
 const BACKOFF = { baseMs: 500, maxMs: 10_000 }
 
+/** The server needs several attempts to recognize a bad message, so the wait grows slowly. */
+const FAILURES_PER_DOUBLING = 3
+
 /** Timers stand still while the device sleeps, so deadlines are checked at least this often. */
 const CHECK_MS = 5000
 
-/** The command that waits for its reply: a message, or a `PING`. */
+/** The command that waits for its reply: a message, an `XCHECK` or a `PING`. */
 interface Flight {
   readonly message: Outgoing | undefined
   readonly hasId: boolean
+  readonly checked: Outgoing | undefined
   readonly deadlineMs: number
 }
 
@@ -58,6 +63,9 @@ export class Outbox {
   /** Failures in a row, also of earlier messages. */
   #failures = 0
   #notBeforeMs = 0
+  /** The checks that follow the last failure. */
+  #checks: ReturnType<typeof checksAfter> | undefined
+  #wasSkipped = false
   #timer: ClientTimer | undefined
 
   constructor(environment: Environment, settings: Settings, online: () => Link | undefined) {
@@ -139,6 +147,7 @@ export class Outbox {
       message.settle(new ConnectionError('ERR_TIMEOUT', `The publish timed out${why}`))
     }
     const isReady = link?.isEnded === false && (link.user !== undefined || this.#settings.login)
+    if (isReady && !this.#flight) this.#check(link)
     for (const message of this.#messages) {
       if (!isReady || this.#flight || nowMs < this.#notBeforeMs) break
       this.#attempt(link, message)
@@ -161,6 +170,22 @@ export class Outbox {
     this.#timer = this.#environment.clock.after(Math.ceil(dueMs - nowMs), () => this.advance())
   }
 
+  /** Checks follow a failure at once. After the wait, a hook that has recovered would store the later message first. */
+  #check(link: Link): void {
+    if (link !== this.#used || link.isLoggingIn) this.#checks = undefined
+    const next = this.#checks?.next(this.#wasSkipped).value
+    if (next) this.#send(link, ['XCHECK', next.id, next.channel, next.payload], undefined, next)
+  }
+
+  #checked(message: Outgoing, result: number | RespcastError): void {
+    this.#wasSkipped = result === 0
+    if (result === 1) {
+      message.isChecked = true
+      this.#checks = undefined
+      this.#failures = this.#notBeforeMs = 0
+    } else if (result instanceof ReplyError && result.prefix === 'REJECTED') message.settle(result)
+  }
+
   /** Sends a message or the command that must precede it, or rejects the message. */
   #attempt(link: Link, message: Outgoing): void {
     if (link !== this.#probed) return this.#send(link, ['PING', RETRY_PING])
@@ -181,9 +206,14 @@ export class Outbox {
     }
   }
 
-  #send(link: Link, args: readonly CommandArgument[], message?: Outgoing): void {
+  #send(
+    link: Link,
+    args: readonly CommandArgument[],
+    message?: Outgoing,
+    checked?: Outgoing,
+  ): void {
     const deadlineMs = this.#nowMs + this.#settings.replyTimeoutMs
-    const flight = { message, hasId: args[0] === 'XPUBLISH', deadlineMs }
+    const flight = { message, hasId: args[0] === 'XPUBLISH', checked, deadlineMs }
     this.#flight = flight
     this.#used = link
     try {
@@ -198,7 +228,7 @@ export class Outbox {
       const failure =
         error instanceof RespcastError ? error : new ConnectionError('ERR_LOST', String(error))
       this.#flight = undefined
-      const [first] = this.#messages
+      const [first] = checked ? [checked] : this.#messages
       first?.settle(failure)
     }
   }
@@ -206,6 +236,7 @@ export class Outbox {
   /** Also takes a reply that comes after its timeout. */
   #succeeded(flight: Flight, receivers: number, link: Link): void {
     if (flight === this.#flight) this.#flight = undefined
+    if (flight.checked) return this.#checked(flight.checked, receivers)
     if (!flight.message) this.#probed = link
     else this.#failures = this.#notBeforeMs = 0
     flight.message?.settle(receivers)
@@ -215,6 +246,7 @@ export class Outbox {
   #failed(flight: Flight, error: RespcastError, link?: Link): void {
     if (flight !== this.#flight) return
     this.#flight = undefined
+    if (flight.checked) return this.#checked(flight.checked, error)
     const isReply = error instanceof ReplyError
     const isUnknown = !isReply || isUnknownOutcome(error.message)
     const isPermanent = isReply && !isUnknown && !error.isTemporary
@@ -225,6 +257,9 @@ export class Outbox {
       // Over HTTP, each response may come from another gateway and report another window.
       const isRemembered = flight.hasId && link?.retryWindowMs !== 0
       if (isPermanent || (isUnknown && !isRemembered)) message.settle(error)
+      if (isPermanent) this.#failures = 0
+      if (isRemembered && !isUnknown && error.prefix === 'TRYAGAIN' && this.#messages.has(message))
+        this.#checks = checksAfter(this.#messages, this.#failures + 1)
       // XPUBLISH may have been disabled since the probe.
       if (flight.hasId && error.prefix === 'ERR') this.#probed = undefined
     } else if (isPermanent) {
@@ -233,7 +268,8 @@ export class Outbox {
     }
     // A reconnect has its own backoff.
     if (isPermanent || error.code === 'ERR_LOST') return
-    const jitterMs = fullJitter(this.#failures++, BACKOFF, () => this.#environment.random())
+    const doublings = Math.floor(this.#failures++ / FAILURES_PER_DOUBLING)
+    const jitterMs = fullJitter(doublings, BACKOFF, () => this.#environment.random())
     this.#notBeforeMs = this.#nowMs + MIN_WAIT_MS + jitterMs
   }
 }

@@ -14,6 +14,7 @@ describe('ACL CAT', () => {
         'sunsubscribe',
         'spublish',
         'xpublish',
+        'xcheck',
         'pubsub|channels',
         'pubsub|numpat',
         'pubsub|numsub',

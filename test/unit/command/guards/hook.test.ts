@@ -299,6 +299,29 @@ test('a message waits no longer than the timeout for a call', async () => {
   ])
 })
 
+test('XCHECK calls the hook only behind a failing message, and its verdict serves only the same message', async () => {
+  const calls: string[] = []
+  const bed = new Bed(({ payload }) =>
+    payload === 'bad' ? 'bad' : { payload: `${calls.push(payload)}` },
+  )
+  const [ann, bob] = [await bed.session('ann'), await bed.session('bob')]
+  for (const [session, line, reply, delivered] of [
+    [ann, 'XCHECK k room:1 a', '0', ''],
+    [ann, 'XPUBLISH j room:1 bad', FAILED, ''],
+    [bob, 'XCHECK k room:1 a', '0', ''],
+    [bed.admin, 'XCHECK k room:1 a', '0', ''],
+    [ann, 'XCHECK k news a', '0', ''],
+    [ann, 'XCHECK k room:1 a', '1', ''],
+    [ann, 'XPUBLISH k room:1 bad', FAILED, ''],
+    [bob, 'XPUBLISH k room:1 a', '1', '2'],
+    [ann, 'XPUBLISH l room:1 a', '1', '3'],
+    [ann, 'XPUBLISH k room:1 a', '1', '1'],
+  ] as const) {
+    const replies = await bed.ask(session, ...line.split(' '))
+    expect([line, ...replies, bed.delivered().join()]).toEqual([line, reply, delivered])
+  }
+})
+
 test('a hook may publish', async () => {
   const bed: Bed = new Bed(async () => {
     await bed.core.publish('channel', Buffer.from('room:1'), Buffer.from('notice'))

@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { UNPROCESSABLE } from '../../../../shared/hook-health.ts'
 import type { PublishHook } from '../../../../shared/publish-hook.ts'
 import { verdictOf } from '../../../../server/hook/verdict.ts'
 import type { ConnectOptions } from '../../../../web/client/options.ts'
@@ -68,6 +69,16 @@ test('fails a hook that throws or times out', async () => {
   const reply = publish('hang')
   await vi.advanceTimersByTimeAsync(2000)
   expect([await reply, signals[0]?.aborted, texts()]).toEqual([FAILED, true, []])
+})
+
+test('ends a message that the hook keeps failing on', async () => {
+  const hook = vi.fn<TestHook>(({ payload }) => void JSON.parse(payload))
+  const { publish, texts } = await start(hook, { token: 'any', retry: true })
+  expect(await Promise.all(['bad', '1'].map(publish))).toEqual([UNPROCESSABLE, 0])
+  expect([texts(), hook.mock.calls.filter(([{ payload }]) => payload === '1').length]).toEqual([
+    ['1'],
+    1,
+  ])
 })
 
 test('holds later commands during a call, and checks the permission after it', async () => {

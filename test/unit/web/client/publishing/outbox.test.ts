@@ -43,7 +43,7 @@ class Scene {
   expectSent(...expected: string[]): void {
     const lines = this.server.socket.commands().map(([name = '', first = '', ...rest]) => {
       if (name === 'AUTH') return name
-      if (name !== 'XPUBLISH') return [name, first, ...rest].join(' ').trim()
+      if (!name.startsWith('X')) return [name, first, ...rest].join(' ').trim()
       if (!this.#ids.includes(first)) this.#ids.push(first)
       return [name, this.#ids.indexOf(first) + 1, ...rest].join(' ')
     })
@@ -143,8 +143,14 @@ describe('with a window', () => {
   test('waits longer after each failure, and starts over after a success', async () => {
     const scene = await inFlight()
     scene.server.randomValue = 0.5
-    for (const waitMs of [500, 750, 1250, 2250, 4250, 5250, 5250]) {
+    const waits = [500, 750, 1250, 2250, 4250, 5250, 5250].flatMap((ms) => [ms, ms, ms])
+    for (const [at, waitMs] of waits.entries()) {
       await scene.reply(NOT_PUBLISHED)
+      if (at >= 3) {
+        scene.expectSent('XCHECK 2 c b')
+        // An older server changes nothing.
+        await scene.reply([':0', NOT_PUBLISHED, "-ERR unknown command 'XCHECK'"][at % 3]!)
+      }
       await scene.server.pass(waitMs - 1)
       scene.expectSent()
       await scene.server.pass(1)
