@@ -3,11 +3,13 @@ import { fromByteString } from '../../base/byte-string.ts'
 import { digestOf } from '../../broker/once/once.ts'
 import type { Client } from '../../client/client.ts'
 import type { Hook } from '../../hook/hook.ts'
+import { failure } from '../../hook/verdict.ts'
 import type { PublishHookMessage } from '../../../shared/publish-hook.ts'
 import type { ErrorLine } from '../../resp/reply-writer.ts'
 import type { Request } from '../../resp/request.ts'
 import type { CommandContext } from '../context.ts'
 import { hasId, idError, PublishRequest } from '../pubsub/publish-request.ts'
+import { isRepeat } from '../pubsub/publish.ts'
 import type { Command } from '../table.ts'
 
 export type Session = Pick<CommandContext, 'client' | 'server'>
@@ -53,6 +55,12 @@ export async function askHook(
   command: Command,
   request: PublishRequest,
 ): Promise<void> {
+  // Otherwise a batch that a proxy's timeout has cut short would get no further at its next attempt.
+  if ((request.part?.count ?? 1) > 1 && (await isRepeat({ client, server }, request))) {
+    // XPUBLISH gives the first reply in place of this one.
+    request.verdict = failure('failed')
+    return
+  }
   const { clock, config } = server
   const { bytesIn } = client
   const last = timeouts.get(client)

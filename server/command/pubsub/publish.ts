@@ -6,6 +6,7 @@ import type { Verdict } from '../../hook/verdict.ts'
 import type { Message, PublishSpace } from '../../pubsub/registry.ts'
 import type { ReplyWriter } from '../../resp/reply-writer.ts'
 import type { Request } from '../../resp/request.ts'
+import { NOT_PUBLISHED } from '../../broker/answer.ts'
 import type { PublishAnswer } from '../../broker/broker.ts'
 import { digestOf, idLimitsOf, type Once } from '../../broker/once/once.ts'
 import type { CommandContext, Handler, Services } from '../context.ts'
@@ -120,25 +121,42 @@ export function publish(space: PublishSpace): Handler {
   }
 }
 
+type Sender = Pick<CommandContext, 'client' | 'server'>
+
+function onceOf({ client, server }: Sender, request: Request, instead: Once['instead']): Once {
+  const part = request instanceof PublishRequest ? request.part : undefined
+  return {
+    user: client.identity.user.name,
+    id: request.text(1),
+    digest: part?.digest ?? digestOf([request.bytes(2), request.bytes(3)]),
+    index: part?.index ?? 0,
+    instead,
+    limits: idLimitsOf(server.config),
+    nowMs: server.clock.monotonicMs(),
+    isRepeat: false,
+    evicted: 0,
+  }
+}
+
+/** Reports whether an XPUBLISH has a first reply. It publishes nothing. */
+export function isRepeat(sender: Sender, request: Request): Promise<boolean> {
+  const once = onceOf(sender, request, NOT_PUBLISHED)
+  const message = messageOf(sender.client, 'channel', request)
+  return new Promise((resolve) => {
+    const done = (): void => resolve(once.isRepeat)
+    if (sender.server.broker.publishOnce(message, once, done) !== undefined) done()
+  })
+}
+
 /** XPUBLISH. The id is checked even if the hook has rejected the message or failed, because an earlier attempt may have passed. */
 export const xpublish: Handler = (context, request) => {
   const { client, server, reply } = context
-  const { broker, clock, config, counters } = server
+  const { broker, config, counters } = server
   const error = idError(config, request)
   if (error !== undefined) return reply.error(error)
   const own = request instanceof PublishRequest ? request : undefined
   const message = messageOf(client, 'channel', request)
-  const once: Once = {
-    user: client.identity.user.name,
-    id: request.text(1),
-    digest: own?.part?.digest ?? digestOf([request.bytes(2), request.bytes(3)]),
-    index: own?.part?.index ?? 0,
-    instead: own?.verdict?.answer,
-    limits: idLimitsOf(config),
-    nowMs: clock.monotonicMs(),
-    isRepeat: false,
-    evicted: 0,
-  }
+  const once = onceOf(context, request, own?.verdict?.answer)
   const isNew = (): boolean => !once.isRepeat && once.instead === undefined
   const note = (): void => {
     if (own) own.isRepeat = once.isRepeat

@@ -6,6 +6,7 @@ import { refusalOfRequest } from '../entrance.ts'
 import { EVENT_HEADERS, retryEventOf } from '../events-retry.ts'
 import { badRequest, DISCONNECTED, fail, failureOf, type Failure, isFailure } from '../failure.ts'
 import { JSON_TYPE, peerAddress } from '../headers.ts'
+import { withoutTimeout } from '../stalled.ts'
 import { readBodiesAsBytes } from './body.ts'
 import { Logins, type ClientEntrance } from './logins.ts'
 import { RequestRates } from './rates.ts'
@@ -160,11 +161,13 @@ export class ClientRoutes {
     const { name: user } = caller.client.identity.user
     const tooFast = this.#rates[route.kind]?.countUser(user, route.cost?.(input) ?? 1)
     if (tooFast) return tooFast
-    if (route.kind !== 'read') return route.serve(input, exchange)
+    const serve = (): ReturnType<ClientRoute['serve']> =>
+      withoutTimeout(reply.raw, route.serve(input, exchange))
+    if (route.kind !== 'read') return serve()
     if (request.raw.socket.destroyed) return DISCONNECTED
     return this.#unsent
       .reserve(user, reply.raw)
-      .then((hasRoom) => (hasRoom ? route.serve(input, exchange) : DISCONNECTED))
+      .then((hasRoom) => (hasRoom ? serve() : DISCONNECTED))
   }
 
   #reject(

@@ -183,8 +183,25 @@ test('HTTP publishes get statuses, and each message of a batch its own result an
       results,
     })
   }
-  const ids = requests.slice(4, 8).map(({ body }) => (JSON.parse(body) as { id: string }).id)
-  expect([ids, server.core.counters.messagesPublished]).toEqual([['k:0', 'k:1', 'k:2', 'k:3'], 2])
+  const ids = requests.slice(4).map(({ body }) => (JSON.parse(body) as { id: string }).id)
+  // The repeat skips the hook for messages that have a first reply.
+  expect([ids, server.core.counters.messagesPublished]).toEqual([
+    ['k:0', 'k:1', 'k:2', 'k:3', 'k:1', 'k:2'],
+    2,
+  ])
+})
+
+test('a batch completes although its calls outlast the timeout of an inactive connection', async () => {
+  const { server } = await hooked((response) => setTimeout(() => response.end('{}'), 110))
+  const response = await fetch(`${server.url}/publish`, {
+    method: 'POST',
+    headers: {
+      authorization: `Bearer ${await server.mint('42', { channels: ['*'] })}`,
+      'idempotency-key': 'k',
+    },
+    body: JSON.stringify(Array(100).fill({ channel: 'room:1', payload: 'x' })),
+  })
+  expect(await response.json()).toEqual({ results: Array(100).fill({ receivers: 1 }) })
 })
 
 test('a check over HTTP never publishes', async () => {
