@@ -98,7 +98,7 @@ class World {
   }
 
   /** Only the bad messages have failed. The others were stored once, and delivered in their page's order. */
-  async expectSettledWithin(ms: number): Promise<void> {
+  async assertSettledWithin(ms: number): Promise<void> {
     await this.pass(ms, () => ![...this.results.values()].includes('pending'))
     const all = [...this.results.keys()]
     expect([...this.results]).toEqual(
@@ -130,7 +130,7 @@ describe.each(SEEDS)('seed %i', (seed) => {
   ])('%s for the bad ones of %s ends only them, within %i s', async (failure, letters, seconds) => {
     const world = new World(seed, failure)
     ;(await world.page())(letters)
-    await world.expectSettledWithin(seconds * 1000)
+    await world.assertSettledWithin(seconds * 1000)
   })
 
   test("another page's messages end bad ones that nothing follows", async () => {
@@ -138,7 +138,7 @@ describe.each(SEEDS)('seed %i', (seed) => {
     for (let i = 0; i < 5; i++) (await world.page())('b')
     const other = await world.page()
     for (let i = 0; i < 8; i++) await world.pass(1000).then(() => other('h'))
-    await world.expectSettledWithin(2000)
+    await world.assertSettledWithin(2000)
   })
 
   const CLEAR: Failure[] = [
@@ -175,7 +175,7 @@ describe.each(SEEDS)('seed %i', (seed) => {
         await world.pass(3000)
       }
       world.outage = () => undefined
-      await world.expectSettledWithin(60_000)
+      await world.assertSettledWithin(60_000)
     },
   )
 
@@ -183,7 +183,7 @@ describe.each(SEEDS)('seed %i', (seed) => {
     const world = new World(seed)
     world.outage = () => (world.dice.oneIn(4) ? failure : undefined)
     for (let i = 0; i < 10; i++) (await world.page())('h'.repeat(30))
-    await world.expectSettledWithin(60_000)
+    await world.assertSettledWithin(60_000)
   })
 
   test('a hook that works for a moment between two outages loses nothing', async () => {
@@ -194,6 +194,6 @@ describe.each(SEEDS)('seed %i', (seed) => {
     world.outage = () => (world.stored.length > 0 ? 500 : undefined)
     await world.pass(60_000)
     world.outage = () => undefined
-    await world.expectSettledWithin(15_000)
+    await world.assertSettledWithin(15_000)
   })
 })

@@ -3,6 +3,7 @@ import { Redis } from 'ioredis'
 import { Dice } from '../../support/dice.ts'
 import { waitUntil } from '../../support/topologies/ask-node.ts'
 import { check, type Published, type Violation } from './checker.ts'
+import { publishAndLeave } from './leavers.ts'
 import { HOOKED_CHANNEL, PLAIN_CHANNEL, Publisher } from './publisher.ts'
 import { FAULTS, startStage, type OnEnd, type Site } from './stage.ts'
 
@@ -22,6 +23,8 @@ export interface PublishChaosOptions {
   readonly rounds: number
   /** The mean time between faults. */
   readonly restMs: number
+  /** The length of the hook's outages. */
+  readonly outageMs: number
   /** The folder of the built server. */
   readonly dist?: string | undefined
   readonly tell?: (text: string) => void
@@ -30,6 +33,8 @@ export interface PublishChaosOptions {
 export interface PublishReport {
   readonly published: readonly Published[]
   readonly arrived: number
+  /** Messages whose senders left during the hook's call. */
+  readonly left: number
   readonly faults: number
   /** Attempts to send a message that the subscriber already had, and so lost replies. */
   readonly repeats: number
@@ -47,10 +52,10 @@ export async function publishChaos(options: PublishChaosOptions): Promise<Publis
 }
 
 async function run(options: PublishChaosOptions, onEnd: OnEnd): Promise<PublishReport> {
-  const { seed, clients, rate, rounds, restMs, tell = () => {} } = options
+  const { seed, clients, rate, rounds, restMs, outageMs, tell = () => {} } = options
   const dice = new Dice(seed)
   const ownDice = (): Dice => new Dice(dice.below(2 ** 31))
-  const { upstream, sites, url } = await startStage(
+  const { upstream, hook, sites, url } = await startStage(
     options.gateways,
     options.dist,
     ownDice(),
@@ -93,6 +98,17 @@ async function run(options: PublishChaosOptions, onEnd: OnEnd): Promise<PublishR
   }, TICK_MS)
   onEnd(() => clearInterval(load))
 
+  const stored: string[] = []
+  /** Between faults, because a gateway that is killed delivers nothing. */
+  const leave = async ({ gateway }: Site): Promise<void> => {
+    const payloads = await publishAndLeave(gateway, hook, stored.length)
+    stored.push(...payloads)
+    // The checker reports those that are missing.
+    await waitUntil('they arrive', () => payloads.every((one) => known.has(one)), 5_000).catch(
+      () => {},
+    )
+  }
+
   let faults = 0
   const roundsDue = (): number => rounds + (repeats === 0 ? MAX_EXTRA_ROUNDS : 0)
   for (let round = 0; round < roundsDue(); round++) {
@@ -104,20 +120,24 @@ async function run(options: PublishChaosOptions, onEnd: OnEnd): Promise<PublishR
       const busy = sites.filter(({ front }) => front.connectionCount > 0)
       const site = dice.pick(busy.length > 0 ? busy : sites)
       tell(`${name} at gateway ${sites.indexOf(site)}, with ${site.front.connectionCount} clients`)
-      await fault(site, dice, upstream)
+      await leave(site)
+      await fault(site, dice, { upstream, hook, outageMs })
       faults++
     }
   }
   clearInterval(load)
-  await Promise.all(pending)
+  // The last bad messages look like an outage unless others pass.
+  const settled = Promise.all(pending)
+  while (!(await Promise.race([settled, sleep(1_000)]))) for (const site of sites) await leave(site)
   // Its reply follows every message that has been published.
   await subscriber.ping()
   const published = publishers.flatMap((publisher) => publisher.published)
   return {
     published,
     arrived: arrived.length,
+    left: stored.length,
     faults,
     repeats,
-    violations: check(published, arrived),
+    violations: check(published, arrived, stored),
   }
 }

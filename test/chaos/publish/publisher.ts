@@ -1,9 +1,11 @@
 import { WebSocket } from 'ws'
+import { UNPROCESSABLE } from '../../../shared/hook-health.ts'
 import { adaptWebSocket } from '../../../web/client/connection/web-socket.ts'
 import { connect, type RespcastClient, type RespcastError } from '../../../web/client/index.ts'
 import { ENVIRONMENT } from '../../support/browser-client.ts'
 import type { Dice } from '../../support/dice.ts'
 import type { Published } from './checker.ts'
+import { BAD_ENDINGS } from './hook.ts'
 
 export const PLAIN_CHANNEL = 'chat:plain'
 export const HOOKED_CHANNEL = 'chat:hooked'
@@ -46,17 +48,21 @@ export class Publisher {
 
   async publish(): Promise<void> {
     const serial = this.published.length
-    const payload = `<${this.#number} ${serial}>`
     const isHurried = this.#dice.oneIn(10)
     const channel = this.#dice.oneIn(3) ? HOOKED_CHANNEL : PLAIN_CHANNEL
-    const message: Published = { payload, publisher: this.#number, serial, isHurried }
+    const isBad = channel === HOOKED_CHANNEL && this.#dice.oneIn(50)
+    const payload = `<${this.#number} ${serial}>${isBad ? this.#dice.pick(BAD_ENDINGS) : ''}`
+    const message: Published = { payload, publisher: this.#number, serial, isHurried, isBad }
     this.published.push(message)
     try {
       await this.client.publish(channel, payload, isHurried ? { timeoutMs: HURRIED_MS } : {})
       message.outcome = 'resolved'
     } catch (error) {
-      const { prefix, code, mayBePublished } = error as RespcastError
-      message.outcome = { reason: prefix ?? code, mayBePublished }
+      const { prefix, code, message: text, mayBePublished } = error as RespcastError
+      message.outcome = {
+        reason: text === UNPROCESSABLE ? 'UNPROCESSABLE' : (prefix ?? code),
+        mayBePublished,
+      }
     }
   }
 }

@@ -1,10 +1,10 @@
 /**
- * Clients publish with `retry` through gateways, while connections drop and gateways are killed.
+ * Clients publish with `retry` through gateways, while connections drop, gateways are killed, the hook fails and senders leave.
  *
- * `npm run chaos -- publish [--clients 500 --gateways 3 --rate 500 --rounds 10 --rest 1000 --seed 1]`, with a `valkey-server`. Each round injects
- * the faults of `--fault drop,kill,cut-upstream,script-flush`. Exits with 1 if a guarantee is violated, or if no reply was lost.
+ * `npm run chaos -- publish [--clients 500 --gateways 3 --rate 500 --rounds 10 --rest 1000 --outage 3000 --seed 1]`, with a `valkey-server`. Each round injects
+ * the faults of `--fault drop,kill,cut-upstream,script-flush,hook-down,hook-500`. Exits with 1 if a guarantee is violated, or if no reply was lost.
  *
- * With `--mutants` it runs on copies of the server that check ids wrongly, and exits with 1 unless each delivers a message twice.
+ * With `--mutants` it runs on copies of the server that have a bug, and exits with 1 unless each violates its guarantee.
  */
 import { parseArgs } from 'node:util'
 import { buildMutant, removeMutants } from '../mutants.ts'
@@ -20,6 +20,7 @@ const { values } = parseArgs({
     fault: { type: 'string', default: Object.keys(FAULTS).join() },
     rounds: { type: 'string', default: '10' },
     rest: { type: 'string', default: '1000' },
+    outage: { type: 'string', default: '3000' },
     seed: { type: 'string', default: '1' },
     mutants: { type: 'boolean', default: false },
   },
@@ -33,17 +34,18 @@ const options = {
   faults: values.fault.split(','),
   rounds: Number(values.rounds),
   restMs: Number(values.rest),
+  outageMs: Number(values.outage),
   tell: (text: string) => console.log(`${(performance.now() / 1000).toFixed(1)} s  ${text}`),
 }
 
-function print({ published, arrived, faults, repeats, violations }: PublishReport): void {
+function print({ published, arrived, left, faults, repeats, violations }: PublishReport): void {
   const outcomes = published.map(({ outcome }) =>
     typeof outcome === 'object'
       ? `${outcome.reason}, ${outcome.mayBePublished ? 'maybe' : 'not'} published`
       : `${outcome}`,
   )
   console.log(
-    `faults ${faults}, messages ${published.length}, arrived ${arrived}, repeats ${repeats}`,
+    `faults ${faults}, messages ${published.length}, arrived ${arrived}, repeats ${repeats}, senders that left ${left}`,
   )
   for (const outcome of new Set(outcomes)) {
     console.log(`  ${outcome}: ${outcomes.filter((one) => one === outcome).length}`)
@@ -57,7 +59,7 @@ let isPassed = true
 if (values.mutants) {
   for (const [serial, mutant] of PUBLISH_MUTANTS.entries()) {
     const report = await publishChaos({ ...options, dist: buildMutant(mutant, serial) })
-    const isCaught = report.violations.some(({ guarantee }) => guarantee === 'at most once')
+    const isCaught = report.violations.some(({ guarantee }) => guarantee === mutant.breaks)
     print(report)
     console.log(`${isCaught ? 'caught' : 'MISSED'}: ${mutant.name}`)
     isPassed &&= isCaught

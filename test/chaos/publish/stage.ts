@@ -1,12 +1,10 @@
-import { once } from 'node:events'
-import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Dice } from '../../support/dice.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'
 import { Node } from '../../support/topologies/node.ts'
 import { TcpProxy } from '../../support/topologies/tcp-proxy.ts'
 import { Balancer } from '../restart/balancer.ts'
+import { ChaosHook } from './hook.ts'
 import { HOOKED_CHANNEL } from './publisher.ts'
 
 /** A gateway, with a proxy to its clients and one to the upstream. */
@@ -19,22 +17,6 @@ export interface Site {
 /** Registers something to stop at the end of the run. */
 export type OnEnd = (stop: () => unknown) => void
 
-/** Starts a publish hook that is slow, fails or rejects at random, also for a repeat. @returns Its URL. */
-async function startHook(dice: Dice, onEnd: OnEnd): Promise<string> {
-  const server = createServer((request, response) => {
-    const kind = dice.below(30)
-    request.resume()
-    setTimeout(() => {
-      if (kind === 0) response.end('{"reject":"no"}')
-      else if (kind === 1) response.destroy()
-      else response.writeHead(kind === 2 ? 500 : 204).end()
-    }, dice.below(30))
-  })
-  await once(server.listen(0, '127.0.0.1'), 'listening')
-  onEnd(() => server.close().closeAllConnections())
-  return `http://127.0.0.1:${(server.address() as AddressInfo).port}/`
-}
-
 /** Starts an upstream, a hook, and gateways behind a load balancer. */
 export async function startStage(
   count: number,
@@ -46,7 +28,9 @@ export async function startStage(
   onEnd(() => upstream.stop())
   const balancer = await Balancer.start()
   onEnd(() => balancer.stop())
-  const directives = ['--publish-hook', HOOKED_CHANNEL, await startHook(dice, onEnd)]
+  const hook = new ChaosHook(dice)
+  onEnd(() => hook.stop())
+  const directives = ['--publish-hook', HOOKED_CHANNEL, await hook.start()]
   const sites: Site[] = []
   while (sites.length < count) {
     const back = await TcpProxy.start(upstream.port)
@@ -59,7 +43,7 @@ export async function startStage(
     balancer.add({ port: front.port, isReady: async () => (await gateway.readiness()).isReady })
     sites.push({ gateway, front, back })
   }
-  return { upstream, sites, url: `ws://127.0.0.1:${balancer.port}/ws` }
+  return { upstream, hook, sites, url: `ws://127.0.0.1:${balancer.port}/ws` }
 }
 
 /** Loses the replies that pass a proxy for a moment, and then its connections. */
@@ -75,7 +59,11 @@ async function loseReplies(
   proxy.release()
 }
 
-type Fault = (site: Site, dice: Dice, upstream: Node) => Promise<unknown>
+type Fault = (
+  site: Site,
+  dice: Dice,
+  shared: { upstream: Node; hook: ChaosHook; outageMs: number },
+) => Promise<unknown>
 
 export const FAULTS = {
   drop: ({ front }, dice) => loseReplies(front, dice),
@@ -84,5 +72,7 @@ export const FAULTS = {
     await gateway.start()
   },
   'cut-upstream': ({ back }, dice) => loseReplies(back, dice),
-  'script-flush': (_site, _dice, upstream) => upstream.ask('SCRIPT', 'FLUSH'),
+  'script-flush': (_site, _dice, { upstream }) => upstream.ask('SCRIPT', 'FLUSH'),
+  'hook-down': (_site, _dice, { hook, outageMs }) => hook.outage('refuse', outageMs),
+  'hook-500': (_site, _dice, { hook, outageMs }) => hook.outage('500', outageMs),
 } satisfies Record<string, Fault> as Record<string, Fault>

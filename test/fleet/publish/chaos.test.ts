@@ -5,7 +5,7 @@ import { FAULTS } from '../../chaos/publish/stage.ts'
 
 /** `npm run chaos -- publish` has 500 clients and ten rounds. */
 test('resolved messages arrive once and in order while connections and gateways fail', async () => {
-  const size = { gateways: 3, clients: 45, rate: 200, rounds: 1, restMs: 400 }
+  const size = { gateways: 3, clients: 45, rate: 200, rounds: 1, restMs: 400, outageMs: 1000 }
   const report = await publishChaos({ ...size, seed: 1, faults: Object.keys(FAULTS) })
   expect(report.violations).toEqual([])
   expect(report.repeats).toBeGreaterThan(0)
@@ -21,6 +21,7 @@ test.each<[Guarantee | undefined, Published['outcome'], string]>([
   ['in order', 'resolved', 'ba'],
   ['rejected messages do not arrive', rejected('REJECTED'), 'ab'],
   ['retries succeed', rejected('ERR_TIMEOUT'), 'b'],
+  ['retries succeed', rejected('UNPROCESSABLE'), 'b'],
 ])(
   'the checker reports %s if the first message is %j and %j arrive',
   (guarantee, outcome, arrived) => {
@@ -32,3 +33,12 @@ test.each<[Guarantee | undefined, Published['outcome'], string]>([
     expect(found).toEqual(guarantee ? [guarantee] : [])
   },
 )
+
+test('the checker reports a bad message that times out, and a stored one that is missing', () => {
+  const bad = { payload: 'a', publisher: 0, serial: 0, isHurried: false, isBad: true }
+  const found = check([{ ...bad, outcome: rejected('ERR_TIMEOUT') }], ['b'], ['b', 'c'])
+  expect(found.map(({ guarantee }) => guarantee)).toEqual([
+    'bad messages end',
+    'stored messages arrive',
+  ])
+})
