@@ -363,7 +363,9 @@ export class Connection {
     if (this.#attempt === 0) this.#waitedMs = 0
     const firstMs = Math.max(baseMs, hint)
     const ceilingMs = Math.min(Math.max(maxMs, hint), 2 * firstMs + this.#waitedMs / 4)
-    const ownMs = Number(this.#events.guard(() => delayMs?.(this.#attempt + 1, cause)))
+    const ownMs = Number(
+      this.#events.guard(() => delayMs?.call(this.#settings.reconnect, this.#attempt + 1, cause)),
+    )
     // The application may have stopped or restarted the client from a callback.
     if (this.isStopped) return
     this.#epoch++

@@ -112,3 +112,17 @@ describe('the option login', () => {
     expect(check({ token: 'a.b.c' }, { login: LOGIN }, {})).toBe(3)
   })
 })
+
+test('reconnect.delayMs may be a method that uses this', async () => {
+  const reconnect = {
+    stepMs: 1234,
+    delayMs() {
+      return this.stepMs
+    },
+  }
+  const server = new FakeServer()
+  const client = server.client({ token: 'a.b.c', reconnect })
+  await server.online()
+  await server.socket.end()
+  expect(client.state).toMatchObject({ retryInMs: 1234 })
+})
