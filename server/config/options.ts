@@ -1,3 +1,4 @@
+import { optionNames } from '../../shared/options.ts'
 import { quoteWord } from '../../shared/words.ts'
 import { toByteString } from '../base/byte-string.ts'
 import { loneHashes } from './comments.ts'
@@ -23,8 +24,12 @@ type Words = readonly string[]
 export function optionStatements(
   directives: Readonly<Record<string, DirectiveValue>>,
 ): Statement[] {
-  return Object.entries(directives).flatMap(([name, value]) =>
-    linesOf(name, value).map((words) => ({
+  // A class may have getters that are not directives.
+  const names = optionNames(directives).filter(
+    (name) => Object.hasOwn(directives, name) || findDirective(name),
+  )
+  return names.flatMap((name) =>
+    linesOf(name, directives[name]).map((words) => ({
       name,
       words,
       hashes: loneHashes(words),

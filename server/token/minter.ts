@@ -278,6 +278,9 @@ function judge({
   if (!Array.isArray(audiences) || audiences.length === 0 || audiences.includes('')) {
     throw refusal('audience is required: use the jwt-audience value of the server')
   }
+  if (maxLifetimeSeconds < 1) {
+    throw refusal(`maxLifetimeSeconds must be at least 1, got ${maxLifetimeSeconds}`)
+  }
   if (claim === '')
     throw refusal('claim must not be empty: omit it, or use the jwt-claim value of the server')
   return {

@@ -12,6 +12,7 @@ import { recordedLog } from '../support/recorded-log.ts'
 import { connectRaw } from '../support/resp-client.ts'
 import type { Directives } from '../support/settings.ts'
 import { tokenFor } from '../support/tokens.ts'
+import { inherited } from '../support/inherited.ts'
 
 const SECRET = '0123456789abcdef0123456789abcdef'
 
@@ -373,4 +374,19 @@ test('app.respcast rejects a lone surrogate', async () => {
     expect(await handle[send]('😀', '😀')).toBe(0)
   }
   await expect(handle.position('\ud83d')).rejects.toThrow('channel contains a lone surrogate')
+})
+
+test('options and directives may be inherited', async () => {
+  const app = fastify()
+  onTestFinished(() => app.close())
+  const port = await freePort()
+  const directives = inherited({ port, requirepass: 'secret', unrelated: 1 })
+  await app.register(
+    respcast,
+    inherited({ directives: Object.assign(directives, { dir: folderWith() }) }),
+  )
+  const client = await connectRaw(port)
+  onTestFinished(() => client.destroy())
+  client.command('PING')
+  expect(await client.takeLine()).toMatch(/^-NOAUTH/)
 })

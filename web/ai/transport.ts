@@ -1,5 +1,6 @@
 import type { ChatRequestOptions, ChatTransport, UIMessage, UIMessageChunk } from 'ai'
 import { systemClock } from '../client/browser-environment.ts'
+import { boundTo } from '../../shared/options.ts'
 import { inTime } from '../client/call-options.ts'
 import { readStream, StreamError } from '../stream/index.ts'
 import type { ReadStreamOptions, StreamClient, StreamHandle } from '../stream/index.ts'
@@ -111,8 +112,9 @@ export class RespcastChatTransport<
       readonly headers: ChatRequestOptions['headers']
     },
   ): Promise<Response> {
-    const { credentials = 'same-origin', fetch = globalThis.fetch, ...common } = this.#options
-    const headers = new Headers(await resolve(common.headers))
+    const common = this.#options
+    const { credentials = 'same-origin', fetch = globalThis.fetch } = common
+    const headers = new Headers(await resolve(boundTo(common, common.headers)))
     new Headers(request.headers).forEach((value, name) => headers.set(name, value))
     if (request.body) headers.set('content-type', 'application/json')
     const response = await fetch(url, {
@@ -121,7 +123,7 @@ export class RespcastChatTransport<
       credentials,
       cache: 'no-store',
       body: request.body
-        ? JSON.stringify({ ...(await resolve(common.body)), ...request.body })
+        ? JSON.stringify({ ...(await resolve(boundTo(common, common.body))), ...request.body })
         : null,
       signal: request.abortSignal ?? null,
     })

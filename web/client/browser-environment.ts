@@ -13,11 +13,14 @@ const surroundings = globalThis as Partial<
   }
 >
 
+/** About 25 days. A longer delay makes a timer fire at once. */
+export const MAX_DELAY_MS = 2 ** 31 - 1
+
 export const systemClock: ClientClock = {
   wallMs: () => Date.now(),
   monotonicMs: () => performance.now(),
   after(delayMs, callback) {
-    const handle = setTimeout(callback, delayMs)
+    const handle = setTimeout(callback, Math.min(delayMs, MAX_DELAY_MS))
     return {
       cancel: () => clearTimeout(handle),
       // In a browser, the handle is a number.

@@ -1,3 +1,4 @@
+import { checkNumbers } from '../../shared/options.ts'
 import type { ClientClock, ClientTimer } from './environment.ts'
 import { ConnectionError } from './errors.ts'
 
@@ -12,8 +13,17 @@ export interface CallOptions {
 /** Reports whether the last argument of a call is its options: no argument of a command looks like them. */
 export function isCallOptions(value: unknown): value is CallOptions {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return false
-  const keys = Object.keys(value)
-  return keys.length > 0 && keys.every((key) => key === 'signal' || key === 'timeoutMs')
+  if (!('signal' in value || 'timeoutMs' in value)) return false
+  // An instance of a class may have other fields. A plain object that has any is data, passed by mistake.
+  return (
+    value.constructor !== Object ||
+    Object.keys(value).every((key) => key === 'signal' || key === 'timeoutMs')
+  )
+}
+
+/** Validates `timeoutMs`. NaN, as from an unset variable, means no limit. @throws {TypeError} */
+export function checkTimeout(options: CallOptions | undefined): void {
+  if (!Number.isNaN(options?.timeoutMs)) checkNumbers(options, 'timeoutMs')
 }
 
 /**

@@ -1,11 +1,12 @@
 import { byteString } from '../../shared/bytes.ts'
+import { checkNumbers } from '../../shared/options.ts'
 import type { RespValue } from '../../shared/resp/types.ts'
 import { argumentOf, bytesOf, payloadOf, warnIfPattern } from './arguments.ts'
 import { bindMembers } from './bind-members.ts'
 import type { DataIn, NameIn, PatternDataIn, Publishable } from './channels.ts'
 import { codecOf } from './codec.ts'
 import type { AnyCodec, CodecName, DataOf } from './codec.ts'
-import { inTime, isCallOptions } from './call-options.ts'
+import { checkTimeout, inTime, isCallOptions } from './call-options.ts'
 import type { CallOptions } from './call-options.ts'
 import { Connection, ownCause } from './connection/connection.ts'
 import type { Link } from './connection/link.ts'
@@ -321,6 +322,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     options?: HistoryOptions,
   ): Promise<RecordedMessage<DataIn<Channels, Name>>[]>
   async history(channel: Bytes, options: HistoryOptions = {}): Promise<unknown[]> {
+    checkNumbers(options, 'count')
     const { before, count, schema } = options
     const decode = decoderOf(this.#settings.codec, schema, this.#events)
     const name = bytesOf(channel, 'A channel')
@@ -451,6 +453,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
   async #enqueue(channel: Bytes, data: unknown, options?: CallOptions): Promise<number> {
     const name = bytesOf(channel, 'A channel')
     const payload = bytesOf(payloadOf(data, codecOf(this.#settings.codec)), 'A payload')
+    checkTimeout(options)
     const published = this.#outbox.add(name, payload, options)
     if (this.#isUnused) this.#connection.start()
     this.#serveOutbox()
@@ -463,16 +466,20 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     else this.#outbox.advance()
   }
 
-  async #send(
-    args: readonly Bytes[],
-    { signal, timeoutMs = this.#settings.replyTimeoutMs }: CallOptions = {},
-  ): Promise<RespValue> {
+  async #send(args: readonly Bytes[], options: CallOptions = {}): Promise<RespValue> {
+    checkTimeout(options)
+    const { signal, timeoutMs } = options
     // React Native has no `throwIfAborted`.
     if (signal?.aborted) throw signal.reason
     const link = this.#connection.online
     if (!link) throw notOnline(this.state)
     const reply = link.call(args.map((arg) => argumentOf(arg, 'A command argument')))
-    return inTime(reply, this.#environment.clock, signal, timeoutMs)
+    return inTime(
+      reply,
+      this.#environment.clock,
+      signal,
+      timeoutMs ?? this.#settings.replyTimeoutMs,
+    )
   }
 
   #enter(state: ConnectionState): void {

@@ -1,3 +1,4 @@
+import { boundTo, checkNumbers } from '../../shared/options.ts'
 import type { AnyCodec, CodecName } from './codec.ts'
 import type { TokenProvider } from './connection/token-source.ts'
 import type { Cause } from './types.ts'
@@ -146,22 +147,39 @@ export type Settings = ConnectOptions & Readonly<typeof DEFAULT_TIMES>
  */
 export function settingsOf(options: ConnectOptions): Settings {
   if (options.login) checkLogin(options.login, options)
-  // A spread alone skips inherited options, such as the getters of a class.
-  const { token, tokenInBand, codec, signal, share, reconnect } = options
-  const named = { token, tokenInBand, codec, signal, share, reconnect } as ConnectOptions
-  const settings = { ...options, ...named, ...DEFAULT_TIMES }
-  for (const name of Object.keys(DEFAULT_TIMES) as (keyof typeof DEFAULT_TIMES)[])
-    settings[name] = timeOf(name, options[name] ?? DEFAULT_TIMES[name])
-  if (!((options.reconnect?.maxAttempts ?? 0) >= 0))
-    throw new TypeError('maxAttempts must be a positive number or 0')
-  return settings
+  checkNumbers(options.reconnect, 'baseMs', 'maxMs', 'resetAfterMs', 'maxAttempts')
+  // Each is read by name, because a spread skips inherited options, such as the getters of a class.
+  return {
+    token: boundTo(options, options.token),
+    debug: boundTo(options, options.debug),
+    tokenInBand: options.tokenInBand,
+    share: options.share,
+    tabsWorker: options.tabsWorker,
+    login: options.login,
+    codec: options.codec,
+    resume: options.resume,
+    retry: options.retry,
+    askWhenDenied: options.askWhenDenied,
+    lazy: options.lazy,
+    signal: options.signal,
+    WebSocket: options.WebSocket,
+    reconnect: options.reconnect,
+    transports: options.transports,
+    heartbeatMs: timeOf(options, 'heartbeatMs'),
+    handshakeTimeoutMs: timeOf(options, 'handshakeTimeoutMs'),
+    probeTimeoutMs: timeOf(options, 'probeTimeoutMs'),
+    replyTimeoutMs: timeOf(options, 'replyTimeoutMs'),
+  } satisfies Record<keyof Settings, unknown> as Settings
 }
 
 /** Reads a time. JavaScript callers may pass a numeric string, or the NaN of an unset variable, which turns the heartbeat off. */
-function timeOf(name: keyof typeof DEFAULT_TIMES, value: number | string): number {
+function timeOf(options: ConnectOptions, name: keyof typeof DEFAULT_TIMES): number {
+  const value: unknown = options[name] ?? DEFAULT_TIMES[name]
   if (name === 'heartbeatMs' && Number.isNaN(value)) return Infinity
   const ms = Number(value)
-  if (name === 'replyTimeoutMs' ? ms > 0 : !Number.isNaN(ms)) return ms
+  // A negative heartbeat works like 0.
+  if (name === 'heartbeatMs' && ms < 0) return 0
+  if (name === 'replyTimeoutMs' ? ms > 0 : ms >= 0) return ms
   throw new TypeError(`${name} must be a positive number of milliseconds`)
 }
 

@@ -1,4 +1,5 @@
 import { wellFormed } from '../../shared/bytes.ts'
+import { boundTo } from '../../shared/options.ts'
 import { Batcher } from './batcher.ts'
 import type { Outcome } from './batcher.ts'
 import { encodeFrame } from './frame.ts'
@@ -42,8 +43,10 @@ export async function publishStream(
   target: StreamTarget,
   channel: string,
   chunks: StreamSource,
-  { signal, gateway = target, errorMessage }: PublishStreamOptions = {},
+  options: PublishStreamOptions = {},
 ): Promise<PublishedStream> {
+  const { signal, gateway = target } = options
+  const errorMessage = boundTo(options, options.errorMessage)
   if (typeof target?.publish !== 'function') throw new TypeError(UNKNOWN_TARGET)
   if (typeof channel !== 'string' || channel === '')
     throw new TypeError('channel must be a non-empty string')

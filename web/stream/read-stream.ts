@@ -1,3 +1,4 @@
+import { MAX_DELAY_MS } from '../client/browser-environment.ts'
 import { ChunkQueue } from './chunk-queue.ts'
 import type { ChunkStream } from './chunk-queue.ts'
 import { missingRule, StreamError } from './error.ts'
@@ -9,9 +10,6 @@ import { KeptMessages } from './kept-messages.ts'
 import type { StreamClient } from './kept-messages.ts'
 import { checkSignal } from './signal.ts'
 import { Watchdog } from './watchdog.ts'
-
-/** A longer delay makes a timer fire at once. */
-const MAX_DELAY_MS = 2 ** 31 - 1
 
 /** Options of {@link readStream}. */
 export interface ReadStreamOptions {

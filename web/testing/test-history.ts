@@ -2,6 +2,7 @@ import { byteString, utf8Bytes } from '../../shared/bytes.ts'
 import { compileGlob, type Glob } from '../../shared/glob.ts'
 import { comparePositions, parsePosition, type Position } from '../../shared/position.ts'
 import type { Cursor } from '../client/subscription/cursor.ts'
+import { checkNumbers, optionNames } from '../../shared/options.ts'
 
 /** A history rule of a `TestServer`. */
 export interface TestHistoryRule {
@@ -35,10 +36,11 @@ export class TestHistory {
   readonly #tails = new Map<string, Tail>()
 
   constructor(rules: Readonly<Record<string, TestHistoryRule>> = {}) {
-    this.#rules = Object.entries(rules).map(([glob, rule]) => [
-      compileGlob(byteString(utf8Bytes(glob))),
-      rule,
-    ])
+    this.#rules = optionNames(rules).map((glob) => {
+      const rule = rules[glob] as TestHistoryRule
+      checkNumbers(rule, 'count')
+      return [compileGlob(byteString(utf8Bytes(glob))), rule]
+    })
   }
 
   ruleOf(channel: string): TestHistoryRule | undefined {

@@ -1,6 +1,7 @@
 import { byteString, utf8Bytes, utf8Text, wellFormed } from '../../shared/bytes.ts'
 import { closeReason } from '../../shared/close-codes.ts'
 import { compileGlob, type Glob } from '../../shared/glob.ts'
+import { checkNumbers } from '../../shared/options.ts'
 import { formatPosition } from '../../shared/position.ts'
 import type { PublishHook } from '../../shared/publish-hook.ts'
 import type { CommandArgument } from '../../shared/resp/command.ts'
@@ -70,6 +71,7 @@ export class TestServer {
   #isUp = true
 
   constructor(options: TestServerOptions = {}) {
+    checkNumbers(options, 'tokenMs')
     this.#options = options
     this.#history = new TestHistory(options.history)
     this.#presence = new TestPresence(
@@ -207,7 +209,7 @@ export class TestServer {
     }
     const { login = (_secret, user) => user ?? 'jwt:test', tokenMs = 3_600_000 } = this.#options
     const session = new TestSession(socket, {
-      login,
+      login: login.bind(this.#options),
       tokenMs,
       history: this.#history,
       presence: this.#presence,

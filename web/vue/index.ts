@@ -81,13 +81,17 @@ export function useChannel(
     (of) => {
       // A getter may depend on the data that brings the name.
       const hasName = of !== undefined && of !== null
-      return channelStore(client, of, {
-        ...options,
-        enabled: true,
+      const { kind = 'channel', codec, schema } = options
+      const store = channelStore(client, of, {
+        kind,
+        ...(codec && { codec }),
+        schema,
         from: hasName ? toValue(options.from) : undefined,
         latest: hasName ? toValue(options.latest) : undefined,
         initial: unref(options.initial),
       })
+      store.reaction = options
+      return store
     },
   )
 }
@@ -106,10 +110,10 @@ export interface VuePresenceOptions extends Omit<PresenceStoreOptions, 'enabled'
  */
 export function usePresence<Info = unknown>(
   name: MaybeRefOrGetter<Bytes | null | undefined>,
-  { enabled = true, ...options }: VuePresenceOptions = {},
+  { enabled = true, countOnly }: VuePresenceOptions = {},
 ): Readonly<ShallowRef<PresenceSnapshot<Info>>> {
   const client = anyClient()
-  return useStore(name, enabled, (of) => new PresenceStore<Info>(client, of, options))
+  return useStore(name, enabled, (of) => new PresenceStore<Info>(client, of, { countOnly }))
 }
 
 /** The state of the store for the current name. */

@@ -10,6 +10,7 @@ import { FakeClock } from '../../support/fake-clock.ts'
 import { folderWith } from '../../support/folder.ts'
 import { AUD, ISS, NOW, SECRET, testAuthenticator, testIssuer } from '../../support/tokens.ts'
 import { join } from 'node:path'
+import { inherited } from '../../support/inherited.ts'
 
 const clock = new FakeClock(NOW * 1000)
 const OPTIONS: MinterOptions = { issuer: ISS, audience: AUD, secret: SECRET }
@@ -257,4 +258,14 @@ describe('the claims for presence', () => {
     await expect(minted).rejects.toThrow(RespcastError)
     await expect(minted).rejects.toThrow(cause)
   })
+})
+
+test('options may be inherited, and a negative lifetime limit is named', async () => {
+  const token = await tokenMinter(inherited(OPTIONS), clock).mint(
+    inherited({ sub: '42', deny: ['a'] }),
+  )
+  expect(partOf(token, 1)).toMatchObject({ iss: ISS, sub: '42', respcast: { deny: ['a'] } })
+  expect(() => tokenMinter(inherited({ ...OPTIONS, maxLifetimeSeconds: -5 }))).toThrow(
+    'maxLifetimeSeconds must be',
+  )
 })

@@ -1,3 +1,4 @@
+import { checkNumbers } from '../../../shared/options.ts'
 import type { Position } from '../../../shared/position.ts'
 import type { RespcastError } from '../errors.ts'
 import type { Message } from '../types.ts'
@@ -43,6 +44,7 @@ export class MessageBuffer {
 
   /** @param emptied Called when an iterator has taken the last message. */
   constructor(options: BufferOptions | undefined, emptied: () => void) {
+    checkNumbers(options, 'messages', 'bytes')
     const { messages = 1000, bytes = 8_388_608, overflow = 'drop-oldest' } = options ?? {}
     this.#limits = { messages, bytes, overflow }
     this.#emptied = emptied

@@ -3,6 +3,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { RespcastChatTransport } from '../../../../web/ai/index.ts'
 import { publishStream } from '../../../../web/stream/index.ts'
 import { manualSource, streamBed, watch } from '../../../support/streams.ts'
+import { inherited } from '../../../support/inherited.ts'
 
 const START = { type: 'start' }
 const TEXT = { type: 'text-start', id: 't' }
@@ -205,4 +206,14 @@ test.each([
 
 test.each(['', '.', '..', undefined, {}])('rejects the chat id %j', async (id) => {
   await expect(start().transport.cancel(id)).rejects.toThrow('A chat id must be')
+})
+
+test('options may be inherited', async () => {
+  const fetch = vi.fn<typeof globalThis.fetch>(async () => new Response(null, { status: 500 }))
+  const transport = new RespcastChatTransport(
+    inherited({ client: streamBed().client, fetch, headers: { a: '1' }, body: () => ({ b: 2 }) }),
+  )
+  await new Chat({ transport }).sendMessage({ text: 'q' })
+  const request = new Request('http://test', fetch.mock.calls[0][1])
+  expect([request.headers.get('a'), await request.json()]).toMatchObject(['1', { b: 2 }])
 })

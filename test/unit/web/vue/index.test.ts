@@ -13,6 +13,7 @@ import {
 } from '../../../../web/vue/index.ts'
 import { TestServer } from '../../../../web/testing/index.ts'
 import { memoryClient } from '../../../support/memory-client.ts'
+import { inherited } from '../../../support/inherited.ts'
 
 let server: TestServer
 let client: RespcastClient
@@ -197,4 +198,20 @@ test.each<[string, <T extends object>(value: T) => T]>([
     'ended',
     'closed',
   ])
+})
+
+test('options may be inherited', async () => {
+  const options = inherited({
+    kind: 'pattern',
+    codec: 'json',
+    initial: 1,
+    reduce: (sum, { data }) => sum + data,
+  } as const)
+  const sum = setup(() => useChannel('n*', options))
+  await expect.poll(() => sum.value.status).toBe('live')
+  server.publish('news', '2')
+  await expect.poll(() => sum.value.value).toBe(3)
+  expect(
+    setup(() => usePresence('room:1', inherited({ countOnly: true }))).value.members,
+  ).toBeUndefined()
 })
