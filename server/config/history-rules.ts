@@ -1,4 +1,5 @@
 import { shown } from '../base/log.ts'
+import { unitHint } from './durations.ts'
 import { parseMemory } from './values.ts'
 
 /** One `history` line. Its limits apply to each channel that matches. */
@@ -62,7 +63,8 @@ function readOption(name: string, text: string | undefined): number | string {
   const { min, max, unit } = NUMBERS[name]
   const value = Number(name === 'bytes' ? parseMemory(text) : /^\d+$/.exec(text)?.[0])
   if (value >= min && value <= max) return value
-  return `${name} is '${shown(text)}', expected ${min} to ${max} ${unit}`
+  const hint = unitHint(text, unit, [min, max])
+  return `${name} is '${shown(text)}', expected ${min} to ${max} ${unit}${hint ? `: ${hint}` : ''}`
 }
 
 function isNumeric(name: string): name is NumericOption {

@@ -342,7 +342,7 @@ function remedyFor(spec: Spec, statement: Statement, reason: string): string {
       return 'Use yes or no.'
     case 'integer':
     case 'seconds':
-      return `Use an integer from ${spec.range?.[0]} to ${spec.range?.[1]}.`
+      return `Use an integer from ${spec.range?.[0]} to ${spec.range?.[1]}${spec.unit ? ` ${spec.unit}` : ''}.`
     case 'octal':
       return 'Use octal permissions such as 700.'
     case 'memory':

@@ -1,5 +1,6 @@
 import { isCount } from './checks.ts'
-import { ULONG_MAX, type Bound, type DirectiveType, type Spec } from './spec.ts'
+import { unitHint } from './durations.ts'
+import { INT_MAX, ULONG_MAX, type Bound, type DirectiveType, type Spec } from './spec.ts'
 import { quoteWord } from '../../shared/words.ts'
 
 /** Classes of clients whose output has limits of their own, in the order of CONFIG GET. */
@@ -88,12 +89,18 @@ export function parseValue(
   const given =
     takesWords(spec) && words.length === 1 ? splitSpaces(spec, words[0] as string) : words
   const parsed = parseByType(spec, given, previous)
-  if ('reason' in parsed) return parsed
+  if ('reason' in parsed)
+    return withHint(parsed.reason, spec.range && unitHint(given.join(' '), spec.unit, spec.range))
   const reason =
     spec.check?.(takesWords(spec) && isEmpty(given) ? [] : given) ?? closedBy(spec, given)
   if (reason !== undefined) return { reason }
   // Words that share one argument cannot be quoted, so only a lone # before more words counts as a comment.
   return given !== words && given.slice(0, -1).includes('#') ? TRAILING_COMMENT : parsed
+}
+
+/** The hint follows Redis' text, which clients may match. */
+function withHint(reason: string, hint: string | undefined): Refusal {
+  return { reason: hint === undefined ? reason : `${reason.replace(/\.$/, '')}: ${hint}` }
 }
 
 /** Returns what a value without effect would leave open. */
@@ -212,9 +219,10 @@ function parseBufferLimits(words: readonly string[], previous: BufferLimits): Pa
     const hardBytes = parseMemory(hard)
     const softBytes = parseMemory(soft)
     if (hardBytes === undefined || softBytes === undefined || !isCount(softSeconds)) {
-      return {
-        reason: 'Error in hard, soft or soft_seconds setting in buffer limit configuration.',
-      }
+      return withHint(
+        'Error in hard, soft or soft_seconds setting in buffer limit configuration.',
+        unitHint(softSeconds, 'seconds', [0, INT_MAX]),
+      )
     }
     limits[bufferClass] = statedLimit(hardBytes, softBytes, Number(softSeconds))
   }

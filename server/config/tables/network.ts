@@ -205,7 +205,7 @@ export const LIMITS = {
     1000,
     [0, 60_000],
     'Maximum delay of the reply to a failed login. Applies after ten failures from one IP address (IPv6: one /64) without a one-minute pause. 0 disables it.',
-    { unit: 'ms' },
+    { unit: 'milliseconds' },
   ),
   'tcp-max-unauthenticated': integer(
     0,

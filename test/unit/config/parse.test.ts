@@ -88,7 +88,7 @@ describe('a line that cannot be used is answered with one line: place, line, rea
     ],
     [
       'timeout',
-      'respcast.conf:1: timeout: wrong number of arguments. Use an integer from 0 to 2147483647.',
+      'respcast.conf:1: timeout: wrong number of arguments. Use an integer from 0 to 2147483647 seconds.',
     ],
     [
       'port 5 # five',
