@@ -88,6 +88,7 @@ export const respcast: FastifyPluginAsync<EmbedOptions> = async (app, options) =
       core,
       keepAlive,
       tracing,
+      warningLog: options.log ?? visibleLogOf(app),
       routes: mountableRoutes(config, routes),
       ...(prefix && { prefix }),
     })

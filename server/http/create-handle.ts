@@ -3,6 +3,8 @@ import { formatPosition } from '../../shared/position.ts'
 import type { HttpHost } from './http-host.ts'
 import { RespcastError } from '../base/errors.ts'
 import { toByteString } from '../base/byte-string.ts'
+import type { PlainLog } from '../base/log.ts'
+import { hookPatternCheck } from '../config/warnings/rule-warnings.ts'
 import { noRuleError } from '../history/rules.ts'
 import { NEWEST } from '../history/store.ts'
 import { IN_APPLICATION } from '../hook/hook.ts'
@@ -11,9 +13,11 @@ import type { Tracing } from './tracing.ts'
 
 /** `app.respcast` of a core. */
 export function handleOf(
-  core: Pick<HttpHost, 'history' | 'hooks' | 'publish' | 'startup'>,
+  core: Pick<HttpHost, 'config' | 'history' | 'hooks' | 'publish' | 'startup'>,
   tracing: Tracing | undefined,
+  log: PlainLog,
 ): RespcastDecorator {
+  const checkPattern = hookPatternCheck(core.config)
   const method =
     (name: keyof RespcastHandle, space: 'channel' | 'shard') =>
     (channel: string | Uint8Array, payload: string | Uint8Array): Promise<number> => {
@@ -37,6 +41,8 @@ export function handleOf(
           "onPublish needs a channel pattern and a function, as in onPublish('room:*', hook)",
         )
       }
+      const warning = checkPattern(pattern)
+      if (warning !== undefined) log.warn({ hook: pattern }, warning)
       core.hooks.add(toByteString(pattern), IN_APPLICATION, hook)
     },
   }

@@ -1,4 +1,5 @@
 import type { FastifyPluginAsync } from 'fastify'
+import type { PlainLog } from '../base/log.ts'
 import type { KeepAlive } from '../transport/keep-alive.ts'
 import { ClientRoutes } from './client-routes/client-routes.ts'
 import { handleOf } from './create-handle.ts'
@@ -13,6 +14,8 @@ interface RespcastPluginOptions {
   readonly core: HttpHost
   readonly keepAlive: KeepAlive
   readonly tracing?: Tracing | undefined
+  /** Takes warnings about the application's calls. Default: the core's log. */
+  readonly warningLog?: PlainLog
   readonly prefix?: string | undefined
   readonly routes?: readonly RespcastRoute[] | undefined
 }
@@ -24,7 +27,7 @@ export const respcastPlugin: FastifyPluginAsync<RespcastPluginOptions> = async (
   const entrance = { core, keepAlive, listener: 'public', tracing } as const
   const clientRoutes = new ClientRoutes(entrance)
 
-  app.decorate('respcast', handleOf(core, tracing))
+  app.decorate('respcast', handleOf(core, tracing, options.warningLog ?? log))
   if (routes.includes('websocket')) {
     const path = config.text('ws-path')
     await app.register(async (scope) => openHostWebSocketRoute(scope, entrance, path), { prefix })

@@ -390,3 +390,19 @@ test('options and directives may be inherited', async () => {
   client.command('PING')
   expect(await client.takeLine()).toMatch(/^-NOAUTH/)
 })
+
+test('a mistaken pattern of publish-hook or onPublish is reported', async () => {
+  const { log, lines } = recordedLog()
+  const app = await embed(
+    { 'publish-hook': 'chat: http://127.0.0.1:1/' },
+    fastify({ loggerInstance: log }),
+  )
+  for (const pattern of ['room:', 'room:*', 'room:7', '\ud83d*'])
+    app.respcast.onPublish(pattern, () => undefined)
+  expect(lines.map(({ msg }) => msg)).toEqual([
+    expect.stringMatching(/^'publish-hook chat: .* looks like a prefix/),
+    expect.stringContaining("onPublish('room:') looks like a prefix"),
+    expect.stringContaining("onPublish('room:7') never applies"),
+    expect.stringContaining('lone surrogate'),
+  ])
+})

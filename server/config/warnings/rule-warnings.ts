@@ -1,5 +1,6 @@
+import { hasLoneSurrogate, LONE_SURROGATE } from '../../../shared/bytes.ts'
 import { compileGlob, sampleOfGlob } from '../../../shared/glob.ts'
-import { fromByteString } from '../../base/byte-string.ts'
+import { fromByteString, toByteString } from '../../base/byte-string.ts'
 import { shown } from '../../base/log.ts'
 import { isCovered } from './glob-coverage.ts'
 import type { Settings } from '../settings.ts'
@@ -34,6 +35,21 @@ export function ruleWarnings(settings: Settings): ValueWarning[] {
   return [...ofRules, ...userWarnings(settings)]
 }
 
+/** Returns a check for the pattern of each `onPublish` call, as if it were a further `publish-hook` line. The check returns a warning, if any. */
+export function hookPatternCheck(settings: Settings): (pattern: string) => string | undefined {
+  const rules = rulesOf(settings, 'publish-hook')
+  return (pattern) => {
+    const glob = toByteString(pattern)
+    const rule = { glob, label: `onPublish(${quoted(glob)})` }
+    if (hasLoneSurrogate(pattern)) return `${rule.label} ${LONE_SURROGATE}.`
+    const text =
+      globProblem(rule, 'rule', 'call') ??
+      shadowProblem(rule, rules, SHADOW_REMEDIES['publish-hook'])
+    rules.push(rule)
+    return text
+  }
+}
+
 /** The lines of a directive that begins with a glob. */
 export function rulesOf(settings: Settings, directive: keyof typeof SHADOW_REMEDIES): Rule[] {
   return settings.lines(directive).map(([glob = '', ...rest], at) => {
@@ -60,13 +76,16 @@ function userWarnings(settings: Settings): ValueWarning[] {
   })
 }
 
-function globProblem({ glob, label }: Rule, use: GlobUse): string | undefined {
+function globProblem(
+  { glob, label }: Rule,
+  use: GlobUse,
+  howMany = use === 'rule' ? 'line' : '& rule',
+): string | undefined {
   const mistake = findGlobMistake(fromByteString(glob), use)
   if (mistake === undefined) {
     const isEmpty = use === 'rule' && isCovered(glob, [])
     return isEmpty ? `${label} matches no channel. Correct the pattern.` : undefined
   }
-  const howMany = use === 'rule' ? 'line' : '& rule'
   return (
     `${label} ${mistake}. It matches only ${matchesOf(glob)}. ` +
     `Write one pattern such as room:* per ${howMany}, or put a backslash before a character that you mean literally.`

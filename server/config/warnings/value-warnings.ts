@@ -6,6 +6,7 @@ import { findTextMistake } from '../../base/text-mistakes.ts'
 import { DIRECTIVES, findDirective, takesEffect, type DirectiveName } from '../directives.ts'
 import { issuersOf } from '../issuers.ts'
 import { listenerRouters, routeWarnings, type Router } from '../routes.ts'
+import { durationWarnings } from './duration-warnings.ts'
 import { feedWarnings } from './feed-warnings.ts'
 import { hookWarnings } from './hook-warnings.ts'
 import { ruleWarnings } from './rule-warnings.ts'
@@ -50,6 +51,7 @@ export function valueWarnings(
     ...wordWarnings(writtenWords(settings)),
     ...replacedLists(settings),
     ...unusedGroupRoles(settings),
+    ...durationWarnings(settings),
     ...ruleWarnings(settings),
     ...hookWarnings(settings),
     ...feedWarnings(settings),

@@ -45,6 +45,7 @@ const IN_GLOB: Mistakes = [
   [/^=/, 'starts with ='],
   [/^\^|\$$|[:/]\.[*+]|[\])]\+/, 'looks like a regular expression'],
   [/[:./][#>+%]$|\/\+\//, 'has a wildcard of another system instead of *'],
+  [/[:./-]$|[^_]_$/, 'looks like a prefix, but does not end with *'],
 ]
 
 /** A leading `{name}`, or one with digits, is more likely a Cluster hash tag. */

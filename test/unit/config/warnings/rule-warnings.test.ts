@@ -19,6 +19,11 @@ describe.each(['history', 'presence'])('a %s pattern', (directive) => {
     ['“room:*”', 'contains a quote', "channels with names like '“room:x”'"],
     ['‘room:*’', 'contains a quote', "channels with names like '‘room:x’'"],
     ['["room:*"]', 'character class', `channels that fit the whole text '["room:*"]'`],
+    ...['room:', 'room.', 'room/', 'private-', 'room_'].map((glob) => [
+      glob,
+      'looks like a prefix',
+      `the channel named '${glob}'`,
+    ]),
     ['yes', 'looks like yes or no', "the channel named 'yes'"],
     ['OFF', 'looks like yes or no', "the channel named 'OFF'"],
     ['100', 'looks like a setting', "the channel named '100'"],
@@ -39,6 +44,7 @@ describe.each(['history', 'presence'])('a %s pattern', (directive) => {
 
   test.each([
     ...['*', 'news', 'room:*', 'room.*', 'room/*/chat', 'room:[0-9]*', 'room:[,;]', 'voilà:*'],
+    ...['room\\:', '__events__'],
     ...['{app}:*', 'app:{t1}:*', '__respcast__:*', '#general', 'my\\ room:*', 'a\\,b', '\\yes'],
   ])('%j is not reported', (glob) => {
     expect(warningsOf(glob)).toEqual([])
@@ -85,6 +91,7 @@ describe('a channel permission of a user line', () => {
   test.each([
     ['ann on >canary &room:*,user:*', 'contains a comma'],
     ['ann on &room:*; >canary', 'semicolon'],
+    ['role:member &room:', 'looks like a prefix'],
     ['browsers on &user:{sub}', 'placeholder'],
     ['role:member "(+subscribe &a,b)"', 'contains a comma'],
   ])('%j is reported', (line, mistake) => {
