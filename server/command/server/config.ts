@@ -1,5 +1,6 @@
 import * as arg from '../argument.ts'
 import { mayHoldSecret } from '../../config/directives.ts'
+import { warningsOfDuration } from '../../config/warnings/duration-warnings.ts'
 import { resetHookStatistics } from '../../stats/hooks.ts'
 import type { Request } from '../../resp/request.ts'
 import { textsFrom } from '../arguments.ts'
@@ -28,7 +29,14 @@ function set(context: CommandContext, request: Request): void | Promise<Completi
   reply.error(`ERR ${error}`)
 }
 
-function setWarnings({ server }: WarningContext): string[] {
+function setWarnings(context: WarningContext, request: Request): string[] {
+  const ofValues = textsFrom(request, 2).flatMap((name, at, words) =>
+    at % 2 === 0 ? warningsOfDuration(name, Number(words[at + 1])) : [],
+  )
+  return [...ofValues.map(({ text }) => text), ...scopeWarnings(context)]
+}
+
+function scopeWarnings({ server }: WarningContext): string[] {
   const { worker, config: settings } = server
   if (worker)
     return [

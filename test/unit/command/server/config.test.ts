@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { TestCore } from '../../../support/test-core.ts'
 
 describe('CONFIG', () => {
@@ -20,6 +20,15 @@ describe('CONFIG', () => {
     )
     expect(client.send('CONFIG', 'SET', 'a', 'b', 'c')).toBe('-ERR syntax error\r\n')
     expect(slower()).toContain('$1\r\n7\r\n')
+  })
+
+  test('SET warns of a duration in the wrong unit', () => {
+    const core = new TestCore()
+    const warn = vi.spyOn(core.log, 'warn')
+    expect(core.connect().send('CONFIG', 'SET', 'timeout', '5', 'publish-hook-timeout', '5')).toBe(
+      '+OK\r\n',
+    )
+    expect(warn.mock.calls[0][1]).toContain("'publish-hook-timeout 5' means 5 milliseconds")
   })
 
   test('RESETSTAT sets the statistics of commands to zero', () => {
