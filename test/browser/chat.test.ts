@@ -92,13 +92,16 @@ describeInChromium('the chat in Chromium', (browser) => {
     await proxy.stop()
     proxy.release()
     await ann.page.getByText('Reconnecting').waitFor()
-    await ann.say('Under Releases.')
+    await ann.input.fill('Under Releases.')
+    for (let presses = 0; presses < 3; presses++) await ann.input.press('Enter')
+    await ann.input.fill('A draft')
     await unsent.filter({ hasText: 'Under Releases.' }).getByText('Sending…').waitFor()
     await screenshot(ann.page, 'chat-unsent')
     await proxy.accept()
     for (const user of [ann, bob]) await user.expectMessages(...log, `${ANN}: Under Releases.`)
     await ann.click('Dismiss')
     await expect.poll(() => unsent.count(), PATIENCE).toBe(0)
+    expect(await ann.input.inputValue()).toBe('A draft')
 
     const stored = await fetch(`http://127.0.0.1:${port}/rooms/general/messages`, {
       headers: { 'X-Demo-User': 'bob' },

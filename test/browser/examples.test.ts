@@ -81,6 +81,17 @@ describeInChromium('the streamed answer in Chromium', (browser) => {
     await screenshot(page, 'answer-complete')
   })
 
+  test('asks once if Enter is repeated in an outage, and keeps the question', async () => {
+    const { page } = await openPage(browser(), (await startAnswer()).port)
+    await page.route('**/api/chat', (route) => route.abort())
+    await page.getByLabel('Question').fill('Why?')
+    for (let presses = 0; presses < 3; presses++) {
+      await page.keyboard.press('Enter')
+      await page.getByRole('alert').filter({ hasText: 'Failed to fetch' }).waitFor()
+    }
+    expect(await page.locator('.user').allTextContents()).toEqual(['Why?'])
+  })
+
   test('reports a long outage, and completes the answer afterwards', async () => {
     const { port, streamRest } = await startAnswer()
     const proxy = await untilEnd(TcpProxy.start(port))

@@ -39,7 +39,10 @@ function Chat({ saved }) {
   function ask(event) {
     event.preventDefault()
     setRequestError(undefined)
-    void sendMessage({ text: event.target.elements.question.value })
+    const { question } = event.target.elements
+    void sendMessage({ text: question.value })
+    // The log keeps the question even if the request fails, so Enter must not add it again.
+    question.value = ''
   }
 
   return (
