@@ -1,4 +1,4 @@
-import { wellFormed } from '../../shared/bytes.ts'
+import { hasLoneSurrogate, LONE_SURROGATE, wellFormed } from '../../shared/bytes.ts'
 import { formatPosition } from '../../shared/position.ts'
 import type { HttpHost } from './http-host.ts'
 import { RespcastError } from '../base/errors.ts'
@@ -21,6 +21,8 @@ export function handleOf(
   const method =
     (name: keyof RespcastHandle, space: 'channel' | 'shard') =>
     (channel: string | Uint8Array, payload: string | Uint8Array): Promise<number> => {
+      if (isInvalid(channel)) return rejectText('channel', log)
+      if (isInvalid(payload)) return rejectText('payload', log)
       const message = { channel: bytesOf(channel, 'channel'), payload: bytesOf(payload, 'payload') }
       let count: number | undefined
       const run = (): Promise<number> => {
@@ -85,6 +87,18 @@ function withCount(promise: Promise<number>, count: number | undefined): Promise
     toLocaleString: (locales?: Intl.LocalesArgument, options?: Intl.NumberFormatOptions) =>
       valueOf().toLocaleString(locales, options),
   })
+}
+
+function isInvalid(value: string | Uint8Array): boolean {
+  return typeof value === 'string' && hasLoneSurrogate(value)
+}
+
+/** The text may come from a user, so it must not crash an application that ignores the promise. */
+function rejectText(name: string, log: PlainLog): Promise<number> {
+  const error = new TypeError(`${name} ${LONE_SURROGATE}`)
+  const rejected = Promise.reject<number>(error)
+  rejected.catch(() => log.warn({ err: error }, 'a message was not published'))
+  return rejected
 }
 
 /** A copy, since the core keeps the bytes and the caller may change them. */

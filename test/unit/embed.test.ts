@@ -369,8 +369,10 @@ test.each([
 test('app.respcast rejects a lone surrogate', async () => {
   const handle = (await embed({ history: '*' })).respcast
   for (const send of ['publish', 'spublish'] as const) {
-    expect(() => handle[send]('\ud83d', 'a')).toThrow('channel contains a lone surrogate')
-    expect(() => handle[send]('a', '\ude00')).toThrow('payload contains a lone surrogate')
+    // An unhandled rejection would fail the run.
+    void handle[send]('a', '\ud83d')
+    await expect(handle[send]('\ud83d', 'a')).rejects.toThrow('channel contains a lone surrogate')
+    await expect(handle[send]('a', '\ude00')).rejects.toThrow('payload contains a lone surrogate')
     expect(await handle[send]('😀', '😀')).toBe(0)
   }
   await expect(handle.position('\ud83d')).rejects.toThrow('channel contains a lone surrogate')
