@@ -72,7 +72,7 @@ export const respcast: FastifyPluginAsync<EmbedOptions> = async (app, options) =
   checkHttpTls(config, app)
   const gateway = gatewayFor(app, config, options)
   if (options.log === undefined) {
-    gateway.core.hooks.logTo(app.log)
+    gateway.core.hooks.logTo(visibleLogOf(app))
     gateway.core.snapshot.log = visibleLogOf(app)
   }
   // The RESP port opens before the application can call `onPublish`.

@@ -211,6 +211,7 @@ export const PEER_LINES = {
     level: 'warn',
     text: 'publish hook failed because of one message, which was rejected',
   },
+  invalidText: { level: 'warn', text: 'a message of the application was not published' },
   hookLate: {
     level: 'warn',
     text: 'publish hook added late: until now, token sessions on a RESP port could publish without it; call onPublish directly after registering the plugin',
@@ -243,7 +244,8 @@ interface Period {
 }
 
 /** What a {@link PeerLog} writes to. A Fastify application's logger is enough. */
-export type LineLog = Pick<Logger, PeerLine['level']> & Partial<Pick<Logger, 'isLevelEnabled'>>
+export type LineLog = Record<PeerLine['level'], PlainLog['warn']> &
+  Partial<Pick<Logger, 'isLevelEnabled'>>
 
 /**
  * The lines that peers cause, sampled by kind: ten in a second, and while there are more, ten in every ten seconds. A

@@ -3,7 +3,7 @@ import { formatPosition } from '../../shared/position.ts'
 import type { HttpHost } from './http-host.ts'
 import { RespcastError } from '../base/errors.ts'
 import { toByteString } from '../base/byte-string.ts'
-import type { PlainLog } from '../base/log.ts'
+import { PeerLog, type LineLog } from '../base/log.ts'
 import { hookPatternCheck } from '../config/warnings/rule-warnings.ts'
 import { noRuleError } from '../history/rules.ts'
 import { NEWEST } from '../history/store.ts'
@@ -13,16 +13,17 @@ import type { Tracing } from './tracing.ts'
 
 /** `app.respcast` of a core. */
 export function handleOf(
-  core: Pick<HttpHost, 'config' | 'history' | 'hooks' | 'publish' | 'startup'>,
+  core: Pick<HttpHost, 'clock' | 'config' | 'history' | 'hooks' | 'publish' | 'startup'>,
   tracing: Tracing | undefined,
-  log: PlainLog,
+  log: LineLog,
 ): RespcastDecorator {
   const checkPattern = hookPatternCheck(core.config)
+  const peerLog = new PeerLog(log, core.clock)
   const method =
     (name: keyof RespcastHandle, space: 'channel' | 'shard') =>
     (channel: string | Uint8Array, payload: string | Uint8Array): Promise<number> => {
-      if (isInvalid(channel)) return rejectText('channel', log)
-      if (isInvalid(payload)) return rejectText('payload', log)
+      if (isInvalid(channel)) return rejectText('channel', peerLog)
+      if (isInvalid(payload)) return rejectText('payload', peerLog)
       const message = { channel: bytesOf(channel, 'channel'), payload: bytesOf(payload, 'payload') }
       let count: number | undefined
       const run = (): Promise<number> => {
@@ -94,10 +95,10 @@ function isInvalid(value: string | Uint8Array): boolean {
 }
 
 /** The text may come from a user, so it must not crash an application that ignores the promise. */
-function rejectText(name: string, log: PlainLog): Promise<number> {
+function rejectText(name: string, peerLog: PeerLog): Promise<number> {
   const error = new TypeError(`${name} ${LONE_SURROGATE}`)
   const rejected = Promise.reject<number>(error)
-  rejected.catch(() => log.warn({ err: error }, 'a message was not published'))
+  rejected.catch(() => peerLog.write('invalidText', () => ({ cause: error.message })))
   return rejected
 }
 

@@ -1,5 +1,5 @@
 import type { FastifyPluginAsync } from 'fastify'
-import type { PlainLog } from '../base/log.ts'
+import type { LineLog } from '../base/log.ts'
 import type { KeepAlive } from '../transport/keep-alive.ts'
 import { ClientRoutes } from './client-routes/client-routes.ts'
 import { handleOf } from './create-handle.ts'
@@ -15,7 +15,7 @@ interface RespcastPluginOptions {
   readonly keepAlive: KeepAlive
   readonly tracing?: Tracing | undefined
   /** Takes warnings about the application's calls. Default: the core's log. */
-  readonly warningLog?: PlainLog
+  readonly warningLog?: LineLog
   readonly prefix?: string | undefined
   readonly routes?: readonly RespcastRoute[] | undefined
 }

@@ -223,6 +223,8 @@ test('parts that serve peers write no line that is not sampled, but for their ow
       'pubsub/options.ts',
       // Once, at start.
       'http/host/routes.ts',
+      // Once for each hook that the application adds.
+      'http/create-handle.ts',
       // Of the servers upstream, which are not strangers: each problem once, and each connection that is lost.
       'upstream/data-link.ts',
       'upstream/connection.ts',
