@@ -56,6 +56,7 @@ import { PublishHooks } from './hook/hooks.ts'
 import { deliveryOptions } from './pubsub/options.ts'
 import { OutputGuard } from './client/output-limits.ts'
 import { ReplyRates } from './client/reply-rates.ts'
+import { SubscriptionRates } from './client/subscription-rates.ts'
 import { payloadOf } from './delivery/segment.ts'
 import { Turn } from './delivery/turn.ts'
 import { RespcastError } from './base/errors.ts'
@@ -150,6 +151,7 @@ export class Core implements Services {
   readonly limits: TransportLimits
   readonly guard: OutputGuard
   readonly replyRates: ReplyRates
+  readonly subscriptionRates: SubscriptionRates
   readonly gapNotices: GapNotices
   readonly eviction: ClientEviction
   readonly flusher: Flusher<Client>
@@ -257,6 +259,7 @@ export class Core implements Services {
     this.limits = transportLimits(config)
     this.guard = new OutputGuard({ clients, clock, config, counters, peerLog, scheduler })
     this.replyRates = new ReplyRates(clock, config, counters)
+    this.subscriptionRates = new SubscriptionRates(clock, config)
     this.eviction = new ClientEviction({ clients, clock, config, counters, peerLog, scheduler })
     this.gapNotices = new GapNotices(clock, config, this.broker)
     this.flusher = new Flusher<Client>({

@@ -36,7 +36,7 @@ export class RateLimiter {
 export interface RateLimits {
   readonly commandsPerSecond: number
   readonly publishesPerSecond: number
-  /** Names in commands that subscribe. */
+  /** Names in commands that subscribe, and channels whose history a gateway has to load. */
   readonly subscriptionsPerSecond: number
   readonly inputBytesPerSecond: number
 }
@@ -80,8 +80,11 @@ export class ClientRates {
     if (command?.channels?.kind === 'publish')
       this.#publishes.take(limits.publishesPerSecond, nowMs)
     if (command?.channels?.holds === undefined) return
-    const names = namesOf(command.acl, request).length
-    this.#subscriptions.take(limits.subscriptionsPerSecond, nowMs, names)
+    this.countSubscriptions(namesOf(command.acl, request).length, nowMs)
+  }
+
+  countSubscriptions(count: number, nowMs: number): void {
+    this.#subscriptions.take(this.#limits.subscriptionsPerSecond, nowMs, count)
   }
 
   /** Milliseconds until no rate is exceeded; 0 if none is. */

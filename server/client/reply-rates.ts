@@ -5,6 +5,11 @@ import { RequestedOutput } from '../delivery/requested-output.ts'
 import type { Client } from './client.ts'
 import { PeerRates } from './peer-rates.ts'
 
+/** Names the bucket that a user's connections and requests from one address share. */
+export function peerOf({ identity, origin }: Client): string {
+  return `${networkOf(splitAddress(origin.address).ip)} ${identity.user.name}`
+}
+
 /**
  * Enforces `reply-rate-per-user`. A user's connections and requests from one address share a bucket, so reconnecting earns nothing.
  * Other addresses have their own, since many guests may share a user.
@@ -37,13 +42,12 @@ export class ReplyRates {
       : output.requested.whenReady()
   }
 
-  #take({ identity, origin }: Client, bytes: number): number {
+  #take(client: Client, bytes: number): number {
     const { bytesPerSecond } = this.#limit
-    if (bytesPerSecond === 0 || origin.listener === 'admin') return 0
+    if (bytesPerSecond === 0 || client.origin.listener === 'admin') return 0
     const nowMs = this.#clock.monotonicMs()
-    const peer = `${networkOf(splitAddress(origin.address).ip)} ${identity.user.name}`
     const waitMs = this.#peers
-      .bucketOf(peer, bytesPerSecond, nowMs)
+      .bucketOf(peerOf(client), bytesPerSecond, nowMs)
       .take(bytesPerSecond, nowMs, bytes)
     // Without bytes it is the question whether to wait.
     if (waitMs > 0 && bytes === 0) this.#counters.replyWaits++

@@ -10,6 +10,7 @@ import type { Drain } from '../client/drain.ts'
 import type { Login } from '../auth/login.ts'
 import type { OutputGuard } from '../client/output-limits.ts'
 import type { ReplyRates } from '../client/reply-rates.ts'
+import type { SubscriptionRates } from '../client/subscription-rates.ts'
 import type { Clock } from '../base/clock.ts'
 import type { Config } from '../config/store.ts'
 import type { SharedClock } from '../control/shared-clock.ts'
@@ -94,6 +95,7 @@ export interface Services extends Pick<ReadinessHost, 'admission' | 'authenticat
   readonly clients: ClientTable
   readonly guard: OutputGuard
   readonly replyRates: ReplyRates
+  readonly subscriptionRates: SubscriptionRates
   readonly registry: Registry
   readonly broker: Broker
   readonly brokerStatus: BrokerStatus

@@ -60,6 +60,10 @@ export class MemoryHistoryStore implements HistoryStore {
     return undefined
   }
 
+  wouldSubscribe(): boolean {
+    return false
+  }
+
   retain(): () => void {
     return () => {}
   }

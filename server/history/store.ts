@@ -84,6 +84,8 @@ export interface HistoryStore {
     need: Need,
     done: (failure: ErrorLine | undefined) => void,
   ): PendingNames | ErrorLine | undefined
+  /** Reports whether a read of a channel would add a subscription at the upstream. */
+  wouldSubscribe(channel: string): boolean
   /** Keeps channels current in the log although they have no follower. @returns A function that ends this. */
   retain(channels: readonly string[]): () => void
   /** XTRIM. @returns The number of messages removed. */

@@ -198,6 +198,11 @@ export class HistoryCache {
     return { cancel: end }
   }
 
+  /** Reports whether a channel is cached or being loaded. */
+  has(name: string): boolean {
+    return this.#channels.has(name)
+  }
+
   /** See `HistoryStore.retain`. */
   retain(names: readonly string[]): () => void {
     const channels = names.map((name) => this.#open(name))

@@ -205,6 +205,10 @@ export class UpstreamHistoryStore implements HistoryStore {
     return refusal ?? this.#cache.want(need, (failure) => done(failure ?? paused()))
   }
 
+  wouldSubscribe(channel: string): boolean {
+    return !this.#cache.has(channel) && this.rules.match(channel) !== undefined
+  }
+
   retain(channels: readonly string[]): () => void {
     return this.#cache.retain(channels)
   }

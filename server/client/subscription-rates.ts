@@ -1,0 +1,36 @@
+import type { Clock } from '../base/clock.ts'
+import type { Settings } from '../config/settings.ts'
+import type { Client } from './client.ts'
+import { PeerRates } from './peer-rates.ts'
+import { peerOf } from './reply-rates.ts'
+
+/** The rate is asked again after this long at the latest, since it may have been raised. */
+const LONGEST_WAIT_MS = 1_000
+
+/**
+ * Enforces `ws-subscription-rate` on HTTP requests and event streams. Each of them may be a new connection, so those of one user and
+ * address share a bucket.
+ */
+export class SubscriptionRates {
+  readonly #clock: Clock
+  readonly #settings: Settings
+  readonly #peers = new PeerRates()
+
+  constructor(clock: Clock, settings: Settings) {
+    this.#clock = clock
+    this.#settings = settings
+  }
+
+  /** Counts subscriptions if the rate allows any. @returns Otherwise a promise that settles when it is worth asking again. */
+  take(client: Client, count: number): Promise<void> | undefined {
+    const perSecond = this.#settings.integer('ws-subscription-rate')
+    if (count === 0 || perSecond === 0 || client.origin.listener === 'admin') return undefined
+    const nowMs = this.#clock.monotonicMs()
+    const bucket = this.#peers.bucketOf(peerOf(client), perSecond, nowMs)
+    const waitMs = bucket.take(perSecond, nowMs, 0)
+    if (waitMs === 0) return void bucket.take(perSecond, nowMs, count)
+    return new Promise((resolve) => {
+      this.#clock.after(Math.min(waitMs, LONGEST_WAIT_MS), resolve)
+    })
+  }
+}
