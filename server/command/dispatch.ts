@@ -27,6 +27,7 @@ import { askHook, callsHook, hookErrorInMulti, hookOf } from './guards/hook.ts'
 import { HookedSenders } from './guards/hooked-senders.ts'
 import { namesError } from './guards/names.ts'
 import { denialOf, permissionError } from './guards/permissions.ts'
+import { chargeSubscriptions } from './guards/subscriptions.ts'
 import { untilAnswered, untilClosed, untilRoom } from './guards/waits.ts'
 import { prepare } from './prepare.ts'
 import type { PreparedTransaction } from './prepared.ts'
@@ -292,7 +293,8 @@ export class Dispatcher {
     const transaction = Transaction.of(client)
     const room =
       untilClosed(this.#services, client, command, request) ??
-      untilRoom(this.#services, client, command, transaction)
+      untilRoom(this.#services, client, command, transaction) ??
+      chargeSubscriptions(this.#services, client, command, request)
     if (room) return this.#hold(client, command, request, room)
     const hook = command.publishes ? hookOf(this.#context, request) : undefined
     if (
