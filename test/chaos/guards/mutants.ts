@@ -12,6 +12,7 @@ const RATES = 'server/client/rates.ts'
 const REQUESTED = 'server/delivery/requested-output.ts'
 const ROUTES = 'server/http/client-routes/client-routes.ts'
 const UNSENT = 'server/http/client-routes/unsent.ts'
+const SUBSCRIPTIONS = 'server/command/guards/subscriptions.ts'
 const TABLE = 'server/command/table.ts'
 
 const EDITS: readonly (readonly [name: string, file: string, search: string, replace: string])[] = [
@@ -36,6 +37,8 @@ const EDITS: readonly (readonly [name: string, file: string, search: string, rep
   ['command rate', RATES, 'this.#commands.take(limits.commandsPerSecond, nowMs)', ''],
   ['publish rate', RATES, "command?.channels?.kind === 'publish'", 'false'],
   ['subscription rate', RATES, 'command?.channels?.holds === undefined', 'true'],
+  ['upstream subscriptions of reads', SUBSCRIPTIONS, 'history.wouldSubscribe(name)', 'false'],
+  ['upstream subscriptions over HTTP', SUBSCRIPTIONS, '!client.isWebSocket', 'false'],
   [
     'throttle after a wait',
     'server/transport/connection.ts',

@@ -3,7 +3,7 @@ import type { GuardBed } from './bed.ts'
 import { testHooks } from './hooks.suite.ts'
 import { testNames } from './names.suite.ts'
 import { testOutput } from './output.suite.ts'
-import { testRates } from './rates.suite.ts'
+import { testRates, testUpstreamSubscriptions } from './rates.suite.ts'
 import { testRevocations } from './revocations.suite.ts'
 import { testSecrets } from './secrets.suite.ts'
 
@@ -15,6 +15,11 @@ export function testGuards(bed: GuardBed, isGateway: boolean): void {
   describe('rates', () => {
     testRates(bed)
   })
+  if (isGateway) {
+    describe('upstream subscriptions', () => {
+      testUpstreamSubscriptions(bed)
+    })
+  }
   describe('revocations', () => {
     testRevocations(bed, isGateway)
   })

@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
+import { encodeCommand } from '../../support/resp-client.ts'
 import { FULL, until, type GuardBed } from './bed.ts'
 import { SUBJECTS, type Subject } from './subjects.ts'
 
@@ -76,4 +77,52 @@ export function testRates(bed: GuardBed): void {
       expect(second.text.length).toBeLessThan(LARGE_BYTES)
     },
   )
+}
+
+const NAMING = SUBJECTS.filter(({ transport, use }) => transport !== 'tcp' && use !== 'none')
+
+const IN_MULTI = NAMING.filter(({ spec }) => spec).map((subject) => ({
+  ...subject,
+  label: `${subject.label} in MULTI`,
+  encode: (channel: string) =>
+    Buffer.concat([encodeCommand('MULTI'), subject.encode(channel, ''), encodeCommand('EXEC')]),
+}))
+
+/** Counts at the upstream, so it needs no list of the commands that subscribe there. */
+export function testUpstreamSubscriptions(bed: GuardBed): void {
+  test.each([...NAMING, ...IN_MULTI])('$label keeps to ws-subscription-rate', async (subject) => {
+    bed.set('ws-subscription-rate', '1')
+    const user = await bed.user()
+    const names = Array.from({ length: ATTEMPTS }, () => bed.newName())
+    const startMs = performance.now()
+    const socket = subject.spec && (await user.connect('websocket'))
+    for (const name of names) {
+      if (socket) socket.raw.send(subject.encode(name, ''))
+      else await user.send(subject, name)
+    }
+    for (let i = 0; i < 3; i++) await bed.settle()
+    const lines = (await bed.upstream!.commands()).match(/\] "[ps]?subscribe" .*/gi) ?? []
+    const subscribed = names.filter((name) => lines.some((line) => line.includes(name)))
+    expect(subscribed.length).toBeLessThanOrEqual(allowedSince(startMs))
+  })
+
+  test('each channel of an XREAD counts, but only the first time', async () => {
+    bed.set('ws-subscription-rate', '1')
+    const peer = await (await bed.user()).connect('websocket')
+    const count = vi.spyOn(peer.client.rates!, 'countSubscriptions')
+    const names = [bed.newName(), bed.newName()]
+    for (let i = 0; i < 4; i++)
+      peer.raw.command('XREAD', 'BLOCK', '1', 'STREAMS', ...names, '$', '$')
+    await peer.answer()
+    expect(count.mock.calls.map(([channels]) => channels)).toEqual([2, 0, 0, 0])
+  })
+
+  test('a request that waits for the rate is served', async () => {
+    bed.set('ws-subscription-rate', '1')
+    const user = await bed.user()
+    const subject = NAMING.find(({ label }) => label === 'GET /history/*')!
+    for (let i = 0; i < 4; i++) {
+      expect(await (await user.send(subject, bed.newName())).answer()).toMatch(/^HTTP\/1.1 200/)
+    }
+  })
 }
