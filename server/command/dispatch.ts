@@ -489,12 +489,16 @@ export class Dispatcher {
     const room = this.#services.guard.roomFor(client)
     const awaited: AwaitedReply[] = []
     for (const { command, request } of queue) {
+      // Its reply would be dropped, and may be a channel's whole history.
+      if (this.#isOverLimit && command.reads && command.hasLargeReply) continue
       client.work++
       const mark = this.#reply.mark()
       const later = this.#runQueued(command, request)
       if (later) awaited.push({ mark, later, isSilent: client.isSilent })
       if (this.#reply.end - this.#reply.start >= room) this.#isOverLimit = true
-      if (this.#isOverLimit) this.#reply.rollback(0)
+      if (!this.#isOverLimit) continue
+      client.output.requested?.charge(this.#reply.end - this.#reply.start)
+      this.#reply.rollback(0)
     }
     return awaited.length === 0 || this.#isOverLimit ? undefined : this.#finishLater(awaited)
   }
