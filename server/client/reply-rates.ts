@@ -5,6 +5,13 @@ import { RequestedOutput } from '../delivery/requested-output.ts'
 import type { Client } from './client.ts'
 import { PeerRates } from './peer-rates.ts'
 
+/** A reply may hold a channel's whole history. Those above this size count against {@link MAX_UNSENT_BYTES} until they are sent. */
+const HUGE_REPLY_BYTES = 1_048_576
+
+/** A user's requests from one address wait while this much is unsent. */
+const MAX_UNSENT_BYTES = 16_777_216
+const UNSENT_WAIT_MS = 100
+
 /** Names the bucket that a user's connections and requests from one address share. */
 export function peerOf({ identity, origin }: Client): string {
   return `${networkOf(splitAddress(origin.address).ip)} ${identity.user.name}`
@@ -19,6 +26,8 @@ export class ReplyRates {
   readonly #limit: { readonly bytesPerSecond: number }
   readonly #counters: { replyWaits: number }
   readonly #peers = new PeerRates()
+  /** Clients that got a huge reply, and their peers. */
+  readonly #sending = new Map<Client, string>()
 
   constructor(clock: Clock, settings: Settings, counters: { replyWaits: number }) {
     this.#counters = counters
@@ -46,11 +55,23 @@ export class ReplyRates {
     const { bytesPerSecond } = this.#limit
     if (bytesPerSecond === 0 || client.origin.listener === 'admin') return 0
     const nowMs = this.#clock.monotonicMs()
-    const waitMs = this.#peers
-      .bucketOf(peerOf(client), bytesPerSecond, nowMs)
-      .take(bytesPerSecond, nowMs, bytes)
+    const peer = peerOf(client)
+    if (bytes > HUGE_REPLY_BYTES) this.#sending.set(client, peer)
+    const waitMs =
+      this.#peers.bucketOf(peer, bytesPerSecond, nowMs).take(bytesPerSecond, nowMs, bytes) ||
+      (this.#unsentBytes(peer) < MAX_UNSENT_BYTES ? 0 : UNSENT_WAIT_MS)
     // Without bytes it is the question whether to wait.
     if (waitMs > 0 && bytes === 0) this.#counters.replyWaits++
     return waitMs
+  }
+
+  #unsentBytes(peer: string): number {
+    let sum = 0
+    for (const [client, itsPeer] of this.#sending) {
+      const bytes = client.output.requested?.exemptBytes ?? 0
+      if (client.closed || bytes === 0) this.#sending.delete(client)
+      else if (itsPeer === peer) sum += bytes
+    }
+    return sum
   }
 }

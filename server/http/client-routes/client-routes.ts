@@ -166,7 +166,7 @@ export class ClientRoutes {
     if (route.kind !== 'read') return serve()
     if (request.raw.socket.destroyed) return DISCONNECTED
     return this.#unsent
-      .reserve(user, reply.raw)
+      .reserve(user, reply.raw, route.responseBytes?.(input))
       .then((hasRoom) => (hasRoom ? serve() : DISCONNECTED))
   }
 

@@ -19,6 +19,8 @@ export interface ClientRoute<Input extends object = object> {
   parse(request: FastifyRequest, body: Buffer): Input | Failure
   /** What the request counts against the user's rate; 1 by default. */
   cost?(input: Input): number
+  /** Estimates the largest response of a `read`, which is reserved in `http-max-unsent-per-user` until its size is known. */
+  responseBytes?(input: Input): number
   /** @returns A failure, the JSON of the response, or undefined if it has answered by itself. */
   serve(input: Input, exchange: Exchange): Promise<Failure | string | undefined>
 }

@@ -1,7 +1,7 @@
 import type { ServerResponse } from 'node:http'
 import type { HttpHost } from '../http-host.ts'
 
-/** What a response counts as until its size is known. */
+/** The least that a response counts as until its size is known. */
 const RESERVED_BYTES = 1_048_576
 
 type UnsentHost = Pick<HttpHost, 'config' | 'counters' | 'peerLog'>
@@ -16,6 +16,7 @@ interface Unsent {
   readonly response: ServerResponse
   readonly account: Account
   readonly start: (hasRoom: boolean) => void
+  readonly expectedBytes: number
   /** What it counts as in its account. */
   bytes: number
 }
@@ -42,11 +43,11 @@ export class UnsentResponses {
    * @param response It has its socket, and is not closed.
    * @returns False if it was closed first.
    */
-  reserve(user: string, response: ServerResponse): Promise<boolean> {
+  reserve(user: string, response: ServerResponse, expectedBytes = 0): Promise<boolean> {
     const account = this.#accounts.get(user) ?? { bytes: 0, waiting: new Set() }
     this.#accounts.set(user, account)
     return new Promise((start) => {
-      const unsent: Unsent = { response, account, start, bytes: 0 }
+      const unsent: Unsent = { response, account, start, expectedBytes, bytes: 0 }
       account.waiting.add(unsent)
       response.once('close', () => {
         start(false)
@@ -97,7 +98,7 @@ export class UnsentResponses {
     for (const unsent of account.waiting) {
       if (account.bytes >= most) return
       account.waiting.delete(unsent)
-      account.bytes += unsent.bytes = RESERVED_BYTES
+      account.bytes += unsent.bytes = Math.max(RESERVED_BYTES, unsent.expectedBytes)
       this.#reserved.set(unsent.response, unsent)
       unsent.start(true)
     }

@@ -60,6 +60,40 @@ describe('reply-rate-per-user', () => {
     expect((await readFor(server, client, 5)).split('payload').length).toBe(101)
   })
 
+  test('counts a transaction whose reply is dropped, and skips its further reads', async () => {
+    const server = serverWithRoom()
+    server.config.set([['client-output-buffer-limit', 'websocket 1mb 0 0']])
+    const [first, second] = [await browser(server), await browser(server)]
+    const range = command('XRANGE', 'room:1', '-', '+')
+    first.write(Buffer.concat([command('MULTI'), range, range, range, range, command('EXEC')]))
+    await first.settled()
+    second.write(range)
+    expect([first.client.closed, second.read().length]).toEqual([true, 0])
+    expect(server.connect().send('INFO', 'commandstats')).toContain('cmdstat_xrange:calls=2,')
+  })
+
+  test('holds requests while the user leaves 16 MB of replies unread', async () => {
+    const server = new TestCore({
+      history: [['room:*', 'bytes', '16mb']],
+      'reply-rate-per-user': '1gb',
+    })
+    server.connect().send('PUBLISH', 'room:1', 'x'.repeat(9_000_000))
+    const stalled = [await browser(server), await browser(server)]
+    for (const one of stalled) {
+      one.sink.blocks = true
+      one.write(command('XRANGE', 'room:1', '-', '+'))
+    }
+    const [third, guest] = [await browser(server), await browser(server, '10.0.0.1:1')]
+    expect(guest.send('XRANGE', 'room:2', '-', '+')).toBe('*0\r\n')
+    third.write(command('XRANGE', 'room:2', '-', '+'))
+    expect(await readFor(server, third, 1)).toBe('')
+    stalled[0]!.sink.blocks = false
+    stalled[0]!.sink.drain()
+    stalled[0]!.client.output.onWritable()
+    stalled[0]!.read()
+    expect(await readFor(server, third, 1)).toBe('*0\r\n')
+  })
+
   test('spares live messages, other addresses and backends', async () => {
     const server = serverWithRoom()
     const [client, guest] = [await browser(server), await browser(server, '10.0.0.1:1')]
