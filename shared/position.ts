@@ -22,3 +22,8 @@ export function formatPosition({ epoch, number }: Position): string {
 export function comparePositions(a: Position, b: Position): number {
   return a.epoch - b.epoch || a.number - b.number
 }
+
+/** Reports whether an id is a lone number of the size of a Unix time. */
+export function isUnixTime(text: string): boolean {
+  return /^[1-9]\d{9,18}$/.test(text)
+}

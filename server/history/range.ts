@@ -1,15 +1,11 @@
-import { comparePositions, type Position } from '../../shared/position.ts'
+import { compareToEdge, type Edge } from '../../shared/range-bound.ts'
 import type { Recorded, Tail } from './tail.ts'
-
-/** Limits of one XRANGE reply. A single larger message is returned alone. */
-export const MAX_RANGE_COUNT = 1_000
-export const MAX_RANGE_BYTES = 1_048_576
 
 /** The arguments of XRANGE and XREVRANGE. Both ends are inclusive. */
 export interface RangeQuery {
-  readonly start: Position
-  readonly end: Position
-  /** At most {@link MAX_RANGE_COUNT}. */
+  readonly start: Edge
+  readonly end: Edge
+  /** `Infinity` for all. Nothing else shortens a reply, so a shorter one is the end of the range. */
   readonly count: number
   readonly isReversed: boolean
   /** Messages with a larger payload are left out, because the reader cannot receive them. */
@@ -18,25 +14,25 @@ export interface RangeQuery {
   fetched?: readonly Recorded[] | undefined
 }
 
-/** Collects the messages of one reply, within its limits. */
+/** Collects the messages of one reply. */
 export class RangeResult {
   readonly messages: Recorded[] = []
+  payloadBytes = 0
   readonly #query: RangeQuery
-  #bytes = 0
 
   constructor(query: RangeQuery) {
     this.#query = query
   }
 
   get isFull(): boolean {
-    return this.messages.length >= this.#query.count || this.#bytes > MAX_RANGE_BYTES
+    return this.messages.length >= this.#query.count
   }
 
   add(message: Recorded): void {
     const { length } = message.payload
     if (this.isFull || length > this.#query.maxMessageBytes) return
-    this.#bytes += length
-    if (this.#bytes <= MAX_RANGE_BYTES || this.messages.length === 0) this.messages.push(message)
+    this.payloadBytes += length
+    this.messages.push(message)
   }
 }
 
@@ -48,8 +44,8 @@ export function readRange(tail: Tail, query: RangeQuery): readonly Recorded[] {
 /** The part of a range that a tail holds. */
 export function searchRange(tail: Tail, query: RangeQuery): RangeResult {
   const { start, end, isReversed } = query
-  const from = tail.search((message) => comparePositions(message, start) >= 0)
-  const to = tail.search((message) => comparePositions(message, end) > 0)
+  const from = tail.search((message) => compareToEdge(message, start) >= 0)
+  const to = tail.search((message) => compareToEdge(message, end) > 0)
   const result = new RangeResult(query)
   for (let step = 0; step < to - from && !result.isFull; step++) {
     result.add(tail.at(isReversed ? to - 1 - step : from + step) as Recorded)

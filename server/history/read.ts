@@ -1,12 +1,17 @@
 import { comparePositions, type Position } from '../../shared/position.ts'
-import { SortedList } from '../base/sorted-list.ts'
+import { indexOfTime, type Bound } from '../../shared/range-bound.ts'
 import { isJumpedOver } from './jumps.ts'
-import { MAX_RANGE_BYTES } from './range.ts'
 import type { FollowExtent, Numbering, Start } from './store.ts'
 import type { Recorded, Tail } from './tail.ts'
 
 /** What an entry counts against the size of a reply besides its payload, so that empty messages are bounded too. */
-const ENTRY_BYTES = 64
+const ENTRY_BYTES = 128
+
+/** An id of XREAD with the number 0 or none, which may be a Unix time in milliseconds. */
+export interface TimeStart extends Bound {
+  /** It has no number, unlike every position that a server issues. */
+  readonly isBare: boolean
+}
 
 /** One channel of an XREAD. */
 export interface ReadSource {
@@ -19,21 +24,14 @@ export interface ReadLimits {
   readonly count: number
   /** A larger message is a gap, because the reader cannot receive it. */
   readonly maxMessageBytes: number
+  /** For all channels together. */
+  readonly maxReplyBytes: number
 }
 
 /** Something after a channel's start is lost. Everything that is kept after the loss follows `position`. */
 export interface ReadGap {
   readonly channel: string
   readonly position: Position
-}
-
-/** The unread part of a tail. */
-interface Reading {
-  readonly tail: Tail
-  readonly serial: number
-  readonly messages: Recorded[]
-  index: number
-  readonly end: number
 }
 
 /** What a gateway has to load for a start. To find the end of a gap, it needs everything that is kept after the start. */
@@ -43,30 +41,55 @@ export function extentOf(start: Start, head: Position): FollowExtent {
   return { start: isKnown ? start : { last: Infinity }, isLatest: false, forgiven: Infinity }
 }
 
+/** Turns a time into the kept messages after it. `<ms>-0` stays a position if an epoch may have begun then, so that its gap is reported. */
+export function resolveTime(
+  start: Start | TimeStart,
+  tail: Tail,
+  head: Position,
+  nowMs: number,
+): Start {
+  if (!('isBare' in start)) return start
+  const index = indexOfTime(start, head, tail)
+  if (index === undefined) return start
+  const next = tail.at(index) ?? { epoch: head.epoch, timeMs: nowMs }
+  const isWithinEpoch = next.epoch < start.epoch && start.epoch <= next.timeMs
+  return start.isBare || isWithinEpoch ? { last: tail.length - index } : start
+}
+
 /**
- * Reads the messages after each start. If the reply cannot hold all, the oldest come first, so that no channel starves.
+ * Reads the messages after each start, up to the count or the next gap.
  *
- * @returns The messages of each source, or the first gap.
+ * @returns The messages of each source, or the first gap. Undefined if they exceed `maxReplyBytes`.
  */
 export function readStreams(
   sources: readonly ReadSource[],
   history: Numbering,
-  { count, maxMessageBytes }: ReadLimits,
-): readonly (readonly Recorded[])[] | ReadGap {
-  const readings: Reading[] = []
-  for (const [serial, { tail, start }] of sources.entries()) {
+  { count, maxMessageBytes, maxReplyBytes }: ReadLimits,
+): readonly (readonly Recorded[])[] | ReadGap | undefined {
+  const streams: Recorded[][] = []
+  let bytes = 0
+  for (const { tail, start } of sources) {
     const index = firstIndexOf(tail, start, history)
     if (typeof index !== 'number') return { channel: tail.channel, position: index }
     const first = tail.at(index)
     if (first && first.payload.length > maxMessageBytes) {
       return { channel: tail.channel, position: first }
     }
-    // A reply ends with its epoch. The next read reports the gap that follows.
-    const epochEnd = first ? tail.search(({ epoch }) => epoch > first.epoch) : index
-    readings.push({ tail, serial, messages: [], index, end: Math.min(epochEnd, index + count) })
+    const messages: Recorded[] = []
+    for (
+      let next = first;
+      next && messages.length < count;
+      next = tail.at(index + messages.length)
+    ) {
+      // The next read reports the gap that follows.
+      if (next.epoch !== first?.epoch || next.payload.length > maxMessageBytes) break
+      bytes += ENTRY_BYTES + next.payload.length
+      if (bytes > maxReplyBytes) return undefined
+      messages.push(next)
+    }
+    streams.push(messages)
   }
-  merge(readings, maxMessageBytes)
-  return readings.map(({ messages }) => messages)
+  return streams
 }
 
 /** @returns The index of the first message after a start, or the position at which its gap ends. */
@@ -84,23 +107,4 @@ function firstIndexOf(tail: Tail, start: Start, { head, log }: Numbering): numbe
   const aboveFloor = tail.search(({ number }) => number > tail.floor)
   const next = tail.at(Math.max(after, aboveFloor))
   return next ? { epoch: next.epoch, number: next.number - 1 } : head
-}
-
-function merge(readings: readonly Reading[], maxMessageBytes: number): void {
-  const nextOf = ({ tail, index }: Reading): Recorded => tail.at(index) as Recorded
-  const order = new SortedList<Reading>(
-    (a, b) => comparePositions(nextOf(a), nextOf(b)) || a.serial - b.serial,
-  )
-  for (const reading of readings) if (reading.index < reading.end) order.add(reading)
-  let bytes = 0
-  for (let reading = order.first; reading; reading = order.first) {
-    const message = nextOf(reading)
-    const { length } = message.payload
-    order.delete(reading)
-    if (length > maxMessageBytes) continue
-    if (bytes > 0 && bytes + ENTRY_BYTES + length > MAX_RANGE_BYTES) return
-    bytes += ENTRY_BYTES + length
-    reading.messages.push(message)
-    if (++reading.index < reading.end) order.add(reading)
-  }
 }

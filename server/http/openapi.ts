@@ -316,9 +316,12 @@ export const HISTORY: FastifySchema = {
   summary: 'Returns kept messages of a channel, and a position to follow from.',
   params: CHANNEL_PARAMETER,
   querystring: objectOf({
-    before: { description: 'Only messages older than this position.', type: 'string' },
+    before: {
+      description: 'Only messages older than this position, or Unix time in milliseconds.',
+      type: 'string',
+    },
     count: {
-      description: 'Maximum number of messages. A response holds at most 1,000 and 1 MB.',
+      description: 'Maximum number of messages. A response has fewer only at the end of the range.',
       type: 'integer',
       minimum: 0,
       default: DEFAULT_COUNT,

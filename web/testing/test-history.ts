@@ -1,6 +1,16 @@
 import { byteString, utf8Bytes } from '../../shared/bytes.ts'
 import { compileGlob, type Glob } from '../../shared/glob.ts'
-import { comparePositions, parsePosition, type Position } from '../../shared/position.ts'
+import { RANGE_GAP, TIME_GAP, WRONG_TIME_UNIT } from '../../shared/position-errors.ts'
+import type { Position } from '../../shared/position.ts'
+import {
+  compareToEdge,
+  edgeOf,
+  hasWrongUnit,
+  mayBeTime,
+  parseBound,
+} from '../../shared/range-bound.ts'
+import type { Bound, Kept } from '../../shared/range-bound.ts'
+import { INVALID_ID } from '../client/imitation/commands.ts'
 import type { Cursor } from '../client/subscription/cursor.ts'
 import { checkNumbers, optionNames } from '../../shared/options.ts'
 
@@ -91,21 +101,25 @@ export class TestHistory {
       : { gap: this.head, records: [] }
   }
 
-  /** Kept messages between two bounds of `XRANGE`, oldest first. @returns Undefined for a malformed bound. */
-  range(channel: string, start: string, end: string): TestRecord[] | undefined {
-    const [from, to] = [boundOf(start, 1), boundOf(end, -1)]
-    if (!from || !to) return undefined
-    return this.#tailOf(channel).records.filter(
-      ({ position }) =>
-        comparePositions(from, position) <= 0 && comparePositions(position, to) <= 0,
+  /** Kept messages between two bounds of `XRANGE`, oldest first. @returns The error line if they are rejected. */
+  range(channel: string, start: string, end: string, isStrict: boolean): TestRecord[] | string {
+    const { head } = this
+    const [from, to] = [parseBound(start, true), parseBound(end, false)]
+    if (!from || !to) return INVALID_ID
+    if (hasWrongUnit(from, head) || hasWrongUnit(to, head)) return WRONG_TIME_UNIT
+    if (isStrict && this.#hasGap(channel, from)) return mayBeTime(from, head) ? TIME_GAP : RANGE_GAP
+    const { records } = this.#tailOf(channel)
+    const kept = keptOf(records)
+    const [first, last] = [edgeOf(from, head, kept), edgeOf(to, head, kept)]
+    return records.filter(
+      ({ position }) => compareToEdge(position, first) >= 0 && compareToEdge(position, last) <= 0,
     )
   }
 
   /** Reports whether `STRICT` rejects a lower bound, because a subscription from there would get a gap. */
-  hasGap(channel: string, start: string): boolean {
-    const from = boundOf(start, 1)
-    if (!from || from.epoch === 0) return false
-    const position = { ...from, number: Math.max(from.number - 1, 0) }
+  #hasGap(channel: string, from: Bound): boolean {
+    if (from.epoch === 0) return false
+    const position = { epoch: from.epoch, number: Math.max(edgeOf(from, this.head).number - 1, 0) }
     return this.replay(channel, { position, last: 0, isLatest: false }).gap !== undefined
   }
 
@@ -116,10 +130,10 @@ export class TestHistory {
   }
 }
 
-/** @param inward The direction in which `(` moves the bound. */
-function boundOf(text: string, inward: 1 | -1): Position | undefined {
-  if (text === '-' || text === '+') return { epoch: text === '-' ? 0 : Infinity, number: 0 }
-  const isExclusive = text.startsWith('(')
-  const bound = parsePosition(text.slice(isExclusive ? 1 : 0), inward === 1 ? 0 : Infinity)
-  return bound && isExclusive ? { ...bound, number: bound.number + inward } : bound
+function keptOf(records: readonly TestRecord[]): Kept {
+  const timed = records.map(({ position, time }) => ({ ...position, timeMs: time }))
+  return {
+    at: (index) => timed[index],
+    search: (passes) => timed.length - timed.filter(passes).length,
+  }
 }

@@ -6,7 +6,7 @@ import type { RespValue } from '../../shared/resp/types.ts'
 import { encodeValue } from '../../shared/resp/writer.ts'
 import { MAX_STATE_BYTES } from '../../shared/state-limits.ts'
 import { readSubprotocols } from '../../shared/subprotocol.ts'
-import { commandOf, dispatch, INVALID_ID } from '../client/imitation/commands.ts'
+import { commandOf, dispatch } from '../client/imitation/commands.ts'
 import type { Command, Handlers } from '../client/imitation/commands.ts'
 import { messagePush, rangeEntry, type Recorded } from '../client/imitation/replies.ts'
 import type { SubscriptionKind } from '../client/types.ts'
@@ -335,10 +335,8 @@ export class TestSession {
   #range({ channel, start, end, count, isReversed, hasTime, isStrict }: Command<'range'>): void {
     if (!this.#mayRead(channel)) return
     const { history } = this.#host
-    const records = history.range(channel, start, end)
-    if (!records) return this.#refuse(INVALID_ID)
-    if (isStrict && history.hasGap(channel, start))
-      return this.#refuse('GAP messages in this range are missing')
+    const records = history.range(channel, start, end, isStrict)
+    if (typeof records === 'string') return this.#refuse(records)
     if (isReversed) records.reverse()
     this.#write(records.slice(0, count).map((record) => rangeEntry(recordedOf(record, hasTime))))
   }

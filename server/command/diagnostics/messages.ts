@@ -1,5 +1,6 @@
-import { comparePositions, formatPosition, parsePosition } from '../../../shared/position.ts'
-import type { Position } from '../../../shared/position.ts'
+import { WRONG_TIME_UNIT } from '../../../shared/position-errors.ts'
+import { formatPosition, parsePosition } from '../../../shared/position.ts'
+import { compareToEdge, edgeOf, hasWrongUnit, type Bound } from '../../../shared/range-bound.ts'
 import type { HistoryRule } from '../../config/history-rules.ts'
 import { NEWEST } from '../../history/store.ts'
 import type { Recorded } from '../../history/tail.ts'
@@ -23,6 +24,7 @@ const PAYLOAD_BYTES = 4_096
 const messages: Handler = (context, request) => {
   const before = readBefore(request)
   if (typeof before === 'string') return context.reply.error(before)
+  if (hasWrongUnit(before, context.server.history.head)) return context.reply.error(WRONG_TIME_UNIT)
   const channel = request.text(2)
   const early = ruleOf(context.server, channel)
   if (typeof early === 'string') return context.reply.error(early)
@@ -34,20 +36,23 @@ const messages: Handler = (context, request) => {
   })
 }
 
-function readBefore(request: Request): Position | ErrorLine {
-  if (request.count === 3) return NEWEST
+function readBefore(request: Request): Bound | ErrorLine {
+  const side = { isStart: false, isExclusive: true }
+  if (request.count === 3) return { ...NEWEST, ...side }
   if (request.count !== 5 || request.text(3).toLowerCase() !== 'before') return SYNTAX_ERROR
-  return parsePosition(request.text(4)) ?? INVALID_ID
+  const position = parsePosition(request.text(4))
+  return position ? { ...position, ...side } : INVALID_ID
 }
 
 function writePage(
   { reply, server }: CommandContext,
   channel: string,
   rule: HistoryRule,
-  before: Position,
+  before: Bound,
 ): void {
   const tail = server.history.log.read(channel, rule)
-  const end = tail.search((message) => comparePositions(message, before) >= 0)
+  const edge = edgeOf(before, server.history.head, tail)
+  const end = tail.search((message) => compareToEdge(message, edge) > 0)
   const start = Math.max(0, end - PAGE_MESSAGES)
   const wallOffsetMs = server.clock.wallMs() - server.clock.monotonicMs()
   reply.map(3)

@@ -1,4 +1,5 @@
-import { comparePositions, type Position } from '../../../shared/position.ts'
+import { NOT_A_POSITION } from '../../../shared/position-errors.ts'
+import { comparePositions, isUnixTime, type Position } from '../../../shared/position.ts'
 import type { HistoryRule } from '../../config/history-rules.ts'
 import type { FollowRequest } from '../../history/followers.ts'
 import { noRuleError } from '../../history/rules.ts'
@@ -47,8 +48,10 @@ function readRequests(context: CommandContext, request: Request): FollowRequest[
   const { channels, ids, count, isLatest, hasTime, replaces } = read
   const requests: FollowRequest[] = []
   for (const [index, channel] of channels.entries()) {
-    const start = readStart(ids[index] ?? '', count)
+    const id = ids[index] ?? ''
+    const start = readStart(id, count)
     if (start === undefined) return INVALID_ID
+    if (isUnixTime(id) && Number(id) !== context.server.history.head.epoch) return NOT_A_POSITION
     const rule = ruleOf(context.server, channel)
     if (typeof rule === 'string') return rule
     requests.push({ channel, rule, start, isLatest, hasTime, replaces })

@@ -1,20 +1,25 @@
-import { formatPosition, parsePosition, type Position } from '../../../shared/position.ts'
-import { MAX_RANGE_COUNT, readRange, type RangeQuery } from '../../history/range.ts'
+import { RANGE_GAP, TIME_GAP, WRONG_TIME_UNIT } from '../../../shared/position-errors.ts'
+import { formatPosition, type Position } from '../../../shared/position.ts'
+import {
+  edgeOf,
+  hasWrongUnit,
+  mayBeTime,
+  parseBound,
+  type Bound,
+} from '../../../shared/range-bound.ts'
+import { readRange, type RangeQuery } from '../../history/range.ts'
 import { bookmarkAt, hasGap } from '../../history/replay.ts'
 import { NEWEST, type Numbering } from '../../history/store.ts'
 import type { Recorded, Tail } from '../../history/tail.ts'
 import type { ErrorLine, ReplyWriter } from '../../resp/reply-writer.ts'
 import type { Request } from '../../resp/request.ts'
 import { parseInteger } from '../arguments.ts'
-import type { Handler } from '../context.ts'
+import type { CommandContext, Completion, Handler } from '../context.ts'
+import type { Later } from '../deferred.ts'
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../error-texts.ts'
 import { INVALID_ID, optionAt } from './follow-arguments.ts'
 import { ruleOf } from './follow.ts'
-import { whenLoaded } from './when-loaded.ts'
-
-const LAST = Number.MAX_SAFE_INTEGER
-
-const GAP = 'GAP messages in this range are missing'
+import { whenReadable } from './when-loaded.ts'
 
 interface RangeOptions {
   count: number
@@ -23,35 +28,64 @@ interface RangeOptions {
   isStrict: boolean
 }
 
+interface RangeRead extends Readonly<RangeOptions> {
+  /** Byte string. */
+  readonly channel: string
+  readonly start: Bound
+  readonly end: Bound
+  readonly isReversed: boolean
+}
+
 /** XRANGE and XREVRANGE. */
 export function range(isReversed: boolean): Handler {
   return (context, request) => {
-    const { client, reply, server } = context
-    const start = readBound(request.text(isReversed ? 3 : 2), 1)
-    const end = readBound(request.text(isReversed ? 2 : 3), -1)
+    const { reply, server } = context
+    const start = parseBound(request.text(isReversed ? 3 : 2), true)
+    const end = parseBound(request.text(isReversed ? 2 : 3), false)
     if (start === undefined || end === undefined) return reply.error(INVALID_ID)
+    const { head } = server.history
+    if (hasWrongUnit(start, head) || hasWrongUnit(end, head)) return reply.error(WRONG_TIME_UNIT)
     const options = readOptions(request)
     if (typeof options === 'string') return reply.error(options)
-    const channel = request.text(1)
-    const rule = ruleOf(server, channel)
-    if (typeof rule === 'string') return reply.error(rule)
-    const { count, hasTime, isStrict } = options
-    const maxMessageBytes = isStrict ? Infinity : client.maxMessageBytes
-    const query: RangeQuery = { start, end, count, isReversed, maxMessageBytes }
-    // The lower bound `-` asks for what is kept, of which nothing can be missing.
-    const after =
-      isStrict && start.epoch > 0 ? { ...start, number: Math.max(start.number - 1, 0) } : undefined
-    const extent = after ? { start: after, isLatest: false } : query
-    const need = { channels: [channel], extents: [extent], upTo: NEWEST }
-    return whenLoaded(context, need, (current) => {
-      const { history } = server
-      const tail = history.log.read(channel, rule)
-      const messages = after ? readAfter(after, tail, history, query) : readRange(tail, query)
-      if (!messages || messages.some(({ payload }) => payload.length > client.maxMessageBytes)) {
-        current.reply.error(GAP)
-      } else writeMessages(current.reply, messages, hasTime)
-    })
+    return load(context, { ...options, channel: request.text(1), start, end, isReversed })
   }
+}
+
+function load(context: CommandContext, read: RangeRead): void | Later<Completion> {
+  const { client, reply, server } = context
+  const { history } = server
+  const { head } = history
+  const { channel, start, end, count, isReversed, isStrict } = read
+  const rule = ruleOf(server, channel)
+  if (typeof rule === 'string') return reply.error(rule)
+  const maxMessageBytes = isStrict ? Infinity : client.maxMessageBytes
+  const queryIn = (tail?: Tail): RangeQuery => ({
+    start: edgeOf(start, head, tail),
+    end: edgeOf(end, head, tail),
+    count,
+    isReversed,
+    maxMessageBytes,
+  })
+  // To find a time, a gateway has to load the whole channel first.
+  const known = mayBeTime(start, head) || mayBeTime(end, head) ? undefined : queryIn()
+  // The lower bound `-` asks for what is kept, of which nothing can be missing.
+  const after =
+    isStrict && start.epoch > 0
+      ? { epoch: start.epoch, number: Math.max(edgeOf(start, head).number - 1, 0) }
+      : undefined
+  const extent = after ? { start: after, isLatest: false } : known
+  const need = { channels: [channel], ...(extent && { extents: [extent] }), upTo: NEWEST }
+  return whenReadable(context, need, (current) => {
+    // The edges hold for one epoch.
+    if (history.head.epoch !== head.epoch) return load(current, read)
+    const tail = history.log.read(channel, rule)
+    const query = known ?? queryIn(tail)
+    const messages = after ? readAfter(after, tail, history, query) : readRange(tail, query)
+    if (!messages || messages.some(({ payload }) => payload.length > client.maxMessageBytes)) {
+      return current.reply.error(mayBeTime(start, head) ? TIME_GAP : RANGE_GAP)
+    }
+    return writeMessages(current.reply, messages, read.hasTime)
+  })
 }
 
 /** The part of a range that XSUBSCRIBE would replay from a position. @returns Undefined where it would send a gap. */
@@ -64,12 +98,8 @@ function readAfter(
   const { head } = history
   if (hasGap(bookmarkAt(after, tail, history), tail, head)) return undefined
   // Numbers continue across epochs, so a bound of the current epoch may stand for a message of an earlier one.
-  const firstAfter = (bound: Position): Recorded | undefined =>
-    tail.at(tail.search(({ number }) => number > bound.number))
-  const start = firstAfter(after)
-  const beyond = query.end.epoch === head.epoch ? firstAfter(query.end) : undefined
-  const end = beyond ? { epoch: beyond.epoch, number: beyond.number - 1 } : query.end
-  return start ? readRange(tail, { ...query, start, end }) : []
+  const end = query.end.epoch === head.epoch ? { number: query.end.number } : query.end
+  return readRange(tail, { ...query, start: { number: after.number + 1 }, end })
 }
 
 function readOptions(request: Request): RangeOptions | ErrorLine {
@@ -83,18 +113,9 @@ function readOptions(request: Request): RangeOptions | ErrorLine {
       countText = request.text(++at)
     } else return SYNTAX_ERROR
   }
-  const count = countText === undefined ? MAX_RANGE_COUNT : parseInteger(countText)
+  const count = countText === undefined ? Infinity : parseInteger(countText)
   if (count === undefined) return NOT_AN_INTEGER
-  return { ...options, count: Math.min(count, MAX_RANGE_COUNT) }
-}
-
-/** @param inward The direction in which `(` moves the bound: 1 for the start, -1 for the end. */
-function readBound(text: string, inward: 1 | -1): Position | undefined {
-  if (text === '-') return { epoch: 0, number: 0 }
-  if (text === '+') return { epoch: LAST, number: LAST }
-  const isExclusive = text.startsWith('(')
-  const bound = parsePosition(text.slice(isExclusive ? 1 : 0), inward === 1 ? 0 : LAST)
-  return bound && isExclusive ? { epoch: bound.epoch, number: bound.number + inward } : bound
+  return { ...options, count }
 }
 
 /** Stream entries hold only strings, so a message without a sender has no such field. */

@@ -1,5 +1,8 @@
+import { WRONG_TIME_UNIT } from '../../../shared/position-errors.ts'
+import { isUnixTime, type Position } from '../../../shared/position.ts'
+import { hasWrongUnit } from '../../../shared/range-bound.ts'
 import { shown } from '../../base/log.ts'
-import { MAX_RANGE_COUNT } from '../../history/range.ts'
+import type { TimeStart } from '../../history/read.ts'
 import type { Start } from '../../history/store.ts'
 import type { ErrorLine } from '../../resp/reply-writer.ts'
 import type { Request } from '../../resp/request.ts'
@@ -15,14 +18,14 @@ import {
 
 /** `XREAD [COUNT n] [BLOCK ms] STREAMS channel ... id ...`. */
 interface XreadArguments extends StreamList {
-  /** At most {@link MAX_RANGE_COUNT}. */
+  /** For each channel; `Infinity` for all. */
   readonly count: number
   /** `Infinity` for `BLOCK 0`, and 0 without `BLOCK`. */
   readonly blockMs: number
 }
 
 export function readXreadArguments(request: Request): XreadArguments | ErrorLine {
-  let [count, blockMs] = [MAX_RANGE_COUNT, 0]
+  let [count, blockMs] = [Infinity, 0]
   for (let at = 1; at + 1 < request.count; at += 2) {
     const word = optionAt(request, at)
     if (word === 'streams') {
@@ -33,7 +36,7 @@ export function readXreadArguments(request: Request): XreadArguments | ErrorLine
       const value = parseInteger(request.text(at + 1))
       if (value === undefined) return NOT_AN_INTEGER
       // As in Redis, 0 or less is no limit.
-      count = value > 0 ? Math.min(value, MAX_RANGE_COUNT) : MAX_RANGE_COUNT
+      count = value > 0 ? value : Infinity
     } else if (word === 'block') {
       const value = parseTimeout(request.text(at + 1), 0)
       if (typeof value === 'string') return value
@@ -44,14 +47,22 @@ export function readXreadArguments(request: Request): XreadArguments | ErrorLine
 }
 
 /** The start of each channel, or an error line that names the malformed id. */
-export function startsOf({ channels, ids }: StreamList): Start[] | ErrorLine {
-  const starts: Start[] = []
+export function startsOf(
+  { channels, ids }: StreamList,
+  head: Position,
+): (Start | TimeStart)[] | ErrorLine {
+  const starts: (Start | TimeStart)[] = []
   for (const [at, id] of ids.entries()) {
     const start = readStart(id, 1)
     if (start === undefined) {
       return `${INVALID_ID}: the id of '${shown(channels[at] ?? '')}' is '${shown(id)}', expected $, +, 0 or a position`
     }
-    starts.push(start)
+    const time =
+      'epoch' in start && start.number === 0
+        ? { ...start, isStart: true, isExclusive: true, isBare: isUnixTime(id) }
+        : undefined
+    if (time && hasWrongUnit(time, head)) return WRONG_TIME_UNIT
+    starts.push(time ?? start)
   }
   return starts
 }

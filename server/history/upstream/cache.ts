@@ -437,7 +437,7 @@ export class HistoryCache {
       rule.ageMs,
       start.epoch ?? '',
       start.number,
-      end.epoch,
+      end.epoch ?? '',
       end.number,
       count,
       Number(isReversed),

@@ -1,10 +1,15 @@
-import { comparePositions, type Position } from '../../../shared/position.ts'
+import type { Position } from '../../../shared/position.ts'
+import { compareToEdge, type Edge } from '../../../shared/range-bound.ts'
 import { RangeResult, searchRange, type RangeQuery } from '../range.ts'
 import type { Extent, FollowExtent } from '../store.ts'
 import type { Recorded, Tail } from '../tail.ts'
 
 const LAST = Number.MAX_SAFE_INTEGER
 const LAST_POSITION: Position = { epoch: LAST, number: LAST }
+
+/** The most that one command reads for itself. */
+const MAX_UNSHARED_MESSAGES = 1_000
+const MAX_UNSHARED_BYTES = 1_048_576
 
 /** The newest messages of a channel, as far as a gateway has cached them. */
 export interface Suffix {
@@ -17,9 +22,8 @@ export interface Suffix {
 
 /** A read of consecutive messages. Both ends are inclusive. */
 export interface PageQuery {
-  /** Without an epoch, only numbers are compared. */
-  readonly start: { readonly epoch?: number; readonly number: number }
-  readonly end: Position
+  readonly start: Edge
+  readonly end: Edge
   readonly count: number
   /** Takes the newest messages between the ends, instead of the oldest. */
   readonly isReversed: boolean
@@ -103,10 +107,14 @@ class FollowDemand implements Demand {
   }
 }
 
-/** A range is served from the suffix if it lies within it. Otherwise it is read by itself, however old it is. */
+/**
+ * A range is served from the suffix if it lies within it. Otherwise it is read by itself, however old it is. If it turns out to be
+ * large, the suffix grows to cover it instead, so that its readers share one copy.
+ */
 class RangeDemand implements Demand {
   readonly #query: RangeQuery
   #result: RangeResult
+  #isLarge = false
   /** The part of the range that is still unread. */
   #rest: Pick<RangeQuery, 'start' | 'end'>
 
@@ -117,7 +125,7 @@ class RangeDemand implements Demand {
   }
 
   depth(): number {
-    return this.#query.count
+    return Math.min(this.#query.count, LAST)
   }
 
   isMet(suffix: Suffix | undefined): boolean {
@@ -125,21 +133,28 @@ class RangeDemand implements Demand {
     if (query.fetched) return true
     if (suffix === undefined) return false
     const { tail, completeAfter } = suffix
-    if (completeAfter.number === 0 || comparePositions(query.start, completeAfter) > 0) return true
+    if (completeAfter.number === 0 || compareToEdge(completeAfter, query.start) < 0) return true
     return query.isReversed && searchRange(tail, query).isFull
   }
 
   extends({ completeAfter }: Suffix): boolean {
-    return this.#query.isReversed && comparePositions(this.#rest.end, completeAfter) >= 0
+    if (this.#isLarge) return true
+    return this.#query.isReversed && compareToEdge(completeAfter, this.#rest.end) <= 0
   }
 
-  next(): PageQuery {
-    const { count, isReversed } = this.#query
+  next(suffix: Suffix | undefined): PageQuery {
+    if (this.#isLarge) {
+      const end = suffix?.completeAfter ?? LAST_POSITION
+      return { start: this.#query.start, end, count: LAST, isReversed: true, maxFloor: LAST }
+    }
+    const { isReversed } = this.#query
+    const count = Math.min(this.#query.count, LAST)
     const { start, end } = this.#rest
     return { start, end, count: count - this.#result.messages.length, isReversed, maxFloor: LAST }
   }
 
   take({ messages, older, isLast }: Page): void {
+    if (this.#isLarge) return
     const query = this.#query
     const { isReversed } = query
     // The earlier pages have been removed upstream, and messages after them may be gone too.
@@ -151,6 +166,8 @@ class RangeDemand implements Demand {
       query.fetched = this.#result.messages
       return
     }
+    const { messages: read, payloadBytes } = this.#result
+    this.#isLarge = read.length >= MAX_UNSHARED_MESSAGES || payloadBytes > MAX_UNSHARED_BYTES
     const { epoch, number } = reached
     this.#rest = isReversed
       ? { start: query.start, end: { epoch, number: number - 1 } }

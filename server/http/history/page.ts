@@ -2,13 +2,16 @@ import { byteString } from '../../../shared/bytes.ts'
 import { isError, type RespValue } from '../../../shared/resp/types.ts'
 import type { Scheduler } from '../../base/scheduler.ts'
 import { jsonField } from '../../delivery/event.ts'
-import { MAX_RANGE_BYTES } from '../../history/range.ts'
 import type { Caller } from '../../transport/caller.ts'
-import { failureOfReply, type Failure } from '../failure.ts'
+import { failureOfReply, isFailure, type Failure } from '../failure.ts'
 import { isCount, readParameters } from './query.ts'
 
 /** Messages of a response that names no `count`. */
 export const DEFAULT_COUNT = 100
+
+/** Messages that are read, and JSON that is encoded, before other clients get their turn. */
+const SLICE_MESSAGES = 1_000
+const SLICE_CHARACTERS = 262_144
 
 /** A range of one channel's history. The bounds are those of XRANGE, which validates them. */
 export interface PageQuery {
@@ -65,15 +68,37 @@ export async function readPage(
   if (isError(head)) return failureOfReply(head.message)
   const position = byteString(head as Uint8Array)
   if (query === undefined) return `{"position":"${position}"}`
-  const { channel, start, end = position, count } = query
-  const range = query.isOldestFirst
-    ? ['XRANGE', channel, start, end]
-    : ['XREVRANGE', channel, end, start]
-  if (query.hasTime) range.push('WITHTIME')
-  if (query.isStrict) range.push('STRICT')
-  const entries = await timeSliced(scheduler, () => caller.call(...range, 'COUNT', count))
-  if (isError(entries)) return failureOfReply(entries.message)
-  return timeSliced(scheduler, () => pageOf(position, query, entries as readonly RespValue[]))
+  const messages = await readMessages(scheduler, caller, query, position)
+  if (isFailure(messages)) return messages
+  // An older server ignores the parameter, and so promises nothing.
+  const strict = query.isStrict ? '"strict":true,' : ''
+  return `{"position":"${position}",${strict}"messages":[${messages.join(',')}]}`
+}
+
+/** @returns The JSON of each message. */
+async function readMessages(
+  scheduler: Slicer,
+  caller: Pick<Caller, 'call'>,
+  query: PageQuery,
+  position: string,
+): Promise<string[] | Failure> {
+  const { channel, isOldestFirst, isStrict, start, end = position } = query
+  const [command, first, to] = isOldestFirst ? ['XRANGE', start, end] : ['XREVRANGE', end, start]
+  const options = [...(query.hasTime ? ['WITHTIME'] : []), ...(isStrict ? ['STRICT'] : [])]
+  const count = Number(query.count)
+  const messages: string[] = []
+  for (let from = first; ;) {
+    const size = Math.min(count - messages.length, SLICE_MESSAGES)
+    const range = [command, channel, from, to, ...options, 'COUNT', `${size}`]
+    const reply = await timeSliced(scheduler, () => caller.call(...range))
+    if (isError(reply)) return failureOfReply(reply.message)
+    const entries = reply as readonly RespValue[]
+    messages.push(...(await encode(scheduler, channel, entries)))
+    if (entries.length < size || messages.length === count) return messages
+    const [epoch, number] = byteString((entries.at(-1) as Entry)[0]).split('-')
+    // STRICT continues only from a position of the current epoch.
+    from = `(${isStrict && isOldestFirst ? position.split('-')[0] : epoch}-${number}`
+  }
 }
 
 /** A page takes milliseconds to read and to encode, so many at once would stall every other client. */
@@ -89,24 +114,22 @@ function timeSliced<T>(scheduler: Slicer, work: () => T | Promise<T>): Promise<T
   })
 }
 
-function pageOf(
-  position: string,
-  { channel, isStrict }: PageQuery,
+async function encode(
+  scheduler: Slicer,
+  channel: string,
   entries: readonly RespValue[],
-): string {
+): Promise<string[]> {
   const name = jsonField('channel', Buffer.from(channel, 'latin1'))
   const messages: string[] = []
-  let bytes = 0
-  for (const entry of entries) {
-    const message = messageOf(name, entry as Entry)
-    // JSON escapes make a payload up to six times as large.
-    bytes += Buffer.byteLength(message) + 1
-    if (bytes > MAX_RANGE_BYTES && messages.length > 0) break
-    messages.push(message)
+  const encodeSlice = (): void => {
+    for (let size = 0; size < SLICE_CHARACTERS && messages.length < entries.length;) {
+      const message = messageOf(name, entries[messages.length] as Entry)
+      messages.push(message)
+      size += message.length
+    }
   }
-  // An older server ignores the parameter, and so promises nothing.
-  const strict = isStrict ? '"strict":true,' : ''
-  return `{"position":"${position}",${strict}"messages":[${messages.join(',')}]}`
+  while (messages.length < entries.length) await timeSliced(scheduler, encodeSlice)
+  return messages
 }
 
 /** The same object as the data of a followed message's event. */

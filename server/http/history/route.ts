@@ -7,9 +7,12 @@ import { channelOf, urlOf } from '../channel-path.ts'
 import { readPage, readPageQuery, type PageQuery } from './page.ts'
 import { queryOf } from './query.ts'
 
+/** An estimate of a message's JSON, besides the payload. */
+const ENTRY_BYTES = 256
+
 /** `GET <path>/<channel>` for kept messages, and `GET <path>` for the newest position. */
 export function historyRoutes(
-  entrance: Entrance<Pick<HttpHost, 'scheduler'>>,
+  entrance: Entrance<Pick<HttpHost, 'history' | 'scheduler'>>,
   path: string,
 ): ClientRoute[] {
   const page: ClientRoute<PageQuery> = {
@@ -21,6 +24,10 @@ export function historyRoutes(
       if (isFailure(channel)) return channel
       const query = readPageQuery(channel.toString('latin1'), queryOf(urlOf(request, entrance)))
       return typeof query === 'string' ? badRequest(query) : query
+    },
+    responseBytes: ({ channel, count }) => {
+      const rule = entrance.core.history.rules.match(channel)
+      return rule ? Math.max(rule.bytes, Math.min(Number(count), rule.count) * ENTRY_BYTES) : 0
     },
     serve: (query, { caller }) => readPage(entrance.core.scheduler, caller, query),
   }

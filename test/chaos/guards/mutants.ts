@@ -48,6 +48,12 @@ const EDITS: readonly (readonly [name: string, file: string, search: string, rep
   ['HTTP rate per address', ROUTES, 'this.#rates[kind]?.countAddress(ip)', 'undefined'],
   ['HTTP rate per user', ROUTES, 'if (tooFast) return tooFast', ''],
   ['reply rate', REQUESTED, 'if (waitMs === 0) return undefined', 'return undefined'],
+  [
+    'reply rate after a load',
+    'server/command/history/when-loaded.ts',
+    'client.output.requested?.whenEarned()',
+    'undefined',
+  ],
   ['rate of replays', 'server/history/follower.ts', 'rate?.charge(step.bytes)', ''],
   ['rate of snapshots', 'server/presence/room.ts', 'requested?.charge(', 'void ('],
   ['pacing', REQUESTED, 'this.exemptBytes <= MAX_UNSENT_BYTES', 'true'],

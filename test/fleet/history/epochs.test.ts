@@ -52,6 +52,24 @@ test('STRICT takes resume positions as bounds, on a gateway that has not read th
   expect(await read('XRANGE', `(${old}-3`, '+')).toMatch(/^GAP /)
 })
 
+test.each([
+  ['XRANGE (now-1 +', 'bcd'],
+  ['XRANGE - now-2', 'ab'],
+  ['XREVRANGE (now-3 -', 'ba'],
+  ['XRANGE (old-1 +', 'bcd'],
+  ['XRANGE old old', 'abc'],
+  ['XRANGE now-0 +', 'd'],
+])('%s crosses the epochs on a cold and a warm cache', async (line, expected) => {
+  const { gateway, old, now } = await bed()
+  const reader = await LineConnection.open(gateway.port)
+  const [name = '', ...bounds] = line.replaceAll('old', old).replaceAll('now', now).split(' ')
+  for (let round = 0; round < 2; round++) {
+    const reply = await reader.ask(name, 'room:1', ...bounds)
+    expect(reply.filter((_word, at) => at % 3 === 2).join('')).toBe(expected)
+    await reader.ask('XRANGE', 'room:1', '-', '+')
+  }
+})
+
 test('an event stream resumes from the id of such a message', async () => {
   const { gateway, old, now } = await bed()
   const authorization = `Bearer ${await tokenOf('ann')}`

@@ -14,12 +14,8 @@ export function testGuards(bed: GuardBed, isGateway: boolean): void {
   })
   describe('rates', () => {
     testRates(bed)
+    if (isGateway) testUpstreamSubscriptions(bed)
   })
-  if (isGateway) {
-    describe('upstream subscriptions', () => {
-      testUpstreamSubscriptions(bed)
-    })
-  }
   describe('revocations', () => {
     testRevocations(bed, isGateway)
   })

@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest'
 import { encodeCommand } from '../../support/resp-client.ts'
-import { FULL, until, type GuardBed } from './bed.ts'
+import { FULL, KEPT, until, type GuardBed } from './bed.ts'
 import { SUBJECTS, type Subject } from './subjects.ts'
 
 const ATTEMPTS = 12
@@ -90,21 +90,24 @@ const IN_MULTI = NAMING.filter(({ spec }) => spec).map((subject) => ({
 
 /** Counts at the upstream, so it needs no list of the commands that subscribe there. */
 export function testUpstreamSubscriptions(bed: GuardBed): void {
-  test.each([...NAMING, ...IN_MULTI])('$label keeps to ws-subscription-rate', async (subject) => {
-    bed.set('ws-subscription-rate', '1')
-    const user = await bed.user()
-    const names = Array.from({ length: ATTEMPTS }, () => bed.newName())
-    const startMs = performance.now()
-    const socket = subject.spec && (await user.connect('websocket'))
-    for (const name of names) {
-      if (socket) socket.raw.send(subject.encode(name, ''))
-      else await user.send(subject, name)
-    }
-    for (let i = 0; i < 3; i++) await bed.settle()
-    const lines = (await bed.upstream!.commands()).match(/\] "[ps]?subscribe" .*/gi) ?? []
-    const subscribed = names.filter((name) => lines.some((line) => line.includes(name)))
-    expect(subscribed.length).toBeLessThanOrEqual(allowedSince(startMs))
-  })
+  test.each([...NAMING, ...IN_MULTI])(
+    '$label keeps to ws-subscription-rate at the upstream',
+    async (subject) => {
+      bed.set('ws-subscription-rate', '1')
+      const user = await bed.user()
+      const names = Array.from({ length: ATTEMPTS }, () => bed.newName())
+      const startMs = performance.now()
+      const socket = subject.spec && (await user.connect('websocket'))
+      for (const name of names) {
+        if (socket) socket.raw.send(subject.encode(name, ''))
+        else await user.send(subject, name)
+      }
+      for (let i = 0; i < 3; i++) await bed.settle()
+      const lines = (await bed.upstream!.commands()).match(/\] "[ps]?subscribe" .*/gi) ?? []
+      const subscribed = names.filter((name) => lines.some((line) => line.includes(name)))
+      expect(subscribed.length).toBeLessThanOrEqual(allowedSince(startMs))
+    },
+  )
 
   test('each channel of an XREAD counts, but only the first time', async () => {
     bed.set('ws-subscription-rate', '1')
@@ -115,6 +118,19 @@ export function testUpstreamSubscriptions(bed: GuardBed): void {
       peer.raw.command('XREAD', 'BLOCK', '1', 'STREAMS', ...names, '$', '$')
     await peer.answer()
     expect(count.mock.calls.map(([channels]) => channels)).toEqual([2, 0, 0, 0])
+  })
+
+  test('reads that waited for the upstream together keep to reply-rate-per-user', async () => {
+    bed.set('reply-rate-per-user', '100')
+    const user = await bed.user()
+    const peers = [await user.connect('tcp'), await user.connect('tcp')]
+    const release = bed.upstream!.hold()
+    for (const { raw } of peers) raw.command('XRANGE', FULL, '-', '+')
+    await until(() => peers.every(({ client }) => client.pendingNames)).finally(release)
+    await until(() => peers.every(({ client, text }) => client.isHeld || text !== ''))
+    expect(peers.filter(({ text }) => text !== '')).toHaveLength(1)
+    bed.set('reply-rate-per-user', '0')
+    for (const peer of peers) expect(await peer.answer()).toContain(KEPT)
   })
 
   test('a request that waits for the rate is served', async () => {

@@ -277,7 +277,7 @@ export function testHistoryStore(launch: Launch): void {
     for (const [line] of isCold ? rows.toReversed() : rows) {
       const words = line.replaceAll('@', `${epoch}`).replaceAll('^', `${epoch - 1}`)
       const reply = await second.ask(...words.split(' '), 'STRICT')
-      const isGap = reply[0] === 'GAP messages in this range are missing'
+      const isGap = reply[0]?.startsWith('GAP messages in this range are missing')
       answers[line] = isGap ? 'GAP' : reply.filter((_word, at) => at % 3 === 2).join(' ')
     }
     expect(answers).toEqual(STRICT_RANGES)

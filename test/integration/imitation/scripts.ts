@@ -1,3 +1,4 @@
+import { NOT_A_POSITION, TIME_GAP, WRONG_TIME_UNIT } from '../../../shared/position-errors.ts'
 import type { Commands } from '../../../web/client/imitation/commands.ts'
 
 /**
@@ -272,6 +273,11 @@ export const SCRIPTS: Readonly<Record<keyof Commands, readonly [Script, ...Scrip
       ['XRANGE log:1 - + COUNT -1', ''],
       ['XRANGE log:1 @4 + COUNT 99999', '@4 payload d'],
       ['XRANGE log:2 - +', ''],
+      ['XRANGE log:1 1500000000000 9000000000000 COUNT 1', '@2 payload b'],
+      ['XRANGE log:1 - 1500000000000', ''],
+      ['XRANGE log:1 1500000000 +', `-${WRONG_TIME_UNIT}`],
+      ['XRANGE log:1 1500000000000 + STRICT', `-${TIME_GAP}`],
+      ['XSUBSCRIBE STREAMS log:1 1500000000000', `-${NOT_A_POSITION}`],
       ['XREVRANGE log:1 + - count 2', '@4 payload d @3 payload c'],
       ['XREVRANGE log:1 (@3 - WITHTIME', '@2 payload b time T'],
     ),

@@ -1,4 +1,6 @@
 import { bytesOfString, byteString } from '../../../shared/bytes.ts'
+import { NOT_A_POSITION } from '../../../shared/position-errors.ts'
+import { isUnixTime } from '../../../shared/position.ts'
 import { MAX_ID_BYTES, RETRY_PING } from '../../../shared/retry-window.ts'
 import { MAX_STATE_TTL_MS } from '../../../shared/state-limits.ts'
 import { cursorOf } from '../subscription/cursor.ts'
@@ -85,8 +87,8 @@ const INVALID_TTL = invalid(
   `ERR PX must be an integer from 1 to ${MAX_STATE_TTL_MS} (milliseconds)`,
 )
 
-/** The most entries that XRANGE returns. */
-const MAX_COUNT = 1000
+/** More messages than any channel keeps. */
+const MAX_COUNT = 1e9
 
 type Row = readonly [
   fewest: number,
@@ -210,6 +212,7 @@ function readFollow(args: readonly string[]): Parsed {
   if (channels.length === 0 || channels.length % 2 === 1) return UNBALANCED
   const ids = channels.splice(channels.length / 2)
   if (!ids.every((id) => /^([$+]|\d{1,20}(-\d{1,20})?)$/.test(id))) return invalid(INVALID_ID)
+  if (ids.some(isUnixTime)) return invalid(NOT_A_POSITION)
   const cursors = new Map(
     ids.map((id, index) => {
       const from = id === '$' ? 'now' : id === '+' ? { last } : id

@@ -1,4 +1,9 @@
-import { comparePositions, formatPosition, parsePosition } from '../../../shared/position.ts'
+import {
+  comparePositions,
+  formatPosition,
+  isUnixTime,
+  parsePosition,
+} from '../../../shared/position.ts'
 import type { Position } from '../../../shared/position.ts'
 
 /** Start of a subscription: `'now'`, `'start'` (all that is kept), the last so many messages, or everything after a position. */
@@ -18,11 +23,13 @@ export function cursorOf(from: From, isLatest: boolean): Cursor {
   if (from === 'now') return { last: 0, isLatest }
   // The server reads the position 0 as "all that is kept".
   if (typeof from === 'string' && /^(start|0(-0)?)$/.test(from)) return { last: Infinity, isLatest }
-  const position = typeof from === 'string' ? parsePosition(from) : undefined
+  const position = typeof from === 'string' && !isUnixTime(from) ? parsePosition(from) : undefined
   const last = typeof from === 'object' ? from.last : 0
   if (position || (typeof from === 'object' && Number.isSafeInteger(last) && last >= 0))
     return { position, last, isLatest }
-  throw new TypeError("from must be 'now', 'start', { last: count } or a position")
+  throw new TypeError(
+    "from must be 'now', 'start', { last: count } or a position (<epoch>-<number>, not a time)",
+  )
 }
 
 /** The options of the `XSUBSCRIBE` that starts at a cursor. Channels with equal options can share a command. */

@@ -60,10 +60,14 @@ test.each([
   expect(xread(filled(), line)).toMatch(error)
 })
 
-test('a reply of 1 MB has the oldest messages of all channels', () => {
+test('a reply above 32 MB is an error for a browser, and whole for a backend', () => {
   const bed = new HistoryBed({ history: [['room:*', 'bytes', '16mb']] })
-  for (const name of 'baab') bed.publish(`room:${name}`, '.'.repeat(400_000))
-  expect(xread(bed, 'STREAMS room:a room:b 0 0').replace(/ \.+/g, '')).toBe('room:a 2 room:b 1')
+  for (const name of 'abc') bed.publish(`room:${name}`, '.'.repeat(11_200_000))
+  const page = bed.follower({ transport: 'websocket' })
+  page.client.becomeDefault()
+  const line = 'STREAMS room:a room:b room:c 0 0 0'
+  expect(xread(bed, line, page)).toMatch(/^ERR the reply would exceed 32 MB/)
+  expect(bed.publisher.send('XREAD', ...line.split(' ')).length).toBeGreaterThan(33_600_000)
 })
 
 test('a message that a WebSocket cannot receive is a gap between the others', () => {
