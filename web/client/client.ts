@@ -32,7 +32,7 @@ import type { Schema } from './schema.ts'
 import type { From } from './subscription/cursor.ts'
 import { startPulse } from './connection/pulse.ts'
 import type { TokenReason } from './connection/token-source.ts'
-import { readPage } from './subscription/history.ts'
+import { readBack, readPage } from './subscription/history.ts'
 import type { HistoryOptions } from './subscription/history.ts'
 import { textOf } from './subscription/pushes.ts'
 import { tokenRefresh } from './connection/refresh.ts'
@@ -309,7 +309,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
   }
 
   /**
-   * Returns kept messages of a channel, newest first. A message that the codec or the schema rejects is reported and left out. `XREVRANGE`.
+   * Returns kept messages of a channel, newest first. A message that the codec or the schema rejects is reported, and does not count. `XREVRANGE`.
    *
    * @throws {RespcastError} As `publish`; the prefix is `NOHISTORY` for a channel without a history rule.
    */
@@ -323,18 +323,16 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
   ): Promise<RecordedMessage<DataIn<Channels, Name>>[]>
   async history(channel: Bytes, options: HistoryOptions = {}): Promise<unknown[]> {
     checkNumbers(options, 'count')
-    const { before, count, schema } = options
+    const { before, count = 100, schema } = options
     const decode = decoderOf(this.#settings.codec, schema, this.#events)
     const name = bytesOf(channel, 'A channel')
     warnIfPattern(name)
-    const page = await readPage(
-      (args) => this.#send(args, options),
-      name,
+    return readBack(
+      (end, size) => readPage((args) => this.#send(args, options), name, end, size),
       before ? `(${before}` : '+',
       count,
+      decode,
     )
-    const messages = await Promise.all(page.map(async (raw) => decode(raw)))
-    return messages.filter((message) => message !== undefined)
   }
 
   /**

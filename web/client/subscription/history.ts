@@ -8,9 +8,9 @@ import { messageOf, textOf } from './pushes.ts'
 
 /** Options of `client.history`. */
 export interface HistoryOptions extends CallOptions {
-  /** Returns only messages older than this position. */
+  /** Returns only messages older than this position, or than a Unix time in milliseconds. */
   readonly before?: string | undefined
-  /** Default 100. The server returns at most 1,000 messages and 1 MB. */
+  /** Default 100; `Infinity` for all. Fewer are returned only if no older message is kept. */
   readonly count?: number | undefined
   /** Validates each message, as in `subscribe`. */
   readonly schema?: Schema | undefined
@@ -65,7 +65,7 @@ export async function readPage(
   call: Call,
   channel: Uint8Array,
   end: string,
-  count = 100,
+  count: number,
   options: readonly string[] = [],
 ): Promise<RecordedMessage[]> {
   const command = ['XREVRANGE', channel, end, '-', 'COUNT', `${count}`]
@@ -74,4 +74,40 @@ export async function readPage(
     return call(command)
   })
   return entriesOf(channel, reply)
+}
+
+/** The `COUNT` of the next read. It aims at replies of 1 MB, since pings and live messages wait behind a reply. */
+export function countAfter(page: readonly RecordedMessage[]): number {
+  const bytes = page.reduce((sum, { payload }) => sum + payload.length + 1000, 0)
+  return bytes ? Math.ceil((page.length * 1e6) / bytes) : 100
+}
+
+/**
+ * Pages backward until it has `count` messages or none is left.
+ *
+ * @param accept Returns undefined for a message that does not count.
+ */
+export async function readBack<Item>(
+  read: (end: string, count: number) => Promise<RecordedMessage[]>,
+  end: string,
+  count: number,
+  accept: (message: RecordedMessage) => Item | undefined | Promise<Item | undefined>,
+): Promise<Item[]> {
+  const items: Item[] = []
+  let page: RecordedMessage[] = []
+  let rejected = 0
+  for (;;) {
+    // Pages grow with the rejected messages, or a run of them would take one round trip each.
+    const size = Math.min(count - items.length + rejected, countAfter(page))
+    page = await read(end, size)
+    for (let at = 0; at < page.length && items.length < count;) {
+      const batch = page.slice(at, (at += Math.ceil(count - items.length)))
+      for (const item of await Promise.all(batch.map(async (message) => accept(message)))) {
+        if (item === undefined) rejected++
+        else items.push(item)
+      }
+    }
+    if (page.length < size || items.length >= count) return items
+    end = `(${page.at(-1)?.position}`
+  }
 }

@@ -4,12 +4,9 @@ import { ConnectionError, mayBeUnsupported, ReplyError } from '../errors.ts'
 import type { RecordedMessage } from '../types.ts'
 import { isAfter, justBefore } from './cursor.ts'
 import type { Cursor } from './cursor.ts'
-import { entriesOf, readPage } from './history.ts'
+import { countAfter, entriesOf, readPage } from './history.ts'
 import type { Call } from './history.ts'
 import { textOf } from './pushes.ts'
-
-/** The most messages that a reply holds. */
-const PAGE_COUNT = 1000
 
 /** A message or a gap, with the position to resume from after it; with neither, the channel is merely complete up to there. */
 export type Step = readonly [position: Position, content?: RecordedMessage | 'gap' | undefined]
@@ -39,6 +36,7 @@ export interface Part {
 export class Past {
   readonly #call: Call
   readonly #channel: Uint8Array
+  #pageCount = countAfter([])
 
   constructor(call: Call, channel: Uint8Array) {
     this.#call = call
@@ -71,11 +69,12 @@ export class Past {
     const wanted = isLatest ? Math.min(count, 1) : count
     const messages: RecordedMessage[] = []
     for (let end = formatPosition(head); messages.length < wanted;) {
-      const size = Math.min(wanted - messages.length, PAGE_COUNT)
+      const size = Math.min(wanted - messages.length, this.#pageCount)
       const page = await readPage(this.#call, this.#channel, end, size, ['STRICT'])
       const oldest = page.at(-1)
       if (!oldest) break
       messages.push(...page)
+      this.#pageCount = countAfter(page)
       end = `(${oldest.position}`
     }
     const steps = messages.reverse().map((message) => stepOf(message, head))
@@ -98,7 +97,7 @@ export class Past {
 
   async #readAfter(position: Position, seen: Seen): Promise<Part> {
     const range = ['XRANGE', this.#channel, `(${formatPosition(position)}`, '+']
-    const command = [...range, 'COUNT', `${PAGE_COUNT}`]
+    const command = [...range, 'COUNT', `${this.#pageCount}`]
     let messages: RecordedMessage[]
     try {
       messages = entriesOf(this.#channel, await this.#call([...command, 'WITHTIME', 'STRICT']))
@@ -107,6 +106,7 @@ export class Past {
       messages = entriesOf(this.#channel, await this.#call(command))
       if (!(await this.#isComplete(position, messages, seen))) throw error
     }
+    this.#pageCount = countAfter(messages)
     const steps = messages.map((message) => stepOf(message, position))
     const [reached] = steps.at(-1) ?? []
     if (!reached) return last([seen.position ?? position])

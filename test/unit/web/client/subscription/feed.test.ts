@@ -27,7 +27,7 @@ function page(...numbers: number[]): string {
 }
 
 describe('a follower whose buffer is full', () => {
-  const READ = ['XRANGE', 'a', '(7-2', '+', 'COUNT', '1000', 'WITHTIME', 'STRICT']
+  const READ = ['XRANGE', 'a', '(7-2', '+', 'COUNT', '100', 'WITHTIME', 'STRICT']
 
   test.each([
     [{ buffer: { messages: 2, overflow: 'drop-oldest' } }, ['7-3'], '4'],
