@@ -10,6 +10,9 @@ import { queryOf } from './query.ts'
 /** An estimate of a message's JSON, besides the payload. */
 const ENTRY_BYTES = 256
 
+/** The most that one byte of a payload takes as JSON. */
+const ESCAPE_BYTES = 6
+
 /** `GET <path>/<channel>` for kept messages, and `GET <path>` for the newest position. */
 export function historyRoutes(
   entrance: Entrance<Pick<HttpHost, 'history' | 'scheduler'>>,
@@ -27,7 +30,9 @@ export function historyRoutes(
     },
     responseBytes: ({ channel, count }) => {
       const rule = entrance.core.history.rules.match(channel)
-      return rule ? Math.max(rule.bytes, Math.min(Number(count), rule.count) * ENTRY_BYTES) : 0
+      return rule
+        ? rule.bytes * ESCAPE_BYTES + Math.min(Number(count), rule.count) * ENTRY_BYTES
+        : 0
     },
     serve: (query, { caller }) => readPage(entrance.core.scheduler, caller, query),
   }

@@ -17,23 +17,27 @@ async function application(directives: Record<string, string> = {}) {
   return served
 }
 
-test('the limit of a history page applies to its JSON, and the next page has the rest', async () => {
-  const { http } = await application()
-  const positions: string[] = []
-  for (let query = ''; ; query = `?before=${positions.at(-1)}`) {
-    const { text, json } = await http.send(`/history/room:1${query}`)
-    const { messages } = json as { messages: { position: string }[] }
-    if (messages.length === 0) break
-    expect(text.length).toBeLessThan(MB)
-    positions.push(...messages.map(({ position }) => position))
+test('a response above the limit is whole, and the only one that its user leaves unread', async () => {
+  const { port, http } = await application({ 'http-max-unsent-per-user': '2mb' })
+  const { text, json } = await http.send('/history/room:1')
+  expect((json as { messages: unknown[] }).messages).toHaveLength(17)
+  const unsent = watchResponses()
+  const request = `GET /history/room:1 HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer ${TOKEN}\r\n\r\n`
+  const peers = await Promise.all([1, 2, 3, 4].map(() => connectRaw(port)))
+  for (const peer of peers) {
+    onTestFinished(() => peer.destroy())
+    peer.pause()
+    peer.send(request.repeat(4))
   }
-  expect(new Set(positions).size).toBe(17)
+  await eventually('a full socket', () => unsent() > MB)
+  for (let i = 0; i < 50; i++) await http.post('/publish/barrier', '')
+  expect(unsent()).toBeLessThan(text.length + MB)
 })
 
 test('the plugin bounds the responses that one token does not read, and sends all when it does', async () => {
   const { port, http } = await application({ 'http-max-unsent-per-user': '2mb' })
   const unsent = watchResponses()
-  const request = `GET /history/room:1 HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer ${TOKEN}\r\n\r\n`
+  const request = `GET /history/room:1?count=2 HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer ${TOKEN}\r\n\r\n`
   const peers = await Promise.all([1, 2, 3, 4].map(() => connectRaw(port)))
   for (const peer of peers) {
     onTestFinished(() => peer.destroy())
