@@ -41,6 +41,9 @@ const SAFE_URL_LENGTH = 8000
 /** The longest header that nginx accepts by default. */
 const SAFE_HEADER_LENGTH = 8192
 
+/** For every GET. Firefox's cache holds a request back while another for the same URL is open, whatever that response's headers say. */
+const UNCACHED = { cache: 'no-store' } as const
+
 const URL_TOO_LONG: Refusal = {
   status: 414,
   code: 'ERR',
@@ -77,10 +80,11 @@ const CLOSES: Readonly<Record<number, CloseName>> = {
   503: 'unavailable',
 }
 
-/** Workers have only `location`, and Node.js has neither. */
+/** Workers have no `document`, and Node.js has none of these. */
 const surroundings = globalThis as {
   readonly document?: { readonly baseURI: string }
   readonly location?: { readonly href: string }
+  addEventListener?(type: string, listener: () => void, options: { signal: AbortSignal }): void
 }
 
 type Space = (typeof SPACES)[number]
@@ -416,6 +420,7 @@ class EventSocket implements ClientSocket {
       const response = await this.#fetchTwice(this.#at('history') + historyTarget(command), {
         headers: this.#headers,
         credentials: this.#credentials,
+        ...UNCACHED,
       })
       this.#reply(await historyReply(command, response))
     } catch {
@@ -443,10 +448,13 @@ class EventSocket implements ClientSocket {
     this.#stream?.abort()
     const stream = new AbortController()
     this.#stream = stream
+    // In Firefox, a stream that is requested during a navigation outlives its page.
+    surroundings.addEventListener?.('pagehide', () => stream.abort(), { signal: stream.signal })
     const response = await fetch(url, {
       headers: this.#headers,
       credentials: this.#credentials,
       signal: stream.signal,
+      ...UNCACHED,
     }).catch(() => undefined)
     if (!response?.ok || !response.body) {
       const refusal = response && (await refusalOf(response))

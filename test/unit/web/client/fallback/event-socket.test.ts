@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { FakeNetwork, STREAM_FAULTS } from '../support/fake-network.ts'
 
 /** Subscribes over SSE to channels with names of 100 characters. */
@@ -18,6 +18,30 @@ async function subscribe(count: number, streamFault: FakeNetwork['streamFault'])
   const live = (): number => all.filter(({ status }) => status === 'live').length
   return { network, live, denials: [...denials] }
 }
+
+test('requests for streams and history bypass the HTTP cache', async () => {
+  const network = new FakeNetwork()
+  network.socketFault = 'refused'
+  network.streamFault = (url) => (url.includes('/history') ? STREAM_FAULTS.refused() : undefined)
+  const spy = vi.fn<typeof fetch>(fetch)
+  vi.stubGlobal('fetch', spy)
+  const client = network.client()
+  await network.pass(5)
+  await expect(client.history('news')).rejects.toThrow('no valid response')
+  const seen = spy.mock.calls.map(
+    ([url, init]) => `${/events|history/.exec(url as string)?.[0]} ${init?.cache}`,
+  )
+  expect(new Set(seen)).toEqual(new Set(['events no-store', 'history no-store']))
+})
+
+test('a stream ends with its page', async () => {
+  const page = new EventTarget()
+  vi.stubGlobal('addEventListener', page.addEventListener.bind(page))
+  const { network } = await subscribe(1, undefined)
+  expect(network.working).toEqual(['sse'])
+  page.dispatchEvent(new Event('pagehide'))
+  expect(network.working).toEqual([])
+})
 
 test('an older server keeps the 64 channels that it allows', async () => {
   const error = {
