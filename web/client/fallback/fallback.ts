@@ -29,6 +29,10 @@ interface Route {
   failures: number
   /** A WebSocket has delivered data, so later failures are more likely an outage than a middlebox. */
   hasWorked: boolean
+  /** A stream has delivered data. */
+  hasStreamed: boolean
+  /** Streams have failed too, and none has ever worked: the page was loaded during an outage. */
+  isOutage: boolean
   /** The server has answered a probe since WebSockets began to fail. */
   isReachable: boolean
   isProbing: boolean
@@ -42,7 +46,7 @@ const routes = new Map<string, Route>()
 /**
  * Chooses the transport of the next attempt: a WebSocket, or server-sent events and requests that publish. Two failures in a row switch
  * to the other one. WebSockets that have worked are left only if they still fail once the server is known to be up, so that an outage
- * does not move clients to the lesser transport.
+ * does not move clients to the lesser transport. The same holds once both transports have failed from the start.
  */
 export function fallBack(
   url: string,
@@ -52,6 +56,8 @@ export function fallBack(
     isByEvents: false,
     failures: 0,
     hasWorked: false,
+    hasStreamed: false,
+    isOutage: false,
     isReachable: false,
     isProbing: false,
     stoppedMs: -Infinity,
@@ -62,6 +68,7 @@ export function fallBack(
     const open = watched(isByEvents ? opener(clock) : openSocket, clock, isByEvents, {
       received: () => {
         route.hasWorked ||= !isByEvents
+        route.hasStreamed ||= isByEvents
       },
       stopping: () => {
         if (isByEvents) route.stoppedMs = clock.monotonicMs()
@@ -72,7 +79,9 @@ export function fallBack(
         if (!isFailure) return use(route, isByEvents)
         if (isByEvents && clock.monotonicMs() - route.stoppedMs < RESTART_MS) return
         if (++route.failures < TRIES) return
-        if (isByEvents || !route.hasWorked || wasReachable) use(route, !isByEvents)
+        if (isByEvents) route.isOutage = !route.hasStreamed
+        if (isByEvents || !(route.hasWorked || route.isOutage) || wasReachable)
+          use(route, !isByEvents)
         else probe(route, clock, address, protocols)
       },
     })

@@ -66,6 +66,26 @@ test('an outage of any length does not move a client from WebSockets to SSE', as
   }
 })
 
+test.each([
+  ['websocket', undefined],
+  ['sse', 'refused'],
+] as const)(
+  'a client that starts in an outage ends on the best transport that works: %s',
+  async (transport, fault) => {
+    for (let seconds = 6; seconds < 20; seconds++) {
+      const network = new FakeNetwork()
+      network.socketFault = 'refused'
+      network.streamFault = STREAM_FAULTS['HTML with 503']
+      network.client()
+      await network.pass(seconds)
+      network.socketFault = fault
+      network.streamFault = undefined
+      await network.pass(30)
+      expect(network.working, `after ${seconds} s`).toEqual([transport])
+    }
+  },
+)
+
 test('a client on SSE tries no WebSocket while its server restarts, unless that takes long', async () => {
   const network = new FakeNetwork()
   network.socketFault = 'unanswered'
