@@ -1,6 +1,7 @@
 import type { ClientSocket, OpenSocket, SocketListener } from '../environment.ts'
 import type { TabNotice, TabRequest } from './tab-hub.ts'
 import { subjectOf } from '../connection/token-source.ts'
+import { startWorker } from './worker-owner.ts'
 
 /** Time limit for the first message of the worker. Milliseconds. */
 const HELLO_TIMEOUT_MS = 2000
@@ -30,12 +31,14 @@ export async function shareTabs(
   ])
   // Bundlers recognise this very expression, and make the worker a file of its own. The comment is for the build of this library
   // alone, which leaves it out.
-  const worker = script
-    ? new SharedWorker(script, { type: 'module', name })
-    : new SharedWorker(new URL(/* @vite-ignore */ './tabs-worker.js', import.meta.url), {
-        type: 'module',
-        name,
-      })
+  const worker = startWorker(() =>
+    script
+      ? new SharedWorker(script, { type: 'module', name })
+      : new SharedWorker(new URL(/* @vite-ignore */ './tabs-worker.js', import.meta.url), {
+          type: 'module',
+          name,
+        }),
+  )
   const { port } = worker
   const hello = await new Promise<TabNotice | undefined>((resolve) => {
     const deadline = AbortSignal.timeout(HELLO_TIMEOUT_MS)
@@ -83,7 +86,8 @@ function openShared(
     if (isOver) return
     if (data.type === 'opened') listener.opened()
     else if (data.type === 'received') {
-      listener.received(data.bytes)
+      // The port may belong to a frame, whose arrays fail `instanceof` here.
+      listener.received(data.bytes instanceof Uint8Array ? data.bytes : new Uint8Array(data.bytes))
       post({ type: 'taken', bytes: data.bytes.length })
     } else if (data.type === 'closed') {
       closed(data.code, data.reason)
