@@ -160,11 +160,15 @@ function withUntyped<Options extends object>(options: Options): Options {
   return { ...options, closeTimeout: CLOSE_TIMEOUT_MS, WebSocket: ServedWebSocket }
 }
 
-/** The response to a plain request at the WebSocket path. */
+/** The response to a plain request at the WebSocket path. Any page may read it, to tell the server from a proxy's error. */
 export const NOT_AN_UPGRADE: Refusal = {
   status: 426,
   error: 'this path requires a WebSocket upgrade',
-  headers: { upgrade: 'websocket' },
+  headers: {
+    upgrade: 'websocket',
+    'access-control-allow-origin': '*',
+    'cache-control': 'no-store',
+  },
 }
 
 /** Sends a refusal and closes the connection. */

@@ -1,5 +1,6 @@
+import { withOutageProbe } from './connection/outage-probe.ts'
 import { adaptWebSocket } from './connection/web-socket.ts'
-import type { ClientClock, ClientTimer, Environment } from './environment.ts'
+import type { ClientClock, ClientTimer, Environment, OpenSocket } from './environment.ts'
 import { SetupError } from './errors.ts'
 import type { WebSocketConstructor } from './options.ts'
 
@@ -35,11 +36,14 @@ export const systemClock: ClientClock = {
  * @param WebSocketClass Undefined: the global one.
  */
 export function environmentOf(WebSocketClass?: WebSocketConstructor): Environment {
+  const openSocket: OpenSocket = (url, protocols, listener) =>
+    adaptWebSocket(new (required(WebSocketClass))(url, [...protocols]), listener)
+  // Other browsers delay WebSockets by a few seconds at most. The application's own class may not use the network.
+  const isDelayed = !WebSocketClass && surroundings.navigator?.userAgent?.includes('Firefox/')
   return {
     clock: systemClock,
     random: () => Math.random(),
-    openSocket: (url, protocols, listener) =>
-      adaptWebSocket(new (required(WebSocketClass))(url, [...protocols]), listener),
+    openSocket: isDelayed ? withOutageProbe(openSocket, systemClock) : openSocket,
     checkAddress: (url) => checkAddress(url, WebSocketClass),
     isOffline: () => surroundings.navigator?.onLine === false,
     onWake(callback) {

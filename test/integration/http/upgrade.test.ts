@@ -36,6 +36,9 @@ describe('the path of the WebSocket', () => {
     const response = await fetch(`${server.url}/ws`)
     expect(response.status).toBe(426)
     expect(response.headers.get('upgrade')).toBe('websocket')
+    // The client's outage probe depends on these.
+    expect(response.headers.get('access-control-allow-origin')).toBe('*')
+    expect(response.headers.get('cache-control')).toBe('no-store')
   })
 
   test('ws-path moves it, and the old path is gone', async () => {
