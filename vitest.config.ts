@@ -79,7 +79,7 @@ export default defineConfig({
       project('browser', ['browser'], { ...IN_CHROMIUM, ...alone(1, 2) }),
 
       project('release:tools', ['release'], {
-        exclude: ['test/release/{browser,packages,long}/**'],
+        exclude: ['test/release/{browser,engines,packages,long}/**'],
       }),
       project('release:properties', ['property'], {
         exclude: ISOLATED,
@@ -92,6 +92,7 @@ export default defineConfig({
         env: { RESPCAST_TEST_UPSTREAM: 'redis-server' },
       }),
       project('release:browser', ['release/browser'], { ...IN_CHROMIUM, ...alone(1, 2) }),
+      project('release:engines', ['release/engines'], alone(1, 2)),
       project('release:packages', ['release/packages'], {
         globalSetup: [PREPARE, 'test/release/packages/pack.ts'],
         testTimeout: 240_000,

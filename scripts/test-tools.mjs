@@ -87,8 +87,17 @@ const chromium = {
   debian: 'chromium',
 }
 
-const release = [
+const engines = [
   chromium,
+  program('chromedriver', 'chromium-driver'),
+  program('firefox-esr'),
+  conda('geckodriver'),
+  program('WebKitWebDriver', 'webkit2gtk-driver'),
+  program('Xvfb', 'xvfb'),
+]
+
+const release = [
+  ...engines,
   program('valkey-server', VALKEY.debian),
   program('redis-server', 'redis-server redis-tools'),
   file('/etc/redis', 'redis-server'),
@@ -96,6 +105,7 @@ const release = [
   ...['git', 'curl', 'openssl', 'zsh', 'fish', 'haproxy', 'caddy', 'prometheus'].map((name) =>
     program(name),
   ),
+  program('gunicorn'),
   program('nginx', 'nginx-light'),
   file('/usr/lib/nginx/modules/ngx_stream_module.so', 'libnginx-mod-stream'),
   program('systemd-analyze', 'systemd'),
@@ -127,6 +137,7 @@ const TOOLS = {
   browser: [chromium],
   release,
   'release:browser': [chromium, upstream],
+  'release:engines': engines,
 }
 
 function missingTools(project) {

@@ -54,7 +54,8 @@ const DISABLED_FEATURES = [
   ...['PaintHolding', 'PreconnectToSearch', 'ThirdPartyStoragePartitioning'],
 ]
 
-function chromiumOptions(): LaunchOptions {
+/** The path and the flags of Chromium. @throws {Error} If it is not installed. */
+export function chromiumOptions(): LaunchOptions {
   const executablePath = findChromium()
   if (executablePath === undefined) {
     throw new Error('There is no Chromium: install it, or name it in CHROMIUM_PATH')

@@ -1,0 +1,9 @@
+import { useBrowser } from './browser.ts'
+import { describeClient } from './client.suite.ts'
+import { CHROMIUM } from './engines.ts'
+import { describeNavigation } from './navigation.suite.ts'
+
+const openTab = useBrowser(CHROMIUM)
+
+describeClient(openTab)
+describeNavigation(openTab)
