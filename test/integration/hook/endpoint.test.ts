@@ -199,9 +199,11 @@ test('a batch completes although its calls outlast the timeout of an inactive co
       authorization: `Bearer ${await server.mint('42', { channels: ['*'] })}`,
       'idempotency-key': 'k',
     },
-    body: JSON.stringify(Array(100).fill({ channel: 'room:1', payload: 'x' })),
+    body: JSON.stringify(Array.from({ length: 100 }, () => ({ channel: 'room:1', payload: 'x' }))),
   })
-  expect(await response.json()).toEqual({ results: Array(100).fill({ receivers: 1 }) })
+  expect(await response.json()).toEqual({
+    results: Array.from({ length: 100 }, () => ({ receivers: 1 })),
+  })
 })
 
 test('a check over HTTP never publishes', async () => {
