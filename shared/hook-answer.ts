@@ -9,11 +9,11 @@ const NAMES = ['payload', 'b64payload', 'drop', 'reject']
  * Reads what a hook returned. It accepts the spellings and unset members that serializers write, but no unknown member, because a
  * misspelled `reject` must not pass a message.
  *
- * @throws Error It is malformed or ambiguous; the message is for the log.
+ * @throws TypeError It is malformed or ambiguous; the message is for the log.
  */
 export function readHookAnswer(answer: unknown): PublishHookAnswer {
   if (answer === undefined) return {}
-  if (!isPlainObject(answer)) throw new Error('the answer must be nothing, or a plain object')
+  if (!isPlainObject(answer)) throw new TypeError('the answer must be nothing, or a plain object')
   const written = Object.entries(answer).filter(([, value]) => value !== undefined)
   const members = written.map(([name, value]): Member => [
     name.toLowerCase().replace('_', ''),
@@ -28,7 +28,7 @@ export function readHookAnswer(answer: unknown): PublishHookAnswer {
   const [member, other] = filled.length > 0 ? filled : set
   if (member === undefined) return {}
   if (member[1] === '' && (other || !isEmptyOnPurpose(member[0], answer, members))) {
-    throw new Error(
+    throw new TypeError(
       'the answer has only empty strings, which may pass the message or empty it; omit unset members (omitempty in Go), or send null',
     )
   }
@@ -49,7 +49,7 @@ function isEmptyOnPurpose(name: string, answer: object, members: readonly Member
 
 function malformed(members: readonly Member[]): Error {
   const found = members.map(([name, value]) => `${name} (${value === null ? null : typeof value})`)
-  return new Error(
+  return new TypeError(
     `the answer has ${found.join(', ')}; expected one of payload (string), b64payload (base64), drop (true) or reject (string)`,
   )
 }
@@ -58,7 +58,8 @@ function answerOfMember(name: string, value: unknown): PublishHookAnswer | undef
   if (name === 'drop' && value === true) return { drop: true }
   if (name === 'payload' && value instanceof Uint8Array) return { payload: value }
   if (typeof value !== 'string') return undefined
-  if (name === 'payload' && hasLoneSurrogate(value)) throw new Error(`the answer ${LONE_SURROGATE}`)
+  if (name === 'payload' && hasLoneSurrogate(value))
+    throw new TypeError(`the answer ${LONE_SURROGATE}`)
   if (name === 'payload') return { payload: value }
   if (name === 'b64payload' && isBase64(value)) return { b64payload: value }
   return name === 'reject' ? { reject: value || 'the message was rejected' } : undefined

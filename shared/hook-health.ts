@@ -1,12 +1,4 @@
-/**
- * The kinds of failed calls.
- *
- * - `message`: the hook blames the message, as with status 422.
- * - `outage`: it blames itself, or cannot be reached.
- * - `error`: its code ran and failed, as with status 500. The cause may be the message or a database.
- * - `silence`: no answer came from its code, as with a timeout or status 502.
- */
-export type FailureKind = 'message' | 'outage' | 'error' | 'silence'
+import type { FailureKind } from './hook-failure.ts'
 
 /** The final reply for a message that a hook cannot process. */
 export const UNPROCESSABLE = 'REJECTED the message could not be processed'
@@ -31,15 +23,20 @@ interface Suspect {
   strikes: number
   /** When another message first passed after its failure. */
   overtakenMs: number
+  /** Messages that do not need this hook wait behind it. */
+  isBlocking: boolean
 }
 
 const STRIKES = 5
 /** While retries of other messages succeed, a run of failures may be bad luck. */
 const STRIKES_IF_FLAKY = 10
 
-/** A message may fail for at least this long if others pass, and if there are no others. */
+/** A message may fail for at least this long while others pass. */
 const OVERTAKEN_MS = 2_000
-const ALONE_MS = 6_000
+
+/** Without others, an error may be a database's restart, which the message outlasts unless it is blocking or hits a bug. */
+const ALONE_MS = 45_000
+const ALONE_SHORT_MS = 6_000
 
 /** A message that passes shows for this long that the hook is up. */
 const PROOF_MS = 5_000
@@ -62,6 +59,11 @@ export class HookHealth {
   isInDoubt(user: string, nowMs: number): boolean {
     this.#expire(nowMs)
     return [...this.#suspects.values()].some((one) => one.user === user && one.kind !== 'outage')
+  }
+
+  /** Notes that a user's message which does not need this hook waits behind those that fail here. */
+  noteBlocked(user: string): void {
+    for (const suspect of this.#suspects.values()) suspect.isBlocking ||= suspect.user === user
   }
 
   /** @param hasPassed A rejection proves nothing, since it usually needs no database. */
@@ -90,7 +92,7 @@ export class HookHealth {
 
   #note(key: string, { user, startMs }: HookCall, kind: FailureKind, nowMs: number): Suspect {
     const known = this.#suspects.get(key)
-    const first = { user, firstMs: nowMs, strikes: 0, overtakenMs: Infinity }
+    const first = { user, firstMs: nowMs, strikes: 0, overtakenMs: Infinity, isBlocking: false }
     const suspect = Object.assign(known ?? first, { kind, lastMs: nowMs })
     this.#suspects.delete(key)
     this.#suspects.set(key, suspect)
@@ -110,7 +112,8 @@ export class HookHealth {
     const isFlaky = lastMs < this.#recoveryMs + MEMORY_MS
     if (isDown || suspect.strikes < (isFlaky ? STRIKES_IF_FLAKY : STRIKES)) return false
     if (suspect.overtakenMs <= startMs) return lastMs >= firstMs + OVERTAKEN_MS
-    return kind === 'error' && hasId && lastMs >= firstMs + ALONE_MS
+    if (!hasId || kind === 'silence') return false
+    return lastMs >= firstMs + (kind === 'bug' || suspect.isBlocking ? ALONE_SHORT_MS : ALONE_MS)
   }
 
   #expire(nowMs: number): void {
@@ -125,14 +128,4 @@ export class HookHealth {
     if (suspect) this.#open.delete(suspect)
     return this.#suspects.delete(key)
   }
-}
-
-/** Node.js' codes for a service that cannot be reached. */
-const UNREACHABLE = /^E(CONNREFUSED|HOSTUNREACH|NETUNREACH|NOTFOUND|AI_AGAIN)$/
-
-/** Reports whether an error, or its JSON as Fastify sends it, says that a service is unavailable. */
-export function isOutage(error: unknown, depth = 0): boolean {
-  const { code, statusCode, cause } = Object(error) as Record<string, unknown>
-  if (statusCode === 503 || (typeof code === 'string' && UNREACHABLE.test(code))) return true
-  return depth < 2 && isOutage(cause, depth + 1)
 }

@@ -1,4 +1,4 @@
-import { isOutage, type FailureKind } from '../../shared/hook-health.ts'
+import { kindOfError, type FailureKind } from '../../shared/hook-failure.ts'
 
 /** Any other status may come from a proxy or a deployment, and counts as silence. */
 const STATUSES: readonly (readonly [FailureKind, readonly number[]])[] = [
@@ -16,13 +16,13 @@ export class StatusError extends Error {
     const hint = status === 401 || status === 403 ? '; does the endpoint have the same secret?' : ''
     super(`unexpected HTTP status ${status}, expected 200 or 204${hint}`)
     const [kind = 'silence'] = STATUSES.find(([, statuses]) => statuses.includes(status)) ?? []
-    this.kind = isOutage(body) ? 'outage' : kind
+    const ofBody = kindOfError(body)
+    this.kind = kind === 'error' || ofBody === 'outage' ? (ofBody ?? kind) : kind
   }
 }
 
 /** @param hasRun The hook's own code is known to have run to its end. */
 export function kindOf(error: unknown, hasRun: boolean): FailureKind {
   if (error instanceof StatusError) return error.kind
-  if (isOutage(error)) return 'outage'
-  return hasRun ? 'error' : 'silence'
+  return kindOfError(error) ?? (hasRun ? 'error' : 'silence')
 }

@@ -146,15 +146,12 @@ export class Hook {
       const cause = describe(error)
       const kind = kindOf(error, hasAnswered || (isFunction && !abort.signal.aborted))
       const isFinal = this.health.failed(call, kind, clock.monotonicMs())
-      if (hasTimedOut) return this.fail('timeout', cause, {}, isFinal)
-      if (!isFunction) return this.fail('failed', cause, {}, isFinal)
+      const who = isFinal ? { user: shown(fromByteString(user), limits.hidesUserData) } : {}
+      if (hasTimedOut) return this.fail('timeout', cause, who, isFinal)
+      if (!isFunction) return this.fail('failed', cause, who, isFinal)
       // An application's error may quote the payload.
-      return this.fail(
-        'failed',
-        shown(cause, limits.hidesUserData),
-        { at: placeOf(error) },
-        isFinal,
-      )
+      const more = { ...who, at: placeOf(error) }
+      return this.fail('failed', shown(cause, limits.hidesUserData), more, isFinal)
     } finally {
       timer.cancel()
       this.#aborts.delete(abort)

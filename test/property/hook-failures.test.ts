@@ -21,9 +21,14 @@ const FAILURES = {
   ...{ 403: status(403), 422: status(422), 500: status(500) },
   ...{ 401: status(401), 404: status(404), 429: status(429), 502: status(502), 503: status(503) },
   'a refused database': status(500, { code: 'ECONNREFUSED' }),
+  'a database that shuts down': status(500, { code: '57P03' }),
+  'invalid data': status(500, { code: '22021' }),
+  'a reset in fetch': () =>
+    Promise.reject(new TypeError('fetch', { cause: { code: 'ECONNRESET' } })),
+  'a syntax error': () => Promise.reject(new SyntaxError('not JSON')),
   'a refused connection': () =>
     Promise.reject(new Error('fetch', { cause: { code: 'ECONNREFUSED' } })),
-  'an exception': () => Promise.reject(new Error('bug')),
+  'an exception': () => Promise.reject(new Error('query failed')),
   'a malformed answer': () => Promise.resolve({ payload: 1 }),
   'a timeout': () => new Promise(() => {}),
 }
@@ -117,12 +122,10 @@ const across = <Row extends unknown[]>(failures: Failure[], ...rows: Row[]) =>
 
 describe.each(SEEDS)('seed %i', (seed) => {
   test.each<[Failure, string, number]>([
-    ...across<[string, number]>([403, 422], ['b', 1], ['bbbbbbuh', 1]),
-    ...across<[string, number]>(
-      [500, 'an exception', 'a malformed answer'],
-      ['b', 11],
-      ['hbuu', 11],
-    ),
+    ...across<[string, number]>([403, 422, 'invalid data'], ['b', 1], ['bbbbbbuh', 1]),
+    ...across<[string, number]>(['a syntax error', 'a malformed answer'], ['b', 11], ['hbuu', 11]),
+    // Alone, these must outlast an outage.
+    ...across<[string, number]>([500, 'an exception'], ['b', 56], ['hbuu', 11]),
     ...across<[string, number]>([500, 404, 502], ['hbuhh', 5], ['bhbhbh', 15], ['bbbh', 25]),
     [500, 'bbbbbbbh', 60],
     ['a timeout', 'bhu', 15],
@@ -148,6 +151,7 @@ describe.each(SEEDS)('seed %i', (seed) => {
     502,
     503,
     'a refused database',
+    'a database that shuts down',
     'a refused connection',
     'a timeout',
   ]
@@ -155,7 +159,8 @@ describe.each(SEEDS)('seed %i', (seed) => {
   test.each([
     ...across<[number, string, string]>(CLEAR, [1, 'hu', '']),
     ...across<[number, string, string]>(
-      [...CLEAR, 500, 'an exception'],
+      [...CLEAR, 500, 'an exception', 'a reset in fetch'],
+      [1, 'h', ''],
       [1, 'huuh', ''],
       [1, 'h', 'uh'],
       [5, 'h', ''],

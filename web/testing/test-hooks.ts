@@ -1,7 +1,8 @@
 import { bytesOfString, byteString, utf8Bytes, utf8Text } from '../../shared/bytes.ts'
 import { compileGlob, type Glob } from '../../shared/glob.ts'
 import { readHookAnswer } from '../../shared/hook-answer.ts'
-import { HookHealth, isOutage, UNPROCESSABLE } from '../../shared/hook-health.ts'
+import { kindOfError } from '../../shared/hook-failure.ts'
+import { HookHealth, UNPROCESSABLE } from '../../shared/hook-health.ts'
 import {
   hookMatches,
   type PublishHook,
@@ -44,7 +45,10 @@ export class TestHooks {
   ): Promise<Verdict> | undefined {
     const { hook, health } = this.#hooks.find((entry) => hookMatches(entry, channel)) ?? {}
     const isCheck = name === 'XCHECK'
-    if (!hook || !health || (isCheck && !health.isInDoubt(user, Date.now()))) return undefined
+    if (!hook || !health || (isCheck && !health.isInDoubt(user, Date.now()))) {
+      if (isCheck) for (const entry of this.#hooks) entry.health.noteBlocked(user)
+      return undefined
+    }
     const checkKey = JSON.stringify([user, id])
     const checked = this.#checked.get(checkKey)
     if (!isCheck) this.#checked.delete(checkKey)
@@ -76,9 +80,7 @@ export class TestHooks {
       })
       .catch((error: unknown) => {
         const kind = controller.signal.aborted ? 'silence' : 'error'
-        return health.failed(call, isOutage(error) ? 'outage' : kind, Date.now())
-          ? UNPROCESSABLE
-          : FAILED
+        return health.failed(call, kindOfError(error) ?? kind, Date.now()) ? UNPROCESSABLE : FAILED
       })
       .finally(() => clearTimeout(timer))
   }

@@ -176,8 +176,10 @@ export const xpublish: Handler = (context, request) => {
 }
 
 /** XCHECK: 1 if the hook has passed the message, and 0 if it was not asked or has dropped it. */
-export const xcheck: Handler = ({ server, reply }, request) => {
+export const xcheck: Handler = ({ client, server, reply }, request) => {
   const verdict = verdictOf(request)
+  if (!verdict)
+    for (const { health } of server.hooks.all) health.noteBlocked(client.identity.user.name)
   const answer = idError(server.config, request) ?? (verdict ? (verdict.answer ?? 1) : 0)
   if (typeof answer === 'string') reply.error(answer)
   else reply.integer(answer)
