@@ -21,6 +21,8 @@ interface Suspect {
   kind: FailureKind
   /** Failures while the hook seemed up, minus those while it seemed down. */
   strikes: number
+  /** The strikes after which another message passed. They stay, or frequent outages would hide a bad message. */
+  confirmed: number
   /** When another message first passed after its failure. */
   overtakenMs: number
   /** Messages that do not need this hook wait behind it. */
@@ -92,7 +94,15 @@ export class HookHealth {
 
   #note(key: string, { user, startMs }: HookCall, kind: FailureKind, nowMs: number): Suspect {
     const known = this.#suspects.get(key)
-    const first = { user, firstMs: nowMs, strikes: 0, overtakenMs: Infinity, isBlocking: false }
+    if (known && known.lastMs < this.#passMs) known.confirmed = known.strikes
+    const first = {
+      user,
+      firstMs: nowMs,
+      strikes: 0,
+      confirmed: 0,
+      overtakenMs: Infinity,
+      isBlocking: false,
+    }
     const suspect = Object.assign(known ?? first, { kind, lastMs: nowMs })
     this.#suspects.delete(key)
     this.#suspects.set(key, suspect)
@@ -108,7 +118,7 @@ export class HookHealth {
     const { kind, firstMs, lastMs } = suspect
     const othersFail = this.#open.size > Number(this.#open.has(suspect))
     const isDown = othersFail || lastMs < this.#outageMs + MEMORY_MS
-    suspect.strikes = Math.max(0, suspect.strikes + (isDown ? -1 : 1))
+    suspect.strikes = Math.max(suspect.confirmed, suspect.strikes + (isDown ? -1 : 1))
     const isFlaky = lastMs < this.#recoveryMs + MEMORY_MS
     if (isDown || suspect.strikes < (isFlaky ? STRIKES_IF_FLAKY : STRIKES)) return false
     if (suspect.overtakenMs <= startMs) return lastMs >= firstMs + OVERTAKEN_MS

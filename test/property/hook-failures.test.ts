@@ -191,6 +191,23 @@ describe.each(SEEDS)('seed %i', (seed) => {
     await world.assertSettledWithin(60_000)
   })
 
+  test.each<Failure>([500, 503])(
+    '%s for half of the time does not hide a bad message',
+    async (failure) => {
+      const world = new World(seed, 500)
+      world.outage = () => (world.core.clock.monotonicMs() % 8000 < 4000 ? failure : undefined)
+      for (let i = 0; i < 5; i++) (await world.page())('bhhhhhhhh')
+      const others = []
+      while (others.length < 10) others.push(await world.page())
+      for (let i = 0; i < 500; i++) {
+        world.dice.pick(others)('h')
+        await world.pass(250)
+      }
+      world.outage = () => undefined
+      await world.assertSettledWithin(15_000)
+    },
+  )
+
   test('a hook that works for a moment between two outages loses nothing', async () => {
     const world = new World(seed)
     world.outage = () => 500
