@@ -1,11 +1,9 @@
 import type { Clock } from '../base/clock.ts'
 import type { Settings } from '../config/settings.ts'
+import { LONGEST_WAIT_MS } from '../delivery/requested-output.ts'
 import type { Client } from './client.ts'
 import { PeerRates } from './peer-rates.ts'
 import { peerOf } from './reply-rates.ts'
-
-/** The rate is asked again after this long at the latest, since it may have been raised. */
-const LONGEST_WAIT_MS = 1_000
 
 /**
  * Enforces `ws-subscription-rate` on HTTP requests and event streams. Each of them may be a new connection, so those of one user and

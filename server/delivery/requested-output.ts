@@ -4,7 +4,7 @@ import type { Clock } from '../base/clock.ts'
 const MAX_UNSENT_BYTES = 65_536
 
 /** The rate is asked again after this long at the latest, since it may have been raised. */
-const LONGEST_WAIT_MS = 1_000
+export const LONGEST_WAIT_MS = 1_000
 
 /**
  * Paces what one client asks for: large replies, replays and snapshots. Replies go out one after the other at the speed of the socket,
