@@ -33,6 +33,7 @@ export const LAYERS = {
   stats: ['node:crypto', 'node:os', 'node:v8'],
   command: ['node:buffer', 'node:crypto', 'node:fs'],
   transport: ['node:crypto', 'node:fs', 'node:http', 'node:net', 'node:stream', 'node:tls', 'ws'],
+  api: ['@fastify/ajv-compiler'],
   metrics: ['prom-client'],
   http: [
     '@fastify',

@@ -4,6 +4,9 @@
 import { escapeGlob } from './glob.ts'
 import { subjectOf } from './subject.ts'
 
+/** The longest TTL of a revocation, a hundred years. */
+export const MAX_TTL_SECONDS = 3_155_760_000
+
 /** A command, with its name first. */
 export type TaskCommand = readonly [name: string, ...args: string[]]
 
@@ -24,7 +27,8 @@ export interface TimedOptions extends TaskOptions {
 
 /** Options of a task that affects the tokens issued up to `beforeMs`, a Unix time on the clock that mints them. */
 export interface CutoffOptions extends TaskOptions {
-  readonly beforeMs: number
+  /** `now` is the server's time, or the issue time of a matching session's token if that is later. */
+  readonly beforeMs: number | 'now'
 }
 
 /** Ends a user's current tokens. Without a cutoff, the server adds `jwt-leeway` to its own time. */
@@ -50,6 +54,21 @@ export function mute(channel: string, user: string, options: TimedOptions = {}):
 /** Denies a channel to all token sessions. */
 export function closeChannel(channel: string, options: TimedOptions = {}): TaskCommand {
   return revoke(['CHANNEL', escapeGlob(channel), ...duration(options)], options)
+}
+
+/** Lifts every {@link ban} of a user. */
+export function unban(user: string): TaskCommand {
+  return ['TOKEN', 'LIFT', ...subject(user)]
+}
+
+/** Lifts every {@link mute} of a user in a channel. */
+export function unmute(channel: string, user: string): TaskCommand {
+  return ['TOKEN', 'LIFT', ...member(channel, user), 'ONLY', 'PUBLISH']
+}
+
+/** Lifts every {@link closeChannel} of a channel. */
+export function openChannel(channel: string): TaskCommand {
+  return ['TOKEN', 'LIFT', 'CHANNEL', escapeGlob(channel)]
 }
 
 /** Lifts the revocation that a task made. */
@@ -80,7 +99,8 @@ function member(channel: string, user: string): string[] {
 }
 
 function cutoff({ beforeMs }: Partial<CutoffOptions>): string[] {
-  return beforeMs === undefined ? [] : ['BEFORE', String(Math.ceil(beforeMs))]
+  if (beforeMs === undefined) return []
+  return ['BEFORE', beforeMs === 'now' ? 'NOW' : String(Math.ceil(beforeMs))]
 }
 
 function duration({ seconds }: TimedOptions): string[] {

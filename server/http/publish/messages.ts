@@ -1,3 +1,4 @@
+import { MAX_BATCH_MESSAGES } from '../../../shared/retry-window.ts'
 import { hasLoneSurrogate, isBase64, LONE_SURROGATE } from '../../../shared/bytes.ts'
 import { percentDecoded } from '../percent.ts'
 
@@ -10,7 +11,7 @@ export interface Message {
 }
 
 /** Most messages of one request. */
-export const MOST_MESSAGES = 128
+export const MOST_MESSAGES = MAX_BATCH_MESSAGES
 
 /** The start of a request target in absolute form (RFC 9112 section 3.2.2). */
 const ORIGIN = /^https?:\/\/[^/]*/i

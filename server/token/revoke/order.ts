@@ -1,3 +1,4 @@
+import { MAX_TTL_SECONDS } from '../../../shared/access-tasks.ts'
 import { fromByteString } from '../../base/byte-string.ts'
 import { isOfKey, issuerLabel, REVOCATION_KINDS } from './revocation.ts'
 import type { Revocation, RevocationKind, RevocationOrder, RevocationScope } from './revocation.ts'
@@ -42,9 +43,6 @@ const MOST_TEXT_BYTES = 1_024
 /** Longest target, in bytes: names in tokens have 256 at most, channel patterns and key ids no limit of their own. */
 const MOST_NAME_BYTES = 256
 const MOST_PATTERN_BYTES = 1_024
-
-/** A hundred years; PERSIST is for longer ones. */
-const MOST_TTL_SECONDS = 3_155_760_000
 
 /** A smaller time in milliseconds lies before 1974, and was most likely meant in seconds. */
 const LEAST_BEFORE_MS = 100_000_000_000
@@ -238,7 +236,7 @@ function readBefore(word: string): number {
 
 function readTtl(word: string): number {
   const seconds = /^\d{1,15}$/.test(word) ? Number(word) : Number.NaN
-  if (seconds >= 1 && seconds <= MOST_TTL_SECONDS) return seconds
+  if (seconds >= 1 && seconds <= MAX_TTL_SECONDS) return seconds
   throw new OrderFault('TTL must be a positive number of seconds; use PERSIST for no expiry')
 }
 

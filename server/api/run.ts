@@ -1,0 +1,26 @@
+import type { Link } from '../../shared/operations/operation.ts'
+import { operationOf, type OperationName } from '../../shared/operations/table.ts'
+import { loadValidator, type Validator } from './validate.ts'
+
+let validator: Validator | undefined
+
+/** Loads what the first operation would otherwise wait for. */
+export async function prepareOperations(): Promise<Validator> {
+  return (validator ??= await loadValidator())
+}
+
+/**
+ * Validates the arguments of an operation, and runs it. Nothing is sent for invalid ones.
+ *
+ * @throws {BackendError}
+ */
+export async function runOperation(
+  name: OperationName,
+  input: unknown,
+  link: Link,
+): Promise<Record<string, unknown>> {
+  const operation = operationOf(name)
+  const validate = validator ?? (await prepareOperations())
+  validate(operation.input, input)
+  return operation.run(link, input as Record<string, unknown>)
+}

@@ -1,0 +1,189 @@
+import * as task from '../access-tasks.ts'
+import { CONFIRM_MS, confirmed, previewed, requireAll } from './confirmed.ts'
+import { CHANNEL, counted, DRY_RUN, MAX_NAME_BYTES, NAMES, namesOf, USER } from './fields.ts'
+import { operation, type Display, type Link } from './operation.ts'
+import { integer, object, text } from './schema.ts'
+
+const REMOVAL = {
+  reason: text('A note for the audit log.', MAX_NAME_BYTES, { minLength: 0 }),
+  message: text('Text for the affected clients.', MAX_NAME_BYTES, { minLength: 0 }),
+  dryRun: DRY_RUN,
+}
+
+const TIMED = {
+  seconds: integer('The duration. Default: until it is lifted.', {
+    minimum: 1,
+    maximum: task.MAX_TTL_SECONDS,
+  }),
+  ...REMOVAL,
+}
+
+const CUTOFF = {
+  ...REMOVAL,
+  beforeMs: integer(
+    'Affects tokens issued up to this Unix time, on the clock that mints them. Default: now.',
+    {
+      minimum: 1e12,
+      maximum: 1e13,
+      'x-expected': 'a Unix time in whole milliseconds',
+    },
+  ),
+}
+
+const SESSIONS = { sessions: integer('The number of affected sessions, on all gateways.') }
+const LIFTED = { lifted: integer('The number of lifted revocations; 0 if there was none.') }
+
+const waitMs = (): number => CONFIRM_MS
+
+const OF_USER = {
+  commands: ['token|revoke|sub'],
+  result: object({ ...NAMES, ...SESSIONS }),
+  waitMs,
+}
+const OF_MEMBER = { ...OF_USER, commands: ['token|revoke|channel'] }
+const LIFTING = { commands: ['token|lift'], result: object({ ...NAMES, ...LIFTED }), waitMs }
+
+export const signOut = operation({
+  ...OF_USER,
+  summary: "Ends a user's current tokens. A new sign-in works at once.",
+  input: object({ user: USER }, CUTOFF),
+  positional: ['user'],
+  example: { user: '42' },
+  async run(link, { user, beforeMs = 'now' as const, ...options }) {
+    const command = task.signOut(user, { ...options, beforeMs })
+    return { ...namesOf(user), sessions: await revoke(link, command, options) }
+  },
+  show: ({ user, sessions }, input) => removal(user, 'signed out', sessions, input),
+})
+
+export const ban = operation({
+  ...OF_USER,
+  summary: "Rejects all of a user's tokens, until the ban is lifted or its time is over.",
+  input: object({ user: USER }, TIMED),
+  positional: ['user'],
+  example: { user: '42', seconds: 3600 },
+  async run(link, { user, ...options }) {
+    return { ...namesOf(user), sessions: await revoke(link, task.ban(user, options), options) }
+  },
+  show: ({ user, sessions }, input) => removal(user, `banned ${span(input)}`, sessions, input),
+})
+
+export const unban = operation({
+  ...LIFTING,
+  summary: "Lifts a user's bans.",
+  input: object({ user: USER }),
+  positional: ['user'],
+  example: { user: '42' },
+  async run(link, { user }) {
+    return { ...namesOf(user), lifted: await lift(link, task.unban(user)) }
+  },
+  show: ({ user, lifted }) => lifting(user, 'banned', lifted),
+})
+
+export const removeMember = operation({
+  ...OF_MEMBER,
+  summary: "Takes a channel from a user's current tokens. A later token can grant it again.",
+  input: object({ channel: CHANNEL, user: USER }, CUTOFF),
+  positional: ['channel', 'user'],
+  example: { channel: 'room:7', user: '42', message: 'A moderator removed you' },
+  async run(link, { channel, user, beforeMs = 'now' as const, ...options }) {
+    const command = task.removeMember(channel, user, { ...options, beforeMs })
+    return { ...namesOf(user), sessions: await revoke(link, command, options) }
+  },
+  show: ({ user, sessions }, input) =>
+    removal(user, `removed from ${input.channel}`, sessions, input),
+})
+
+export const mute = operation({
+  ...OF_MEMBER,
+  summary: 'Lets a user read a channel, but not publish to it.',
+  input: object({ channel: CHANNEL, user: USER }, TIMED),
+  positional: ['channel', 'user'],
+  example: { channel: 'room:7', user: '42', seconds: 600 },
+  async run(link, { channel, user, ...options }) {
+    await revoke(link, task.mute(channel, user, options), options)
+    // A mute ends no subscription, so its own count is 0. These are the user's sessions in the channel.
+    const present = await previewed(
+      link,
+      task.removeMember(channel, user, { beforeMs: 'now', dryRun: true }),
+    )
+    return { ...namesOf(user), sessions: Number(present.get('sessions')) }
+  },
+  show: ({ user, sessions }, input) =>
+    removal(user, `muted in ${input.channel} ${span(input)}`, sessions, input),
+})
+
+export const unmute = operation({
+  ...LIFTING,
+  summary: "Lifts a user's mutes in a channel.",
+  input: object({ channel: CHANNEL, user: USER }),
+  positional: ['channel', 'user'],
+  example: { channel: 'room:7', user: '42' },
+  async run(link, { channel, user }) {
+    return { ...namesOf(user), lifted: await lift(link, task.unmute(channel, user)) }
+  },
+  show: ({ user, lifted }, { channel }) => lifting(user, `muted in ${channel}`, lifted),
+})
+
+export const closeChannel = operation({
+  ...OF_MEMBER,
+  summary: 'Denies a channel to all token sessions.',
+  input: object({ channel: CHANNEL }, TIMED),
+  positional: ['channel'],
+  result: object(SESSIONS),
+  example: { channel: 'room:7', seconds: 3600 },
+  async run(link, { channel, ...options }) {
+    return { sessions: await revoke(link, task.closeChannel(channel, options), options) }
+  },
+  show: ({ sessions }, input) => removal(input.channel, `closed ${span(input)}`, sessions, input),
+})
+
+export const openChannel = operation({
+  ...LIFTING,
+  summary: 'Opens a closed channel.',
+  input: object({ channel: CHANNEL }),
+  positional: ['channel'],
+  result: object(LIFTED),
+  example: { channel: 'room:7' },
+  async run(link, { channel }) {
+    return { lifted: await lift(link, task.openChannel(channel)) }
+  },
+  show: ({ lifted }, { channel }) => lifting(channel, 'closed', lifted),
+})
+
+/** @returns The number of affected sessions. */
+async function revoke(
+  link: Link,
+  command: task.TaskCommand,
+  { dryRun }: task.TaskOptions,
+): Promise<number> {
+  const reply = dryRun
+    ? requireAll(await previewed(link, command), 'the sessions could not be counted at')
+    : await confirmed(link, command)
+  return Number(reply.get('sessions'))
+}
+
+async function lift(link: Link, command: task.TaskCommand): Promise<number> {
+  return Number((await confirmed(link, command)).get('lifted'))
+}
+
+function removal(
+  name: string,
+  state: string,
+  sessions: number,
+  { dryRun }: task.TaskOptions,
+): Display {
+  const start = dryRun ? `Dry run: ${name} would be` : `${name} is`
+  return { text: `${start} ${state} (${counted(sessions, 'session')} affected).` }
+}
+
+function lifting(name: string, state: string, lifted: number): Display {
+  return { text: `${name} ${lifted > 0 ? 'is no longer' : 'was not'} ${state}.` }
+}
+
+function span({ seconds }: task.TimedOptions): string {
+  if (seconds === undefined) return 'indefinitely'
+  const units = Object.entries({ day: 86_400, hour: 3_600, minute: 60 })
+  const [unit, size] = units.find(([, each]) => seconds % each === 0) ?? ['second', 1]
+  return `for ${counted(seconds / size, unit)}`
+}

@@ -1,0 +1,36 @@
+import type { TaskCommand } from '../access-tasks.ts'
+import { listOf, recordOf, textOf } from '../resp/shape.ts'
+import type { RespValue } from '../resp/types.ts'
+import { BackendError } from './error.ts'
+import { call, type Link } from './operation.ts'
+
+/** The wait for other gateways. It outlasts the default `upstream-lease`, so a crashed gateway causes no error. */
+export const CONFIRM_MS = 12_000
+
+type Reply = ReadonlyMap<string, RespValue>
+
+/** Changes revocations. @throws {BackendError} Unless the change is durable, and every gateway has confirmed or is fenced. */
+export async function confirmed(link: Link, command: TaskCommand): Promise<Reply> {
+  const reply = recordOf(await call(link, ...command, 'WAIT', 'ALL', `${CONFIRM_MS}`))
+  requireAll(reply, 'the change is applied, but not confirmed by')
+  if (reply.get('durable') === 1) return reply
+  const message =
+    'the change is applied, but not durable: the disk failed, or upstream-durability is not met'
+  throw new BackendError({ code: 'MISCONF', message, retry: true })
+}
+
+/** Runs a dry run on all gateways. */
+export async function previewed(link: Link, dryRun: TaskCommand): Promise<Reply> {
+  return recordOf(await call(link, ...dryRun, 'FLEET'))
+}
+
+/** @param problem Precedes the names of the gateways. @throws {BackendError} If a reply names missing ones. */
+export function requireAll(reply: Reply, problem: string): Reply {
+  const missing = listOf(reply.get('missing')).map(textOf)
+  if (missing.length === 0) return reply
+  throw new BackendError({
+    code: 'NOREPLICAS',
+    message: `${problem} ${missing.join(', ')}`,
+    retry: true,
+  })
+}

@@ -1,0 +1,75 @@
+import { errorPrefix } from '../error-prefix.ts'
+import { isTemporaryError } from '../temporary-error.ts'
+import { boolean, integer, list, object, orNull, string, type ValueOf } from './schema.ts'
+
+/** The `error` of a failed operation's response. */
+export const ERROR = object(
+  {
+    code: string('A stable code, such as BADREQUEST or NOPERM.'),
+    message: string('The cause. Its wording can change.'),
+    retry: boolean(
+      'The same request may succeed later or at another gateway, and is safe to send.',
+    ),
+  },
+  {
+    argument: string('The argument that is wrong, missing or unknown.'),
+    channel: string('With GAP: the channel that lost messages.'),
+    position: string('With GAP: the position to continue from.'),
+    receivers: list(
+      'For a batch: the outcome of each message.',
+      orNull(integer('The receiver count, or null if the message failed.')),
+    ),
+  },
+)
+
+/** The fields of {@link ERROR}. */
+export type ErrorFields = ValueOf<typeof ERROR>
+
+/** A failed operation. Decide by `code`, never by the message. */
+export class BackendError extends Error {
+  override readonly name = 'BackendError'
+  /** A stable code, such as `BADREQUEST` or `NOPERM`. */
+  readonly code: string
+  /** The same call may succeed later. */
+  readonly retry: boolean
+  /** The argument that is wrong, missing or unknown. */
+  declare readonly argument?: string
+  /** With `GAP`: the channel that lost messages. */
+  declare readonly channel?: string
+  /** With `GAP`: the position to continue from. */
+  declare readonly position?: string
+  /** For a batch: each message's receiver count, or null if it failed. */
+  declare readonly receivers?: (number | null)[]
+  readonly #fields: ErrorFields
+
+  constructor(fields: ErrorFields, options?: { readonly cause?: unknown }) {
+    const { code, message, retry, ...details } = fields
+    super(message, options)
+    this.code = code
+    this.retry = retry
+    this.#fields = fields
+    Object.assign(this, details)
+  }
+
+  toJSON(): ErrorFields {
+    return this.#fields
+  }
+}
+
+/** @param problem Continues a sentence that begins with the argument's name. */
+export function badArgument(argument: string, problem: string): BackendError {
+  const message = `${argument} ${problem}`
+  return new BackendError({ code: 'BADREQUEST', message, retry: false, argument })
+}
+
+/** Splits an error reply. */
+export function fieldsOfLine(line: string): ErrorFields {
+  const code = errorPrefix(line)
+  const message = line.startsWith(`${code} `) ? line.slice(code.length + 1) : line
+  return { code, message, retry: isTemporaryError(line) }
+}
+
+/** The error of a request that may have taken effect, and is not safe to repeat. */
+export function unknownOutcome(cause: string): ErrorFields {
+  return { code: 'UNKNOWN', message: `the outcome is unknown: ${cause}`, retry: false }
+}

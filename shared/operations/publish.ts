@@ -1,0 +1,125 @@
+import { bytesOfString } from '../bytes.ts'
+import type { CommandArgument } from '../resp/command.ts'
+import { isError, type RespValue } from '../resp/types.ts'
+import { MAX_BATCH_MESSAGES, MAX_ID_BYTES, NOT_PUBLISHED } from '../retry-window.ts'
+import { BackendError, badArgument, fieldsOfLine, unknownOutcome } from './error.ts'
+import { CHANNEL } from './fields.ts'
+import { operation } from './operation.ts'
+import { integer, list, object, text, type ValueOf } from './schema.ts'
+
+/** Redis' limit. Over HTTP, `http-max-payload` applies first. */
+const MAX_PAYLOAD_BYTES = 512 * 1_048_576
+
+const CONTENT = {
+  payload: text('The message.', MAX_PAYLOAD_BYTES, {
+    minLength: 0,
+    'x-expected': 'a string; serialize other values as JSON',
+  }),
+  b64payload: text('Bytes in base64, instead of payload.', MAX_PAYLOAD_BYTES, { minLength: 0 }),
+  id: text('A repeat with the same id is not published again.', MAX_ID_BYTES),
+}
+
+const MESSAGE = object({}, { channel: CHANNEL, ...CONTENT })
+
+type Command = readonly CommandArgument[]
+
+export const publish = operation({
+  summary: 'Publishes a message, or a batch in order.',
+  commands: ['publish'],
+  input: object(
+    {},
+    {
+      channel: CHANNEL,
+      ...CONTENT,
+      messages: list(
+        'A batch, instead of the other arguments.',
+        object({ channel: CHANNEL }, CONTENT),
+        {
+          maxItems: MAX_BATCH_MESSAGES,
+        },
+      ),
+    },
+  ),
+  positional: ['channel', 'payload'],
+  result: object(
+    { receivers: integer('The receiver count, as PUBLISH returns it. For a batch, the sum.') },
+    {
+      results: list(
+        'For a batch: one for each message.',
+        object({ receivers: integer('Its receiver count.') }),
+      ),
+    },
+  ),
+  example: { channel: 'room:7', payload: 'hello' },
+  repeat: 'with-id',
+  async run(link, input) {
+    const { messages } = input
+    const { defaultId } = link
+    if (messages === undefined) {
+      const command = commandOf(input, '', defaultId)
+      const reply = await link.send(command)
+      if (isError(reply)) throw failureOf([command], [reply], false)
+      return { receivers: Number(reply) }
+    }
+    const other = Object.keys(input).find((name) => name !== 'messages')
+    if (other !== undefined) throw badArgument(other, 'cannot be combined with messages')
+    const commands = messages.map((message, at) =>
+      commandOf(message, `messages[${at}].`, defaultId && `${defaultId}/${at}`),
+    )
+    const replies = await Promise.all(commands.map((command) => link.send(command)))
+    if (replies.some(isError)) throw failureOf(commands, replies, true)
+    const results = replies.map((reply) => ({ receivers: Number(reply) }))
+    return { receivers: results.reduce((sum, { receivers }) => sum + receivers, 0), results }
+  },
+  show: ({ receivers }) => ({ text: String(receivers) }),
+})
+
+/** @param path Precedes the argument's name in errors. */
+function commandOf(
+  message: ValueOf<typeof MESSAGE>,
+  path: string,
+  defaultId: string | undefined,
+): Command {
+  const { channel, payload, b64payload, id = defaultId } = message
+  if (channel === undefined) throw badArgument(`${path}channel`, 'is required')
+  if (payload !== undefined && b64payload !== undefined) {
+    throw badArgument(`${path}b64payload`, 'cannot be combined with payload')
+  }
+  const content = b64payload === undefined ? payload : decoded(b64payload, path)
+  if (content === undefined) throw badArgument(`${path}payload`, 'is required')
+  return id === undefined ? ['PUBLISH', channel, content] : ['XPUBLISH', id, channel, content]
+}
+
+function decoded(base64: string, path: string): Uint8Array {
+  try {
+    return bytesOfString(atob(base64.replaceAll('-', '+').replaceAll('_', '/')))
+  } catch {
+    throw badArgument(`${path}b64payload`, 'must be base64')
+  }
+}
+
+/** A batch with a failed message fails as a whole, so that no caller overlooks it. */
+function failureOf(
+  commands: readonly Command[],
+  replies: readonly RespValue[],
+  isBatch: boolean,
+): BackendError {
+  const lines = replies.map((reply) => (isError(reply) ? reply.message : undefined))
+  const at = lines.findIndex((line) => line !== undefined)
+  const first = fieldsOfLine(lines[at] ?? '')
+  const mayDuplicate = commands.some(([name], index) => {
+    const line = lines[index]
+    if (name === 'XPUBLISH' || line?.startsWith(NOT_PUBLISHED)) return false
+    return line === undefined || line.startsWith('TRYAGAIN')
+  })
+  const fields =
+    first.retry && mayDuplicate
+      ? unknownOutcome(`${first.message}. Pass an id to make a retry safe`)
+      : first
+  if (!isBatch) return new BackendError(fields)
+  return new BackendError({
+    ...fields,
+    message: `messages[${at}]: ${fields.message}`,
+    receivers: replies.map((reply) => (isError(reply) ? null : Number(reply))),
+  })
+}

@@ -1,0 +1,214 @@
+import * as task from '../access-tasks.ts'
+import { parseId, showId } from '../id.ts'
+import { fieldsOf, listOf } from '../resp/shape.ts'
+import type { RespValue } from '../resp/types.ts'
+import { userOf } from '../subject.ts'
+import { CONFIRM_MS, confirmed } from './confirmed.ts'
+import { badArgument } from './error.ts'
+import { CHANNEL, counted, NAMES, namesOf, shownTime, USER } from './fields.ts'
+import { call, operation, option } from './operation.ts'
+import {
+  choice,
+  integer,
+  list,
+  object,
+  orNull,
+  string,
+  type Schema,
+  type ValueOf,
+} from './schema.ts'
+
+const RECORD = {
+  id: integer('The id of the revocation, for undo.'),
+  kind: string('The type of its target, such as sub, role or channel.'),
+  target: string('The name or channel pattern.'),
+  by: string('The ACL user who ran the command.'),
+  at: integer('When, in Unix milliseconds.'),
+  reason: string('The note for the audit log.'),
+  message: string('The text for clients.'),
+}
+
+export const REVOCATION = object({
+  ...RECORD,
+  operation: choice(
+    'The operation with this effect, or revoke if there is none.',
+    'signOut',
+    'ban',
+    'removeMember',
+    'mute',
+    'closeChannel',
+    'revoke',
+  ),
+  user: orNull(NAMES.user),
+  subject: orNull(NAMES.subject),
+  for: orNull(string('The sessions that lose the channel, such as "role member".')),
+  only: orNull(string('publish or subscribe, if only one is denied.')),
+  beforeMs: orNull(integer('The cutoff. Later tokens are not affected.')),
+  untilMs: orNull(integer('Its end. Tokens from before a ban stay revoked after it.')),
+  sessions: integer('The number of sessions that it ended.'),
+})
+
+/** An active revocation. */
+export type Revocation = ValueOf<typeof REVOCATION>
+
+export const revocations = operation({
+  summary: 'Lists the active revocations.',
+  commands: ['token|revocations'],
+  input: object({}, { user: USER, channel: CHANNEL }),
+  positional: ['user'],
+  result: object({ revocations: list('Oldest first.', REVOCATION) }),
+  example: { user: '42' },
+  async run(link, { user, channel }) {
+    const reply = await call(
+      link,
+      'TOKEN',
+      'REVOCATIONS',
+      ...option('SUB', user),
+      ...option('CHANNEL', channel),
+    )
+    return { revocations: listOf(reply).map(revocationOf) }
+  },
+  show: (result) => ({
+    rows: result.revocations.map(rowOf),
+    text: `${counted(result.revocations.length, 'revocation')}.`,
+  }),
+})
+
+const ID: Schema<string | number> = {
+  type: ['string', 'integer'],
+  description: 'The id of a revocation, in any form that Respcast shows.',
+  'x-expected': 'the id of a revocation, such as 12 or "1:40127"',
+}
+
+export const undo = operation({
+  summary: 'Lifts one revocation.',
+  commands: ['token|unrevoke'],
+  input: object({ id: ID }),
+  positional: ['id'],
+  result: object({ id: RECORD.id }),
+  example: { id: 12 },
+  // A repeat would report an unknown id.
+  repeat: 'never',
+  waitMs: () => CONFIRM_MS,
+  async run(link, input) {
+    const id = parseId(String(input.id))
+    if (id === undefined) throw badArgument('id', `must be ${ID['x-expected']}`)
+    await confirmed(link, task.undo(id))
+    return { id }
+  },
+  show: ({ id }) => ({ text: `Revocation ${showId(id)} is lifted.` }),
+})
+
+const AUDIT_ENTRIES = 100
+
+export const audit = operation({
+  summary: 'Lists who revoked or lifted what, when and why.',
+  commands: ['respcast|audit'],
+  input: object(
+    {},
+    {
+      count: integer(`The most entries to return. Default: ${AUDIT_ENTRIES}.`, {
+        minimum: 1,
+        maximum: 1_000,
+      }),
+      sinceMs: integer('Only entries from this Unix time on.', { minimum: 0, maximum: 1e13 }),
+    },
+  ),
+  positional: [],
+  result: object({
+    entries: list(
+      'Newest first.',
+      object({
+        action: string('revoke or unrevoke.'),
+        ...RECORD,
+        options: string('The options, in the words of TOKEN REVOKE.'),
+        address: string('The address that the command came from.'),
+      }),
+    ),
+  }),
+  example: { count: 20 },
+  async run(link, { count = AUDIT_ENTRIES, sinceMs }) {
+    const reply = await call(
+      link,
+      'RESPCAST',
+      'AUDIT',
+      ...option('COUNT', count),
+      ...option('SINCE', sinceMs),
+    )
+    return {
+      entries: listOf(reply)
+        .map(fieldsOf)
+        .map((field) => ({
+          action: field('action'),
+          ...recordFrom(field),
+          options: field('options'),
+          address: field('address'),
+        })),
+    }
+  },
+  show: ({ entries }) => ({
+    rows: entries.map(({ at, by, action, id, kind, target, options, reason }) => ({
+      time: shownTime(at),
+      by,
+      action,
+      id: showId(id),
+      target: `${kind} ${target}`,
+      options,
+      reason,
+    })),
+    text: entries.length === 0 ? 'No entries.' : undefined,
+  }),
+})
+
+type Field = (name: string) => string
+
+function recordFrom(field: Field): Pick<Revocation, keyof typeof RECORD> {
+  return {
+    id: Number(field('id')),
+    kind: field('kind'),
+    target: field('target'),
+    by: field('by'),
+    at: Number(field('at')),
+    reason: field('reason'),
+    message: field('message'),
+  }
+}
+
+/** Reads an entry of TOKEN REVOCATIONS. */
+export function revocationOf(entry: RespValue): Revocation {
+  const field = fieldsOf(entry)
+  const sub = field('kind') === 'sub' ? field('target') : /^sub (.*)/s.exec(field('for'))?.[1]
+  return {
+    ...recordFrom(field),
+    operation: operationOf(field, sub !== undefined),
+    ...(sub === undefined
+      ? { user: null, subject: null }
+      : namesOf(field('user') || userOf({ sub, issuer: field('issuer') }))),
+    for: field('for') || null,
+    only: field('only') || null,
+    beforeMs: Number(field('before')) || null,
+    untilMs: Number(field('hard-until') || field('expires')) || null,
+    sessions: Number(field('hit')),
+  }
+}
+
+function operationOf(field: Field, isOfUser: boolean): Revocation['operation'] {
+  const [kind, only, before] = ['kind', 'only', 'before'].map(field)
+  if (kind === 'sub') return before ? 'signOut' : 'ban'
+  if (isOfUser && before && !only) return 'removeMember'
+  if (isOfUser && !before && only === 'publish') return 'mute'
+  return kind === 'channel' && !field('for') && !before && !only ? 'closeChannel' : 'revoke'
+}
+
+/** A revocation as a row of a table. */
+export function rowOf(each: Revocation): Record<string, string | null> {
+  return {
+    id: showId(each.id),
+    operation: each.operation,
+    user: each.user ?? each.for,
+    target: each.kind === 'sub' ? null : `${each.kind} ${each.target}`,
+    until: each.untilMs === null ? 'lifted' : shownTime(each.untilMs),
+    by: each.by,
+    reason: each.reason,
+  }
+}
