@@ -20,7 +20,8 @@ import { ROUTE_NAMES, type RespcastRoute } from './http/route-names.ts'
 import { silentLog, type Logger } from './base/log.ts'
 
 export type { PublishHook, PublishHookAnswer, PublishHookMessage } from '../shared/publish-hook.ts'
-export type { RespcastDecorator, RespcastHandle } from './http/handle.ts'
+export { BackendError } from '../shared/operations/error.ts'
+export type { RespcastDecorator, RespcastHandle, RespcastMethods } from './http/handle.ts'
 export type { RespcastRoute }
 
 /** Before the 10 s after which Docker kills a process. */
@@ -104,8 +105,11 @@ function stopWith(app: FastifyInstance, gateway: Gateway): void {
   // Fastify then destroys all HTTP connections directly after `preClose`.
   const isForced = app.initialConfig.forceCloseConnections === true
   const hasOwnRequests = (): boolean => {
-    const clients = [...gateway.core.clients.all()]
-    return requests.count > clients.filter(({ origin }) => origin.transport === 'sse').length
+    const waiting = [...gateway.core.clients.all()].filter(
+      ({ origin: { transport, listener }, blocked }) =>
+        transport === 'sse' || (transport === 'api' && listener === 'public' && blocked),
+    )
+    return requests.count > waiting.length
   }
   app.addHook('preClose', async () => {
     requests.isClosing = true

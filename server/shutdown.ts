@@ -19,7 +19,8 @@ const MAX_SPREAD_MS = 5_000
 type Selection = (client: Client) => boolean
 
 const hasToken: Selection = (client) => client.identity.token !== undefined
-const isPage: Selection = (client) => client.isWeb || hasToken(client)
+const isPage: Selection = (client) =>
+  client.isWeb || hasToken(client) || client.origin.listener === 'public'
 const isAny: Selection = () => true
 
 /** Closes the clients of a server, a worker or the plugin: publishers finish before readers close, and pages close before backends. */

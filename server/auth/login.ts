@@ -120,6 +120,8 @@ const WRONG_PASSWORD = 'WRONGPASS invalid username-password pair or user is disa
 
 /** Said of the name alone, whatever the password is. */
 const NO_DEFAULT_USER = 'WRONGPASS the default user cannot log in over a WebSocket'
+const NO_DEFAULT_BACKEND =
+  'WRONGPASS the default user cannot use the backend API; create a user with a password'
 
 /** EXEC cannot wait, so that nothing is verified there while failed logins have to, or after they have ended the client. */
 const NO_AUTH_IN_EXEC =
@@ -217,7 +219,7 @@ export class Login {
 
   /** The identity before any login. */
   initialIdentity(transport: Client['origin']['transport']): Identity {
-    if (comesByHttp(transport)) return this.#nobody
+    if (isOverHttp(transport)) return this.#nobody
     const user = this.#parts.users.default
     if (this.#stranger.user !== user) this.#stranger = { user, ceilings: [], token: undefined }
     return this.#stranger
@@ -319,7 +321,7 @@ export class Login {
     const isPassword = passwordLogsIn(user, password)
     const matches = isPassword || this.tickets.accepts(client, name, password)
     const isEligible = this.#mayUsePassword(client, name, user?.noPassword ?? false)
-    const mayUse = isEligible && this.#takesPasswords(client)
+    const mayUse = isEligible && this.#takesPasswords(client, name)
     if (!user || !matches || !mayUse) {
       // The reply stays the same as for a wrong password, so that the public listener cannot be used to test passwords.
       if (matches && isEligible) this.#logPasswordAuthOff(client, name)
@@ -327,7 +329,7 @@ export class Login {
       this.#logFailure(client, reason, name, object, context)
       const { waitMs, isLast } = this.#failures.note(client, reason)
       return {
-        error: this.#isNeverDefault(client, name) ? NO_DEFAULT_USER : WRONG_PASSWORD,
+        error: this.#defaultUserError(client, name) ?? WRONG_PASSWORD,
         waitMs,
         cause: isLast ? CLOSES.tooManyFailedLogins : undefined,
       }
@@ -364,16 +366,22 @@ export class Login {
     const { authenticator } = this.#parts
     const isReserved = name === 'jwt' || isTokenUserName(name) || isRoleName(name)
     if (isReserved && authenticator.enabled) return false
-    return !(client.isWeb && (noPassword || name === 'default'))
+    return !(isOverHttp(client.origin.transport) && (noPassword || name === 'default'))
   }
 
-  #takesPasswords({ origin }: Client): boolean {
-    return origin.listener !== 'public' || this.#parts.config.boolean('ws-password-auth')
+  #takesPasswords({ origin }: Client, name: string): boolean {
+    const { config } = this.#parts
+    if (origin.listener !== 'public') return true
+    if (origin.transport !== 'api') return config.boolean('ws-password-auth')
+    const allowed = config.list('http-api-users')
+    return allowed.length === 0 || allowed.includes(name)
   }
 
-  /** Reports whether a login fails for its name alone: it asks for the default user where others may log in by password. */
-  #isNeverDefault(client: Client, name: string): boolean {
-    return client.isWeb && name === 'default' && this.#takesPasswords(client)
+  /** The error of a login that fails for its name alone: it asks for the default user where others may log in by password. */
+  #defaultUserError(client: Client, name: string): ErrorLine | undefined {
+    if (name !== 'default') return undefined
+    if (client.origin.transport === 'api') return NO_DEFAULT_BACKEND
+    return client.isWeb && this.#takesPasswords(client, name) ? NO_DEFAULT_USER : undefined
   }
 
   /**
@@ -549,9 +557,13 @@ export class Login {
     })
   }
 
-  #logPasswordAuthOff({ origin: { id, address } }: Client, name: string): void {
+  #logPasswordAuthOff({ origin: { id, address, transport } }: Client, name: string): void {
     const user = this.#shown(fromByteString(name))
-    this.#parts.peerLog.write('passwordAuthOff', () => ({ id, address, user }))
+    this.#parts.peerLog.write(transport === 'api' ? 'notApiUser' : 'passwordAuthOff', () => ({
+      id,
+      address,
+      user,
+    }))
   }
 
   #logAccepted(client: Client, { userName, kid, key }: CompiledGrant): void {
@@ -612,6 +624,11 @@ export class Login {
   #shown(userName: string): string {
     return shown(userName, this.#parts.config.boolean('hide-user-data-from-log'))
   }
+}
+
+/** Such a client is never the default user, or one without a password. */
+function isOverHttp(transport: Client['origin']['transport']): boolean {
+  return comesByHttp(transport) || transport === 'api'
 }
 
 /** The reason of a login whose password did not match. */

@@ -185,6 +185,10 @@ export const PEER_LINES = {
     level: 'warn',
     text: 'login rejected: the password is correct, but the public listener accepts only tokens; set ws-password-auth yes to allow passwords',
   },
+  notApiUser: {
+    level: 'warn',
+    text: 'login rejected: the password is correct, but http-api-users does not list this user; use the admin listener',
+  },
   failedLogins: {
     level: 'warn',
     text: 'many failed logins from one address; further failures are delayed by auth-failure-delay',

@@ -116,7 +116,8 @@ function usersText(password: string, backendPassword: string): string {
     // @connection alone would include CLIENT KILL and CLIENT PAUSE. Stock clients send INFO when they connect.
     `user backend on #${hashPassword(backendPassword)} resetchannels ${CHANNELS} ` +
       '+@connection +@transaction -@dangerous +info +publish +spublish +@stream +presence|count +presence|scan ' +
-      '+token|revoke|sub +token|revoke|jti +token|revoke|channel ' +
+      '+token|revoke|sub +token|revoke|jti +token|revoke|channel +token|lift ' +
+      '+subscribe +unsubscribe +pubsub|channels +pubsub|numsub ' +
       `(resetchannels ${EVENT_CHANNELS} +subscribe +psubscribe +unsubscribe +punsubscribe +@stream -xtrim)`,
     `user role:${ROLE} off resetchannels ` +
       '(resetchannels +subscribe +psubscribe +ssubscribe +@stream +presence &news &news:* &user:{sub} &user:{sub}:*) ' +
@@ -139,6 +140,10 @@ admin-port 8081
 
 # The playground is a test page at / on http-port. Set yes to use it during development.
 http-playground no
+
+# The backend API on http-port, for the user backend alone. admin-port serves it to all password users.
+http-api yes
+http-api-users backend
 
 # Users, and the roles that tokens refer to. ACL SAVE and acl-autosave rewrite this file.
 aclfile ${USERS}

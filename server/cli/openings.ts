@@ -226,10 +226,16 @@ function browserOpenings(config: Config): Opening[] {
     )
   }
   if (!meetsStrangers(config)) return openings
+  if (config.boolean('http-api') && config.list('http-api-users').length === 0) {
+    add(
+      'http-api-users',
+      "every password user, including administrators, can use the backend API on a public interface. List only your backend's users.",
+    )
+  }
   if (!config.boolean('http-tls') && config.list('trusted-proxies').length === 0) {
     add(
       'http-tls',
-      'tokens are sent over unencrypted HTTP on a public interface. Set http-tls yes, or trusted-proxies if a proxy terminates TLS.',
+      `${config.boolean('http-api') ? 'backend passwords and ' : ''}tokens are sent over unencrypted HTTP on a public interface. Set http-tls yes, or trusted-proxies if a proxy terminates TLS.`,
     )
   }
   if (config.choice('acl-pubsub-default') === 'allchannels') {

@@ -17,10 +17,10 @@ import { Output } from '../delivery/output.ts'
 import type { Sink } from '../delivery/sink.ts'
 import type { PendingNames } from '../broker/broker.ts'
 
-/** Transport of a client: `sse` is a stream of events, `http` a publisher whose messages come in requests. */
-export type TransportName = 'tcp' | 'tls' | 'unix' | 'websocket' | 'sse' | 'http'
+/** Transport of a client: `sse` is a stream of events, `http` a publisher whose messages come in requests, `api` a caller of the backend API. */
+export type TransportName = 'tcp' | 'tls' | 'unix' | 'websocket' | 'sse' | 'http' | 'api'
 
-/** Reports whether clients of a transport come by an HTTP listener. */
+/** Reports whether clients of a transport come by an HTTP listener, and may be untrusted. */
 export function comesByHttp(transport: TransportName): boolean {
   return transport === 'websocket' || transport === 'sse' || transport === 'http'
 }

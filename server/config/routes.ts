@@ -1,3 +1,4 @@
+import { OPERATION_NAMES } from '../../shared/operations/table.ts'
 import { ConfigError } from './parse.ts'
 import type { Settings } from './settings.ts'
 import type { ValueWarning } from './warnings/warning.ts'
@@ -9,6 +10,7 @@ const PATH_DIRECTIVES = {
   publish: 'http-publish-path',
   history: 'http-history-path',
   presence: 'http-presence-path',
+  api: 'http-api-path',
 } as const
 
 type RouteName = keyof typeof PATH_DIRECTIVES
@@ -21,6 +23,7 @@ const SHAPES: Readonly<Record<RouteName, { methods: string[]; tails: string[] }>
   publish: { methods: ['POST', 'OPTIONS'], tails: ['', '/*'] },
   history: { methods: ['GET', 'OPTIONS'], tails: ['', '/*'] },
   presence: { methods: ['POST', 'OPTIONS'], tails: ['/*'] },
+  api: { methods: ['POST'], tails: OPERATION_NAMES.map((name) => `/${name}`) },
 }
 
 /** One router: a listener of the server, or the routes that the plugin mounts in an application. */
@@ -60,7 +63,7 @@ const PUBLIC_ROUTES = [
   fixed('the client library', '/client/*', ...CLIENT_FILES.map((name) => `/client/${name}.js`)),
 ]
 const ADMIN_ROUTES = [
-  ...['/livez', '/readyz', '/metrics', '/console.json'].map((url) =>
+  ...['/livez', '/readyz', '/metrics', '/console.json', '/openapi.json'].map((url) =>
     fixed(`${url} of the admin listener`, url),
   ),
   fixed('the console', '/*', ...PAGE_FILES),
@@ -74,6 +77,13 @@ interface Conflict {
   readonly request: string
   /** Both register the same method and URL, which the router rejects. Otherwise one lies within the other. */
   readonly isDuplicate: boolean
+}
+
+/** Reports whether the configuration enables a route. One that is off leaves its path to others. */
+export function isRouteOn(settings: Settings, name: RouteName): boolean {
+  if (settings.text(PATH_DIRECTIVES[name]) === '') return false
+  if (name === 'history' || name === 'presence') return settings.lines(name).length > 0
+  return name !== 'api' || settings.boolean('http-api')
 }
 
 /** The listeners that a standalone process opens. */
@@ -178,8 +188,7 @@ function placedRoutes(settings: Settings, router: Router): PlacedRoute[] {
   return [...new Set(names)].flatMap((name) => {
     const directive = PATH_DIRECTIVES[name]
     const path = settings.text(directive)
-    const lacksRule = (name === 'history' || name === 'presence') && !settings.lines(name)[0]
-    if (path === '' || lacksRule) return []
+    if (!isRouteOn(settings, name)) return []
     const { methods, tails } = SHAPES[name]
     const label = `${directive} ${path} (${settings.source(directive).where})`
     return { directive, label, methods, urls: tails.map((tail) => path + tail) }

@@ -2,11 +2,13 @@ import type { FastifyInstance } from 'fastify'
 import { bindAddress, isLoopback } from '../base/addresses.ts'
 import { notReady, type ReadinessHost } from '../command/server/readiness.ts'
 import type { KeepAlive } from '../transport/keep-alive.ts'
-import type { ReceptionHost } from '../transport/reception.ts'
 import type { ServerTls } from '../transport/tls.ts'
 import type { WaitingSockets } from '../transport/waiting-sockets.ts'
+import { apiRoutes } from './api/route.ts'
+import { ClientRoutes } from './client-routes/client-routes.ts'
 import type { HttpHost } from './http-host.ts'
 import { refusalOfMetrics } from './metrics-access.ts'
+import { serveOpenApi } from './openapi.ts'
 import { createHttpServer, serveConsole } from './server.ts'
 import { openWebSocketRoute } from './websocket-route.ts'
 
@@ -16,9 +18,9 @@ interface MetricsSource {
   scrape(): Promise<string>
 }
 
-/** The administrators' listener: the console, health for orchestrators, metrics, and a WebSocket on which ACL users log in by password. */
+/** The administrators' listener: the console, health for orchestrators, metrics, the backend API, and a WebSocket on which ACL users log in by password. */
 export async function createAdminApp(
-  core: ReceptionHost & ReadinessHost & Pick<HttpHost, 'admission' | 'config'>,
+  core: ReadinessHost & Omit<HttpHost, 'publish'>,
   keepAlive: KeepAlive,
   waiting: WaitingSockets,
   tls: ServerTls | undefined,
@@ -72,7 +74,10 @@ export async function createAdminApp(
   app.get('/console.json', (_request, reply) =>
     reply.header('cache-control', 'no-store').send({ webSocketPath, problems: notReady(core) }),
   )
-  await openWebSocketRoute(app, { core, keepAlive, listener: 'admin', waiting }, webSocketPath)
+  const entrance = { core, keepAlive, listener: 'admin', waiting } as const
+  await openWebSocketRoute(app, entrance, webSocketPath)
+  serveOpenApi(app)
+  await new ClientRoutes(entrance).open(app, apiRoutes(entrance, '/api'))
   await serveConsole(app)
   return app
 }

@@ -40,9 +40,14 @@ async function logIn(
     if (client.closed) return failureOf(closedRefusal(client))
   }
   const basic = basicOf(request.headers.authorization)
-  const read = basic && login.read(basic.user, basic.password)
+  const takesToken = client.origin.transport !== 'api'
+  const read =
+    basic &&
+    (takesToken
+      ? login.read(basic.user, basic.password)
+      : ({ kind: 'password', ...basic } as const))
   const token = read?.kind === 'token' ? read.token : tokenOf(request, core, options)
-  if (token !== undefined) {
+  if (takesToken && token !== undefined) {
     const rejected = await login.byToken(client, token, OBJECT)
     if (rejected) return withRetryAfter(failureOfLine(rejected.error), rejected.retryMs)
   } else if (read?.kind === 'password') {

@@ -1,6 +1,8 @@
 import { hasLoneSurrogate, LONE_SURROGATE, wellFormed } from '../../shared/bytes.ts'
+import { isFields, methodsOf, type PublishOptions } from '../../shared/operations/methods.ts'
 import { formatPosition } from '../../shared/position.ts'
 import type { HttpHost } from './http-host.ts'
+import { invokeInProcess } from '../api/in-process.ts'
 import { RespcastError } from '../base/errors.ts'
 import { toByteString } from '../base/byte-string.ts'
 import { PeerLog, type LineLog } from '../base/log.ts'
@@ -8,15 +10,15 @@ import { hookPatternCheck } from '../config/warnings/rule-warnings.ts'
 import { noRuleError } from '../history/rules.ts'
 import { NEWEST } from '../history/store.ts'
 import { IN_APPLICATION } from '../hook/hook.ts'
-import type { RespcastDecorator, RespcastHandle } from './handle.ts'
+import type { RespcastHandle, RespcastMethods } from './handle.ts'
 import type { Tracing } from './tracing.ts'
 
 /** `app.respcast` of a core. */
 export function handleOf(
-  core: Pick<HttpHost, 'clock' | 'config' | 'history' | 'hooks' | 'publish' | 'startup'>,
+  core: HttpHost,
   tracing: Tracing | undefined,
   log: LineLog,
-): RespcastDecorator {
+): RespcastMethods {
   const checkPattern = hookPatternCheck(core.config)
   const peerLog = new PeerLog(log, core.clock)
   const method =
@@ -34,8 +36,19 @@ export function handleOf(
       const promise = tracing ? tracing.publish(name, message, undefined, run) : run()
       return withCount(promise, count)
     }
+  const operations = methodsOf(invokeInProcess(core), () => Math.floor(core.clock.wallMs()))
+  const publish = method('publish', 'channel')
   return {
-    publish: method('publish', 'channel'),
+    ...operations,
+    // Without options it stays synchronous, and takes any bytes as the channel. The operation validates its own.
+    publish: (
+      channel: string | Uint8Array,
+      payload: string | Uint8Array,
+      options?: PublishOptions,
+    ) =>
+      isFields(options)
+        ? operations.publish(channel as string, payload, options)
+        : publish(channel, payload),
     spublish: method('spublish', 'shard'),
     position: (channel) => positionOf(core, channel),
     onPublish: (pattern, hook) => {

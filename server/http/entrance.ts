@@ -59,10 +59,15 @@ export function refusalOfRate(
 export function refusalOfRequest(
   request: EntranceRequest,
   entrance: Entrance,
+  readsCookie = true,
 ): Refusal | undefined {
   // The server's own listeners have looked at the headers. An embedding application's may keep more, or drop some.
   const problem = entrance.waiting === undefined ? headerProblem(request.raw.rawHeaders) : undefined
-  return problem ?? refusalOfPlace(request, entrance) ?? refusalOfCookie(request, entrance.core)
+  return (
+    problem ??
+    refusalOfPlace(request, entrance) ??
+    (readsCookie ? refusalOfCookie(request, entrance.core) : undefined)
+  )
 }
 
 /** Judges by which address of this machine a request came, and from which page. */

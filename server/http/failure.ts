@@ -16,6 +16,8 @@ export interface Failure {
   readonly code: string
   readonly message: string
   readonly headers?: Readonly<Record<string, string>>
+  /** Further fields of the error object. */
+  readonly details?: object
 }
 
 export function isFailure(value: object): value is Failure {
@@ -50,9 +52,11 @@ const BY_CODE: ReadonlyMap<string, Status> = new Map([
   ['NOHISTORY', { status: 404 }],
   ['NOPRESENCE', { status: 404 }],
   ['NOTMEMBER', { status: 409 }],
+  ['STILLREVOKED', { status: 409 }],
   ['GAP', { status: 410 }],
   ['KEYREUSED', { status: 422 }],
   ['REJECTED', { status: 422 }],
+  ['UNKNOWN', { status: 500 }],
 ])
 
 /** HTTP statuses of replies whose code is only `ERR`. */
@@ -71,6 +75,12 @@ export const DISCONNECTED: Failure = {
 /** The failure of a malformed request. */
 export function badRequest(message: string): Failure {
   return { status: 400, code: 'BADREQUEST', message }
+}
+
+/** Adds the `retry` field of the backend API. */
+export function withRetry(failure: Failure): Failure {
+  const retry = failure.status === 429 || failure.status === 503
+  return { ...failure, details: { retry, ...failure.details } }
 }
 
 /** The failure that a refusal at the entrance is. */
@@ -117,11 +127,11 @@ export function lineOfReply(text: string): ErrorLine {
 export function fail(
   { counters }: Pick<HttpHost, 'counters'>,
   reply: FastifyReply,
-  { status, code, message, headers }: Failure,
+  { status, code, message, headers, details }: Failure,
   isBodyRead = false,
 ): FastifyReply {
   counters.countHttpFailure(code)
   if (headers) void reply.headers(headers)
   if (!isBodyRead) void reply.header('connection', 'close')
-  return reply.code(status).send({ error: { code, message } })
+  return reply.code(status).send({ error: { code, message, ...details } })
 }

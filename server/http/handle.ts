@@ -1,3 +1,4 @@
+import type { OperationMethods, PublishOptions } from '../../shared/operations/methods.ts'
 import type { PublishHook } from '../../shared/publish-hook.ts'
 
 /** The `this` type of an overload that applies only where the caller expects a number. */
@@ -9,7 +10,7 @@ type OnlyAsNumber<Expected> = [Expected] extends [number | undefined] ? unknown 
  * It returns a promise of the receiver count. A standalone server knows the count at once, so there the promise also converts to
  * that number in arithmetic, strings and JSON. With an upstream, such a conversion throws `ERR_NOT_AWAITED`.
  */
-interface Publish {
+interface Publish<Options extends unknown[] = []> {
   // Not `Promise<number> & number`: TypeScript does not unwrap that type on `await`.
   /** @deprecated Await the result. Without that it only converts to a number: `===` and truth tests see a promise. */
   <Expected = unknown>(
@@ -21,6 +22,7 @@ interface Publish {
   <Expected = unknown>(
     channel: string | Uint8Array,
     payload: string | Uint8Array,
+    ...options: Options
   ): [Expected] extends [number] ? Expected : Promise<number>
 }
 
@@ -32,12 +34,12 @@ export type RespcastHandle = {
    *
    * @returns The receivers, as PUBLISH counts them. It rejects with `ERR_NOT_PUBLISHED` while the upstream cannot be reached.
    */
-  publish: Publish
+  publish: Publish<[options?: PublishOptions]>
   /** SPUBLISH. */
   spublish: Publish
 }
 
-/** All of `app.respcast`. */
+/** The publishing methods of `app.respcast`, with `onPublish` and `position`. */
 export interface RespcastDecorator extends RespcastHandle {
   /**
    * Has a function decide about each message that a token session publishes to the channels of a glob. The first matching hook applies;
@@ -54,17 +56,29 @@ export interface RespcastDecorator extends RespcastHandle {
   position(channel: string | Uint8Array): Promise<string>
 }
 
+/** The methods of the backend API that {@link RespcastDecorator} lacks. */
+type BackendMethods = Omit<OperationMethods, keyof RespcastDecorator>
+
+/** All of `app.respcast`. */
+export interface RespcastMethods extends RespcastDecorator, BackendMethods {}
+
 /**
  * What a test may pass to `decorate('respcast', ...)`, which takes the type of `app.respcast`. Its index signatures let it lack
- * `onPublish` and `position` without making those methods optional.
+ * the other methods without making them optional.
  */
 type TestDouble = RespcastHandle & {
-  [name: `onPublish${string}`]: RespcastDecorator['onPublish']
-  [name: `position${string}`]: RespcastDecorator['position']
+  [
+    Name in Exclude<keyof RespcastMethods, keyof RespcastHandle> as `${Name}${string}`
+  ]: RespcastMethods[Name]
+}
+
+/** The same for a class or an interface, which matches no index signature. `& void` keeps `undefined` out of an optional method's type. */
+type DeclaredDouble<Absent = Partial<BackendMethods>> = RespcastDecorator & {
+  [Name in keyof Absent]: NonNullable<Absent[Name]> & void
 }
 
 declare module 'fastify' {
   interface FastifyInstance {
-    readonly respcast: RespcastDecorator | TestDouble
+    readonly respcast: RespcastMethods | TestDouble | DeclaredDouble
   }
 }

@@ -1,3 +1,4 @@
+import type { CommandCatalog } from '../acl/catalog.ts'
 import type { Clock } from '../base/clock.ts'
 import type { Scheduler } from '../base/scheduler.ts'
 import type { Startup } from '../base/startup.ts'
@@ -19,6 +20,7 @@ export interface HttpHost extends ReceptionHost, EventStreamHost {
   readonly presence: Pick<Presence, 'hasRule'>
   readonly flusher: ReceptionHost['flusher']
   readonly config: Config
+  readonly table: { readonly catalog: CommandCatalog }
   readonly scheduler: Scheduler
   readonly startup: Pick<Startup, 'pending'>
   readonly admission: Pick<Admission, 'admit' | 'closing' | 'isTooFast' | 'joined' | 'whenDue'>

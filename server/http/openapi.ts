@@ -140,7 +140,11 @@ async function describe(routes: readonly RouteOptions[]): Promise<object> {
       components: {
         securitySchemes: {
           token: { type: 'http', scheme: 'bearer', bearerFormat: 'JWT' },
-          password: { type: 'http', scheme: 'basic', description: 'Requires ws-password-auth.' },
+          password: {
+            type: 'http',
+            scheme: 'basic',
+            description: 'An ACL user. Except for the backend API, it requires ws-password-auth.',
+          },
         },
       },
     },

@@ -34,7 +34,8 @@ export const respcastPlugin: FastifyPluginAsync<RespcastPluginOptions> = async (
   }
   for (const group of enabledGroups(config).filter(({ name }) => routes.includes(name))) {
     const open: OpenRoutes = (scope, path) => clientRoutes.open(scope, group.routes(entrance, path))
-    await (config.source(group.directive).kind === 'default'
+    // `http-api` is opt-in, so a conflict with the application's route fails the start.
+    await (config.source(group.directive).kind === 'default' && group.name !== 'api'
       ? openUnlessTaken(app, log, { ...group, prefix }, open)
       : app.register(async (scope) => open(scope, group.path), { prefix }))
   }

@@ -1,5 +1,6 @@
 import type { IncomingMessage } from 'node:http'
 import type { FastifyInstance } from 'fastify'
+import { prepareOperations } from '../api/run.ts'
 import type { KeepAlive } from '../transport/keep-alive.ts'
 import type { ServerTls } from '../transport/tls.ts'
 import type { WaitingSockets } from '../transport/waiting-sockets.ts'
@@ -34,6 +35,8 @@ export async function createPublicApp(
   serveOpenApi(app)
   await openWebSocketRoute(app, entrance, config.text('ws-path'))
   for (const { routes, path } of groups) await clientRoutes.open(app, routes(entrance, path))
+  // Messages depend on it, and an upgrade may replace the files later.
+  if (config.boolean('http-api')) await prepareOperations()
   if (config.boolean('http-playground')) await serveFolders(app, ['page'], '/')
   await serveFolders(app, ['client', 'stream'], '/client/', OPEN_TO_ALL)
   return app

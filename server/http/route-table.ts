@@ -1,4 +1,6 @@
+import { isRouteOn } from '../config/routes.ts'
 import type { Settings } from '../config/settings.ts'
+import { apiRoutes } from './api/route.ts'
 import type { ClientRoute } from './client-routes/route.ts'
 import { eventsRoutes, type EventsEntrance } from './events-route.ts'
 import { historyRoutes } from './history/route.ts'
@@ -10,8 +12,6 @@ import type { RespcastRoute } from './route-names.ts'
 /** The routes at the path that one directive names. */
 export interface RouteGroup extends Omit<PathRoutes, 'path' | 'prefix'> {
   readonly name: RespcastRoute
-  /** Without a line of this directive they leave the path to others. */
-  readonly needs?: 'history' | 'presence'
   readonly routes: (entrance: EventsEntrance, path: string) => ClientRoute[]
 }
 
@@ -36,7 +36,6 @@ export const ROUTE_GROUPS: readonly RouteGroup[] = [
     directive: 'http-history-path',
     method: 'GET',
     hasSubpaths: true,
-    needs: 'history',
     routes: historyRoutes,
   },
   {
@@ -44,14 +43,20 @@ export const ROUTE_GROUPS: readonly RouteGroup[] = [
     directive: 'http-presence-path',
     method: 'POST',
     hasSubpaths: true,
-    needs: 'presence',
     routes: presenceRoutes,
+  },
+  {
+    name: 'api',
+    directive: 'http-api-path',
+    method: 'POST',
+    hasSubpaths: false,
+    routes: apiRoutes,
   },
 ]
 
 /** The groups that are on, each with its path. */
 export function enabledGroups(settings: Settings): (RouteGroup & { readonly path: string })[] {
   return ROUTE_GROUPS.map((group) => ({ ...group, path: settings.text(group.directive) })).filter(
-    ({ needs, path }) => path !== '' && (needs === undefined || settings.lines(needs).length > 0),
+    ({ name }) => isRouteOn(settings, name),
   )
 }

@@ -15,6 +15,8 @@ export const CONNECTION_KINDS: readonly {
   { transport: 'websocket', listener: 'admin' },
   { transport: 'sse', listener: 'public' },
   { transport: 'http', listener: 'public' },
+  { transport: 'api', listener: 'public' },
+  { transport: 'api', listener: 'admin' },
 ]
 
 /** The most that one client of a transport holds. */
@@ -67,6 +69,7 @@ export function emptyCensus(): Census {
       websocket: none(),
       sse: none(),
       http: none(),
+      api: none(),
     },
     heldBytes: 0,
     largestHeldBytes: 0,

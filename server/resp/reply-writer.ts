@@ -27,6 +27,7 @@ type ReplyCode =
   | 'NOTMEMBER'
   | 'NOREPLICAS'
   | 'REJECTED'
+  | 'STILLREVOKED'
   | 'TRYAGAIN'
   | 'UNBLOCKED'
   | 'WRONGPASS'

@@ -63,6 +63,14 @@ export function connectCaller(host: ReceptionHost, peer: HttpPeer, events?: Even
   return new Caller(host, client, sink)
 }
 
+/** Makes a client for the backend API. It has the limits of a RESP connection, and no permission until it logs in. */
+export function connectBackend(host: ReceptionHost, peer: HttpPeer): Caller {
+  const sink = new ValueSink()
+  const client = newClient(host, 'api', peer, sink, 2, host.limits.tcpClients)
+  client.requireLogin()
+  return new Caller(host, client, sink)
+}
+
 function newClient(
   host: ReceptionHost,
   transport: ClientOrigin['transport'],

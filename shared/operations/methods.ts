@@ -27,6 +27,9 @@ export interface BatchMessage {
   readonly id?: string | undefined
 }
 
+/** Options of `publish`. */
+export type PublishOptions = Pick<BatchMessage, 'id'> & CallOptions
+
 type Values<Input, Names> = {
   -readonly [At in keyof Names]: NonNullable<Input[Names[At] & keyof Input]>
 }
@@ -55,13 +58,9 @@ export type PlainMethods = {
 /** One method for each operation. They reject with a `BackendError`. */
 export interface OperationMethods extends PlainMethods {
   /** Publishes a batch in order, and returns the receiver counts. It rejects if any message fails. */
-  publish(messages: readonly BatchMessage[], options?: CallOptions): Promise<number[]>
+  publishBatch(messages: readonly BatchMessage[], options?: CallOptions): Promise<number[]>
   /** Publishes a message, and returns the receiver count. */
-  publish(
-    channel: string,
-    payload: string | Uint8Array,
-    options?: Pick<BatchMessage, 'id'> & CallOptions,
-  ): Promise<number>
+  publish(channel: string, payload: string | Uint8Array, options?: PublishOptions): Promise<number>
   /** Returns the position from which a page receives every later message of a channel. */
   position(channel: string, options?: CallOptions): Promise<string>
 }
@@ -89,7 +88,9 @@ export function methodsOf(invoke: Invoke, cutoffMs: () => number): OperationMeth
       return results?.map((each) => each.receivers) ?? receivers
     }
   const methods = Object.fromEntries(OPERATION_NAMES.map((name) => [name, method(name)]))
-  return methods as Record<OperationName, unknown> as OperationMethods
+  const publishBatch = (messages: unknown, options?: CallOptions): Promise<unknown> =>
+    method('publish')({ ...options, messages: messages ?? null })
+  return { ...methods, publishBatch } as Record<keyof OperationMethods, unknown> as OperationMethods
 }
 
 function namedArguments(name: OperationName, args: readonly unknown[]): Fields {
@@ -117,7 +118,6 @@ function positionalNames(name: OperationName, args: readonly unknown[]): readonl
   const { input, positional } = operationOf(name)
   const [first] = args
   const [firstName = ''] = positional
-  if (name === 'publish' && Array.isArray(first)) return ['messages']
   if (args.length > 1 || !isFields(first)) return positional
   const isValue = input.properties?.[firstName]?.type === 'object' && !isFields(first[firstName])
   return isValue ? positional : []
@@ -139,7 +139,8 @@ function withBase64(message: Fields): Fields {
     : message
 }
 
-function isFields(value: unknown): value is Fields {
+/** Reports whether a value can hold named arguments. */
+export function isFields(value: unknown): value is Fields {
   return Object.prototype.toString.call(value) === '[object Object]'
 }
 

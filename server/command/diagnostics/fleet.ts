@@ -106,6 +106,15 @@ function writeReplies(reply: ReplyWriter, replies: readonly NodeReply[]): void {
   }
 }
 
+/** Runs the `read` function of a command at the other gateways. @param name As in ACL rules. */
+export async function readAtOthers(
+  { control }: Services,
+  name: string,
+  words: readonly string[],
+): Promise<readonly NodeReply[]> {
+  return control.calls?.call(PROCEDURE, ['3', name, ...words]) ?? []
+}
+
 /** Answers RESPCAST FLEET for the other gateways. */
 export function serveFleet(server: Services): void {
   server.control.calls?.serve(PROCEDURE, (args) => readHere(server, args))

@@ -1,32 +1,19 @@
-import { sum } from '../../base/eventually.ts'
-import { toByteString } from '../../base/byte-string.ts'
 import * as arg from '../argument.ts'
-import { describeClient } from '../../client/describe.ts'
-import type { CommitOutcome } from '../../control/control.ts'
-import type { ErrorLine, ReplyWriter } from '../../resp/reply-writer.ts'
 import type { Request } from '../../resp/request.ts'
-import type { BegunRevocation, RevocationActor } from '../../token/revoke/enforcement.ts'
-import { REVOCATION_KINDS, type RevocationOrder } from '../../token/revoke/revocation.ts'
-import type { ReadOrder } from '../../token/revoke/order.ts'
-import { pairOf } from '../../token/revoke/user-pair.ts'
-import { BAD_WAIT, readWait, type Wait } from '../../token/revoke/wait.ts'
-import { textsFrom, parseIdArgument } from '../arguments.ts'
-import { actorOf, ALL_SOON, fencedWithinMs, localFirstError, NOT_SYNCED } from '../commit.ts'
+import { REVOCATION_KINDS } from '../../token/revoke/revocation.ts'
+import { ordersOf } from '../../token/revoke/order.ts'
+import { textsFrom } from '../arguments.ts'
 import { ADMIN, CONTAINER, helpOf } from '../container.ts'
-import type { CommandContext, Completion, ReadContext } from '../context.ts'
-import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../error-texts.ts'
+import type { CommandContext, Completion } from '../context.ts'
 import { LISTING, PLAIN } from '../guards/description.ts'
-import { writeBulks, writeField } from '../replies.ts'
 import type { CommandData } from '../spec.ts'
+import { finish, revokerOf } from './change.ts'
+import { dryRun, fleetDryRun, writeDryRun } from './dry-run.ts'
 import { explain, explainClient, isAboutClient, why } from './explain.ts'
+import { lift, unrevoke } from './lift.ts'
 import { revocations } from './revocations.ts'
 
-/** Number of sessions that a dry run shows. */
-const SAMPLE_SIZE = 10
-
 const NOT_DURABLE = 'MISCONF revocation is in effect but not durable'
-const LIFT_NOT_DURABLE = 'MISCONF revocation is lifted but not durable'
-type Committed = Extract<CommitOutcome, { readonly state: 'committed' }>
 
 const TOO_MANY =
   'ERR too many active revocations. Remove some with TOKEN UNREVOKE, or give them a TTL'
@@ -37,6 +24,8 @@ function revoke(context: CommandContext, request: Request): void | Promise<Compl
   const read = revocation.read(textsFrom(request, 2))
   if ('error' in read) {
     reply.error(read.error)
+  } else if (read.fleet) {
+    return fleetDryRun(context, ordersOf(read))
   } else if (read.dryRun) {
     writeDryRun(context, ordersOf(read))
   } else if (server.tokens.revocations.isFull) {
@@ -50,159 +39,6 @@ function revoke(context: CommandContext, request: Request): void | Promise<Compl
       answer: (later, sessions) => later.integer(sessions),
     })
   }
-}
-
-function ordersOf({
-  order,
-  userOrder,
-}: Exclude<ReadOrder, { error: ErrorLine }>): RevocationOrder[] {
-  return userOrder ? [order, userOrder] : [order]
-}
-
-/** A revocation that was begun or taken back here, and the answer to that. */
-interface BegunChange {
-  readonly begun: readonly BegunRevocation[]
-  readonly wait: Wait | undefined
-  readonly notDurable: ErrorLine
-  readonly answer: (reply: ReplyWriter, sessions: number) => void
-}
-
-/** Has it done at the other gateways as well, and answers. */
-async function finish(
-  context: CommandContext,
-  { begun, wait, notDurable, answer }: BegunChange,
-): Promise<Completion> {
-  const committed = commit(context, begun, wait)
-  const [outcome, ...here] = await Promise.all([committed, ...begun.map(({ done }) => done)])
-  const isDurable =
-    here.every(({ durable }) => durable) &&
-    (!outcome || !('isDurable' in outcome) || outcome.isDurable)
-  const isCommitted = outcome?.state === 'committed'
-  const sessions = isCommitted
-    ? outcome.sessions
-    : here.reduce((total, each) => total + each.sessions, 0)
-  return ({ reply }) => {
-    const error = outcome && localFirstError(outcome, isDurable)
-    if (wait && (!outcome || isCommitted)) writeResult(reply, sessions, isDurable, outcome)
-    else if (error !== undefined) reply.error(error)
-    else if (!isDurable) reply.error(notDurable)
-    else answer(reply, sessions)
-  }
-}
-
-/** @returns Undefined where it concerns this gateway alone. */
-async function commit(
-  context: CommandContext,
-  begun: readonly BegunRevocation[],
-  wait = ALL_SOON,
-): Promise<CommitOutcome | undefined> {
-  const { control, sharedRevocations } = context.server
-  const changes = begun.flatMap(({ record }) => sharedRevocations.changeOf(record) ?? [])
-  if (changes.length === 0) return undefined
-  const enforced = Promise.resolve(sum(begun.map((each) => each.enforced)))
-  return control.commit({ changes, actor: actorOf(context), enforced, wait })
-}
-
-/** Writes the answer to a command with WAIT. */
-function writeResult(
-  reply: ReplyWriter,
-  sessions: number,
-  isDurable: boolean,
-  outcome: Committed | undefined,
-): void {
-  const { confirmed = [], missing = [], unstored = [] } = outcome ?? {}
-  reply.map(unstored.length > 0 ? 6 : 5)
-  writeField(reply, 'sessions', sessions)
-  reply.bulk('confirmed')
-  writeBulks(reply, confirmed.map(toByteString))
-  reply.bulk('missing')
-  writeBulks(
-    reply,
-    missing.map(({ name }) => toByteString(name)),
-  )
-  writeField(reply, 'fenced-by', fencedWithinMs(missing))
-  writeField(reply, 'durable', isDurable ? 1 : 0)
-  if (unstored.length === 0) return
-  reply.bulk('unstored')
-  writeBulks(reply, unstored.map(toByteString))
-}
-
-/** TOKEN REVOKE ... DRYRUN. */
-function dryRun(context: ReadContext, request: Request): void {
-  const read = context.server.tokens.revocation.read(textsFrom(request, 2))
-  if ('error' in read) context.reply.error(read.error)
-  else writeDryRun(context, ordersOf(read))
-}
-
-function writeDryRun({ reply, server }: ReadContext, orders: readonly RevocationOrder[]): void {
-  const targets = orders.flatMap((order) => server.tokens.revocation.targets(order))
-  const sample = targets.slice(0, SAMPLE_SIZE)
-  const nowMs = server.clock.monotonicMs()
-  reply.map(2)
-  reply.bulk('sessions')
-  reply.integer(targets.length)
-  reply.bulk('sample')
-  reply.array(sample.length)
-  for (const client of sample) reply.utf8(describeClient(client, nowMs))
-}
-
-function unrevoke(context: CommandContext, request: Request): void | Promise<Completion> {
-  const { reply, server } = context
-  const id = parseIdArgument(request.text(2))
-  if (id === undefined) {
-    reply.error(NOT_AN_INTEGER)
-    return
-  }
-  let wait: Wait | undefined
-  if (request.count > 3) {
-    if (request.count !== 6 || request.text(3).toUpperCase() !== 'WAIT') {
-      reply.error(SYNTAX_ERROR)
-      return
-    }
-    wait = readWait(request.text(4), request.text(5))
-    if (!wait) {
-      reply.error(`ERR ${BAD_WAIT}`)
-      return
-    }
-  }
-  if (server.tokens.revocations.get(id)) return lift(context, id, wait)
-  // Another gateway may have made it a moment ago, or while this one was cut off.
-  return server.control.sync().then((isSynced) => (later) => {
-    if (isSynced) return lift(later, id, wait)
-    later.reply.error(NOT_SYNCED)
-  })
-}
-
-function lift(
-  context: CommandContext,
-  id: number,
-  wait: Wait | undefined,
-): void | Promise<Completion> {
-  const { reply, server } = context
-  const { revocation, revocations: table } = server.tokens
-  const named = table.get(id)
-  if (!named) {
-    reply.error(`ERR No active revocation with id ${id}`)
-    return
-  }
-  const lifted = pairOf(named, table).flatMap(
-    (each) => revocation.unrevoke(each.id, revokerOf(context)) ?? [],
-  )
-  return finish(context, {
-    begun: lifted.map(({ record, done }) => ({
-      record,
-      enforced: Promise.resolve(0),
-      done: done.then((durable) => ({ sessions: 0, durable })),
-    })),
-    wait,
-    notDurable: LIFT_NOT_DURABLE,
-    answer: (later) => later.ok(),
-  })
-}
-
-/** The administrator, as the audit log names him. */
-function revokerOf(context: CommandContext): RevocationActor {
-  return { ...actorOf(context), node: context.server.control.self.id || undefined }
 }
 
 const COMMON = {
@@ -249,7 +85,7 @@ export const token: CommandData = {
         [
           'CHANNEL <pattern> [FOR SUB <sub> | FOR ROLE <name> | FOR GROUP <group>] [FROM <issuer alias>] [ONLY SUBSCRIBE | ONLY PUBLISH] [<option> ...]',
           'Revokes channel access from token sessions, overriding all grants. With BEFORE, a later token can grant it again.',
-          'Options: BEFORE <unix-ms>, HARD, TTL <seconds> or PERSIST, REASON <text>, MESSAGE <text>, WAIT <n|ALL> <ms>, DRYRUN.',
+          'Options: BEFORE <unix-ms|NOW>, HARD, TTL <seconds> or PERSIST, REASON <text>, MESSAGE <text>, WAIT <n|ALL> <ms>, DRYRUN [FLEET].',
         ],
       ],
       arguments: [
@@ -286,6 +122,7 @@ export const token: CommandData = {
         arg.string('message', { token: 'MESSAGE', optional: true }),
         waitArgument(),
         arg.word('DRYRUN', { optional: true }),
+        arg.word('FLEET', { optional: true }),
       ],
       summary:
         'Revokes tokens and closes their sessions, or revokes channel access. Returns the number of affected sessions once the revocation is persisted and applied on all gateways.',
@@ -311,6 +148,29 @@ export const token: CommandData = {
       guards: { ...PLAIN, isUnaudited: true },
       handler: unrevoke,
     },
+    lift: {
+      ...ADMIN_WAITING,
+      since: '0.3.0',
+      arity: -4,
+      syntax: '(SUB <sub> | CHANNEL <pattern>) [<option> ...]',
+      arguments: [
+        arg.oneOf('target', [
+          arg.string('sub', { token: 'SUB' }),
+          arg.pattern('pattern', { token: 'CHANNEL' }),
+        ]),
+        arg.string('option', { optional: true, multiple: true }),
+      ],
+      summary:
+        'Lifts the bans of a subject, or the mutes or closures of a channel. Returns their number.',
+      help: [
+        'Lifts the bans of a subject, or the mutes or closures of a channel. Options: FOR, FROM, ONLY and WAIT, as in REVOKE.',
+        'Without permission for UNREVOKE, it lifts only your own.',
+      ],
+      complexity: 'O(N) with N revocations.',
+      guards: { ...PLAIN, isUnaudited: true },
+      follows: 'token|unrevoke',
+      handler: lift,
+    },
     revocations: {
       ...COMMON,
       arity: -2,
@@ -326,7 +186,7 @@ export const token: CommandData = {
       guards: LISTING,
       handler: revocations,
     },
-    help: helpOf('token', '0.1.0', ['explain', 'revoke', 'revocations', 'unrevoke', 'why']),
+    help: helpOf('token', '0.1.0', ['explain', 'lift', 'revoke', 'revocations', 'unrevoke', 'why']),
     explain: {
       ...COMMON,
       arity: -3,

@@ -103,7 +103,22 @@ export const HTTP_MESSAGES = {
     'Path of the endpoint that sets presence state, as in `POST /presence/<channel>`. It needs a `presence` rule. Empty disables it.',
     { ...AT_START, check: httpPathProblem },
   ),
-  'http-max-payload': memory('64kb', 'Maximum body size of a publish request.', {
+  'http-api': boolean(
+    'no',
+    'Also serve the backend API on the public listener, or in the plugin. The admin listener always serves it.',
+    AT_START,
+  ),
+  'http-api-users': list(
+    '',
+    'The only users whose password works for `http-api`. If empty, all password users except `default`.',
+    AT_START,
+  ),
+  'http-api-path': string(
+    '/api',
+    'Path of `http-api`, as in `POST /api/<operation>`. For `respcast/backend`, it must end in `/api`.',
+    { ...AT_START, check: httpPathProblem },
+  ),
+  'http-max-payload': memory('64kb', 'Maximum body size of a publish or backend API request.', {
     range: [1024, INT_MAX],
   }),
   'http-publish-rate-per-ip': integer(

@@ -1,10 +1,19 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { CLOSES } from '../../client/close.ts'
 import type { Caller } from '../../transport/caller.ts'
+import { failureOfPage } from '../api/access.ts'
 import { allowPage, answerPreflight } from '../cors.ts'
 import { refusalOfRequest } from '../entrance.ts'
 import { EVENT_HEADERS, retryEventOf } from '../events-retry.ts'
-import { badRequest, DISCONNECTED, fail, failureOf, type Failure, isFailure } from '../failure.ts'
+import {
+  badRequest,
+  DISCONNECTED,
+  fail,
+  failureOf,
+  type Failure,
+  isFailure,
+  withRetry,
+} from '../failure.ts'
 import { JSON_TYPE, peerAddress } from '../headers.ts'
 import { withoutTimeout } from '../stalled.ts'
 import { readBodiesAsBytes } from './body.ts'
@@ -26,6 +35,10 @@ const COMPRESSED: Failure = {
   status: 415,
   code: 'UNSUPPORTED',
   message: 'compressed request bodies are not supported',
+}
+
+function isPost({ kind }: Pick<ClientRoute, 'kind'>): boolean {
+  return kind === 'write' || kind === 'operation'
 }
 
 /** The routes of a listener that run commands, and the checks that they share: origin, rates, admission, login and sizes. */
@@ -56,12 +69,13 @@ export class ClientRoutes {
       readBodiesAsBytes(scope, () => this.#core.config.memory('http-max-payload'))
       for (const route of routes) {
         const { kind, url, operation } = route
-        const method = kind === 'write' ? 'POST' : 'GET'
+        const method = isPost(route) ? 'POST' : 'GET'
         const hook = (request: FastifyRequest, reply: FastifyReply, done: () => void): void =>
           this.#enter(route, request, reply, done)
-        scope.options(url, (request, reply) =>
-          answerPreflight(request, reply, this.#entrance, method),
-        )
+        if (kind !== 'operation')
+          scope.options(url, (request, reply) =>
+            answerPreflight(request, reply, this.#entrance, method),
+          )
         scope.route({
           method,
           url,
@@ -90,17 +104,17 @@ export class ClientRoutes {
     const ip = peerAddress(request)
     const input =
       this.#rejection(route, request, reply, ip) ??
-      (kind === 'write' ? undefined : route.parse(request, NO_BODY))
+      (isPost(route) ? undefined : route.parse(request, NO_BODY))
     if (input && isFailure(input)) return this.#reject(route, request, reply, input)
     const entered = (caller: Caller | Failure): void => {
       if (isFailure(caller)) return this.#reject(route, request, reply, caller)
       request.respcastEntry = { caller, input }
       done()
     }
-    const known = kind === 'stream' ? undefined : this.#logins.known(request, ip)
+    const known = kind === 'stream' ? undefined : this.#logins.known(request, ip, kind)
     if (known) return entered(known)
     this.#logins
-      .login(request, reply, ip, kind === 'stream')
+      .login(request, reply, ip, kind)
       .then(entered)
       .catch((error: unknown) => reply.send(error))
   }
@@ -112,7 +126,9 @@ export class ClientRoutes {
     ip: string,
   ): Failure | undefined {
     if (request.raw.socket.destroyed) return DISCONNECTED
-    const refusal = refusalOfRequest(request, this.#entrance)
+    const fromPage = kind === 'operation' && failureOfPage(request.headers)
+    if (fromPage) return fromPage
+    const refusal = refusalOfRequest(request, this.#entrance, kind !== 'operation')
     if (refusal) return failureOf(refusal)
     allowPage(request, reply, this.#core)
     // Responses before it are still on their way, and events would mix with them.
@@ -122,7 +138,7 @@ export class ClientRoutes {
     const isCompressed = (request.headers['content-encoding'] ?? 'identity') !== 'identity'
     return (
       this.#rates[kind]?.countAddress(ip) ??
-      (kind === 'write' && isCompressed ? COMPRESSED : undefined)
+      (isPost({ kind }) && isCompressed ? COMPRESSED : undefined)
     )
   }
 
@@ -148,7 +164,7 @@ export class ClientRoutes {
       void reply.type(JSON_TYPE).send(json)
     } else if (result) {
       if (route.kind === 'stream') caller.client.close(CLOSES.quit)
-      this.#reject(route, request, reply, result, route.kind === 'write')
+      this.#reject(route, request, reply, result, isPost(route))
     }
   }
 
@@ -180,7 +196,7 @@ export class ClientRoutes {
     if (kind === 'stream' && reply.raw.destroyed) return
     const event = kind === 'stream' ? retryEventOf(failure, request.headers.accept) : undefined
     if (event === undefined) {
-      void fail(this.#core, reply, failure, isBodyRead)
+      void fail(this.#core, reply, kind === 'operation' ? withRetry(failure) : failure, isBodyRead)
       return
     }
     this.#core.counters.countHttpFailure(failure.code)

@@ -6,7 +6,8 @@ import { hostAndPort, LocalAddress } from '../../base/addresses.ts'
 import { CLOSES } from '../../client/close.ts'
 import type { Caller } from '../../transport/caller.ts'
 import { EventSink } from '../../transport/event-sink.ts'
-import { connectCaller, type ReceptionHost } from '../../transport/reception.ts'
+import { connectBackend, connectCaller, type ReceptionHost } from '../../transport/reception.ts'
+import { failureOfCredentials } from '../api/access.ts'
 import { authenticate, NO_AUTH } from '../authenticate.ts'
 import { basicOf } from '../credentials.ts'
 import {
@@ -18,6 +19,9 @@ import {
 } from '../entrance.ts'
 import { DISCONNECTED, failureOf, failureOfLine, type Failure, isFailure } from '../failure.ts'
 import type { HttpHost } from '../http-host.ts'
+import type { ClientRoute } from './route.ts'
+
+type Kind = ClientRoute['kind']
 
 /** A listener whose requests become clients. */
 export type ClientEntrance = Entrance<ReceptionHost & Pick<HttpHost, 'sharedClock' | 'startup'>>
@@ -51,26 +55,27 @@ export class Logins {
   }
 
   /** The client of a request that is no stream, if its connection has one that may serve it. */
-  known(request: FastifyRequest, ip: string): Caller | undefined {
+  known(request: FastifyRequest, ip: string, kind: Kind): Caller | undefined {
     const lasting = this.#bySocket.get(request.raw.socket)
     if (lasting === undefined || lasting.identity === undefined) return undefined
-    return this.#serves(lasting, request, ip) ? lasting.caller : undefined
+    return this.#serves(lasting, request, ip, kind) ? lasting.caller : undefined
   }
 
   async login(
     request: FastifyRequest,
     reply: FastifyReply,
     ip: string,
-    isStream: boolean,
+    kind: Kind,
   ): Promise<Caller | Failure> {
+    const isStream = kind === 'stream'
     const { socket } = request.raw
     if (socket.destroyed) return DISCONNECTED
     const before = this.#bySocket.get(socket)
-    if (before !== undefined && !isStream && this.#serves(before, request, ip)) {
+    if (before !== undefined && !isStream && this.#serves(before, request, ip, kind)) {
       return (await before.login) ?? before.caller
     }
     before?.caller.client.close(CLOSES.peerEnded)
-    const caller = this.#connect(request, ip, isStream)
+    const caller = this.#connect(request, ip, kind)
     if (isFailure(caller)) return caller
     // An EventSource cannot send headers.
     const login = authenticate(this.#entrance, request, caller.client, { query: isStream })
@@ -94,10 +99,16 @@ export class Logins {
       return failure
     }
     lasting.identity = caller.client.identity
+    // New connections must not evict a long poll. `maxclients` bounds these.
+    if (kind === 'operation') this.#entrance.waiting?.release(socket)
     return caller
   }
 
-  #connect(request: FastifyRequest, ip: string, isStream: boolean): Caller | Failure {
+  #connect(request: FastifyRequest, ip: string, kind: Kind): Caller | Failure {
+    const noPassword = kind === 'operation' && failureOfCredentials(request.headers)
+    if (noPassword) return noPassword
+    const isStream = kind === 'stream'
+    const { listener } = this.#entrance
     const core = this.#core
     const { socket } = request.raw
     const hasCredentials =
@@ -107,14 +118,15 @@ export class Logins {
     const tooFast = refusalOfRate(request, ip, this.#entrance)
     if (tooFast) return failureOf(tooFast)
     const transport = isStream ? 'sse' : 'http'
-    const rejection = core.admission.admit({ transport, ip, listener: 'public' })
+    const rejection = core.admission.admit({ transport, ip, listener })
     if (rejection) return failureOf(rejectionRefusal(rejection))
     const peer = {
-      listener: 'public',
+      listener,
       address: hostAndPort(ip, socket.remotePort ?? 0),
       localAddress: this.#local.of(socket),
       origin: request.headers.origin,
     } as const
+    if (kind === 'operation') return connectBackend(core, peer)
     if (!isStream) return connectCaller(core, peer)
     const caller = connectCaller(core, peer, new EventSink(socket, isOwnListener(this.#entrance)))
     core.admission.joined(caller.client, ip)
@@ -129,8 +141,15 @@ export class Logins {
     else reply.raw.once('finish', release)
   }
 
-  #serves(lasting: Lasting, request: Pick<IncomingMessage, 'headers'>, ip: string): boolean {
+  #serves(
+    lasting: Lasting,
+    request: Pick<IncomingMessage, 'headers'>,
+    ip: string,
+    kind: Kind,
+  ): boolean {
     const { client } = lasting.caller
+    // The backend API and the other routes admit different users, so a login for one is not valid for the other.
+    if ((client.origin.transport === 'api') !== (kind === 'operation')) return false
     if (client.closed || lasting.ip !== ip || lasting.credentials !== credentialsOf(request)) {
       return false
     }

@@ -11,8 +11,11 @@ export interface Exchange {
 
 /** An HTTP route that runs commands. It only translates: the hook and the dispatcher do all checks. */
 export interface ClientRoute<Input extends object = object> {
-  /** `write` is a POST with a body, `read` a GET with a large response, and `stream` a GET of server-sent events. */
-  readonly kind: 'write' | 'read' | 'stream'
+  /**
+   * `write` is a POST with a body, `read` a GET with a large response, and `stream` a GET of server-sent events. `operation` is a POST
+   * of the backend API: only for password users, and without the rates of untrusted clients.
+   */
+  readonly kind: 'write' | 'read' | 'stream' | 'operation'
   readonly url: string
   readonly operation: FastifySchema
   /** @param body Empty for a GET. */

@@ -8,6 +8,7 @@ export interface PathRoutes {
     | 'http-publish-path'
     | 'http-history-path'
     | 'http-presence-path'
+    | 'http-api-path'
   readonly path: string
   /** The `prefix` option of the plugin. */
   readonly prefix: string

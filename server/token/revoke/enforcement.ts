@@ -21,7 +21,13 @@ import { optionsOf, readOrder, type ReadOrder } from './order.ts'
 import { isFrom, isInScope, isNamed, isOfKey, messageOf, namesKey } from './revocation.ts'
 import type { Revocation, RevocationOrder } from './revocation.ts'
 import type { RevocationTable } from './table.ts'
-import { blockedTargets, findTargets, sessionsOfScope, type LiveSessions } from './targets.ts'
+import {
+  blockedTargets,
+  findTargets,
+  newestTokenMs,
+  sessionsOfScope,
+  type LiveSessions,
+} from './targets.ts'
 
 /** The administrator who gives an order. */
 export interface RevocationActor {
@@ -116,6 +122,7 @@ export class Enforcement {
       nowMs: clock.wallMs(),
       issuers: issuersOf(config),
       graceSeconds: config.seconds('token-expiry-grace'),
+      newestTokenMs: (sub) => newestTokenMs(sub, this.#sessions),
     })
     if ('error' in read || !isOfKey(read.order.kind)) return read
     return { ...read, order: { ...read.order, keys: this.#keysOf(read.order) } }

@@ -3,7 +3,7 @@ import { fromByteString } from '../../base/byte-string.ts'
 import { isOfKey, issuerLabel, REVOCATION_KINDS } from './revocation.ts'
 import type { Revocation, RevocationKind, RevocationOrder, RevocationScope } from './revocation.ts'
 import type { ErrorLine } from '../../resp/reply-writer.ts'
-import { userOrderOf, readShownName } from './user-pair.ts'
+import { userOrderOf, readShownName, subjectNameOf } from './user-pair.ts'
 import { BAD_WAIT, readWait, type Wait } from './wait.ts'
 
 /** The settings of an issuer that decide how long its tokens may live. */
@@ -23,6 +23,8 @@ interface OrderTerms {
   readonly issuers: readonly IssuerTerms[]
   /** `token-expiry-grace`: the time for which a session outlives its token. */
   readonly graceSeconds?: number
+  /** For BEFORE NOW: the latest issue time among a subject's live sessions. */
+  readonly newestTokenMs?: (sub: string) => number
 }
 
 /** An order, or the error reply to the command. */
@@ -32,6 +34,8 @@ export type ReadOrder =
       /** The same for the user whose name `order` gives as the subject: see `user-pair.ts`. */
       readonly userOrder: RevocationOrder | undefined
       readonly dryRun: boolean
+      /** The dry run counts on all gateways. */
+      readonly fleet?: true | undefined
       /** WAIT: see {@link readWait}. */
       readonly wait: Wait | undefined
     }
@@ -76,6 +80,8 @@ interface Options {
   reason?: string
   message?: string
   dryrun?: true
+  fleet?: true
+  now?: true
   wait?: Wait
 }
 
@@ -86,10 +92,48 @@ interface Options {
  * @param words Byte strings.
  */
 export function readOrder(words: readonly string[], terms: OrderTerms): ReadOrder {
+  return readWith(words, terms, (kind, target, options) => {
+    const sub = subjectNameOf({ kind, target, scope: options.scope })
+    if (!options.now || sub === undefined) return options
+    // The issuer's clock may be ahead, and a token that is in use was certainly issued before now.
+    const issued = [sub, readShownName(sub).sub].map((name) => terms.newestTokenMs?.(name) ?? 0)
+    return { ...options, before: Math.ceil(Math.max(options.before ?? 0, ...issued)) }
+  })
+}
+
+/** Parses the words after `TOKEN LIFT`, as the order that made the ban, mute or closure. */
+export function readLift(words: readonly string[], terms: OrderTerms): ReadOrder {
+  return readWith(words, terms, (kind, _target, options) => {
+    const hasOthers = Object.keys(options).some(
+      (name) => !['from', 'scope', 'only', 'wait'].includes(name),
+    )
+    if (hasOthers || (kind !== 'sub' && kind !== 'channel')) {
+      throw new OrderFault(
+        'TOKEN LIFT takes SUB or CHANNEL, and the options FOR, FROM, ONLY and WAIT',
+      )
+    }
+    return { ...options, persist: true, ...(kind === 'sub' && { hard: true }) }
+  })
+}
+
+/** The order as it was typed, then the one for the user of that name. */
+export function ordersOf({
+  order,
+  userOrder,
+}: Exclude<ReadOrder, { error: ErrorLine }>): [RevocationOrder, ...RevocationOrder[]] {
+  return userOrder ? [order, userOrder] : [order]
+}
+
+function readWith(
+  words: readonly string[],
+  terms: OrderTerms,
+  complete: (kind: RevocationKind, target: string, given: Options) => Options,
+): ReadOrder {
   try {
     const kind = readKind(words[0] ?? '')
     const target = kind === 'all' ? '' : readTarget(kind, words[1])
-    const options = readOptions(words.slice(kind === 'all' ? 1 : 2))
+    const given = readOptions(words.slice(kind === 'all' ? 1 : 2), terms.nowMs)
+    const options = complete(kind, target, given)
     checkOptions(kind, options)
     const order = build(kind, target, options, terms)
     const ofUser = userOrderOf(order)
@@ -98,6 +142,7 @@ export function readOrder(words: readonly string[], terms: OrderTerms): ReadOrde
       order,
       userOrder: isKnown ? ofUser : undefined,
       dryRun: options.dryrun === true,
+      fleet: options.fleet,
       wait: options.wait,
     }
   } catch (error) {
@@ -148,7 +193,7 @@ function readThumbprint(word: string): string {
   )
 }
 
-function readOptions(words: readonly string[]): Options {
+function readOptions(words: readonly string[], nowMs: number): Options {
   const options: Options = {}
   let at = 0
   const value = (name: string): string => {
@@ -177,8 +222,14 @@ function readOptions(words: readonly string[]): Options {
       case 'ONLY':
         set('only', name, readDirection(value(name)))
         break
-      case 'BEFORE':
-        set('before', name, readBefore(value(name)))
+      case 'BEFORE': {
+        const time = value(name)
+        if (time.toUpperCase() === 'NOW') options.now = true
+        set('before', name, options.now ? Math.floor(nowMs) : readBefore(time))
+        break
+      }
+      case 'FLEET':
+        set('fleet', name, true)
         break
       case 'TTL':
         set('ttl', name, readTtl(value(name)))
@@ -264,6 +315,7 @@ function checkOptions(kind: RevocationKind, options: Options): void {
     throw new OrderFault('TTL and PERSIST are mutually exclusive')
   }
   if (options.dryrun && options.wait) throw new OrderFault('DRYRUN and WAIT are mutually exclusive')
+  if (options.fleet && !options.dryrun) throw new OrderFault('FLEET requires DRYRUN')
   const mustSay = options.hard || (kind === 'channel' && options.before === undefined)
   if (mustSay && options.ttl === undefined && !options.persist) {
     throw new OrderFault(`${kind === 'channel' ? word : 'HARD'} requires TTL or PERSIST`)
@@ -352,6 +404,11 @@ function shorten(word: string): string {
 
 /** The options of a record in the words of TOKEN REVOKE. */
 export function optionsOf(record: Revocation): string {
+  return optionWords(record).join(' ')
+}
+
+/** The same, word by word. */
+export function optionWords(record: RevocationOrder & Pick<Revocation, 'atMs'>): string[] {
   const { issuer, scope, only, beforeMs, hard, expiresAtMs } = record
   const words: string[] = []
   if (scope) words.push('FOR', scope.kind.toUpperCase(), scope.name)
@@ -361,5 +418,5 @@ export function optionsOf(record: Revocation): string {
   if (beforeMs !== undefined) words.push('BEFORE', String(beforeMs))
   if (expiresAtMs === undefined) words.push('PERSIST')
   else words.push('TTL', String(Math.round((expiresAtMs - record.atMs) / 1000)))
-  return words.join(' ')
+  return words
 }

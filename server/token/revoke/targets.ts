@@ -151,6 +151,15 @@ export function sessionsOfScope(order: RevocationOrder, sessions: LiveSessions):
   })
 }
 
+/** The latest issue time among the tokens of a subject's live sessions; 0 without any. */
+export function newestTokenMs(sub: string, sessions: LiveSessions): number {
+  let newestMs = 0
+  for (const client of sessions.index.find('sub', sub)) {
+    newestMs = Math.max(newestMs, sessions.grantOf(client)?.issuedAtMs ?? 0)
+  }
+  return newestMs
+}
+
 /** The spaces whose names are channels. */
 const CHANNEL_SPACES = ['channel', 'shard', 'follow', 'watch'] as const
 

@@ -17,7 +17,11 @@ export type RecordPair =
   | readonly [typed: Revocation, user: Revocation]
 
 /** The name after `SUB` or `FOR SUB`. */
-export function subjectNameOf({ kind, target, scope }: RevocationOrder): string | undefined {
+export function subjectNameOf({
+  kind,
+  target,
+  scope,
+}: Pick<RevocationOrder, 'kind' | 'target' | 'scope'>): string | undefined {
   if (kind === 'sub') return target
   return scope?.kind === 'sub' ? scope.name : undefined
 }

@@ -1,0 +1,70 @@
+import { RespReader } from '../../../shared/resp/reader.ts'
+import { recordOf } from '../../../shared/resp/shape.ts'
+import { isError } from '../../../shared/resp/types.ts'
+import { toByteString } from '../../base/byte-string.ts'
+import { describeClient } from '../../client/describe.ts'
+import type { Request } from '../../resp/request.ts'
+import { optionWords, ordersOf } from '../../token/revoke/order.ts'
+import type { RevocationOrder } from '../../token/revoke/revocation.ts'
+import { textsFrom } from '../arguments.ts'
+import type { CommandContext, Completion, ReadContext } from '../context.ts'
+import { readAtOthers } from '../diagnostics/fleet.ts'
+import { writeBulks, writeField } from '../replies.ts'
+
+/** Number of sessions that a dry run shows. */
+const SAMPLE_SIZE = 10
+
+/** TOKEN REVOKE ... DRYRUN. */
+export function dryRun(context: ReadContext, request: Request): void {
+  const read = context.server.tokens.revocation.read(textsFrom(request, 2))
+  if ('error' in read) context.reply.error(read.error)
+  else writeDryRun(context, ordersOf(read))
+}
+
+/** Writes the sessions on this gateway. */
+export function writeDryRun(
+  { reply, server }: ReadContext,
+  orders: readonly RevocationOrder[],
+): void {
+  const targets = orders.flatMap((order) => server.tokens.revocation.targets(order))
+  const sample = targets.slice(0, SAMPLE_SIZE)
+  const nowMs = server.clock.monotonicMs()
+  reply.map(2)
+  reply.bulk('sessions')
+  reply.integer(targets.length)
+  reply.bulk('sample')
+  reply.array(sample.length)
+  for (const client of sample) reply.utf8(describeClient(client, nowMs))
+}
+
+/** TOKEN REVOKE ... DRYRUN FLEET: the sessions on all gateways, and the names of those that gave no count. */
+export async function fleetDryRun(
+  { server }: CommandContext,
+  orders: readonly [RevocationOrder, ...RevocationOrder[]],
+): Promise<Completion> {
+  const [typed] = orders
+  const target = typed.kind === 'all' ? [] : [typed.target]
+  // Gateways of every release accept these words.
+  const options = optionWords({ ...typed, expiresAtMs: undefined, atMs: 0 })
+  const words = ['TOKEN', 'REVOKE', typed.kind, ...target, ...options, 'DRYRUN']
+  let sessions = orders.flatMap((order) => server.tokens.revocation.targets(order)).length
+  const missing: string[] = []
+  for (const each of await readAtOthers(server, 'token|revoke', words)) {
+    const count = 'body' in each ? sessionsIn(each.body) : undefined
+    if (count === undefined) missing.push(toByteString(each.node.name))
+    else sessions += count
+  }
+  return ({ reply }) => {
+    reply.map(2)
+    writeField(reply, 'sessions', sessions)
+    reply.bulk('missing')
+    writeBulks(reply, missing)
+  }
+}
+
+function sessionsIn(encodedReply: string): number | undefined {
+  const reader = new RespReader()
+  reader.push(Buffer.from(encodedReply, 'latin1'))
+  const reply = reader.next()
+  return reply === undefined || isError(reply) ? undefined : Number(recordOf(reply).get('sessions'))
+}
