@@ -29,6 +29,7 @@ import { Activity } from './stats/activity.ts'
 import { Samples } from './stats/samples.ts'
 import { LatencyMonitor } from './command/diagnostics/latency-monitor.ts'
 import { serveFleet } from './command/diagnostics/fleet.ts'
+import { serveCutoffs } from './command/token/dry-run.ts'
 import { serveHits } from './command/token/hits.ts'
 import { MonitorFeed } from './command/diagnostics/monitor-feed.ts'
 import { SlowLog } from './command/diagnostics/slowlog-entries.ts'
@@ -432,6 +433,7 @@ export class Core implements Services {
     this.dispatcher = new Dispatcher(this)
     serveFleet(this)
     serveHits(this)
+    serveCutoffs(this)
 
     this.admission = new Admission({ clients, clock, config, counters, peerLog, scheduler, users })
     this.drain = new Drain({

@@ -33,6 +33,8 @@ const CUTOFF = {
 const SESSIONS = { sessions: integer('The number of affected sessions, on all gateways.') }
 const LIFTED = { lifted: integer('The number of lifted revocations; 0 if there was none.') }
 
+const UP_TO_NOW = { beforeMs: 'now', dryRun: true } as const
+
 const waitMs = (): number => CONFIRM_MS
 
 const OF_USER = {
@@ -49,7 +51,8 @@ export const signOut = operation({
   input: object({ user: USER }, CUTOFF),
   positional: ['user'],
   example: { user: '42' },
-  async run(link, { user, beforeMs = 'now' as const, ...options }) {
+  async run(link, { user, ...options }) {
+    const beforeMs = options.beforeMs ?? (await cutoffOf(link, task.signOut(user, UP_TO_NOW)))
     const command = task.signOut(user, { ...options, beforeMs })
     return { ...namesOf(user), sessions: await revoke(link, command, options) }
   },
@@ -86,7 +89,9 @@ export const removeMember = operation({
   input: object({ channel: CHANNEL, user: USER }, CUTOFF),
   positional: ['channel', 'user'],
   example: { channel: 'room:7', user: '42', message: 'A moderator removed you' },
-  async run(link, { channel, user, beforeMs = 'now' as const, ...options }) {
+  async run(link, { channel, user, ...options }) {
+    const beforeMs =
+      options.beforeMs ?? (await cutoffOf(link, task.removeMember(channel, user, UP_TO_NOW)))
     const command = task.removeMember(channel, user, { ...options, beforeMs })
     return { ...namesOf(user), sessions: await revoke(link, command, options) }
   },
@@ -103,10 +108,7 @@ export const mute = operation({
   async run(link, { channel, user, ...options }) {
     await revoke(link, task.mute(channel, user, options), options)
     // A mute ends no subscription, so its own count is 0. These are the user's sessions in the channel.
-    const present = await previewed(
-      link,
-      task.removeMember(channel, user, { beforeMs: 'now', dryRun: true }),
-    )
+    const present = await previewed(link, task.removeMember(channel, user, UP_TO_NOW))
     return { ...namesOf(user), sessions: Number(present.get('sessions')) }
   },
   show: ({ user, sessions }, input) =>
@@ -161,6 +163,11 @@ async function revoke(
     ? requireAll(await previewed(link, command), 'the sessions could not be counted at')
     : await confirmed(link, command)
   return Number(reply.get('sessions'))
+}
+
+/** The server's time, or the issue time of the user's newest live token on any gateway if the issuer's clock is ahead. */
+async function cutoffOf(link: Link, dryRun: task.TaskCommand): Promise<number> {
+  return Number((await previewed(link, dryRun)).get('before'))
 }
 
 async function lift(link: Link, command: task.TaskCommand): Promise<number> {

@@ -14,7 +14,7 @@ export const USER = text(
   'The subject (42), or the name that Respcast shows (jwt:42).',
   MAX_NAME_BYTES,
   {
-    pattern: '^(jwt(@[^:]+)?:)?[^\\x00-\\x20\\x7f]{1,256}$',
+    pattern: '^(jwt(@[^:\\x00-\\x20]+)?:)?[^\\x00-\\x20\\x7f]{1,256}$',
     'x-expected': 'a string of 1 to 256 characters without whitespace or control characters',
   },
 )

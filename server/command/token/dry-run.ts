@@ -4,15 +4,17 @@ import { isError } from '../../../shared/resp/types.ts'
 import { toByteString } from '../../base/byte-string.ts'
 import { describeClient } from '../../client/describe.ts'
 import type { Request } from '../../resp/request.ts'
-import { optionWords, ordersOf } from '../../token/revoke/order.ts'
+import { optionWords, ordersOf, type ParsedOrder } from '../../token/revoke/order.ts'
 import type { RevocationOrder } from '../../token/revoke/revocation.ts'
 import { textsFrom } from '../arguments.ts'
-import type { CommandContext, Completion, ReadContext } from '../context.ts'
+import type { CommandContext, Completion, ReadContext, Services } from '../context.ts'
 import { readAtOthers } from '../diagnostics/fleet.ts'
 import { writeBulks, writeField } from '../replies.ts'
 
 /** Number of sessions that a dry run shows. */
 const SAMPLE_SIZE = 10
+
+const CUTOFF = 'revocation-cutoff'
 
 /** TOKEN REVOKE ... DRYRUN. */
 export function dryRun(context: ReadContext, request: Request): void {
@@ -37,12 +39,19 @@ export function writeDryRun(
   for (const client of sample) reply.utf8(describeClient(client, nowMs))
 }
 
-/** TOKEN REVOKE ... DRYRUN FLEET: the sessions on all gateways, and the names of those that gave no count. */
+/** TOKEN REVOKE ... DRYRUN FLEET: the sessions on all gateways, the names of those that gave no count, and the cutoff. */
 export async function fleetDryRun(
   { server }: CommandContext,
-  orders: readonly [RevocationOrder, ...RevocationOrder[]],
+  given: readonly string[],
+  read: ParsedOrder,
 ): Promise<Completion> {
-  const [typed] = orders
+  let { beforeMs } = read.order
+  // Each gateway knows only the tokens of its own sessions.
+  for (const each of (read.now && (await server.control.calls?.call(CUTOFF, given))) || []) {
+    if ('body' in each) beforeMs = Math.max(beforeMs ?? 0, Number(each.body) || 0)
+  }
+  const typed = { ...read.order, beforeMs }
+  const orders = ordersOf(read).map((order) => ({ ...order, beforeMs }))
   const target = typed.kind === 'all' ? [] : [typed.target]
   // Gateways of every release accept these words.
   const options = optionWords({ ...typed, expiresAtMs: undefined, atMs: 0 })
@@ -55,11 +64,20 @@ export async function fleetDryRun(
     else sessions += count
   }
   return ({ reply }) => {
-    reply.map(2)
+    reply.map(3)
     writeField(reply, 'sessions', sessions)
+    writeField(reply, 'before', beforeMs)
     reply.bulk('missing')
     writeBulks(reply, missing)
   }
+}
+
+/** Tells other gateways what BEFORE NOW means here. */
+export function serveCutoffs({ control, tokens }: Pick<Services, 'control' | 'tokens'>): void {
+  control.calls?.serve(CUTOFF, (words) => {
+    const read = tokens.revocation.read(words)
+    return 'error' in read ? '' : String(read.order.beforeMs)
+  })
 }
 
 function sessionsIn(encodedReply: string): number | undefined {

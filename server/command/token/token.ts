@@ -21,11 +21,12 @@ const TOO_MANY =
 function revoke(context: CommandContext, request: Request): void | Promise<Completion> {
   const { reply, server } = context
   const { revocation } = server.tokens
-  const read = revocation.read(textsFrom(request, 2))
+  const words = textsFrom(request, 2)
+  const read = revocation.read(words)
   if ('error' in read) {
     reply.error(read.error)
   } else if (read.fleet) {
-    return fleetDryRun(context, ordersOf(read))
+    return fleetDryRun(context, words, read)
   } else if (read.dryRun) {
     writeDryRun(context, ordersOf(read))
   } else if (server.tokens.revocations.isFull) {

@@ -36,10 +36,15 @@ export type ReadOrder =
       readonly dryRun: boolean
       /** The dry run counts on all gateways. */
       readonly fleet?: true | undefined
+      /** The cutoff was given as NOW. */
+      readonly now?: true | undefined
       /** WAIT: see {@link readWait}. */
       readonly wait: Wait | undefined
     }
   | { readonly error: ErrorLine }
+
+/** A {@link ReadOrder} that is no error. */
+export type ParsedOrder = Exclude<ReadOrder, { error: ErrorLine }>
 
 /** Longest REASON and MESSAGE, in bytes. */
 const MOST_TEXT_BYTES = 1_024
@@ -117,10 +122,7 @@ export function readLift(words: readonly string[], terms: OrderTerms): ReadOrder
 }
 
 /** The order as it was typed, then the one for the user of that name. */
-export function ordersOf({
-  order,
-  userOrder,
-}: Exclude<ReadOrder, { error: ErrorLine }>): [RevocationOrder, ...RevocationOrder[]] {
+export function ordersOf({ order, userOrder }: ParsedOrder): RevocationOrder[] {
   return userOrder ? [order, userOrder] : [order]
 }
 
@@ -143,6 +145,7 @@ function readWith(
       userOrder: isKnown ? ofUser : undefined,
       dryRun: options.dryrun === true,
       fleet: options.fleet,
+      now: options.now,
       wait: options.wait,
     }
   } catch (error) {
