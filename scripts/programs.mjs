@@ -57,6 +57,11 @@ export const PROGRAMS = {
       nodeFlags: ['--expose-gc'],
     },
     {
+      name: 'api',
+      summary: 'publishing and erasing through the backend API',
+      file: 'test/bench/measure/api.ts',
+    },
+    {
       name: 'snapshot',
       summary: 'saving and loading a full history',
       file: 'test/bench/measure/snapshot.ts',
