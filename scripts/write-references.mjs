@@ -2,8 +2,10 @@
 import { writeFileSync } from 'node:fs'
 import { commandsManual } from '../server/command/manual.ts'
 import { directivesManual, ignoredDirectivesManual } from '../server/config/manual.ts'
+import { operationsManual } from './operations-manual.ts'
 
 const PAGES = {
+  'backend-api': operationsManual,
   commands: commandsManual,
   directives: directivesManual,
   'ignored-directives': ignoredDirectivesManual,
