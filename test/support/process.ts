@@ -40,13 +40,15 @@ export function respcast(
     input?: string
     /** The limit of open files. */
     openFiles?: number
+    /** Another program to run in its place. */
+    main?: string
   } = {},
 ): Run {
   const limited = ['/bin/sh', '-c', `ulimit -n ${options.openFiles} && exec "$@"`, 'sh']
   const [program = '', ...words] = [
     ...(options.openFiles === undefined ? [] : limited),
     process.execPath,
-    MAIN,
+    options.main ?? MAIN,
     ...args,
   ]
   const child = spawn(program, words, {

@@ -47,6 +47,15 @@ const EDITS: readonly (readonly [name: string, file: string, search: string, rep
   ],
   ['HTTP rate per address', ROUTES, 'this.#rates[kind]?.countAddress(ip)', 'undefined'],
   ['HTTP rate per user', ROUTES, 'if (tooFast) return tooFast', ''],
+  ['API: web pages', ROUTES, 'if (fromPage) return fromPage', ''],
+  ['API: tokens', 'server/http/authenticate.ts', "client.origin.transport !== 'api'", 'true'],
+  ['API: users', 'server/auth/login.ts', 'allowed.includes(name)', 'true'],
+  [
+    'API: separate logins',
+    'server/http/client-routes/logins.ts',
+    "(client.origin.transport === 'api') !== (kind === 'operation')",
+    'false',
+  ],
   ['reply rate', REQUESTED, 'if (waitMs === 0) return undefined', 'return undefined'],
   [
     'reply rate after a load',

@@ -51,8 +51,10 @@ export class Deployment {
   upstream: Node | undefined
   readonly #ports = new Map<number, number>()
   readonly #setup: Setup
+  readonly #isEmbedded: boolean
 
-  constructor(setup: Setup) {
+  constructor(setup: Setup, isEmbedded = false) {
+    this.#isEmbedded = isEmbedded
     this.#setup = setup
   }
 
@@ -116,7 +118,10 @@ export class Deployment {
       RESPCAST_CONF_DRAIN_SECONDS: '0',
     }
     for (const server of servers) {
-      server.run = respcast({ onEnd: onTestFinished }, [server.conf], { cwd: this.folder, env })
+      const { conf, httpPort, adminPort } = server
+      const args = this.#isEmbedded ? [conf, `${httpPort}`, `${adminPort}`] : [conf]
+      const main = this.#isEmbedded ? join(import.meta.dirname, 'host.mjs') : undefined
+      server.run = respcast({ onEnd: onTestFinished }, args, { cwd: this.folder, env, main })
     }
     for (const { conf, adminPort } of servers) {
       await waitUntil(

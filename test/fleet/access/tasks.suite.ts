@@ -3,8 +3,9 @@ import { ask } from '../../support/ask.ts'
 import type { RawClient } from '../../support/resp-client.ts'
 import { Application, loggedIn } from './application.ts'
 import { Deployment, type Server, type Setup } from './deployment.ts'
+import { operateBy, type Driver } from './drivers.ts'
 import { password } from './secrets.ts'
-import { BEFORE, TASKS, type Outcome } from './tasks.ts'
+import { BEFORE, TASKS, type Outcome, type Task } from './tasks.ts'
 
 const BACKEND_COMMANDS = {
   '+news:a': 'PUBLISH news:a x',
@@ -20,12 +21,25 @@ async function backendAccess(client: RawClient): Promise<string> {
   return allowed.join(' ')
 }
 
-export function testTasks(setup: Setup): void {
-  test.each(TASKS.filter(({ only = setup }) => only === setup))(
+/** The tasks that have an operation, each through a driver. */
+export function operatedTasks(driverOf: (index: number) => Driver): Task[] {
+  return TASKS.filter(({ operate }) => operate).map((task, index) => {
+    const driver = driverOf(index)
+    return {
+      ...task,
+      name: `${task.name}: ${driver}`,
+      isEmbedded: driver === 'plugin',
+      run: (deployment, application) => task.operate!(operateBy(driver, deployment), application),
+    }
+  })
+}
+
+export function testTasks(setup: Setup, tasks = TASKS): void {
+  test.each(tasks.filter(({ only = setup }) => only === setup))(
     '$name',
     { timeout: 240_000 },
     async (task) => {
-      const deployment = new Deployment(setup)
+      const deployment = new Deployment(setup, task.isEmbedded)
       await deployment.install()
       const secret = await task.prepare?.(deployment)
       const [admin, backend] = ['admin', 'backend'].map((name) => password(deployment, name))
@@ -69,7 +83,8 @@ export function testTasks(setup: Setup): void {
       await expectOutcome('after the task', after)
 
       const disturbances = {
-        SIGHUP: () => deployment.shell('reload'),
+        // The plugin leaves signals to its application.
+        ...(!task.isEmbedded && { SIGHUP: () => deployment.shell('reload') }),
         'ACL LOAD': () =>
           deployment.shell('for port in $PORTS; do PORTS=$port admin ACL LOAD; done'),
         'a restart': () => deployment.stop().then(() => deployment.start()),

@@ -4,6 +4,7 @@ import { expect } from 'vitest'
 import { ROOT } from '../../support/process.ts'
 import { USERS, type Application } from './application.ts'
 import { runbook, type Deployment, type Setup } from './deployment.ts'
+import type { Operate } from './drivers.ts'
 import * as secrets from './secrets.ts'
 
 /** What clients observe, by observer. See {@link BEFORE}. */
@@ -12,12 +13,18 @@ export type Outcome = Record<string, string>
 export interface Task {
   readonly name: string
   readonly only?: Setup
+  /** The servers are Fastify applications with the plugin. */
+  readonly isEmbedded?: boolean
   /** Runs before the servers start. Its probe is observed as `secret`. */
   readonly prepare?: (deployment: Deployment) => secrets.Probe | Promise<secrets.Probe> | void
   readonly run: (deployment: Deployment, application: Application) => Promise<unknown>
+  /** The same task through the backend API. */
+  readonly operate?: (operate: Operate, application: Application) => Promise<unknown>
   /** Everything that differs afterwards. */
   readonly outcome: Outcome
 }
+
+const MEMBER = { channel: 'room:7', user: '42' }
 
 const ROOMS = 'room:7 room:8 +room:7 +room:8'
 
@@ -75,12 +82,23 @@ async function untilDenied({ pages }: Application, subs: readonly string[]): Pro
 }
 
 export const TASKS: readonly Task[] = [
-  { name: 'sign out', run: recipe('Log a user out'), outcome: { '42 old': '' } },
-  { name: 'ban', run: ban, outcome: user('42', '') },
-  { name: 'ban for an hour', run: recipe('Ban a user for an hour'), outcome: user('42', '') },
+  {
+    name: 'sign out',
+    run: recipe('Log a user out'),
+    operate: (run) => run('signOut', { user: '42' }),
+    outcome: { '42 old': '' },
+  },
+  { name: 'ban', run: ban, operate: (run) => run('ban', { user: '42' }), outcome: user('42', '') },
+  {
+    name: 'ban for an hour',
+    run: recipe('Ban a user for an hour'),
+    operate: (run) => run('ban', { user: 'jwt:42', seconds: 3600 }),
+    outcome: user('42', ''),
+  },
   {
     name: 'let a timed ban end',
     run: recipe('Ban a user for an hour', (command) => command.replace('3600', '1')),
+    operate: (run) => run('ban', { user: '42', seconds: 1 }),
     outcome: { '42 old': '' },
   },
   {
@@ -93,6 +111,11 @@ export const TASKS: readonly Task[] = [
       const [, id] = (await deployment.shell(`${elsewhere} ${list}`)).split('\n')
       await deployment.shell(`${elsewhere} ${lift.replace('<id>', id)}`)
     },
+    operate: async (run, application) => {
+      await run('ban', { user: 'jwt:42' })
+      await untilDenied(application, ['42'])
+      await run('unban', { user: '42' })
+    },
     outcome: {},
   },
   {
@@ -101,16 +124,22 @@ export const TASKS: readonly Task[] = [
       application.rooms['42'] = ['room:8']
       return recipe('Remove a member')(deployment)
     },
+    operate: (run, application) => {
+      application.rooms['42'] = ['room:8']
+      return run('removeMember', MEMBER)
+    },
     outcome: user('42', 'news:a room:8 user:42 +room:8'),
   },
   {
     name: 'mute',
     run: recipe('Mute a user'),
+    operate: (run) => run('mute', { ...MEMBER, seconds: 600 }),
     outcome: user('42', 'news:a room:7 room:8 user:42 +room:8'),
   },
   {
     name: 'close a room',
     run: recipe('Close a room'),
+    operate: (run) => run('closeChannel', { channel: 'room:7', seconds: 3600 }),
     outcome: {
       ...user('42', 'news:a room:8 user:42 +room:8'),
       ...user('43', 'news:a room:8 user:43 +room:8'),

@@ -94,6 +94,8 @@ export class GuardBed {
       directives: {
         history: [['name-*'], [FULL, 'count', '200', 'age', '3600']],
         presence: '*',
+        'http-api': 'yes',
+        'http-api-users': [['backend', 'limited', 'open', 'jwt', 'default']],
         opentelemetry: 'yes',
         'notify-events': 'occupancy',
         'tcp-max-channel-length': '256',

@@ -2,12 +2,13 @@ import { describe } from 'vitest'
 import type { GuardBed } from './bed.ts'
 import { testHooks } from './hooks.suite.ts'
 import { testNames } from './names.suite.ts'
+import { testOperations } from './operations.suite.ts'
 import { testOutput } from './output.suite.ts'
 import { testRates, testUpstreamSubscriptions } from './rates.suite.ts'
 import { testRevocations } from './revocations.suite.ts'
 import { testSecrets } from './secrets.suite.ts'
 
-/** Every guard against every command and route that a token can reach. A new one is covered without a new test. */
+/** Every guard against every command and route that a token can reach, and every operation. A new one is covered without a new test. */
 export function testGuards(bed: GuardBed, isGateway: boolean): void {
   describe('names', () => {
     testNames(bed, isGateway)
@@ -24,6 +25,9 @@ export function testGuards(bed: GuardBed, isGateway: boolean): void {
   })
   describe('output', () => {
     testOutput(bed)
+  })
+  describe('operations', () => {
+    testOperations(bed)
   })
   describe('secrets', () => {
     testSecrets(bed)

@@ -137,7 +137,14 @@ test('its ceiling and its backend allow the channels of the README and the guide
   for (const channel of channels) expect(backend.send('PUBLISH', channel, 'x')).toBe(':0\r\n')
   for (const target of ['SUB 42', 'JTI a', 'CHANNEL room:7 TTL 60'])
     expect(await backend.sendAndWait('TOKEN', 'REVOKE', ...target.split(' '))).toBe(':0\r\n')
-  for (const denied of ['TOKEN REVOKE ALL', 'CLIENT KILL ID 1', 'ACL LIST', 'SUBSCRIBE news'])
+  for (const denied of [
+    'TOKEN REVOKE ALL',
+    'CLIENT KILL ID 1',
+    'ACL LIST',
+    'TOKEN UNREVOKE 1',
+    'SUBSCRIBE other',
+    'PSUBSCRIBE news:*',
+  ])
     expect(backend.send(...denied.split(' '))).toMatch(/^-NOPERM /)
 })
 

@@ -36,6 +36,7 @@ const SAMPLES: Readonly<Record<string, string>> = {
   'admin-hosts': 'admin.example',
   'trusted-proxies': '10.0.0.0/8',
   'ws-allowed-origins': 'https://app.example',
+  'http-api-users': 'backend',
   'upstream-local-users': 'ops',
 }
 

@@ -14,7 +14,7 @@ const EXEMPT =
   respcast|audit respcast|authfailures respcast|changed respcast|channel respcast|check respcast|clients respcast|fleet
   respcast|followers respcast|history respcast|messages respcast|nodes respcast|patterns respcast|rules respcast|subscriptions
   respcast|permissions respcast|seen respcast|user
-  respcast|ticket respcast|top respcast|usage slowlog|get slowlog|len token|explain token|revocations token|revoke token|unrevoke`.split(
+  respcast|ticket respcast|top respcast|usage slowlog|get slowlog|len token|explain token|lift token|revocations token|revoke token|unrevoke`.split(
     /\s+/,
   )
 

@@ -1,0 +1,3 @@
+import { testOperations } from './operations.suite.ts'
+
+testOperations(async () => [{}])
