@@ -3,8 +3,6 @@ import { OPERATION_NAMES, operationOf, type OperationName } from '../shared/oper
 
 const HEAD = `# Backend operations
 
-<!-- Generated from shared/operations by \`npm run references\`. Do not edit. -->
-
 Each operation is a method of [\`respcast/backend\`](backend-library.md) and \`app.respcast\`, a route
 [\`POST /api/<operation>\`](http.md#backend-api), and a [subcommand](command-line.md). Start with [Your backend](backend.md).
 
