@@ -284,7 +284,7 @@ function splitArguments(argv: readonly string[]): {
   const file = rest[0] === undefined || rest[0].startsWith('--') ? undefined : rest.shift()
   const groups: string[][] = []
   for (const arg of rest) {
-    if (arg.startsWith('--')) groups.push([arg.slice(2)])
+    if (arg.startsWith('--')) groups.push(/^--([^=]*)=(.*)$/s.exec(arg)?.slice(1) ?? [arg.slice(2)])
     else if (groups.length > 0) (groups.at(-1) as string[]).push(arg)
     else
       throw new ConfigError(
@@ -296,16 +296,6 @@ function splitArguments(argv: readonly string[]): {
       )
   }
   const statements = groups.map(([name = '', ...values]): Statement => {
-    if (name.includes('=')) {
-      const [before = ''] = name.split('=', 1)
-      throw new ConfigError(
-        where,
-        `--${before}=...`,
-        before,
-        'the --name=value syntax is not supported',
-        `Use --${before} <value>.`,
-      )
-    }
     const words = values.map(toByteString)
     return {
       name,

@@ -198,8 +198,12 @@ describe('the command line', () => {
       'command line: --port 6380 6381: wrong number of arguments. Use an integer from 0 to 65535.',
     ],
     [
-      ['--port=6380'],
-      'command line: --port=...: the --name=value syntax is not supported. Use --port <value>.',
+      ['--jwt-secret=hunter2'],
+      'command line: --jwt-secret ...: secrets are not allowed on the command line, where other users of the machine can read them. Use --jwt-secret-file <path>.',
+    ],
+    [
+      ['--requirepas=hunter2'],
+      "command line: requirepas ...: unknown directive 'requirepas'. Did you mean 'requirepass'?",
     ],
     [
       ['--jwt-secret', 'hunter2'],
@@ -211,6 +215,17 @@ describe('the command line', () => {
     ],
   ])('refuses %j', (argv, message) => {
     expect(failureOf(() => configOf({ argv })).message).toBe(message)
+  })
+
+  test('takes --name=value', () => {
+    const config = configOf({
+      argv: ['--port=7', '--requirepass=--a=b', '--bind=::1', '127.0.0.1'],
+    })
+    expect(config.get(['port', 'bind'])).toEqual([
+      ['port', '7'],
+      ['bind', '::1 127.0.0.1'],
+    ])
+    expect(config.text('requirepass')).toBe('--a=b')
   })
 
   test('takes one file at most', () => {
