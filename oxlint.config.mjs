@@ -56,7 +56,15 @@ export const LAYERS = {
   'shutdown.ts': [],
   'gateway.ts': ['fastify'],
   'embed.ts': ['fastify'],
-  cli: ['node:cluster', 'node:crypto', 'node:fs', 'node:http', 'node:https', 'node:path'],
+  cli: [
+    'node:cluster',
+    'node:crypto',
+    'node:fs',
+    'node:http',
+    'node:https',
+    'node:path',
+    'node:util',
+  ],
   'main.ts': [],
 }
 

@@ -4,42 +4,10 @@ import { RespcastError } from './base/errors.ts'
 /** A server loads this at its start: by the time it stops, an upgrade may have replaced its files. */
 let fatal: { printFatal(message: string): void } | undefined
 
-/** Runs the command line, and loads only the command that it names. @returns The exit code. */
+/** Runs the command line. A server loads nothing of the other commands. @returns The exit code. */
 async function run(args: readonly string[]): Promise<number> {
-  const [first, ...rest] = args
-  switch (first) {
-    case 'version':
-    case '--version':
-    case '-v': {
-      const { RESPCAST_VERSION } = await import('./base/version.ts')
-      process.stdout.write(`respcast ${RESPCAST_VERSION}\n`)
-      return 0
-    }
-    case 'help':
-    case '--help':
-    case '-h':
-      process.stdout.write((await import('./cli/help.ts')).HELP)
-      return 0
-    case '--check':
-      return (await import('./cli/check.ts')).check(rest)
-    case 'init':
-      return (await import('./cli/init.ts')).init(rest)
-    case 'completion':
-      return (await import('./cli/completions.ts')).completion(rest)
-    case 'man':
-      process.stdout.write((await import('./cli/man-page.ts')).manPage())
-      return 0
-    case 'token':
-      return (await import('./cli/token.ts')).tokenCommand(rest)
-    case 'healthcheck':
-      return (await import('./cli/healthcheck.ts')).healthcheck(rest)
-    case 'publish':
-      if ((await import('./cli/server-arguments.ts')).startsWithConfigurationFile(args))
-        return start(args)
-      return (await import('./cli/publish.ts')).publish(rest)
-    default:
-      return start(args)
-  }
+  if (!(await import('./cli/server-arguments.ts')).mayBeCommand(args)) return start(args)
+  return (await (await import('./cli/commands.ts')).runAndFlush(args)) ?? start(args)
 }
 
 /** Runs `[serve] [file] [--directive value ...]`. @returns The exit code. */

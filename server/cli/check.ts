@@ -7,6 +7,12 @@ import { CLOSED_TO_BROWSERS, isClosedToBrowsers } from './browsers.ts'
 import { openingsOf, thisMachine, type Opening } from './openings.ts'
 import { checkWrittenFiles } from './written-files.ts'
 
+/** The text of `--help`. */
+export const USAGE = `Usage: respcast --check [--strict] [file] [--directive value ...]
+
+Validates a configuration and prints security warnings, without starting a server. --strict treats warnings as errors.
+`
+
 /** Makes warnings faults. */
 const STRICT = '--strict'
 

@@ -2,14 +2,20 @@ import { DIRECTIVES, takesEffect } from '../config/directives.ts'
 import { COMMANDS, COMMON_FLAGS } from './help.ts'
 import { INIT_FLAGS } from './init.ts'
 import { MINT_FLAGS } from './mint-flags.ts'
-import { PUBLISH_FLAGS } from './publish-arguments.ts'
+import {
+  CONNECTION_DIRECTIVES,
+  REMOTE_COMMANDS,
+  SHARED_FLAGS,
+  type Syntax,
+} from './remote/syntax.ts'
 
 /** Shells that {@link completion} knows. */
 export const SHELLS = ['bash', 'zsh', 'fish'] as const
 
 const TOKEN_ACTIONS = ['mint', 'verify', 'explain']
 
-const USAGE = `Usage: respcast completion bash|zsh|fish
+/** The text of `--help`. */
+export const USAGE = `Usage: respcast completion bash|zsh|fish
 
   bash   respcast completion bash > /etc/bash_completion.d/respcast
   zsh    respcast completion zsh > "\${fpath[1]}/_respcast"
@@ -63,11 +69,29 @@ const DIRECTIVE_FLAGS = DIRECTIVES.filter(takesEffect).map(({ name }): Candidate
   return common ? [common[0], common[2]] : [`--${name}`]
 })
 
+const ALL_COMMANDS = [
+  ...COMMANDS,
+  ...REMOTE_COMMANDS.map(({ name, summary }): Candidate => [name, summary]),
+]
+
+function placesOf({ name, flags }: Syntax): Place[] {
+  const choices = flags.flatMap((flag) =>
+    flag.schema.enum
+      ? [{ after: `${name} *${flag.name} `, candidates: bare(flag.schema.enum), takesFiles: false }]
+      : [],
+  )
+  const candidates = [
+    ...[...flags, ...SHARED_FLAGS].map((flag): Candidate => [flag.name, flag.text]),
+    ...bare([...CONNECTION_DIRECTIVES, 'help'].map((each) => `--${each}`)),
+  ]
+  return [...choices, { after: `${name} *`, candidates, takesFiles: true }]
+}
+
 /** The first place that matches counts, in every shell. */
 const PLACES: readonly Place[] = [
   {
     after: '',
-    candidates: [...COMMANDS, ['--check', 'validate a configuration'], ...DIRECTIVE_FLAGS],
+    candidates: [...ALL_COMMANDS, ['--check', 'validate a configuration'], ...DIRECTIVE_FLAGS],
     takesFiles: true,
   },
   { after: 'token ', candidates: bare(TOKEN_ACTIONS), takesFiles: false },
@@ -76,14 +100,8 @@ const PLACES: readonly Place[] = [
     candidates: MINT_FLAGS.map(([flag, text]) => [flag.replace(/ .*/, ''), text]),
     takesFiles: true,
   },
-  {
-    after: 'publish *',
-    candidates: [
-      ...PUBLISH_FLAGS.map(([flag, , text]): Candidate => [flag, text]),
-      ...bare(['--bind', '--port', '--tls-port']),
-    ],
-    takesFiles: true,
-  },
+  ...REMOTE_COMMANDS.flatMap(placesOf),
+  { after: 'help ', candidates: ALL_COMMANDS, takesFiles: false },
   { after: 'completion *', candidates: bare(SHELLS), takesFiles: false },
   { after: 'init *', candidates: bare(INIT_FLAGS), takesFiles: true },
   {

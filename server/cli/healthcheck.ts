@@ -8,6 +8,13 @@ import { Config } from '../config/store.ts'
 import { adminPorts } from '../config/workers.ts'
 import { localHost } from './local-server.ts'
 
+/** The text of `--help`. */
+export const USAGE = `Usage: respcast healthcheck [file] [--directive value ...]
+
+Asks a running server whether it is ready, at the admin-bind and admin-port of its configuration. Exits with 0 if it is,
+with 1 if not, and with 2 if the admin listener is disabled.
+`
+
 /** Time for the answer, in ms. */
 const TIMEOUT_MS = 3_000
 

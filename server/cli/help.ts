@@ -1,12 +1,15 @@
-/** First words of the command line, with a line of help each. */
+import { REMOTE_COMMANDS } from './remote/syntax.ts'
+import { synopsisOf } from './remote/usage.ts'
+
+/** First words of the command line other than {@link REMOTE_COMMANDS}, with a line of help each. */
 export const COMMANDS: readonly (readonly [name: string, text: string])[] = [
+  ['serve', 'start the server; the word is optional'],
   ['init', 'create a starter configuration, signing secret and users'],
-  ['publish', 'publish a message through a running server'],
   ['token', 'mint, verify and explain tokens'],
   ['healthcheck', 'check whether a running server is ready'],
   ['completion', 'print a shell completion script'],
   ['man', 'print the manual page'],
-  ['help', 'print the usage'],
+  ['help', 'print the usage, or that of a command'],
   ['version', 'print the version'],
 ]
 
@@ -28,6 +31,7 @@ export const COMMON_FLAGS: readonly (readonly [flag: string, example: string, te
 export const EXAMPLES: readonly (readonly [command: string, text: string])[] = [
   ['respcast --port 7000 --http-port 9000', 'Try it on other ports, without a configuration'],
   ['respcast publish news hello', 'Publish a message, and print the receiver count'],
+  ['respcast ban 42 --for 1h', 'Disconnect a user, and reject their tokens for an hour'],
   ['respcast init && respcast respcast.conf', 'Create a configuration, and start the server'],
   [
     'respcast token mint respcast.conf --sub 42 --role member --channel room:7',
@@ -42,12 +46,14 @@ export const HELP = `Respcast: Redis Pub/Sub that browsers can join.
 Usage: respcast [file] [--directive value ...]   start the server (the development profile if unconfigured)
        respcast init [folder]                    create a starter configuration, signing secret and users
        respcast --check [--strict] [file] [...]  validate a configuration and print security warnings
-       respcast publish <channel> <message>      publish through a running server (see respcast publish --help)
        respcast token mint|verify|explain ...    create, verify or explain a token (see respcast token --help)
        respcast healthcheck [file] [...]         check whether a running server is ready
        respcast completion bash|zsh|fish         print a shell completion script
        respcast man                              print the manual page: respcast man | man -l -
-       respcast version | help
+       respcast version | help [command]
+
+Commands for a running server (see respcast <command> --help):
+${REMOTE_COMMANDS.map((syntax) => `  ${synopsisOf(syntax).padEnd(36)} ${syntax.summary}`).join('\n')}
 
 Common flags:
 ${COMMON_FLAGS.map(([flag, example, text]) => `  ${`${flag} ${example}`.padEnd(46)} ${text}`).join('\n')}
@@ -55,6 +61,6 @@ ${COMMON_FLAGS.map(([flag, example, text]) => `  ${`${flag} ${example}`.padEnd(4
 Examples:
 ${EXAMPLES.map(([command, text]) => `  # ${text}\n  ${command}`).join('\n')}
 
-Set a directive in the file (redis.conf syntax), as RESPCAST_CONF_NAME in the environment, or as --name value.
+Set a directive in the file (redis.conf syntax), as RESPCAST_CONF_NAME in the environment, or as --name value or --name=value.
 See respcast man or docs/directives.md for all directives.
 `

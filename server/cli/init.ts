@@ -5,8 +5,10 @@ import { EVENT_FEED, EVENT_PREFIX } from '../../shared/event-channels.ts'
 import { hashPassword } from '../acl/password.ts'
 import { RespcastError } from '../base/errors.ts'
 import { SECRET_MODE } from '../storage/files.ts'
+import { separateValues } from './flags.ts'
 
-const USAGE = `Usage: respcast init [folder] [--issuer <text>] [--audience <text>]
+/** The text of `--help`. */
+export const USAGE = `Usage: respcast init [folder] [--issuer <text>] [--audience <text>]
 
 Creates a starter configuration in a folder (by default the current one): respcast.conf, users.acl with an admin user, a backend
 user and a role, backend-password, and jwt-secret, the token signing secret. Existing files are never overwritten.
@@ -94,7 +96,7 @@ export function init(args: readonly string[]): number {
 
 function readOptions(args: readonly string[]): InitOptions | undefined {
   const flags = new Map(INIT_FLAGS.map((flag) => [flag, 'respcast']))
-  const rest = [...args]
+  const rest = separateValues(args)
   const folder = rest[0] === undefined || rest[0].startsWith('-') ? '.' : (rest.shift() as string)
   while (rest.length > 0) {
     const [flag = '', value = ''] = rest.splice(0, 2)

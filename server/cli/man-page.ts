@@ -2,6 +2,14 @@ import { SECTIONS, takesEffect } from '../config/directives.ts'
 import type { Spec } from '../config/spec.ts'
 import { RESPCAST_VERSION } from '../base/version.ts'
 import { COMMANDS, COMMON_FLAGS, EXAMPLES } from './help.ts'
+import { REMOTE_COMMANDS, SHARED_FLAGS, type Flag } from './remote/syntax.ts'
+import { CONNECTING, flagText, synopsisOf } from './remote/usage.ts'
+
+/** The text of `--help`. */
+export const USAGE = `Usage: respcast man
+
+Prints the manual page. To read it: respcast man | man -l -
+`
 
 /**
  * The manual page respcast(1) in the language of man(7), made from the tables of commands and directives.
@@ -20,8 +28,8 @@ export function manPage(): string {
     '.B respcast \\-\\-check',
     '[\\fB\\-\\-strict\\fR] [\\fIfile\\fR] [\\fB\\-\\-\\fIdirective value\\fR ...]',
     '.br',
-    '.B respcast publish',
-    '\\fIchannel message\\fR [\\fIfile\\fR] [\\fB\\-\\-user \\fIname\\fR] [\\fB\\-\\-password\\-file \\fIpath\\fR] [\\fB\\-\\-\\fIdirective value\\fR ...]',
+    '.B respcast',
+    '\\fIcommand\\fR [\\fIargument\\fR ...] [\\fIfile\\fR] [\\fIflags\\fR]',
     '.SH DESCRIPTION',
     'Serves RESP2 and RESP3 over TCP, and RESP3 over WebSocket, with one access control list for both.',
     'Without a configuration file or a directive that configures access, it runs the development profile on the loopback interface.',
@@ -30,6 +38,15 @@ export function manPage(): string {
     '\\fBRESPCAST_CONF_\\fINAME\\fR, or on the command line as \\fB\\-\\-\\fIname value\\fR. The command line overrides the environment, which overrides the file.',
     '.SH COMMANDS',
     ...COMMANDS.flatMap(([name, text]) => entry(name, text)),
+    '.SH COMMANDS FOR A RUNNING SERVER',
+    ...CONNECTING.split('\n').map((line) => escaped(line) || '.PP'),
+    ...SHARED_FLAGS.flatMap(flagEntry),
+    ...REMOTE_COMMANDS.flatMap((syntax) => [
+      `.SS ${escaped(synopsisOf(syntax))}`,
+      escaped(syntax.summary),
+      ...syntax.operands.flatMap(({ name, text }) => entry(name, text)),
+      ...syntax.flags.flatMap(flagEntry),
+    ]),
     '.SH COMMON FLAGS',
     ...COMMON_FLAGS.flatMap(([flag, example, text]) => entry(`${flag} ${example}`, text)),
     '.SH EXAMPLES',
@@ -52,6 +69,10 @@ export function manPage(): string {
 
 function entry(term: string, text: string): string[] {
   return ['.TP', `.B ${escaped(term)}`, escaped(text)]
+}
+
+function flagEntry(flag: Flag): string[] {
+  return entry(flagText(flag), flag.text)
 }
 
 /** Directives of a section that have an effect; nothing if there is none. */

@@ -1,6 +1,17 @@
 import { existsSync, statSync } from 'node:fs'
 import { RespcastError } from '../base/errors.ts'
 
+/** These commands take precedence over a configuration file of the same name. Adding one would break the start with such a file. */
+const RESERVED =
+  /^(version|--version|-v|help|--help|-h|--check|init|completion|man|token|healthcheck)$/
+
+/** Reports whether the first argument may name a command, without loading their table. */
+export function mayBeCommand(args: readonly string[]): boolean {
+  const [first = ''] = args
+  if (RESERVED.test(first)) return true
+  return first !== 'serve' && /^[a-z][a-zA-Z-]*$/.test(first) && !startsWithConfigurationFile(args)
+}
+
 /**
  * Returns the arguments that configure a server, without a leading `serve`. A file of that name takes precedence.
  *
@@ -8,7 +19,7 @@ import { RespcastError } from '../base/errors.ts'
  */
 export function serverArguments(args: readonly string[]): readonly string[] {
   const [first = '', ...rest] = args
-  if (!/^-?[a-z]+$/.test(first) || isFile(first)) {
+  if (!/^-?[a-z][a-zA-Z-]*$/.test(first) || isFile(first)) {
     return args
   }
   if (first === 'serve') return rest
@@ -26,13 +37,11 @@ export function serverArguments(args: readonly string[]): readonly string[] {
  * Reports whether a command line is `<file> [--directive value ...]`. A configuration file that has the name of a command with
  * arguments, such as `publish`, then starts the server.
  */
-export function startsWithConfigurationFile([
-  first = '',
-  second = '--',
-]: readonly string[]): boolean {
+function startsWithConfigurationFile([first = '', second = '--']: readonly string[]): boolean {
   return second.startsWith('--') && isFile(first)
 }
 
-function isFile(path: string): boolean {
+/** Reports whether a path can be a configuration file, which may be a pipe. */
+export function isFile(path: string): boolean {
   return existsSync(path) && !statSync(path).isDirectory()
 }

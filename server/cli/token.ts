@@ -21,11 +21,14 @@ import { readSecretFile } from '../token/verify/key-set.ts'
 import { looksLikeToken } from '../token/verify/verify.ts'
 import { withOfflineCore } from './configuration.ts'
 import { DEV_ISSUER, DEV_ROLE, hasDevKey } from './dev-profile.ts'
+import { separateValues } from './flags.ts'
 import { MINT_FLAGS, readMintFlags, type MintDefaults } from './mint-flags.ts'
+import { jsonText, linesText } from './terminal.ts'
 import { tokenConfiguration } from './token-configuration.ts'
 import { effectiveChannels, reviewWarnings } from './token-review.ts'
 
-const USAGE = `Usage: respcast token mint [file] --sub <text> [flags]
+/** The text of `--help`. */
+export const USAGE = `Usage: respcast token mint [file] --sub <text> [flags]
        respcast token verify <token> [file] [--directive value ...]
        respcast token explain <token> [file] [--directive value ...] [-- <command> <arg> ...]
 
@@ -48,7 +51,7 @@ keep using it, and so does mint with --role demo or next to .respcast/dev-key. N
 export async function tokenCommand(args: readonly string[]): Promise<number> {
   const [action, ...rest] = args
   const [first, ...others] = rest
-  if (action === 'mint' && !rest.includes('--help')) return mint(rest)
+  if (action === 'mint' && !rest.includes('--help')) return mint(separateValues(rest))
   if (first !== undefined && first !== '--help') {
     if (action === 'verify') return verify(...tokenAndOthers(first, others))
     if (action === 'explain') return explain(...tokenAndOthers(first, others))
@@ -171,7 +174,7 @@ function verify(token: string, args: readonly string[]): Promise<number> {
     const { accepted, ...details } = await judge(core, token)
     const review = accepted ? await core.explainer.reviewToken(token) : undefined
     const result = { accepted, effective: review && effectiveChannels(review), ...details }
-    process.stdout.write(`${JSON.stringify(result, null, 2)}\n`)
+    process.stdout.write(jsonText(result, 2))
     warn('verify', review)
     return accepted ? 0 : 1
   })
@@ -217,5 +220,5 @@ export function explanationText(explanation: Explanation): string {
     const label = field.endsWith('-admits') ? '  admits' : field
     if (value !== undefined) lines.push([label, fromByteString(value)])
   }
-  return lines.map(([name = '', value = '']) => `${name.padEnd(10)} ${value}\n`).join('')
+  return linesText(lines.map(([name = '', value = '']) => `${name.padEnd(10)} ${value}`))
 }

@@ -7,9 +7,8 @@ import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import { checkConfiguration } from '../../server/cli/check.ts'
-import { publish } from '../../server/cli/publish.ts'
 import { splitWords } from '../../shared/words.ts'
-import { runHere } from '../support/process.ts'
+import { commandHere } from '../support/process.ts'
 import { connectRaw, connectWebSocket } from '../support/resp-client.ts'
 import type { RawClient } from '../support/resp-client.ts'
 import { startServer } from '../support/server.ts'
@@ -123,7 +122,6 @@ describe('the manual', () => {
   test('has a README whose session ends as it says', async () => {
     const role = ['role:demo', 'off', 'allchannels', '+subscribe', '+psubscribe', '+publish']
     server = await startServer({ directives: { user: [role] } })
-    terminal = await connectRaw(server.port)
     const token = await server.mint('demo', { roles: ['demo'] })
     const openPage = async (): Promise<RawClient> => {
       const page = await connectWebSocket(server?.wsUrl ?? '', { token })
@@ -131,34 +129,32 @@ describe('the manual', () => {
       return page
     }
     const session = blocks('README.md', 'sh').join('')
-    const [revoke, unheard, restore, again, ...rest] = commands(session)
+    const [hello, revoke, unheard, restore, again, ...rest] =
+      session.match(/(?<=^npx respcast )\w.*/gm) ?? []
+    const type = async (line = ''): Promise<string> =>
+      (await commandHere([...(splitWords(line) ?? []), `--port=${server?.port}`])).output
+    expect(session).not.toContain('redis-cli')
     expect(rest).toEqual([])
 
     const page = await openPage()
     await page.takeUntil('$4\r\nnews\r\n:1\r\n')
-    const words = /^npx respcast publish (.*)$/m.exec(session)?.[1]?.split(' ') ?? []
-    const args = [...words, '--port', `${server.port}`]
-    expect(await runHere(server.dir, () => publish(args))).toMatchObject({ output: '1\n' })
+    expect(await type(hello)).toBe('1\n')
     await page.takeExactly('>3\r\n$7\r\nmessage\r\n$4\r\nnews\r\n$5\r\nhello\r\n')
 
-    terminal.command(...(revoke ?? []))
-    await terminal.takeExactly('+OK\r\n')
+    expect(await type(revoke)).toBe('news is closed for 10 minutes (1 session affected).\n')
     expect(await page.closed).toMatchObject({
       code: 4403,
       reason: expect.stringMatching(/^permissions-changed\|/) as string,
     })
     const back = await openPage()
     expect(await back.takeUntil('access a channel\r\n')).toContain('-NOPERM ')
-    terminal.command(...(unheard ?? []))
-    await terminal.takeExactly(':0\r\n')
+    expect(await type(unheard)).toBe('0\n')
 
-    terminal.command(...(restore ?? []))
-    await terminal.takeExactly('+OK\r\n')
+    expect(await type(restore)).toBe('news is no longer closed.\n')
     await back.takeUntil('$7\r\ngranted\r\n')
     back.command('SUBSCRIBE', 'news')
     await back.takeUntil('$4\r\nnews\r\n:1\r\n')
-    terminal.command(...(again ?? []))
-    await terminal.takeExactly(':1\r\n')
+    expect(await type(again)).toBe('1\n')
     back.destroy()
   })
 

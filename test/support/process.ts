@@ -37,7 +37,7 @@ export function respcast(
   options: {
     cwd?: string
     env?: object
-    input?: string
+    input?: string | Uint8Array
     /** The limit of open files. */
     openFiles?: number
     /** Another program to run in its place. */
@@ -91,6 +91,12 @@ export function respcast(
       clearTimeout(timer)
     },
   }
+}
+
+/** Runs `respcast <command> ...` in this process. */
+export async function commandHere(args: readonly string[], cwd = folderWith()): Promise<Outcome> {
+  const { runCommand } = await import('../../server/cli/commands.ts')
+  return runHere(cwd, async () => (await runCommand(args)) ?? NaN)
 }
 
 /** Runs a part of the command line in this process, as if it had been started in `cwd`. */

@@ -1,16 +1,15 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { publish } from '../../../server/cli/publish.ts'
 import { makeCertificates } from '../../support/certificates.ts'
 import { folderWith } from '../../support/folder.ts'
 import { freePort } from '../../support/free-port.ts'
 import { opener } from '../../support/opened.ts'
-import { respcast, runHere } from '../../support/process.ts'
+import { commandHere, respcast } from '../../support/process.ts'
 
 const open = opener()
 
 /** Runs `respcast publish <line>` in this process, in a folder with `files`. */
 function run(line: string, files: Record<string, string> = {}) {
-  return runHere(folderWith(files), () => publish(line.split(' ')))
+  return commandHere(['publish', ...line.split(' ')], folderWith(files))
 }
 
 const failure = (code: number, text: string) => ({
@@ -28,10 +27,28 @@ test('publishes an argument or standard input, and prints the receiver count', a
   await subscriber.takeUntil('$6\r\n--help\r\n')
 
   // A file named like the command does not get in the way.
-  const options = { cwd: folderWith({ publish: '' }), input: 'a\0b\r\n' }
+  const options = { cwd: folderWith({ publish: '' }), input: Buffer.from('a\0\xff\r\n', 'latin1') }
   const piped = respcast(open, ['publish', 'news', '-', '--port', `${port}`], options)
   expect(await piped.ended).toEqual({ code: 0, output: '1\n', errors: '' })
-  await subscriber.takeUntil('$5\r\na\0b\r\n\r\n')
+  await subscriber.takeUntil('$5\r\na\0\xff\r\n\r\n')
+})
+
+test('takes any channel name, and publishes once for each id', async () => {
+  const [{ port }, subscriber] = await open.withTcp()
+  for (const channel of ['', 'x'.repeat(2_000)]) {
+    expect(await run(`${channel} hi --port=${port} --json`)).toEqual({
+      code: 0,
+      output: '{"receivers":0}\n',
+      errors: '',
+    })
+  }
+  subscriber.command('SUBSCRIBE', 'news')
+  await subscriber.takeUntil(':1\r\n')
+  for (const rest of ['once --id a', 'once --id=a', 'last'])
+    await run(`news ${rest} --port ${port}`)
+  expect((await subscriber.takeUntil('last\r\n')).match(/once/g)).toHaveLength(1)
+  expect(await run(`news hi --id= --port ${port}`)).toEqual(failure(2, '--id must not be empty'))
+  expect(await run(`news hi --idd a --port ${port}`)).toEqual(failure(1, "unknown directive 'idd'"))
 })
 
 test('logs in with requirepass or a password file, and reports what the server rejects', async () => {
@@ -88,8 +105,7 @@ test('uses TLS, and trusts only the configured certificate', async () => {
   await open.server({ directives })
   const args = ['news', 'hi', '--tls-port', `${port}`]
   args.push('--tls-client-cert-file', client.cert, '--tls-client-key-file', client.key)
-  const trusting = (cert: string) =>
-    runHere(folderWith(), () => publish([...args, '--tls-cert-file', cert]))
+  const trusting = (cert: string) => commandHere(['publish', ...args, '--tls-cert-file', cert])
 
   expect(await trusting(server.cert)).toEqual({ code: 0, output: '0\n', errors: '' })
   expect(await trusting(stranger.cert)).toEqual(failure(1, 'CERT'))

@@ -52,6 +52,10 @@ describe.each(SHELLS)('completion in %s', (shell) => {
     ['init --', ['--audience', '--issuer']],
     ['initial.conf --http-bi', ['--http-bind']],
     ['--check my.conf --stric', ['--strict']],
+    ['remo', ['remove-member']],
+    ['help unb', ['unban']],
+    ['ban 42 --d', ['--dry-run']],
+    ['history news --order ', ['asc', 'desc']],
     ['--appendonly', []],
   ])('%j has its candidates', async (line, expected) => {
     const { output } = await runHere('/', () => Promise.resolve(completion([shell])))

@@ -69,7 +69,9 @@ const portFlags = () => localize('--port 6380 --http-port 8080 --admin-port 8081
 test.each(['fresh clone', 'tarball', 'git URL'])(
   'the README leads from a %s to a message in the browser, and revokes it',
   async (source) => {
-    const [start = '', publish = '', revoke, restore] = shellBlocks('README.md')
+    const [start = '', publish = '', revoke, restore] = shellBlocks('README.md').map((text) =>
+      text.replaceAll(/^npx respcast .*/gm, localize('$& --port 6380')),
+    )
     const spec = { tarball: inject('tarballs').server, 'git URL': `git+file://${clone}` }[source]
     const folder = spec ? folderWith({ 'package.json': '{}' }) : clone
     const command = spec
@@ -81,15 +83,17 @@ test.each(['fresh clone', 'tarball', 'git URL'])(
     const messages = page.getByTestId('message')
 
     await news('live')
-    expect(await type(folder, `${publish.trim()} ${localize('--port 6380')}`)).toBe('1\n')
+    expect(await type(folder, publish)).toBe('1\n')
     await messages.filter({ hasText: 'hello' }).waitFor()
 
-    expect(await type(folder, revoke)).toBe('OK\n0\n')
+    expect(await type(folder, revoke)).toBe(
+      'news is closed for 10 minutes (1 session affected).\n0\n',
+    )
     await news('denied')
 
     // The test waits for the page instead of sleeping.
     const [grant, publishAgain] = restore?.split('sleep 1\n') ?? []
-    expect(await type(folder, grant)).toBe('OK\n')
+    expect(await type(folder, grant)).toBe('news is no longer closed.\n')
     await news('live')
     expect(await type(folder, publishAgain)).toBe('1\n')
     await messages.filter({ hasText: 'hello again' }).waitFor()

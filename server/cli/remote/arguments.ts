@@ -1,0 +1,185 @@
+import { parseArgs } from 'node:util'
+import { BackendError, badArgument } from '../../../shared/operations/error.ts'
+import { findDirective } from '../../config/directives.ts'
+import {
+  CONNECTION_DIRECTIVES,
+  DURATION_FLAG,
+  SHARED_FLAGS,
+  takesPairs,
+  type Flag,
+  type Parameter,
+  type Syntax,
+} from './syntax.ts'
+
+/** A parsed command line. The operation's schema has not checked it yet. */
+export interface Invocation {
+  readonly input: Record<string, unknown>
+  /** The command line's name for each key of the input. */
+  readonly names: ReadonlyMap<string, string>
+  /** The key whose value comes from standard input. */
+  readonly piped: string | undefined
+  readonly user: string | undefined
+  readonly passwordFile: string | undefined
+  /** `[file] [--directive value ...]` */
+  readonly argv: readonly string[]
+}
+
+interface Word {
+  readonly text: string
+  /** It follows `--`. */
+  readonly isLiteral?: boolean
+}
+
+const UNIT_SECONDS: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3_600, d: 86_400 }
+
+/**
+ * Reads `<operand ...> [file]`, with flags anywhere before `--`.
+ *
+ * @throws {BackendError} `BADREQUEST`
+ */
+export function readArguments(
+  syntax: Syntax,
+  args: readonly string[],
+  isFile: (path: string) => boolean,
+): Invocation {
+  const { words, flags, directives } = sortArguments(syntax, args)
+  const file = takeFile(syntax, words, isFile)
+  const given = assignOperands(syntax, words)
+  for (const flag of syntax.flags) {
+    const text = flags.get(flag.name)
+    if (text === undefined) continue
+    const other = given.find(([{ key }]) => key === flag.key)
+    if (other) throw badArgument(flag.name, `cannot be combined with ${other[0].name}`)
+    given.push([flag, [{ text }]])
+  }
+  const [user, passwordFile] = [flags.get('--user'), flags.get('--password-file')]
+  if (user !== undefined && passwordFile === undefined) {
+    throw badArgument('--user', 'requires --password-file: it names the ACL user that logs in')
+  }
+  const piped = given.find(
+    ([{ readsInput }, [word]]) => readsInput && word?.text === '-' && !word.isLiteral,
+  )
+  return {
+    input: Object.fromEntries(given.map(([each, values]) => [each.key, valueOf(each, values)])),
+    names: new Map(given.map(([{ key, name }]) => [key, name])),
+    piped: piped?.[0].key,
+    user,
+    passwordFile,
+    argv: [...file, ...directives],
+  }
+}
+
+function sortArguments(
+  syntax: Syntax,
+  args: readonly string[],
+): { words: Word[]; flags: Map<string, string>; directives: string[] } {
+  const known: readonly Flag[] = [...syntax.flags, ...SHARED_FLAGS]
+  const isSwitch = (arg: string): boolean =>
+    known.some(({ name, value }) => name === arg && value === undefined)
+  const options = Object.fromEntries(
+    args
+      .filter((arg) => arg.startsWith('--') && !isSwitch(arg))
+      .map((arg) => [arg.slice(2), { type: 'string' } as const]),
+  )
+  // Strict mode would reject values such as the -::1 of bind.
+  const { tokens } = parseArgs({ args: [...args], options, strict: false, tokens: true })
+  // For compatibility, publish takes repeated flags and every directive. The configuration reports unknown ones.
+  const isPublish = syntax.operation === 'publish'
+  const words: Word[] = []
+  const flags = new Map<string, string>()
+  const directives: string[] = []
+  let isLiteral = false
+  for (const token of tokens) {
+    if (token.kind === 'option-terminator') isLiteral = true
+    if (token.kind === 'positional') words.push({ text: token.value, isLiteral })
+    if (token.kind !== 'option') continue
+    const { name, rawName, inlineValue } = token
+    const value = inlineValue || !token.value?.startsWith('--') ? token.value : undefined
+    const isOwn = known.some((flag) => flag.name === rawName)
+    const isDirective = isPublish
+      ? findDirective(name) !== undefined || (value !== undefined && !inlineValue)
+      : CONNECTION_DIRECTIVES.some((each) => each === name)
+    if (!rawName.startsWith('--') || !(isOwn || isDirective))
+      throw unknownOption(args[token.index] ?? '', known)
+    if (isSwitch(rawName) !== (value === undefined)) {
+      throw badArgument(rawName, value === undefined ? 'requires a value' : 'takes no value')
+    }
+    if (flags.has(rawName) && !isPublish) throw badArgument(rawName, 'is given twice')
+    if (isOwn) flags.set(rawName, value ?? '')
+    else directives.push(`${rawName}=${value}`)
+  }
+  return { words, flags, directives }
+}
+
+function unknownOption(arg: string, known: readonly Flag[]): BackendError {
+  // The part after = may be a password.
+  const shown = arg.replace(/=.*/s, '=...')
+  const names = known.map(({ name }) => name).join(', ')
+  return misuse(
+    `unknown option '${shown}'. Use ${names} or --port, and put -- before a message or name that starts with a dash.`,
+  )
+}
+
+/** Removes the configuration file from the end of the words. */
+function takeFile(
+  { operation, operands }: Syntax,
+  words: Word[],
+  isFile: (path: string) => boolean,
+): string[] {
+  const last = words.at(-1)
+  if (last === undefined) return []
+  const surplus = operands.some(takesPairs) ? 0 : words.length - operands.length
+  const advice = 'Quote a message or name that contains spaces.'
+  if (surplus > 1) throw misuse(`too many arguments. ${advice}`)
+  if (surplus === 1) {
+    if (last.text === '-') throw misuse('the configuration cannot come from standard input')
+    if (last.text.startsWith('--') || !isFile(last.text))
+      throw misuse(`'${last.text}' is not a configuration file. ${advice}`)
+  } else {
+    const isSpare = words.length > operands.filter(({ isRequired }) => isRequired).length
+    // `ban respcast.conf` lacks its user.
+    const mayBeFile = isSpare || (operation !== 'publish' && last.text.endsWith('.conf'))
+    const isName = last.isLiteral && (!operands.some(takesPairs) || last.text.includes('='))
+    if (isName || !mayBeFile || !isFile(last.text)) return []
+  }
+  words.pop()
+  return [last.text]
+}
+
+/** Optional operands get only the words that the required ones leave. */
+function assignOperands({ operands }: Syntax, words: readonly Word[]): [Parameter, Word[]][] {
+  const required = operands.filter(({ isRequired }) => isRequired)
+  const missing = required.slice(words.length).map(({ name }) => name)
+  if (missing.length > 0) throw misuse(`missing ${missing.join(' and ')}`)
+  let spare = words.length - required.length
+  return operands
+    .filter(({ isRequired }) => isRequired || spare-- > 0)
+    .map((operand, at) => [operand, words.slice(at, takesPairs(operand) ? undefined : at + 1)])
+}
+
+function valueOf(parameter: Parameter, words: readonly Word[]): unknown {
+  if (takesPairs(parameter)) return Object.fromEntries(words.map(pairOf))
+  const { name, schema } = parameter
+  const text = words[0]?.text ?? ''
+  if (name === DURATION_FLAG) return secondsOf(text)
+  if (schema.type === 'boolean') return true
+  // The schema rejects any other text, and names the range.
+  return schema.type?.includes('integer') && /^\d+$/.test(text) ? Number(text) : text
+}
+
+function pairOf({ text }: Word): [channel: string, position: string] {
+  const end = text.lastIndexOf('=')
+  if (end < 0) throw misuse(`'${text}' must be <channel>=<position>, such as room:7=0`)
+  return [text.slice(0, end), text.slice(end + 1)]
+}
+
+function secondsOf(text: string): number {
+  const [, count, unit = ''] = /^([1-9]\d*)([smhd]?)$/.exec(text) ?? []
+  if (count === undefined)
+    throw badArgument(DURATION_FLAG, 'must be a duration, such as 90s, 10m, 1h or 7d')
+  return Number(count) * (UNIT_SECONDS[unit] ?? 1)
+}
+
+function misuse(message: string): BackendError {
+  return new BackendError({ code: 'BADREQUEST', message, retry: false })
+}

@@ -1,0 +1,129 @@
+import { BackendError, unknownOutcome } from '../../../shared/operations/error.ts'
+import { accepted, type Link } from '../../../shared/operations/operation.ts'
+import { encodeCommand, type CommandArgument } from '../../../shared/resp/command.ts'
+import { RespReader } from '../../../shared/resp/reader.ts'
+import type { RespValue } from '../../../shared/resp/types.ts'
+import { systemClock, type Clock } from '../../base/clock.ts'
+import { nodeText } from '../../upstream/node.ts'
+import { openSocket, type LinkSocket } from '../../upstream/socket.ts'
+import type { Target } from './target.ts'
+
+/** The longest wait for an ordinary reply. */
+const TIMEOUT_MS = 10_000
+
+/** Options of a {@link Connection}. */
+export interface ConnectionOptions {
+  /** Extends the time limit of replies. */
+  readonly waitMs?: number | undefined
+  /** The commands may be sent again if their replies are lost. */
+  readonly isRepeatable: boolean
+  readonly clock?: Clock
+}
+
+/** A RESP2 connection that opens and logs in at its first command, so that invalid arguments never reach the network. */
+export class Connection implements Link {
+  readonly #findTarget: () => Target
+  readonly #options: ConnectionOptions
+  // A server can have more channels than the default allows in one reply.
+  readonly #reader = new RespReader({ maxItems: Number.MAX_SAFE_INTEGER })
+  #socket: LinkSocket | undefined
+  #address = ''
+  #previous: Promise<unknown> | undefined
+  #hasSent = false
+  /** Why no more bytes will arrive. */
+  #failure: string | undefined
+  #wake = (): void => {}
+
+  constructor(findTarget: () => Target, options: ConnectionOptions) {
+    this.#findTarget = findTarget
+    this.#options = options
+  }
+
+  /** Waits for the reply before it, so that nothing runs as `default` after a failed AUTH. @throws {BackendError} */
+  send(command: readonly CommandArgument[]): Promise<RespValue> {
+    const reply = (this.#previous ?? this.#open()).then(() => {
+      this.#hasSent = true
+      return this.#ask(command, this.#options.waitMs)
+    })
+    this.#previous = reply
+    return reply
+  }
+
+  /** Returns the next value, without a time limit, or undefined once the connection has ended. */
+  async receive(): Promise<RespValue | undefined> {
+    for (;;) {
+      try {
+        const value = this.#reader.next()
+        if (value !== undefined) return value
+      } catch {
+        this.close('not a RESP port')
+      }
+      if (this.#failure !== undefined) return undefined
+      this.#socket?.resume()
+      await this.#nextEvent()
+    }
+  }
+
+  /** Ends the connection, and any wait for it. */
+  close(cause = 'connection closed'): void {
+    this.#failure ??= cause
+    this.#socket?.destroy()
+    this.#wake()
+  }
+
+  async #open(): Promise<void> {
+    const { node, tls, user, password } = this.#findTarget()
+    const socket = openSocket(node, tls)
+    this.#socket = socket
+    this.#address = nodeText(node)
+    const read = (chunk: Buffer): void => {
+      // The reader keeps its chunks, and the socket reuses their memory.
+      this.#reader.push(Buffer.from(chunk))
+      // A slow consumer must not make this process buffer without limit.
+      socket.pause()
+      this.#wake()
+    }
+    socket.on(tls === undefined ? 'connect' : 'secureConnect', () => this.#wake())
+    socket.on('data', read).on('lent', read)
+    socket.on('error', ({ code, message }) => this.close(code ?? message))
+    socket.on('close', () => this.close())
+    await this.#inTime(this.#nextEvent())
+    if (this.#failure !== undefined) throw this.#noResponse()
+    if (password.length > 0) accepted(await this.#ask(['AUTH', user, password]))
+  }
+
+  async #ask(command: readonly CommandArgument[], waitMs?: number): Promise<RespValue> {
+    this.#socket?.write(encodeCommand(command))
+    const reply = await this.#inTime(this.receive(), waitMs)
+    if (reply === undefined) throw this.#noResponse()
+    return reply
+  }
+
+  #nextEvent(): Promise<void> {
+    return new Promise((resolve) => (this.#wake = resolve))
+  }
+
+  #inTime<T>(wait: Promise<T>, waitMs = 0): Promise<T> {
+    const { clock = systemClock } = this.#options
+    const timer = clock.after(TIMEOUT_MS + waitMs, () => this.close('timeout'))
+    return wait.finally(() => timer.cancel())
+  }
+
+  #noResponse(): NoResponse {
+    const remedy =
+      this.#failure === 'ECONNREFUSED'
+        ? '. Start the server, or pass its configuration file or --port.'
+        : ''
+    const message = `no response from ${this.#address} (${this.#failure})${remedy}`
+    if (this.#hasSent && !this.#options.isRepeatable)
+      return new NoResponse({ ...unknownOutcome(message), message })
+    return new NoResponse({
+      code: this.#failure === 'timeout' ? 'TIMEOUT' : 'UNREACHABLE',
+      message,
+      retry: true,
+    })
+  }
+}
+
+/** A failure of the connection, as opposed to an error reply. */
+export class NoResponse extends BackendError {}

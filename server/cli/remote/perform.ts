@@ -1,0 +1,71 @@
+import { BackendError, badArgument } from '../../../shared/operations/error.ts'
+import type { Link } from '../../../shared/operations/operation.ts'
+import { operationOf, type OperationName } from '../../../shared/operations/table.ts'
+import { ShapeError } from '../../../shared/resp/shape.ts'
+import { prepareOperations, runOperation } from '../../api/run.ts'
+import { sleep, systemClock } from '../../base/clock.ts'
+import { decodeTextFile } from '../../base/text-encoding.ts'
+import { displayText, jsonText } from '../terminal.ts'
+import type { Invocation } from './arguments.ts'
+import { Connection } from './connection.ts'
+import type { Target } from './target.ts'
+
+type Fields = Record<string, unknown>
+
+/** Runs an operation, and prints its result. @throws {BackendError} */
+export async function perform(
+  name: OperationName,
+  invocation: Invocation,
+  findTarget: () => Target,
+  isJson: boolean,
+): Promise<void> {
+  const operation = operationOf(name)
+  const { repeat } = operation
+  const input = await inputOf(invocation)
+  const link = new Connection(findTarget, {
+    waitMs: operation.waitMs?.(input),
+    isRepeatable: repeat === undefined || (repeat === 'with-id' && 'id' in input),
+  })
+  try {
+    const result = await (name === 'publish'
+      ? publish(input, link)
+      : runOperation(name, input, link))
+    process.stdout.write(isJson ? jsonText(result) : displayText(operation.show(result, input)))
+  } catch (error) {
+    throw error instanceof BackendError ? renamed(error, invocation) : error
+  } finally {
+    link.close()
+  }
+  if (operation.input.properties?.['beforeMs'] && !input['dryRun']) await nextSecond()
+}
+
+/** Reads a stream, because `readFileSync(0)` fails on a non-blocking pipe that is still empty. */
+async function inputOf({ input, piped }: Invocation): Promise<Fields> {
+  if (piped === undefined) return input
+  const bytes = Buffer.concat((await process.stdin.toArray()) as Buffer[])
+  return { ...input, [piped]: piped === 'payload' ? bytes : decodeTextFile(bytes).trim() }
+}
+
+/** Exempts the channel and payload from the schema: like PUBLISH, the command takes any name and any bytes. */
+async function publish({ channel, payload, ...options }: Fields, link: Link): Promise<Fields> {
+  const operation = operationOf('publish')
+  if (Object.keys(options).length > 0) (await prepareOperations())(operation.input, options)
+  const result = await operation.run(link, { channel, payload, ...options })
+  if (!Number.isInteger(result['receivers'])) throw new ShapeError('expected a receiver count')
+  return result
+}
+
+/** Names an invalid argument as the command line does. The message of a `badArgument` begins with that name. */
+function renamed(error: BackendError, { names }: Invocation): BackendError {
+  const { code, argument = '', message } = error
+  const name = names.get(argument)
+  if (code !== 'BADREQUEST' || name === undefined) return error
+  return badArgument(name, message.slice(argument.length + 1))
+}
+
+/** A token's `iat` is rounded down, so one that is minted within the second of a cutoff would be revoked too. */
+async function nextSecond(): Promise<void> {
+  const endMs = (Math.floor(systemClock.wallMs() / 1_000) + 1) * 1_000
+  // A timer may fire a little early.
+  while (systemClock.wallMs() < endMs) await sleep(endMs - systemClock.wallMs())
+}

@@ -1,0 +1,64 @@
+import { resolve } from 'node:path'
+import { BackendError } from '../../../shared/operations/error.ts'
+import { ShapeError } from '../../../shared/resp/shape.ts'
+import { RespcastError } from '../../base/errors.ts'
+import { findTextMistake } from '../../base/text-mistakes.ts'
+import { hasSwitch } from '../flags.ts'
+import { isFile } from '../server-arguments.ts'
+import { jsonText, linesText } from '../terminal.ts'
+import { readArguments } from './arguments.ts'
+import { NoResponse } from './connection.ts'
+import { perform } from './perform.ts'
+import type { Syntax } from './syntax.ts'
+import { tail } from './tail.ts'
+import { findTarget, type Target } from './target.ts'
+import { usageLine } from './usage.ts'
+
+/**
+ * Runs a command against a running server.
+ *
+ * @returns The exit code: 0 if it succeeded, 1 if not, 2 for invalid arguments.
+ */
+export async function runRemote(syntax: Syntax, args: readonly string[]): Promise<number> {
+  const isJson = hasSwitch(args, '--json')
+  const report = (text: string, ...more: string[]): void =>
+    void process.stderr.write(linesText([`respcast ${syntax.name}: ${text}`, ...more]))
+  let target: Target | undefined
+  try {
+    const invocation = readArguments(syntax, args, (path) => isFile(resolve(process.cwd(), path)))
+    const find = (): Target => (target = findTarget(invocation, report))
+    if (syntax.operation === 'tail') await tail(invocation, find, isJson, report)
+    else await perform(syntax.operation, invocation, find, isJson)
+    return 0
+  } catch (thrown) {
+    const error = backendErrorOf(thrown)
+    const { code, message } = error
+    const isMisuse = code === 'BADREQUEST' && target === undefined
+    if (isJson) process.stdout.write(jsonText({ error }))
+    else if (isMisuse) report(message, '', usageLine(syntax), `See respcast ${syntax.name} --help.`)
+    else if (target === undefined || error instanceof NoResponse) report(message)
+    else report(`${code} ${message}`, ...loginAdvice(error, target))
+    return isMisuse ? 2 : 1
+  }
+}
+
+/** @throws The error itself, if it is a bug. */
+function backendErrorOf(error: unknown): BackendError {
+  if (error instanceof BackendError) return error
+  if (error instanceof RespcastError)
+    return new BackendError({ code: error.code, message: error.message, retry: false })
+  if (!(error instanceof ShapeError)) throw error
+  return new NoResponse({
+    code: 'UNKNOWN',
+    message: `unexpected reply from the server: ${error.message}`,
+    retry: false,
+  })
+}
+
+function loginAdvice({ code, message }: BackendError, { password }: Target): string[] {
+  // Before a login, the server rejects a large command as a protocol error.
+  if (code === 'NOAUTH' || message.includes('unauthenticated'))
+    return ['Log in with --user <name> --password-file <path>.']
+  const mistake = code === 'WRONGPASS' ? findTextMistake(password) : undefined
+  return mistake === undefined ? [] : [`The password ${mistake}.`]
+}

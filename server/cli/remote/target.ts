@@ -1,0 +1,53 @@
+import { resolve } from 'node:path'
+import { RespcastError } from '../../base/errors.ts'
+import { loadConfig } from '../../config/load.ts'
+import { Config } from '../../config/store.ts'
+import type { Node } from '../../upstream/node.ts'
+import { readPasswordFile, type UpstreamTls } from '../../upstream/settings.ts'
+import { hasDevKey } from '../dev-profile.ts'
+import { localHost, localTls } from '../local-server.ts'
+import { tokenConfiguration } from '../token-configuration.ts'
+import type { Invocation } from './arguments.ts'
+
+/** A server's address, and the login there. */
+export interface Target {
+  readonly node: Node
+  readonly tls: UpstreamTls | undefined
+  readonly user: string
+  /** Empty if no password is set. */
+  readonly password: Buffer
+}
+
+/**
+ * Finds the server that a command line means.
+ *
+ * @param report Gets a note if it is not obvious which configuration applies.
+ * @throws RespcastError `ERR_CONFIG`: the configuration, or a file that it names, cannot be used.
+ */
+export function findTarget(
+  { argv: given, user = 'default', passwordFile }: Invocation,
+  report: (note: string) => void,
+): Target {
+  const cwd = process.cwd()
+  const isForDev = passwordFile === undefined && hasDevKey(cwd)
+  const { argv, note, isAmbiguous } = tokenConfiguration(given, isForDev)
+  if (note !== undefined && isAmbiguous) report(note)
+  const config = new Config(loadConfig({ argv, env: process.env, cwd }))
+  const isTls = config.integer('port') === 0 || given.some((arg) => arg.startsWith('--tls-port='))
+  const port = config.integer(isTls ? 'tls-port' : 'port')
+  if (port === 0)
+    throw new RespcastError(
+      'ERR_CONFIG',
+      'the configuration has no RESP port: set port or tls-port',
+    )
+  const password =
+    passwordFile === undefined
+      ? config.text('requirepass')
+      : readPasswordFile('--password-file', resolve(cwd, passwordFile))
+  return {
+    node: { host: localHost(config.list('bind')), port },
+    tls: isTls ? localTls(config) : undefined,
+    user,
+    password: Buffer.from(password, 'latin1'),
+  }
+}

@@ -1,0 +1,99 @@
+import { expect, test } from 'vitest'
+import { readArguments } from '../../../../server/cli/remote/arguments.ts'
+import {
+  CONNECTION_DIRECTIVES,
+  findSyntax,
+  REMOTE_COMMANDS,
+  SHARED_FLAGS,
+  type Syntax,
+} from '../../../../server/cli/remote/syntax.ts'
+import { usageOf } from '../../../../server/cli/remote/usage.ts'
+import { splitWords } from '../../../../shared/words.ts'
+
+function read(line: string) {
+  const [name = '', ...args] = splitWords(line) ?? []
+  return readArguments(findSyntax(name) as Syntax, args, (path) =>
+    ['a.conf', 'file'].includes(path),
+  )
+}
+
+test.each(REMOTE_COMMANDS)(
+  '$name reads the example in its help, and no misspelled flag',
+  (syntax) => {
+    const [, line = ''] = /^Example: respcast (.*)/m.exec(usageOf(syntax)) ?? []
+    expect(read(line).input).toEqual(syntax.example)
+    expect(read(`${line} file`)).toMatchObject({ input: syntax.example, argv: ['file'] })
+    for (const typo of ['--dryrun', '--dry', '-dry-run', '--jsno=1', '--__proto__'])
+      expect(() => read(`${line} ${typo}`)).toThrow('unknown option')
+  },
+)
+
+test.each(REMOTE_COMMANDS)(
+  'each flag of $name has one meaning, and a type that a shell can pass',
+  ({ flags }) => {
+    const names = [
+      ...[...flags, ...SHARED_FLAGS].map(({ name }) => name.slice(2)),
+      ...CONNECTION_DIRECTIVES,
+    ]
+    expect([...new Set(names)]).toEqual(names)
+    expect(
+      flags.filter(({ schema }) => schema.type === 'array' || schema.type === 'object'),
+    ).toEqual([])
+  },
+)
+
+test.each([
+  ['publish news hi', { channel: 'news', payload: 'hi' }, {}],
+  [
+    'publish --port 1 news hi a.conf',
+    { channel: 'news', payload: 'hi' },
+    { argv: ['a.conf', '--port=1'] },
+  ],
+  [
+    'publish a a.conf --bind -::1 --timeout 1',
+    { channel: 'a', payload: 'a.conf' },
+    { argv: ['--bind=-::1', '--timeout=1'] },
+  ],
+  ['publish news -', { channel: 'news', payload: '-' }, { piped: 'payload' }],
+  ['publish news -- -', { channel: 'news', payload: '-' }, {}],
+  ['publish -- -news --port', { channel: '-news', payload: '--port' }, {}],
+  ['ban 42 --user u --password-file=p', { user: '42' }, { user: 'u', passwordFile: 'p' }],
+  ['ban --dry-run 007 --for 90', { user: '007', dryRun: true, seconds: 90 }, {}],
+  ['ban file --for=10m', { user: 'file', seconds: 600 }, {}],
+  ['ban - --for 7d --reason=--a=b', { user: '-', seconds: 604_800, reason: '--a=b' }, {}],
+  ['removeMember a 1', { channel: 'a', user: '1' }, {}],
+  ['channels file', {}, { argv: ['file'] }],
+  ['channels -- a.conf', { pattern: 'a.conf' }, {}],
+  ['explain a --token - file', { channel: 'a', token: '-' }, { piped: 'token', argv: ['file'] }],
+  [
+    'read -- -a=b=0 __proto__=$ file',
+    { channels: { '-a=b': '0', ['__proto__']: '$' } },
+    { argv: ['file'] },
+  ],
+])('reads %s', (line, input, rest) => {
+  expect({ ...read(line), names: undefined }).toEqual({ input, argv: [], ...rest })
+})
+
+test.each([
+  ['publish --', 'missing channel and message'],
+  ['publish news', 'missing message'],
+  ['publish news -5', 'put -- before a message'],
+  ['publish news hi --password=secret', "'--password=...'"],
+  ['publish news hi --port', '--port requires a value'],
+  ['publish news hello big world', 'Quote a message'],
+  ['publish news hi -', 'standard input'],
+  ['publish news hi --user u', '--user requires --password-file'],
+  ['ban a.conf', 'missing user'],
+  ['ban 42 1h', "'1h' is not a configuration file"],
+  ['ban 42 --timeout 60', "unknown option '--timeout'"],
+  ['ban 42 --reason --dry-run', '--reason requires a value'],
+  ['ban 42 --dry-run=false', '--dry-run takes no value'],
+  ['ban -- 42 --dry-run', 'not a configuration file'],
+  ['ban 42 --for 1h --seconds 5', '--for cannot be combined with --seconds'],
+  ['ban 42 --for 1M', '--for must be a duration'],
+  ['ban 42 --for=', '--for must be a duration'],
+  ['erase-history * --sender 1 --sender 2', '--sender is given twice'],
+  ['read news', '<channel>=<position>'],
+])('rejects %s', (line, reason) => {
+  expect(() => read(line)).toThrow(reason)
+})
