@@ -43,7 +43,6 @@ async function greeting(
     return `http://127.0.0.1:${http}/#token=${await mintToken(dev.secret, request, systemClock)}`
   }
   const port = resp[0]?.port ?? 0
-  const cli = `redis-cli -p ${port}`
   const portFlag = `${port}` === findDirective('port')?.default ? '' : ` --port ${port}`
   const users = upstream === '' ? 'not persisted' : 'stored in the upstream'
   return [
@@ -56,12 +55,12 @@ async function greeting(
     `  admin   http://127.0.0.1:${admin}/  (user admin, password ${dev.adminPassword})`,
     ...(upstream === '' ? [] : [`  upstream  ${upstream}`]),
     '',
-    'In another terminal (revoke and restore need redis-cli or valkey-cli):',
+    'In another terminal:',
     '',
     `  publish  npx respcast publish news hello${portFlag}`,
     `  mint     npx respcast token mint --sub 42 --role ${DEV_ROLE}`,
-    `  revoke   ${cli} ACL SETUSER role:${DEV_ROLE} resetchannels`,
-    `  restore  ${cli} ACL SETUSER role:${DEV_ROLE} allchannels`,
+    `  revoke   npx respcast close-channel news --for 10m${portFlag}`,
+    `  restore  npx respcast open-channel news${portFlag}`,
     '',
     'Press Ctrl-C to stop. For production, create a configuration with respcast init: see README.md.',
     '',

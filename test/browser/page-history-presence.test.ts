@@ -1,7 +1,7 @@
 import axe from 'axe-core'
 import { expect, onTestFinished, test } from 'vitest'
 import { freePort } from '../support/free-port.ts'
-import { respcast } from '../support/process.ts'
+import { commandHere, respcast } from '../support/process.ts'
 import { askNode } from '../support/topologies/ask-node.ts'
 import { Bed } from './bed.ts'
 import { describeInChromium } from './chromium.ts'
@@ -51,11 +51,11 @@ describeInChromium('history and presence in the playground', (browser) => {
     expect(await guest.getByTestId('room').count()).toBe(0)
 
     // As in the README. Losing the channel must not make the page read what it was denied.
-    await askNode({ port }, 'ACL', 'SETUSER', 'role:demo', 'resetchannels')
+    await commandHere(['close-channel', 'news', '--for=10m', `--port=${port}`])
     await askNode({ port }, 'PUBLISH', 'news', 'not delivered')
     await demo.locator('[data-name=news][data-state=denied]').waitFor()
     expect(await demo.getByTestId('room').count()).toBe(0)
-    await askNode({ port }, 'ACL', 'SETUSER', 'role:demo', 'allchannels')
+    await commandHere(['open-channel', 'news', `--port=${port}`])
     await see(demo, 'member-count', '1 online')
     await see(demo, 'history-note', 'History is on')
     await askNode({ port }, 'PUBLISH', 'news', 'again')

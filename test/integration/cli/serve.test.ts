@@ -8,7 +8,7 @@ import { healthcheck } from '../../../server/cli/healthcheck.ts'
 import { check, checkConfiguration } from '../../../server/cli/check.ts'
 import { serve as serveHere } from '../../../server/cli/serve.ts'
 import { RespcastError } from '../../../server/base/errors.ts'
-import { respcast, runHere } from '../../support/process.ts'
+import { commandHere, respcast, runHere } from '../../support/process.ts'
 import { freePort } from '../../support/free-port.ts'
 import { connectRaw, connectWebSocket, type RawClient, push } from '../../support/resp-client.ts'
 import { opener } from '../../support/opened.ts'
@@ -331,7 +331,7 @@ describe('the development profile', () => {
       for (const word of [
         `npx respcast publish news hello --port ${port}`,
         'token mint --sub 42',
-        'ACL SETUSER role:demo resetchannels',
+        `npx respcast open-channel news --port ${port}`,
       ]) {
         expect(text).toContain(word)
       }
@@ -341,7 +341,8 @@ describe('the development profile', () => {
       const backend = await connect(port)
       await backend.assertReply(['PUBLISH', 'news', 'hello'], ':1\r\n')
       await browser.takeExactly(push(3, 'message', 'news', 'hello'))
-      await backend.assertReply(['ACL', 'SETUSER', 'role:demo', 'resetchannels'], '+OK\r\n')
+      const revoke = /revoke +npx respcast (.* --port \d+)/.exec(text)?.[1]?.split(' ') ?? []
+      expect(await commandHere(revoke)).toMatchObject({ code: 0, errors: '' })
       expect((await browser.closed).code).toBe(4403)
       await backend.assertPong()
       run.child.kill('SIGTERM')
