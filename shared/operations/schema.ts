@@ -88,7 +88,7 @@ export function map<Item>(
 }
 
 /** An object with these fields and no others. */
-export function object<Always extends Fields, Optional extends Fields = Record<never, Schema>>(
+export function object<Always extends Fields, Optional extends Fields = {}>(
   always: Always,
   optional?: Optional,
 ): Schema<

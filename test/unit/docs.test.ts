@@ -165,7 +165,7 @@ describe('Mitigations', () => {
   const rows = [...read('test/README.md').matchAll(row)]
 
   test('docs/threat-model.md has a row for each, in order', () => {
-    expect(ids).toEqual(Array.from({ length: 61 }, (_, at) => at + 1))
+    expect(ids).toEqual(Array.from({ length: 63 }, (_, at) => at + 1))
   })
 
   test('test/README.md has the same ids', () => {
