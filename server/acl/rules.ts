@@ -476,8 +476,12 @@ class CommandRules {
     for (const [entry, leader] of this.#catalog.leaders) {
       const own = entry.categories.filter((name) => !leader.categories.includes(name))
       const names = [entry.name, ...own.map((name) => `@${name}`)]
-      if (names.some((name) => this.rules.has(name)) || this.firstArguments.has(entry.id)) continue
-      this.#set(entry, hasCommand(rules, leader.id))
+      const ruled = names.filter((name) => this.rules.has(name))
+      const isNamed = ruled.some((name) => !BROAD_CATEGORIES.includes(name))
+      if (isNamed || this.firstArguments.has(entry.id)) continue
+      // A broad category can only deny: `+@fast` must not grant XDEL where XTRIM is denied.
+      const isDenied = ruled.length > 0 && !hasCommand(rules, entry.id)
+      this.#set(entry, !isDenied && hasCommand(rules, leader.id))
     }
     return this.#allowed
   }

@@ -17,6 +17,8 @@ const DETAILS: Readonly<Record<string, string>> = {
   xrevrange: 'protocol.md#history',
   xread: 'protocol.md#reading-with-xread',
   xtrim: 'protocol.md#history',
+  xdel: 'history.md#delete-messages',
+  xscan: 'protocol.md#listing-channels-with-xscan',
   xposition: 'protocol.md#history',
   presence: 'protocol.md#presence',
   token: 'revocation.md#list-and-lift-revocations',

@@ -8,6 +8,7 @@ import type { Encoding, Subscriber } from '../pubsub/subscriber.ts'
 import type { MessageKind } from '../resp/push.ts'
 import { messageFrame, type FollowMode } from './frames.ts'
 import type { SortedList } from '../base/sorted-list.ts'
+import type { Removal } from './store.ts'
 import type { Recorded } from './tail.ts'
 
 /** A follower's output is checked each time it joins a segment, so a small segment bounds what it can queue unchecked. */
@@ -121,6 +122,16 @@ export class Feed {
   skip(position: Position): void {
     this.#sendHeld()
     for (const entry of this.#entries) this.#warn(entry, position, Infinity)
+  }
+
+  /** Drops the message that conflation holds back, if it was removed. As in a replay, XTRIM leaves a gap and XDEL does not. */
+  withdraw(removal: Removal): void {
+    const held = this.#held
+    if (held === undefined) return
+    if (removal === 'all') {
+      for (const entry of this.#entries) if (entry.mode.isLatest) this.#warn(entry, held, Infinity)
+    } else if (!removal.has(held.number)) return
+    this.#hold(undefined)
   }
 
   /** Called when no follower is live any more. */

@@ -75,6 +75,7 @@ export class Followers {
         blockedReads.wake(channel)
         this.#feeds.get(channel)?.skip(position)
       },
+      removed: (channel, removal) => this.#feeds.get(channel)?.withdraw(removal),
       interrupted: () => {
         for (const feed of this.#feeds.values()) {
           for (const subscriber of this.#followersOf(feed)) followerOf(subscriber)?.fallBehind()

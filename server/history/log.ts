@@ -2,6 +2,7 @@ import type { Clock, Timer } from '../base/clock.ts'
 import type { Progress, Scheduler } from '../base/scheduler.ts'
 import type { HistoryRule } from '../config/history-rules.ts'
 import type { Jump } from './jumps.ts'
+import { ScanOrder } from './scan-order.ts'
 import { Shares } from './shares.ts'
 import { Tail, type Recorded } from './tail.ts'
 
@@ -34,6 +35,7 @@ export class HistoryLog {
   /** Tails by the monotonic second in which their oldest message expires. */
   readonly #checks = new Map<number, Set<Tail>>()
   readonly #shares = new Shares()
+  readonly #scanOrder = new ScanOrder()
   #checkedSecond: number
 
   constructor(
@@ -62,6 +64,14 @@ export class HistoryLog {
   /** All channels, the least recently written first. */
   tails(): Tail[] {
     return [...this.#tails.values()].sort((a, b) => a.lastNumber - b.lastNumber)
+  }
+
+  /** One step of an iteration over the channels that have messages. It begins and ends with the cursor 0. */
+  scan(cursor: number, count: number): { readonly next: number; readonly channels: string[] } {
+    const { next, tails } = this.#scanOrder.page(cursor, count)
+    const nowMs = this.#clock.monotonicMs()
+    const kept = tails.filter(({ newest, rule }) => newest && newest.atMs > nowMs - rule.ageMs)
+    return { next, channels: kept.map(({ channel }) => channel) }
   }
 
   /** The floor of a rule's channels that have no tail. */
@@ -94,6 +104,15 @@ export class HistoryLog {
     return length
   }
 
+  /** Removes single messages of a channel, without a gap. */
+  remove(channel: string, numbers: ReadonlySet<number>): void {
+    const tail = this.#tails.get(channel)
+    if (tail === undefined) return
+    this.#count(tail, -1)
+    tail.remove(numbers)
+    this.#count(tail, 1)
+  }
+
   /** Adds messages from the upstream or a snapshot that precede those of the channel, and replaces its floor. */
   prepend(channel: string, rule: HistoryRule, floor: number, messages: readonly Recorded[]): void {
     const tail = this.#written(channel, rule)
@@ -112,6 +131,7 @@ export class HistoryLog {
     this.#tails.delete(channel)
     this.#count(tail, -1)
     this.#shares.delete(tail)
+    this.#scanOrder.delete(tail)
   }
 
   /** Removes expired messages, one channel per step. */
@@ -146,6 +166,7 @@ export class HistoryLog {
     this.#shares.written(tail)
     if (known) return known
     this.#tails.set(channel, tail)
+    this.#scanOrder.add(tail)
     this.#count(tail, 1)
     return tail
   }

@@ -8,7 +8,7 @@ import { byteStringOf } from '../delivery/segment.ts'
 import type { Message } from '../pubsub/registry.ts'
 import { expireEverySecond, HistoryLog } from './log.ts'
 import { HistoryRules } from './rules.ts'
-import type { HistoryStore, StoreListener } from './store.ts'
+import type { ChannelPage, HistoryStore, StoreListener } from './store.ts'
 import type { Recorded } from './tail.ts'
 
 interface MemoryStoreParts {
@@ -69,7 +69,26 @@ export class MemoryHistoryStore implements HistoryStore {
   }
 
   trim(channel: string, rule: HistoryRule): number {
-    return this.log.trim(channel, rule)
+    const count = this.log.trim(channel, rule)
+    this.#listener?.removed(channel, 'all')
+    return count
+  }
+
+  delete(channel: string, positions: readonly Position[], rule: HistoryRule): number {
+    const tail = this.log.read(channel, rule)
+    const numbers = new Set<number>()
+    for (const { epoch, number } of positions) {
+      const message = tail.find(number)
+      if (message && (epoch === message.epoch || epoch === this.head.epoch)) numbers.add(number)
+    }
+    this.log.remove(channel, numbers)
+    this.#listener?.removed(channel, numbers)
+    return numbers.size
+  }
+
+  scan(cursor: string, count: number): ChannelPage {
+    const { next, channels } = this.log.scan(Number(cursor), count)
+    return { cursor: `${next}`, channels }
   }
 
   #record({ space, key, payload, sender }: Message): number {

@@ -37,19 +37,30 @@ export interface Need {
   readonly upTo: Position
 }
 
+/** The numbers of the messages that XDEL has removed from a channel, or `all` for XTRIM. */
+export type Removal = ReadonlySet<number> | 'all'
+
+/** One step of XSCAN. The cursor is `0` at the end. */
+export interface ChannelPage {
+  readonly cursor: string
+  readonly channels: readonly string[]
+}
+
 /** Receives recorded messages in the order of their numbers. */
 export interface StoreListener {
   /** Called before the message is in the log and before the head moves. @returns The number of followers of the channel. */
   recorded(channel: string, message: Recorded): number
   /** The same for a message that is too large to keep. */
   skipped(channel: string, position: Position): void
+  /** Called after messages were removed from the log on request. */
+  removed(channel: string, removal: Removal): void
   /** Messages stop for now. Called before the head changes. */
   interrupted(): void
   /** Messages are being published but not recorded, possibly for long. Called once for each pause. */
   paused(): void
   /** The log is complete again, possibly in another epoch or under other rules. */
   resumed(): void
-  /** The messages that the followers of a channel still have to replay. Asked between `interrupted` and `resumed`. */
+  /** The messages that the followers of a channel still have to replay. Live followers have none. */
   unsent(channel: string): Iterable<FollowExtent>
 }
 
@@ -88,6 +99,14 @@ export interface HistoryStore {
   wouldSubscribe(channel: string): boolean
   /** Keeps channels current in the log although they have no follower. @returns A function that ends this. */
   retain(channels: readonly string[]): () => void
-  /** XTRIM. @returns The number of messages removed. */
+  /** XTRIM. It succeeds once no gateway serves the messages. @returns The number of messages removed. */
   trim(channel: string, rule: HistoryRule): Eventually<number | ErrorLine>
+  /** The same for XDEL. As in XRANGE, a position of the current epoch also names an older message with its number. */
+  delete(
+    channel: string,
+    positions: readonly Position[],
+    rule: HistoryRule,
+  ): Eventually<number | ErrorLine>
+  /** XSCAN: examines about `count` channels. An iteration covers the messages that were published before it began. */
+  scan(cursor: string, count: number): Eventually<ChannelPage | ErrorLine>
 }

@@ -30,6 +30,8 @@ export class Tail {
   /** Its positions in the log's eviction orders. */
   ruleSlot: RuleSlot | undefined
   prefixSlot: Slot | undefined
+  /** See `ScanOrder`. */
+  scanSlot = 0
   /** The second in which the log checks its age next. */
   checkSecond: number | undefined
   #messages: (Recorded | undefined)[] = []
@@ -56,7 +58,7 @@ export class Tail {
     return this.#messages.at(-1)
   }
 
-  /** The highest number that was recorded for the channel, whether or not it is kept. */
+  /** The highest number that was recorded for the channel, whether or not it is kept. Deleted messages do not count. */
   get lastNumber(): number {
     return Math.max(this.floor, this.newest?.number ?? 0)
   }
@@ -69,6 +71,12 @@ export class Tail {
   /** The index of the first message that passes a test which all later messages pass too; `length` if there is none. */
   search(passes: (message: Recorded) => boolean): number {
     return firstIndex(this.length, (index) => passes(this.at(index) as Recorded))
+  }
+
+  /** The kept message with a number. */
+  find(number: number): Recorded | undefined {
+    const message = this.at(this.search((one) => one.number >= number))
+    return message?.number === number ? message : undefined
   }
 
   /** Appends a message, and removes the oldest ones beyond the rule's count and bytes. */
@@ -100,6 +108,20 @@ export class Tail {
   /** Removes the messages that were recorded at or before a monotonic time. */
   removeUntil(atMs: number): void {
     while (this.length > 0 && (this.at(0) as Recorded).atMs <= atMs) this.#shift()
+  }
+
+  /** Removes messages by number, in one pass. The floor stays, so that they leave no gap. */
+  remove(numbers: ReadonlySet<number>): void {
+    let lowest = Infinity
+    for (const number of numbers) lowest = Math.min(lowest, number)
+    const messages = this.#messages
+    let end = this.#start + this.search(({ number }) => number >= lowest)
+    for (let at = end; at < messages.length; at++) {
+      const message = messages[at] as Recorded
+      if (numbers.has(message.number)) this.#count(message, -1)
+      else messages[end++] = message
+    }
+    messages.length = end
   }
 
   #limit(): void {

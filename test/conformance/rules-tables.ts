@@ -8,13 +8,20 @@ export const OWN_COMMANDS: readonly string[] = [
   'xsubscribe',
   'xunsubscribe',
   'xposition',
+  'xscan',
   'xpublish',
   'xcheck',
   'presence',
 ]
 
 /** Stream commands that take a channel where Redis takes a key: the rule `history-takes-channels`. */
-export const CHANNELS_FOR_KEYS: readonly string[] = ['xrange', 'xrevrange', 'xread', 'xtrim']
+export const CHANNELS_FOR_KEYS: readonly string[] = [
+  'xrange',
+  'xrevrange',
+  'xread',
+  'xtrim',
+  'xdel',
+]
 
 /** A flag that the oracle reports of commands and Respcast does not. */
 export interface FlagDifference {
@@ -205,6 +212,7 @@ export const DOCS_DIFFERENCES: ReadonlyMap<
   ['xrange', { fields: ['history', 'arguments'], reason: 'takes a channel, not a key' }],
   ['xrevrange', { fields: ['history', 'arguments'], reason: 'takes a channel, not a key' }],
   ['xread', { fields: ['arguments'], reason: 'takes channels, not keys' }],
+  ['xdel', { fields: ['arguments'], reason: 'takes a channel, not a key' }],
   ['xtrim', { fields: ['history', 'arguments'], reason: 'takes a channel, not a key' }],
   ['cluster|setslot', { fields: ['history', 'arguments'], reason: 'Valkey 8.0 added TIMEOUT' }],
   [

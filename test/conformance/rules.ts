@@ -112,7 +112,7 @@ export const RULES: readonly Rule[] = [
   {
     name: 'history-takes-channels',
     reason:
-      'XRANGE, XREVRANGE, XREAD and XTRIM work on the history of a channel, since there are no keys.',
+      'XRANGE, XREVRANGE, XREAD, XTRIM and XDEL work on the history of a channel, since there are no keys.',
     holds: always,
   },
   {

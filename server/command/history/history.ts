@@ -2,10 +2,12 @@ import * as arg from '../argument.ts'
 import { LISTING, PLAIN, unlimitedNames } from '../guards/description.ts'
 import { unsubscribe } from '../pubsub/subscribe.ts'
 import type { CommandData, CommandRecord } from '../spec.ts'
+import { deleteMessages } from './delete.ts'
 import { readFollowArguments, splitStreams } from './follow-arguments.ts'
 import { follow } from './follow.ts'
 import { range } from './range.ts'
 import { position, trim } from './read.ts'
+import { scan } from './scan.ts'
 import { readXreadArguments } from './xread-arguments.ts'
 import { xread } from './xread.ts'
 
@@ -115,6 +117,36 @@ export const HISTORY_COMMANDS: CommandRecord = {
     guards: { ...PLAIN, channels: { kind: 'publish', first: 1, last: 1 } },
     refuseInMulti,
     handler: trim,
+  },
+  xdel: {
+    arity: -3,
+    flags: ['write', 'fast'],
+    categories: ['write', 'stream', 'fast'],
+    group: 'stream',
+    since: '5.0.0',
+    syntax: '<channel> <id> [<id> ...]',
+    arguments: [CHANNEL, arg.string('id', { multiple: true })],
+    summary: 'Deletes kept messages of a channel.',
+    complexity: 'O(N+M*log(N)) with N messages kept and M ids.',
+    guards: { ...PLAIN, channels: { kind: 'publish', first: 1, last: 1 } },
+    follows: 'xtrim',
+    refuseInMulti,
+    handler: deleteMessages,
+  },
+  xscan: {
+    ...OWN,
+    arity: -2,
+    syntax: '<cursor> [MATCH <pattern>] [COUNT <count>]',
+    arguments: [
+      arg.integer('cursor'),
+      arg.string('glob', { token: 'MATCH', optional: true }),
+      COUNT,
+    ],
+    summary: 'Iterates the channels that have kept messages.',
+    complexity: 'O(1) for each call. O(N) for a whole iteration over N channels.',
+    guards: LISTING,
+    refuseInMulti,
+    handler: scan,
   },
   xposition: {
     ...OWN,

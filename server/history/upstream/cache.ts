@@ -6,14 +6,13 @@ import type { PendingNames } from '../../broker/broker.ts'
 import { type DataLink, runScript } from '../../upstream/data-link.ts'
 import type { HistoryRule } from '../../config/history-rules.ts'
 import type { Settings } from '../../config/settings.ts'
-import type { Payload } from '../../delivery/segment.ts'
 import type { Registry } from '../../pubsub/registry.ts'
 import type { ErrorLine } from '../../resp/reply-writer.ts'
 import { itemsOf, numbersOf } from '../../upstream/replies.ts'
 import { HistoryLog } from '../log.ts'
-import { UNAVAILABLE, type Extent, type Need, type StoreListener } from '../store.ts'
+import { UNAVAILABLE, type Extent, type Need, type Removal, type StoreListener } from '../store.ts'
 import type { Recorded } from '../tail.ts'
-import { readEntry } from './codec.ts'
+import { readEntry, readRemoval } from './codec.ts'
 import { demandOf, type Demand, type Page, type Suffix } from './demand.ts'
 import type { HistoryNames } from './names.ts'
 import type { Policy } from './policy.ts'
@@ -212,12 +211,13 @@ export class HistoryCache {
     }
   }
 
-  /** Takes a message of a companion channel. An empty one reports an XTRIM. */
-  message(name: string, payload: Payload): void {
+  /** Takes a message of a companion channel: an entry, or the notice of a removal. */
+  message(name: string, bytes: Buffer): void {
     const rule = this.#parts.policy().rules.match(name)
-    if (rule === undefined || this.#channels.get(name)?.isLoaded !== true) return
-    const entry = readEntry(payload.kept(), () => this.#parts.clock.monotonicMs())
-    if (entry === undefined) return void this.log.trim(name, rule)
+    const channel = this.#channels.get(name)
+    if (rule === undefined || channel?.isLoaded !== true) return
+    const entry = readEntry(bytes, () => this.#parts.clock.monotonicMs())
+    if (entry === undefined) return this.#remove(channel, rule, readRemoval(bytes))
     const listener = this.isAvailable ? this.listener : undefined
     if (entry.epoch === this.head.epoch && entry.number > this.head.number) {
       if ('payload' in entry) {
@@ -242,6 +242,27 @@ export class HistoryCache {
     this.#readSoon()
     this.#update()
     this.#settleSoon()
+  }
+
+  #remove(channel: Channel, rule: HistoryRule, removal: Removal): void {
+    const { name } = channel
+    if (removal === 'all') this.log.trim(name, rule)
+    else this.log.remove(name, removal)
+    this.listener?.removed(name, removal)
+    for (const waiter of channel.pins > 0 ? this.#waiters : []) {
+      if (waiter.loads.some((load) => load.channel === channel && load.demand.holds?.(removal))) {
+        this.#load(waiter)
+      }
+    }
+    if (removal !== 'all' && this.#lacksNewest(channel, rule)) this.#reload(channel)
+    this.#readSoon()
+    this.#update()
+  }
+
+  /** Reports whether a `LATEST` follower is behind while the newest message is not cached. It would take that for a gap. */
+  #lacksNewest({ name, completeAfter }: Channel, rule: HistoryRule): boolean {
+    if (!completeAfter?.number || this.log.read(name, rule).length > 0) return false
+    return [...(this.listener?.unsent(name) ?? [])].some(({ isLatest }) => isLatest)
   }
 
   #newLog(): HistoryLog {
@@ -458,10 +479,12 @@ export class HistoryCache {
   }
 
   /** Caches a page if it adjoins the suffix. A detached page could not be kept current: the cache would miss its removal. */
-  #takePage({ channel, demand }: Load, page: Page): void {
+  #takePage(load: Load, page: Page): void {
+    const { channel, demand, waiter } = load
     const rule = this.#ruleOf(channel)
     if (rule === undefined) return
-    demand.take?.(page)
+    // A load that was replaced after a removal must not answer its query.
+    if (waiter?.unmet.has(load)) demand.take?.(page)
     const tail = this.log.read(channel.name, rule)
     const first = tail.at(0)
     const before =

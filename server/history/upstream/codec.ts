@@ -2,9 +2,13 @@ import { createHash } from 'node:crypto'
 import type { Position } from '../../../shared/position.ts'
 import { byteStringOf } from '../../delivery/segment.ts'
 import type { Message } from '../../pubsub/registry.ts'
+import type { Removal } from '../store.ts'
 import type { Recorded } from '../tail.ts'
 
 const ENTRY = /^(\d+) (\d+)(?: (\d+) (\d+) )?/
+
+/** Begins the notice of an XDEL on a companion channel. The numbers follow, separated by spaces. */
+export const DELETION = 'deleted '
 
 /** The part of an entry that a recorder supplies. All texts here are byte strings. */
 export function entryBody(payload: string, sender = ''): string {
@@ -34,6 +38,18 @@ export function readEntry(
     atMs: localMs(Number(atMs)),
     timeMs: Number(atMs),
   }
+}
+
+/** Reports whether a message of a companion channel is the notice of an XDEL, or the empty one of an XTRIM. */
+export function isRemoval(bytes: Buffer): boolean {
+  return bytes.length === 0 || bytes[0] === DELETION.charCodeAt(0)
+}
+
+/** Reads such a notice. */
+export function readRemoval(bytes: Buffer): Removal {
+  const notice = bytes.toString('latin1')
+  if (!notice.startsWith(DELETION)) return 'all'
+  return new Set(notice.slice(DELETION.length).split(' ').map(Number))
 }
 
 /**

@@ -1,7 +1,7 @@
 import type { Position } from '../../../shared/position.ts'
 import { compareToEdge, type Edge } from '../../../shared/range-bound.ts'
 import { RangeResult, searchRange, type RangeQuery } from '../range.ts'
-import type { Extent, FollowExtent } from '../store.ts'
+import type { Extent, FollowExtent, Removal } from '../store.ts'
 import type { Recorded, Tail } from '../tail.ts'
 
 const LAST = Number.MAX_SAFE_INTEGER
@@ -53,6 +53,8 @@ export interface Demand {
   extends(suffix: Suffix): boolean
   next(suffix: Suffix | undefined, head: Position): PageQuery
   take?(page: Page): void
+  /** Reports whether it has its own copy of a removed message. */
+  holds?(removal: Removal): boolean
 }
 
 /** Creates the demand of one extent. It is valid until the cache is reset. */
@@ -151,6 +153,11 @@ class RangeDemand implements Demand {
     const count = Math.min(this.#query.count, LAST)
     const { start, end } = this.#rest
     return { start, end, count: count - this.#result.messages.length, isReversed, maxFloor: LAST }
+  }
+
+  holds(removal: Removal): boolean {
+    if (this.#isLarge) return false
+    return this.#result.messages.some(({ number }) => removal === 'all' || removal.has(number))
   }
 
   take({ messages, older, isLast }: Page): void {

@@ -21,6 +21,8 @@ export interface Member {
   readonly rejectedMs?: number | undefined
   /** Its scripts evict by fair shares. Earlier releases lack this field. */
   readonly hasShares?: boolean
+  /** Its cache applies XDEL, and it answers a `RollCall`. Earlier releases lack this field. */
+  readonly canDelete?: boolean
 }
 
 /** The history of a namespace, as of the last check-in. */

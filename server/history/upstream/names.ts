@@ -8,11 +8,19 @@ export interface HistoryNames {
   readonly marks: string
   /** Tells gateways to read the state again at once. */
   readonly wake: string
+  /** Precedes a gateway's id in the channel on which it gets the questions and answers of a `RollCall`. */
+  readonly inbox: string
   /** Precedes a channel's name in its companion channel, which carries what was recorded. */
   readonly companion: string
 }
 
 export function historyNames(namespace: string): HistoryNames {
   const state = `${dataTag(namespace)}:history`
-  return { state, marks: `${state}:marks`, wake: `${state}:wake`, companion: `${state}:c:` }
+  return {
+    state,
+    marks: `${state}:marks`,
+    wake: `${state}:wake`,
+    inbox: `${state}:inbox:`,
+    companion: `${state}:c:`,
+  }
 }

@@ -93,6 +93,11 @@ export class Recorder {
     return this.#writer.isWriting ? 'writing' : 'standby'
   }
 
+  /** The position of the last message that it has heard; undefined without a numbering. */
+  get position(): Position | undefined {
+    return this.#link.isUp ? this.#writer?.position : undefined
+  }
+
   get lagMs(): number {
     return this.#writer?.lagMs ?? 0
   }

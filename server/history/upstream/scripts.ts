@@ -44,7 +44,7 @@ local now = time[1] * 1000 + math.floor(time[2] / 1000)
 `
 
 /** A channel's line of the index as a table, and changes to its list. */
-const TAILS = `
+export const TAILS = `
 local function tailOf(line)
   local floor, last, length, bytes, size, rule = string.match(line, '^(%d+) (%d+) (%d+) (%d+) (%d+) (%d+)$')
   return {floor = tonumber(floor), last = tonumber(last), length = tonumber(length), bytes = tonumber(bytes), size = tonumber(size), rule = tonumber(rule)}
@@ -72,11 +72,33 @@ local function shift(channel, tail)
 end
 `
 
+/** Binary search in the list `key`. Set `headers` to an empty table for each list. */
+export const SEARCH = `
+local key, headers
+local function headerAt(at)
+  if not headers[at] then
+    local itsEpoch, number, atMs = string.match(redis.call('LINDEX', key, at), '^(%d+) (%d+) (%d+)')
+    headers[at] = {epoch = tonumber(itsEpoch), number = tonumber(number), atMs = tonumber(atMs)}
+  end
+  return headers[at]
+end
+-- The first index in [low, high) that passes, or high. Most bounds lie at an end of the list.
+local function search(low, high, passes)
+  if low == high or passes(headerAt(low)) then return low end
+  if not passes(headerAt(high - 1)) then return high end
+  while low < high do
+    local middle = math.floor((low + high) / 2)
+    if passes(headerAt(middle)) then high = middle else low = middle + 1 end
+  end
+  return low
+end
+`
+
 /**
  * ARGV: 1 epoch, 2 history-max-memory, 3 number of rules, then count, bytes, age in ms and length of the literal head of each. Further
  * arguments begin at `rest`.
  */
-const LIMITS = `
+export const LIMITS = `
 local maxMemory, ruleCount = tonumber(ARGV[2]), tonumber(ARGV[3])
 local rest = 4 + 4 * ruleCount
 local function limit(rule, offset)
@@ -139,7 +161,7 @@ if #denied > 0 then return redis.error_reply('NOPERM history needs ' .. table.co
 const CONNECTED = `redis.call('SPUBLISH', state .. ':marks', '')`
 
 /** Only APPEND is rejected above `maxmemory`: the others free memory, or keep the fleet informed. */
-const ALWAYS = `#!lua flags=allow-oom${OPENING}`
+export const ALWAYS = `#!lua flags=allow-oom${OPENING}`
 
 /**
  * Records messages, skipping those that are there. Without messages it only reports the head.
@@ -308,26 +330,8 @@ return {epoch, head}
  * @returns Epoch, head, time, then for as many pages as fit: floor, the number before the page, 1 if the page is the last, messages, the
  *   epoch before the page, the number after it. See `Page`.
  */
-export const READ = scriptOf(`${ALWAYS}${TAILS}
+export const READ = scriptOf(`${ALWAYS}${TAILS}${SEARCH}
 local reply, messages, bytes = {live, head, now}, ${READ_MESSAGES}, ${READ_BYTES}
-local key, headers
-local function headerAt(at)
-  if not headers[at] then
-    local itsEpoch, number, atMs = string.match(redis.call('LINDEX', key, at), '^(%d+) (%d+) (%d+)')
-    headers[at] = {epoch = tonumber(itsEpoch), number = tonumber(number), atMs = tonumber(atMs)}
-  end
-  return headers[at]
-end
--- The first index in [low, high) that passes, or high. Most bounds lie at an end of the list.
-local function search(low, high, passes)
-  if low == high or passes(headerAt(low)) then return low end
-  if not passes(headerAt(high - 1)) then return high end
-  while low < high do
-    local middle = math.floor((low + high) / 2)
-    if passes(headerAt(middle)) then high = middle else low = middle + 1 end
-  end
-  return low
-end
 local function compare(header, itsEpoch, number)
   if itsEpoch and itsEpoch ~= header.epoch then return header.epoch - itsEpoch end
   return header.number - number
@@ -377,7 +381,11 @@ if line then
   local tail = tailOf(line)
   local size = tail.size
   length = tail.length
+  -- The last number may be that of a deleted message, which no follower misses.
+  local floor = redis.call('LLEN', lists .. channel) == length and
+    math.max(tail.floor, tonumber(string.match(redis.call('LINDEX', lists .. channel, -1) or '0 0', '^%d+ (%d+)')))
   clear(channel, tail)
+  tail.floor = floor or tail.floor
   tally(channel, tail, tail.size - size)
   saveShares()
   redis.call('HSET', index, channel, lineOf(tail))

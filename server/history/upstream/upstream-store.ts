@@ -3,24 +3,32 @@ import { EVENT_PREFIX } from '../../../shared/event-channels.ts'
 import type { Position } from '../../../shared/position.ts'
 import type { RespValue } from '../../../shared/resp/types.ts'
 import type { Clock, Timer } from '../../base/clock.ts'
+import type { Eventually } from '../../base/eventually.ts'
 import type { Logger } from '../../base/log.ts'
 import type { Scheduler } from '../../base/scheduler.ts'
 import type { PendingNames } from '../../broker/broker.ts'
 import type { DataLine } from '../../upstream/data-line.ts'
 import { type DataLink, runScript } from '../../upstream/data-link.ts'
 import { textOf, itemsOf, numbersOf } from '../../upstream/replies.ts'
-import type { HistoryRule } from '../../config/history-rules.ts'
 import type { Settings } from '../../config/settings.ts'
 import type { Control } from '../../control/control.ts'
-import { payloadOf } from '../../delivery/segment.ts'
+import { byteStringOf, payloadOf } from '../../delivery/segment.ts'
 import type { Message, Registry } from '../../pubsub/registry.ts'
 import type { ErrorLine } from '../../resp/reply-writer.ts'
 import { expireEverySecond, type HistoryLog } from '../log.ts'
 import type { HistoryRules } from '../rules.ts'
-import { UNAVAILABLE, type HistoryStore, type Need, type StoreListener } from '../store.ts'
+import {
+  UNAVAILABLE,
+  type ChannelPage,
+  type HistoryStore,
+  type Need,
+  type StoreListener,
+} from '../store.ts'
 import { HistoryCache } from './cache.ts'
-import { senderNote } from './codec.ts'
+import { isRemoval, senderNote } from './codec.ts'
 import { endEpoch } from './end-epoch.ts'
+import { DELETE, ROLL_CALL, SCAN } from './erase-scripts.ts'
+import { Eraser } from './eraser.ts'
 import { handOver } from './handover.ts'
 import { LinkLag } from './link-lag.ts'
 import {
@@ -36,6 +44,7 @@ import { historyNames, type HistoryNames } from './names.ts'
 import { Pause, stuckMs } from './pause.ts'
 import { Policy } from './policy.ts'
 import { Recorder } from './recorder.ts'
+import { RollCall } from './roll-call.ts'
 import { CHECK_IN, READ, TRIM } from './scripts.ts'
 
 const CHECK_IN_MS = 1_000
@@ -44,11 +53,14 @@ const LEASE_MS = 3_000
 /** No recorder has been alive and able to write for so long: the gateway is not ready. */
 const UNRECORDED_MS = 3_000
 
+/** The scripts that only commands cause. Without arguments, they do nothing. */
+const ON_REQUEST = [READ, TRIM, DELETE, SCAN, ROLL_CALL]
+
 export interface UpstreamStoreParts {
   readonly atEndOfTurn: (callback: () => void) => void
   readonly clock: Clock
   readonly config: Settings
-  readonly control: Pick<Control, 'self' | 'refusal' | 'onFence'>
+  readonly control: Pick<Control, 'self' | 'nodes' | 'refusal' | 'onFence'>
   readonly line: DataLine
   readonly log: Logger
   readonly registry: Registry
@@ -65,6 +77,8 @@ export class UpstreamHistoryStore implements HistoryStore {
   readonly #ownPolicy: Policy
   readonly #cache: HistoryCache
   readonly #lag: LinkLag
+  readonly #rollCall: RollCall
+  readonly #eraser: Eraser
   readonly #pause = new Pause()
   readonly #timers: Timer[] = []
   readonly #startedMs: number
@@ -82,6 +96,8 @@ export class UpstreamHistoryStore implements HistoryStore {
   /** Until this monotonic time, the chosen recorders may be gateways that crashed before this one started. */
   #spareUntilMs = -Infinity
   #wasMixed = false
+  /** Barriers in flight since the end of a fence. */
+  #catchUps = 0
   /** The head at the last check-in, and the monotonic time at which it was seen to move. */
   #progress: { readonly number: number; readonly atMs: number } | undefined
 
@@ -112,7 +128,15 @@ export class UpstreamHistoryStore implements HistoryStore {
       },
     })
     this.#lag = new LinkLag({ ...parts, cache: this.#cache })
-    control.onFence((isFenced) => this.#cache.setOpen(this.#hasJoined && !isFenced))
+    const link: Pick<DataLink, 'run' | 'publish'> = {
+      run: (script, args, done) =>
+        this.#link ? this.#link.run(script, args, done) : done(undefined),
+      publish: (name, payload) => this.#link?.publish(name, payload),
+    }
+    const rollCall = new RollCall({ ...parts, link, names, recorder: () => this.#recorder })
+    this.#rollCall = rollCall
+    this.#eraser = new Eraser({ ...parts, link, rollCall, store: this, policy: () => this.#policy })
+    control.onFence((isFenced) => this.#fenceChanged(isFenced))
     line.route({
       key: names.state,
       isRouted: (channel) => this.rules.match(channel) !== undefined,
@@ -154,19 +178,23 @@ export class UpstreamHistoryStore implements HistoryStore {
   }
 
   start(): void {
-    const { clock, line, scheduler } = this.#parts
+    const { clock, control, line, scheduler } = this.#parts
     const { state, wake, companion } = this.#names
+    const inbox = this.#names.inbox + control.self.id
     const link = line.connect(state, {
       up: () => {
         link.subscribe('shard', wake)
+        link.subscribe('shard', inbox)
         this.#sendCheckIn()
       },
       down: () => this.#cache.disconnected(),
       missed: () => endEpoch(link, clock),
       message: (channel, payload) => {
         if (channel === wake) return this.#sendCheckIn()
-        if (payload.length > 0) this.receivedCount++
-        this.#cache.message(channel.slice(companion.length), payload)
+        if (channel === inbox) return this.#rollCall.message(byteStringOf(payload))
+        const bytes = payload.kept()
+        if (!isRemoval(bytes)) this.receivedCount++
+        this.#cache.message(channel.slice(companion.length), bytes)
         this.#lag.noteMessage(link)
       },
     })
@@ -184,6 +212,7 @@ export class UpstreamHistoryStore implements HistoryStore {
     const link = this.#link
     for (const timer of this.#timers) timer.cancel()
     this.#link = undefined
+    this.#rollCall.stop()
     if (link) await handOver({ ...this.#parts, link, recorder: this.#recorder })
     this.#recorder?.stop()
     link?.stop()
@@ -213,16 +242,41 @@ export class UpstreamHistoryStore implements HistoryStore {
     return this.#cache.retain(channels)
   }
 
-  trim(channel: string, rule: HistoryRule): Promise<number | ErrorLine> | ErrorLine {
-    const link = this.#link
-    if (link === undefined || !this.isAvailable) return UNAVAILABLE
+  trim(channel: string): Eventually<number | ErrorLine> {
+    return this.#whenAvailable(() => this.#eraser.trim(channel))
+  }
+
+  delete(channel: string, positions: readonly Position[]): Eventually<number | ErrorLine> {
+    return this.#whenAvailable(() => this.#eraser.delete(channel, positions))
+  }
+
+  scan(cursor: string, count: number): Eventually<ChannelPage | ErrorLine> {
+    return this.#whenAvailable(() => this.#eraser.scan(cursor, count))
+  }
+
+  /** Waits as a read does, because a deletion can make the cache reload, and the next one must not fail for that. */
+  #whenAvailable<T>(run: () => Promise<T>): Promise<T | ErrorLine> {
     return new Promise((resolve) => {
-      link.run(TRIM, [`${this.head.epoch}`, ...this.#policy.limits, channel], (reply) => {
-        // The companion channel reports it too, but newer upstreams send that after this reply.
-        if (typeof reply === 'number') this.log.trim(channel, rule)
-        resolve(typeof reply === 'number' ? reply : UNAVAILABLE)
-      })
+      const done = (failure: ErrorLine | undefined): void => resolve(failure ?? run())
+      const pending = this.want({ channels: [], upTo: this.head }, done)
+      if (typeof pending !== 'object') done(pending)
     })
+  }
+
+  /** A removal does not wait for a fenced gateway, so its cache has to catch up before it serves again. */
+  #fenceChanged(isFenced: boolean): void {
+    if (isFenced) return this.#cache.setOpen(false)
+    if (this.#link === undefined) return
+    this.#catchUps++
+    this.#link.run(READ, [], () => {
+      this.#catchUps--
+      this.#openCache()
+    })
+  }
+
+  #openCache(): void {
+    const isFenced = this.#parts.control.refusal !== undefined
+    this.#cache.setOpen(this.#hasJoined && !isFenced && this.#catchUps === 0)
   }
 
   #isRecorded(): boolean {
@@ -276,7 +330,7 @@ export class UpstreamHistoryStore implements HistoryStore {
         if (reply === undefined || link !== this.#link) return
         this.#checkedIn(this.#parts.control.self.id, reply)
         // The link reports a rejection until the same script succeeds, and no client may need these again.
-        if (link.problem) for (const script of [READ, TRIM]) link.run(script, [], () => {})
+        if (link.problem) for (const script of ON_REQUEST) link.run(script, [], () => {})
         if (isDue) this.#sendCheckIn()
       },
     )
@@ -288,13 +342,13 @@ export class UpstreamHistoryStore implements HistoryStore {
     const record = { id, name, host: hostname(), startedAtMs, isDraining, state, lagMs }
     const { text, globs } = this.#ownPolicy
     const uptimeMs = Math.ceil(this.#parts.clock.monotonicMs() - this.#startedMs)
-    const member = writeMember({ ...record, problem, rejectedMs, hasShares: true })
+    const member = writeMember({ ...record, problem, rejectedMs, hasShares: true, canDelete: true })
     const own = [id, `${LEASE_MS}`, member, text, globs]
     return [...own, `${uptimeMs}`, this.#policy.text, this.#policy.globs, ...this.#lastSeen]
   }
 
   #checkedIn(id: string, reply: RespValue): void {
-    const { clock, control } = this.#parts
+    const { clock } = this.#parts
     const [epoch = 0, number = 0, , memoryBytes = 0, channels = 0, evicted = 0, idleMs = 0] =
       numbersOf(reply)
     const items = itemsOf(reply)
@@ -326,7 +380,7 @@ export class UpstreamHistoryStore implements HistoryStore {
     this.#record(shouldRecord(id, members) || this.#isSpare(members, nowMs))
     this.#cache.see({ epoch, number })
     this.#hasJoined ||= this.#recorder?.state !== 'joining'
-    this.#cache.setOpen(this.#hasJoined && control.refusal === undefined)
+    this.#openCache()
   }
 
   /** A starting gateway records although it is not chosen, unless it can rely on another to record what it acknowledges. */

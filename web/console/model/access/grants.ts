@@ -25,7 +25,20 @@ const OTHER_COMMANDS: readonly string[] = [
 
 /** Rules that stand for several commands, which RESPCAST CHECK lists one by one. */
 const GROUPS: ReadonlyMap<string, readonly string[]> = new Map([
-  ['@stream', ['xsubscribe', 'xunsubscribe', 'xrange', 'xrevrange', 'xread', 'xposition', 'xtrim']],
+  [
+    '@stream',
+    [
+      'xsubscribe',
+      'xunsubscribe',
+      'xrange',
+      'xrevrange',
+      'xread',
+      'xposition',
+      'xtrim',
+      'xdel',
+      'xscan',
+    ],
+  ],
   [
     'presence',
     ['watch', 'unwatch', 'set', 'count', 'scan', 'help'].map((name) => `presence|${name}`),

@@ -14,7 +14,8 @@ const CONTAINERS: ReadonlySet<string> = new Set([
   'token',
 ])
 
-const DENIED_BY_ARGUMENT = /^(?:s?publish|xtrim|presence\|.*|respcast\|messages|token\|revoke)$/
+const DENIED_BY_ARGUMENT =
+  /^(?:s?publish|xtrim|xdel|presence\|.*|respcast\|messages|token\|revoke)$/
 
 /** A command that was not sent, since the user is known not to be allowed to run it. */
 export class DeniedError extends Error {

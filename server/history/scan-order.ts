@@ -1,0 +1,24 @@
+import type { Tail } from './tail.ts'
+
+/** Gives each tail a slot that it keeps for life, so that an index is a cursor which no write or removal invalidates. */
+export class ScanOrder {
+  readonly #slots: (Tail | undefined)[] = []
+  readonly #free: number[] = []
+
+  add(tail: Tail): void {
+    tail.scanSlot = this.#free.pop() ?? this.#slots.length
+    this.#slots[tail.scanSlot] = tail
+  }
+
+  delete({ scanSlot }: Tail): void {
+    this.#slots[scanSlot] = undefined
+    this.#free.push(scanSlot)
+  }
+
+  /** The tails in `count` slots, and the next cursor. It counts down to 0, so new channels cannot keep an iteration from ending. */
+  page(cursor: number, count: number): { readonly next: number; readonly tails: Tail[] } {
+    const end = Math.min(cursor || Infinity, this.#slots.length)
+    const next = Math.max(0, end - count)
+    return { next, tails: this.#slots.slice(next, end).filter((tail) => tail !== undefined) }
+  }
+}
