@@ -19,6 +19,7 @@ export class ScanOrder {
   page(cursor: number, count: number): { readonly next: number; readonly tails: Tail[] } {
     const end = Math.min(cursor || Infinity, this.#slots.length)
     const next = Math.max(0, end - count)
-    return { next, tails: this.#slots.slice(next, end).filter((tail) => tail !== undefined) }
+    const slots = Array.from({ length: end - next }, (_, at) => this.#slots[next + at])
+    return { next, tails: slots.filter((tail) => tail !== undefined) }
   }
 }

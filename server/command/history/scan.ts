@@ -24,6 +24,10 @@ export const scan: Handler = (context, request) => {
   if (!/^\d{1,20}$/.test(cursor)) return context.reply.error('ERR invalid cursor')
   const options = readOptions(request)
   if (typeof options === 'string') return context.reply.error(options)
+  // An empty result would pass for a complete erasure, although other gateways may keep history.
+  if (context.server.history.rules.all.length === 0) {
+    return context.reply.error('NOHISTORY this server has no history rule')
+  }
   const glob = compileGlob(options.pattern)
   const mayRead = readTest(context)
   const found = context.server.history.scan(cursor, options.count)

@@ -40,6 +40,7 @@ export function leasedIds({ clock, control }: Pick<RollCallParts, 'clock' | 'con
 export class RollCall {
   readonly #parts: RollCallParts
   readonly #pending = new Map<string, (from: string, answer: string) => void>()
+  #ownId: string | undefined
   #serial = 0
   #isStopped = false
 
@@ -83,9 +84,14 @@ export class RollCall {
     this.#isStopped = true
   }
 
+  /** Kept, because `control.self` builds a whole record. */
+  get #id(): string {
+    return (this.#ownId ??= this.#parts.control.self.id)
+  }
+
   #answer(to: string, serial: string, answer: string): void {
-    const { control, link, names } = this.#parts
-    const { id } = control.self
+    const { link, names } = this.#parts
+    const id = this.#id
     if (to === id) this.#pending.get(serial)?.(id, answer)
     else link.publish(names.inbox + to, `answer ${id} ${serial} ${answer}`)
   }
@@ -95,7 +101,7 @@ export class RollCall {
     waitMs: number,
     isDone: (round: Round) => boolean,
   ): Promise<Round> {
-    const { clock, control, link } = this.#parts
+    const { clock, link } = this.#parts
     const serial = `${++this.#serial}`
     const round: Round = { asked: undefined, answers: new Map() }
     const endMs = clock.monotonicMs() + waitMs
@@ -107,7 +113,7 @@ export class RollCall {
       }
       const send = (): void => {
         if (this.#isStopped || clock.monotonicMs() >= endMs) return finish()
-        const question = `${kind} ${control.self.id} ${serial}`
+        const question = `${kind} ${this.#id} ${serial}`
         link.run(ROLL_CALL, [leasedIds(this.#parts), question], (reply) => {
           if (reply !== undefined) round.asked = readMembers(reply)
           if (isDone(round)) finish()
