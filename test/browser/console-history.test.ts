@@ -41,6 +41,26 @@ describeInChromium('history and presence in the console', (browser) => {
     expect(console.complaints).toEqual([])
   })
 
+  test('a kept message is deleted only after a confirmation', async () => {
+    for (const payload of ['hello', 'rude', 'goodbye']) await bed.publish('room:2', payload)
+    const { page } = console
+    const kept = async () => JSON.stringify(await ask(bed.terminal, 'XRANGE', 'room:2', '-', '+'))
+    await console.goTo('channel?name=room:2')
+    const row = page.getByTestId('kept-message').filter({ hasText: 'rude' })
+    const answer = async (name: string): Promise<void> => {
+      await row.getByRole('button', { name: 'Delete message' }).click()
+      const dialog = page.locator('dialog[open]').filter({ hasText: 'rude' })
+      await dialog.getByRole('button', { name }).click()
+    }
+    await answer('Cancel')
+    expect(await kept()).toContain('rude')
+    await answer('Delete message')
+    await row.waitFor({ state: 'detached' })
+    await console.waitForPanel('Kept messages', /goodbye.*hello/)
+    expect(await kept()).not.toContain('rude')
+    expect(console.complaints).toEqual([])
+  })
+
   test('a missing rule or permission is explained, without a failed command', async () => {
     const errors = () => ask(bed.terminal, 'INFO', 'errorstats')
     const before = await errors()

@@ -35,6 +35,7 @@ const HISTORY_COMMANDS = [
   'RESPCAST MESSAGES name',
   'RESPCAST FOLLOWERS name',
   'XTRIM name MAXLEN 0',
+  'XDEL name position',
   'PRESENCE COUNT name',
   'PRESENCE SCAN name cursor',
 ]
@@ -156,7 +157,12 @@ export function ChannelView() {
         </div>
         <div class="stack">
           {features.history && (
-            <KeptMessages channel={name} rule={features.history} whyNotTrim={whyNot('XTRIM')} />
+            <KeptMessages
+              channel={name}
+              rule={features.history}
+              whyNotTrim={whyNot('XTRIM')}
+              whyNotDelete={whyNot('XDEL')}
+            />
           )}
           {kind !== 'pattern' && (
             <PublishForm

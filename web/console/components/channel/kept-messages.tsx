@@ -1,3 +1,6 @@
+import type { ComponentChildren } from 'preact'
+import { deleteMessage } from '../../../../shared/operations/erasing.ts'
+import type { Link } from '../../../../shared/operations/operation.ts'
 import { readKeptPage, type KeptMessage } from '../../model/channel/kept.ts'
 import type { HistoryRule } from '../../model/channel/rules.ts'
 import type { Command } from '../../model/commands.ts'
@@ -19,6 +22,7 @@ export function KeptMessages(props: {
   readonly channel: Uint8Array
   readonly rule: HistoryRule
   readonly whyNotTrim: string | undefined
+  readonly whyNotDelete: string | undefined
 }) {
   const { channel, rule } = props
   const session = useSession()
@@ -47,6 +51,24 @@ export function KeptMessages(props: {
       async () => `${plural(numberOf(await session.send(command)) ?? 0, 'message')} erased`,
     )
     reload()
+  }
+  const remove = async (message: KeptMessage): Promise<void> => {
+    const input = { channel: labelOf(channel), position: message.position }
+    const command: Command = ['XDEL', channel, message.position]
+    const isConfirmed = await confirm({
+      title: `Delete this message from ${input.channel}?`,
+      body: <DeleteConsequences message={message} />,
+      commands: [command],
+      action: 'Delete message',
+      isDanger: true,
+    })
+    if (!isConfirmed) return
+    // Operations take names as text, but this one may be any bytes.
+    const link: Link = { send: () => session.send(command) }
+    await announceOutcome(
+      async () => deleteMessage.show(await deleteMessage.run(link, input), input).text ?? '',
+    )
+    refresh()
   }
   const messages = value?.messages ?? []
   const isPaged = pages.cursor !== undefined || Boolean(value?.older)
@@ -81,7 +103,17 @@ export function KeptMessages(props: {
         <div class="feed" role="group" aria-label="Kept messages, newest first" tabindex={0}>
           <ol>
             {messages.map((message) => (
-              <Entry key={message.position} message={message} />
+              <Entry key={message.position} message={message}>
+                <ActionButton
+                  needs="xdel"
+                  unless={props.whyNotDelete}
+                  class="small danger"
+                  label={`Delete message ${message.position}`}
+                  onClick={() => void remove(message)}
+                >
+                  Delete
+                </ActionButton>
+              </Entry>
             ))}
           </ol>
         </div>
@@ -103,10 +135,11 @@ function emptyText(total: number): string {
   return total === 0 ? 'No messages are kept.' : 'The older messages have been removed.'
 }
 
-function Entry({ message }: { readonly message: KeptMessage }) {
+function Entry(props: { readonly message: KeptMessage; readonly children: ComponentChildren }) {
+  const { message, children } = props
   const { position, atMs, sender, bytes, payload } = message
   return (
-    <li data-testid="kept-message">
+    <li class="kept-message" data-testid="kept-message">
       <p>
         <time>{showDate(atMs)}</time> {sender !== '' && <UserLink user={sender} />}{' '}
         <span class="quiet small position">
@@ -114,6 +147,7 @@ function Entry({ message }: { readonly message: KeptMessage }) {
           {bytes > payload.length && `, truncated to ${plural(payload.length, 'byte')}`}
         </span>
       </p>
+      {children}
       <Payload text={showPayload(wholeCharacters(message), 'auto')} />
     </li>
   )
@@ -125,6 +159,16 @@ function wholeCharacters({ payload, bytes }: KeptMessage): Uint8Array {
   const last = payload.findLastIndex((byte) => (byte & 0xc0) !== 0x80)
   const isMultiByte = last >= payload.length - 3 && (payload[last] ?? 0) >= 0xc0
   return isMultiByte ? payload.subarray(0, last) : payload
+}
+
+function DeleteConsequences({ message }: { readonly message: KeptMessage }) {
+  return (
+    <>
+      <Payload text={showPayload(wholeCharacters(message), 'auto')} />
+      <p>This deletes the message from the history, on all gateways. You cannot undo it.</p>
+      <p>Pages that have already received it are not notified, and keep showing it.</p>
+    </>
+  )
 }
 
 function TrimConsequences() {
