@@ -21,7 +21,16 @@ const CHANNELS = ['deep:1', 'deep:2', 'deep:3', 'short:1', 'short:2', 'none:1']
 const ruleOf = (channel: string) => RULES[channel.split(':')[0] ?? ''] as ModelRule
 
 /** How often each case occurred, over all seeds. */
-const seen = { messages: 0, gaps: 0, behind: 0, replayed: 0, evictions: 0, revoked: 0, skipped: 0 }
+const seen = {
+  messages: 0,
+  gaps: 0,
+  behind: 0,
+  replayed: 0,
+  evictions: 0,
+  revoked: 0,
+  skipped: 0,
+  deleted: 0,
+}
 
 /** A page that follows channels, and checks everything it reads against the model. */
 class Reader {
@@ -35,6 +44,8 @@ class Reader {
   /** The floor at a channel's last gap: LATEST may get an older value after the gap for a lost one. */
   readonly #reported = new Map<string, number>()
   #line!: LineClient
+  /** Deleted messages that were neither sent nor possibly queued, and so must never arrive. */
+  readonly #withdrawn = new Set<number>()
 
   constructor(world: World, sub: string, isLatest: boolean) {
     this.#world = world
@@ -53,6 +64,7 @@ class Reader {
     this.#line = this.#world.bed.follower({ transport: 'websocket', token })
     await this.#client.settled()
     this.#confirmed = new Set()
+    for (const number of this.#world.model.deleted) this.#withdrawn.add(number)
     this.#subscribe([...this.#positions.keys()])
   }
 
@@ -73,6 +85,11 @@ class Reader {
     this.#positions.delete(channel)
     this.#revoked.add(channel)
     seen.revoked++
+  }
+
+  noteDeletion(number: number): void {
+    this.read()
+    if (this.#client.client.output.heldBytes === 0) this.#withdrawn.add(number)
   }
 
   block(): void {
@@ -127,7 +144,11 @@ class Reader {
   }
 
   #message(channel: string, [payload, number, sender]: readonly string[]): void {
-    const missing = this.#world.model.after(channel, this.#at(channel))
+    const { model } = this.#world
+    expect(this.#withdrawn).not.toContain(Number(number))
+    const missing = model
+      .after(channel, this.#at(channel))
+      .filter((one) => one.number === Number(number) || !model.deleted.has(one.number))
     const index = this.#isLatest ? missing.findIndex((one) => one.number === Number(number)) : 0
     const expected = missing[index]
     expect([Number(number), sender]).toEqual([expected?.number, expected?.sender])
@@ -153,7 +174,11 @@ class Reader {
       this.#positions.set(channel, Math.max(at, number))
       const missing = this.#world.model.after(channel, at)
       // LATEST skips, so only a missing newest message counts.
-      const missed = this.#isLatest ? missing.at(-1) : missing[0]
+      const { deleted } = this.#world.model
+      const missed = this.#isLatest
+        ? missing.at(-1)
+        : missing.find((one) => !deleted.has(one.number))
+      if (missed && deleted.has(missed.number)) continue
       if (this.#isLatest && missed && missed.number <= (this.#reported.get(channel) ?? 0)) continue
       expect(missed?.number ?? Infinity, `${channel} is not complete`).toBeGreaterThan(number)
     }
@@ -204,7 +229,7 @@ class World {
     const dice = this.#dice
     const reader = dice.pick(this.readers)
     const channel = dice.pick(CHANNELS)
-    const choice = dice.below(100)
+    const choice = dice.below(106)
     if (choice < 40) this.#publish()
     else if (choice < 50) reader.follow(channel, dice.below(this.model.head + 1))
     else if (choice < 56) reader.block()
@@ -215,7 +240,8 @@ class World {
     else if (choice < 87) await reader.revoke(channel)
     else if (choice < 89) this.#trim(channel)
     else if (choice < 95) this.#advance(dice.pick([1_000, 1_000, 3_000]))
-    else this.#checkRange(channel)
+    else if (choice < 100) this.#checkRange(channel)
+    else this.#delete(channel)
     if (!dice.oneIn(4)) this.bed.core.turn.endOne()
     for (const one of this.readers) one.checkBounds()
     seen.behind += this.bed.core.followers.counters.behind
@@ -258,6 +284,18 @@ class World {
     const reply = this.bed.core.connect().send('XTRIM', channel, 'MAXLEN', '0')
     expect(reply).toBe(`:${this.model.kept(channel).length}\r\n`)
     this.model.trim(channel)
+  }
+
+  #delete(channel: string): void {
+    const recent = this.model.after(channel, 0).slice(-6)
+    if (recent.length === 0) return
+    const { number } = this.#dice.pick(recent)
+    const reply = this.bed.core.connect().send('XDEL', channel, this.bed.at(number))
+    const isDeleted = this.model.delete(channel, number)
+    expect(reply).toBe(`:${Number(isDeleted)}\r\n`)
+    if (!isDeleted) return
+    for (const reader of this.readers) reader.noteDeletion(number)
+    seen.deleted++
   }
 
   #advance(ms: number): void {

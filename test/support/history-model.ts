@@ -14,6 +14,7 @@ export interface ModelMessage {
 /** History as its documentation describes it, without regard for speed. */
 export class HistoryModel {
   head = 0
+  readonly deleted = new Set<number>()
   readonly #ruleOf: (channel: string) => ModelRule
   readonly #maxBytes: number
   readonly #all = new Map<string, ModelMessage[]>()
@@ -80,6 +81,16 @@ export class HistoryModel {
 
   trim(channel: string): void {
     this.#removeWhile(channel, () => true)
+  }
+
+  /** XDEL. @returns Whether the message was kept. */
+  delete(channel: string, number: number): boolean {
+    const kept = this.kept(channel)
+    const index = kept.findIndex((message) => message.number === number)
+    if (index < 0) return false
+    kept.splice(index, 1)
+    this.deleted.add(number)
+    return true
   }
 
   expire(nowMs: number): void {

@@ -130,6 +130,7 @@ const ROWS: readonly Row[] = [
   },
   { name: 'XPOSITION', run: (one) => one.client.ask('XPOSITION') },
   { name: 'XTRIM', run: (one) => one.client.ask('XTRIM', one.channel, 'MAXLEN', '0') },
+  { name: 'XDEL', run: (one) => one.client.ask('XDEL', one.channel, one.at(one.size / 2)) },
   { name: 'PUBLISH, by kept messages', run: (one) => one.publish(1) },
   {
     name: 'PUBLISH, by channels',

@@ -65,7 +65,7 @@ async function fleetOf(maxMemory: number, ...options: string[]) {
 const names = (prefix: string, count: number): string[] =>
   Array.from({ length: count }, (_, at) => `${prefix}${at}`)
 
-test('the accounts follow writes, evictions, XTRIM and expiry', async () => {
+test('the accounts follow writes, evictions, XDEL, XTRIM and expiry', async () => {
   const { gateway, upstream, field, publish, expectExact } = await fleetOf(60_000, 'age', '2')
   const dice = new Dice(1)
   const prefixes = [
@@ -79,6 +79,9 @@ test('the accounts follow writes, evictions, XTRIM and expiry', async () => {
   for (let round = 0; round < 6; round++) {
     const channels = Array.from({ length: 200 }, () => `${dice.pick(prefixes)}${dice.below(40)}`)
     await publish(channels)
+    const newest = String(await gateway.ask('XPOSITION'))
+    await gateway.ask(`XDEL ${channels.at(-1)} ${newest}`)
+    await expectExact()
     await gateway.ask(`XTRIM ${channels.at(-1)} MAXLEN 0`)
     await expectExact()
     expect(Number(await field('memory'))).toBeLessThanOrEqual(60_000)

@@ -182,6 +182,8 @@ describe('The ACL user that docs/scaling.md gives to gateways', () => {
       'jwt:ann',
     ])
     expect(await session.ask('XRANGE', 'room:4', '-', '+')).toContain('x')
+    expect(await follower.ask('XSCAN', '0')).toContain('room:4')
+    expect(await follower.ask('XDEL', 'room:0', follower.position)).toEqual(['1'])
     expect(await follower.ask('XTRIM', 'room:4', 'MAXLEN', '0')).toEqual(['1'])
 
     const stats = textOf(await node.ask('INFO', 'commandstats'))

@@ -7,7 +7,7 @@ import { CATALOG, tokenFor, userOf } from '../../support/tokens.ts'
 
 const HISTORY = ['xsubscribe', 'xrange', 'xrevrange', 'xread']
 const WATCHING = ['presence|watch', 'presence|count', 'presence|scan']
-const WRITING = ['xtrim', 'presence|set']
+const WRITING = ['xtrim', 'xdel', 'presence|set']
 
 function extensionsOf(rules: string): string[] {
   const [root] = userOf('u', rules).selectors
@@ -26,13 +26,20 @@ describe('History and presence commands', () => {
     ['+@all -@pubsub +xrange', ['xrange', 'xread']],
     ['+xrange -xread', ['xrange']],
     ['+xread', ['xread']],
-    ['+@stream -xrange', ['xsubscribe', 'xrevrange', 'xtrim']],
-    ['+@stream -@blocking', ['xsubscribe', 'xrange', 'xrevrange', 'xtrim']],
+    ['+@stream -xrange', ['xsubscribe', 'xrevrange', 'xtrim', 'xdel']],
+    ['+@stream -@blocking', ['xsubscribe', 'xrange', 'xrevrange', 'xtrim', 'xdel']],
     ['+@all -@pubsub +@read', ['xrange', 'xrevrange', 'xread']],
-    ['+@all +@stream -@pubsub', [...HISTORY, 'xtrim']],
+    ['+@all +@stream -@pubsub', [...HISTORY, 'xtrim', 'xdel']],
     ['+@all -@pubsub +presence', [...WATCHING, 'presence|set']],
     ['+@all -@pubsub +presence|set', ['presence|set']],
-    ['+@stream', [...HISTORY, 'xtrim']],
+    ['+@stream', [...HISTORY, 'xtrim', 'xdel']],
+    ['+@stream -xtrim', HISTORY],
+    ['-@fast +@stream -xtrim', HISTORY],
+    ['+@stream +@fast -xtrim -presence', HISTORY],
+    ['+@stream -@fast', [...HISTORY, 'xtrim']],
+    ['+xtrim', ['xtrim', 'xdel']],
+    ['+xtrim -xdel', ['xtrim']],
+    ['+xdel', ['xdel']],
   ])('under %s', (rules, allowed) => {
     expect(extensionsOf(rules).toSorted()).toEqual(allowed.toSorted())
     // An ACL file gives the same user back.

@@ -256,6 +256,8 @@ const ROWS: readonly Row[] = [
     commands('XREVRANGE room:0 @middle - COUNT 9'),
   ),
   ...constant('XTRIM', ['channels', 'followers'], commands('XTRIM room:0 MAXLEN 0')),
+  ...constant('XDEL', ['channels', 'followers'], commands('XDEL room:0 1-1')),
+  ...constant('XSCAN', ['channels'], commands('XSCAN 0 COUNT 10')),
   ...constant('XPOSITION', HISTORY, commands('XPOSITION')),
   ...constant(
     'PUBLISH',

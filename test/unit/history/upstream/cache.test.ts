@@ -1,6 +1,7 @@
 import { expect, test, vi } from 'vitest'
 import { Scheduler } from '../../../../server/base/scheduler.ts'
-import { UNAVAILABLE } from '../../../../server/history/store.ts'
+import type { RangeQuery } from '../../../../server/history/range.ts'
+import { UNAVAILABLE, type Extent } from '../../../../server/history/store.ts'
 import { HistoryCache } from '../../../../server/history/upstream/cache.ts'
 import { historyNames } from '../../../../server/history/upstream/names.ts'
 import { Policy } from '../../../../server/history/upstream/policy.ts'
@@ -10,7 +11,7 @@ import { FakeClock } from '../../../support/fake-clock.ts'
 import { settingsOf } from '../../../support/settings.ts'
 
 /** A command that waits for a channel whose read has been sent. */
-function waiting() {
+function waiting(extent?: Extent) {
   const clock = new FakeClock()
   const config = settingsOf({ history: [['room:*']] })
   const turns: (() => void)[] = []
@@ -28,13 +29,18 @@ function waiting() {
   const runTurns = () => {
     while (turns.length > 0) turns.shift()?.()
   }
-  const head = { epoch: 1, number: 0 }
+  const head = { epoch: 1, number: 9 }
   const done = vi.fn<(failure: string | undefined) => void>()
   cache.setOpen(true)
   cache.see(head)
-  cache.want({ channels: ['room:1'], upTo: head }, done)
+  cache.want({ channels: ['room:1'], ...(extent && { extents: [extent] }), upTo: head }, done)
   runTurns()
-  return { clock, done, runTurns, answer: () => reads.shift()?.([1, 0, 0, [0, 0, 1, []]]) }
+  /** Answers the oldest read with the messages of these numbers. */
+  const answer = (numbers: number[] = [], { older = 0, newer = 0, isLast = true } = {}) => {
+    const entries = numbers.map((number) => Buffer.from(`1 ${number} 0 0 text`))
+    reads.shift()?.([1, 9, 0, [0, older, Number(isLast), entries, 1, newer]])
+  }
+  return { cache, clock, done, runTurns, answer }
 }
 
 test('fails a command if the upstream does not answer in time', () => {
@@ -50,4 +56,50 @@ test('serves a command whose channel is loaded, however long it waits for its tu
   runTurns()
   expect(done.mock.calls).toEqual([[undefined]])
   expect(clock.pendingTimers).toBe(0)
+})
+
+test.each([
+  ['XDEL between two pages', 'deleted 1', false, [2, 3]],
+  ['XDEL after the last page', 'deleted 1', true, [2, 3]],
+  ['XTRIM after the last page', '', true, []],
+])('reads a range again after an %s', (_when, notice, isLast, left) => {
+  const query: RangeQuery = {
+    ...{ start: { number: 1 }, end: { number: 3 } },
+    ...{ count: 9, isReversed: false, maxMessageBytes: Infinity },
+  }
+  const { cache, done, runTurns, answer } = waiting(query)
+  answer(isLast ? [1, 2, 3] : [1, 2], { newer: isLast ? 4 : 3, isLast })
+  if (!isLast) runTurns()
+  cache.message('room:1', Buffer.from(notice))
+  if (!isLast) answer([3], { older: 2, newer: 4 })
+  runTurns()
+  expect(done).not.toHaveBeenCalled()
+  answer(left, { newer: 4 })
+  runTurns()
+  expect(done.mock.calls).toEqual([[undefined]])
+  expect(query.fetched?.map(({ number }) => number)).toEqual(left)
+})
+
+test('loads the previous message for a LATEST follower that is behind a deleted one', () => {
+  const extent = { start: { epoch: 1, number: 0 }, isLatest: true }
+  const { cache, runTurns, answer } = waiting(extent)
+  answer([9], { older: 8 })
+  runTurns()
+  cache.listener = {
+    ...{
+      recorded: () => 0,
+      skipped() {},
+      removed() {},
+      interrupted() {},
+      paused() {},
+      resumed() {},
+    },
+    unsent: () => [extent],
+  }
+  cache.message('room:1', Buffer.from('deleted 9'))
+  runTurns()
+  expect(cache.isAvailable).toBe(false)
+  answer([8], { older: 7 })
+  expect(cache.isAvailable).toBe(true)
+  expect(cache.log.tails()).toMatchObject([{ floor: 7, newest: { number: 8 } }])
 })
