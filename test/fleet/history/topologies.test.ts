@@ -14,7 +14,7 @@ import type { Topology } from '../../support/topologies/topology.ts'
 const STATE = historyNames('default').state
 const SLOT = keySlot(STATE)
 
-/** Checks native and gateway publishes, then the fault, then that a gap was announced and recording goes on. */
+/** Checks native and gateway publishes and a deletion, then the fault, then that a gap was announced and recording goes on. */
 async function survives(topology: Topology, fault: () => Promise<void>): Promise<string[]> {
   const options = { upstream: topology.url, directives: ['--history', 'room:*', 'sender', 'yes'] }
   const [a, b] = await Promise.all([GatewayProcess.start(options), GatewayProcess.start(options)])
@@ -26,6 +26,11 @@ async function survives(topology: Topology, fault: () => Promise<void>): Promise
   await eventually(() => follower.events).toEqual(['native'])
   await session.ask('PUBLISH', 'room:1', 'signed')
   await eventually(() => follower.pushes('xmessage')[1]?.[4]).toBe('jwt:ann')
+  const admin = await LineConnection.open(a.port)
+  await admin.ask('PUBLISH', 'room:2', 'deleted')
+  expect(await admin.ask('XSCAN', '0', 'MATCH', '*2')).toEqual(['0', 'room:2', '0'])
+  expect(await admin.ask('XDEL', 'room:2', ...(await admin.ask('XPOSITION')))).toEqual(['1'])
+  expect((await LineConnection.follow(b.port, 'room:2', '0')).events).toEqual([])
 
   await fault()
   // Until gateway b has noticed too, it may publish to the old master.

@@ -283,36 +283,6 @@ for (const { name, commit, hasHistory } of releases().filter(({ hasGateways }) =
         .toEqual(all.map((payload) => ['pmessage', '*', 'room:1', payload]))
     }, 180_000)
 
-    if (hasHistory) {
-      test('rejects XDEL beside the old version, which reads earlier deletions without a gap', async () => {
-        const upstream = await upstreamForTest()
-        const start = (node: string, root?: string): Promise<Gateway> => {
-          const dir = newDirectory()
-          appendFileSync(join(dir, 'respcast.conf'), 'history room:*\n')
-          return gatewaysOf(upstream)(node, dir, root)
-        }
-        const current = await start('current')
-        await expectMembers([current])
-        const { server } = current
-        const from = (await server.run('XPOSITION')) as string
-        const at = (number: number): string => from.replace(/\d+$/, `${number}`)
-        for (const payload of 'abcd') await server.run('PUBLISH', 'room:1', payload)
-        await server.run('XSCAN', '0')
-        expect(await server.run('XDEL', 'room:1', at(1), at(4))).toBe(2)
-
-        const old = await start('old', oldRoot)
-        await expectMembers([old, current])
-        expect(await server.ask('XDEL', 'room:1', at(2))).toMatch(/earlier release: upgrade old$/)
-        const token = await mint({ claims: { sub: '42', respcast: { channels: ['room:1'] } } })
-        const follower = await LineConnection.open(old.server.port, token)
-        await follower.follow('room:1', from)
-        expect(follower.events).toEqual(['b', 'c'])
-        expect(await server.run('XTRIM', 'room:2', 'MAXLEN', '0')).toBe(0)
-        await old.server.stop()
-        expect(await server.run('XDEL', 'room:1', at(2))).toBe(1)
-      }, 180_000)
-    }
-
     test('enforces a channel revocation with BEFORE at both versions', async () => {
       const upstream = await upstreamForTest()
       const start = gatewaysOf(upstream)
@@ -501,6 +471,34 @@ for (const { name, commit, hasHistory } of releases().filter(({ hasGateways }) =
         kept['chat:1'],
       )
       expect(await presenceOf(upgraded.server, ['chat:1'])).toEqual({ 'chat:1': members })
+    }, 180_000)
+
+    test('rejects XDEL beside the old version, which reads earlier deletions without a gap', async () => {
+      const upstream = await upstreamForTest()
+      const start = (node: string, root?: string): Promise<Gateway> => {
+        const dir = newDirectory()
+        appendFileSync(join(dir, 'respcast.conf'), 'history room:*\n')
+        return gatewaysOf(upstream)(node, dir, root)
+      }
+      const current = await start('current')
+      await expectMembers([current])
+      const { server } = current
+      const from = (await server.run('XPOSITION')) as string
+      const at = (number: number): string => from.replace(/\d+$/, `${number}`)
+      for (const payload of 'abcd') await server.run('PUBLISH', 'room:1', payload)
+      await server.run('XSCAN', '0')
+      expect(await server.run('XDEL', 'room:1', at(1), at(4))).toBe(2)
+
+      const old = await start('old', oldRoot)
+      await expectMembers([old, current])
+      expect(await server.ask('XDEL', 'room:1', at(2))).toMatch(/earlier release: upgrade old$/)
+      const token = await mint({ claims: { sub: '42', respcast: { channels: ['room:1'] } } })
+      const follower = await LineConnection.open(old.server.port, token)
+      await follower.follow('room:1', from)
+      expect(follower.events).toEqual(['b', 'c'])
+      expect(await server.run('XTRIM', 'room:2', 'MAXLEN', '0')).toBe(0)
+      await old.server.stop()
+      expect(await server.run('XDEL', 'room:1', at(2))).toBe(1)
     }, 180_000)
   })
 }
