@@ -147,8 +147,8 @@ function Entry(props: { readonly message: KeptMessage; readonly children: Compon
           {bytes > payload.length && `, truncated to ${plural(payload.length, 'byte')}`}
         </span>
       </p>
-      {children}
       <Payload text={showPayload(wholeCharacters(message), 'auto')} />
+      {children}
     </li>
   )
 }
