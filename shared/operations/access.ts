@@ -1,5 +1,6 @@
 import * as task from '../access-tasks.ts'
-import { CONFIRM_MS, confirmed, previewed, requireAll } from './confirmed.ts'
+import { CONFIRM_MS } from '../fleet.ts'
+import { confirmed, previewed, requireAll } from './confirmed.ts'
 import { CHANNEL, counted, DRY_RUN, MAX_NAME_BYTES, NAMES, namesOf, USER } from './fields.ts'
 import { operation, type Display, type Link } from './operation.ts'
 import { integer, object, text } from './schema.ts'

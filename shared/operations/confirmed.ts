@@ -1,11 +1,9 @@
 import type { TaskCommand } from '../access-tasks.ts'
+import { CONFIRM_MS } from '../fleet.ts'
 import { listOf, recordOf, textOf } from '../resp/shape.ts'
 import type { RespValue } from '../resp/types.ts'
 import { BackendError } from './error.ts'
 import { call, type Link } from './operation.ts'
-
-/** The wait for other gateways. It outlasts the default `upstream-lease`, so a crashed gateway causes no error. */
-export const CONFIRM_MS = 12_000
 
 type Reply = ReadonlyMap<string, RespValue>
 

@@ -1,3 +1,4 @@
+import { CONFIRM_MS } from '../fleet.ts'
 import { subjectOf } from '../subject.ts'
 import { BackendError } from './error.ts'
 import { CHANNEL, counted, DRY_RUN, MAX_NAME_BYTES, POSITION, USER } from './fields.ts'
@@ -13,7 +14,7 @@ export const deleteMessage = operation({
   positional: ['channel', 'position'],
   result: object({ deleted: boolean('False if the channel keeps no such message.') }),
   example: { channel: 'room:7', position: '1798261200000-44' },
-  waitMs: () => 10_000,
+  waitMs: () => CONFIRM_MS,
   async run(link, { channel, position }) {
     return { deleted: (await call(link, 'XDEL', channel, position)) === 1 }
   },

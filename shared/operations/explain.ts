@@ -1,3 +1,4 @@
+import { LEASE_EXPIRED } from '../fleet.ts'
 import { showId } from '../id.ts'
 import { fieldsOf, listOf, recordOf, tableOf, textOf } from '../resp/shape.ts'
 import type { RespValue } from '../resp/types.ts'
@@ -120,6 +121,7 @@ async function ofSessions(
     'COUNT',
     `${SESSIONS_PER_GATEWAY}`,
   )) {
+    if (textOf(gateway.get('failure')) === LEASE_EXPIRED) continue
     const clients = gateway.get('reply')
     if (clients === undefined) {
       const message = `the gateway ${textOf(gateway.get('name'))} did not list its sessions`

@@ -1,3 +1,4 @@
+import { LEASE_EXPIRED } from '../../../shared/fleet.ts'
 import { RespReader } from '../../../shared/resp/reader.ts'
 import { recordOf } from '../../../shared/resp/shape.ts'
 import { isError } from '../../../shared/resp/types.ts'
@@ -45,6 +46,8 @@ export async function fleetDryRun(
   given: readonly string[],
   read: ParsedOrder,
 ): Promise<Completion> {
+  // A gateway may have joined since the last heartbeat. If this fails, the known ones are reported as missing.
+  await server.control.sync()
   let { beforeMs } = read.order
   // Each gateway knows only the tokens of its own sessions.
   for (const each of (read.now && (await server.control.calls?.call(CUTOFF, given))) || []) {
@@ -59,6 +62,7 @@ export async function fleetDryRun(
   let sessions = orders.flatMap((order) => server.tokens.revocation.targets(order)).length
   const missing: string[] = []
   for (const each of await readAtOthers(server, 'token|revoke', words)) {
+    if ('failure' in each && each.failure === LEASE_EXPIRED) continue
     const count = 'body' in each ? sessionsIn(each.body) : undefined
     if (count === undefined) missing.push(toByteString(each.node.name))
     else sessions += count

@@ -1,3 +1,4 @@
+import { LEASE_EXPIRED } from '../../../shared/fleet.ts'
 import type { Clock } from '../../base/clock.ts'
 import type { Logger } from '../../base/log.ts'
 import type { ControlLine } from '../../upstream/control-line.ts'
@@ -90,7 +91,7 @@ export class Calls {
     return listed.map((node) => ({
       node,
       ...(outcomes.get(node.id) ?? {
-        failure: hasLease(node) ? 'no response' : 'its lease has expired',
+        failure: hasLease(node) ? 'no response' : LEASE_EXPIRED,
       }),
     }))
   }

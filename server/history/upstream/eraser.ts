@@ -1,3 +1,4 @@
+import { CONFIRM_MS } from '../../../shared/fleet.ts'
 import { comparePositions, type Position } from '../../../shared/position.ts'
 import type { RespValue } from '../../../shared/resp/types.ts'
 import type { Clock } from '../../base/clock.ts'
@@ -15,9 +16,6 @@ import { READ, TRIM } from './scripts.ts'
 
 /** Bounds the time for which one call of the script blocks the upstream. */
 const POSITIONS_PER_CALL = 1_000
-
-/** The longest wait for the other gateways. It outlasts the default `upstream-lease`, so that a crashed one causes no error. */
-const CONFIRM_MS = 12_000
 
 /** The longest wait for the recorders, and the time between two reads of the head meanwhile. */
 const RECORDED_MS = 4_000

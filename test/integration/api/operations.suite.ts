@@ -40,6 +40,7 @@ const mint = (sub: string, issuedAtMs = Date.now() - 2_000) =>
 
 let names = 0
 const fresh = () => ({ user: `user-${++names}`, channel: `room:${names}:` })
+const pick = (keys, values) => Object.fromEntries(keys.map((key) => [key, values[key]]))
 const payloads = ({ messages }) => messages.map(({ payload }) => payload)
 
 /** What operations do. They are sent to the first server, and sessions use the last. */
@@ -101,11 +102,9 @@ export function testOperations(setUp: () => Promise<Directives[]>): void {
   ] as const
 
   describe.each(REMOVALS)('$name', ({ name, takes, old, next, lift }) => {
-    const pick = (values) => Object.fromEntries(takes.map((key) => [key, values[key]]))
-
     test('counts sessions, changes nothing in a dry run, and can be repeated', async () => {
       const { user, channel } = fresh()
-      const [input, token] = [pick({ user: `jwt:${user}`, channel }), await mint(user)]
+      const [input, token] = [pick(takes, { user: `jwt:${user}`, channel }), await mint(user)]
       await join(user, channel)
       const result = { sessions: 1, ...(input.user && { user: `jwt:${user}`, subject: user }) }
       expect(await backend(name, { ...input, dryRun: true })).toEqual(result)
@@ -119,49 +118,54 @@ export function testOperations(setUp: () => Promise<Directives[]>): void {
       // A gateway knows the upstream's clock only to within a round trip.
       expect(await access(await mint(user, Date.now() + 500), channel)).toBe(next)
       if (!lift) return
-      expect(await backend(lift, pick({ user, channel }))).toMatchObject({ lifted: 2 })
+      expect(await backend(lift, pick(takes, { user, channel }))).toMatchObject({ lifted: 2 })
       expect(await backend(lift, input)).toMatchObject({ lifted: 0 })
       expect(await access(token, channel)).toBe('read write')
     })
+  })
 
-    if (takes.includes('channel')) {
+  describe.each(REMOVALS.filter(({ takes }) => takes.includes('channel')))(
+    '$name',
+    ({ name, takes, old, lift }) => {
       test.each(['*', '?', '[a]', '\\a', 'a "b"\r\nPING'])(
         'takes the channel %j literally',
         async (end) => {
           const { user, channel } = fresh()
-          const [input, token] = [pick({ user, channel: channel + end }), await mint(user)]
+          const [input, token] = [pick(takes, { user, channel: channel + end }), await mint(user)]
           await backend(name, input)
           expect(await access(token, input.channel)).toBe(old)
           expect(await access(token, `${channel}a`)).toBe('read write')
           if (lift) expect(await backend(lift, input)).toMatchObject({ lifted: 1 })
         },
       )
-    }
+    },
+  )
 
-    if (lift) {
-      test("a backend cannot lift an administrator's, and is told so", async () => {
-        const { user, channel } = fresh()
-        const input = pick({ user, channel })
-        await admin(name, input)
-        await backend(name, input)
-        expect(await backend(lift, input)).toMatchObject({
-          status: 403,
-          code: 'NOPERM',
-          retry: false,
-        })
-        expect(await access(await mint(user), channel)).toBe(old)
-        await backend(name, input)
-        expect(await admin(lift, input)).toMatchObject({ lifted: 2 })
+  describe.each(REMOVALS.filter(({ lift }) => lift))('$name', ({ name, takes, old, lift }) => {
+    test("a backend cannot lift an administrator's, and is told so", async () => {
+      const { user, channel } = fresh()
+      const input = pick(takes, { user, channel })
+      await admin(name, input)
+      await backend(name, input)
+      expect(await backend(lift, input)).toMatchObject({
+        status: 403,
+        code: 'NOPERM',
+        retry: false,
       })
-    } else {
-      test('covers a live token from a clock that is ahead', async () => {
-        const { user, channel } = fresh()
-        const token = await mint(user, Date.now() + 4_000)
-        await session(token)
-        await backend(name, pick({ user, channel }))
-        expect(await access(token, channel)).toBe(old)
-      })
-    }
+      expect(await access(await mint(user), channel)).toBe(old)
+      await backend(name, input)
+      expect(await admin(lift, input)).toMatchObject({ lifted: 2 })
+    })
+  })
+
+  describe.each(REMOVALS.filter(({ lift }) => !lift))('$name', ({ name, takes, old }) => {
+    test('covers a live token from a clock that is ahead', async () => {
+      const { user, channel } = fresh()
+      const token = await mint(user, Date.now() + 4_000)
+      await session(token)
+      await backend(name, pick(takes, { user, channel }))
+      expect(await access(token, channel)).toBe(old)
+    })
   })
 
   test('lifting leaves sign-outs, removals and ended bans in effect', async () => {

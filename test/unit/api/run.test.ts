@@ -64,7 +64,7 @@ test.each([
   ['publish', { messages: [GOOD, { channel: 'a' }] }, 'messages[1].payload'],
   ['publish', { messages: [GOOD, { channel: 'a', b64payload: '!' }] }, 'messages[1].b64payload'],
   ['publish', { messages: [GOOD, { ...GOOD, data: '' }] }, 'messages[1].data'],
-  ['publish', { messages: Array(129).fill(GOOD) }, 'messages'],
+  ['publish', { messages: Array.from({ length: 129 }, () => GOOD) }, 'messages'],
   ['read', { channels: { 'a/b': 'now' } }, 'channels.a/b'],
   ['ban', { user: '42 HARD' }, 'user'],
   ['ban', { user: '42\n' }, 'user'],
