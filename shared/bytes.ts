@@ -66,6 +66,11 @@ export function byteString(bytes: Uint8Array): string {
   return text
 }
 
+/** The {@link byteString} of a text in UTF-8. */
+export function utf8ByteString(text: string): string {
+  return /^[ -~]*$/.test(text) ? text : byteString(utf8Bytes(text))
+}
+
 /** The bytes of a {@link byteString}. */
 export function bytesOfString(text: string): Uint8Array<ArrayBuffer> {
   return Uint8Array.from(text, (unit) => unit.charCodeAt(0))

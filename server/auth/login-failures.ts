@@ -1,8 +1,8 @@
+import type { FaultCode } from '../../shared/token/fault.ts'
 import { networkOf, splitAddress } from '../base/addresses.ts'
 import type { Clock } from '../base/clock.ts'
 import type { Config } from '../config/store.ts'
 import type { PeerLog } from '../base/log.ts'
-import type { FaultCode } from '../token/verify/refusal.ts'
 import type { Client } from '../client/client.ts'
 
 /** Reason of a refused login: label of the metric, and word of the log. The peer is not told. */

@@ -1,6 +1,6 @@
+import { lookUp, plainName } from '../../shared/token/text.ts'
+import { MAX_NAME_BYTES } from '../../shared/token/claims.ts'
 import type { TokenAuthenticator } from '../token/session/authenticator.ts'
-import { lookUp, plainName } from '../token/text.ts'
-import { MAX_NAME_BYTES } from '../token/verify/claims.ts'
 import { bareToken, decodeCompact } from '../token/verify/compact.ts'
 import { tokenUserName } from '../token/verify/issuer.ts'
 import type { TokenRefusal } from '../token/verify/refusal.ts'

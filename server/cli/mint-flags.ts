@@ -1,5 +1,5 @@
+import { MAX_INFO_BYTES } from '../../shared/token/claims.ts'
 import type { TokenRequest } from '../token/mint.ts'
-import { MAX_INFO_BYTES } from '../token/verify/claims.ts'
 
 /** Defaults for absent flags of `respcast token mint`. */
 export type MintDefaults = Pick<TokenRequest, 'iss' | 'aud' | 'claim'>

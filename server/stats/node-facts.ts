@@ -1,3 +1,4 @@
+import { MAX_TOKEN_BYTES } from '../../shared/token/fault.ts'
 import type { SharedUsers } from '../acl/shared-users.ts'
 import { createHash } from 'node:crypto'
 import { hostname } from 'node:os'
@@ -14,7 +15,6 @@ import type { Registry } from '../pubsub/registry.ts'
 import type { TokenSessions } from '../token/session/sessions.ts'
 import { RESPCAST_VERSION } from '../base/version.ts'
 import type { WorkerLink } from '../base/worker-link.ts'
-import { MAX_TOKEN_BYTES } from '../token/verify/refusal.ts'
 import type { TrustedIssuers } from '../token/verify/trusted-issuers.ts'
 
 /** Where clients reach a gateway that has opened its listeners: `host:port`, empty where one is closed. */

@@ -1,13 +1,13 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { readGrants, type ClaimedGrant } from '../../server/token/verify/claims.ts'
+import { readGrants, type ClaimedGrant } from '../../shared/token/claims.ts'
+import { TokenFault } from '../../shared/token/fault.ts'
 import { GrantCompiler, isDenied } from '../../server/token/grant/grants.ts'
 import {
   expandRolePattern,
   fixedText,
   parseRolePattern,
 } from '../../server/token/grant/placeholders.ts'
-import { TokenFault } from '../../server/token/verify/refusal.ts'
 import { compileGlob } from '../../shared/glob.ts'
 import { literal, may, NAMES, reaches, steps, type Step } from '../support/naive-pattern.ts'
 import { scaled } from '../support/scale.ts'

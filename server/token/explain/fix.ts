@@ -1,3 +1,4 @@
+import type { FaultCode } from '../../../shared/token/fault.ts'
 import { EVENT_PREFIX } from '../../../shared/event-channels.ts'
 import { escapeGlob } from '../../../shared/glob.ts'
 import {
@@ -27,7 +28,6 @@ import {
 } from '../grant/token-commands.ts'
 import type { Revocation } from '../revoke/revocation.ts'
 import { mayNameRole } from '../verify/issuer.ts'
-import type { FaultCode } from '../verify/refusal.ts'
 
 /** A command that is asked about, with its arguments. */
 export interface Question {

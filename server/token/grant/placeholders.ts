@@ -1,8 +1,8 @@
+import { MAX_PATTERN_BYTES, MAX_PATTERNS, placeholderText } from '../../../shared/token/claims.ts'
+import { lookUp } from '../../../shared/token/text.ts'
+import type { JsonObject } from '../../../shared/token/text.ts'
 import { escapeGlob, readGlob } from '../../../shared/glob.ts'
 import { fromByteString } from '../../base/byte-string.ts'
-import { MAX_PATTERN_BYTES, MAX_PATTERNS } from '../verify/claims.ts'
-import { lookUp, plainName } from '../text.ts'
-import type { JsonObject } from '../text.ts'
 
 /** A placeholder, by the source of its value. */
 type Placeholder =
@@ -164,14 +164,6 @@ function claimValues(
   const texts = candidates.map(placeholderText).filter((value) => value !== undefined)
   if (texts.length < candidates.length) report('type')
   return texts
-}
-
-/**
- * Converts a claim value to the byte string that fills a placeholder; undefined if it cannot fill one. A number beyond the
- * safe integers may have been rounded to another room's id.
- */
-export function placeholderText(value: unknown): string | undefined {
-  return Number.isSafeInteger(value) ? String(value) : plainName(value, MAX_PATTERN_BYTES)
 }
 
 /** Finds a placeholder inside `[...]` or after a backslash, where an escaped value would not match itself alone. */

@@ -1,7 +1,7 @@
+import { quoteList } from '../../../shared/token/fault.ts'
 import type { User } from '../../acl/user.ts'
 import { fromByteString } from '../../base/byte-string.ts'
 import { mayNameRole } from '../verify/issuer.ts'
-import { quoteList } from '../verify/refusal.ts'
 import type { CompiledGrant } from './grants.ts'
 
 /** The roles of a token that do not exist, or that its issuer may not grant. Byte strings. */

@@ -1,6 +1,7 @@
 import * as nodeFiles from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
 import { crc32 } from 'node:zlib'
+import { isJsonObject, parseJsonObject } from '../../../shared/token/text.ts'
 import { asciiJson } from '../../base/ascii-json.ts'
 import type { Clock, Timer } from '../../base/clock.ts'
 import { RespcastError } from '../../base/errors.ts'
@@ -12,7 +13,6 @@ import {
   writeWhole,
   type Files,
 } from '../../storage/files.ts'
-import { isJsonObject, parseJsonObject } from '../text.ts'
 import { idOf, REVOCATION_KINDS, type Revocation } from './revocation.ts'
 
 /** A register that gateways share: that of a revocation has the record, a deleted one null. */

@@ -1,5 +1,5 @@
+import { isJsonObject, parseJsonObject } from '../../../shared/token/text.ts'
 import { asciiJson } from '../../base/ascii-json.ts'
-import { isJsonObject, parseJsonObject } from '../text.ts'
 import { REVOCATION_KINDS, type Revocation } from './revocation.ts'
 
 /** Texts whose records are remembered; beyond it all of them are forgotten. */

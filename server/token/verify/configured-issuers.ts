@@ -1,9 +1,10 @@
+import type { ClaimsFormat } from '../../../shared/token/rules.ts'
 import { compileGlob } from '../../../shared/glob.ts'
 import { fromByteString } from '../../base/byte-string.ts'
 import { issuersOf, type IssuerSettings } from '../../config/issuers.ts'
 import type { Settings } from '../../config/settings.ts'
 import { RespcastError } from '../../base/errors.ts'
-import type { ClaimsFormat, Issuer, KeySource, PreviousSecret } from './issuer.ts'
+import type { Issuer, KeySource, PreviousSecret } from './issuer.ts'
 import { discoveryUrl } from './discovery.ts'
 import { KEY_PAIR_ALGORITHMS } from './keys.ts'
 

@@ -1,6 +1,6 @@
-import { parseJsonObject } from '../text.ts'
-import type { JsonObject } from '../text.ts'
-import { quoteList } from './refusal.ts'
+import { parseJsonObject } from '../../../shared/token/text.ts'
+import type { JsonObject } from '../../../shared/token/text.ts'
+import { quoteList } from '../../../shared/token/fault.ts'
 
 /** Checks a URL that keys are fetched from. @returns The problem, worded to follow the name of the URL. */
 export function keyUrlProblem(text: string): string | undefined {

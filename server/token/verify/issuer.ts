@@ -1,10 +1,9 @@
 import type { Glob } from '../../../shared/glob.ts'
+import type { PayloadRules } from '../../../shared/token/rules.ts'
+import { MIN_SECRET_BYTES } from '../../../shared/token/secret.ts'
 import { toByteString } from '../../base/byte-string.ts'
 import { keyUrlProblem } from './discovery.ts'
 import { KEY_PAIR_ALGORITHMS, SECRET_ALGORITHMS } from './keys.ts'
-
-/** The shortest secret accepted, in bytes. */
-export const MIN_SECRET_BYTES = 32
 
 /** A secret, or the file that holds it, which still verifies while its successor is rolled out. */
 export type PreviousSecret = ({ readonly secret: Uint8Array } | { readonly path: string }) & {
@@ -23,75 +22,22 @@ export type KeySource =
   /** A key set, or an OIDC discovery document that names one. `caFile` replaces the default CAs. */
   | { readonly kind: 'jwks-url'; readonly url: string; readonly caFile?: string }
 
-/** The format in which tokens of an issuer claim their grants, see `readGrants`. */
-export type ClaimsFormat =
-  /** An object of its own, under the name or dotted path `claim` of the issuer. */
-  | { readonly kind: 'respcast' }
-  /** Scopes with prefixes in one string, for this server those that begin with `prefix`. */
-  | { readonly kind: 'scope'; readonly claim: string; readonly prefix: string }
-  /** RFC 9396. */
-  | { readonly kind: 'authorization-details' }
-  /** A list of groups, some of which stand for roles (byte strings). */
-  | {
-      readonly kind: 'groups'
-      readonly claim: string
-      readonly roles: ReadonlyMap<string, readonly string[]>
-    }
-
-/** A claim that every token of an issuer must have. */
-export interface RequiredClaim {
-  /** Name or dotted path. */
-  readonly claim: string
-  /** The claim must match one of these. If there are none, any value but null passes. */
-  readonly values: readonly string[]
-}
-
 /** One party whose tokens log in: settings as plain data. */
-export interface Issuer {
+export interface Issuer extends PayloadRules {
   /** `undefined` for the default issuer (`jwt-...` directives), else the name in `issuer <alias> ...`. */
   readonly alias: string | undefined
   /** The `iss` claim of its tokens, compared exactly. */
   readonly iss: string
-  /** A token must be meant for one of these (`aud`). */
-  readonly audience: readonly string[]
-  /** Name or dotted path of the claim that holds the audience, if that is not `aud`. */
-  readonly audienceClaim?: string | undefined
-  /** Name or dotted path of the claim that identifies the user, if that is not `sub`. */
-  readonly subjectClaim?: string | undefined
-  readonly requiredClaims?: readonly RequiredClaim[] | undefined
   /** Accepted signature algorithms; may be empty for a secret, which then means HS256. */
   readonly algorithms: readonly string[]
   readonly keys: KeySource
   /** A token must name its key (`kid` in its header). */
   readonly requireKid: boolean
-  /** Name or dotted path of the claim that holds the grants. */
-  readonly claim: string
-  readonly format: ClaimsFormat
   /** The roles it may name (globs over byte strings, without `role:`); `undefined` is all. */
   readonly roles: readonly Glob[] | undefined
-  /** Roles that all its tokens have (byte strings, without `role:`). */
-  readonly defaultRoles?: readonly string[] | undefined
   /** Name of the ACL user that bounds the grants of its tokens (byte string); empty is none. */
   readonly ceiling: string
-  /** Tolerance for `nbf` and `iat`; never for `exp`. */
-  readonly leewaySeconds: number
-  /** Longest accepted `exp - iat`. */
-  readonly maxLifetimeSeconds: number
 }
-
-/** The settings of an issuer that judge what its tokens say. */
-export type PayloadRules = Pick<
-  Issuer,
-  | 'audience'
-  | 'audienceClaim'
-  | 'subjectClaim'
-  | 'requiredClaims'
-  | 'defaultRoles'
-  | 'claim'
-  | 'format'
-  | 'leewaySeconds'
-  | 'maxLifetimeSeconds'
->
 
 /** The algorithms with which tokens of an issuer may be signed. */
 export function pinnedAlgorithms(issuer: Issuer): readonly string[] {

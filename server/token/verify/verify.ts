@@ -1,23 +1,20 @@
 import { isDeepStrictEqual } from 'node:util'
+import type { ClaimedGrant } from '../../../shared/token/claims.ts'
+import { readHeader } from '../../../shared/token/header.ts'
+import { MAX_TOKEN_BYTES, mismatch, TokenFault } from '../../../shared/token/fault.ts'
+import type { JsonObject } from '../../../shared/token/text.ts'
 import { toByteString } from '../../base/byte-string.ts'
 import type { Clock } from '../../base/clock.ts'
 import { andThen, type Eventually } from '../../base/eventually.ts'
-import { MAX_NAME_BYTES, NAME_RULE, readGrants, withDefaultRoles } from './claims.ts'
-import type { ClaimedGrant } from './claims.ts'
-import { decodeCompact, decodeObject, parseObject, readHeader } from './compact.ts'
+import { decodeCompact, decodeObject, parseObject } from './compact.ts'
 import { pinnedAlgorithms } from './issuer.ts'
-import type { Issuer, PayloadRules } from './issuer.ts'
+import type { Issuer } from './issuer.ts'
 import type { KeyNames, VerificationKey } from './keys.ts'
 import type { KeySet } from './key-set-types.ts'
-import { MAX_TOKEN_BYTES, mismatch, refuse, TokenFault } from './refusal.ts'
+import { refuse } from './refusal.ts'
 import type { TokenNames, TokenRefusal } from './refusal.ts'
-import { checkRequiredClaim } from './required-claim.ts'
 import { isSignedBy } from './signature.ts'
-import { lookUp, plainName } from '../text.ts'
-import type { JsonObject } from '../text.ts'
-
-/** The last second that a `Date` can hold. */
-const LAST_SECOND = 8_640_000_000_000
+import { readJti, readPayload } from '../../../shared/token/payload.ts'
 
 /** An issuer and its keys. */
 export interface TrustedIssuer {
@@ -184,13 +181,6 @@ function wrongSignature(keys: readonly VerificationKey[]): TokenFault {
   return new TokenFault('signature', `signature verification failed${hint}`)
 }
 
-function readJti(payload: JsonObject): string | undefined {
-  if (!Object.hasOwn(payload, 'jti')) return undefined
-  const jti = plainName(payload['jti'], MAX_NAME_BYTES)
-  if (jti === undefined) throw new TokenFault('claim', `'jti' claim must be ${NAME_RULE}`)
-  return jti
-}
-
 /**
  * Checks a token that logged in earlier, under changed settings of its issuer: all its claims but its age.
  *
@@ -213,96 +203,4 @@ export function judgeAgain(token: VerifiedToken, issuer: Issuer, clock: Clock): 
     )
   }
   return { ...token, issuer }
-}
-
-/**
- * Checks a payload by the rules of its issuer, all but its age, before anybody signs it.
- *
- * @returns The grants that it asks for.
- * @throws TokenFault where its token would be refused.
- */
-export function checkPayload(
-  rules: PayloadRules,
-  payload: JsonObject,
-  clock: Pick<Clock, 'wallMs'>,
-): ClaimedGrant {
-  readJti(payload)
-  return readPayload(rules, payload, clock).claimed
-}
-
-/** Checks the registered claims and reads the grants. The caller checks the age, so that only an otherwise good token is called expired. */
-function readPayload(
-  issuer: PayloadRules,
-  payload: JsonObject,
-  clock: Pick<Clock, 'wallMs'>,
-): Pick<VerifiedToken, 'sub' | 'issuedAtMs' | 'expiresAtMs' | 'claimed'> {
-  const own = (name: string): unknown => (Object.hasOwn(payload, name) ? payload[name] : undefined)
-  const nowSeconds = clock.wallMs() / 1000
-  const latest = nowSeconds + issuer.leewaySeconds
-  checkAudiences(payload, issuer)
-  for (const required of issuer.requiredClaims ?? []) checkRequiredClaim(payload, required)
-  const sub = readSubject(payload, issuer)
-  const exp = readTime(own('exp'), 'exp')
-  if (exp === undefined) throw new TokenFault('no-expiry', "missing 'exp' claim")
-  const iat = readTime(own('iat'), 'iat')
-  if (iat !== undefined && iat > latest)
-    throw new TokenFault('issued-in-future', "'iat' claim is in the future")
-  const nbf = readTime(own('nbf'), 'nbf')
-  if (nbf !== undefined && nbf > latest)
-    throw new TokenFault('not-yet-valid', "token is not valid yet: 'nbf' claim is in the future")
-  const lifetime = exp - (iat ?? nowSeconds)
-  if (lifetime > issuer.maxLifetimeSeconds) {
-    throw new TokenFault(
-      'lifetime',
-      `token lifetime is ${Math.ceil(lifetime)} seconds, the maximum is ${issuer.maxLifetimeSeconds}`,
-    )
-  }
-  return {
-    sub,
-    issuedAtMs: Math.floor((iat ?? 0) * 1000),
-    expiresAtMs: Math.floor(exp * 1000),
-    claimed: withDefaultRoles(readGrants(payload, issuer), issuer.defaultRoles),
-  }
-}
-
-/** Never falls back to `sub`: two kinds of IDs in one namespace could collide. */
-function readSubject(payload: JsonObject, { subjectClaim = 'sub' }: PayloadRules): string {
-  const found = lookUp(payload, subjectClaim)
-  const sub = typeof found === 'object' ? plainName(found.value, MAX_NAME_BYTES) : undefined
-  if (sub === undefined)
-    throw new TokenFault('claim', `'${subjectClaim}' claim must be ${NAME_RULE}`)
-  return sub
-}
-
-/** Another audience claim never overrides `aud`: a token that our client obtained for another service stays rejected. */
-function checkAudiences(payload: JsonObject, { audience, audienceClaim }: PayloadRules): void {
-  if (audienceClaim !== undefined) {
-    const found = lookUp(payload, audienceClaim)
-    checkAudience(audienceClaim, typeof found === 'object' ? found.value : undefined, audience)
-  }
-  if (Object.hasOwn(payload, 'aud')) checkAudience('aud', payload['aud'], audience)
-  else if (audienceClaim === undefined) checkAudience('aud', undefined, audience)
-}
-
-/** RFC 7519 section 4.1.3: a string, or an array of strings. */
-function checkAudience(claim: string, aud: unknown, accepted: readonly string[]): void {
-  const named: readonly unknown[] = Array.isArray(aud) ? aud : [aud]
-  if (!named.every((name) => typeof name === 'string'))
-    throw new TokenFault('no-audience', `missing or invalid '${claim}' claim`)
-  if (!named.some((name) => accepted.includes(name))) {
-    const place = claim === 'aud' ? '' : ` in '${claim}'`
-    throw new TokenFault(
-      'wrong-audience',
-      `audience mismatch${place}: ${mismatch(named, accepted)}`,
-    )
-  }
-}
-
-/** A NumericDate (RFC 7519 section 2): seconds since 1970, fractions allowed. */
-function readTime(value: unknown, name: string): number | undefined {
-  if (value === undefined) return undefined
-  if (typeof value !== 'number' || !(Math.abs(value) <= LAST_SECOND)) {
-    throw new TokenFault('claim', `'${name}' claim must be a Unix time in seconds`)
-  }
-  return value
 }

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { plainName } from '../../../server/token/text.ts'
+import { plainName } from '../../../shared/token/text.ts'
 import { payload, testAuthenticator, token } from '../../support/tokens.ts'
 
 /** Zero width, bidi, byte order mark, soft hyphen, tag, blank letter, line separator, control. */

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import type { JsonObject } from '../../../../shared/token/text.ts'
 import { compileGlob } from '../../../../shared/glob.ts'
 import {
   expandRolePattern,
@@ -6,7 +7,6 @@ import {
   parseRolePattern,
   validateRolePattern,
 } from '../../../../server/token/grant/placeholders.ts'
-import type { JsonObject } from '../../../../server/token/text.ts'
 
 function expand(
   pattern: string,

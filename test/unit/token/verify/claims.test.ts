@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
+import { readGrants, type ClaimedGrant } from '../../../../shared/token/claims.ts'
+import { TokenFault } from '../../../../shared/token/fault.ts'
+import type { JsonObject } from '../../../../shared/token/text.ts'
 import { toByteString } from '../../../../server/base/byte-string.ts'
-import { readGrants, type ClaimedGrant } from '../../../../server/token/verify/claims.ts'
-import { TokenFault } from '../../../../server/token/verify/refusal.ts'
-import type { JsonObject } from '../../../../server/token/text.ts'
 
 const SILENT: ClaimedGrant = {
   roles: undefined,

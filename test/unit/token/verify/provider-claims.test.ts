@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
+import { lookUp } from '../../../../shared/token/text.ts'
 import { nodeDigests } from '../../../../server/stats/node-facts.ts'
-import { lookUp } from '../../../../server/token/text.ts'
 import { issuerProblems } from '../../../../server/token/verify/issuer.ts'
 import { settingsOf, type Directives } from '../../../support/settings.ts'
 import { TestCore } from '../../../support/test-core.ts'

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest'
-import { TokenFault } from '../../../../server/token/verify/refusal.ts'
+import { TokenFault } from '../../../../shared/token/fault.ts'
 
 test('Creating a token error does not modify Error.stackTraceLimit', () => {
   const original = Object.getOwnPropertyDescriptor(Error, 'stackTraceLimit') as PropertyDescriptor

@@ -1,7 +1,7 @@
-import { lookUp } from '../text.ts'
-import type { JsonObject } from '../text.ts'
-import type { RequiredClaim } from './issuer.ts'
-import { mismatch, TokenFault } from './refusal.ts'
+import { lookUp } from './text.ts'
+import type { JsonObject } from './text.ts'
+import type { RequiredClaim } from './rules.ts'
+import { mismatch, TokenFault } from './fault.ts'
 
 /** Claims whose string is a space-separated list. No other is split: a user could put an accepted word into a free-text value. */
 const SCOPE_CLAIMS: readonly string[] = ['scope', 'scp']

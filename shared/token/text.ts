@@ -1,5 +1,5 @@
-import { hasInvisible } from '../../shared/words.ts'
-import { toByteString } from '../base/byte-string.ts'
+import { hasInvisible } from '../words.ts'
+import { utf8ByteString } from '../bytes.ts'
 
 /**
  * White space and separators of Unicode, which no name in a token may contain, and no {@link hasInvisible} characters either:
@@ -39,7 +39,7 @@ export function plainName(value: unknown, maxBytes: number): string | undefined 
   if (typeof value !== 'string' || value.length === 0 || value.length > maxBytes) return undefined
   if (PLAIN.test(value)) return value
   if (BLANK.test(value) || hasInvisible(value)) return undefined
-  const bytes = toByteString(value)
+  const bytes = utf8ByteString(value)
   return bytes.length <= maxBytes ? bytes : undefined
 }
 

@@ -1,8 +1,8 @@
-import { toByteString } from '../../base/byte-string.ts'
-import { isJsonObject, lookUp, plainName } from '../text.ts'
-import type { JsonObject } from '../text.ts'
-import type { PayloadRules } from './issuer.ts'
-import { TokenFault, TokenLimitFault } from './refusal.ts'
+import { utf8ByteString } from '../bytes.ts'
+import { isJsonObject, lookUp, plainName } from './text.ts'
+import type { JsonObject } from './text.ts'
+import type { PayloadRules } from './rules.ts'
+import { TokenFault, TokenLimitFault } from './fault.ts'
 
 /** Most channel patterns of one token, expanded placeholders included. */
 export const MAX_PATTERNS = 256
@@ -107,7 +107,7 @@ function readClaim(payload: JsonObject, path: string): ClaimedGrant {
 
 function readInfo(claim: JsonObject): string | undefined {
   if (!Object.hasOwn(claim, 'info')) return undefined
-  const info = toByteString(JSON.stringify(claim['info']))
+  const info = utf8ByteString(JSON.stringify(claim['info']))
   if (info.length <= MAX_INFO_BYTES) return info
   throw new TokenLimitFault(
     'grants',
@@ -282,7 +282,7 @@ function readGroups(
   const groups = typeof value === 'string' ? [value] : value
   if (!isTextList(groups))
     throw malformed('the groups claim must be a string or an array of strings')
-  const roles = new Set(groups.flatMap((group) => table.get(toByteString(group)) ?? []))
+  const roles = new Set(groups.flatMap((group) => table.get(utf8ByteString(group)) ?? []))
   if (roles.size > MAX_PATTERNS) throw tooMany('roles')
   return { ...NO_CLAIMS, roles: [...roles] }
 }
@@ -334,4 +334,12 @@ function malformed(detail: string): TokenFault {
 
 function tooMany(names: string): TokenFault {
   return new TokenLimitFault('too-many-names', `too many ${names}: the maximum is ${MAX_PATTERNS}`)
+}
+
+/**
+ * Converts a claim value to the byte string that fills a placeholder; undefined if it cannot fill one. A number beyond the
+ * safe integers may have been rounded to another room's id.
+ */
+export function placeholderText(value: unknown): string | undefined {
+  return Number.isSafeInteger(value) ? String(value) : plainName(value, MAX_PATTERN_BYTES)
 }
