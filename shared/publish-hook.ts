@@ -9,6 +9,8 @@ export interface PublishHookMessage {
   readonly user: string
   /** The token's `sub` claim. */
   readonly sub: string
+  /** The same as `sub`. Respcast always sets it; a message that a test builds may omit it. */
+  readonly subject?: string
   /** The token's `iss` claim. */
   readonly issuer: string
   /** The token's `respcast.info` claim, of which the type is not checked. Undefined if it has none. */

@@ -42,6 +42,8 @@ export interface Message<Data = Uint8Array> {
   readonly replayed?: boolean | undefined
   /** The verified user that published it (`jwt:42`), under a history rule with `sender yes`. */
   readonly sender?: string | undefined
+  /** The subject of the sender's token (`42`). */
+  readonly subject?: string | undefined
   /** The payload read as UTF-8; bytes that are not UTF-8 become U+FFFD. */
   text(): string
 }

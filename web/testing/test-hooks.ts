@@ -8,6 +8,7 @@ import {
   type PublishHook,
   type PublishHookMessage,
 } from '../../shared/publish-hook.ts'
+import { subjectOf } from '../../shared/subject.ts'
 import type { Command } from '../client/imitation/commands.ts'
 
 /** The payload to publish, or the reply if nothing is published: 0, or an error line. */
@@ -57,11 +58,13 @@ export class TestHooks {
     const call = { user, key, hasId: id !== undefined, startMs: Date.now() }
     const controller = new AbortController()
     const timer = setTimeout(() => controller.abort(), TIMEOUT_MS)
+    const sub = subjectOf(user)?.sub ?? user
     const message: PublishHookMessage = {
       channel: utf8Text(bytesOfString(channel)),
       payload: utf8Text(payload),
       user,
-      sub: user.replace(/^jwt:/, ''),
+      sub,
+      subject: sub,
       issuer: 'test',
       info: this.#infoOf(user) as PublishHookMessage['info'],
       id: id && utf8Text(bytesOfString(id)),

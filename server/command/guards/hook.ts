@@ -94,6 +94,7 @@ function messageOf(
   const grant = server.tokens.grantOf(client)
   if (grant === undefined || client.closed) return undefined
   const { info } = grant.token.claimed
+  const sub = fromByteString(grant.sub)
   const channel = request.bytes(request.count - 2)
   const payload = request.bytes(request.count - 1)
   const id = idOf(request)
@@ -101,7 +102,8 @@ function messageOf(
     channel: channel.toString(),
     payload: payload.toString(),
     user: fromByteString(grant.userName),
-    sub: fromByteString(grant.sub),
+    sub,
+    subject: sub,
     issuer: fromByteString(grant.iss),
     info:
       info === undefined ? info : (JSON.parse(fromByteString(info)) as PublishHookMessage['info']),

@@ -4,6 +4,8 @@ import type { Denial, Pause, SubscriptionStatus } from '../types.ts'
 export interface PresenceMember<Info = unknown> {
   /** The verified user: `jwt:42`. */
   readonly user: string
+  /** The subject of the user's token: `42`. The client always sets it; a member that you build may omit it. */
+  readonly subject?: string
   /** The `respcast.info` claim of the user's token. */
   readonly info: Info | undefined
   /** The text that the user last set. It is not verified. */

@@ -1,4 +1,5 @@
 import type { RespMap, RespValue } from '../../../shared/resp/types.ts'
+import { subjectOf } from '../../../shared/subject.ts'
 import { textOf } from '../subscription/pushes.ts'
 import type { PresenceMember } from './types.ts'
 
@@ -22,7 +23,8 @@ export function applyPush(watch: Watch, [, , word, count, map]: readonly RespVal
     const user = textOf(name)
     if (Array.isArray(profile)) {
       const [info, state] = profile.map((value: RespValue) => (value ? textOf(value) : undefined))
-      members.set(user, { user, info: info && (JSON.parse(info) as unknown), state })
+      const subject = subjectOf(user)?.sub ?? user
+      members.set(user, { user, subject, info: info && (JSON.parse(info) as unknown), state })
     } else members.delete(user)
   }
   watch.members = type === 'count' ? undefined : members

@@ -1,5 +1,6 @@
 import type { CommandArgument } from '../../../shared/resp/command.ts'
 import type { RespValue } from '../../../shared/resp/types.ts'
+import { subjectOf } from '../../../shared/subject.ts'
 import type { CallOptions } from '../call-options.ts'
 import { mayBeUnsupported } from '../errors.ts'
 import type { Schema } from '../schema.ts'
@@ -33,11 +34,13 @@ export function recordedOf(
   [payload = null, position = null, sender = null, time = null]: Fields,
 ): RecordedMessage | undefined {
   const message = messageOf('channel', [null, channel, payload])
+  const user = textOf(sender)
   return (
     message && {
       ...message,
       position: textOf(position),
-      sender: textOf(sender) || undefined,
+      sender: user || undefined,
+      subject: subjectOf(user)?.sub,
       time: time === null ? undefined : Number(textOf(time) || time),
     }
   )

@@ -36,8 +36,7 @@ app.respcast?.onPublish('chat:*', ({ channel, payload, user, id = randomUUID() }
   return { payload: JSON.stringify({ text }) }
 })
 
-// `user` is the name that Respcast gives a token's subject, as a sender and as a member.
-app.get('/people', () => people.map((person) => ({ ...person, user: `jwt:${person.id}` })))
+app.get('/people', () => people)
 
 app.get('/rooms', (request) =>
   roomsOf(signedIn(request).id).map((room) => ({

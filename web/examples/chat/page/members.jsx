@@ -6,7 +6,7 @@ import { Avatar } from './avatar.jsx'
 export function Members({ room, me, people, online }) {
   const [problem, setProblem] = useState('')
   const isOwner = room.owner === me.id
-  const absent = people.filter(({ user }) => !online.some((member) => member.user === user))
+  const absent = people.filter(({ id }) => !online.some((member) => member.id === id))
   const offline = absent.filter(({ id }) => room.members.includes(id))
   const others = absent.filter(({ id }) => !room.members.includes(id))
 
@@ -15,8 +15,8 @@ export function Members({ room, me, people, online }) {
     api(method, `/rooms/${room.id}/members/${id}`).catch((error) => setProblem(error.message))
   }
 
-  function actionFor(user) {
-    const person = people.find((candidate) => candidate.user === user)
+  function actionFor(id) {
+    const person = people.find((candidate) => candidate.id === id)
     if (person?.id === room.owner) return <small>owner</small>
     if (!person || !isOwner) return null
     const [label, method] = room.members.includes(person.id)
@@ -48,11 +48,11 @@ function Group({ title, entries, actionFor }) {
         {title} · {entries.length}
       </h3>
       <ul>
-        {sorted.map(({ user, name }) => (
-          <li key={user}>
+        {sorted.map(({ id, name }) => (
+          <li key={id}>
             <Avatar name={name} />
             <span className="name">{name}</span>
-            {actionFor(user)}
+            {actionFor(id)}
           </li>
         ))}
       </ul>

@@ -30,14 +30,14 @@ export function Room({ room, me, people, outgoing }) {
   useEffect(() => retry(), [room, retry])
 
   // `members` is undefined in a room above `presence-max-list`, which has only a count.
-  const online = [...(presence.members?.values() ?? [])].map(({ user, info, state }) => ({
-    user,
-    name: typeof info?.name === 'string' ? info.name : user,
+  const online = [...(presence.members?.values() ?? [])].map(({ subject, info, state }) => ({
+    id: subject,
+    name: typeof info?.name === 'string' ? info.name : subject,
     isTyping: state === 'typing',
   }))
-  const typing = online.filter(({ user, isTyping }) => isTyping && user !== me.user)
-  // The server verifies `sender`. The database also has the names of authors who are offline.
-  const nameOf = (sender) => people.find(({ user }) => user === sender)?.name ?? sender ?? 'System'
+  const typing = online.filter(({ id, isTyping }) => isTyping && id !== me.id)
+  // The server verifies `subject`. The database also has the names of authors who are offline.
+  const nameOf = (subject) => people.find(({ id }) => id === subject)?.name ?? subject ?? 'System'
 
   return (
     <>
@@ -48,10 +48,10 @@ export function Room({ room, me, people, outgoing }) {
             <p className="empty">{loading ? 'Loading messages…' : 'No messages yet.'}</p>
           )}
           <ol>
-            {value.map(({ position: key, sender, time, data }) => (
+            {value.map(({ position: key, subject, time, data }) => (
               <li key={key}>
-                <Avatar name={nameOf(sender)} />
-                <b>{nameOf(sender)}</b>
+                <Avatar name={nameOf(subject)} />
+                <b>{nameOf(subject)}</b>
                 {time && <time dateTime={new Date(time).toISOString()}>{CLOCK.format(time)}</time>}
                 <p>{data.text}</p>
               </li>

@@ -9,7 +9,7 @@ export function Unread({ room, me }) {
     schema,
     from: localStorage.getItem(readKey(room)) ?? 'start',
     initial: 0,
-    reduce: (count, { sender }) => (sender === me.user ? count : count + 1),
+    reduce: (count, { subject }) => (subject === me.id ? count : count + 1),
   })
   // As in `Room`, you may have been removed and invited again.
   useEffect(() => retry(), [room, retry])
