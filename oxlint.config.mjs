@@ -236,7 +236,11 @@ export default {
       },
     },
     {
-      files: ['server/base/clock.ts', 'web/client/browser-environment.ts'],
+      files: [
+        'server/base/clock.ts',
+        'shared/backend/clock.ts',
+        'web/client/browser-environment.ts',
+      ],
       rules: { 'no-restricted-globals': 'off', 'no-restricted-properties': 'off' },
     },
   ],

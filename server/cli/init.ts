@@ -6,12 +6,13 @@ import { hashPassword } from '../acl/password.ts'
 import { RespcastError } from '../base/errors.ts'
 import { SECRET_MODE } from '../storage/files.ts'
 import { separateValues } from './flags.ts'
+import { BACKEND_ENV, backendEnvText } from './backend-env.ts'
 
 /** The text of `--help`. */
 export const USAGE = `Usage: respcast init [folder] [--issuer <text>] [--audience <text>]
 
 Creates a starter configuration in a folder (by default the current one): respcast.conf, users.acl with an admin user, a backend
-user and a role, backend-password, and jwt-secret, the token signing secret. Existing files are never overwritten.
+user and a role, backend-password, backend.env, and jwt-secret, the token signing secret. Existing files are never overwritten.
 
   --issuer <text>    the expected iss claim of your tokens, respcast by default
   --audience <text>  the expected aud claim of your tokens, respcast by default
@@ -61,11 +62,13 @@ export function init(args: readonly string[]): number {
   const folder = resolve(options.folder)
   const password = randomBytes(12).toString('base64url')
   const backendPassword = randomBytes(16).toString('hex')
+  const secret = randomBytes(32).toString('base64url')
   const files: readonly (readonly [string, string])[] = [
-    [SECRET, `${randomBytes(32).toString('base64url')}\n`],
+    [SECRET, `${secret}\n`],
     [BACKEND_PASSWORD, `${backendPassword}\n`],
     [USERS, usersText(password, backendPassword)],
     [CONFIGURATION, configurationText(options)],
+    [BACKEND_ENV, backendEnvText(options, backendPassword, secret)],
   ]
   const present = files.map(([name]) => join(folder, name)).find((path) => existsSync(path))
   if (present !== undefined) {
@@ -181,7 +184,8 @@ history-save yes
 
 function nextSteps(folder: string, password: string): string {
   const into = folder === '.' ? '' : `  cd ${folder}\n`
-  return `Created ${CONFIGURATION}, ${USERS}, ${SECRET} and ${BACKEND_PASSWORD}, readable by you only.
+  return `Created ${CONFIGURATION}, ${USERS}, ${SECRET}, ${BACKEND_PASSWORD} and ${BACKEND_ENV}, readable by you only.
+To configure respcast/backend, start your backend with: node --env-file=${BACKEND_ENV}
 
 Log in as admin with the password ${password}
 It will not be shown again. To change it: ACL SETUSER admin resetpass ><password>

@@ -1,15 +1,11 @@
 import { existsSync } from 'node:fs'
+import { HOOK_SECRET, HOOK_SECRET_RULE, hookKeysOf } from '../../shared/hook-secret.ts'
 import { RespcastError } from '../base/errors.ts'
 import { shown } from '../base/log.ts'
 import { decodeTextFile } from '../base/text-encoding.ts'
 import { readNamedFile } from '../storage/files.ts'
 import { readHookLine, type HookLine } from './hook-lines.ts'
 import type { Settings } from './settings.ts'
-
-/** The minimum of Standard Webhooks. */
-const MIN_KEY_BYTES = 24
-
-const SECRET = /^whsec_([A-Za-z0-9+/]+={0,2})$/
 
 const HOW_TO_GENERATE = 'Generate one with: echo "whsec_$(openssl rand -base64 32)"'
 
@@ -35,7 +31,7 @@ export function readHookKeys(settings: Settings): Buffer[] {
       `publish-hook ${shown(remote.pattern)}: a URL that is not on loopback requires a secret in publish-hook-secret-file. ${HOW_TO_GENERATE}`,
     )
   }
-  if (SECRET.test(settings.text('publish-hook-secret-file')) && !existsSync(path)) {
+  if (HOOK_SECRET.test(settings.text('publish-hook-secret-file')) && !existsSync(path)) {
     throw new RespcastError(
       'ERR_CONFIG',
       'publish-hook-secret-file: expected the path of a file, and got the secret itself',
@@ -46,11 +42,10 @@ export function readHookKeys(settings: Settings): Buffer[] {
   const source = path === '' ? 'publish-hook-secret' : `publish-hook-secret-file ${path}`
   if (text.trim() === '')
     throw new RespcastError('ERR_CONFIG', `${source}: it is empty. ${HOW_TO_GENERATE}`)
-  const secrets = text.trim().split(/\s+/)
-  const keys = secrets.map((secret) => Buffer.from(SECRET.exec(secret)?.[1] ?? '', 'base64'))
-  if (keys.every(({ length }) => length >= MIN_KEY_BYTES)) return keys
+  const keys = hookKeysOf(text)
+  if (keys) return keys.map((key) => Buffer.from(key))
   throw new RespcastError(
     'ERR_CONFIG',
-    `${source}: a secret must be whsec_ and at least ${MIN_KEY_BYTES} bytes in base64, on one line. ${HOW_TO_GENERATE}`,
+    `${source}: a secret must be ${HOOK_SECRET_RULE}. ${HOW_TO_GENERATE}`,
   )
 }

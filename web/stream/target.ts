@@ -1,4 +1,5 @@
 import { fullJitter } from '../../shared/backoff.ts'
+import type { BackendError } from '../../shared/operations/error.ts'
 import { isTemporaryError } from '../../shared/temporary-error.ts'
 import { systemClock } from '../client/browser-environment.ts'
 import { inTime } from '../client/call-options.ts'
@@ -11,15 +12,17 @@ const GIVE_UP_MS = 15_000
 /** Readers wait this long if they cannot reach the server either, as in a restart. */
 const GIVE_UP_OFFLINE_MS = 60_000
 const RETRY = { baseMs: 100, maxMs: 1000 }
+/** The codes of a backend that reaches no server. */
+const OFFLINE = new Set<unknown>(['UNREACHABLE', 'TIMEOUT'])
 
-/** A client of node-redis or ioredis, `app.respcast`, or a `TestServer`. */
+/** A client of node-redis or ioredis, `respcast/backend`, `app.respcast`, or a `TestServer`. */
 export interface StreamTarget {
   publish(channel: string, payload: string): unknown
 }
 
 /** The members in which the kinds of target differ. */
 interface AnyTarget extends StreamTarget {
-  /** A method of `app.respcast`, and a string of `TestServer`. */
+  /** A method of a backend and of `app.respcast`, and a string of `TestServer`. */
   readonly position?: string | ((channel: string) => Promise<string>)
   // ioredis
   call?(...command: string[]): Promise<unknown>
@@ -50,7 +53,8 @@ export function sendFrame(target: StreamTarget, channel: string, frame: string):
 }
 
 /** The message for a first argument of the wrong kind. */
-export const UNKNOWN_TARGET = 'publishStream needs a node-redis or ioredis client, or app.respcast'
+export const UNKNOWN_TARGET =
+  'publishStream needs a node-redis or ioredis client, createBackend() or app.respcast'
 
 async function askPosition(target: AnyTarget, channel: string): Promise<unknown> {
   if (typeof target.position === 'string') return target.position
@@ -85,19 +89,35 @@ async function retry(
       return await inTime(Promise.resolve(run()), systemClock, signal, leftMs)
     } catch (cause) {
       signal?.throwIfAborted()
-      const message = (cause instanceof Error && cause.message) || String(cause)
-      const isPermanent =
-        cause instanceof TypeError ||
-        target.isOpen === false ||
-        target.status === 'end' ||
-        (/^[A-Z]+ /.test(message) && !isTemporaryError(message))
-      if (target.isReady === false || (target.status ?? 'ready') !== 'ready')
+      const failure = asBackendError(cause)
+      const message = failure
+        ? `${failure.code} ${failure.message}`
+        : (cause instanceof Error && cause.message) || String(cause)
+      // Readers skip a repeated frame, so an unknown outcome is safe to retry.
+      const isPermanent = failure
+        ? !failure.retry && failure.code !== 'UNKNOWN'
+        : cause instanceof TypeError ||
+          target.isOpen === false ||
+          target.status === 'end' ||
+          (/^[A-Z]+ /.test(message) && !isTemporaryError(message))
+      if (
+        OFFLINE.has((asBackendError(failure?.cause) ?? failure)?.code) ||
+        target.isReady === false ||
+        (target.status ?? 'ready') !== 'ready'
+      )
         deadlineMs = Math.min(startMs + offlineMs, performance.now() + GIVE_UP_MS)
       if (isPermanent || performance.now() + RETRY.baseMs > deadlineMs)
         throw failureOf(channel, message, cause)
       await sleep(fullJitter(attempt, RETRY, Math.random))
     }
   }
+}
+
+/** By name, because this bundle does not have the class. */
+function asBackendError(error: unknown): BackendError | undefined {
+  return error instanceof Error && error.name === 'BackendError'
+    ? (error as BackendError)
+    : undefined
 }
 
 function failureOf(channel: string, message: string, cause: unknown): StreamError {

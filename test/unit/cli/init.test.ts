@@ -10,7 +10,7 @@ import { TestCore } from '../../support/test-core.ts'
 
 const initIn = (cwd: string, ...args: string[]) => runHere(cwd, () => Promise.resolve(init(args)))
 const MINT = ['mint', 'respcast.conf', '--sub', '42', '--role', 'member']
-const FILES = ['backend-password', 'jwt-secret', 'respcast.conf', 'users.acl']
+const FILES = ['backend-password', 'backend.env', 'jwt-secret', 'respcast.conf', 'users.acl']
 
 test(
   'a first configuration leaves nothing open, and its files are readable by their owner only',

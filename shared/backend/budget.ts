@@ -1,0 +1,41 @@
+import type { Attempt } from './attempt.ts'
+import { monotonicMs } from './clock.ts'
+import type { Connection } from './settings.ts'
+
+/** The timeout is divided among at most this many URLs, so that a long list leaves each enough time. */
+const MAX_SHARES = 3
+
+/** The time of one call. An operation's wait extends the default timeout only for a server that shows signs of life. */
+export class Budget {
+  readonly #timeoutMs: number
+  readonly #waitMs: number
+  readonly #shareMs: number
+  readonly #deadlineMs: number
+  /** The end of the retries, unless a server shows signs of life. */
+  #giveUpMs: number
+  #wasAlive = false
+
+  /** @param callMs The call's own `timeoutMs`, which nothing extends. @param waitMs From unvalidated input. */
+  constructor({ urls, timeoutMs }: Connection, callMs: number | undefined, waitMs: unknown) {
+    this.#timeoutMs = callMs ?? timeoutMs
+    this.#waitMs = typeof waitMs === 'number' && waitMs > 0 ? waitMs : 0
+    this.#shareMs = this.#timeoutMs / Math.min(urls.length, MAX_SHARES)
+    this.#giveUpMs = monotonicMs() + this.#timeoutMs
+    this.#deadlineMs = this.#giveUpMs + (callMs === undefined ? this.#waitMs : 0)
+  }
+
+  /** The time that is left to find a responsive server. Call it between attempts. */
+  leftMs(): number {
+    const nowMs = monotonicMs()
+    if (this.#wasAlive) this.#giveUpMs = Math.min(nowMs + this.#timeoutMs, this.#deadlineMs)
+    this.#wasAlive = false
+    return this.#giveUpMs - nowMs
+  }
+
+  /** The limits of an attempt that starts now. */
+  nextAttempt(): Pick<Attempt, 'silenceMs' | 'limitMs' | 'onAlive'> {
+    const silenceMs = Math.min(this.#shareMs, this.leftMs())
+    const limitMs = Math.min(silenceMs + this.#waitMs, this.#deadlineMs - monotonicMs())
+    return { silenceMs, limitMs, onAlive: () => (this.#wasAlive = true) }
+  }
+}
