@@ -20,6 +20,8 @@ interface HooksParts {
 export class PublishHooks {
   /** Set while an application may still add hooks at its start. Messages of token sessions wait for it. */
   registration: Promise<void> | undefined
+  /** The signing keys in effect. */
+  keys: readonly Buffer[]
   readonly #all: Hook[] = []
   readonly #endpoints: HookEndpoint[] = []
   readonly #parts: HookParts
@@ -36,10 +38,10 @@ export class PublishHooks {
       hidesUserData: now.boolean('hide-user-data-from-log'),
     }))
     this.#parts = { clock, peerLog, limits }
-    let keys = readHookKeys(config)
-    config.onReload(['publish-hook-secret-file'], readHookKeys, (next) => (keys = next))
+    this.keys = readHookKeys(config)
+    config.onReload(['publish-hook-secret-file'], readHookKeys, (next) => (this.keys = next))
     for (const { pattern, url } of hookLinesOf(config)) {
-      const endpoint = new HookEndpoint(url, () => keys, clock)
+      const endpoint = new HookEndpoint(url, () => this.keys, clock)
       this.#endpoints.push(endpoint)
       this.add(pattern, url.origin + url.pathname, (message) => endpoint.ask(message))
     }

@@ -1,8 +1,8 @@
 import { hasLoneSurrogate, LONE_SURROGATE, wellFormed } from '../../shared/bytes.ts'
-import { isFields, methodsOf, type PublishOptions } from '../../shared/operations/methods.ts'
+import { isFields, type PublishOptions } from '../../shared/operations/methods.ts'
 import { formatPosition } from '../../shared/position.ts'
 import type { HttpHost } from './http-host.ts'
-import { invokeInProcess } from '../api/in-process.ts'
+import { backendOf } from '../api/methods.ts'
 import { RespcastError } from '../base/errors.ts'
 import { toByteString } from '../base/byte-string.ts'
 import { PeerLog, type LineLog } from '../base/log.ts'
@@ -36,7 +36,7 @@ export function handleOf(
       const promise = tracing ? tracing.publish(name, message, undefined, run) : run()
       return withCount(promise, count)
     }
-  const operations = methodsOf(invokeInProcess(core), () => Math.floor(core.clock.wallMs()))
+  const operations = backendOf(core, log)
   const publish = method('publish', 'channel')
   return {
     ...operations,

@@ -1,4 +1,5 @@
-import type { OperationMethods, PublishOptions } from '../../shared/operations/methods.ts'
+import type { Backend } from '../../shared/backend/index.ts'
+import type { PublishOptions } from '../../shared/operations/methods.ts'
 import type { PublishHook } from '../../shared/publish-hook.ts'
 
 /** The `this` type of an overload that applies only where the caller expects a number. */
@@ -57,7 +58,7 @@ export interface RespcastDecorator extends RespcastHandle {
 }
 
 /** The methods of the backend API that {@link RespcastDecorator} lacks. */
-type BackendMethods = Omit<OperationMethods, keyof RespcastDecorator>
+type BackendMethods = Omit<Backend, keyof RespcastDecorator>
 
 /** All of `app.respcast`. */
 export interface RespcastMethods extends RespcastDecorator, BackendMethods {}

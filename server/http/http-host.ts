@@ -1,4 +1,5 @@
 import type { CommandCatalog } from '../acl/catalog.ts'
+import type { MethodsHost } from '../api/methods.ts'
 import type { Clock } from '../base/clock.ts'
 import type { Scheduler } from '../base/scheduler.ts'
 import type { Startup } from '../base/startup.ts'
@@ -16,7 +17,8 @@ import type { ReceptionHost } from '../transport/reception.ts'
 export interface HttpHost extends ReceptionHost, EventStreamHost {
   readonly broker: Pick<Broker, 'sharesIds'>
   readonly history: Pick<HistoryStore, 'head' | 'rules' | 'want'>
-  readonly hooks: Pick<PublishHooks, 'add'>
+  readonly hooks: Pick<PublishHooks, 'add' | 'keys'>
+  readonly authenticator: MethodsHost['authenticator']
   readonly presence: Pick<Presence, 'hasRule'>
   readonly flusher: ReceptionHost['flusher']
   readonly config: Config

@@ -44,8 +44,8 @@ interface ConsumeParts {
   readonly read: OperationMethods['read']
   /** The default of `onError`. */
   readonly log: (error: BackendError) => void
-  /** Ends all loops. */
-  readonly closed?: AbortSignal
+  /** Reports whether the server has stopped for good, which ends the loop without an error. */
+  readonly isClosed?: () => boolean
 }
 
 /** Builds `consume`. */
@@ -91,24 +91,23 @@ async function* follow(
 ): ReturnType<ConsumeMethod> {
   const { signal } = stop
   const abort = (): void => stop.abort()
-  const causes = [options.signal, parts.closed]
-  if (causes.some((cause) => cause?.aborted)) return
-  for (const cause of causes) cause?.addEventListener('abort', abort)
+  if (options.signal?.aborted) return
+  options.signal?.addEventListener('abort', abort)
   try {
-    while (!signal.aborted) {
+    while (!signal.aborted && !parts.isClosed?.()) {
       for (const message of await nextMessages(parts, positions, options, signal)) {
         if (signal.aborted) return
         yield message
       }
     }
   } finally {
-    for (const cause of causes) cause?.removeEventListener('abort', abort)
+    options.signal?.removeEventListener('abort', abort)
   }
 }
 
 /** Reads until a call succeeds, or the signal aborts. */
 async function nextMessages(
-  { read, log }: ConsumeParts,
+  { read, log, isClosed }: ConsumeParts,
   positions: Positions,
   options: ConsumeOptions,
   signal: AbortSignal,
@@ -121,7 +120,7 @@ async function nextMessages(
       const waitMs = unfixed.length > 0 || [...positions.values()].includes('0') ? 0 : WAIT_MS
       return advance(positions, await read(channels, { count, waitMs, signal }), count)
     } catch (error) {
-      if (signal.aborted) break
+      if (signal.aborted || isClosed?.()) break
       if (!(error instanceof BackendError)) throw error
       const { code, channel, position } = error
       if (code === 'GAP' && options.onGap && channel && position) {

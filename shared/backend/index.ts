@@ -17,7 +17,7 @@ import { Transport } from './transport.ts'
 
 export { BackendError } from '../operations/error.ts'
 export type { Member } from '../operations/listing.ts'
-export type { BatchMessage, CallOptions } from '../operations/methods.ts'
+export type { BatchMessage, CallOptions, PublishOptions } from '../operations/methods.ts'
 export type { KeptMessage } from '../operations/reading.ts'
 export type { InputOf, OperationName, ResultOf } from '../operations/table.ts'
 export type { PublishHookAnswer } from '../publish-hook.ts'

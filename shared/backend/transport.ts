@@ -16,6 +16,9 @@ const BACKOFF = { baseMs: 100, maxMs: 1_000 }
 /** A retry with less time than this would mostly turn a certain failure into an unknown outcome. */
 const MIN_RETRY_MS = 100
 
+/** A timer can fire a little early. The rest is too short to give the next URL a chance. */
+const TIMER_SLACK_MS = 5
+
 type Fields = Record<string, unknown>
 
 /** Runs operations over HTTP, with retries and failover. */
@@ -62,7 +65,10 @@ export class Transport {
         // Another gateway may have the API, as in a rolling upgrade.
         if (!outcome.error.retry) candidates.delete(url)
         else retryAfterMs = Math.min(retryAfterMs, outcome.retryAfterMs ?? 0)
-        if ((outcome.mayHaveRun && operation.repeat === 'never') || budget.leftMs() <= 0)
+        if (
+          (outcome.mayHaveRun && operation.repeat === 'never') ||
+          budget.leftMs() < TIMER_SLACK_MS
+        )
           throw errorOf(operation, input, failures)
       }
       const delayMs = retryAfterMs + fullJitter(round, BACKOFF, Math.random)

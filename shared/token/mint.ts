@@ -32,7 +32,8 @@ const REQUEST_KEYS: readonly string[] = [
 /** Claims that the minter itself writes, or that would contradict them. */
 const REGISTERED: readonly string[] = ['iss', 'aud', 'sub', 'exp', 'nbf', 'iat', 'jti']
 
-const DEFAULT_LIFETIME_SECONDS = 900
+/** The lifetime of a token that names none. */
+export const DEFAULT_LIFETIME_SECONDS = 900
 
 /** The default of `jwt-max-lifetime`. */
 const DEFAULT_MAX_LIFETIME_SECONDS = 86_400

@@ -90,7 +90,8 @@ export function issuerDirective(issuer: Pick<Issuer, 'alias'>, name: string): st
   return issuer.alias === undefined ? `jwt-${name}` : `issuer ${issuer.alias} ${name}`
 }
 
-function hasSecret(issuer: Issuer): boolean {
+/** Reports whether an issuer signs with a shared secret. */
+export function hasSecret(issuer: Issuer): boolean {
   return issuer.keys.kind === 'secret' || issuer.keys.kind === 'secret-file'
 }
 
