@@ -79,6 +79,8 @@ export function testTasks(setup: Setup, tasks = TASKS): void {
 
       await expectOutcome('before', { ...BEFORE, ...(secret && { secret: 'old' }) })
       await task.run(deployment, application)
+      for (const file of ['jwt-secret', 'backend-password'])
+        expect(deployment.read('backend.env')).toContain(`=${deployment.read(file)}\n`)
       const after = { ...BEFORE, ...task.outcome }
       await expectOutcome('after the task', after)
 

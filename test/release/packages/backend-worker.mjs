@@ -1,0 +1,60 @@
+// A backend in the form that Bun, Deno and workerd serve. `/hook` is its publish hook, and `/run` uses the rest of the library.
+import { BackendError, createBackend } from 'respcast/backend'
+
+// At the top level, where workerd allows no I/O, timers or random numbers.
+const fromProcess = createBackend({ timeoutMs: 60_000 })
+
+export const decide = ({ payload, subject }) =>
+  payload === 'rude' ? { reject: 'Be kind' } : { payload: `${subject}: ${payload}` }
+
+export async function run(respcast, env) {
+  const grants = { channels: ['room:7'] }
+  const send = async (token, body) => {
+    const headers = { authorization: `Bearer ${token}` }
+    const response = await fetch(`${env.RESPCAST_URL}/publish/room:7`, {
+      method: 'POST',
+      headers,
+      body,
+    })
+    await response.text()
+    return response.status
+  }
+  const from = await respcast.position('room:7')
+  const stale = await respcast.token('42', () => respcast.signOut('42').then(() => grants))
+  const fresh = await respcast.token('42', grants)
+  const statuses = [await send(stale, 'x'), await send(fresh, 'rude'), await send(fresh, 'hi')]
+  await createBackend({ env, url: [env.CLOSED_URL, env.RESPCAST_URL], timeoutMs: 60_000 }).publish(
+    'room:7',
+    'grüß',
+  )
+  const payloads = []
+  const stop = new AbortController()
+  for await (const { payload } of respcast.consume('room:7', { from, signal: stop.signal })) {
+    if (payloads.push(payload) === 2) setTimeout(() => stop.abort(), 50)
+  }
+  const failing = [
+    respcast.ban('42', { seconds: 0 }),
+    createBackend({ env, url: `${env.FAULTY_URL}/redirects`, timeoutMs: 60_000 }).position(
+      'room:7',
+    ),
+    createBackend({ env, url: `${env.FAULTY_URL}/hangs`, timeoutMs: 200 }).eraseHistory('*'),
+    // Not resent after a request that may have run, so this shows whether a refusal is recognized.
+    createBackend({
+      env,
+      url: [env.CLOSED_URL, `${env.FAULTY_URL}/denies`],
+      timeoutMs: 60_000,
+    }).undo('1'),
+  ]
+  const codes = await Promise.all(
+    failing.map((call) => call.catch((error) => error instanceof BackendError && error.code)),
+  )
+  return { statuses, payloads, codes }
+}
+
+export default {
+  async fetch(request, env) {
+    const respcast = globalThis.process ? fromProcess : createBackend({ env, timeoutMs: 60_000 })
+    if (!request.url.endsWith('/run')) return respcast.hook(decide)(request)
+    return Response.json(await run(respcast, globalThis.process?.env ?? env))
+  },
+}

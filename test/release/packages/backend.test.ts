@@ -1,0 +1,180 @@
+import { copyFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { build } from 'vite'
+import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { BACKEND_ENV, backendDirectives, listening } from '../../support/backend-library.ts'
+import { folderWith } from '../../support/folder.ts'
+import { freePort } from '../../support/free-port.ts'
+import { opener } from '../../support/opened.ts'
+import { pinned, run } from '../../support/packaged.ts'
+import { Child } from '../../support/topologies/child.ts'
+import { TSC } from '../../support/tsc.ts'
+import { installPacked } from './install-packed.ts'
+
+const open = opener()
+const folder = folderWith({}, afterAll)
+const bin = (name: string): string => join(folder, 'node_modules/.bin', name)
+
+function written(name: string, text: string): string {
+  writeFileSync(join(folder, name), text)
+  return name
+}
+
+beforeAll(async () => {
+  const runtimes = ['bun@1.5.0', 'deno@2.9.6', 'workerd@1.20261211.1']
+  await installPacked(folder, [
+    ...runtimes,
+    'express@5.3.0',
+    '@types/express@5',
+    ...pinned('@types/node'),
+  ])
+  // Their install scripts put the binaries in place.
+  await run(folder, 'npm', ['rebuild', ...runtimes])
+  copyFileSync(join(import.meta.dirname, 'backend-worker.mjs'), join(folder, 'worker.mjs'))
+  // workerd resolves no packages. An import of Node.js would stay in the bundle, and fail there.
+  await build({
+    root: folder,
+    configFile: false,
+    logLevel: 'warn',
+    build: {
+      lib: {
+        entry: written('entry.mjs', `export { default } from './worker.mjs'`),
+        formats: ['es'],
+        fileName: 'worker',
+      },
+      rolldownOptions: { external: /^node:/ },
+    },
+  })
+})
+
+const EXPRESS = `import express from 'express'
+  import { createBackend } from 'respcast/backend'
+  import { decide, run } from './worker.mjs'
+  const respcast = createBackend({ timeoutMs: 60_000 })
+  express()
+    .post('/hook', respcast.hook(decide))
+    .use(express.json())
+    .get('/run', async (request, response) => response.json(await run(respcast, process.env)))
+    .listen(process.env.PORT, '127.0.0.1')`
+
+const BUN = `import worker from './worker.mjs'
+  Bun.serve({ ...worker, hostname: '127.0.0.1', idleTimeout: 0 })`
+
+type Env = Record<string, string> & { PORT: string }
+
+/** Without `nodejs_compat`, and with access to loopback only. */
+const workerdConfig = (env: Env): string => `using Workerd = import "/workerd/workerd.capnp";
+  const config :Workerd.Config = (
+    services = [
+      (name = "internet", network = (allow = ["local"])),
+      (name = "main", worker = (
+        modules = [(name = "worker.js", esModule = embed "dist/worker.js")],
+        compatibilityDate = "2025-01-01",
+        bindings = [${Object.entries(env)
+          .map(([name, text]) => `(name = "${name}", text = "${text}")`)
+          .join()}]))],
+    sockets = [(name = "http", address = "127.0.0.1:${env.PORT}", http = (), service = "main")]);`
+
+const RUNTIMES: Record<string, (env: Env) => string[]> = {
+  'Node.js': () => [process.execPath, written('express.mjs', EXPRESS)],
+  Bun: () => [bin('bun'), '--no-install', written('bun.mjs', BUN)],
+  Deno: ({ PORT }) => [
+    bin('deno'),
+    'serve',
+    '--allow-env',
+    '--allow-net=127.0.0.1',
+    '--host=127.0.0.1',
+    `--port=${PORT}`,
+    'worker.mjs',
+  ],
+  workerd: (env) => [bin('workerd'), 'serve', written('config.capnp', workerdConfig(env))],
+}
+
+test.each(Object.entries(RUNTIMES))(
+  'operations, token, hook and consume run on %s',
+  async (name, commandOf) => {
+    const PORT = `${await freePort()}`
+    const url = `http://127.0.0.1:${PORT}`
+    const hook = { 'publish-hook': [['room:*', `${url}/hook`]], 'publish-hook-timeout': '30000' }
+    const server = await open.server({ directives: { ...backendDirectives(), ...hook } })
+    const FAULTY_URL = await listening(({ url: path = '' }, response) => {
+      if (path.startsWith('/redirects'))
+        response.writeHead(307, { location: `${server.url}/api/position` }).end()
+      if (path.startsWith('/denies'))
+        response.writeHead(403).end('{"error":{"code":"NOPERM","message":"","retry":false}}')
+    })
+    const env = {
+      ...BACKEND_ENV,
+      RESPCAST_URL: server.url,
+      CLOSED_URL: `http://127.0.0.1:${await freePort()}`,
+      FAULTY_URL,
+      PORT,
+    }
+    const offline = {
+      PATH: process.env['PATH'],
+      HOME: folder,
+      DENO_NO_UPDATE_CHECK: '1',
+      DO_NOT_TRACK: '1',
+    }
+    const child = new Child(
+      commandOf(env),
+      { cwd: folder, env: { ...env, ...offline } },
+      join(folder, `${name}.log`),
+    )
+    child.spawn()
+    open.onEnd(() => child.kill())
+    await vi.waitFor(() => fetch(url).catch(() => expect.fail(child.log)), 60_000)
+    const response = await fetch(`${url}/run`)
+    expect(response.status, child.log).toBe(200)
+    expect(await response.json()).toEqual({
+      statuses: [401, 422, 200],
+      payloads: ['42: hi', 'grüß'],
+      // workerd reports a refused connection like a lost one.
+      codes: ['BADREQUEST', 'BADRESPONSE', 'TIMEOUT', name === 'workerd' ? 'UNKNOWN' : 'NOPERM'],
+    })
+  },
+)
+
+const WEB_TYPES = `import { createBackend } from 'respcast/backend'
+  interface Env { RESPCAST_URL: string; DB: object }
+  declare const env: Env
+  export const respcast = createBackend({ env, fetch })
+  export const POST: (request: Request) => Promise<Response> = respcast.hook(({ subject }) => ({ payload: subject.trim() }))
+  export const sessions: number = (await respcast.ban('42', { seconds: 1 })).sessions
+  // @ts-expect-error No declaration brings the types of Node.js along.
+  Buffer`
+
+const NODE_TYPES = `import { createServer } from 'node:http'
+  import express from 'express'
+  import fastify from 'fastify'
+  import 'respcast'
+  import { createBackend } from 'respcast/backend'
+  const app = fastify()
+  const handler = createBackend({ env: process.env }).hook(() => {})
+  createServer(handler)
+  express().post('/', handler)
+  app.post('/', app.respcast.hook(({ subject }) => ({ reject: subject.trim() })).fastify)
+  export const token: string = await app.respcast.token('42', async () => ({ channels: ['a'] }))
+  for await (const { payload } of app.respcast.consume('a')) payload.trim()`
+
+test.each([
+  ['without those of Node.js', WEB_TYPES, { lib: ['es2022', 'webworker'], types: [] }],
+  [
+    'with node:http, Express and Fastify',
+    NODE_TYPES,
+    { lib: ['es2023'], types: ['node'], skipLibCheck: true },
+  ],
+])('its types compile %s', async (_, program, options) => {
+  const compilerOptions = {
+    strict: true,
+    noEmit: true,
+    declaration: true,
+    module: 'nodenext',
+    ...options,
+  }
+  const project = written(
+    'types.json',
+    JSON.stringify({ compilerOptions, files: [written('types.ts', program)] }),
+  )
+  expect((await run(folder, process.execPath, [TSC, '-p', project])).stdout).toBe('')
+})
