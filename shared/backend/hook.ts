@@ -63,7 +63,7 @@ export function hookMethod(keysOf: HookParts['keysOf'], log: (error: unknown) =>
       decide,
       keysOf,
       maxBodyBytes: options.maxBodyBytes ?? MAX_BODY_BYTES,
-      report: (error) => void notify(error).catch(log),
+      report: (failure) => void notify(failure).catch(log),
     })
   }
 }

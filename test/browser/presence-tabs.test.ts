@@ -54,7 +54,9 @@ describeInChromium('the state of a user with several tabs', (browser) => {
       await inPage(observer, 'states').toContain('jwt:ann typing')
       await typist.close()
       await inPage(observer, 'states').toEqual(['jwt:ann -', 'jwt:ann typing', 'jwt:ann -'])
-      await inPage(other, '[...room.members.values()]').toEqual([{ user: 'jwt:ann' }])
+      await inPage(other, '[...room.members.values()]').toEqual([
+        { user: 'jwt:ann', subject: 'ann' },
+      ])
       expect(await other.evaluate('errors')).toEqual([])
     })
 

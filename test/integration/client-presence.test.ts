@@ -70,7 +70,7 @@ describe('client.presence', () => {
     await ann.presence('room:1').setState('typing…')
     await has('+jwt:ann', '~jwt:ann')
     expect([...(room.members ?? [])]).toEqual([
-      ['jwt:ann', { user: 'jwt:ann', info: { name: 'anné' }, state: 'typing…' }],
+      ['jwt:ann', { user: 'jwt:ann', subject: 'ann', info: { name: 'anné' }, state: 'typing…' }],
     ])
     await subscription.unsubscribe()
     await has('+jwt:ann', '~jwt:ann', '-jwt:ann')

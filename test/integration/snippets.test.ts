@@ -40,6 +40,8 @@ const SURROUNDINGS = `
     const app: import('fastify').FastifyInstance
     const redis: import('ioredis').Redis
     const minter: import('respcast/token').TokenMinter
+    const respcast: import('respcast/backend').Backend
+    function roomsOf(user: string): Promise<string[]>
     const user: string
     const id: string
     function generateWords(): AsyncIterable<string>
@@ -68,6 +70,7 @@ const CONFIG = {
     types: ['node'],
     paths: {
       respcast: [join(ROOT, 'dist/server/embed.d.ts')],
+      'respcast/backend': [join(ROOT, 'dist/shared/backend/index.d.ts')],
       'respcast/token': [join(ROOT, 'dist/server/token/minter.d.ts')],
       'respcast/client': [join(ROOT, 'web/client/index.ts')],
       'respcast/react': [join(ROOT, 'web/react/index.ts')],

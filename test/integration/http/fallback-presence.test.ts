@@ -182,6 +182,7 @@ describe('client.presence over server-sent events', () => {
     await expect(room.setState('x')).rejects.toMatchObject({ prefix: 'NOTMEMBER' })
     await eventually(() => room.members?.get('jwt:ann')).toEqual({
       user: 'jwt:ann',
+      subject: 'ann',
       info: { name: 'anné' },
       state: 'typing…',
     })

@@ -105,7 +105,7 @@ test('the hook gets the verified identity, and bytes that are not UTF-8 in base6
   const signal: unknown = expect.any(AbortSignal)
   expect(bed.calls[0]!.message).toEqual({
     ...{ channel: 'room:é', payload: 'é', id: 'k', signal },
-    ...{ user: 'jwt:é', sub: 'é', issuer: ISS, info: { name: 'Zoë' } },
+    ...{ user: 'jwt:é', sub: 'é', subject: 'é', issuer: ISS, info: { name: 'Zoë' } },
   })
   expect(bed.calls[1]!.message).toMatchObject({
     b64id: '/Q==',

@@ -17,7 +17,7 @@ test('A test server replays what a client missed, and reports a gap after a trim
   const seen: string[] = []
   const room = client.subscribe(
     'room:1',
-    (message) => void seen.push(`${message.text()} ${message.sender}`),
+    (message) => void seen.push(`${message.text()} ${message.sender} ${message.subject}`),
     {
       on: { gap: ({ position }) => seen.push(`gap ${position}`) },
     },
@@ -27,7 +27,7 @@ test('A test server replays what a client missed, and reports a gap after a trim
   client.disconnect()
   server.publish('room:1', 'b', { sender: 'jwt:7' })
   await client.connect()
-  await expect.poll(() => seen).toEqual(['a jwt:test', 'b jwt:7'])
+  await expect.poll(() => seen).toEqual(['a jwt:test test', 'b jwt:7 7'])
   const older = await client.history('room:1', { before: room.position })
   expect(older.map((message) => message.text())).toEqual(['a'])
   client.disconnect()

@@ -26,7 +26,7 @@ test('A test server lists each subscribed token user once, with a state that end
   ann.close()
   await expect
     .poll(() => room.members?.get('jwt:ann'))
-    .toEqual({ user: 'jwt:ann', info: { name: 'ann' }, state: 'away' })
+    .toEqual({ user: 'jwt:ann', subject: 'ann', info: { name: 'ann' }, state: 'away' })
   expect(server.members('room:1')).toEqual(['jwt:ann'])
   expect(await operator.call('PRESENCE', 'COUNT', 'room:1', 'room:2')).toEqual([1, 0])
   tab.disconnect()

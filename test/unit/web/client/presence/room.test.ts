@@ -50,8 +50,10 @@ describe('a room', () => {
     pushPresence(server, 'change', 2, { bob: [undefined, ''], unseen: null })
     pushPresence(server, 'change', 1, { bob: [undefined, 'away'], ann: null })
     expect(changes).toEqual(['2 +bob', '1 -ann ~bob'])
-    expect(room.members).toEqual(new Map([['bob', { user: 'bob', state: 'away' }]]))
-    expect(before).toEqual(new Map([['ann', { user: 'ann', info: { name: 'Ann' } }]]))
+    expect(room.members).toEqual(new Map([['bob', { user: 'bob', subject: 'bob', state: 'away' }]]))
+    expect(before).toEqual(
+      new Map([['ann', { user: 'ann', subject: 'ann', info: { name: 'Ann' } }]]),
+    )
   })
 
   test('reports only real differences of a repeated snapshot, also after a reconnect', async () => {
