@@ -1,0 +1,20 @@
+import { expect, test } from 'vitest'
+import { createBackend } from '../../../../shared/backend/index.ts'
+
+test('consume never moves back to a lagging position, and asks for less after an oversized reply', async () => {
+  const message = { channel: 'a', position: '1-6' }
+  const replies = [
+    Response.json({ messages: [], channels: { a: '1-3' } }),
+    Response.json({ error: { code: 'ERR', message: 'too large', retry: false } }, { status: 400 }),
+    Response.json({ messages: [message], channels: { a: '1-6' } }),
+  ]
+  const requests: unknown[] = []
+  const { consume } = createBackend({
+    url: 'http://127.0.0.1',
+    password: 'p',
+    timeoutMs: 600_000,
+    fetch: async (_, { body }) => replies[requests.push(JSON.parse(body as string)) - 1],
+  })
+  expect((await consume('a', { from: '1-5' }).next()).value).toEqual(message)
+  expect(requests).toMatchObject([100, 100, 25].map((count) => ({ channels: { a: '1-5' }, count })))
+})
