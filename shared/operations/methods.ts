@@ -58,11 +58,20 @@ export type PlainMethods = {
 /** One method for each operation. They reject with a `BackendError`. */
 export interface OperationMethods extends PlainMethods {
   /** Publishes a batch in order, and returns the receiver counts. It rejects if any message fails. */
-  publishBatch(messages: readonly BatchMessage[], options?: CallOptions): Promise<number[]>
+  publishBatch(
+    this: void,
+    messages: readonly BatchMessage[],
+    options?: CallOptions,
+  ): Promise<number[]>
   /** Publishes a message, and returns the receiver count. */
-  publish(channel: string, payload: string | Uint8Array, options?: PublishOptions): Promise<number>
+  publish(
+    this: void,
+    channel: string,
+    payload: string | Uint8Array,
+    options?: PublishOptions,
+  ): Promise<number>
   /** Returns the position from which a page receives every later message of a channel. */
-  position(channel: string, options?: CallOptions): Promise<string>
+  position(this: void, channel: string, options?: CallOptions): Promise<string>
 }
 
 type Fields = Record<string, unknown>
