@@ -71,7 +71,7 @@ describe.each(Object.entries({ library, plugin }))('the %s', (_, start) => {
       )
       const endpoint = await (kind === 'Fastify'
         ? hostApplication().post('/', handler.fastify).listen({ host: '127.0.0.1', port: 0 })
-        : listening(handler))
+        : listening((request, response) => handler(request, response)))
       const { url, backend } = await library({
         'publish-hook': [['room:*', endpoint]],
         'publish-hook-timeout': '30000',
@@ -224,7 +224,7 @@ test.each([
 
 test("the plugin's consume ends with the application", async () => {
   const { app, backend } = await plugin()
-  const loop = take(backend.consume('room:7', { onError: (error) => Promise.reject(error) }), 1)
+  const loop = take(backend.consume('room:7', { onError: (failure) => Promise.reject(failure) }), 1)
   await backend.history('room:7')
   await app.close()
   expect(await loop).toEqual([])

@@ -56,7 +56,7 @@ test.each([undefined, '', ' ', 'whsec_', 'whsec_AAAAA'])(
   },
 )
 
-const throws = (error: unknown) => () => Promise.reject(error)
+const throws = (thrown: unknown) => () => Promise.reject(thrown)
 
 test.each<() => unknown>([
   ...[
