@@ -7,6 +7,14 @@ import type { GuardBed } from './bed.ts'
 const PASSWORD = 'the-api-password'
 const BACKEND = basic('backend', PASSWORD)
 
+const inputFor = (name, channel: string) =>
+  JSON.stringify(operationOf(name).example).replaceAll(/room:[7*]/g, channel)
+
+const usesChannel = (name) =>
+  operationOf(name).commands.some((command) =>
+    /^(publish|xrange|xrevrange|xread|xdel|presence)/.test(command),
+  )
+
 /** Every operation, on both listeners. */
 export function testOperations(bed: GuardBed): void {
   const setUser = async (name: string, ...rules: string[]) =>
@@ -23,8 +31,7 @@ export function testOperations(bed: GuardBed): void {
   })
 
   describe.each(OPERATION_NAMES)('%s', (name) => {
-    const { example, commands } = operationOf(name)
-    const inputFor = (channel: string) => JSON.stringify(example).replaceAll(/room:[7*]/g, channel)
+    const { commands } = operationOf(name)
 
     test.each(['httpPort', 'adminPort'] as const)(
       'no token, cookie or page reaches it at %s',
@@ -37,7 +44,7 @@ export function testOperations(bed: GuardBed): void {
         const { token, name: user } = await bed.user()
         const cookie = `session=${token}`
         const post = apiClient(port)
-        const input = inputFor(bed.newName())
+        const input = inputFor(name, bed.newName())
         const before = dispatched()
         const attempts = [
           [401, {}],
@@ -84,7 +91,10 @@ export function testOperations(bed: GuardBed): void {
         const post = apiClient(bed.server.httpPort, headers)
         const { status, localPort } = await post.http.post('/publish/barrier', '')
         expect(status).toBe(200)
-        expect(await post(name, inputFor(bed.newName()))).toMatchObject({ status: 401, localPort })
+        expect(await post(name, inputFor(name, bed.newName()))).toMatchObject({
+          status: 401,
+          localPort,
+        })
       }
     })
 
@@ -92,7 +102,7 @@ export function testOperations(bed: GuardBed): void {
       const channel = bed.newName()
       await bed.publish(channel, 'kept')
       const post = apiClient(bed.server.httpPort, basic('limited', PASSWORD))
-      const code = async () => (await post(name, inputFor(channel))).json.error?.code
+      const code = async () => (await post(name, inputFor(name, channel))).json.error?.code
       await setUser('limited', '&*', ...commands.map((command) => `+${command}`))
       // The id of the example does not exist.
       if (name === 'undo') expect((await post(name, { id: 999_999 })).status).toBe(400)
@@ -102,19 +112,18 @@ export function testOperations(bed: GuardBed): void {
       await setUser('limited', 'off', '&*', '+@all')
       expect(await code()).toBe('WRONGPASS')
     })
-
-    if (
-      commands.some((command) => /^(publish|xrange|xrevrange|xread|xdel|presence)/.test(command))
-    ) {
-      test('needs permission for the channel', async () => {
-        const channel = bed.newName()
-        await bed.publish(channel, 'kept')
-        await setUser('limited', '&other', '+@all')
-        const post = apiClient(bed.server.httpPort, basic('limited', PASSWORD))
-        expect((await post(name, inputFor(channel))).json.error.code).toBe('NOPERM')
-      })
-    }
   })
+
+  test.each(OPERATION_NAMES.filter(usesChannel))(
+    '%s needs permission for the channel',
+    async (name) => {
+      const channel = bed.newName()
+      await bed.publish(channel, 'kept')
+      await setUser('limited', '&other', '+@all')
+      const post = apiClient(bed.server.httpPort, basic('limited', PASSWORD))
+      expect((await post(name, inputFor(name, channel))).json.error.code).toBe('NOPERM')
+    },
+  )
 
   test('a login for an operation does not open the other routes to passwords', async () => {
     const post = apiClient(bed.server.httpPort, BACKEND)
