@@ -41,7 +41,17 @@ const SURROUNDINGS = `
     const redis: import('ioredis').Redis
     const minter: import('respcast/token').TokenMinter
     const respcast: import('respcast/backend').Backend
-    function roomsOf(user: string): Promise<string[]>
+    const db: {
+      roomsOf(user: string): Promise<string[]>
+      position(): Promise<string | undefined>
+      save(payload: string, position: string): Promise<void>
+    }
+    const roomsOf: typeof db.roomsOf
+    const savedPosition: typeof db.position
+    const store: typeof db.save
+    function onGap(): void
+    const signal: AbortSignal
+    const position: string
     const user: string
     const id: string
     function generateWords(): AsyncIterable<string>

@@ -1,0 +1,169 @@
+import { appendFileSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { parseEnv } from 'node:util'
+import { expect, onTestFinished, test } from 'vitest'
+import { createBackend } from '../../shared/backend/index.ts'
+import { connectBrowser } from '../support/browser-client.ts'
+import { blockUnder } from '../support/doc-block.ts'
+import { folderWith } from '../support/folder.ts'
+import { freePort } from '../support/free-port.ts'
+import { respcast, ROOT } from '../support/process.ts'
+import { eventually } from '../support/real-fleet.ts'
+import { endProgram, type Running } from '../support/run-program.ts'
+import { newSecret } from './publishing-guide.suite.ts'
+
+export const PAGE = 'docs/backend.md'
+
+export type Project = Awaited<ReturnType<typeof startProject>>
+
+/** Runs the guide's blocks in one language. */
+export interface Language {
+  /** Starts the block of "Connect", then that of a heading. `position` is also what `db.position()` returns, and `db.save` prints. */
+  start(project: Project, heading: string, options?: { position?: string; after?: string }): Running
+  /** Code that prints `{ messages }` and `{ members }` as two lines of JSON. */
+  readonly printLists: string
+}
+
+/** Does what the block of "Set up" does, without a shell. */
+function setUpHere(cwd: string, script: string): unknown {
+  const secret = newSecret()
+  writeFileSync(join(cwd, 'hook-secret'), secret)
+  appendFileSync(join(cwd, 'backend.env'), `${/RESPCAST_\w+=/.exec(script)![0]}${secret}\n`)
+  return appendFileSync(join(cwd, 'respcast.conf'), script.split('END\n')[1])
+}
+
+/** Starts a server on the files of `init` and the guide's setup. Without `hookPort`, it has no hook. */
+export async function startProject({ hookPort = 0, setUp = setUpHere } = {}) {
+  const cwd = folderWith()
+  const open = { onEnd: (end: () => unknown) => onTestFinished(async () => void (await end())) }
+  const edit = (file: string, change: (text: string) => string) =>
+    writeFileSync(join(cwd, file), change(readFileSync(join(cwd, file), 'utf8')))
+  mkdirSync(join(cwd, 'node_modules'))
+  symlinkSync(ROOT, join(cwd, 'node_modules/respcast'), 'junction')
+  symlinkSync(join(ROOT, 'node_modules/fastify'), join(cwd, 'node_modules/fastify'), 'junction')
+  await respcast(open, ['init'], { cwd }).ended
+  await setUp(cwd, blockUnder(PAGE, 'Set up'))
+
+  const port = await freePort()
+  const url = `http://127.0.0.1:${port}`
+  const setUrl = (value: string) =>
+    edit('backend.env', (text) => text.replace(/(?<=^RESPCAST_URL=).*/m, value))
+  setUrl(url)
+  edit('respcast.conf', (text) =>
+    text
+      .replaceAll(/port (6380|8081)/g, 'port 0')
+      .replace('8080', `${port}`)
+      .replaceAll(/^publish-hook.*/gm, (line) =>
+        hookPort ? line.replace('3000', `${hookPort}`) : '',
+      ),
+  )
+  const server = respcast(open, ['respcast.conf'], { cwd })
+  await server.says('ready to accept connections')
+  const env = parseEnv(readFileSync(join(cwd, 'backend.env'), 'utf8'))
+  const backend = createBackend({ env, timeoutMs: 30_000 })
+
+  return {
+    cwd,
+    url,
+    hookPort,
+    server,
+    backend,
+    setUrl,
+    tokenOf: (user: string) => backend.token(user, { channels: ['room:7'] }),
+    kept: async () =>
+      (await backend.history('room:7', { order: 'asc' })).messages.map(({ payload }) => payload),
+    /** Publishes as a browser. @returns The HTTP status. */
+    async send(token: string, body = 'x'): Promise<number> {
+      const headers = { authorization: `Bearer ${token}` }
+      return (await fetch(`${url}/publish/room:7`, { method: 'POST', headers, body })).status
+    },
+    /** Subscribes as a browser. @returns The reasons of its denials, as they come. */
+    async join(token: string): Promise<unknown[]> {
+      const client = connectBrowser(`ws://127.0.0.1:${port}/ws`, { token })
+      onTestFinished(() => client.close())
+      const reasons: unknown[] = []
+      client.on('denied', ({ reason }) => void reasons.push(reason))
+      await client.subscribe('room:7', () => {}).ready
+      return reasons
+    },
+  }
+}
+
+/** Waits for a program to succeed. */
+export async function outputOf(program: Running): Promise<string> {
+  if ((await program.ended) !== 0) throw new Error(program.output())
+  return program.output().trim()
+}
+
+/** Tests the sections that have all three languages. */
+export function testOperations(language: Language): void {
+  const run = (...args: Parameters<Language['start']>) => outputOf(language.start(...args))
+
+  test('publishes once, lists and deletes', async () => {
+    const project = await startProject()
+    await run(project, 'Publish')
+    await run(project, 'Publish')
+    for (const user of ['42', '43']) await project.send(await project.tokenOf(user), `by ${user}`)
+    await project.join(await project.tokenOf('42'))
+
+    const output = await run(project, 'Read history and members', { after: language.printLists })
+    expect(output.split('\n').map((line): unknown => JSON.parse(line))).toMatchObject([
+      { messages: [{ subject: '43' }, { subject: '42' }, { payload: 'hello' }] },
+      { members: [{ subject: '42' }] },
+    ])
+
+    const { position } = (await project.backend.history('room:7')).messages[2]
+    await run(project, 'Delete messages', { position })
+    expect(await project.kept()).toEqual(['by 43'])
+  })
+
+  test('removes, mutes, bans and signs out', async () => {
+    const project = await startProject()
+    const mint = () => Promise.all(['42', '43', '44', '45', '46'].map(project.tokenOf))
+    const send = (tokens: string[]) => Promise.all(tokens.map((token) => project.send(token)))
+    const old = await mint()
+    const reasons = await project.join(old[0])
+
+    await run(project, 'Remove a member')
+    await run(project, 'Mute, ban and sign out')
+
+    await eventually(() => reasons).toContain('A moderator removed you')
+    expect(await send(old)).toEqual([403, 403, 401, 401, 200])
+    expect(await send(await mint())).toEqual([200, 403, 401, 200, 200])
+    await project.backend.unmute('room:7', '43')
+    await project.backend.unban('44')
+    expect(await send(old)).toEqual([403, 200, 200, 401, 200])
+  })
+}
+
+/** Tests the sections that `curl` lacks. */
+export function testPrograms(language: Language): void {
+  test('has a worker that resumes after its restart and after a gap', async () => {
+    const project = await startProject()
+    const { backend } = project
+    let position = ''
+    async function expectWork(backlog: string): Promise<void> {
+      const worker = language.start(project, 'Run a worker', { position })
+      const work = () => worker.output().replaceAll(/ \d+-\d+/g, '')
+      await eventually(work).toBe(backlog)
+      await backend.publish('room:7', 'live')
+      await eventually(work).toBe(`${backlog}live\n`)
+      await endProgram(worker)
+      position = worker.output().trim().split(' ').at(-1)!
+    }
+
+    await backend.publish('room:7', 'a')
+    await expectWork('a\n')
+    await backend.publish('room:7', 'b')
+    await expectWork('b\n')
+    await backend.publish('room:7', 'lost')
+    await backend.eraseHistory('room:7')
+    await expectWork('messages were lost\n')
+  })
+
+  test('skips a gateway that is down, and reports the code of an error', async () => {
+    const project = await startProject()
+    project.setUrl(`http://127.0.0.1:${await freePort()},${project.url}`)
+    expect(await outputOf(language.start(project, 'Handle errors'))).toMatch(/^NOPERM [Ff]alse$/)
+  })
+}
