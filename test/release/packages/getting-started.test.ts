@@ -101,8 +101,8 @@ test.each(['fresh clone', 'tarball', 'git URL'])(
   },
 )
 
-/** Follows "Your first application" until both servers run. `extend` changes the project before they start. */
-async function startFirstApplication(extend = async (_project: string) => {}) {
+/** Follows "Your first application" until both servers run. `extend` changes the project before they start, and `restart` replaces the backend's command. */
+async function startFirstApplication(extend = async (_project: string) => {}, restart?: string) {
   const guide = 'docs/first-application.md'
   const [create, init, configure, serve = '', backend = '', publish, ...rest] = shellBlocks(guide)
   expect(rest).toEqual([])
@@ -111,12 +111,18 @@ async function startFirstApplication(extend = async (_project: string) => {}) {
 
   await type(home, create)
   await type(project, init)
+  const envFile = join(project, 'backend.env')
+  writeFileSync(envFile, readFileSync(envFile, 'utf8').replace(/^RESPCAST_URL=.*/m, localize))
   await type(project, configure)
   for (const { file, text } of namedBlocks(guide))
     writeFileSync(join(project, file), localize(text))
   await extend(project)
   await leaveRunning(project, `${serve.trim()} ${portFlags()}`, /ready to accept connections/)
-  return { project, publish, url: await leaveRunning(project, backend, /http:\S+(?=\s)/) }
+  return {
+    project,
+    publish,
+    url: await leaveRunning(project, restart ?? backend, /http:\S+(?=\s)/),
+  }
 }
 
 test('"Your first application" ends with a headline on the page', async () => {
@@ -130,12 +136,12 @@ test('"Your first application" ends with a headline on the page', async () => {
 
 test('"A moderated chat" rejects a word, keeps messages and removes a member', async () => {
   const guide = 'docs/moderated-chat.md'
-  const [configure, remove] = shellBlocks(guide)
+  const [configure, restart, remove] = shellBlocks(guide)
   const { project, url } = await startFirstApplication(async (folder) => {
     await type(folder, configure)
     appendFileSync(join(folder, 'server.mjs'), namedBlock(guide, 'server.mjs'))
     writeFileSync(join(folder, 'index.html'), localize(namedBlock(guide, 'index.html')))
-  })
+  }, restart)
   const { page: ann, complaints } = await openPage(`${url}/?ann`)
   const { page: bob } = await openPage(`${url}/?bob`)
   await ann.getByText('2 online').waitFor()
