@@ -1,41 +1,37 @@
-import { symlinkSync } from 'node:fs'
-import { join } from 'node:path'
+import { runInNewContext } from 'node:vm'
 import { describe, expect, test } from 'vitest'
+import { createBackend } from '../../../shared/backend/index.ts'
 import { blockUnder } from '../../support/doc-block.ts'
-import { folderWith } from '../../support/folder.ts'
-import { ROOT } from '../../support/process.ts'
+import { DEFAULT_USER } from '../../support/opened.ts'
 import { RealFleet, tokenOf } from '../../support/real-fleet.ts'
 import type { Member } from '../../support/real-fleet.ts'
 
-interface Recipe {
-  removeMember(gatewayUrls: string[], room: string, sub: string): Promise<void>
-}
+const PAGE = 'docs/revocation.md'
+
+/** It outlasts the test, so a gateway that is cut off stays unconfirmed. */
+const LONG_LEASE = { 'upstream-lease': '60' }
 
 async function removeThrough(...gateways: Member[]): Promise<void> {
-  const block = blockUnder('docs/revocation.md', 'Reach any live gateway')
-  const folder = folderWith({ 'recipe.ts': block.replace("'redis'", "'@redis/client'") })
-  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'), 'junction')
-  const recipe = (await import(join(folder, 'recipe.ts'))) as Recipe
-  const urls = gateways.map(({ port }) => `redis://127.0.0.1:${port}`)
-  await recipe.removeMember(urls, 'room:7', '42')
+  const url = gateways.map(({ httpPort }) => `http://127.0.0.1:${httpPort}`)
+  const block = blockUnder(PAGE, 'Remove a member and invite them again')
+  await runInNewContext(`(async () => {${block}})()`, {
+    respcast: createBackend({ url, password: 'long-and-random' }),
+  })
 }
 
-/** The lease outlasts the test, so a gateway that is cut off stays unconfirmed. */
-async function startPair(): Promise<[Member, Member]> {
+/** Two gateways with the page's backend user. */
+async function startPair(lease = {}): Promise<[Member, Member]> {
   const fleet = await RealFleet.start()
-  const options = { directives: { 'upstream-lease': '60' } }
+  const backend = blockUnder(PAGE, 'Let a backend revoke').trim().split(' ').slice(2)
+  const options = { directives: { ...lease, 'http-api': 'yes', user: [DEFAULT_USER, backend] } }
   return [await fleet.add('a', options), await fleet.add('b', options)]
 }
 
-describe('the backend of docs/revocation.md', () => {
+describe(`the backend of ${PAGE}`, () => {
   test.each([
-    ['has stopped', (gateway: Member) => gateway.stop(), /^0$/],
-    [
-      'has lost the upstream',
-      (gateway: Member) => gateway.link.stop(),
-      /^-NOREPLICAS durable, not confirmed by a,/,
-    ],
-  ])('removes a member through the second gateway if the first %s', async (_name, fail, reply) => {
+    ['has stopped', (gateway: Member) => gateway.stop()],
+    ['has lost the upstream', (gateway: Member) => gateway.link.stop()],
+  ])('removes a member through the second gateway if the first %s', async (_name, fail) => {
     const [a, b] = await startPair()
     const token = await tokenOf('42', 1000)
     await fail(a)
@@ -43,19 +39,27 @@ describe('the backend of docs/revocation.md', () => {
     await removeThrough(a, b)
 
     expect(await b.ask(`AUTH ${token}`, 'PUBLISH room:7 x')).toMatch(/^-NOPERM /)
-    expect(String(await b.ask('TOKEN REVOKE SUB 43'))).toMatch(reply)
+    // The first gateway has left or is fenced, so no confirmation is missing.
+    expect(await b.ask('TOKEN REVOKE SUB 43')).toBe(0)
   })
 
   test('fails if no gateway can commit the revocation', async () => {
-    const [a, b] = await startPair()
+    const [a, b] = await startPair(LONG_LEASE)
     await a.stop()
     await b.link.stop()
 
     await expect(removeThrough(a, b)).rejects.toMatchObject({
-      errors: [
-        { code: 'ECONNREFUSED' },
-        { message: expect.stringMatching(/^NOREPLICAS applied /) },
-      ],
+      code: 'NOREPLICAS',
+      message: expect.stringMatching(/^applied /),
+      retry: true,
     })
+  })
+
+  test('gets the two kinds of NOREPLICAS with a Redis client', async () => {
+    const [a, b] = await startPair(LONG_LEASE)
+    await a.link.stop()
+
+    expect(await a.ask('TOKEN REVOKE SUB 43')).toMatch(/^-NOREPLICAS applied /)
+    expect(await b.ask('TOKEN REVOKE SUB 43')).toMatch(/^-NOREPLICAS durable, not confirmed by a,/)
   })
 })

@@ -15,11 +15,10 @@ const PAGE = 'docs/production.md'
 
 /** Runs the page's backend, which streams an answer and logs a user out. */
 const BACKEND = `cd "$CHECKOUT"
-BACKEND_PASSWORD=$(cat /etc/respcast/backend-password) node --input-type=module <<'END'
-${namedBlock(PAGE, 'backend.mjs').replace("'redis'", "'@redis/client'")}
+node --env-file=/etc/respcast/backend.env --input-type=module <<'END'
+${namedBlock(PAGE, 'backend.mjs')}
 await (await stream('answer:7', ['Hello'])).done
-console.log('logged out:', await logOut('7'))
-process.exit()
+console.log('logged out:', (await logOut('7')).sessions)
 END`
 
 /** Makes a folder with the parts of Debian's file system that the page uses. */
