@@ -43,7 +43,7 @@ export async function assertEndpoint(open: Opener, endpoint: Endpoint): Promise<
   const [, glob = '', url = '', , file = ''] = conf.replace('3000', `${port}`).split(/\s+/)
   const secretFile = join(endpoint.folder, file)
   const secret = readFileSync(secretFile, 'utf8').trimEnd()
-  const running = endpoint.launch(port, { ...process.env, HOOK_SECRET: secret })
+  const running = endpoint.launch(port, { ...process.env, RESPCAST_HOOK_SECRET: secret })
   await eventually(() => running.output()).toContain(`http://127.0.0.1:${port}`)
   const server = await open.server({
     directives: {
@@ -61,7 +61,13 @@ export async function assertEndpoint(open: Opener, endpoint: Endpoint): Promise<
 
   /** Calls the endpoint as a server does, with the signature of a key or none. */
   function call(id: string, key?: string): Promise<Response> {
-    const body = JSON.stringify({ channel: 'room:7', payload: 'héllo', user: 'jwt:42', id })
+    const body = JSON.stringify({
+      channel: 'room:7',
+      payload: 'héllo',
+      user: 'jwt:42',
+      sub: '42',
+      id,
+    })
     const now = new Date()
     const headers = {
       'content-type': 'application/json',

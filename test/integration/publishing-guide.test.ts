@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { readFileSync, symlinkSync, writeFileSync } from 'node:fs'
-import { connect, createServer, type AddressInfo } from 'node:net'
+import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { runInNewContext } from 'node:vm'
@@ -40,6 +40,10 @@ class Pool {
 export default { Pool }
 `
 
+const LIBRARY = pathToFileURL(join(ROOT, 'dist/server/backend.js')).href
+
+const programOf = (file: string) => namedBlock(PAGE, file).replace('respcast/backend', LIBRARY)
+
 /** A folder in which programs find their packages. */
 function project(files: Readonly<Record<string, string>>): string {
   const folder = folderWith(files)
@@ -57,19 +61,16 @@ async function startWorkers() {
       history: valuesOf('history'),
       presence: valuesOf('presence'),
       'notify-events': valuesOf('notify-events'),
-      user: [DEFAULT_USER, ['backend', 'on', '>secret', '&*', '+@connection', '+xread']],
+      user: [DEFAULT_USER, ['backend', 'on', '>secret', '&*', '+xposition', '+xread']],
+      'http-api': 'yes',
     },
   })
   const admin = await open.tcp(server)
-  const folder = project({ 'backend-password': 'secret\n' })
+  const folder = project({ 'worker.mjs': programOf('worker.mjs') })
 
-  function startWorker(channel: string, port = server.port) {
-    const program = namedBlock(PAGE, 'worker.mjs')
-      .replace("'redis'", "'@redis/client'")
-      .replace('6380', `${port}`)
-      .replace('sleep(1000)', 'sleep(10)')
-    writeFileSync(join(folder, 'worker.mjs'), program)
-    return start(process.execPath, ['worker.mjs', channel], '', { cwd: folder })
+  function startWorker(channel: string, port = server.httpPort) {
+    const env = { RESPCAST_URL: `http://127.0.0.1:${port}`, RESPCAST_PASSWORD: 'secret' }
+    return start(process.execPath, ['worker.mjs', channel], '', { cwd: folder, env })
   }
 
   async function run(...commands: string[]): Promise<void> {
@@ -113,7 +114,7 @@ describe(PAGE, () => {
     await assertEndpoint(open, {
       folder: cwd,
       launch: (port, env) => {
-        const program = namedBlock(PAGE, 'hook.mjs').replace("'pg'", "'./pg.mjs'")
+        const program = programOf('hook.mjs').replace("'pg'", "'./pg.mjs'")
         writeFileSync(join(cwd, 'hook.mjs'), program.replace('3000', `${port}`))
         return start(process.execPath, ['hook.mjs'], '', { cwd, env })
       },
@@ -162,14 +163,19 @@ describe(PAGE, () => {
     const { server, startWorker, run, blocked } = await startWorkers()
     // A standalone server never answers TRYAGAIN, so a proxy does, to the first read.
     let hasFailed = false
+    const sockets: Socket[] = []
     const proxy = createServer((near) => {
-      const far = connect(server.port, '127.0.0.1').on('error', () => near.destroy())
+      sockets.push(near)
+      const far = connect(server.httpPort, '127.0.0.1').on('error', () => near.destroy())
       far.pipe(near).on('error', () => {})
       near.on('close', () => far.destroy())
       near.on('data', (chunk: Buffer) => {
-        if (hasFailed || !chunk.includes('XREAD')) return void far.write(chunk)
+        if (hasFailed || !chunk.includes('/api/read')) return void far.write(chunk)
         hasFailed = true
-        near.write('-TRYAGAIN history is not available\r\n')
+        const error = { code: 'TRYAGAIN', message: 'history is not available', retry: true }
+        near
+          .removeAllListeners('data')
+          .end(`HTTP/1.1 503 Unavailable\r\nconnection: close\r\n\r\n${JSON.stringify({ error })}`)
       })
     })
     await once(proxy.listen(0, '127.0.0.1'), 'listening')
@@ -182,7 +188,11 @@ describe(PAGE, () => {
     await eventually(work).toEqual(['- a'])
     await run('CLIENT KILL USER backend', 'PUBLISH room:7 b')
     await eventually(work).toEqual(['- a', '- b'])
-    expect(worker.output()).toContain('TRYAGAIN')
+    await blocked(1)
+    for (const socket of sockets) socket.destroy()
+    await run('PUBLISH room:7 c')
+    await eventually(work).toEqual(['- a', '- b', '- c'])
+    expect(hasFailed).toBe(true)
   })
 
   test('has a worker that reads earlier events from the feed', async () => {

@@ -37,6 +37,8 @@ const PROGRAMS = {
   'publish-retry': ['docs/publishing.md', 'mayBePublished'],
   'xread-worker': ['docs/publishing.md', 'xRead'],
   'remove-member': ['docs/revocation.md', 'function removeMember'],
+  'hook-library': ['docs/publishing.md', 'handler.fastify'],
+  'consume-worker': ['docs/publishing.md', '.consume('],
   'stream-publish': ['docs/streams.md', 'generateWords'],
   'stream-read': ['docs/streams.md', 'readStream'],
   'stream-python': ['docs/streams.md', 'def publish_stream'],

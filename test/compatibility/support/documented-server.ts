@@ -39,7 +39,7 @@ export function documentedServer(hasKeyPair = false): Promise<Server> {
     ? 'jwt-public-key-file accounts.pem\njwt-algorithms ES256'
     : 'jwt-secret-file jwt-secret'
   const dir = folderWith({
-    'respcast.conf': `${CONFIGURATION}${key}\n`,
+    'respcast.conf': `${CONFIGURATION}${key}\nhttp-api yes\n`,
     'jwt-secret': SECRET,
     'accounts.pem': KEY_PAIR.publicKey,
   })
@@ -58,6 +58,8 @@ export async function environmentFor(
   }
   return {
     PATH: process.env['PATH'] ?? '',
+    RESPCAST_URL: `http://127.0.0.1:${server.httpPort}`,
+    RESPCAST_PASSWORD: 'backend-password',
     RESPCAST_JWT_SECRET: SECRET,
     TOKEN: await mint({ claims: { iss: ISSUER, sub: '42', respcast } }),
     WS_URL: `ws://127.0.0.1:${server.httpPort}/ws`,

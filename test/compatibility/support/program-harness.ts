@@ -74,6 +74,48 @@ const THROUGH_HOOK = `
   client.close()
   await hooked.close()`
 
+/** The endpoint was not written for a type checker. */
+const HOOK_ENDPOINT: Harness = {
+  before: `// @ts-nocheck
+    import { writeFileSync } from 'node:fs'
+    process.env.HOOK_SECRET = 'whsec_' + btoa('compatibility-suite-test-secret-of-the-hook')
+    process.env.RESPCAST_HOOK_SECRET = process.env.HOOK_SECRET
+    writeFileSync('hook-secret', process.env.HOOK_SECRET)
+    const console = { ...globalThis.console, log(_address) {} }`,
+  after: `
+    import { respcast as plugin } from 'respcast'
+    const hooked = fastify()
+    await hooked.register(plugin, {
+      file: 'respcast.conf',
+      directives: {
+        'publish-hook': [['room:*', app.listeningOrigin + '/respcast/publish']],
+        'publish-hook-secret-file': 'hook-secret',
+      },
+    })
+    await hooked.listen({ host: '127.0.0.1', port: 0 })
+    ${THROUGH_HOOK}
+    await app.close()`,
+  output: 'REJECTED write 1 to 500 characters {"seq":1,"author":"jwt:42","text":"hello"}',
+}
+
+/** A worker never ends by itself. The second message is published after its first read. */
+const WORKER: Harness = {
+  before: `const realFetch = fetch${CLIENT}
+    Object.assign(globalThis, { fetch: realFetch })
+    import { rmSync } from 'node:fs'
+    rmSync('room%3A7.position', { force: true }) // of another release's worker
+    process.argv[2] = 'room:7'
+    await client.publish('room:7', 'kept')
+    const console = {
+      ...globalThis.console,
+      log(...words) {
+        const next = () => (words.includes('kept') ? client.publish('room:7', 'live') : process.exit())
+        process.stdout.write(words.join(' ') + ';', next)
+      },
+    }`,
+  output: 'jwt:42 kept;jwt:42 live;',
+}
+
 /** By the name of the program. */
 export const HARNESSES: Readonly<Record<string, Harness>> = {
   embed: {
@@ -298,28 +340,8 @@ export const HARNESSES: Readonly<Record<string, Harness>> = {
     after: `const hooked = app${THROUGH_HOOK}`,
     output: 'REJECTED write 1 to 500 characters {"author":"42","text":"hello"}',
   },
-  // It uses none of Respcast's types, and was not written for a type checker.
-  'hook-endpoint': {
-    before: `// @ts-nocheck
-      import { writeFileSync } from 'node:fs'
-      process.env.HOOK_SECRET = 'whsec_' + btoa('compatibility-suite-test-secret-of-the-hook')
-      writeFileSync('hook-secret', process.env.HOOK_SECRET)
-      const console = { ...globalThis.console, log(_address) {} }`,
-    after: `
-      import { respcast } from 'respcast'
-      const hooked = fastify()
-      await hooked.register(respcast, {
-        file: 'respcast.conf',
-        directives: {
-          'publish-hook': [['room:*', app.listeningOrigin + '/respcast/publish']],
-          'publish-hook-secret-file': 'hook-secret',
-        },
-      })
-      await hooked.listen({ host: '127.0.0.1', port: 0 })
-      ${THROUGH_HOOK}
-      await app.close()`,
-    output: 'REJECTED write 1 to 500 characters {"seq":1,"author":"jwt:42","text":"hello"}',
-  },
+  'hook-endpoint': HOOK_ENDPOINT,
+  'hook-library': HOOK_ENDPOINT,
   'publish-retry': {
     before: `${GUIDE}
       const client = connect(url, { token })`,
@@ -329,20 +351,8 @@ export const HARNESSES: Readonly<Record<string, Harness>> = {
       client.close()`,
     output: 'hello',
   },
-  // It never ends by itself. The second message is published after its first read.
-  'xread-worker': {
-    before: `${CLIENT}
-      process.argv[2] = 'room:7'
-      await client.publish('room:7', 'kept')
-      const console = {
-        ...globalThis.console,
-        log(...words) {
-          const next = () => (words.includes('kept') ? client.publish('room:7', 'live') : process.exit())
-          process.stdout.write(words.join(' ') + ';', next)
-        },
-      }`,
-    output: 'jwt:42 kept;jwt:42 live;',
-  },
+  'xread-worker': WORKER,
+  'consume-worker': WORKER,
   'remove-member': {
     before: CLIENT,
     after: `
