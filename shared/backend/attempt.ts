@@ -59,7 +59,7 @@ async function untilSilent(
   done: AbortSignal,
 ): Promise<void> {
   const probe = async (signal: AbortSignal): Promise<true> => {
-    await fetch(`${url}/healthz`, { method: 'HEAD', redirect: 'manual', signal })
+    await fetch(`${url}/livez`, { method: 'HEAD', redirect: 'manual', signal })
     return true
   }
   for (let intervalMs = silenceMs / 4; ; intervalMs *= 4) {

@@ -16,11 +16,16 @@ export class Budget {
   #wasAlive = false
 
   /** @param callMs The call's own `timeoutMs`, which nothing extends. @param waitMs From unvalidated input. */
-  constructor({ urls, timeoutMs }: Connection, callMs: number | undefined, waitMs: unknown) {
+  constructor(
+    { urls, timeoutMs }: Connection,
+    callMs: number | undefined,
+    waitMs: unknown,
+    startMs: number,
+  ) {
     this.#timeoutMs = callMs ?? timeoutMs
     this.#waitMs = typeof waitMs === 'number' && waitMs > 0 ? waitMs : 0
     this.#shareMs = this.#timeoutMs / Math.min(urls.length, MAX_SHARES)
-    this.#giveUpMs = monotonicMs() + this.#timeoutMs
+    this.#giveUpMs = startMs + this.#timeoutMs
     this.#deadlineMs = this.#giveUpMs + (callMs === undefined ? this.#waitMs : 0)
   }
 

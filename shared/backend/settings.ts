@@ -4,6 +4,8 @@ import { optionNames } from '../options.ts'
 import { badSetting, checkOptions, type OptionKinds } from './checks.ts'
 import type { SigningSettings } from './token.ts'
 
+/** Below the defaults of `admin-max-connections` and `http-connection-rate-per-ip`. */
+const DEFAULT_CONCURRENCY = 32
 const DEFAULT_TIMEOUT_MS = 5_000
 
 /** The options of `respcast/token` for a shared secret. */
@@ -21,6 +23,8 @@ export interface BackendOptions {
   readonly password?: string | undefined
   /** The time limit of a call with its retries. An operation that waits gets its wait on top while the server responds. Default: 5000. */
   readonly timeoutMs?: number | undefined
+  /** The calls in flight, above which further ones are queued. Default: 32. */
+  readonly concurrency?: number | undefined
   /** For `token`. Defaults: `RESPCAST_JWT_SECRET`, `RESPCAST_JWT_ISSUER` and `RESPCAST_JWT_AUDIENCE`. */
   readonly jwt?: JwtOptions | undefined
   /** For `hook`: the content of `publish-hook-secret-file`. Default: `RESPCAST_HOOK_SECRET`. */
@@ -36,6 +40,7 @@ const OPTIONS: OptionKinds<BackendOptions> = {
   username: 'a string',
   password: 'a string',
   timeoutMs: 'a positive number',
+  concurrency: 'a positive number',
   jwt: 'an object',
   hookSecret: 'a string',
   env: 'an object',
@@ -61,6 +66,7 @@ export interface Connection {
   readonly urls: readonly string[]
   readonly authorization: string
   readonly timeoutMs: number
+  readonly concurrency: number
   readonly fetch: NonNullable<BackendOptions['fetch']>
 }
 
@@ -92,6 +98,7 @@ export function connectionOf(options: BackendOptions): Connection {
     urls,
     authorization: `Basic ${btoa(utf8ByteString(`${username}:${password}`))}`,
     timeoutMs: options.timeoutMs ?? DEFAULT_TIMEOUT_MS,
+    concurrency: options.concurrency ?? DEFAULT_CONCURRENCY,
     fetch: options.fetch ?? ((url, init) => fetch(url, init)),
   }
 }
@@ -138,7 +145,10 @@ function baseOf(text: string): string {
 function required(options: BackendOptions, option: string, name: string): string {
   const value = variable(options, name)
   if (value !== undefined) return value
-  throw badSetting(option, `is missing: pass it to createBackend(), or set ${name}`)
+  throw badSetting(
+    option,
+    `is missing: pass it to createBackend(), or set ${name}, as with node --env-file=backend.env`,
+  )
 }
 
 function variable({ env }: BackendOptions, name: string): string | undefined {

@@ -4,12 +4,13 @@ import type { CallOptions } from '../operations/methods.ts'
 import type { Operation } from '../operations/operation.ts'
 import { operationOf, type OperationName } from '../operations/table.ts'
 import { NOT_PUBLISHED, RETRY_AGE_HEADER } from '../retry-window.ts'
-import { sendAttempt } from './attempt.ts'
+import { sendAttempt, type Attempt } from './attempt.ts'
 import { Budget } from './budget.ts'
 import { checkOptions, exactJson, isRecord } from './checks.ts'
 import { monotonicMs, sleep } from './clock.ts'
 import type { Failure } from './outcome.ts'
 import type { Connection } from './settings.ts'
+import { Slots } from './slots.ts'
 
 const BACKOFF = { baseMs: 100, maxMs: 1_000 }
 
@@ -19,6 +20,9 @@ const MIN_RETRY_MS = 100
 /** A timer can fire a little early. The rest is too short to give the next URL a chance. */
 const TIMER_SLACK_MS = 5
 
+/** The part of its time that a call may spend in the queue. The rest is for its request. */
+const QUEUED_SHARE = 0.9
+
 type Fields = Record<string, unknown>
 
 /** Runs operations over HTTP, with retries and failover. */
@@ -26,19 +30,45 @@ export class Transport {
   readonly #connection: Connection
   /** The URLs in the order to try. One that fails moves to the end. */
   readonly #urls: Set<string>
+  readonly #slots: Slots
+  /** The last answer of a server, to a request or a probe. */
+  #heardMs = 0
 
   constructor(connection: Connection) {
     this.#connection = connection
     this.#urls = new Set(connection.urls)
+    this.#slots = new Slots(connection.concurrency)
   }
 
   /** @throws {BackendError} Or the reason of the signal. */
   async invoke(name: OperationName, input: Fields, options: CallOptions): Promise<Fields> {
     checkOptions(options, { signal: 'an AbortSignal', timeoutMs: 'a positive number' })
-    const { signal } = options
-    const operation = operationOf(name)
+    const { signal, timeoutMs } = options
     const body = exactJson(input)
-    const budget = new Budget(this.#connection, options.timeoutMs, operation.waitMs?.(input))
+    const calledMs = monotonicMs()
+    // While the server answers earlier calls, waiting behind them does not use up the default timeout.
+    const startMs = (): number =>
+      timeoutMs === undefined ? Math.max(calledMs, this.#heardMs) : calledMs
+    const send = (): Promise<Fields> => {
+      const waitMs = operationOf(name).waitMs?.(input)
+      return this.#send(
+        { name, body, signal },
+        input,
+        new Budget(this.#connection, timeoutMs, waitMs, startMs()),
+      )
+    }
+    // A long poll keeps its connection.
+    if (name === 'read' && input['waitMs']) return send()
+    const queuedMs = (timeoutMs ?? this.#connection.timeoutMs) * QUEUED_SHARE
+    return this.#slots.run(send, () => startMs() + queuedMs, signal)
+  }
+
+  async #send(
+    { name, body, signal }: Pick<Attempt, 'name' | 'body' | 'signal'>,
+    input: Fields,
+    budget: Budget,
+  ): Promise<Fields> {
+    const operation = operationOf(name)
     const key = operation.repeat === 'with-id' ? crypto.randomUUID() : undefined
     const candidates = new Set(this.#urls)
     const failures: Failure[] = []
@@ -48,14 +78,21 @@ export class Transport {
       for (const url of candidates) {
         const startMs = monotonicMs()
         const headers = key === undefined ? {} : retryHeaders(key, startMs, firstRunMs)
+        const { onAlive, ...limits } = budget.nextAttempt()
         const outcome = await sendAttempt(this.#connection, {
           url,
           name,
           headers,
           body,
           signal,
-          ...budget.nextAttempt(),
+          ...limits,
+          onAlive: () => {
+            this.#heardMs = monotonicMs()
+            onAlive()
+          },
         })
+        if ('result' in outcome || (outcome.isAnswer && !outcome.error.retry))
+          this.#heardMs = monotonicMs()
         if ('result' in outcome) return outcome.result
         failures.push(outcome)
         if (outcome.mayHaveRun) firstRunMs ??= startMs

@@ -173,3 +173,48 @@ test('publishStream outlasts an outage with unknown outcomes, but not a permanen
     cause: { code: 'NOPERM' },
   })
 })
+
+const burstOf = (call) =>
+  Promise.all(Array.from({ length: 500 }, () => call().catch(({ code }) => code)))
+
+test('a burst that outlasts the timeout succeeds over few connections', async () => {
+  let [open, most] = [0, 0]
+  const { publish } = backendOf([
+    async (init) => {
+      most = Math.max(most, ++open)
+      await new Promise((resolve) => setTimeout(resolve, 900))
+      open--
+      return works(init)
+    },
+  ])
+  expect(
+    new Set(
+      await after(
+        20_000,
+        burstOf(() => publish('a', 'x')),
+      ),
+    ),
+  ).toEqual(new Set([1]))
+  expect(most).toBe(32)
+})
+
+test('a burst to a silent server fails within the timeout, and only a sent publish is unknown', async () => {
+  const { publish, requests } = backendOf([hangs])
+  const codes = await after(
+    5000,
+    burstOf(() => publish('a', 'x')),
+  )
+  expect(new Set(codes)).toEqual(new Set(['UNKNOWN', 'TIMEOUT']))
+  expect(codes.filter((code) => code === 'UNKNOWN')).toHaveLength(requests.length)
+})
+
+test('a slow call blocks no other, and a queued one can be aborted', async () => {
+  const { publish, eraseHistory, requests } = backendOf([inTurn(hangs)], { concurrency: 1 })
+  void eraseHistory('*').catch(() => {})
+  const abort = new AbortController()
+  const aborted = publish('a', 'x', { signal: abort.signal })
+  abort.abort('stop')
+  expect(await after(0, aborted)).toBe('stop')
+  expect(await after(1000, publish('a', 'x'))).toBe(1)
+  expect(requests).toHaveLength(2)
+})

@@ -1,0 +1,72 @@
+import { BackendError } from '../operations/error.ts'
+import { monotonicMs, sleep } from './clock.ts'
+
+/** A slot ends by itself, so that slow calls block no others. A request that workerd cancels would also never release its own. */
+const LEASE_MS = 1_000
+
+interface Slot {
+  untilMs: number
+  wake?: AbortController
+}
+
+/** Limits the calls in flight. `fetch` opens a connection for each, so a burst would exceed the server's connection limits. */
+export class Slots {
+  readonly #size: number
+  readonly #taken = new Set<Slot>()
+  /** Oldest first. */
+  readonly #waiting = new Set<Slot>()
+
+  constructor(size: number) {
+    this.#size = size
+  }
+
+  /**
+   * Runs a call once it has a slot.
+   *
+   * @param deadlineMs Returns the end of the wait, which may move.
+   * @throws {BackendError} `TIMEOUT`, or the reason of the signal.
+   */
+  async run<Result>(
+    call: () => Promise<Result>,
+    deadlineMs: () => number,
+    signal: AbortSignal | undefined,
+  ): Promise<Result> {
+    const slot: Slot = { untilMs: 0 }
+    const wake = (): void => slot.wake?.abort()
+    this.#waiting.add(slot)
+    signal?.addEventListener('abort', wake)
+    try {
+      for (this.#grant(); this.#waiting.has(slot); this.#grant()) {
+        signal?.throwIfAborted()
+        slot.wake = new AbortController()
+        await sleep(Math.min(LEASE_MS, deadlineMs() - monotonicMs()), slot.wake.signal)
+        if (monotonicMs() >= deadlineMs()) {
+          const message =
+            'the request was not sent, because earlier calls got no answer in time (timeoutMs, concurrency)'
+          throw new BackendError({ code: 'TIMEOUT', message, retry: true })
+        }
+      }
+      return await call()
+    } finally {
+      signal?.removeEventListener('abort', wake)
+      this.#waiting.delete(slot)
+      this.#taken.delete(slot)
+      this.#grant()
+    }
+  }
+
+  #grant(): void {
+    const nowMs = monotonicMs()
+    for (const slot of this.#taken) {
+      if (slot.untilMs > nowMs) break
+      this.#taken.delete(slot)
+    }
+    for (const slot of this.#waiting) {
+      if (this.#taken.size >= this.#size) return
+      this.#waiting.delete(slot)
+      this.#taken.add(slot)
+      slot.untilMs = nowMs + LEASE_MS
+      slot.wake?.abort()
+    }
+  }
+}
