@@ -22,7 +22,7 @@ export interface Gap {
 
 /** Options of `consume`. */
 export interface ConsumeOptions {
-  /** The position after which to read, or one for each channel. `'0'` is all that is kept. Default: `'$'`, the start of the loop. */
+  /** The position after which to read, or one for each channel. `'0'`, null and undefined are all that is kept. If absent: `'$'`, now. */
   readonly from?: string | Readonly<Record<string, string>> | null | undefined
   /** Is awaited when messages were lost. Without it, the loop throws `GAP`. */
   readonly onGap?: ((gap: Gap) => unknown) | undefined
@@ -58,7 +58,9 @@ export function consumeMethod(parts: ConsumeParts): ConsumeMethod {
       signal: 'an AbortSignal',
     })
     const stop = new AbortController()
-    const messages = follow(parts, startsOf(channels, options.from ?? '$'), options, stop)
+    // A worker that has saved no position yet must not skip its backlog.
+    const from = 'from' in options ? (options.from ?? '0') : '$'
+    const messages = follow(parts, startsOf(channels, from), options, stop)
     const end = messages.return.bind(messages)
     // A generator's own `return` would wait for the next message.
     messages.return = (value) => {

@@ -18,3 +18,17 @@ test('consume never moves back to a lagging position, and asks for less after an
   expect((await consume('a', { from: '1-5' }).next()).value).toEqual(message)
   expect(requests).toMatchObject([100, 100, 25].map((count) => ({ channels: { a: '1-5' }, count })))
 })
+
+test.each([
+  [{}, '$'],
+  [{ from: null }, '0'],
+  [{ from: undefined }, '0'],
+])('consume with %o starts at %s', async (options, start) => {
+  const fetch = async (_, { body }) =>
+    Response.json({
+      messages: [{ channel: 'a', position: '1-1', payload: JSON.parse(body).channels.a }],
+      channels: {},
+    })
+  const { consume } = createBackend({ url: 'http://127.0.0.1', password: 'p', fetch })
+  expect((await consume('a', options).next()).value.payload).toBe(start)
+})
