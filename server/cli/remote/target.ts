@@ -25,11 +25,12 @@ export interface Target {
  * @throws RespcastError `ERR_CONFIG`: the configuration, or a file that it names, cannot be used.
  */
 export function findTarget(
-  { argv: given, user = 'default', passwordFile }: Invocation,
+  { argv: given, user, passwordFile }: Invocation,
   report: (note: string) => void,
 ): Target {
   const cwd = process.cwd()
-  const isForDev = passwordFile === undefined && hasDevKey(cwd)
+  const exported = passwordFile === undefined ? exportedLogin() : undefined
+  const isForDev = passwordFile === undefined && exported === undefined && hasDevKey(cwd)
   const { argv, note, isAmbiguous } = tokenConfiguration(given, isForDev)
   if (note !== undefined && isAmbiguous) report(note)
   const config = new Config(loadConfig({ argv, env: process.env, cwd }))
@@ -47,7 +48,16 @@ export function findTarget(
   return {
     node: { host: localHost(config.list('bind')), port },
     tls: isTls ? localTls(config) : undefined,
-    user,
+    user: user ?? 'default',
     password: Buffer.from(password, 'latin1'),
+    ...exported,
   }
+}
+
+/** The login of `backend.env`. It needs both variables, because applications set the password alone for their Redis client. */
+function exportedLogin(): Pick<Target, 'user' | 'password'> | undefined {
+  const [user, password] = ['RESPCAST_USERNAME', 'RESPCAST_PASSWORD'].map((name) =>
+    process.env[name]?.replace(/[\r\n]+$/, ''),
+  )
+  return user && password ? { user, password: Buffer.from(password) } : undefined
 }

@@ -16,22 +16,32 @@ const PROGRAM = `import { createBackend } from ${JSON.stringify(join(ROOT, 'dist
   console.log(JSON.stringify([status, await publish('room:7', 'x')]))`
 
 test(
-  'the env file of init configures the library in Node.js and in a shell, also with CRLF',
+  'the env file of init configures the library and the command line, in Node.js and in a shell, also with CRLF',
   { tags: 'posix' },
   async () => {
     const cwd = folderWith({ 'main.mjs': PROGRAM })
     await respcast(open, ['init', '--issuer', 'https://a.example/?a=$b&c#d'], { cwd }).ended
     const port = `${await freePort()}`
-    const ports = ['--port', '0', '--admin-port', '0', '--http-port', port]
+    const respPort = `${await freePort()}`
+    const ports = ['--port', respPort, '--admin-port', '0', '--http-port', port]
     await respcast(open, ['respcast.conf', ...ports], { cwd }).says('ready to accept connections')
     const text = readFileSync(join(cwd, 'backend.env'), 'utf8').replace(':8080', `:${port}`)
     for (const end of ['\n', '\r\n']) {
       writeFileSync(join(cwd, 'backend.env'), text.replaceAll('\n', end))
-      const script = '"$0" --env-file=backend.env main.mjs; set -a; . ./backend.env; "$0" main.mjs'
+      const script =
+        '"$0" --env-file=backend.env main.mjs; set -a; . ./backend.env; "$0" main.mjs; "$0" "$@"'
+      const command = [
+        join(ROOT, 'dist/server/main.js'),
+        'publish',
+        'room:7',
+        'x',
+        '--port',
+        respPort,
+      ]
       // It also exits by itself, long before its timeout.
-      expect((await run(cwd, '/bin/sh', ['-c', script, process.execPath], {})).stdout).toBe(
-        '[200,0]\n[200,0]\n',
-      )
+      expect(
+        (await run(cwd, '/bin/sh', ['-c', script, process.execPath, ...command], {})).stdout,
+      ).toBe('[200,0]\n[200,0]\n0\n')
     }
   },
 )
