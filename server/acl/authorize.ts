@@ -295,6 +295,9 @@ function liesWithin(pattern: string, rule: string): boolean {
 let lastPattern = ''
 let lastHead = ''
 
+/** Redis' reply, which names neither the channel nor the user. */
+export const CHANNEL_DENIED = 'NOPERM No permissions to access a channel'
+
 /** The error line, with its prefix and without `-`, for a command that a user may not run. */
 export function denialText(user: User, { reason, object }: Denial): ErrorLine {
   switch (reason) {
@@ -303,7 +306,7 @@ export function denialText(user: User, { reason, object }: Denial): ErrorLine {
     case 'key':
       return 'NOPERM No permissions to access a key'
     case 'channel':
-      return 'NOPERM No permissions to access a channel'
+      return CHANNEL_DENIED
   }
 }
 

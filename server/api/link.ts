@@ -1,6 +1,8 @@
 import type { Link } from '../../shared/operations/operation.ts'
 import type { CommandArgument } from '../../shared/resp/command.ts'
-import type { RespValue } from '../../shared/resp/types.ts'
+import { isError, type RespValue } from '../../shared/resp/types.ts'
+import { CHANNEL_DENIED } from '../acl/authorize.ts'
+import { fromByteString } from '../base/byte-string.ts'
 import type { Scheduler, TimeSlice } from '../base/scheduler.ts'
 import { NOT_PUBLISHED } from '../broker/answer.ts'
 import { ArgumentList } from '../resp/request.ts'
@@ -28,6 +30,13 @@ export class CallerLink implements Link {
     // Yielding after the reply keeps a batch in order.
     if (--this.#unanswered === 0 && this.#slice?.isOver) await this.#slice.next()
     this.#slice ??= this.#scheduler.timeSlice()
+    if (isError(reply) && reply.message === CHANNEL_DENIED) {
+      const user = fromByteString(this.#caller.client.identity.user.name)
+      return {
+        ...reply,
+        message: `${CHANNEL_DENIED}: add a rule such as &room:* for it to the ACL user ${user}`,
+      }
+    }
     const isUnpublished = reply === NOT_RUN && command[0] === 'PUBLISH'
     return isUnpublished ? { type: 'error', message: NOT_PUBLISHED } : reply
   }

@@ -76,6 +76,8 @@ function errorOf({
         : `must be at most ${schema['x-max-bytes']} bytes`,
     )
   }
+  const isNumeric = type === 'string' && typeof data === 'number'
+  if (isNumeric) return fail('must be a string, not a number')
   if (schema['x-expected']) return fail(`must be ${schema['x-expected']}`)
   if (keyword === 'minLength' || keyword === 'minProperties') return fail('must not be empty')
   if (type === 'integer')

@@ -168,11 +168,12 @@ jwt-ceiling ${CEILING}
 history-save yes
 
 # Optional: let clients resume after a reconnect, and see who is in a room.
-# history room:*
+# history room:* sender yes
 # presence room:*
 
 # Optional: let your backend check or store messages from browsers before they are delivered. See docs/publishing.md.
 # To create the secret: (umask 077; echo "whsec_$(openssl rand -base64 32)" > hook-secret)
+# Your backend needs the same secret, as RESPCAST_HOOK_SECRET in ${BACKEND_ENV}.
 # publish-hook room:* http://127.0.0.1:3000/respcast/publish
 # publish-hook-secret-file hook-secret
 

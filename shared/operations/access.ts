@@ -179,10 +179,13 @@ function removal(
   name: string,
   state: string,
   sessions: number,
-  { dryRun }: task.TaskOptions,
+  { dryRun, channel }: task.TaskOptions & { readonly channel?: string },
 ): Display {
+  const note = channel?.includes('*')
+    ? ' The * is part of the name, and matches no other channel.'
+    : ''
   const start = dryRun ? `Dry run: ${name} would be` : `${name} is`
-  return { text: `${start} ${state} (${counted(sessions, 'session')} affected).` }
+  return { text: `${start} ${state} (${counted(sessions, 'session')} affected).${note}` }
 }
 
 function lifting(name: string, state: string, lifted: number): Display {
