@@ -65,7 +65,10 @@ test('a built binding shows presence through the minified client', async () => {
       if (members.get('jwt:42').state) client.close()
       else setState('away')
     })`)
-  expect(lines).toEqual(['[{"user":"jwt:42"}]', '[{"user":"jwt:42","state":"away"}]'])
+  expect(lines).toEqual([
+    '[{"user":"jwt:42","subject":"42"}]',
+    '[{"user":"jwt:42","subject":"42","state":"away"}]',
+  ])
 })
 
 test('rendering on a server does not start a lazy client', async () => {

@@ -97,7 +97,7 @@ describe('The routes of the plugin', () => {
   test.each(['["ws"]', '"events"'])('cannot be chosen by routes: %s', async (json) => {
     const options = JSON.parse(`{"routes":${json}}`) as EmbedOptions
     await expect(embedIn(hostApplication(), options)).rejects.toThrow(
-      `routes: expected an array of "websocket", "events", "publish", "history", "presence", got ${json}`,
+      `routes: expected an array of "websocket", "events", "publish", "history", "presence", "api", got ${json}`,
     )
   })
 })
