@@ -99,7 +99,7 @@ describeInChromium('the chat on the Compose deployment', (browser) => {
     for (const payload of [...malformed, JSON.stringify({ text: MARKUP, name: ANN })]) {
       await eve.publish('chat:general', payload)
     }
-    log.push(`jwt:eve: ${MARKUP}`)
+    log.push(`eve: ${MARKUP}`)
     await ann.expectOnline(MARKUP, ANN, BOB, CLEO)
     await ann.expectMessages(...log)
     await say(ann, ANN, 'Still here.')
