@@ -45,7 +45,7 @@ describeInChromium('the page of "A moderated chat"', (browser) => {
     await expect.poll(unsent, PATIENCE).toEqual(['Not sent: <b>turnip – That word is banned'])
     await expect
       .poll(() => page.getByRole('listitem').allTextContents(), PATIENCE)
-      .toEqual(['jwt:ann: hello'])
+      .toEqual(['ann: hello'])
     expect([server.core.counters.messagesPublished, await input.inputValue()]).toEqual([
       1,
       'a draft',

@@ -147,19 +147,17 @@ test('"A moderated chat" rejects a word, keeps messages and removes a member', a
   await ann.getByText('2 online').waitFor()
   for (const [text, result] of [
     ['Turnip!', /^That word is banned$/],
-    ['<b>hello', 'jwt:bob: <b>hello'],
+    ['<b>hello', 'bob: <b>hello'],
   ]) {
     await bob.getByLabel('Message').fill(text)
     await bob.getByRole('button').click()
     await bob.getByText(result).waitFor()
   }
   await ann.reload()
-  await expect
-    .poll(() => ann.getByRole('listitem').allTextContents())
-    .toEqual(['jwt:bob: <b>hello'])
+  await expect.poll(() => ann.getByRole('listitem').allTextContents()).toEqual(['bob: <b>hello'])
 
   await type(project, remove)
-  await ann.getByText('1 online: jwt:ann').waitFor()
+  await ann.getByText('1 online: ann').waitFor()
   await bob.getByText('not a member').waitFor()
   await bob.reload()
   await bob.getByText('not a member').waitFor()
