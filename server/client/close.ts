@@ -1,4 +1,5 @@
 import { CLOSE_CODES, closeNamed, closeReason, type CloseName } from '../../shared/close-codes.ts'
+import { REVOCATION_TEXTS } from '../../shared/revocation-texts.ts'
 import type { OutputEnd } from '../delivery/output.ts'
 import type { WebSocketClose } from '../delivery/sink.ts'
 
@@ -58,15 +59,15 @@ export const CLOSES = {
   tokenExpired: coded('unauthorized', 'flush', 'token expired'),
 
   /** The user's rules changed, and the client holds a subscription that they do not cover. */
-  permissionsChanged: coded('permissions-changed', 'drop', 'permissions changed'),
-  userDeleted: coded('permissions-changed', 'drop', 'the user was deleted'),
+  permissionsChanged: coded('permissions-changed', 'drop', REVOCATION_TEXTS.permissions),
+  userDeleted: coded('permissions-changed', 'drop', REVOCATION_TEXTS.user),
 
   /** A revoked token logs in. */
-  tokenRevoked: coded('revoked', 'flush', 'token revoked'),
+  tokenRevoked: coded('revoked', 'flush', REVOCATION_TEXTS.token),
   /** A live session is revoked. */
   sessionRevoked: coded('revoked', 'drop', ''),
-  keyRemoved: coded('revoked', 'drop', 'token signing key removed'),
-  issuerChanged: coded('revoked', 'drop', 'token issuer changed'),
+  keyRemoved: coded('revoked', 'drop', REVOCATION_TEXTS.key),
+  issuerChanged: coded('revoked', 'drop', REVOCATION_TEXTS.issuer),
 
   /** The ceiling of the token's subject or issuer is off. The peer is not told so. */
   subjectDisabled: coded('forbidden', 'flush', 'invalid token'),

@@ -25,6 +25,7 @@ import { Rooms } from './presence/rooms.ts'
 import type { PresenceOptions, PresenceRoom } from './presence/types.ts'
 import type { PublishOptions } from './publishing/message.ts'
 import { Outbox } from './publishing/outbox.ts'
+import { areHandled } from './registry/handle.ts'
 import type { RegistryParts } from './registry/registry.ts'
 import { Renewals } from './registry/renewals.ts'
 import { checkCall } from './reserved-commands.ts'
@@ -101,7 +102,7 @@ type FollowArguments<Data, More = unknown> =
 export class RespcastClient<Channels extends object = Record<string, Uint8Array>> {
   readonly #environment: Environment
   readonly #settings: Settings
-  readonly #events = new Emitter()
+  readonly #events = new Emitter((error) => this.#settings.owner?.handles(error))
   readonly #connection: Connection
   readonly #refresh: Refresh
   readonly #subscriptions: Subscriptions
@@ -126,7 +127,10 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     const parts: RegistryParts = {
       environment,
       events: this.#events,
-      joined: () => this.#serve(),
+      joined: () => {
+        this.#use()
+        this.#serve()
+      },
       renewals:
         settings.askWhenDenied && typeof settings.token === 'function'
           ? new Renewals(environment.clock, this.#events, {
@@ -186,8 +190,10 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
   on<Name extends keyof ClientEvents>(
     name: Name,
     listener: (argument: ClientEvents[Name]) => void,
-  ): () => void {
-    return this.#events.on(name, listener)
+  ): () => void
+  // The bindings also add passive listeners.
+  on(...registration: Parameters<Emitter['on']>): () => void {
+    return this.#events.on(...registration)
   }
 
   /** Subscribes to a channel. May be called at any time; the subscription survives reconnects. Redis `SUBSCRIBE`. */
@@ -368,7 +374,8 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
   /** Closes the connection until `connect()`. Subscriptions stay, and report the pause as a gap. */
   disconnect(): void {
     this.#rooms.signedIn(undefined)
-    this.#connection.stop({ status: 'idle', cause: ownCause('disconnected', '', 1000) })
+    const cause = this.#settings.owner?.obstacle() ?? ownCause('disconnected', '', 1000)
+    this.#connection.stop({ status: 'idle', cause })
   }
 
   /** Connects now if the client waits, is idle or was denied. */
@@ -429,9 +436,14 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     )
   }
 
-  /** Starts a lazy client, or ends the subscriptions that a stopped one cannot serve. */
-  #serve(): void {
+  /** Starts a lazy client. */
+  #use(): void {
     if (this.#isUnused) this.#connection.start()
+    else this.#settings.owner?.used()
+  }
+
+  /** Ends the subscriptions that a stopped client cannot serve. */
+  #serve(): void {
     const { state } = this
     if (state.status === 'denied' || state.status === 'closed')
       for (const registry of this.#registries) registry.reject(errorOf(state))
@@ -453,7 +465,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     const payload = bytesOf(payloadOf(data, codecOf(this.#settings.codec)), 'A payload')
     checkTimeout(options)
     const published = this.#outbox.add(name, payload, options)
-    if (this.#isUnused) this.#connection.start()
+    this.#use()
     this.#serveOutbox()
     return published
   }
@@ -469,15 +481,16 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     const { signal, timeoutMs } = options
     // React Native has no `throwIfAborted`.
     if (signal?.aborted) throw signal.reason
+    const { clock } = this.#environment
+    const { owner, replyTimeoutMs } = this.#settings
+    if (owner) this.#use()
+    // A provider connects on demand, so the application has had no occasion to wait for the first login.
+    if (owner && !this.#identity && ['connecting', 'authenticating'].includes(this.state.status))
+      await inTime(this.connect(), clock, signal, timeoutMs ?? replyTimeoutMs)
     const link = this.#connection.online
     if (!link) throw notOnline(this.state)
     const reply = link.call(args.map((arg) => argumentOf(arg, 'A command argument')))
-    return inTime(
-      reply,
-      this.#environment.clock,
-      signal,
-      timeoutMs ?? this.#settings.replyTimeoutMs,
-    )
+    return inTime(reply, clock, signal, timeoutMs ?? replyTimeoutMs)
   }
 
   #enter(state: ConnectionState): void {
@@ -495,6 +508,10 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     this.#serveOutbox()
     for (const check of this.#waiters.splice(0)) check()
     const isHeard = this.#events.emit('state', state)
+    // Any other denial is a mistake in the setup, which the text of a binding does not explain.
+    const isAboutUser =
+      state.status === 'denied' && /^(revoked|forbidden|signed-out)$/.test(state.cause.name)
+    const bindings = isAboutUser ? this.#registries.flatMap((registry) => registry.bindings) : []
     this.#serve()
     const { status } = this.state
     // Only a background attempt leads from `denied` directly to `online`.
@@ -503,7 +520,9 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     if (state.status !== 'denied') return
     const error = errorOf(state)
     // A client must not stop in silence.
-    if (!this.#events.emit('error', error) && !isHeard) console.error(error)
+    if (this.#events.emit('error', error) || isHeard) return
+    if (bindings.length === 0) return console.error(error)
+    void areHandled(bindings).then((isHandled) => isHandled || console.error(error))
   }
 
   #online(): Promise<void> {
@@ -528,7 +547,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
   #noticed(name: string, first: RespValue, second: RespValue): void {
     if (name === 'accepted') {
       // Who logs in by password is accepted by the reply.
-      if (this.#settings.login) return
+      if (this.#settings.login || this.#settings.owner?.admits(textOf(first)) === false) return
       const expiresAtMs = this.#environment.clock.wallMs() + Number(second)
       if (this.#identity?.user !== textOf(first)) this.#forgetReasons()
       this.#identity = { user: textOf(first), expiresAtMs }

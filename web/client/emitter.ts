@@ -10,6 +10,12 @@ type Registration = readonly [
 /** The events of a client. Each of its parts emits its own. */
 export class Emitter {
   readonly #listeners = new Set<Registration>()
+  readonly #handles: ((error: unknown) => boolean | undefined) | undefined
+
+  /** @param handles May take an error that would be uncaught. */
+  constructor(handles?: (error: unknown) => boolean | undefined) {
+    this.#handles = handles
+  }
 
   /**
    * Calls `listener` for each event of that name. A passive listener does not count as handling the event.
@@ -64,7 +70,7 @@ export class Emitter {
 
   /** Emits an error. Without a listener it becomes an uncaught error. */
   failed(error: unknown): void {
-    if (!this.emit('error', error)) rethrow(error)
+    if (!this.emit('error', error) && !this.#handles?.(error)) rethrow(error)
   }
 }
 

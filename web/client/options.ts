@@ -1,6 +1,8 @@
 import { boundTo, checkNumbers } from '../../shared/options.ts'
 import type { AnyCodec, CodecName } from './codec.ts'
 import type { TokenProvider } from './connection/token-source.ts'
+import { OWNER } from './owner.ts'
+import type { Owner, OwnerOptions } from './owner.ts'
 import type { Cause } from './types.ts'
 
 /** Waits before a reconnect. Milliseconds. */
@@ -138,14 +140,16 @@ const DEFAULT_TIMES = {
 }
 
 /** {@link ConnectOptions} with every time limit filled in. */
-export type Settings = ConnectOptions & Readonly<typeof DEFAULT_TIMES>
+export type Settings = ConnectOptions & { readonly owner?: Owner | undefined } & Readonly<
+    typeof DEFAULT_TIMES
+  >
 
 /**
  * Fills in the defaults.
  *
  * @throws {TypeError} For a login that is incomplete, or combined with options of tokens; for a time that is none.
  */
-export function settingsOf(options: ConnectOptions): Settings {
+export function settingsOf(options: ConnectOptions & OwnerOptions): Settings {
   if (options.login) checkLogin(options.login, options)
   checkNumbers(options.reconnect, 'baseMs', 'maxMs', 'resetAfterMs', 'maxAttempts')
   // Each is read by name, because a spread skips inherited options, such as the getters of a class.
@@ -161,6 +165,7 @@ export function settingsOf(options: ConnectOptions): Settings {
     retry: options.retry,
     askWhenDenied: options.askWhenDenied,
     lazy: options.lazy,
+    owner: options[OWNER],
     signal: options.signal,
     WebSocket: options.WebSocket,
     reconnect: options.reconnect,

@@ -5,6 +5,9 @@ import { reportSizes } from './report-sizes.ts'
 /** Not bundled into `ai`, so that both entry points have the same `StreamError`. */
 const STREAM = '../stream/index.ts'
 
+/** Not bundled into the providers, so that a page loads one client, with one set of error classes. */
+const CLIENT = '../client/index.ts'
+
 /** Builds `web/<name>/index.ts` into `dist/<name>/<name>.js`, which contains neither a framework nor the client. */
 function library(name: string, { banner = '', minify = true } = {}): EnvironmentOptions {
   return {
@@ -17,9 +20,12 @@ function library(name: string, { banner = '', minify = true } = {}): Environment
       minify,
       lib: { entry: `../${name}/index.ts`, formats: ['es'], fileName: () => `${name}.js` },
       rolldownOptions: {
-        external: ['react', 'vue', STREAM],
+        external: ['react', 'vue', STREAM, CLIENT],
         makeAbsoluteExternalsRelative: false,
-        output: { banner, paths: { [STREAM]: '../stream/stream.js' } },
+        output: {
+          banner,
+          paths: { [STREAM]: '../stream/stream.js', [CLIENT]: '../client/client.js' },
+        },
       },
     },
   }

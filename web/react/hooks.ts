@@ -1,15 +1,5 @@
-import {
-  createContext,
-  createElement,
-  useCallback,
-  useContext,
-  useEffect,
-  useMemo,
-  useSyncExternalStore,
-} from 'react'
-import type { ReactNode } from 'react'
-import { bytesOf } from '../client/arguments.ts'
-import type { DataIn, NameIn } from '../client/channels.ts'
+import { useCallback, useContext, useEffect, useMemo, useSyncExternalStore } from 'react'
+import type { DataIn, NameIn, Publishable } from '../client/channels.ts'
 import type { RespcastClient } from '../client/client.ts'
 import type { AnyCodec, CodecName, DataOf } from '../client/codec.ts'
 import type { Schema } from '../client/schema.ts'
@@ -21,31 +11,20 @@ import type {
   ChannelSnapshot,
   FollowOptions,
 } from '../store/channel-store.ts'
+import { keyOf } from '../store/name-key.ts'
 import { PresenceStore } from '../store/presence-store.ts'
 import type { PresenceSnapshot, PresenceStoreOptions } from '../store/presence-store.ts'
-
-const ClientContext = createContext<AnyClient | undefined>(undefined)
-
-/** Properties of {@link RespcastProvider}. */
-export interface ProviderProps {
-  /** A client that `connect` made. It outlives the components: whoever made it closes it. */
-  readonly client: AnyClient
-  readonly children?: ReactNode
-}
-
-/** Gives a client to the components within. */
-export function RespcastProvider({ client, children }: ProviderProps): ReactNode {
-  return createElement(ClientContext.Provider, { value: client }, children)
-}
+import { publishStore } from '../store/publish-store.ts'
+import type { PublishSnapshot } from '../store/publish-store.ts'
+import { ClientContext } from './provider.ts'
 
 /**
  * Types that an application declares once, instead of at each hook.
  *
  * @example
- * export const client = connect<Channels>(url, { token, codec: 'json' })
  * declare module 'respcast/react' {
  *   interface Register {
- *     client: typeof client
+ *     channels: Channels // or `client: typeof client`
  *   }
  * }
  */
@@ -55,7 +34,9 @@ export interface Register {}
 /** The channels of the registered client. Without one their data may be anything. */
 type RegisteredChannels = Register extends { client: RespcastClient<infer Channels> }
   ? Channels
-  : Record<string, unknown>
+  : Register extends { channels: infer Channels extends object }
+    ? Channels
+    : Record<string, unknown>
 
 /**
  * The client of the nearest {@link RespcastProvider}: to publish, for example.
@@ -166,13 +147,14 @@ export function useChannel(
         { kind, name: wanted, codec, schema, from, latest },
         initial,
       ),
-    // `name` counts by its bytes, and `initial` and `from` once.
+    // `name` counts by its bytes, and `initial` and `from` only after a gap.
     [client, kind, key, choice, latest, schema === undefined],
   )
   useEffect(() => {
     store.reaction = options
     store.codec = codec
     store.schema = schema
+    store.offer({ from, initial })
   })
   return useSyncExternalStore(store.subscribe, store.snapshot, store.snapshot)
 }
@@ -200,10 +182,22 @@ export function usePresence<Info = unknown>(
   return useSyncExternalStore(store.subscribe, store.snapshot, store.snapshot)
 }
 
-/** Equal bytes are one name, whatever array they come in. */
-function keyOf(name: Bytes | null | undefined): string | undefined {
-  if (name === null || name === undefined) return undefined
-  return typeof name === 'string' ? name : `bytes ${bytesOf(name, 'A channel').join()}`
+/**
+ * Publishes to a channel, and keeps the outcome for the component to show.
+ *
+ * @example
+ * const { publish, error, pending } = usePublish('room:7')
+ * if (await publish({ text })) setText('')
+ */
+export function usePublish<
+  Data = never,
+  Name extends NameIn<RegisteredChannels> = NameIn<RegisteredChannels>,
+>(
+  name: Name | Binary | null | undefined,
+): PublishSnapshot<[Data] extends [never] ? Publishable<DataIn<RegisteredChannels, Name>> : Data> {
+  const client = useAnyClient()
+  const store = useMemo(() => publishStore(client, name), [client, keyOf(name)])
+  return useSyncExternalStore(store.subscribe, store.snapshot, store.snapshot)
 }
 
 /** The state in HTML from a server. It is constant: a part of a page may hydrate when the client is online already. */

@@ -11,7 +11,9 @@ export type {
   PresenceState,
   PresenceStoreOptions,
 } from '../store/presence-store.ts'
-export { RespcastProvider, useRespcast } from './hooks.ts'
-export type { ProviderProps, Register } from './hooks.ts'
-export { useChannel, usePresence } from './hooks.ts'
-export { useConnection } from './hooks.ts'
+export type { PublishSnapshot } from '../store/publish-store.ts'
+export type { SessionOptions, UserId } from '../store/session-options.ts'
+export { useChannel, useConnection, usePresence, usePublish, useRespcast } from './hooks.ts'
+export type { Register } from './hooks.ts'
+export { RespcastProvider } from './provider.ts'
+export type { ProviderProps, SessionProviderProps } from './provider.ts'

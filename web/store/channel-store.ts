@@ -6,7 +6,11 @@ import { elapsedMs } from '../client/elapsed.ts'
 import type { BindingOptions } from '../client/registry/handle.ts'
 import type { Schema } from '../client/schema.ts'
 import type { From } from '../client/subscription/cursor.ts'
-import type { SubscribeOptions, Subscriber } from '../client/subscription/subscriber.ts'
+import type {
+  SubscribeOptions,
+  Subscriber,
+  SubscriptionListeners,
+} from '../client/subscription/subscriber.ts'
 import type {
   Bytes,
   Denial,
@@ -18,6 +22,8 @@ import type {
   SubscriptionKind,
   SubscriptionStatus,
 } from '../client/types.ts'
+import { GapRecovery, hasPast } from './gap-recovery.ts'
+import type { Attempt, Start } from './gap-recovery.ts'
 import { LingeringStore, retryWhenAllowed } from './lingering-store.ts'
 
 /** A client, whatever its channels bring. */
@@ -55,16 +61,24 @@ export interface ChannelState<Value> {
 export interface ChannelSnapshot<Value> extends ChannelState<Value> {
   /** True until the channel has caught up for the first time, or was denied. An empty value then means an empty channel. */
   readonly loading: boolean
+  /** Why the channel or the whole login is denied, as text for people: the moderator's message, if there is one. */
+  readonly error?: string | undefined
   /** The position that `value` is complete up to, if the channel is followed. Store it with the value, and pass it as `from` to resume. */
   readonly position: string | undefined
 }
+
+type ItemOf<Value> = Value extends readonly (infer Item)[] ? Item : never
 
 /** Reaction to messages and gaps. */
 export interface ChannelReaction<Data, Value> {
   /** Makes the next value of the last one and a message. Without it the value is the last message. */
   reduce?(value: Value, message: Message<Data>): Value
-  /** Messages may have been missed: reload their subject here. */
+  /** Identifies the items of a value that is an array. An item replaces an earlier one with its key, such as its copy in a snapshot. */
+  itemKey?(item: ItemOf<Value>): unknown
+  /** Messages may have been missed: reload their subject here. A new `from` and `initial` then replace the value. */
   onGap?(gap: Gap): void
+  /** After a gap, rebuilds the value from `initial` and the kept messages that `from` names, such as `{ last: 50 }`. */
+  readonly reloadOnGap?: boolean | undefined
 }
 
 /** Options of a channel, as the bindings take them. */
@@ -77,11 +91,11 @@ export interface ChannelOptions<Data, Value> extends ChannelReaction<Data, Value
   readonly codec?: CodecName | AnyCodec
   /** Validates each message and gives it its type, as in `client.subscribe`. */
   readonly schema?: Schema<Data> | undefined
-  /** Starts in the channel's history, as in `client.subscribe`. Taken when the channel begins. */
+  /** Starts in the channel's history, as in `client.subscribe`. Taken when the channel begins, and after a gap. */
   readonly from?: From | undefined
   /** Lets the server skip to the newest message, as in `client.subscribe`. */
   readonly latest?: boolean | undefined
-  /** The value before the first message. Taken when the channel begins. */
+  /** The value before the first message. Taken when the channel begins, and after a gap. */
   readonly initial?: Value
 }
 
@@ -117,6 +131,8 @@ type Hearing = Record<
   ) => Subscriber
 >
 
+type Listeners<Data> = SubscriptionListeners & { readonly message?: MessageHandler<Data> }
+
 const METHODS = { channel: 'subscribe', pattern: 'psubscribe', shard: 'ssubscribe' } as const
 
 /**
@@ -133,7 +149,10 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
   schema: Schema | undefined
   readonly #client: AnyClient
   readonly #source: ChannelSource
+  readonly #recovery: GapRecovery<Value>
   #subscription: Subscriber | undefined
+  /** Reads the history after a gap, and takes over once it has caught up. Until then, the old value stays live. */
+  #successor: Subscriber | undefined
   #endRetries: () => void = () => undefined
   /** Start of the gap since the last component left, by `elapsedMs`. */
   #stoppedMs: number | undefined
@@ -141,46 +160,121 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
   #position: string | undefined
 
   constructor(client: AnyClient, source: ChannelSource, initial: Value) {
-    super({
+    super(client, source.name, {
       status: 'pending',
       value: initial,
       loading: true,
       position: undefined,
       denial: undefined,
       gap: undefined,
-      retry: () => void this.#subscription?.retry(),
+      retry: () => this.retry(this.#subscription),
     })
     this.#client = client
     this.#source = source
+    this.#recovery = new GapRecovery({ from: source.from, initial })
     this.codec = source.codec
     this.schema = source.schema
   }
 
+  /** Takes the current `from` and `initial`, which replace a value that has a gap. */
+  offer(start: Start<Value>): void {
+    this.#recovery.offered = start
+    this.#recover()
+  }
+
   protected start(): void {
-    const { kind, name, from, latest } = this.#source
+    const { name, from } = this.#source
     if (this.#subscription || name === null || name === undefined) return
+    if (this.reaction.reloadOnGap && !hasPast(from))
+      throw new TypeError("reloadOnGap needs from: { last: count } or 'start'")
     this.#endRetries = retryWhenAllowed(this.#client, () => this.#subscription)
-    const client = this.#client as unknown as Hearing
-    const subscription = client[METHODS[kind]](
-      name,
-      (message: Message<Data>) => this.#take(message),
+    this.#subscription = this.#subscribe(this.#position ?? from, this.#listeners)
+    this.#status(this.#subscription.status)
+  }
+
+  readonly #listeners: Listeners<Data> = {
+    message: (message) => this.#take(message),
+    status: (status) => this.#status(status),
+    denied: (denial) => this.change({ denial, loading: false }),
+    caughtUp: () => {
+      this.change({ loading: false, position: this.#subscription?.position })
+      this.#recover()
+    },
+    paused: (paused) => this.change({ paused }),
+    gap: (gap) => this.#gap(gap),
+  }
+
+  /** @param early The listeners until it becomes the store's subscription. One that has been replaced has none. */
+  #subscribe(from: From | undefined, early: Listeners<Data>): Subscriber {
+    const { kind, name, latest } = this.#source
+    let own: Subscriber | undefined = undefined
+    const to = (): Listeners<Data> => {
+      if (!own || own === this.#successor) return early
+      return own === this.#subscription ? this.#listeners : {}
+    }
+    own = (this.#client as unknown as Hearing)[METHODS[kind]](
+      name as Bytes,
+      (message: Message<Data>) => to().message?.(message),
       {
         ...this.#options,
+        ...this.binding,
         schema: this.#schema,
-        from: this.#position ?? from,
+        from,
         latest,
-        showsDenial: this.showsDenial,
         on: {
-          status: (status) => this.#status(status),
-          denied: (denial) => this.change({ denial, loading: false }),
-          caughtUp: () => this.change({ loading: false, position: this.#subscription?.position }),
-          paused: (paused) => this.change({ paused }),
-          gap: (gap) => this.#gap(gap),
+          status: (status) => to().status?.(status),
+          denied: (denial) => to().denied?.(denial),
+          caughtUp: () => to().caughtUp?.(undefined),
+          paused: (paused) => to().paused?.(paused),
+          gap: (gap) => to().gap?.(gap),
         },
       },
     )
-    this.#subscription = subscription
-    this.#status(subscription.status)
+    return own
+  }
+
+  #recover(): void {
+    if (this.#successor?.status === 'ended') this.#dropSuccessor()
+    if (this.#successor || this.#subscription?.status !== 'live') return
+    const attempt = this.#recovery.next(this.reaction.reloadOnGap === true)
+    if (attempt) this.#rebuild(attempt)
+  }
+
+  #rebuild(attempt: Attempt<Value>): void {
+    let value = attempt.initial
+    let last: string | undefined
+    this.#successor = this.#subscribe(attempt.from, {
+      message: (message) => {
+        last = message.position
+        value = this.#reduce(value, message)
+      },
+      caughtUp: () => {
+        const old = this.#subscription
+        this.#subscription = this.#successor
+        this.#successor = undefined
+        void old?.unsubscribe()
+        this.#recovery.succeeded(attempt)
+        if (last) this.#recovery.delivered(last)
+        this.change({ value })
+        this.#status(this.#subscription?.status ?? 'ended')
+        this.#listeners.caughtUp?.(undefined)
+      },
+      gap: (gap) => {
+        this.#dropSuccessor()
+        const { next, asksAgain } = this.#recovery.failed(attempt)
+        // A newer snapshot may have arrived meanwhile.
+        this.#recover()
+        if (this.#successor) return
+        if (next) this.#rebuild(next)
+        if (asksAgain) this.reaction.onGap?.(gap)
+      },
+    })
+  }
+
+  #dropSuccessor(): void {
+    const successor = this.#successor
+    this.#successor = undefined
+    void successor?.unsubscribe()
   }
 
   /** A codec of one's own is looked up at each message: it may be another object at each rendering. */
@@ -207,6 +301,9 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
 
   #gap(gap: Gap): void {
     this.change({ gap, position: gap.position })
+    this.#dropSuccessor()
+    this.#recovery.gap(gap.position)
+    this.#recover()
     this.reaction.onGap?.(gap)
   }
 
@@ -214,21 +311,34 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
     const subscription = this.#subscription
     this.#subscription = undefined
     this.#endRetries()
+    this.#dropSuccessor()
     this.#position = subscription?.position
     // A start in the history is still valid if nothing was read from it.
-    const { from = 'now' } = this.#source
-    if (!this.#position && (from === 'now' || (typeof from === 'object' && from.last === 0)))
+    if (!this.#position && !hasPast(this.#source.from))
       this.#stoppedMs ??= elapsedMs(systemClock) - (subscription?.uncertainMs ?? 0)
     void subscription?.unsubscribe()
+    if (subscription) this.#status('ended')
   }
 
   #take(message: Message<Data>): void {
+    this.#recovery.delivered(message.position)
+    this.change({
+      value: this.#reduce(this.state.value, message),
+      position: this.#subscription?.position,
+    })
+  }
+
+  #reduce(before: Value, message: Message<Data>): Value {
     const { reaction } = this
     // Without `reduce` the type of the value is that of a message.
-    const value = reaction.reduce
-      ? reaction.reduce(this.state.value, message)
-      : (message as unknown as Value)
-    this.change({ value, position: this.#subscription?.position })
+    if (!reaction.reduce) return message as unknown as Value
+    const value = reaction.reduce(before, message)
+    if (!reaction.itemKey || !Array.isArray(value) || value === before) return value
+    // Items without a key are all different.
+    const byKey = new Map(
+      value.map((item: ItemOf<Value>) => [reaction.itemKey?.(item) ?? {}, item]),
+    )
+    return [...byKey.values()] as Value
   }
 
   #status(status: SubscriptionStatus): void {

@@ -1,5 +1,10 @@
 import type { RespcastClient } from '../client/client.ts'
-import type { Handle } from '../client/registry/handle.ts'
+import type { BindingOptions, Handle } from '../client/registry/handle.ts'
+import type { Bytes, Denial, SubscriptionStatus } from '../client/types.ts'
+import { denialText } from './error-text.ts'
+import { watchLoginError } from './login-error.ts'
+import { keyOf } from './name-key.ts'
+import type { Store } from './store.ts'
 
 /**
  * Time that a channel stays subscribed after the last component stopped showing it. Milliseconds.
@@ -9,13 +14,28 @@ import type { Handle } from '../client/registry/handle.ts'
 export const LINGER_MS = 1000
 
 /** The fields by which a component shows a denial. */
-const DENIAL_FIELDS = ['status', 'denial'] as const
+const DENIAL_FIELDS = ['status', 'denial', 'error'] as const
 
 /** The part of a store's state that reports a denial. */
-export type DenialState = Readonly<Record<(typeof DENIAL_FIELDS)[number], unknown>>
+export interface DenialState {
+  readonly status: SubscriptionStatus
+  readonly denial: Denial | undefined
+  readonly loading: boolean
+  readonly error?: string | undefined
+}
+
+type Client = Pick<RespcastClient, 'state' | 'on'>
+
+/** The stores of each client that are running. */
+const RUNNING = new WeakMap<Client, Set<LingeringStore<DenialState>>>()
 
 /** A store that runs while it has listeners, and a little longer. Changes that arrive together are reported once. */
-export abstract class LingeringStore<State extends DenialState> {
+export abstract class LingeringStore<State extends DenialState> implements Store<State> {
+  readonly #client: Client
+  readonly #key: string | undefined
+  readonly #running: Set<LingeringStore<DenialState>>
+  /** Other stores that wait for the next change. */
+  readonly #waiters: (() => void)[] = []
   readonly #listeners = new Set<() => void>()
   #state: State
   /** The state as components get it; undefined until one asks for it. */
@@ -23,8 +43,14 @@ export abstract class LingeringStore<State extends DenialState> {
   #showsDenial = false
   #linger: ReturnType<typeof setTimeout> | undefined
   #isScheduled = false
+  #loginError: string | undefined
+  #endLoginWatch: (() => void) | undefined
 
-  constructor(state: State) {
+  constructor(client: Client, name: Bytes | null | undefined, state: State) {
+    this.#client = client
+    this.#key = keyOf(name)
+    this.#running = RUNNING.get(client) ?? new Set()
+    RUNNING.set(client, this.#running)
     this.#state = state
   }
 
@@ -33,18 +59,32 @@ export abstract class LingeringStore<State extends DenialState> {
     this.#listeners.add(listener)
     clearTimeout(this.#linger)
     this.start()
+    if (this.#key !== undefined && !this.#running.has(this)) this.#join()
     return () => {
       if (!this.#listeners.delete(listener)) return
-      if (this.#listeners.size === 0) this.#linger = setTimeout(() => this.stop(), LINGER_MS)
+      if (this.#listeners.size === 0) this.#linger = setTimeout(() => this.#leave(), LINGER_MS)
     }
   }
 
-  readonly snapshot = (): State => (this.#snapshot ??= this.#observed(this.#state))
+  readonly snapshot = (): State => (this.#snapshot ??= this.#observed())
 
-  /** Reports whether a component has read `status` or `denial`. If none has, the client prints a denial. */
-  protected readonly showsDenial = (): boolean => this.#showsDenial
+  /** The client prints a denial unless a component has read one of the {@link DENIAL_FIELDS}: here, or of a denied store of the same name. */
+  protected readonly binding: BindingOptions = {
+    showsDenial: () =>
+      this.#showsDenial || this.#namesakes.some((store) => store.#showsDenial && store.#error),
+    rendered: async () => {
+      // The server answers for a channel and for its presence separately.
+      for (const store of this.#namesakes) {
+        while (this.#running.has(store) && store.#state.status === 'pending' && !store.#error)
+          await new Promise<void>((resolve) => store.#waiters.push(resolve))
+      }
+      // A component may read `error` only once `loading` is over. Listeners run in one microtask, and frameworks render in the next.
+      await Promise.resolve()
+      await Promise.resolve()
+    },
+  }
 
-  /** The state for the store's own use: reading it does not count for {@link showsDenial}. */
+  /** The state for the store's own use: reading it does not count for {@link binding}. */
   protected get state(): State {
     return this.#state
   }
@@ -61,10 +101,43 @@ export abstract class LingeringStore<State extends DenialState> {
     queueMicrotask(() => {
       this.#isScheduled = false
       for (const listener of this.#listeners) listener()
+      for (const resolve of this.#waiters.splice(0)) resolve()
     })
   }
 
-  #observed(state: State): State {
+  /** Asks again for whatever was denied: the login, or the name. */
+  protected retry(handle: Handle | undefined): void {
+    if (this.#loginError) (this.#client as RespcastClient).retry()
+    void handle?.retry()
+  }
+
+  get #error(): string | undefined {
+    const { denial } = this.#state
+    return this.#loginError ?? (denial && denialText(denial))
+  }
+
+  get #namesakes(): LingeringStore<DenialState>[] {
+    return [...this.#running].filter((store) => store !== this && store.#key === this.#key)
+  }
+
+  #join(): void {
+    this.#running.add(this)
+    this.#endLoginWatch = watchLoginError(this.#client, (text) => {
+      if (text === this.#loginError) return
+      this.#loginError = text
+      this.change({})
+    })
+  }
+
+  #leave(): void {
+    this.#running.delete(this)
+    this.#endLoginWatch?.()
+    this.stop()
+  }
+
+  #observed(): State {
+    const loading = this.#state.loading && !this.#loginError
+    const state = { ...this.#state, loading, error: this.#error }
     const snapshot = { ...state }
     for (const field of DENIAL_FIELDS) {
       const get = (): unknown => {

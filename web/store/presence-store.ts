@@ -27,6 +27,8 @@ export interface PresenceState<Info = unknown> {
 export interface PresenceSnapshot<Info = unknown> extends PresenceState<Info> {
   /** True until the first list or count has arrived, or the room was denied. */
   readonly loading: boolean
+  /** Why the room or the whole login is denied, as text for people: the moderator's message, if there is one. */
+  readonly error?: string | undefined
 }
 
 /** Options of a room, as the bindings take them. */
@@ -53,7 +55,7 @@ export class PresenceStore<Info> extends LingeringStore<PresenceSnapshot<Info>> 
     name: Bytes | null | undefined,
     { enabled = true, countOnly = false }: PresenceStoreOptions,
   ) {
-    super({
+    super(client, enabled ? name : undefined, {
       status: 'pending',
       members: countOnly ? undefined : new Map(),
       count: 0,
@@ -61,7 +63,7 @@ export class PresenceStore<Info> extends LingeringStore<PresenceSnapshot<Info>> 
       paused: undefined,
       loading: true,
       setState: (state, options) => this.#setState(state, options),
-      retry: () => void this.#room?.retry(),
+      retry: () => this.retry(this.#room),
     })
     this.#client = client
     this.#name = enabled ? name : undefined
@@ -73,7 +75,7 @@ export class PresenceStore<Info> extends LingeringStore<PresenceSnapshot<Info>> 
     this.#endRetries = retryWhenAllowed(this.#client, () => this.#room)
     const options: PresenceOptions<Info> & BindingOptions = {
       countOnly: this.#countOnly,
-      showsDenial: this.showsDenial,
+      ...this.binding,
       on: {
         change: ({ members, count }) => this.change({ members, count, loading: false }),
         status: (status) => this.#status(status),

@@ -6,28 +6,20 @@ import type {
   ChannelSnapshot,
   FollowOptions,
 } from '../store/channel-store.ts'
-import type { DenialState, LingeringStore } from '../store/lingering-store.ts'
 import { PresenceStore } from '../store/presence-store.ts'
 import type { PresenceSnapshot, PresenceStoreOptions } from '../store/presence-store.ts'
-
-/**
- * A store of Svelte that can be read.
- *
- * @see https://svelte.dev/docs/svelte/stores#Store-contract
- */
-export interface ReadableStore<Value> {
-  /** Calls `run` at once and at each change. @returns Ends that. */
-  subscribe(run: (value: Value) => void): () => void
-}
-
-type MaybeStore<Value> = Value | ReadableStore<Value>
+import { publishStore } from '../store/publish-store.ts'
+import type { PublishSnapshot } from '../store/publish-store.ts'
+import type { Store } from '../store/store.ts'
+import { isOnServer, valueOf, watch } from './stores.ts'
+import type { MaybeStore, ReadableStore } from './stores.ts'
 
 /** Undefined or null: not known yet. */
 type Name = MaybeStore<Bytes | null | undefined>
 
 /** With `from` or `latest`, each message has a position. */
 export function channel<Data = unknown, Value = RecordedMessage<Data> | undefined>(
-  client: AnyClient,
+  client: MaybeStore<AnyClient>,
   name: Name,
   options: MaybeStore<FollowOptions<Data, Value>>,
 ): ReadableStore<ChannelSnapshot<Value>>
@@ -35,7 +27,7 @@ export function channel<Data = unknown, Value = RecordedMessage<Data> | undefine
  * A channel as a store: subscribed while somebody subscribes to the store, and a second longer.
  *
  * @param name May be a store: another name starts over with the initial value.
- * @param options May be a store, which is read whenever a name begins, or `enabled` changes.
+ * @param options May be a store, which is read whenever a name begins, `enabled` changes, or a gap needs a new snapshot.
  * @example
  * const news = channel(client, 'news', {
  *   codec: 'text',
@@ -45,16 +37,22 @@ export function channel<Data = unknown, Value = RecordedMessage<Data> | undefine
  * // in the markup: {$news.status} {$news.value.join(', ')}
  */
 export function channel<Data = unknown, Value = Message<Data> | undefined>(
-  client: AnyClient,
+  client: MaybeStore<AnyClient>,
   name: Name,
   options?: MaybeStore<ChannelOptions<Data, Value>>,
 ): ReadableStore<ChannelSnapshot<Value>>
 export function channel(
-  client: AnyClient,
+  client: MaybeStore<AnyClient>,
   name: Name,
   options: MaybeStore<ChannelOptions<unknown, unknown>> = {},
 ): ReadableStore<ChannelSnapshot<unknown>> {
-  return readable(client, name, options, (...args) => channelStore(client, ...args))
+  return readable(
+    client,
+    name,
+    options,
+    channelStore<unknown, unknown>,
+    (store, { from, initial }) => store.offer({ from, initial }),
+  )
 }
 
 /**
@@ -67,81 +65,115 @@ export function channel(
  * // in the markup: {$room.count} online
  */
 export function presence<Info = unknown>(
-  client: AnyClient,
+  client: MaybeStore<AnyClient>,
   name: Name,
   options: MaybeStore<PresenceStoreOptions> = {},
 ): ReadableStore<PresenceSnapshot<Info>> {
-  return readable(client, name, options, (...args) => new PresenceStore<Info>(client, ...args))
+  return readable(client, name, options, (...args) => new PresenceStore<Info>(...args))
 }
 
-/** The state of the store for the current name. */
-function readable<State extends DenialState, Options extends { readonly enabled?: boolean }>(
-  client: AnyClient,
+/**
+ * Publishes to a channel, and keeps the outcome for the component to show.
+ *
+ * @example
+ * const sender = publisher(client, 'room:7')
+ * // in the markup: <button onclick={() => $sender.publish(text)}>Send</button> {$sender.error}
+ */
+export function publisher<Data = unknown>(
+  client: MaybeStore<AnyClient>,
+  name: Name,
+): ReadableStore<PublishSnapshot<Data>> {
+  return readable(client, name, {}, publishStore<Data>)
+}
+
+/** The state of the store for the current client and name. @param update Takes options that have changed. */
+function readable<State, Options extends { readonly enabled?: boolean }, Source>(
+  client: MaybeStore<AnyClient>,
   name: Name,
   options: MaybeStore<Options>,
-  storeOf: (name: Bytes | null | undefined, options: Options) => LingeringStore<State>,
+  storeOf: (
+    client: AnyClient,
+    name: Bytes | null | undefined,
+    options: Options,
+  ) => Source & Store<State>,
+  update?: (store: Source, options: Options) => void,
 ): ReadableStore<State> {
-  let current: { readonly name: unknown; readonly store: LingeringStore<State> } | undefined
-  const currentStore = (): LingeringStore<State> => {
+  let current:
+    | { readonly client: AnyClient; readonly name: unknown; readonly store: Source & Store<State> }
+    | undefined
+  const currentStore = (of: AnyClient): Store<State> => {
     const given = valueOf(options)
     const wanted = given.enabled === false ? undefined : valueOf(name)
-    if (!current || current.name !== wanted)
-      current = { name: wanted, store: storeOf(wanted, given) }
+    if (current?.client === of && current.name === wanted) update?.(current.store, given)
+    else current = { client: of, name: wanted, store: storeOf(of, wanted, given) }
     return current.store
   }
   return {
     subscribe: (run) => {
-      let store: LingeringStore<State> | undefined
+      let store: Store<State> | undefined
+      let owner!: AnyClient
       let endStore = (): void => undefined
       let isEnded = false
-      const follow = (): void => {
-        const next = isEnded ? store : currentStore()
-        if (!next || next === store) return
+      const show = (next: Store<State>): void => {
+        if (next === store) return
         store = next
         endStore()
-        // Svelte subscribes to stores while it renders on a server, too. That must not start a lazy client.
-        const isOnServer = !('window' in globalThis) && client.state.status === 'idle'
-        if (!isOnServer) endStore = next.subscribe(() => run(next.snapshot()))
+        // A server must not start a lazy client.
+        if (!isOnServer() || owner.state.status !== 'idle')
+          endStore = next.subscribe(() => run(next.snapshot()))
         run(next.snapshot())
       }
-      // Later, so that a name and options that are set one after the other begin together.
-      const ends = [name, options].map((input) =>
-        isStore(input) ? input.subscribe(() => queueMicrotask(follow)) : undefined,
-      )
+      const follow = (): void => {
+        if (!isEnded) show(currentStore(owner))
+      }
+      // Later, so that a user, a name and options that are set one after the other begin together.
+      const followSoon = (): void => {
+        if (store) queueMicrotask(follow)
+      }
+      const ends = [
+        watch(name, followSoon),
+        watch(options, followSoon),
+        watch<AnyClient>(client, (next) => {
+          if (next === owner) return
+          owner = next
+          followSoon()
+          // The last user's data goes at once.
+          if (store) show(storeOf(next, undefined, valueOf(options)))
+        }),
+      ]
       // After the inputs are held, so that reading one does not start and stop it.
       follow()
       return () => {
         isEnded = true
         endStore()
-        for (const end of ends) end?.()
+        for (const end of ends) end()
       }
     },
   }
 }
 
-function isStore<Value>(input: MaybeStore<Value>): input is ReadableStore<Value> {
-  return (
-    typeof (input as Partial<ReadableStore<Value>> | null | undefined)?.subscribe === 'function'
-  )
-}
-
-function valueOf<Value>(input: MaybeStore<Value>): Value {
-  if (!isStore(input)) return input
-  let current!: Value
-  input.subscribe((value) => void (current = value))()
-  return current
-}
-
 /** The state of the connection as a store. */
-export function connection(client: AnyClient): ReadableStore<ConnectionState> {
+export function connection(client: MaybeStore<AnyClient>): ReadableStore<ConnectionState> {
   return {
     subscribe: (run) => {
-      run(client.state)
-      return client.on('state', run)
+      let endState: (() => void) | undefined
+      const end = watch<AnyClient>(client, (current) => {
+        endState?.()
+        run(current.state)
+        endState = current.on('state', run)
+      })
+      return () => {
+        endState?.()
+        end()
+      }
     },
   }
 }
 
+export { respcast } from './provider.ts'
+export type { ReadableStore } from './stores.ts'
+export type { PublishSnapshot } from '../store/publish-store.ts'
+export type { SessionOptions, UserId } from '../store/session-options.ts'
 export type {
   AnyClient,
   ChannelOptions,

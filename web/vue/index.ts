@@ -1,15 +1,30 @@
-import { inject, onScopeDispose, shallowRef, ssrContextKey, toValue, unref, watch } from 'vue'
-import type { InjectionKey, MaybeRefOrGetter, Plugin, Ref, ShallowRef } from 'vue'
+import {
+  computed,
+  inject,
+  onScopeDispose,
+  shallowRef,
+  ssrContextKey,
+  toValue,
+  unref,
+  watch,
+} from 'vue'
+import type { MaybeRefOrGetter, Plugin, Ref, ShallowRef } from 'vue'
 import type { RespcastClient } from '../client/client.ts'
 import type { From } from '../client/subscription/cursor.ts'
 import type { Bytes, ConnectionState, Message, RecordedMessage } from '../client/types.ts'
 import { channelStore } from '../store/channel-store.ts'
-import type { AnyClient, ChannelOptions, ChannelSnapshot } from '../store/channel-store.ts'
-import type { DenialState, LingeringStore } from '../store/lingering-store.ts'
+import type {
+  AnyClient,
+  ChannelOptions,
+  ChannelSnapshot,
+  ChannelStore,
+} from '../store/channel-store.ts'
 import { PresenceStore } from '../store/presence-store.ts'
 import type { PresenceSnapshot, PresenceStoreOptions } from '../store/presence-store.ts'
-
-const CLIENT: InjectionKey<AnyClient> = Symbol('respcast')
+import { publishStore } from '../store/publish-store.ts'
+import type { PublishSnapshot } from '../store/publish-store.ts'
+import type { Store } from '../store/store.ts'
+import { CLIENT } from './provider.ts'
 
 /**
  * A plugin of Vue that gives a client to all components. Whoever made the client closes it.
@@ -21,7 +36,7 @@ export function respcast(client: AnyClient): Plugin {
   return { install: (app) => void app.provide(CLIENT, client) }
 }
 
-/** The client that {@link respcast} gave: to publish, for example. @throws {Error} The plugin is missing. */
+/** The client of the provider or the plugin: to publish, for example. @throws {Error} There is neither. */
 export function useRespcast<
   Channels extends object = Record<string, unknown>,
 >(): RespcastClient<Channels> {
@@ -30,7 +45,10 @@ export function useRespcast<
 
 function anyClient(): AnyClient {
   const client = inject(CLIENT, undefined)
-  if (!client) throw new Error('Respcast plugin not installed: call app.use(respcast(client))')
+  if (!client)
+    throw new Error(
+      'Respcast plugin not installed: call app.use(respcast(client)), or wrap this component in a RespcastProvider',
+    )
   return client
 }
 
@@ -39,7 +57,7 @@ function isOnServer(): boolean {
   return inject(ssrContextKey, undefined) !== undefined
 }
 
-/** {@link ChannelOptions} with refs and getters. `from`, `latest` and `initial` are read whenever a name begins. */
+/** {@link ChannelOptions} with refs and getters. `from`, `latest` and `initial` are read whenever a name begins, and after a gap. */
 export interface VueChannelOptions<Data, Value> extends Omit<
   ChannelOptions<Data, Value>,
   'enabled' | 'from' | 'latest' | 'initial'
@@ -75,7 +93,8 @@ export function useChannel(
   options: VueChannelOptions<unknown, unknown> = {},
 ): Readonly<ShallowRef<ChannelSnapshot<unknown>>> {
   const client = anyClient()
-  return useStore(
+  let current: ChannelStore<unknown, unknown> | undefined
+  const state = useStore(
     name,
     () => toValue(options.enabled) ?? true,
     (of) => {
@@ -91,9 +110,20 @@ export function useChannel(
         initial: unref(options.initial),
       })
       store.reaction = options
-      return store
+      return (current = store)
     },
   )
+  watch(
+    () => {
+      const of = (toValue(options.enabled) ?? true) ? toValue(name) : undefined
+      if (of === undefined || of === null) return undefined
+      return { from: toValue(options.from), initial: unref(options.initial) }
+    },
+    (start) => start && current?.offer(start),
+    // After a change of name has replaced the store.
+    { flush: 'post' },
+  )
+  return state
 }
 
 /** {@link PresenceStoreOptions} whose `enabled` may be a ref or a getter. */
@@ -116,11 +146,40 @@ export function usePresence<Info = unknown>(
   return useStore(name, enabled, (of) => new PresenceStore<Info>(client, of, { countOnly }))
 }
 
+/**
+ * Publishes to a channel, and keeps the outcome for the component to show.
+ *
+ * @param name May be a ref or a getter.
+ * @example
+ * const { publish, error, pending } = usePublish('room:7')
+ */
+export function usePublish<Data = unknown>(
+  name: MaybeRefOrGetter<Bytes | null | undefined>,
+): VuePublisher<Data> {
+  const client = anyClient()
+  // Synchronous, so that a message that directly follows a change of name goes to the new channel.
+  const state = useStore(name, true, (of) => publishStore<Data>(client, of), 'sync')
+  return {
+    publish: (data, options) => state.value.publish(data, options),
+    error: computed(() => state.value.error),
+    cause: computed(() => state.value.cause),
+    pending: computed(() => state.value.pending),
+  }
+}
+
+/** A {@link PublishSnapshot} with a ref for each value, so that it can be destructured. */
+export type VuePublisher<Data = unknown> = Pick<PublishSnapshot<Data>, 'publish'> & {
+  readonly [Field in Exclude<keyof PublishSnapshot, 'publish'>]: Readonly<
+    Ref<PublishSnapshot[Field]>
+  >
+}
+
 /** The state of the store for the current name. */
-function useStore<State extends DenialState>(
+function useStore<State>(
   name: MaybeRefOrGetter<Bytes | null | undefined>,
   enabled: MaybeRefOrGetter<boolean>,
-  storeOf: (name: Bytes | null | undefined) => LingeringStore<State>,
+  storeOf: (name: Bytes | null | undefined) => Store<State>,
+  flush: 'pre' | 'sync' = 'pre',
 ): ShallowRef<State> {
   const state: ShallowRef<State> = shallowRef(storeOf(undefined).snapshot())
   if (isOnServer()) return state
@@ -134,7 +193,7 @@ function useStore<State extends DenialState>(
       state.value = store.snapshot()
       onCleanup(end)
     },
-    { immediate: true },
+    { immediate: true, flush },
   )
   return state
 }
@@ -152,6 +211,9 @@ export function useConnection(): Readonly<ShallowRef<ConnectionState>> {
   return state
 }
 
+export { RespcastProvider } from './provider.ts'
+export type { PublishSnapshot } from '../store/publish-store.ts'
+export type { SessionOptions, UserId } from '../store/session-options.ts'
 export type {
   AnyClient,
   ChannelOptions,

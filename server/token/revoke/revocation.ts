@@ -1,3 +1,4 @@
+import { REVOCATION_TEXTS } from '../../../shared/revocation-texts.ts'
 import { DEFAULT_ISSUER } from '../../../shared/subject.ts'
 import type { CompiledGrant } from '../grant/grants.ts'
 import type { KeyNames } from '../verify/keys.ts'
@@ -194,5 +195,5 @@ export function coversIssueTime(order: RevocationOrder, issuedAtMs: number): boo
 /** The text for the clients that a revocation hits. */
 export function messageOf({ kind, message }: RevocationOrder): string {
   if (message !== '') return message
-  return kind === 'channel' ? 'channel revoked' : 'token revoked'
+  return kind === 'channel' ? REVOCATION_TEXTS.channel : REVOCATION_TEXTS.token
 }

@@ -196,6 +196,8 @@ export class Connection {
 
   /** @param inBackground The state stays `denied` unless the login succeeds. */
   async #connect(inBackground = false): Promise<void> {
+    const cause = this.#settings.owner?.obstacle()
+    if (cause) return this.stop({ status: 'idle', cause })
     this.#timer?.cancel()
     const epoch = ++this.#epoch
     if (!inBackground) this.#enter({ status: 'connecting' })

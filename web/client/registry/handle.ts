@@ -12,6 +12,8 @@ type Notices = Omit<SubscriptionEvents, 'message'> & PresenceEvents
 export interface BindingOptions {
   /** Reports whether the application shows denials. A binding always listens, so its listeners prove nothing. */
   readonly showsDenial?: () => boolean
+  /** Resolves once `showsDenial` has its answer for the current denial. */
+  readonly rendered?: () => Promise<void>
 }
 
 export interface HandleParts {
@@ -43,6 +45,12 @@ export function deferred(): Deferred {
   })
   promise.catch(() => undefined)
   return { promise, ...settlers }
+}
+
+/** Reports whether the application learns of a denial through any of the handles. Deferred: a denial within `subscribe` precedes the caller's listeners. */
+export async function areHandled(handles: readonly Handle[]): Promise<boolean> {
+  await Promise.all(handles.map((handle) => handle.rendered()))
+  return handles.some((handle) => handle.isHandled)
 }
 
 /** Some platforms have no events: then handlers and loops work, and there is nothing to add a listener to. */
@@ -95,7 +103,16 @@ export class Handle extends Target {
 
   /** No promise, loop or binding would throw or retry if it ended. */
   get isUnattended(): boolean {
-    return !this.isAwaited && !this.#parts.options.showsDenial
+    return !this.isAwaited && !this.isBinding
+  }
+
+  get isBinding(): boolean {
+    return this.#parts.options.showsDenial !== undefined
+  }
+
+  /** See {@link BindingOptions.rendered}. */
+  async rendered(): Promise<void> {
+    await this.#parts.options.rendered?.()
   }
 
   get status(): SubscriptionStatus {

@@ -7,6 +7,7 @@ import type { ClientTimer, Environment } from '../environment.ts'
 import { ClosedError, ConnectionError, DeniedError, ReplyError, RespcastError } from '../errors.ts'
 import { COMMANDS } from '../subscription/pushes.ts'
 import type { Cause, Denial, SubscriptionKind } from '../types.ts'
+import { areHandled } from './handle.ts'
 import type { Handle } from './handle.ts'
 import type { Renewals } from './renewals.ts'
 
@@ -73,6 +74,11 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
   /** The wanted channels and shard channels. A name may occur twice. */
   get channels(): string[] {
     return this.all().flatMap(({ kind, bytes }) => (kind === 'pattern' ? [] : utf8Text(bytes)))
+  }
+
+  /** The handles of framework bindings. */
+  get bindings(): Handle[] {
+    return this.all().flatMap(({ handles }) => [...handles].filter(({ isBinding }) => isBinding))
   }
 
   /**
@@ -284,9 +290,8 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
       if ((only || !handle.wasReady) && handle.status === 'denied') this.drop(entry, handle, error)
     }
     if (this.parts.events.emit('denied', denial)) return
-    // Deferred: a denial within `subscribe` precedes the caller's listeners.
-    queueMicrotask(() => {
-      if (this.#printed.has(entry.id) || handles.some((each) => each.isHandled)) return
+    void areHandled(handles).then((isHandled) => {
+      if (isHandled || this.#printed.has(entry.id)) return
       this.#printed.add(entry.id)
       console.error(error)
     })
