@@ -5,7 +5,9 @@ import { manualSource, streamBed, watch } from '../support/streams.ts'
 
 const chunk = fc.oneof(
   fc.json({ maxDepth: 2 }).map((text) => JSON.parse(text)),
-  fc.constantFrom('\ud83d', '\ude00', '\ufeff', '', 'x'.repeat(17_000), { end: true }),
+  fc.constantFrom('\ud83d', '\ude00', '\ufeff', '', 'x'.repeat(17_000), '"😀'.repeat(17_000), {
+    end: true,
+  }),
 )
 const step = fc.record({
   chunks: fc.array(chunk, { maxLength: 4 }),

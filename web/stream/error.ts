@@ -9,7 +9,7 @@
  * - `ERR_STREAM_HANDLE`: the handle is malformed.
  * - `ERR_STREAM_NO_HISTORY`: no `history` rule matches the channel.
  * - `ERR_STREAM_OFFLINE`: the reader could not reach the server for too long.
- * - `ERR_STREAM_PUBLISH`: the producer could not take a position or publish a frame.
+ * - `ERR_STREAM_PUBLISH`: the producer could not take a position or publish a frame, or the history could not hold a large chunk.
  * - `ERR_STREAM_REQUEST`: the application rejected a request of the chat transport.
  * - `ERR_STREAM_TIMEOUT`: the producer stopped sending.
  */

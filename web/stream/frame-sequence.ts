@@ -1,4 +1,5 @@
 import { StreamError } from './error.ts'
+import { decodeParts } from './frame.ts'
 import type { Frame } from './frame.ts'
 
 /** Picks the frames of one stream from the messages of its channel, each once. */
@@ -8,6 +9,7 @@ export class FrameSequence {
   readonly #position: string
   #id: string | undefined
   #next = 0
+  #parts: string[] = []
 
   /** @param position That of the handle. */
   constructor(position: string) {
@@ -32,6 +34,17 @@ export class FrameSequence {
       throw new StreamError('ERR_STREAM_GAP', `Frame ${this.#next} of the stream was lost`)
     this.#next++
     return true
+  }
+
+  /** Returns the chunks that a frame completes. Call it once for each accepted frame. @throws {StreamError} */
+  chunksOf({ chunks = [], part, more, end }: Frame): readonly unknown[] {
+    if (part !== undefined) {
+      this.#parts.push(part)
+      if (!more) return decodeParts(this.#parts.splice(0).join(''))
+    }
+    if (this.#parts.length > 0 && (end || chunks.length > 0))
+      throw new StreamError('ERR_STREAM_FRAME', 'A split chunk lacks its last part')
+    return chunks
   }
 
   /** The error for frames that the history does not have. */

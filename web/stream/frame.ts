@@ -9,6 +9,10 @@ export interface Frame {
   /** The position of the handle, in frame 0. */
   readonly start?: string
   readonly chunks?: readonly unknown[]
+  /** A piece of the JSON text of `chunks`, which `FrameSequence.chunksOf` joins. */
+  readonly part?: string | undefined
+  /** Another part follows. */
+  readonly more?: boolean
   readonly end?: boolean
   readonly error?: string
   /** The error is a cancellation. */
@@ -35,28 +39,41 @@ export function encodeChunk(chunk: unknown): string {
 
 /** Serializes a frame. @param chunks Results of {@link encodeChunk}. */
 export function encodeFrame(fields: Omit<Frame, 'chunks'>, chunks: readonly string[] = []): string {
-  const json = JSON.stringify(fields)
+  // A part travels as `chunks`: a reader that cannot join parts rejects that, but would skip an unknown field.
+  const json = JSON.stringify({ ...fields, part: undefined, chunks: fields.part })
   return chunks.length === 0 ? json : `${json.slice(0, -1)},"chunks":[${chunks.join()}]}`
 }
 
 /** Parses and validates a frame. Unknown fields are ignored. @throws {StreamError} `ERR_STREAM_FRAME` */
 export function decodeFrame(text: string): Frame {
-  let value: unknown
-  try {
-    value = JSON.parse(text)
-  } catch {
-    throw invalid('the message is not JSON')
-  }
+  const value = parse(text, 'the message')
   const { id, seq, start, chunks, end, error } = (value ?? {}) as Record<string, unknown>
   if (typeof id !== 'string') throw invalid('id must be a string')
   if (typeof seq !== 'number' || !Number.isSafeInteger(seq) || seq < 0)
     throw invalid('seq must be a non-negative integer')
   if ((seq === 0) !== (typeof start === 'string'))
     throw invalid('frame 0, and no other, must have the position as start')
-  if (chunks !== undefined && !Array.isArray(chunks)) throw invalid('chunks must be an array')
+  if (chunks !== undefined && !Array.isArray(chunks) && typeof chunks !== 'string')
+    throw invalid('chunks must be an array or a string')
   if (end !== undefined && typeof end !== 'boolean') throw invalid('end must be a boolean')
   if (error !== undefined && typeof error !== 'string') throw invalid('error must be a string')
-  return value as Frame
+  const parts = typeof chunks === 'string' ? { chunks: [], part: chunks } : { part: undefined }
+  return { ...(value as Frame), ...parts }
+}
+
+/** Parses the joined parts of several frames. @throws {StreamError} `ERR_STREAM_FRAME` */
+export function decodeParts(text: string): readonly unknown[] {
+  const chunks = parse(text, 'the text of the parts')
+  if (Array.isArray(chunks)) return chunks
+  throw invalid('the parts must form an array')
+}
+
+function parse(text: string, name: string): unknown {
+  try {
+    return JSON.parse(text)
+  } catch {
+    throw invalid(`${name} is not JSON`)
+  }
 }
 
 function invalid(reason: string): StreamError {

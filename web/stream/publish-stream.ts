@@ -2,20 +2,21 @@ import { wellFormed } from '../../shared/bytes.ts'
 import { boundTo } from '../../shared/options.ts'
 import { Batcher } from './batcher.ts'
 import type { Outcome } from './batcher.ts'
-import { encodeFrame } from './frame.ts'
+import { FrameWriter } from './frame-writer.ts'
 import type { Ending } from './frame.ts'
 import type { StreamHandle } from './handle.ts'
+import { Retention } from './retention.ts'
 import { checkSignal } from './signal.ts'
 import { readerOf } from './source.ts'
 import type { StreamSource } from './source.ts'
-import { sendFrame, takePosition, UNKNOWN_TARGET } from './target.ts'
+import { takePosition, UNKNOWN_TARGET } from './target.ts'
 import type { StreamTarget } from './target.ts'
 
 /** Options of {@link publishStream}. */
 export interface PublishStreamOptions {
   /** Cancels the source. Readers get the chunks so far, and then `ERR_STREAM_ABORTED`. */
   readonly signal?: AbortSignal | undefined
-  /** A connection to Respcast for the position, if the target is its upstream. */
+  /** A connection to Respcast for the position and the history, if the target is its upstream. */
   readonly gateway?: StreamTarget | undefined
   /** Returns the text that readers get when the source throws. By default they learn nothing about the error. */
   readonly errorMessage?: ((error: unknown) => string) | undefined
@@ -55,7 +56,6 @@ export async function publishStream(
     throw new TypeError('errorMessage must be a function')
   checkSignal(signal)
   const batcher = new Batcher(readerOf(chunks))
-  const id = Math.random().toString(36).slice(2, 10)
   const abort = (): void => batcher.stop({ kind: 'aborted', reason: signal?.reason })
   signal?.addEventListener('abort', abort)
 
@@ -65,20 +65,23 @@ export async function publishStream(
     throw reason
   }
 
-  /** One frame is in flight at a time, so that a retry cannot change their order. */
   async function sendAll(): Promise<void> {
     void batcher.fill()
-    for (let seq = 1; ; seq++) {
+    for (;;) {
       const { chunks: batch, outcome } = await batcher.take()
       const ending = outcome && endingOf(outcome, errorMessage)
-      await sendFrame(target, channel, encodeFrame({ id, seq, ...ending }, batch))
-      if (outcome?.kind === 'finished') return signal?.removeEventListener('abort', abort)
+      await writer.write(batch, ending)
+      if (outcome?.kind === 'finished') break
       if (outcome) throw outcome.reason
     }
+    signal?.removeEventListener('abort', abort)
+    await retention.report()
   }
 
   const position = await takePosition(gateway, channel, signal).catch(fail)
-  await sendFrame(target, channel, encodeFrame({ id, seq: 0, start: position })).catch(fail)
+  const retention = new Retention(gateway, { channel, position })
+  const writer = new FrameWriter(target, channel, retention)
+  await writer.start(position).catch(fail)
   return withDone({ channel, position }, sendAll().catch(fail), signal)
 }
 

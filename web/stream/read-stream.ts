@@ -76,7 +76,7 @@ export function readStream<Chunk = unknown>(
       mayLackEnd = false
       watchdog.reset()
       const target = held ?? queue
-      target.push((frame.chunks ?? []) as readonly Chunk[])
+      target.push(sequence.chunksOf(frame) as readonly Chunk[])
       if (frame.error !== undefined)
         end(
           new StreamError(frame.aborted ? 'ERR_STREAM_ABORTED' : 'ERR_STREAM_FAILED', frame.error),

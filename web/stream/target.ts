@@ -1,16 +1,20 @@
 import { fullJitter } from '../../shared/backoff.ts'
 import type { BackendError } from '../../shared/operations/error.ts'
+import { parsePosition } from '../../shared/position.ts'
 import { isTemporaryError } from '../../shared/temporary-error.ts'
 import { systemClock } from '../client/browser-environment.ts'
 import { inTime } from '../client/call-options.ts'
 import { missingRule, StreamError } from './error.ts'
 import { isExactPosition } from './handle.ts'
+import type { StreamHandle } from './handle.ts'
 import { sleep } from './sleep.ts'
 
 /** By then, readers have given up on the stream. */
 const GIVE_UP_MS = 15_000
 /** Readers wait this long if they cannot reach the server either, as in a restart. */
 const GIVE_UP_OFFLINE_MS = 60_000
+/** A check of the history delays the next frame, so it must end well before readers time out. */
+const CHECK_MS = 3000
 const RETRY = { baseMs: 100, maxMs: 1000 }
 /** The codes of a backend that reaches no server. */
 const OFFLINE = new Set<unknown>(['UNREACHABLE', 'TIMEOUT'])
@@ -24,6 +28,7 @@ export interface StreamTarget {
 interface AnyTarget extends StreamTarget {
   /** A method of a backend and of `app.respcast`, and a string of `TestServer`. */
   readonly position?: string | ((channel: string) => Promise<string>)
+  read?(channels: Record<string, string>, options: { count: number }): Promise<unknown>
   // ioredis
   call?(...command: string[]): Promise<unknown>
   readonly status?: string
@@ -52,6 +57,34 @@ export function sendFrame(target: StreamTarget, channel: string, frame: string):
   return retry(target, channel, () => target.publish(channel, frame), GIVE_UP_OFFLINE_MS)
 }
 
+/** Returns the newest position, or undefined if one attempt fails. */
+export function peekPosition(target: StreamTarget, channel: string): Promise<string | undefined> {
+  return inTime(askPosition(target, channel), systemClock, undefined, CHECK_MS).then(
+    String,
+    () => undefined,
+  )
+}
+
+/** Reports whether the history has certainly dropped a message after a position. False if the target cannot say. */
+export async function hasLostAfter(
+  target: AnyTarget,
+  { channel, position }: StreamHandle,
+): Promise<boolean> {
+  if (prefixesKeys(target)) return false
+  try {
+    const reply = target.read
+      ? target.read({ [channel]: position }, { count: 1 })
+      : call(target, 'XREVRANGE', channel, '+', `(${position}`, 'COUNT', '1', 'STRICT')
+    await inTime(reply, systemClock, undefined, CHECK_MS)
+    return false
+  } catch (error) {
+    if (!messageOf(error).startsWith('GAP ')) return false
+    // A new epoch is a gap too, even if every message is kept.
+    const newest = await peekPosition(target, channel)
+    return parsePosition(newest ?? '')?.epoch === parsePosition(position)?.epoch
+  }
+}
+
 /** The message for a first argument of the wrong kind. */
 export const UNKNOWN_TARGET =
   'publishStream needs a node-redis or ioredis client, createBackend() or app.respcast'
@@ -59,16 +92,22 @@ export const UNKNOWN_TARGET =
 async function askPosition(target: AnyTarget, channel: string): Promise<unknown> {
   if (typeof target.position === 'string') return target.position
   if (target.position) return target.position(channel)
-  // ioredis has a `sendCommand` too, with other arguments.
-  const call = async (...command: string[]): Promise<unknown> =>
-    target.call ? target.call(...command) : target.sendCommand?.(command)
-  // ioredis would prefix the channel as a key. The reader then reports a missing rule.
-  const canCheckRule = !(target.call && target.options?.keyPrefix)
   const [position] = await Promise.all([
-    call('XPOSITION'),
-    canCheckRule && call('XREVRANGE', channel, '+', '-', 'COUNT', '1'),
+    call(target, 'XPOSITION'),
+    // Without this check, the reader reports a missing rule.
+    !prefixesKeys(target) && call(target, 'XREVRANGE', channel, '+', '-', 'COUNT', '1'),
   ])
   return position
+}
+
+async function call(target: AnyTarget, ...command: string[]): Promise<unknown> {
+  // ioredis has a `sendCommand` too, with other arguments.
+  return target.call ? target.call(...command) : target.sendCommand?.(command)
+}
+
+/** ioredis would prefix the channel of a history command as a key. */
+function prefixesKeys(target: AnyTarget): boolean {
+  return Boolean(target.call && target.options?.keyPrefix)
 }
 
 /** @param offlineMs The time limit while the target is reconnecting. */
@@ -90,9 +129,7 @@ async function retry(
     } catch (cause) {
       signal?.throwIfAborted()
       const failure = asBackendError(cause)
-      const message = failure
-        ? `${failure.code} ${failure.message}`
-        : (cause instanceof Error && cause.message) || String(cause)
+      const message = messageOf(cause)
       // Readers skip a repeated frame, so an unknown outcome is safe to retry.
       const isPermanent = failure
         ? !failure.retry && failure.code !== 'UNKNOWN'
@@ -118,6 +155,13 @@ function asBackendError(error: unknown): BackendError | undefined {
   return error instanceof Error && error.name === 'BackendError'
     ? (error as BackendError)
     : undefined
+}
+
+/** Starts with the server's error code, for every kind of target. */
+function messageOf(error: unknown): string {
+  const failure = asBackendError(error)
+  if (failure) return `${failure.code} ${failure.message}`
+  return (error instanceof Error && error.message) || String(error)
 }
 
 function failureOf(channel: string, message: string, cause: unknown): StreamError {

@@ -57,6 +57,43 @@ test('sends heartbeats in a pause, and the whole burst after it without a wait',
   ])
 })
 
+test.each(['x', '語', '😀', '\ud83d', '"', '\\', '\0'])(
+  'splits a large chunk of %j into strings that fit a request',
+  async (unit) => {
+    const [target, large] = [recorder(), unit.repeat(150_000)]
+    const { done } = await publishStream(target, 'answer:9', ['a', 'b', large])
+    await Promise.all([done, pass(1000)])
+    for (const call of target.publish.mock.calls)
+      expect(Buffer.byteLength(JSON.stringify(call))).toBeLessThan(61_000)
+    const sent = target.frames().map(({ chunks }) => chunks)
+    expect(sent.filter(Array.isArray).flat()).toEqual(['a', 'b'])
+    expect(sent.filter((chunks) => typeof chunks === 'string').join('')).toBe(
+      JSON.stringify([large]),
+    )
+  },
+)
+
+const rejecting = (message) => () => Promise.reject(new Error(message))
+
+test.each([
+  ['a gap', rejecting('GAP lost'), '5-9', 'ERR_STREAM_PUBLISH'],
+  ['a new epoch', rejecting('GAP lost'), '6-9', undefined],
+  ['a denial', rejecting('NOPERM xread'), '5-9', undefined],
+  ['no reply', () => new Promise(() => {}), '5-9', undefined],
+])('ends the stream if the check of a large chunk meets %s', async (_, reply, position, code) => {
+  const { target, source, handle } = await start()
+  const read = () => {
+    target.position = position
+    return reply()
+  }
+  Object.assign(target, { read })
+  const failure = handle.done.catch((error) => error.code)
+  source.write('x'.repeat(100_000))
+  source.end()
+  await pass(10_000)
+  expect([await failure, target.frames().at(-1).end]).toEqual([code, true])
+})
+
 function* reused() {
   for (const chunk = { n: 1 }; chunk.n < 4; chunk.n++) yield chunk
 }

@@ -30,6 +30,9 @@ const MALFORMED = [
   { seq: -1 },
   { seq: 0 },
   { seq: 1, chunks: 'c' },
+  { seq: 1, chunks: {} },
+  { seq: 1, chunks: '"c"' },
+  { seq: 1, chunks: '["c', more: true, end: true },
   { seq: 1, end: 'no' },
   { seq: 1, error: {} },
 ]
@@ -38,6 +41,19 @@ test.each([
   ['the end frame', 'end', sending({ seq: 1, end: true, unknown: 1 })],
   ['an error frame', 'ERR_STREAM_FAILED', sending({ seq: 1, error: '', end: true })],
   ['a cancellation', 'ERR_STREAM_ABORTED', sending({ seq: 1, error: 'x', aborted: true })],
+  ...[
+    ['ERR_STREAM_FRAME', { chunks: ['d'] }],
+    ['ERR_STREAM_FRAME', { end: true }],
+    ['ERR_STREAM_FAILED', { error: 'x' }],
+  ].map(([code, frame]: [string, object]) => [
+    `half a chunk and ${JSON.stringify(frame)}`,
+    code,
+    ({ send }) =>
+      [
+        { seq: 1, chunks: '["c', more: true },
+        { seq: 2, ...frame },
+      ].forEach(send),
+  ]),
   ['a lost frame', 'ERR_STREAM_GAP', sending({ seq: 2, chunks: ['d'], end: true })],
   [
     'a gap',

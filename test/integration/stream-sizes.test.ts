@@ -1,0 +1,3 @@
+import { streamSizes } from './stream-sizes.suite.ts'
+
+streamSizes()

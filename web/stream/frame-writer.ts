@@ -1,0 +1,57 @@
+import { encodeFrame } from './frame.ts'
+import type { Ending, Frame } from './frame.ts'
+import type { Retention } from './retention.ts'
+import { sleep } from './sleep.ts'
+import { fitsFrame, partsOf } from './split.ts'
+import { sendFrame } from './target.ts'
+import type { StreamTarget } from './target.ts'
+
+/** Publishes the numbered frames of one stream. Await each call, so that a retry cannot change their order. */
+export class FrameWriter {
+  readonly #target: StreamTarget
+  readonly #channel: string
+  readonly #retention: Retention
+  readonly #id = Math.random().toString(36).slice(2, 10)
+  #seq = 0
+
+  constructor(target: StreamTarget, channel: string, retention: Retention) {
+    this.#target = target
+    this.#channel = channel
+    this.#retention = retention
+  }
+
+  start(position: string): Promise<unknown> {
+    return this.#send({ start: position })
+  }
+
+  /** Publishes serialized chunks in as many frames as their size needs. */
+  async write(chunks: readonly string[], ending?: Ending): Promise<void> {
+    if (fitsFrame(chunks.join())) {
+      await this.#send(ending, chunks)
+    } else if (chunks.length > 1) {
+      // A large chunk fills its batch, so it is the last.
+      await this.write(chunks.slice(0, -1))
+      await this.write(chunks.slice(-1), ending)
+    } else {
+      await this.#retention.watch(() => this.#sendParts(`[${chunks.join()}]`))
+      if (ending) await this.#send(ending)
+    }
+  }
+
+  async #sendParts(json: string): Promise<void> {
+    for (const fields of partsOf(json)) {
+      await this.#send(fields)
+      // Lets an in-process server write to its readers before the history drops the part.
+      await sleep(0)
+    }
+  }
+
+  #send(
+    fields: Omit<Frame, 'id' | 'seq' | 'chunks'> | undefined,
+    chunks?: readonly string[],
+  ): Promise<unknown> {
+    const frame = encodeFrame({ id: this.#id, seq: this.#seq++, ...fields }, chunks)
+    this.#retention.sent(frame)
+    return sendFrame(this.#target, this.#channel, frame)
+  }
+}
