@@ -1,83 +1,139 @@
 import type { UIMessageChunk } from 'ai'
-import { ChunkQueue } from '../stream/chunk-queue.ts'
-import { StreamError } from '../stream/index.ts'
+import { sleep } from '../stream/sleep.ts'
+import { chunkOf, identifier, joinDeltas } from './chunks.ts'
+import { cancellation, disconnection, hasCode } from './errors.ts'
+import type { Turn } from './turn.ts'
 
-/**
- * Adapts a stream to `useChat`, which shows one message for each `messageId` that it sees. A resume replays the whole answer, so the
- * answer must begin with an id that is the same in every replay, and keep it.
- *
- * @param defaultId The id of an answer that does not begin with one.
- */
+/** SDK 6 renders each chunk synchronously, and React fails at 50 renders in a row if an effect sets state. */
+const CHUNKS_PER_TASK = 16
+
+/** The content of an answer. */
+export interface Source {
+  /** The id of an answer that does not begin with one. */
+  readonly defaultId: string
+  /** Chunks that precede the stream. */
+  readonly head?: readonly UIMessageChunk[] | undefined
+  readonly stream?: ((signal: AbortSignal) => AsyncIterable<unknown>) | undefined
+  /** Replaces a chunk of the head or the stream. */
+  readonly translate?: ((chunk: UIMessageChunk) => UIMessageChunk[]) | undefined
+  /** Called when the SDK has applied the chunks so far, before the page is painted. */
+  readonly applied?: (() => void) | undefined
+  /** Completes the answer without its stream, or throws. */
+  readonly recover?: ((error: unknown, signal: AbortSignal) => Promise<void>) | undefined
+}
+
+/** Adapts an answer to `useChat`. */
 export function answerOf(
-  chunks: ReadableStream<unknown>,
-  defaultId: string,
+  source: Source,
+  turn: Turn,
   signal: AbortSignal | undefined,
 ): ReadableStream<UIMessageChunk> {
-  const reader = chunks.getReader()
-  const queue = new ChunkQueue<UIMessageChunk>(signal, () => {
-    // It rejects only with an error that `read` has reported.
-    reader.cancel().catch(() => undefined)
-  })
-  const batch: UIMessageChunk[] = []
-  let timer: ReturnType<typeof setTimeout> | undefined
-  let messageId: string | undefined
+  const reading = new AbortController()
+  const chunks = chunksOf(source, turn, reading.signal)
+  let controller: ReadableStreamDefaultController<UIMessageChunk>
+  const abort = (): void => fail(signal?.reason)
+  const leave = turn.add(() => fail(cancellation()))
+  turn.isInterrupted = true
 
-  function withId(chunk: UIMessageChunk): UIMessageChunk[] {
-    if (chunk.type === 'start')
-      return [{ ...chunk, messageId: (messageId ??= chunk.messageId ?? defaultId) }]
-    const isOutsideMessage = chunk.type === 'error' || ('transient' in chunk && chunk.transient)
-    if (messageId !== undefined || isOutsideMessage) return [chunk]
-    return [...withId({ type: 'start' }), chunk]
+  function release(): void {
+    signal?.removeEventListener('abort', abort)
+    reading.abort()
+    leave()
   }
 
-  function flush(): void {
-    clearTimeout(timer)
-    queue.push(batch.splice(0))
+  function fail(error: unknown): void {
+    release()
+    controller.error(error)
   }
 
-  function end(error?: Error): void {
-    const isCancelled = error instanceof StreamError && error.code === 'ERR_STREAM_ABORTED'
-    // The SDK's own way to end a cancelled answer.
-    if (isCancelled) batch.push({ type: 'abort' })
-    flush()
-    queue.end(isCancelled ? undefined : error)
+  async function pull(): Promise<void> {
+    const { done, value } = await chunks.next()
+    if (reading.signal.aborted) return
+    if (!done) return controller.enqueue(value)
+    turn.isInterrupted = false
+    release()
+    controller.close()
   }
+
+  return new ReadableStream(
+    {
+      start(started) {
+        controller = started
+        if (signal?.aborted) abort()
+        else signal?.addEventListener('abort', abort)
+      },
+      pull: () => pull().catch(fail),
+      cancel: release,
+    },
+    // Without a queue, a pull shows that the SDK has applied the previous chunk.
+    { highWaterMark: 0 },
+  )
+}
+
+async function* chunksOf(
+  source: Source,
+  turn: Turn,
+  signal: AbortSignal,
+): AsyncGenerator<UIMessageChunk, undefined> {
+  const withId = identifier(source.defaultId)
+  try {
+    for await (const batch of batchesOf(source, signal)) {
+      if (batch.some(({ type }) => type === 'abort')) turn.isCancelled = true
+      const chunks = joinDeltas(batch)
+        .flatMap(withId)
+        .flatMap((chunk) => source.translate?.(chunk) ?? chunk)
+      for (const [at, chunk] of chunks.entries()) {
+        // The SDK reads no further after an error.
+        if (chunk.type === 'error') source.applied?.()
+        // The flag is the only way to keep a call from `onToolCall`.
+        const isWithheld = turn.isCancelled && chunk.type === 'tool-input-available'
+        yield isWithheld ? { ...chunk, providerExecuted: true } : chunk
+        if ((at + 1) % CHUNKS_PER_TASK > 0) continue
+        source.applied?.()
+        await sleep(0)
+      }
+      source.applied?.()
+    }
+  } catch (error) {
+    if (turn.isCancelled) throw cancellation()
+    if (hasCode(error, 'ERR_STREAM_OFFLINE')) throw disconnection(error.message)
+    if (!source.recover) throw error
+    await source.recover(error, signal)
+  }
+  if (turn.isCancelled) throw cancellation()
+}
+
+/** Reads ahead, and yields the chunks that arrive together. An error follows the chunks before it. */
+async function* batchesOf(
+  { head = [], stream }: Source,
+  signal: AbortSignal,
+): AsyncGenerator<UIMessageChunk[], undefined> {
+  const pending = [...head]
+  let ending: { readonly error?: unknown } | undefined
+  let wake: (() => void) | undefined
 
   async function read(): Promise<void> {
-    for (let next = await reader.read(); !next.done; next = await reader.read()) {
-      if (batch.length === 0) timer = setTimeout(flush)
-      for (const chunk of withId(chunkOf(next.value))) append(batch, chunk)
+    try {
+      for await (const value of stream?.(signal) ?? []) {
+        pending.push(chunkOf(value))
+        wake?.()
+      }
+      ending = {}
+    } catch (error) {
+      const isCancelled = hasCode(error, 'ERR_STREAM_ABORTED')
+      if (isCancelled) pending.push({ type: 'abort' })
+      ending = isCancelled ? {} : { error }
     }
+    wake?.()
   }
 
-  read().then(() => end(), end)
-  return queue.stream
-}
-
-/** Joins deltas that arrive together. `useChat` renders once for each chunk, which would make a replay slow. */
-function append(batch: UIMessageChunk[], chunk: UIMessageChunk): void {
-  const last = batch.at(-1)
-  if (
-    isDelta(chunk) &&
-    last?.type === chunk.type &&
-    last.id === chunk.id &&
-    !chunk.providerMetadata
-  )
-    last.delta += chunk.delta
-  else batch.push(chunk)
-}
-
-function isDelta(chunk: UIMessageChunk): chunk is Extract<UIMessageChunk, { delta: string }> {
-  return chunk.type === 'text-delta' || chunk.type === 'reasoning-delta'
-}
-
-function chunkOf(value: unknown): UIMessageChunk {
-  const chunk = value as UIMessageChunk | null
-  // The deltas of `fullStream` have `text` instead, and would be shown as "undefined".
-  if (typeof chunk?.type === 'string' && (!isDelta(chunk) || typeof chunk.delta === 'string'))
-    return chunk
-  throw new StreamError(
-    'ERR_STREAM_FRAME',
-    'useChat needs UI message chunks: publish the result of toUIMessageStream()',
-  )
+  void read()
+  for (;;) {
+    if (pending.length > 0) {
+      await sleep(0)
+      yield pending.splice(0)
+    } else if (!ending) await new Promise<void>((resolve) => (wake = resolve))
+    else if ('error' in ending) throw ending.error
+    else return
+  }
 }

@@ -37,6 +37,13 @@ export class StreamError extends Error {
     super(message, options)
     this.code = code
   }
+
+  /** By name too, because the chat transport reports an outage as the `TypeError` that the AI SDK expects. */
+  static override [Symbol.hasInstance](value: unknown): boolean {
+    return this === StreamError
+      ? value instanceof Error && (value.name === 'StreamError' || super[Symbol.hasInstance](value))
+      : super[Symbol.hasInstance](value)
+  }
 }
 
 /** The error for a channel without a `history` rule. It suggests a rule for the channel's first segment. */

@@ -186,7 +186,7 @@ test("sends the requests of the SDK's default transport", async () => {
 })
 
 test.each([
-  ['POST /api/chat failed with 429: Slow down', new Response('Slow down', { status: 429 })],
+  ['POST /api/chat failed with 429', new Response('', { status: 429 })],
   ['got 204', new Response(null, { status: 204 })],
   ['got 200 with text/plain', new Response('<!doctype html>')],
   [
