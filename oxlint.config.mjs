@@ -201,6 +201,8 @@ export default {
         'web/vue/**',
         'web/svelte/**',
         'web/ai/**',
+        'web/ai-react/**',
+        'web/answers/**',
         'web/store/**',
         'web/testing/**',
         'web/console/**',

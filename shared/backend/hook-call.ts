@@ -3,6 +3,7 @@ import { readHookAnswer } from '../hook-answer.ts'
 import { kindOfError, type FailureKind } from '../hook-failure.ts'
 import type { PublishHook, PublishHookMessage } from '../publish-hook.ts'
 import { parseJsonObject } from '../token/text.ts'
+import { readBody } from './body.ts'
 import { badSetting } from './checks.ts'
 import { wallMs } from './clock.ts'
 
@@ -95,7 +96,9 @@ async function verifiedBody(
     )
   }
   const body = await readBody(call.body, maxBodyBytes)
-  if (!(body instanceof Uint8Array)) return body
+  if (body === 'incomplete') return [408, { error: 'the body is incomplete' }]
+  if (body === 'too large')
+    return [413, { error: `the body is larger than ${maxBodyBytes} bytes (maxBodyBytes)` }]
   if (!(await isSigned(concatBytes([utf8Bytes(`${id}.${time}.`), body]), signatures, keys)))
     return UNSIGNED
   if (Math.abs(wallMs() / 1000 - Number(time)) <= TOLERANCE_SECONDS) return body
@@ -105,25 +108,6 @@ async function verifiedBody(
   )
   report(stale)
   return [401, { error: stale.message }]
-}
-
-async function readBody(
-  body: NonNullable<HookCall['body']>,
-  maxBytes: number,
-): Promise<Uint8Array | HookReply> {
-  const chunks: Uint8Array[] = []
-  let bytes = 0
-  try {
-    for await (const chunk of body) {
-      bytes += chunk.length
-      if (bytes > maxBytes)
-        return [413, { error: `the body is larger than ${maxBytes} bytes (maxBodyBytes)` }]
-      chunks.push(chunk)
-    }
-  } catch {
-    return [408, { error: 'the body is incomplete' }]
-  }
-  return concatBytes(chunks)
 }
 
 /** Hashes the content once for each key, however many signatures the request has. */

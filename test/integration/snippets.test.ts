@@ -86,6 +86,8 @@ const CONFIG = {
       'respcast/react': [join(ROOT, 'web/react/index.ts')],
       'respcast/vue': [join(ROOT, 'web/vue/index.ts')],
       'respcast/stream': [join(ROOT, 'web/stream/index.ts')],
+      'respcast/ai/react': [join(ROOT, 'web/ai-react/index.ts')],
+      'respcast/answers': [join(ROOT, 'web/answers/index.ts')],
       'respcast/ai': [join(ROOT, 'web/ai/index.ts')],
       'respcast/testing': [join(ROOT, 'web/testing/index.ts')],
       '/client/client.js': [join(ROOT, 'web/client/index.ts')],

@@ -2,11 +2,13 @@ import { defineConfig } from 'vite'
 import type { EnvironmentOptions } from 'vite'
 import { reportSizes } from './report-sizes.ts'
 
-/** Not bundled into `ai`, so that both entry points have the same `StreamError`. */
-const STREAM = '../stream/index.ts'
-
-/** Not bundled into the providers, so that a page loads one client, with one set of error classes. */
-const CLIENT = '../client/index.ts'
+/** Entry points that the others import, so that a page has one client, one React context and one set of error classes. */
+const PATHS = Object.fromEntries(
+  ['client', 'stream', 'react', 'ai'].map((name) => [
+    `../${name}/index.ts`,
+    `../${name}/${name}.js`,
+  ]),
+)
 
 /** Builds `web/<name>/index.ts` into `dist/<name>/<name>.js`, which contains neither a framework nor the client. */
 function library(name: string, { banner = '', minify = true } = {}): EnvironmentOptions {
@@ -20,11 +22,11 @@ function library(name: string, { banner = '', minify = true } = {}): Environment
       minify,
       lib: { entry: `../${name}/index.ts`, formats: ['es'], fileName: () => `${name}.js` },
       rolldownOptions: {
-        external: ['react', 'vue', STREAM, CLIENT],
+        external: ['react', 'vue', 'ai', '@ai-sdk/react', ...Object.keys(PATHS)],
         makeAbsoluteExternalsRelative: false,
         output: {
           banner,
-          paths: { [STREAM]: '../stream/stream.js', [CLIENT]: '../client/client.js' },
+          paths: PATHS,
         },
       },
     },
@@ -38,6 +40,8 @@ const environments = {
   svelte: library('svelte'),
   stream: library('stream'),
   ai: library('ai'),
+  aiReact: library('ai-react', { banner: `'use client';` }),
+  answers: library('answers', { minify: false }),
   testing: library('testing', { minify: false }),
 }
 

@@ -62,7 +62,7 @@ describe.each(['git URL', 'tarball'])('an empty project that installs the %s', (
   beforeAll(async () => {
     project = folderWith({ 'package.json': '{"private":true,"type":"module"}' }, afterAll)
     const spec = source === 'git URL' ? gitUrl : inject('tarballs').server
-    const peers = pinned('ai', 'react', 'vue', '@types/react', '@types/node')
+    const peers = pinned('ai', '@ai-sdk/react', 'react', 'vue', '@types/react', '@types/node')
     // The declarations of `ai` need these types, which it does not install.
     await npm(project, 'install', spec, ...peers, '@types/json-schema@7.0.15')
   })

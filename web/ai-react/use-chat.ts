@@ -1,0 +1,75 @@
+import { useChat } from '@ai-sdk/react'
+import type { UseChatHelpers, UseChatOptions } from '@ai-sdk/react'
+import type { UIMessage } from 'ai'
+import { useInsertionEffect, useMemo, useRef, useState } from 'react'
+import { RespcastChatTransport } from '../ai/index.ts'
+import type { RespcastChatTransportOptions } from '../ai/index.ts'
+import { useRespcast } from '../react/index.ts'
+import { inOrder } from './in-order.ts'
+import { useRetries, watched } from './retries.ts'
+
+/** The options of `useChat` and of the transport. */
+export type UseRespcastChatOptions<Message extends UIMessage = UIMessage> = Omit<
+  Exclude<UseChatOptions<Message>, { chat: unknown }>,
+  'id' | 'transport'
+> &
+  Omit<RespcastChatTransportOptions<Message>, 'client' | 'setMessages'> & {
+    /** Names one of the user's chats. It must be the same after a reload. */
+    readonly id: string
+  }
+
+/**
+ * The AI SDK's `useChat` for a backend with `answerRoutes`. It loads the chat and resumes after a reload or an outage. Its `stop` ends
+ * the answer in the backend and in every tab.
+ *
+ * @example
+ * const { messages, sendMessage, stop, status, error } = useRespcastChat({ id })
+ */
+export function useRespcastChat<Message extends UIMessage = UIMessage>(
+  options: UseRespcastChatOptions<Message>,
+): UseChatHelpers<Message> {
+  if (typeof options?.id !== 'string' || options.id === '')
+    throw new TypeError('useRespcastChat needs { id }, a string that is the same after a reload')
+  if ('transport' in options || 'chat' in options)
+    throw new TypeError('useRespcastChat makes its own transport and chat. Pass their options')
+  const transport: RespcastChatTransport<Message> = new RespcastChatTransport({
+    prepareSendMessagesRequest: ({ body, id, messages, trigger, messageId }) => ({
+      body: { ...body, id, messages: newsOf(messages), trigger, messageId },
+    }),
+    ...options,
+    client: useRespcast(),
+    setMessages(update, id) {
+      if (id === latest.current.chat.id) latest.current.chat.setMessages(update)
+    },
+  })
+  const chat = useChat<Message>({ resume: true, ...options, transport: watched(transport) })
+  const latest = useRef({ chat, transport, options })
+  useInsertionEffect(() => void (latest.current = { chat, transport, options }))
+  useRetries(chat)
+
+  const [stopError, setStopError] = useState<Error>()
+  const { id, sendMessage, regenerate, status } = chat
+  const isBusy = status === 'submitted' || status === 'streaming'
+  const actions = useMemo(() => {
+    async function cancel(): Promise<void> {
+      try {
+        await latest.current.transport.cancel(id)
+      } catch (error) {
+        setStopError(error as Error)
+        latest.current.options.onError?.(error as Error)
+      }
+    }
+    return inOrder<Message>({ sendMessage, regenerate, stop: cancel }, () =>
+      setStopError(undefined),
+    )
+  }, [id, sendMessage, regenerate])
+  return { ...chat, ...actions, error: chat.error ?? (isBusy ? stopError : undefined) }
+}
+
+/** The backend has the earlier messages, and a long chat would outgrow its limit for bodies. It rejects system messages. */
+function newsOf<Message extends UIMessage>(messages: Message[]): Message[] {
+  const start = messages.findLastIndex(
+    ({ role, parts }) => role === 'assistant' && parts.length > 0,
+  )
+  return messages.filter(({ role }, at) => at >= start || role === 'system')
+}
