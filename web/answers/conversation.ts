@@ -29,6 +29,9 @@ export function withQuestion(stored: readonly UIMessage[], question: Question): 
   if (unsent.length > 0) return [...chat, ...unsent]
 
   const last = messages.at(-1)
+  // A late reply to a tool call of an earlier answer.
+  if (!isRegeneration && (messageId ?? last?.id) !== last?.id && indexes.has(messageId))
+    throw outdated()
   const named = last?.id ?? messageId ?? chat.at(-1)?.id
   const upToNamed = chat.slice(0, (indexes.get(named) ?? -1) + 1)
   const at = upToNamed.findLastIndex(({ role }) => role === 'user')

@@ -1,7 +1,9 @@
 import { Chat } from '@ai-sdk/react'
+import { lastAssistantMessageIsCompleteWithToolCalls as hasToolResults } from 'ai'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { RespcastChatTransport } from '../../../../web/ai/index.ts'
-import { publishStream } from '../../../../web/stream/index.ts'
+import { connect } from '../../../../web/client/index.ts'
+import { publishStream, StreamError } from '../../../../web/stream/index.ts'
 import { manualSource, streamBed, watch } from '../../../support/streams.ts'
 import { inherited } from '../../../support/inherited.ts'
 
@@ -216,4 +218,63 @@ test('options may be inherited', async () => {
   await new Chat({ transport }).sendMessage({ text: 'q' })
   const request = new Request('http://test', fetch.mock.calls[0][1])
   expect([request.headers.get('a'), await request.json()]).toMatchObject(['1', { b: 2 }])
+})
+
+const CALL = { type: 'tool-input-available', toolCallId: 'c', toolName: 't', input: {} }
+const methodsOf = (fetch) => fetch.mock.calls.map(([, { method }]) => method)
+
+test.each([
+  ['a result', [CALL, { type: 'tool-output-available', toolCallId: 'c', output: 1 }]],
+  ['a call whose result is late', [CALL]],
+])('no tab continues an answer that is cancelled after %s', async (_, chunks) => {
+  const { server, source, fetch, transport } = start()
+  const client = connect('ws://test/ws', { token: 'any', WebSocket: server.WebSocket })
+  onTestFinished(() => client.close())
+  const tabs = [transport, new RespcastChatTransport({ client, fetch })].map(
+    (each) => new Chat({ id: '7', transport: each, sendAutomaticallyWhen: hasToolResults }),
+  )
+  source.write(START, ...chunks)
+  const sent = tabs[0].sendMessage({ text: 'q' })
+  await expect.poll(() => tabs[0].status).toBe('streaming')
+  const resumed = tabs[1].resumeStream()
+  await expect.poll(() => tabs[1].status).toBe('streaming')
+  await Promise.all([transport.cancel('7'), sent, resumed])
+  for (const tab of tabs) await tab.addToolOutput({ toolCallId: 'c', output: 1 })
+  await expect.poll(() => tabs.map(({ status }) => status)).toEqual(['ready', 'ready'])
+  expect(methodsOf(fetch)).toEqual(['POST', 'GET', 'DELETE'])
+})
+
+test.each([[{ text: 'q' }], [{ parts: [] }]])(
+  'a cancel in the tick of sendMessage(%j) stops its answer',
+  async (message) => {
+    const { chat, fetch, source, transport } = start()
+    await Promise.all([chat.sendMessage(message), transport.cancel(chat.id)])
+    expect([chat.status, source.isCancelled, methodsOf(fetch)]).toEqual([
+      'ready',
+      true,
+      ['POST', 'DELETE'],
+    ])
+  },
+)
+
+test('a question in the tick after a cancel is answered', async () => {
+  const { chat, fetch, source, transport } = start()
+  fetch.mockResolvedValueOnce(new Response(null, { status: 204 }))
+  source.write(TEXT, delta('a'))
+  source.end()
+  await Promise.all([transport.cancel(chat.id), chat.sendMessage({ text: 'q' })])
+  expect([textsOf(chat), methodsOf(fetch)]).toEqual([
+    ['q', 'a'],
+    ['DELETE', 'POST'],
+  ])
+})
+
+test('a long outage is both a StreamError and a disconnect for the SDK', async () => {
+  const { server, transport } = start({ timeoutMs: 10, offlineMs: 10 })
+  const onFinish = vi.fn<() => void>()
+  const chat = new Chat({ transport, onFinish })
+  server.stop()
+  await chat.sendMessage({ text: 'q' })
+  expect([chat.error instanceof StreamError, chat.error.code]).toEqual([true, 'ERR_STREAM_OFFLINE'])
+  expect(onFinish.mock.calls).toMatchObject([[{ isDisconnect: true }]])
 })
