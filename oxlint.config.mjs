@@ -55,6 +55,7 @@ export const LAYERS = {
   'core.ts': [],
   'shutdown.ts': [],
   'gateway.ts': ['fastify'],
+  embedding: ['fastify', 'node:http', 'node:https', 'node:net', 'node:tls'],
   'embed.ts': ['fastify'],
   cli: [
     'node:cluster',

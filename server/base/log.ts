@@ -218,7 +218,7 @@ export const PEER_LINES = {
   invalidText: { level: 'warn', text: 'a message of the application was not published' },
   hookLate: {
     level: 'warn',
-    text: 'publish hook added late: until now, token sessions on a RESP port could publish without it; call onPublish directly after registering the plugin',
+    text: 'publish hook added late: until now, token sessions could publish without it; call onPublish directly after registering the plugin, or after attach',
   },
   dataCommand: { level: 'info', text: 'data command' },
   auditFailed: { level: 'warn', text: 'a command could not be written to its audit log' },

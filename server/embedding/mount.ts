@@ -1,64 +1,47 @@
-import type { FastifyInstance, FastifyPluginAsync } from 'fastify'
-import { savesHistory } from './config/files.ts'
-import { loadSources } from './config/load.ts'
-import { optionStatements, type DirectiveValue } from './config/options.ts'
-import type { Statement } from './config/parse.ts'
-import { checkRoutes, mountableRoutes } from './config/routes.ts'
-import { Config } from './config/store.ts'
-import { logValueWarnings } from './config/warnings/value-warnings.ts'
-import { asksForWorkers } from './config/workers.ts'
-import type { Timer } from './base/clock.ts'
-import { RespcastError } from './base/errors.ts'
-import { Gateway } from './gateway.ts'
-import { publicAddressOf, rejectPublicListener } from './http/host/listener.ts'
-import { afterCloseHooks } from './http/host/close-hooks.ts'
-import { visibleLogOf } from './http/host/log.ts'
-import { HostRequests } from './http/host/requests.ts'
-import { beforeUnhandledSignal } from './http/host/signals.ts'
-import { respcastPlugin } from './http/plugin.ts'
-import { ROUTE_NAMES, type RespcastRoute } from './http/route-names.ts'
-import { silentLog, type Logger } from './base/log.ts'
-
-export type { PublishHook, PublishHookAnswer, PublishHookMessage } from '../shared/publish-hook.ts'
-export { BackendError } from '../shared/operations/error.ts'
-export type { RespcastDecorator, RespcastHandle, RespcastMethods } from './http/handle.ts'
-export type { RespcastRoute }
+import { Server as TlsServer } from 'node:tls'
+import type { FastifyInstance } from 'fastify'
+import { savesHistory } from '../config/files.ts'
+import { loadSources } from '../config/load.ts'
+import { optionStatements } from '../config/options.ts'
+import type { Statement } from '../config/parse.ts'
+import { checkRoutes, mountableRoutes } from '../config/routes.ts'
+import { Config } from '../config/store.ts'
+import { logValueWarnings } from '../config/warnings/value-warnings.ts'
+import { asksForWorkers } from '../config/workers.ts'
+import type { Timer } from '../base/clock.ts'
+import { RespcastError } from '../base/errors.ts'
+import { Gateway } from '../gateway.ts'
+import { publicAddressOf, rejectPublicListener } from '../http/host/listener.ts'
+import { afterCloseHooks } from '../http/host/close-hooks.ts'
+import { visibleLogOf } from '../http/host/log.ts'
+import { HostRequests } from '../http/host/requests.ts'
+import { beforeUnhandledSignal } from '../http/host/signals.ts'
+import { respcastPlugin } from '../http/plugin.ts'
+import { ROUTE_NAMES } from '../http/route-names.ts'
+import { silentLog, type LineLog } from '../base/log.ts'
+import type { EmbedOptions } from './options.ts'
 
 /** Before the 10 s after which Docker kills a process. */
 const SLOW_CLOSE_MS = 5_000
 
-/** Options of an application that embeds the server. */
-export interface EmbedOptions {
-  /** A configuration file, as on the command line. */
-  readonly file?: string
-  /**
-   * Directives by name, secrets included. A value is a string, a number, a boolean or an array of words; a repeated directive
-   * (`user`, `history`) also takes an array of lines. `undefined` is rejected. The HTTP listener is the
-   * application's own, and there is no admin listener. On a public interface the configuration must meet the same requirements
-   * as for a standalone process (allowed origins, a password for the default user); otherwise `app.listen()` fails.
-   */
-  readonly directives?: Readonly<Record<string, DirectiveValue>>
-  /** Without one, only warnings about the configuration, failures of publish hooks and `history-save` are logged, to the application's logger. */
-  readonly log?: Logger
-  /** With `port 0`: any free port instead of none. */
-  readonly anyPort?: boolean
-  /** A path prefix for the routes, after that of the enclosing scope. */
-  readonly prefix?: string
-  /** The routes to mount; all by default. */
-  readonly routes?: readonly RespcastRoute[]
+/** What differs between a Fastify application and a server that Respcast is attached to. */
+interface Host {
+  /** Takes warnings about the configuration, unless the options have a logger. */
+  readonly log: Pick<LineLog, 'warn'>
+  /** Why closing may be slow, and the remedy. */
+  readonly slowClose: string
 }
 
 /**
- * Respcast within a Fastify application: the WebSocket at `ws-path` of its own listener, RESP on `port`, and
- * `app.respcast.publish(channel, payload)`. It ends with the application.
+ * Starts a gateway, and adds its routes and `app.respcast` to a Fastify instance.
  *
- * ```ts
- * await app.register(respcast, { directives: { 'jwt-issuer': 'https://auth.example', ... } })
- * ```
- *
- * @throws RespcastError The configuration cannot be used, or a listener cannot be opened.
+ * @returns A function to call once the application has added its publish hooks. Messages of token sessions wait for that.
  */
-export const respcast: FastifyPluginAsync<EmbedOptions> = async (app, options) => {
+export async function mount(
+  app: FastifyInstance,
+  options: EmbedOptions,
+  host: Host,
+): Promise<(isOverdue?: boolean) => void> {
   const { prefix, routes = ROUTE_NAMES } = options
   checkRouteNames(routes)
   const config = configOf(options)
@@ -68,19 +51,18 @@ export const respcast: FastifyPluginAsync<EmbedOptions> = async (app, options) =
       'workers: the application owns the process. Run several instances of it with the same upstream, and remove workers.',
     )
   }
-  logValueWarnings(config, options.log ?? app.log, [routes])
+  logValueWarnings(config, options.log ?? host.log, [routes])
   checkRoutes(config, routes)
   checkHttpTls(config, app)
-  const gateway = gatewayFor(app, config, options)
+  const gateway: Gateway = gatewayFor(app, config, options, () => started)
   if (options.log === undefined) {
     gateway.core.hooks.logTo(visibleLogOf(app))
     gateway.core.snapshot.log = visibleLogOf(app)
   }
   // The RESP port opens before the application can call `onPublish`.
   const endRegistration = gateway.core.hooks.beginRegistration()
-  app.addHook('onReady', async () => endRegistration())
   const started = gateway.start()
-  if (savesHistory(config)) saveWith(app, gateway, started)
+  if (savesHistory(config)) saveWith(app, gateway, started, host)
   await started
   stopWith(app, gateway)
   const { core, keepAlive, tracing } = gateway
@@ -97,6 +79,7 @@ export const respcast: FastifyPluginAsync<EmbedOptions> = async (app, options) =
     await gateway.stop()
     throw error
   }
+  return endRegistration
 }
 
 /** Closes the pages with the application's listener, and the rest after its requests and close hooks, which may still publish. */
@@ -124,7 +107,12 @@ function stopWith(app: FastifyInstance, gateway: Gateway): void {
 }
 
 /** Saves history in an application that ends without finishing `close()`: by a signal, a failed start or `process.exit()`. */
-function saveWith(app: FastifyInstance, gateway: Gateway, started: Promise<unknown>): void {
+function saveWith(
+  app: FastifyInstance,
+  gateway: Gateway,
+  started: Promise<unknown>,
+  { slowClose }: Host,
+): void {
   const { clock, snapshot } = gateway.core
   const onExit = (): void => snapshot.saveAtExit()
   process.once('exit', onExit)
@@ -132,11 +120,7 @@ function saveWith(app: FastifyInstance, gateway: Gateway, started: Promise<unkno
   let warning: Timer | undefined
   app.addHook('preClose', async () => {
     warning = clock.after(SLOW_CLOSE_MS, () => {
-      snapshot.log.warn(
-        { waitedMs: SLOW_CLOSE_MS },
-        "history: not saved yet, because app.close() waits for the application's requests or close hooks. " +
-          'End your own streams in a preClose hook',
-      )
+      snapshot.log.warn({ waitedMs: SLOW_CLOSE_MS }, `history: not saved yet, because ${slowClose}`)
     })
   })
   afterCloseHooks(app, async () => {
@@ -158,7 +142,10 @@ function checkRouteNames(routes: unknown): void {
 }
 
 /** @param implied Directives that describe the application's listener. They override the options. */
-function configOf(options: EmbedOptions, implied: Readonly<Record<string, string>> = {}): Config {
+export function configOf(
+  options: EmbedOptions,
+  implied: Readonly<Record<string, string>> = {},
+): Config {
   // The plugin has no admin listener.
   const ofListener = optionStatements({ 'admin-port': '0', ...implied }).map(
     (statement): Statement => ({ ...statement, where: "the application's listener" }),
@@ -180,16 +167,16 @@ function configOf(options: EmbedOptions, implied: Readonly<Record<string, string
 /** Rejects TLS settings that the application's listener does not fulfill. */
 function checkHttpTls(config: Config, app: FastifyInstance): void {
   if (!config.boolean('http-tls')) return
-  if (!app.initialConfig.https) {
+  if (!app.initialConfig.https && !(app.server instanceof TlsServer)) {
     throw new RespcastError(
       'ERR_CONFIG',
-      "http-tls: the application owns the listener. Set Fastify's https option, and remove http-tls.",
+      "http-tls: the application owns the listener. Set Fastify's https option or attach to an HTTPS server, and remove http-tls.",
     )
   }
   if (config.choice('http-tls-auth-clients') !== 'no') {
     throw new RespcastError(
       'ERR_CONFIG',
-      "http-tls-auth-clients: the application owns the listener. Set requestCert in Fastify's https option, and " +
+      'http-tls-auth-clients: the application owns the listener. Set requestCert in its HTTPS options, and ' +
         'remove http-tls-auth-clients.',
     )
   }
@@ -200,7 +187,12 @@ function checkHttpTls(config: Config, app: FastifyInstance): void {
  * on a public interface runs anywhere, with the public limits. Any other runs as a loopback configuration, and holds the
  * application to loopback.
  */
-function gatewayFor(app: FastifyInstance, config: Config, options: EmbedOptions): Gateway {
+function gatewayFor(
+  app: FastifyInstance,
+  config: Config,
+  options: EmbedOptions,
+  started: () => Promise<unknown>,
+): Gateway {
   const { log = silentLog(), anyPort = false } = options
   const parts = { log, anyPort, withoutHttp: true }
   if (config.source('http-bind').kind !== 'default') return new Gateway({ ...parts, config })
@@ -215,6 +207,8 @@ function gatewayFor(app: FastifyInstance, config: Config, options: EmbedOptions)
     const endCheck = rejectPublicListener(app.server, async (address) => {
       const error = publicListenerError(address, unsafe)
       log.error(error.message)
+      // A start that is still running would open the RESP port after the stop.
+      await Promise.allSettled([started()])
       await gateway.stop()
       return error
     })
@@ -224,8 +218,6 @@ function gatewayFor(app: FastifyInstance, config: Config, options: EmbedOptions)
 }
 
 function publicListenerError(address: string, cause: RespcastError): RespcastError {
-  const problem = `the application listens on ${address}, a public interface, and the configuration is only safe on loopback`
+  const problem = `the application listens on ${address}, a public interface, and the configuration is only safe on loopback (host 127.0.0.1)`
   return new RespcastError(cause.code, `${problem}: ${cause.message}`, { cause })
 }
-
-Object.defineProperty(respcast, Symbol.for('skip-override'), { value: true })

@@ -25,7 +25,7 @@ export class PublishHooks {
   readonly #all: Hook[] = []
   readonly #endpoints: HookEndpoint[] = []
   readonly #parts: HookParts
-  /** The {@link registration} has timed out, and the application is still starting. */
+  /** The {@link registration} is over, and the application may still be starting. */
   #isOverdue = false
 
   /** @throws RespcastError `ERR_CONFIG` if the secret is missing or invalid. */
@@ -69,18 +69,18 @@ export class PublishHooks {
     this.#parts.peerLog = new PeerLog(log, this.#parts.clock)
   }
 
-  /** Begins the {@link registration}. @returns A function that ends it. */
-  beginRegistration(): () => void {
+  /** Begins the {@link registration}. @returns A function that ends it. With `isOverdue`, later hooks are reported as late. */
+  beginRegistration(): (isOverdue?: boolean) => void {
     let resolve: () => void
     this.registration = new Promise((settle) => (resolve = settle))
-    const end = (isOverdue: boolean): void => {
+    const end = (isOverdue = false): void => {
       timer.cancel()
       this.#isOverdue = isOverdue
       this.registration = undefined
       resolve()
     }
     const timer = this.#parts.clock.after(REGISTRATION_MS, () => end(true))
-    return () => end(false)
+    return end
   }
 
   async stop(): Promise<void> {

@@ -1,6 +1,6 @@
 import { readFileSync, statSync } from 'node:fs'
 import { fromByteString } from '../../base/byte-string.ts'
-import type { Logger } from '../../base/log.ts'
+import type { LineLog } from '../../base/log.ts'
 import { decodeTextFile } from '../../base/text-encoding.ts'
 import { findTextMistake } from '../../base/text-mistakes.ts'
 import { DIRECTIVES, findDirective, takesEffect, type DirectiveName } from '../directives.ts'
@@ -78,7 +78,7 @@ export function valueWarnings(
 /** Logs the {@link valueWarnings}. */
 export function logValueWarnings(
   settings: Settings,
-  log: Pick<Logger, 'warn'>,
+  log: Pick<LineLog, 'warn'>,
   routers?: readonly Router[],
 ): void {
   for (const { directive, text } of valueWarnings(settings, routers)) log.warn({ directive }, text)

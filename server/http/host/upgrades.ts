@@ -1,4 +1,4 @@
-import type { IncomingMessage, Server } from 'node:http'
+import type { IncomingMessage, RequestListener, Server } from 'node:http'
 import type { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
 import type { FastifyInstance } from 'fastify'
@@ -22,21 +22,39 @@ export function upgradeOf(request: IncomingMessage): Upgrade | undefined {
 
 /** Makes upgrades of an embedding application reach the WebSocket route at `url`, until the application closes. */
 export function routeUpgrades(app: FastifyInstance, url: string): void {
-  const router = routers.get(app.server) ?? new UpgradeRouter(app)
-  routers.set(app.server, router)
+  const router =
+    routers.get(app.server) ??
+    new UpgradeRouter(app, (request, response) => app.routing(request, response))
   router.add(url)
+}
+
+/** Reports whether Respcast already handles upgrades of a server. */
+export function hasUpgradeRouter(server: Server): boolean {
+  return routers.has(server)
+}
+
+/** Reports whether the segments of a path match those of a route, which may be parameters. */
+export function matchesSegments(pattern: readonly string[], segments: readonly string[]): boolean {
+  return (
+    pattern.length === segments.length &&
+    pattern.every((part, at) => part.startsWith(':') || part === segments[at])
+  )
 }
 
 /**
  * The plugin's only listener on the application's server. Node.js delivers upgrades to `upgrade` listeners and not to Fastify, so
  * this passes them to Fastify's router, unless another listener is responsible. All instances of the plugin share it.
  */
-class UpgradeRouter {
+export class UpgradeRouter {
   readonly #app: FastifyInstance
   readonly #urls: string[] = []
+  readonly #dispatch: RequestListener
 
-  constructor(app: FastifyInstance) {
+  /** @param dispatch Routes an upgrade as a request. */
+  constructor(app: FastifyInstance, dispatch: RequestListener) {
     this.#app = app
+    this.#dispatch = dispatch
+    routers.set(app.server, this)
     // First, because the listener of @fastify/websocket may run the route synchronously.
     app.server.prependListener('upgrade', this.#onUpgrade)
     app.addHook('onClose', (_app, done) => {
@@ -53,15 +71,20 @@ class UpgradeRouter {
   readonly #onUpgrade = (request: IncomingMessage, socket: Socket, head: Buffer): void => {
     upgrades.set(request, { socket, head })
     const isOnlyListener = this.#app.server.listenerCount('upgrade') === 1
-    const isWebSocket = request.method === 'GET' && isUpgrade(request)
-    if (!isOnlyListener && !(isWebSocket && this.#hasRoute(request.url ?? ''))) return
+    if (isOnlyListener || (isWebSocket(request) && this.#hasRoute(request.url ?? '')))
+      this.take(request, socket, head)
+  }
+
+  /** Serves an upgrade, whatever other listeners the server has. */
+  take(request: IncomingMessage, socket: Socket, head: Buffer): void {
+    upgrades.set(request, { socket, head })
     // Node.js has removed its own error listener.
     socket.on('error', () => socket.destroy())
     if (rejectIfPipelined(socket)) return
     process.nextTick(() => {
       const isHandled = !socket.writable || responseOn(socket) !== undefined
       if (isHandled) return
-      if (isWebSocket) this.#route(request, socket)
+      if (isWebSocket(request)) this.#route(request, socket)
       else if (!request.complete || request.readableLength > 0) this.#routeWithBody(request)
       else this.#serveWithoutUpgrade(request, socket, head)
     })
@@ -70,13 +93,7 @@ class UpgradeRouter {
   #hasRoute(url: string): boolean {
     const [path = ''] = url.split('?', 1)
     const segments = path.split('/')
-    return this.#urls.some((each) => {
-      const pattern = each.split('/')
-      return (
-        pattern.length === segments.length &&
-        pattern.every((part, at) => part.startsWith(':') || part === segments[at])
-      )
-    })
+    return this.#urls.some((each) => matchesSegments(each.split('/'), segments))
   }
 
   #route(request: IncomingMessage, socket: Socket): void {
@@ -84,7 +101,7 @@ class UpgradeRouter {
     if (response === undefined) return
     response.setHeader('connection', 'close')
     response.once('finish', () => socket.end(() => socket.destroy()))
-    this.#app.routing(request, response)
+    this.#dispatch(request, response)
   }
 
   /** Node.js 26 parses the body of an upgrade request, so the request can be routed as it is. */
@@ -111,4 +128,8 @@ class UpgradeRouter {
     socket.unshift(Buffer.concat([Buffer.from(`${lines.join('\r\n')}\r\n\r\n`, 'latin1'), head]))
     this.#app.server.emit(socket instanceof TLSSocket ? 'secureConnection' : 'connection', socket)
   }
+}
+
+function isWebSocket(request: IncomingMessage): boolean {
+  return request.method === 'GET' && isUpgrade(request)
 }

@@ -1,0 +1,31 @@
+import type { FastifyPluginAsync } from 'fastify'
+import { mount } from './embedding/mount.ts'
+import type { EmbedOptions } from './embedding/options.ts'
+
+export type { PublishHook, PublishHookAnswer, PublishHookMessage } from '../shared/publish-hook.ts'
+export { BackendError } from '../shared/operations/error.ts'
+export type { RespcastDecorator, RespcastHandle, RespcastMethods } from './http/handle.ts'
+export type { RespcastRoute } from './http/route-names.ts'
+export { attach, type AttachedRespcast } from './embedding/attach.ts'
+export type { AttachOptions, EmbedOptions } from './embedding/options.ts'
+
+/**
+ * Respcast within a Fastify application: the WebSocket at `ws-path` of its own listener, RESP on `port`, and
+ * `app.respcast.publish(channel, payload)`. It ends with the application.
+ *
+ * ```ts
+ * await app.register(respcast, { directives: { 'jwt-issuer': 'https://auth.example', ... } })
+ * ```
+ *
+ * @throws RespcastError The configuration cannot be used, or a listener cannot be opened.
+ */
+export const respcast: FastifyPluginAsync<EmbedOptions> = async (app, options) => {
+  const endRegistration = await mount(app, options, {
+    log: app.log,
+    slowClose:
+      "app.close() waits for the application's requests or close hooks. End your own streams in a preClose hook",
+  })
+  app.addHook('onReady', async () => endRegistration())
+}
+
+Object.defineProperty(respcast, Symbol.for('skip-override'), { value: true })

@@ -1,0 +1,32 @@
+import type { Logger } from '../base/log.ts'
+import type { DirectiveValue } from '../config/options.ts'
+import type { RespcastRoute } from '../http/route-names.ts'
+
+/** Options of an application that embeds the server. */
+export interface EmbedOptions {
+  /** A configuration file, as on the command line. */
+  readonly file?: string
+  /**
+   * Directives by name, secrets included. A value is a string, a number, a boolean or an array of words; a repeated directive
+   * (`user`, `history`) also takes an array of lines. `undefined` is rejected. The HTTP listener is the
+   * application's own, and there is no admin listener. On a public interface the configuration must meet the same requirements
+   * as for a standalone process (allowed origins, a password for the default user); otherwise `app.listen()` fails.
+   */
+  readonly directives?: Readonly<Record<string, DirectiveValue>>
+  /** Without one, only warnings about the configuration, failures of publish hooks and `history-save` are logged, to the application's logger. */
+  readonly log?: Logger
+  /** With `port 0`: any free port instead of none. */
+  readonly anyPort?: boolean
+  /** A path prefix for the routes, after that of the enclosing scope. */
+  readonly prefix?: string
+  /** The routes to mount; all by default. */
+  readonly routes?: readonly RespcastRoute[]
+}
+
+/** Options of `attach`. */
+export interface AttachOptions extends EmbedOptions {
+  /** Without one, problems with the configuration, publish hooks and `history-save` become process warnings. */
+  readonly log?: Logger
+  /** A path prefix that the application does not use. The default is `/respcast`. An empty one needs `routes`. */
+  readonly prefix?: string
+}
