@@ -58,7 +58,17 @@ export function streamSizes(startUpstream?: () => Promise<string>): void {
         'warned',
       ],
       ['one frame', '16kb', [text(2e4)], 'ERR_STREAM_GAP', EXPIRED, 'warned'],
-    ])('%s under bytes %s', async (_, bytes, chunks, live, late, producer) => {
+      ['3.2 MB, by default', '4mb', [text(3.2e6)], 'end', 'end', 'done'],
+      [
+        '3.2 MB in base64, by default',
+        '4mb',
+        [text(4.27e6)],
+        name === 'respcast/backend' ? 'end' : 'ERR_STREAM_GAP',
+        EXPIRED,
+        REJECTED,
+      ],
+    ])('%s under bytes %s', async (title, bytes, chunks, live, late, producer) => {
+      const split = title.endsWith('by default') ? undefined : true
       const warn = vi.spyOn(console, 'warn').mockReturnValue()
       onTestFinished(() => warn.mockRestore())
       const upstream = await startUpstream?.()
@@ -69,7 +79,7 @@ export function streamSizes(startUpstream?: () => Promise<string>): void {
           ...(upstream && { upstream }),
           port: respPort,
           history: `answer:* count 20000 bytes ${bytes}`,
-          'ws-max-message-out': '64kb',
+          ...(split && { 'ws-max-message-out': '64kb' }),
         },
       })
       const { port } = await serve(app)
@@ -80,7 +90,7 @@ export function streamSizes(startUpstream?: () => Promise<string>): void {
         respUrl: `redis://127.0.0.1:${respPort}`,
       })
       const gateway = name === 'upstream' ? app.respcast : undefined
-      const handle = await publishStream(target, 'answer:9', source.chunks, { gateway })
+      const handle = await publishStream(target, 'answer:9', source.chunks, { gateway, split })
       const read = () =>
         CLIENTS.map(([, connect]) => {
           const client = connect(`ws://127.0.0.1:${port}/ws`, { token: TOKEN })

@@ -11,13 +11,15 @@ export class FrameWriter {
   readonly #target: StreamTarget
   readonly #channel: string
   readonly #retention: Retention
+  readonly #splits: boolean
   readonly #id = Math.random().toString(36).slice(2, 10)
   #seq = 0
 
-  constructor(target: StreamTarget, channel: string, retention: Retention) {
+  constructor(target: StreamTarget, channel: string, retention: Retention, splits: boolean) {
     this.#target = target
     this.#channel = channel
     this.#retention = retention
+    this.#splits = splits
   }
 
   start(position: string): Promise<unknown> {
@@ -33,7 +35,9 @@ export class FrameWriter {
       await this.write(chunks.slice(0, -1))
       await this.write(chunks.slice(-1), ending)
     } else {
-      await this.#retention.watch(() => this.#sendParts(`[${chunks.join()}]`))
+      await this.#retention.watch(() =>
+        this.#splits ? this.#sendParts(`[${chunks.join()}]`) : this.#send(undefined, chunks),
+      )
       if (ending) await this.#send(ending)
     }
   }

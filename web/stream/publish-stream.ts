@@ -9,7 +9,7 @@ import { Retention } from './retention.ts'
 import { checkSignal } from './signal.ts'
 import { readerOf } from './source.ts'
 import type { StreamSource } from './source.ts'
-import { takePosition, UNKNOWN_TARGET } from './target.ts'
+import { isOverHttp, takePosition, UNKNOWN_TARGET } from './target.ts'
 import type { StreamTarget } from './target.ts'
 
 /** Options of {@link publishStream}. */
@@ -18,6 +18,8 @@ export interface PublishStreamOptions {
   readonly signal?: AbortSignal | undefined
   /** A connection to Respcast for the position and the history, if the target is its upstream. */
   readonly gateway?: StreamTarget | undefined
+  /** Sends a chunk over 60 KB in parts, which pages of version 0.2.0 cannot read. Default: only through `respcast/backend`. */
+  readonly split?: boolean | undefined
   /** Returns the text that readers get when the source throws. By default they learn nothing about the error. */
   readonly errorMessage?: ((error: unknown) => string) | undefined
 }
@@ -80,7 +82,7 @@ export async function publishStream(
 
   const position = await takePosition(gateway, channel, signal).catch(fail)
   const retention = new Retention(gateway, { channel, position })
-  const writer = new FrameWriter(target, channel, retention)
+  const writer = new FrameWriter(target, channel, retention, options.split ?? isOverHttp(target))
   await writer.start(position).catch(fail)
   return withDone({ channel, position }, sendAll().catch(fail), signal)
 }

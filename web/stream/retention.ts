@@ -25,9 +25,9 @@ export class Retention {
     this.#needsCheck ||= frame.length > CHECKED_LENGTH
   }
 
-  /** Runs `send`, which publishes the parts of a large chunk, and notes whether they were kept. */
-  async watch(send: () => Promise<void>): Promise<void> {
-    if (this.#hasLostChunk) return send()
+  /** Runs `send`, which publishes a large chunk, and notes whether it was kept. */
+  async watch(send: () => Promise<unknown>): Promise<void> {
+    if (this.#hasLostChunk) return void (await send())
     const { channel } = this.#handle
     if (!this.#burst || performance.now() > this.#burst.endMs) {
       const position = await peekPosition(this.#gateway, channel)

@@ -85,6 +85,11 @@ export async function hasLostAfter(
   }
 }
 
+/** Reports whether a target is `respcast/backend`, whose frames must fit `http-max-payload`. */
+export function isOverHttp(target: StreamTarget): boolean {
+  return 'publishBatch' in target && !('onPublish' in target)
+}
+
 /** The message for a first argument of the wrong kind. */
 export const UNKNOWN_TARGET =
   'publishStream needs a node-redis or ioredis client, createBackend() or app.respcast'
