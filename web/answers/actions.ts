@@ -47,7 +47,9 @@ export async function start(call: Call, question: Question): Promise<Started> {
 
   const output = new ChunkQueue<UIMessageChunk>(undefined, () => undefined)
   const channel = `${prefixOf(call.user)}${crypto.randomUUID()}`
-  const { position, done } = await publishStream(call.backend, channel, output.stream)
+  const { position, done } = await publishStream(call.backend, channel, output.stream, {
+    split: true,
+  })
   // The producer reports its failure, if there is going to be one.
   const settled = done.catch(() => undefined)
   const claim: Entry = { channel, position, key, after: latest?.channel, state: 'claimed' }

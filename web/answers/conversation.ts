@@ -47,7 +47,9 @@ export function withQuestion(stored: readonly UIMessage[], question: Question): 
 export function forModel(messages: readonly UIMessage[]): UIMessage[] {
   return asJson(messages).flatMap((message, at) => {
     if (message.role !== 'assistant') return [message]
-    const parts = message.parts.filter((part) => isUsable(part, at === messages.length - 1))
+    const isContinued = at === messages.length - 1
+    const parts = message.parts.filter((part) => isUsable(part, isContinued))
+    if (isContinued) return [{ ...message, parts }]
     // Some providers reject reasoning that nothing follows.
     const end = parts.findLastIndex(({ type }) => !/^(reasoning|step-start|data-)/.test(type))
     const kept = parts.filter(({ type }, index) => index <= end || type.startsWith('data-'))

@@ -8,7 +8,7 @@ import { inTime } from '../client/call-options.ts'
 import type { ChunkQueue } from '../stream/chunk-queue.ts'
 import { asJson } from './application.ts'
 import type { Application } from './application.ts'
-import { isAfter } from './chat-log.ts'
+import { isActive, isAfter } from './chat-log.ts'
 import type { ChatLog, Entry, View } from './chat-log.ts'
 import { forModel, messageOf, withAnswer } from './conversation.ts'
 import type { Question } from './question.ts'
@@ -46,10 +46,10 @@ export async function produce(job: Job): Promise<void> {
     model.abort(error)
   }
   const published = job.published.catch(fail)
-  watch(job, () => model.abort(cancelled), watching.signal).catch(fail)
+  let outcome: Outcome | undefined
+  watch(job, () => outcome ?? model.abort(cancelled), watching.signal).catch(fail)
 
   const chunks: UIMessageChunk[] = []
-  let outcome: Outcome
   let isRejected = false
   try {
     outcome = await generate(job, chunks, model.signal)
@@ -70,11 +70,12 @@ export async function produce(job: Job): Promise<void> {
     application.report(error)
     outcome = { state: 'failed', error: 'The answer could not be saved.' }
   }
-  watching.abort()
   // Pages see the end last, so that their next request finds the answer stored and the chat free.
   await log.writeEnd({ ...entry, ...outcome }).catch((error: unknown) => application.report(error))
   finish(output, outcome)
   await published
+  // The end has usually woken the long poll by now. Aborting one closes its connection.
+  watching.abort()
 }
 
 /** Ends the stream of a run. */
@@ -135,18 +136,20 @@ async function watch(
 ): Promise<void> {
   const isOver = ({ cancel, runs }: View): boolean =>
     isAfter(cancel, entry.since) || isAfter(runs.at(-1)?.since, entry.since)
-  const isMissing = ({ runs }: View): boolean => runs.every((run) => run.channel !== entry.channel)
-  while (!signal.aborted) {
-    if (isOver(view)) return stop()
+  const ownIn = ({ runs }: View): Entry | undefined =>
+    runs.find((run) => run.channel === entry.channel)
+  const isWatched = (next: View): boolean => !isOver(next) && isActive(ownIn(next) ?? entry)
+  while (!signal.aborted && isWatched(view)) {
     try {
-      const wasMissing = isMissing(view)
-      const needsAction = (next: View): boolean => isOver(next) || (!wasMissing && isMissing(next))
+      const wasKept = ownIn(view) !== undefined
+      const needsAction = (next: View): boolean => !isWatched(next) || (wasKept && !ownIn(next))
       view = await log.until(view, needsAction, HEARTBEAT_MS, signal)
-      if (!isOver(view)) await log.write(entry)
+      if (isWatched(view)) await log.write(entry)
     } catch (error) {
       // The answer could never be cancelled. An outage that lasts fails the stream instead.
       if ((error as { code?: unknown }).code === 'NOPERM') throw error
       await sleep(RETRY_MS, signal)
     }
   }
+  if (isOver(view)) stop()
 }
