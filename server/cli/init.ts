@@ -171,6 +171,9 @@ history-save yes
 # history room:* sender yes
 # presence room:*
 
+# Optional: stream a model's answers. See docs/answers.md.
+# history answer:* count 20000 age 600 bytes 4mb
+
 # Optional: let your backend check or store messages from browsers before they are delivered. See docs/publishing.md.
 # To create the secret: (umask 077; echo "whsec_$(openssl rand -base64 32)" > hook-secret)
 # Your backend needs the same secret, as RESPCAST_HOOK_SECRET in ${BACKEND_ENV}.

@@ -1,3 +1,4 @@
+// Chat routes of its own, for a backend that has only a Redis client. Prefer answerRoutes: see docs/answers.md.
 import { randomUUID } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import { convertToModelMessages, safeValidateUIMessages, streamText } from 'ai'
@@ -28,7 +29,7 @@ const schema = {
 app.post('/api/chat', { schema }, async ({ body, log }, reply) => {
   const { data: messages, error } = await safeValidateUIMessages({ messages: body.messages })
   if (error) return reply.code(400).send(error)
-  const prompt = await convertToModelMessages(messages)
+  const prompt = await convertToModelMessages(messages, { ignoreIncompleteToolCalls: true })
 
   // After a client-side tool call or an approval, each tab and each reload asks for the same continuation.
   const continued = messages.at(-1).role === 'assistant' ? messages.at(-1) : undefined
