@@ -236,7 +236,10 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
   #recover(): void {
     if (this.#successor?.status === 'ended') this.#dropSuccessor()
     if (this.#successor || this.#subscription?.status !== 'live') return
-    const attempt = this.#recovery.next(this.reaction.reloadOnGap === true)
+    const { reaction } = this
+    // Without either, a changing `from` may be a bookmark that has nothing to do with `initial`.
+    if (!reaction.onGap && !reaction.reloadOnGap) return
+    const attempt = this.#recovery.next(reaction.reloadOnGap === true)
     if (attempt) this.#rebuild(attempt)
   }
 

@@ -47,5 +47,5 @@ export function configurationOf({ user: _user, token, ...options }: SessionOptio
   const plain = Object.entries(options).filter(([, value]) =>
     ['string', 'number', 'boolean'].includes(typeof value),
   )
-  return JSON.stringify([token === undefined, plain.map((entry) => entry.join()).sort()])
+  return JSON.stringify([token === undefined, plain.map((entry) => JSON.stringify(entry)).sort()])
 }

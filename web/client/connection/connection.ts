@@ -278,7 +278,8 @@ export class Connection {
     const link = this.#link
     try {
       await link?.call(['AUTH', user, secret])
-      if (link === this.#link) this.accepted()
+      // An owner checks the user first, which only the notice names.
+      if (link === this.#link && !this.#settings.owner) this.accepted()
     } catch (error) {
       // A token that is refused brings a close with the reason, and a connection that is lost its own.
       if (link === this.#link && this.#settings.login && error instanceof ReplyError) {
