@@ -5,6 +5,7 @@ import { channel, connection, presence } from '../../../../web/svelte/index.ts'
 import type { ChannelOptions, ReadableStore } from '../../../../web/svelte/index.ts'
 import { TestServer } from '../../../../web/testing/index.ts'
 import { memoryClient } from '../../../support/memory-client.ts'
+import { writable } from '../../../support/writable.ts'
 
 let server: TestServer
 let client: RespcastClient
@@ -54,26 +55,6 @@ test('presence is a store', async () => {
   expect(seen[0]).toBe('pending 0')
   end()
 })
-
-/** A writable store of Svelte. `starts` counts how often it got a first subscriber, which runs its start function in Svelte. */
-function writable<Value>(value: Value) {
-  const runs = new Set<(value: Value) => void>()
-  const store = {
-    runs,
-    starts: 0,
-    set(next: Value): void {
-      value = next
-      for (const run of runs) run(value)
-    },
-    subscribe(run: (value: Value) => void): () => void {
-      if (runs.size === 0) store.starts++
-      runs.add(run)
-      run(value)
-      return () => void runs.delete(run)
-    },
-  }
-  return store
-}
 
 /** Subscribes as `$store` does. */
 function show<State>(store: ReadableStore<State>): { state: () => State; end: () => void } {

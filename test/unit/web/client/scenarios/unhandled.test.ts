@@ -74,12 +74,31 @@ describe('a denial', () => {
     ['an event listener', () => client.subscribe('news').addEventListener('denied', ignore)],
     ['a listener of the client', () => [client.on('denied', ignore), client.subscribe('news')]],
     ['the status of a store', () => render(channelStore(client, 'news', {}), 'status')],
+    ['the error of a store', () => render(channelStore(client, 'news', {}), 'error')],
     ['the denial of a store', () => render(new PresenceStore(client, 'news', {}), 'denial')],
   ])('is not printed when it is handled by %s', async (_name, subscribe) => {
     subscribe()
     await deny()
     expect(printed).toEqual([])
   })
+
+  test.each([
+    ['news', true, []],
+    ['news', false, [DENIED]],
+    ['other', true, [DENIED]],
+  ])(
+    'of a room beside a binding that shows the error of %s (denied: %s) prints %j',
+    async (name, isDenied, expected) => {
+      render(new PresenceStore(client, 'news', {}), 'count')
+      await settle()
+      render(channelStore(client, name, {}), 'error')
+      await deny()
+      if (isDenied) await deny()
+      else server.socket.confirm('subscribe', name)
+      await settle()
+      expect(printed).toEqual(expected)
+    },
+  )
 
   test('after ready is printed once, and again only if the subscription was live in between', async () => {
     const subscription = client.subscribe('news', ignore)

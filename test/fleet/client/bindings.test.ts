@@ -1,0 +1,58 @@
+import { expect, test } from 'vitest'
+import { channelStore } from '../../../web/store/channel-store.ts'
+import type { ChannelOptions } from '../../../web/store/channel-store.ts'
+import { connectBrowser } from '../../support/browser-client.ts'
+import { CLIENTS } from '../../support/fallback-client.ts'
+import { opener } from '../../support/opened.ts'
+import { eventually } from '../../support/real-fleet.ts'
+import { startStandalone } from '../../support/topologies/standalone.ts'
+
+const open = opener()
+
+test.each(CLIENTS)('over %s, bindings recover from a new epoch', async (_transport, connect) => {
+  const upstream = await startStandalone()
+  open.onEnd(() => upstream.stop())
+  const server = await open.server({ directives: { upstream: upstream.url, history: 'room:*' } })
+  const options = { token: await server.mint('42', { channels: ['*'] }), reconnect: { maxMs: 200 } }
+  const [client, backend] = [connect(server.wsUrl, options), connectBrowser(server.wsUrl, options)]
+  open.onEnd(() => [client, backend].forEach((each) => each.close()))
+  let rows = ''
+  const publish = async (row: string): Promise<void> => {
+    rows += row
+    await upstream.node.ask('PUBLISH', 'room:1', row)
+    await eventually(async () => (await backend.history('room:1'))[0]?.text()).toBe(row)
+  }
+  const show = (more: ChannelOptions<string, string>) => {
+    const store = channelStore<string, string>(client, 'room:1', {
+      codec: 'text',
+      initial: '',
+      reduce: (all, { data }) => all + data,
+      ...more,
+    })
+    store.subscribe(() => undefined)
+    return store
+  }
+  await backend.subscribe('room:2', { from: 'now' }).ready
+  const from = await backend.position()
+  const kept = show({ from: { last: 50 }, reloadOnGap: true })
+  const stored = show({
+    from,
+    onGap: (): void =>
+      void backend.position().then((now) => stored.offer({ from: now, initial: rows })),
+  })
+  const stores = [kept, stored, show({ from: { last: 50 } })]
+  const values = () => stores.map((store) => store.snapshot().value)
+  await publish('a')
+  await eventually(values).toEqual(['a', 'a', 'a'])
+
+  client.disconnect()
+  await publish('b')
+  // The only recorder loses its subscription.
+  await upstream.node.ask('CLIENT', 'KILL', 'TYPE', 'pubsub')
+  await eventually(async () => parseInt(await backend.position())).toBeGreaterThan(parseInt(from))
+  await publish('c')
+  await client.connect()
+  await eventually(values).toEqual(['abc', 'abc', 'a'])
+  await publish('d')
+  await eventually(values).toEqual(['abcd', 'abcd', 'ad'])
+})

@@ -1,0 +1,202 @@
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { SignedOutError } from '../../../../web/client/index.ts'
+import { channelStore } from '../../../../web/store/channel-store.ts'
+import { TEXTS } from '../../../../web/store/error-text.ts'
+import type { SessionOptions } from '../../../../web/store/session-options.ts'
+import { RECHECK_MS, Session } from '../../../../web/store/session.ts'
+import { sessionBed, settled, tokenOf } from '../../../support/session-bed.ts'
+
+function mount(more: object = {}) {
+  const bed = sessionBed()
+  const options = { ...bed.options, user: 'ann', ...more }
+  const session = new Session(options)
+  onTestFinished(() => session.close())
+  session.resume()
+  const show = () => {
+    const store = channelStore(session.client, 'room', {})
+    store.subscribe(() => undefined)
+    return store.snapshot
+  }
+  return { ...bed, options, session, client: session.client, show }
+}
+
+const LIVE = { status: 'live', error: undefined }
+
+test.each<[object, string]>([
+  [{}, 'needs user'],
+  [{ user: { id: 1 } }, 'user.id'],
+  [{ user: true }, 'user.id'],
+  [{ user: 'ann', token: tokenOf('ann') }, 'must be a route'],
+  [{ user: 'ann', token: Promise.resolve('') }, 'must be a route'],
+])('rejects the options %j', (options, text) => {
+  expect(() => new Session({ url: '/ws', ...options } as SessionOptions)).toThrow(text)
+})
+
+test.each<[object, object, boolean]>([
+  [{ user: null }, { user: 'ann' }, true],
+  [{ user: undefined }, { user: 'ann' }, true],
+  [{ user: 42 }, { user: '42' }, true],
+  [{}, { token: () => '', reconnect: {} }, true],
+  [{}, { user: 'bob' }, false],
+  [{}, { user: null }, false],
+  [{}, { user: undefined }, false],
+  [{ user: 0 }, { user: 1 }, false],
+  [{ user: null, anonymous: true }, { user: 'ann' }, false],
+  [{}, { url: '/other' }, false],
+  [{}, { codec: 'json' }, false],
+])('from %j to %j, the client stays: %s', (before, after, fits) => {
+  const { session, options } = mount(before)
+  expect(session.fits({ ...options, ...after })).toBe(fits)
+})
+
+test.each([
+  [{}, []],
+  [{ lazy: false }, ['jwt:ann']],
+])('with %j and no use, the connections are %j', async (options, users) => {
+  const { server } = mount(options)
+  await settled()
+  expect(server.users).toEqual(users)
+})
+
+test('a first command connects, and waits for the login', async () => {
+  expect(await mount().client.publish('room', 'a')).toBe(0)
+})
+
+test('a session that is never mounted cannot connect', async () => {
+  const { options } = sessionBed()
+  await expect(new Session({ ...options, user: 'ann' }).client.connect()).rejects.toThrow('idle')
+  expect(options.token).not.toHaveBeenCalled()
+})
+
+test.each([
+  [null, { loading: false, error: TEXTS.signedOut }],
+  [undefined, { loading: true, error: undefined }],
+])(
+  'with the user %s, subscriptions wait for a sign-in, and messages do not',
+  async (user, state) => {
+    const { session, client, options, show, printed } = mount({ user })
+    const [room, plain] = [show(), client.subscribe('news')]
+    await expect(client.publish('room', 'a', { retry: true })).rejects.toThrow('idle')
+    expect(room()).toMatchObject(state)
+    expect(options.token).not.toHaveBeenCalled()
+    session.update({ ...options, user: 'ann' })
+    session.resume()
+    await plain.ready
+    await expect.poll(room).toMatchObject(LIVE)
+    expect(printed).toEqual([])
+  },
+)
+
+test('a visitor may get another subject with each token', async () => {
+  const { client, cookie, server, show } = mount({ user: undefined, anonymous: true })
+  await expect.poll(show()).toMatchObject(LIVE)
+  cookie.user = 'guest'
+  await client.refreshToken().catch(() => undefined)
+  await expect.poll(() => server.members('room')).toEqual(['jwt:guest'])
+})
+
+test('a missing url is printed once', () => {
+  const { show, printed } = mount({ url: undefined })
+  expect(show()().error).toBe(TEXTS.noConnection)
+  expect(printed).toEqual([expect.stringContaining('needs url')])
+})
+
+test('resuming undoes a pause, but not a disconnect by the application', async () => {
+  const { session, client } = mount()
+  await client.connect()
+  for (const status of ['online', 'idle']) {
+    session.pause()
+    await settled()
+    expect(client.state.status).toBe('idle')
+    session.resume()
+    await settled()
+    expect(client.state.status).toBe(status)
+    client.disconnect()
+  }
+})
+
+describe.each([
+  ['a token', {}],
+  ['a token in band', { tokenInBand: true }],
+  ['a cookie', { token: undefined }],
+])('%s of another user', (_name, options) => {
+  test.each(['first login', 'reconnect'])('sends nothing at the %s', async (when) => {
+    const { client, cookie, server, show, printed } = mount(options)
+    if (when === 'reconnect') await client.connect()
+    cookie.user = 'bob'
+    // A token is kept across a mere outage, and a revoked cookie is not tried again.
+    if ('token' in options) server.closeAll()
+    else server.revoke()
+    await settled()
+    const room = show()
+    await expect(client.publish('room', 'a', { retry: true })).rejects.toMatchObject({
+      mayBePublished: false,
+    })
+    await expect.poll(room).toMatchObject({ error: TEXTS.otherUser })
+    expect([server.published, server.users]).toEqual([[], []])
+    expect(printed).toEqual([expect.stringMatching(/^warn: User mismatch.*"ann".*"bob"/)])
+    cookie.user = 'ann'
+    room().retry()
+    await expect.poll(room).toMatchObject(LIVE)
+  })
+})
+
+test('no message follows the refreshed token of another user', async () => {
+  const { client, cookie, server } = mount()
+  const senders = new Set<string>()
+  server.onPublish('room', ({ user }) => void senders.add(user))
+  await client.publish('room', 'a')
+  cookie.user = 'bob'
+  client.refreshToken().catch(() => undefined)
+  for (let step = 0; step < 100; step++) {
+    client.publish('room', 'b').catch(() => undefined)
+    await Promise.resolve()
+  }
+  await expect.poll(() => client.state).toMatchObject({ cause: { name: 'other-user' } })
+  expect([...senders]).toEqual(['jwt:ann'])
+})
+
+test.each([
+  [401, TEXTS.signedOut, 'focus'],
+  [403, TEXTS.noAccess, 'subscription'],
+])('after %i, it shows %j until the next %s', async (status, error, trigger) => {
+  vi.useFakeTimers({ toFake: ['performance'] })
+  onTestFinished(() => void vi.useRealTimers())
+  const page = new EventTarget()
+  vi.stubGlobal('addEventListener', page.addEventListener.bind(page))
+  vi.stubGlobal('fetch', async () => new Response('', { status }))
+  const { client, show } = mount({ token: '/token' })
+  const room = show()
+  await expect.poll(room).toMatchObject({ error, loading: false })
+  vi.stubGlobal('fetch', async () => new Response(tokenOf('ann')))
+  const act = () => (trigger === 'focus' ? page.dispatchEvent(new Event('focus')) : show())
+  act()
+  expect(client.state.status).toBe('idle')
+  vi.advanceTimersByTime(RECHECK_MS)
+  act()
+  await expect.poll(room).toMatchObject(LIVE)
+})
+
+test('a sign-out that a refresh reveals disconnects at once', async () => {
+  const { client, options } = mount()
+  await client.connect()
+  options.token.mockImplementation(() => {
+    throw new SignedOutError()
+  })
+  await client.refreshToken().catch(() => undefined)
+  expect(client.state).toMatchObject({ status: 'idle', cause: { name: 'signed-out' } })
+})
+
+test.each([
+  [500, 'warn'],
+  [404, 'error'],
+])('%i is retried, and printed once with console.%s', async (status, level) => {
+  let calls = 0
+  vi.stubGlobal(
+    'fetch',
+    async () => new Response(tokenOf('ann'), { status: calls++ < 3 ? status : 200 }),
+  )
+  const { show, printed } = mount({ token: '/token' })
+  await expect.poll(show()).toMatchObject(LIVE)
+  expect(printed).toEqual([expect.stringContaining(level + ': The token route (POST /token)')])
+})
