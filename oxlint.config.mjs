@@ -213,6 +213,7 @@ export default {
         'web/*/vite.config.ts',
         'web/examples/*/{server,model}.js',
         'web/examples/common/*.js',
+        'web/examples/next/demo/*.js',
       ],
       rules: restricted({ regex: '\\.\\./(server|test)/', message: WHO }),
     },

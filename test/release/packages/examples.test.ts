@@ -9,13 +9,13 @@ import { startExample } from '../../browser/example.ts'
 import { folderWith } from '../../support/folder.ts'
 import { freePort } from '../../support/free-port.ts'
 import { MINTING_SECRET } from '../../support/minting.ts'
-import { pinned, run } from '../../support/packaged.ts'
+import { pinned } from '../../support/packaged.ts'
 import { respcast, ROOT } from '../../support/process.ts'
 import { connectRaw } from '../../support/resp-client.ts'
 import { installPacked } from './install-packed.ts'
 
 const EXAMPLES = join(ROOT, 'web/examples')
-const NAMES = ['plain-page', 'next']
+const NAMES = ['plain-page']
 const PATIENCE = { timeout: 60_000, interval: 100 }
 
 interface Manifest {
@@ -27,7 +27,6 @@ interface Manifest {
 
 /** A running application with its Respcast server. */
 interface Application {
-  readonly origin: string
   /** Runs a command over TCP. @returns The first line of the reply. */
   readonly command: (...args: string[]) => Promise<string>
   /** Opens a window and waits until it is online. An error in it fails the test. */
@@ -41,7 +40,7 @@ function manifestOf(path: string): Manifest {
   return JSON.parse(readFileSync(join(path, 'package.json'), 'utf8')) as Manifest
 }
 
-/** Builds and starts an application by its own scripts, beside a server with the configuration of the examples. */
+/** Starts an application by its own script, beside a server with the configuration of the examples. */
 async function start(name: string): Promise<Application> {
   const [port, httpPort, webPort] = [await freePort(), await freePort(), await freePort()]
   const origin = `http://127.0.0.1:${webPort}`
@@ -56,11 +55,9 @@ async function start(name: string): Promise<Application> {
     ...process.env,
     PATH: [join(folder, 'node_modules/.bin'), process.env['PATH']].join(delimiter),
     NODE_ENV: 'production' as const,
-    NEXT_TELEMETRY_DISABLED: '1',
     RESPCAST_URL: `http://127.0.0.1:${httpPort}`,
     PORT: String(webPort),
   }
-  await run(cwd, 'npm', ['run', 'build', '--if-present'], env)
   const web = spawn('/bin/sh', ['-c', `exec ${manifestOf(cwd).scripts.start}`], {
     cwd,
     env: { ...env, RESPCAST_JWT_SECRET: MINTING_SECRET },
@@ -72,7 +69,6 @@ async function start(name: string): Promise<Application> {
   const terminal = await connectRaw(port)
   onTestFinished(() => terminal.destroy())
   return {
-    origin,
     command: async (...args) => {
       terminal.command(...args)
       return (await terminal.takeUntil('\r\n')).trimEnd()
@@ -149,18 +145,5 @@ describe('on the packed packages', () => {
     await ann.click('Invite Bob Example')
     await bob.expectMessages('Bob Example: Hello')
     expect([...ann.complaints, ...bob.complaints]).toEqual([])
-  })
-
-  test('the poll of Next.js renders on the server, hydrates, and follows votes', async () => {
-    const { command, origin, visit } = await start('next')
-    expect(await (await fetch(origin)).text()).toContain('<meter aria-label="Tabs" value="0"')
-    expect(await command('CLIENT', 'KILL', 'TRANSPORT', 'websocket')).toBe(':0')
-    const [watcher, voter] = [await visit(), await visit()]
-    for (const count of [1, 2, 3]) {
-      // The last vote is cast as both pages lose their connections.
-      if (count === 3) await command('CLIENT', 'KILL', 'TRANSPORT', 'websocket')
-      await click(voter, 'Tabs')
-      await watcher.locator(`meter[value="${count}"]`).waitFor()
-    }
   })
 })

@@ -1,13 +1,22 @@
-import { Live } from './live.jsx'
-import styles from './layout.module.css'
+import { RespcastProvider } from 'respcast/react'
+import { currentUser } from '../demo/session.js'
+import { SignOut } from './account.jsx'
+import '../demo/style.css'
 
-export const metadata = { title: 'Poll', icons: 'data:,' }
+export const metadata = { title: 'Respcast chat', icons: 'data:,' }
 
-export default function Layout({ children }) {
+export default async function Layout({ children }) {
+  const user = await currentUser()
   return (
-    <html lang="en" className={styles.page}>
+    <html lang="en">
       <body>
-        <Live>{children}</Live>
+        <header>
+          <h1>Respcast chat</h1>
+          {user && <SignOut user={user} />}
+        </header>
+        <RespcastProvider url={process.env.RESPCAST_URL} token="/api/token" user={user}>
+          <main>{children}</main>
+        </RespcastProvider>
       </body>
     </html>
   )

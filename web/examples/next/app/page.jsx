@@ -1,24 +1,38 @@
-import { poll, publish } from './backend.js'
-import { Results } from './results.jsx'
+import { db } from '../demo/db.js'
+import { currentUser, isModerator, USERS } from '../demo/session.js'
+import { SignIn } from './account.jsx'
+import { Assistant } from './assistant.jsx'
+import { respcast, ROOM } from './backend.js'
+import { Room } from './room.jsx'
 
-export const dynamic = 'force-dynamic'
-
-async function vote(form) {
-  'use server'
-  const choice = form.get('choice')
-  if (!Object.hasOwn(poll.votes, choice)) throw new Error('Unknown choice')
-  poll.votes[choice]++
-  poll.total++
-  await publish('poll', poll)
+export default async function Page() {
+  const user = await currentUser()
+  if (!user) return <SignIn />
+  return (
+    <>
+      <section aria-label="Lobby">
+        <h2>Lobby</h2>
+        <Lobby user={user} />
+      </section>
+      <section aria-label="Assistant">
+        <h2>Your private assistant</h2>
+        <Assistant id="main" stored={await db.chats.get([user, 'main'])} />
+      </section>
+    </>
+  )
 }
 
-export default function Page() {
-  return (
-    <main>
-      <h1>Tabs or spaces?</h1>
-      <form action={vote}>
-        <Results rendered={poll} />
-      </form>
-    </main>
-  )
+async function Lobby({ user }) {
+  const removal = await db.removals.get(user)
+  if (removal) return <p role="alert">{removal.message}</p>
+
+  // The position comes before the snapshot, so no message falls between the two.
+  const from = await respcast.position(ROOM, { timeoutMs: 1000 }).catch((error) => {
+    if (!error.retry) throw error
+    return 'start' // Respcast is down: replay all that it keeps when it is back
+  })
+  const stored = await db.messages.all()
+  const removed = (await db.removals.all()).map((row) => row.user)
+  const users = USERS.filter((id) => !removed.includes(id))
+  return <Room name={ROOM} {...{ from, stored, user, users }} moderator={isModerator(user)} />
 }

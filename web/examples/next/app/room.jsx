@@ -1,0 +1,87 @@
+'use client'
+import { useRouter } from 'next/navigation'
+import { useState } from 'react'
+import { useChannel, usePresence, usePublish } from 'respcast/react'
+import { deleteMessage, removeMember } from './moderation.js'
+
+export function Room({ name, from, stored, user, users, moderator }) {
+  const router = useRouter()
+  const { value, status, error } = useChannel(name, {
+    codec: 'json',
+    from,
+    initial: stored,
+    reduce: (messages, { data }) => [...messages, data],
+    itemKey: (message) => message.id,
+    onGap: () => router.refresh(),
+  })
+  const { members } = usePresence(name)
+  if (error) return <p role="alert">{error}</p>
+
+  const online = [...(members?.values() ?? [])].map((member) => member.subject)
+  const messages = value.toSorted((a, b) => a.time - b.time)
+  return (
+    <>
+      <p role="status" className={status}>
+        {status === 'live' ? 'Live' : 'Connecting…'}
+      </p>
+      <ul aria-label="Members">
+        {users.map((id) => (
+          <li key={id}>
+            <b>{id}</b> {online.includes(id) && <small className="live">online</small>}
+            {moderator && id !== user && (
+              <Moderate verb="Remove" what={id} run={() => removeMember(id)} />
+            )}
+          </li>
+        ))}
+      </ul>
+      <div role="log" aria-label="Messages" tabIndex={0}>
+        <ol>
+          {messages.map(({ id, author, text }) => (
+            <li key={id} className={author === user ? 'user' : undefined}>
+              <b>{author}</b>
+              {moderator && text && (
+                <Moderate verb="Delete" what={text} run={() => deleteMessage(id)} />
+              )}
+              <p>{text ?? <i>Deleted by a moderator</i>}</p>
+            </li>
+          ))}
+        </ol>
+      </div>
+      <Composer name={name} />
+    </>
+  )
+}
+
+function Composer({ name }) {
+  const { publish, pending, error } = usePublish(name)
+  const [text, setText] = useState('')
+  async function send(event) {
+    event.preventDefault()
+    if (await publish(text)) setText('')
+  }
+  return (
+    <form onSubmit={send}>
+      {error && <p role="alert">{error}</p>}
+      <input
+        aria-label="Message"
+        placeholder="Message the lobby"
+        value={text}
+        readOnly={pending}
+        onChange={(event) => setText(event.target.value)}
+      />
+      <button disabled={pending || !text}>Send</button>
+    </form>
+  )
+}
+
+function Moderate({ verb, what, run }) {
+  const [failed, setFailed] = useState(false)
+  return (
+    <>
+      <button aria-label={`${verb} ${what}`} onClick={() => run().catch(() => setFailed(true))}>
+        {verb}
+      </button>
+      {failed && <small role="alert">That failed. Try again.</small>}
+    </>
+  )
+}
