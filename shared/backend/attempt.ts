@@ -5,6 +5,12 @@ import type { Connection } from './settings.ts'
 
 const MAX_PROBE_INTERVAL_MS = 10_000
 
+/**
+ * Under a route's `fetchCache` setting, Next.js caches even a POST, so a repeated operation would not run. `internal` bypasses that cache,
+ * whereas `force-cache` overrides `cache: 'no-store'`. Other runtimes ignore `next`.
+ */
+const DIRECT = { redirect: 'manual', next: { internal: true } } as const
+
 /** One request to one server. */
 export interface Attempt {
   readonly url: string
@@ -36,7 +42,7 @@ export async function sendAttempt(
       method: 'POST',
       headers,
       body,
-      redirect: 'manual',
+      ...DIRECT,
       signal: done.signal,
     })
     return outcomeOf(url, response, operationOf(name).result.required ?? [])
@@ -59,7 +65,7 @@ async function untilSilent(
   done: AbortSignal,
 ): Promise<void> {
   const probe = async (signal: AbortSignal): Promise<true> => {
-    await fetch(`${url}/livez`, { method: 'HEAD', redirect: 'manual', signal })
+    await fetch(`${url}/livez`, { method: 'HEAD', ...DIRECT, signal })
     return true
   }
   for (let intervalMs = silenceMs / 4; ; intervalMs *= 4) {
