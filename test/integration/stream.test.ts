@@ -156,12 +156,8 @@ describe.each(CLIENTS)('a reader over %s', (_name, connect) => {
 
   test('gives up on a kept frame that is too large for it', async () => {
     const { app, port } = await start({ 'ws-max-message-out': '64kb' })
-    const handle = { channel: 'answer:9', position: await app.respcast.position('answer:9') }
-    for (const frame of [
-      { seq: 0, start: handle.position },
-      { seq: 1, chunks: ['x'.repeat(100_000)], end: true },
-    ])
-      await app.respcast.publish('answer:9', JSON.stringify({ id: 'x', ...frame }))
+    const handle = await publishStream(app.respcast, 'answer:9', ['x'.repeat(100_000)])
+    await handle.done
     const stream = readStream(pageOf(port, connect), handle, { timeoutMs: Infinity })
     expect(await watch(stream).settled).toMatchObject({ chunks: [], outcome: 'ERR_STREAM_GAP' })
   })

@@ -42,7 +42,7 @@ test('every reader gets all chunks and the end, or after a loss a prefix and an 
         },
       }
       const source = manualSource()
-      const handle = await publishStream(target, 'answer:9', source.chunks)
+      const handle = await publishStream(target, 'answer:9', source.chunks, { split: true })
       const join = () => watch(readStream(client, handle, { offlineMs: 200_000 }))
       const readers = [join()]
       for (const { chunks, ms, event } of steps) {

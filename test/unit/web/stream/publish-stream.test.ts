@@ -57,11 +57,18 @@ test('sends heartbeats in a pause, and the whole burst after it without a wait',
   ])
 })
 
+test('keeps a large chunk whole by default, as released readers need it', async () => {
+  const [target, large] = [recorder(), 'x'.repeat(150_000)]
+  const { done } = await publishStream(target, 'answer:9', [large])
+  await Promise.all([done, pass(1000)])
+  expect(target.frames().flatMap(({ chunks = [] }) => chunks)).toEqual([large])
+})
+
 test.each(['x', '語', '😀', '\ud83d', '"', '\\', '\0'])(
   'splits a large chunk of %j into strings that fit a request',
   async (unit) => {
     const [target, large] = [recorder(), unit.repeat(150_000)]
-    const { done } = await publishStream(target, 'answer:9', ['a', 'b', large])
+    const { done } = await publishStream(target, 'answer:9', ['a', 'b', large], { split: true })
     await Promise.all([done, pass(1000)])
     for (const call of target.publish.mock.calls)
       expect(Buffer.byteLength(JSON.stringify(call))).toBeLessThan(61_000)
