@@ -2,9 +2,10 @@ import { useChat } from '@ai-sdk/react'
 import type { UseChatHelpers, UseChatOptions } from '@ai-sdk/react'
 import type { UIMessage } from 'ai'
 import { useInsertionEffect, useMemo, useRef, useState } from 'react'
+import { USER_HEADER } from '../../shared/expected-user.ts'
 import { RespcastChatTransport } from '../ai/index.ts'
 import type { RespcastChatTransportOptions } from '../ai/index.ts'
-import { useRespcast } from '../react/index.ts'
+import { useRespcast, useRespcastUser } from '../react/index.ts'
 import { inOrder } from './in-order.ts'
 import { useRetries, watched } from './retries.ts'
 
@@ -32,17 +33,25 @@ export function useRespcastChat<Message extends UIMessage = UIMessage>(
     throw new TypeError('useRespcastChat needs { id }, a string that is the same after a reload')
   if ('transport' in options || 'chat' in options)
     throw new TypeError('useRespcastChat makes its own transport and chat. Pass their options')
+  const user = useRespcastUser()
   const transport: RespcastChatTransport<Message> = new RespcastChatTransport({
     prepareSendMessagesRequest: ({ body, id, messages, trigger, messageId }) => ({
       body: { ...body, id, messages: newsOf(messages), trigger, messageId },
     }),
     ...options,
     client: useRespcast(),
+    fetch(url, init) {
+      const headers = new Headers(init.headers)
+      // Another user may have signed in in another tab, and the cookie would then open that user's chat.
+      if (user) headers.set(USER_HEADER, encodeURIComponent(user))
+      return (options.fetch ?? fetch)(url, { ...init, headers })
+    },
     setMessages(update, id) {
       if (id === latest.current.chat.id) latest.current.chat.setMessages(update)
     },
   })
-  const chat = useChat<Message>({ resume: true, ...options, transport: watched(transport) })
+  const resume = user !== null && options.resume !== false
+  const chat = useChat<Message>({ ...options, resume, transport: watched(transport) })
   const latest = useRef({ chat, transport, options })
   useInsertionEffect(() => void (latest.current = { chat, transport, options }))
   useRetries(chat)

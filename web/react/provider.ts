@@ -1,6 +1,7 @@
 import {
   createContext,
   createElement,
+  useContext,
   useEffect,
   useInsertionEffect,
   useRef,
@@ -8,10 +9,18 @@ import {
 } from 'react'
 import type { ReactNode } from 'react'
 import type { AnyClient } from '../store/channel-store.ts'
+import { userIn } from '../store/session-options.ts'
 import type { SessionOptions } from '../store/session-options.ts'
 import { Session } from '../store/session.ts'
 
 export const ClientContext = createContext<AnyClient | undefined>(undefined)
+
+const UserContext = createContext<string | null | undefined>(undefined)
+
+/** The provider's `user`. Null while it waits for one, and undefined if it has a `client` or an anonymous visitor. */
+export function useRespcastUser(): string | null | undefined {
+  return useContext(UserContext)
+}
 
 /** Properties of a {@link RespcastProvider} that is given a client. */
 export interface ProviderProps {
@@ -34,7 +43,11 @@ export type SessionProviderProps = SessionOptions & {
  */
 export function RespcastProvider(props: ProviderProps | SessionProviderProps): ReactNode {
   return props.client || ('client' in props && !('url' in props))
-    ? createElement(ClientContext.Provider, { value: props.client }, props.children)
+    ? createElement(
+        ClientContext.Provider,
+        { value: props.client },
+        withUser(undefined, props.children),
+      )
     : createElement(SessionProvider, props)
 }
 
@@ -46,8 +59,12 @@ function SessionProvider({ children, ...options }: SessionProviderProps): ReactN
     ClientContext.Provider,
     { value: session.client, key },
     createElement(Lifetime, { session, options }),
-    children,
+    withUser(userIn(options) ?? (options.anonymous ? undefined : null), children),
   )
+}
+
+function withUser(value: string | null | undefined, children: ReactNode): ReactNode {
+  return createElement(UserContext.Provider, { value }, children)
 }
 
 /** A sibling before the children, so that its effects run before theirs. */
