@@ -35,9 +35,10 @@ export class FrameWriter {
       await this.write(chunks.slice(0, -1))
       await this.write(chunks.slice(-1), ending)
     } else {
-      await this.#retention.watch(() =>
-        this.#splits ? this.#sendParts(`[${chunks.join()}]`) : this.#send(undefined, chunks),
-      )
+      await this.#retention.watch(async () => {
+        await (this.#splits ? this.#sendParts(`[${chunks.join()}]`) : this.#send(undefined, chunks))
+        return this.#send(undefined)
+      })
       if (ending) await this.#send(ending)
     }
   }
@@ -50,12 +51,13 @@ export class FrameWriter {
     }
   }
 
-  #send(
+  async #send(
     fields: Omit<Frame, 'id' | 'seq' | 'chunks'> | undefined,
     chunks?: readonly string[],
-  ): Promise<unknown> {
+  ): Promise<string> {
     const frame = encodeFrame({ id: this.#id, seq: this.#seq++, ...fields }, chunks)
     this.#retention.sent(frame)
-    return sendFrame(this.#target, this.#channel, frame)
+    await sendFrame(this.#target, this.#channel, frame)
+    return frame
   }
 }

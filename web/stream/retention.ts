@@ -1,6 +1,6 @@
 import { StreamError } from './error.ts'
 import type { StreamHandle } from './handle.ts'
-import { hasLostAfter, peekPosition } from './target.ts'
+import { hasLostAfter, peekPosition, untilRecorded } from './target.ts'
 import type { StreamTarget } from './target.ts'
 
 /** Large chunks within this span must fit the history together, because a live reader may still be loading the first. */
@@ -25,15 +25,15 @@ export class Retention {
     this.#needsCheck ||= frame.length > CHECKED_LENGTH
   }
 
-  /** Runs `send`, which publishes a large chunk, and notes whether it was kept. */
-  async watch(send: () => Promise<unknown>): Promise<void> {
+  /** Notes whether a large chunk is kept. @param send Publishes it, and then a heartbeat, which it returns. */
+  async watch(send: () => Promise<string>): Promise<void> {
     if (this.#hasLostChunk) return void (await send())
     const { channel } = this.#handle
     if (!this.#burst || performance.now() > this.#burst.endMs) {
       const position = await peekPosition(this.#gateway, channel)
       this.#burst = { position, endMs: performance.now() + BURST_MS }
     }
-    await send()
+    await untilRecorded(this.#gateway, channel, await send())
     const { position } = this.#burst
     if (position) this.#hasLostChunk = await hasLostAfter(this.#gateway, { channel, position })
   }

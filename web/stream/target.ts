@@ -15,6 +15,7 @@ const GIVE_UP_MS = 15_000
 const GIVE_UP_OFFLINE_MS = 60_000
 /** A check of the history delays the next frame, so it must end well before readers time out. */
 const CHECK_MS = 3000
+const RECHECK_MS = 20
 const RETRY = { baseMs: 100, maxMs: 1000 }
 /** The codes of a backend that reaches no server. */
 const OFFLINE = new Set<unknown>(['UNREACHABLE', 'TIMEOUT'])
@@ -29,6 +30,10 @@ interface AnyTarget extends StreamTarget {
   /** A method of a backend and of `app.respcast`, and a string of `TestServer`. */
   readonly position?: string | ((channel: string) => Promise<string>)
   read?(channels: Record<string, string>, options: { count: number }): Promise<unknown>
+  history?(
+    channel: string,
+    options: { count: number },
+  ): Promise<{ readonly messages: readonly { readonly payload: string }[] }>
   // ioredis
   call?(...command: string[]): Promise<unknown>
   readonly status?: string
@@ -63,6 +68,33 @@ export function peekPosition(target: StreamTarget, channel: string): Promise<str
     String,
     () => undefined,
   )
+}
+
+/** Waits until a frame is the newest in the history, which gateways write after the publish. It gives up without an error. */
+export async function untilRecorded(
+  target: AnyTarget,
+  channel: string,
+  frame: string,
+): Promise<void> {
+  if (prefixesKeys(target)) return
+  const newest = async (): Promise<unknown> =>
+    target.history
+      ? (await target.history(channel, { count: 1 })).messages.map(({ payload }) => payload)
+      : call(target, 'XREVRANGE', channel, '+', '-', 'COUNT', '1')
+  for (
+    const endMs = performance.now() + CHECK_MS;
+    performance.now() < endMs;
+    await sleep(RECHECK_MS)
+  ) {
+    const reply = await inTime(newest(), systemClock, undefined, CHECK_MS).catch(() => undefined)
+    if (!Array.isArray(reply)) return
+    // Another stream's frame can hide this one for good.
+    const kept = reply
+      .flat(2)
+      .map(String)
+      .find((text) => text.startsWith('{'))
+    if (kept === frame || kept?.startsWith(frame.slice(0, frame.indexOf(','))) === false) return
+  }
 }
 
 /** Reports whether the history has certainly dropped a message after a position. False if the target cannot say. */
