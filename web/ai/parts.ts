@@ -74,7 +74,7 @@ function withReply(call: ToolPart, reply: ToolPart | undefined): ToolPart {
     const { approved, id, reason } = reply?.approval ?? {}
     if (id !== call.approval.id || typeof approved !== 'boolean') return call
     const approval = { ...call.approval, approved, ...(typeof reason === 'string' && { reason }) }
-    return withReply({ ...call, state: 'approval-responded', approval } as ToolPart, reply)
+    return withReply({ ...call, state: 'approval-responded', approval }, reply)
   }
   const isWaiting =
     call.state === 'input-available' ||

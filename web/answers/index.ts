@@ -1,7 +1,6 @@
 // The entry point `respcast/answers`. It needs the AI SDK, `fetch` and Web Crypto.
 
 export { answerChannels } from './channels.ts'
-export type { AnswerBackend } from './chat-log.ts'
 export type { AnswerRequest, AnswerResult, AnswerRoutesOptions, Chat } from './options.ts'
 export { answerRoutes } from './routes.ts'
 export type { AnswerRoutes } from './routes.ts'

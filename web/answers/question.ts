@@ -1,7 +1,7 @@
 import { safeValidateUIMessages } from 'ai'
 import type { UIMessage } from 'ai'
 import { isRecord } from '../../shared/backend/checks.ts'
-import { isTool } from '../ai/parts.ts'
+import { hasResult, isTool } from '../ai/parts.ts'
 import { isMessage } from './application.ts'
 import { digestOf } from './channels.ts'
 import { Rejection } from './rejection.ts'
@@ -61,9 +61,7 @@ export function sizeOf({ parts }: UIMessage): number {
 
 /** Leaves out the results, because each tab computes its own. The first counts. */
 function progressOf(message: UIMessage): unknown {
-  const states = message.parts
-    .filter(isTool)
-    .map(({ state }) => `${state}`.startsWith('output-') || state)
+  const states = message.parts.filter(isTool).map((call) => hasResult(call) || call.state)
   return [message.id, sizeOf(message), states]
 }
 

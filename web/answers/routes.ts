@@ -54,10 +54,12 @@ export interface AnswerRoutes {
  * export const { POST, GET, DELETE } = answerRoutes(respcast, { user, answer, load, save })
  */
 export function answerRoutes<Message extends UIMessage = UIMessage, Incoming = Request>(
-  backend: AnswerBackend,
+  // The type of `app.respcast` allows for test doubles without these methods.
+  respcast: Pick<AnswerBackend, 'publish'> & Partial<Record<keyof AnswerBackend, unknown>>,
   given: AnswerRoutesOptions<Message, Incoming>,
 ): AnswerRoutes {
-  const options = checked(backend, given as AnyOptions)
+  const backend = respcast as AnswerBackend
+  const options = checked(backend, given)
   const running = new Set<Promise<void>>()
 
   async function handle(request: AnyRequest, ...context: unknown[]): Promise<Response> {

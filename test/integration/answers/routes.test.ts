@@ -115,7 +115,7 @@ test.each([
   ['save uses chatId without user', { save: ({ chatId }) => chatId }],
   ['load must return', { load: () => '[]' }],
   ['toUIMessageStreamResponse', { answer: () => new Response('data: ') }],
-  ['answer must return', { answer() {} }],
+  ['answer must return', { answer: async () => {} }],
   ['UI message chunks', { answer: () => ReadableStream.from(['word']) }],
 ])('the error "%s" reaches the application, but not the page', async (text, options) => {
   const { errors, open } = answerBed(gateways, options)
@@ -160,7 +160,7 @@ test('a token without the grant gets the fix', async () => {
 test.each(['option', 'argument'])(
   'the waitUntil %s lasts until the answer is stored',
   async (kind) => {
-    let atEnd
+    let atEnd = Promise.resolve([])
     const platform = { waitUntil: (work) => (atEnd = work.then(() => stored())) }
     const { calls, id, instances, stored } = answerBed(gateways, kind === 'option' ? platform : {})
     const headers = { user: 'ann', 'content-type': 'application/json' }

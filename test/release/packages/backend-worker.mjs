@@ -1,4 +1,5 @@
-// A backend in the form that Bun, Deno and workerd serve. `/hook` is its publish hook, and `/run` uses the rest of the library.
+// A backend in the form that Bun, Deno and workerd serve. `/hook` is its publish hook, `/chat` has answers, and `/run` uses the rest of the library.
+import { answerRoutes } from 'respcast/answers'
 import { BackendError, createBackend } from 'respcast/backend'
 
 // At the top level, where workerd allows no I/O, timers or random numbers.
@@ -51,9 +52,27 @@ export async function run(respcast, env) {
   return { statuses, payloads, codes }
 }
 
+const chats = new Map()
+
+/** The answer goes on after its response, until it is cancelled. */
+export const routesOf = (respcast) =>
+  answerRoutes(respcast, {
+    user: () => '42',
+    async *answer() {
+      yield { type: 'text-start', id: 't' }
+      for (;;) {
+        await new Promise((resolve) => setTimeout(resolve, 100))
+        yield { type: 'text-delta', id: 't', delta: 'word ' }
+      }
+    },
+    load: ({ key }) => chats.get(key),
+    save: ({ key, messages }) => chats.set(key, messages),
+  })
+
 export default {
-  async fetch(request, env) {
+  async fetch(request, env, context) {
     const respcast = globalThis.process ? fromProcess : createBackend({ env, timeoutMs: 60_000 })
+    if (request.url.includes('/chat')) return routesOf(respcast).fetch(request, env, context)
     if (!request.url.endsWith('/run')) return respcast.hook(decide)(request)
     return Response.json(await run(respcast, globalThis.process?.env ?? env))
   },

@@ -2,7 +2,12 @@ import { copyFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { build } from 'vite'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
-import { BACKEND_ENV, backendDirectives, listening } from '../../support/backend-library.ts'
+import {
+  BACKEND_ENV,
+  backendAt,
+  backendDirectives,
+  listening,
+} from '../../support/backend-library.ts'
 import { folderWith } from '../../support/folder.ts'
 import { freePort } from '../../support/free-port.ts'
 import { opener } from '../../support/opened.ts'
@@ -26,7 +31,7 @@ beforeAll(async () => {
     ...runtimes,
     'express@5.3.0',
     '@types/express@5',
-    ...pinned('@types/node'),
+    ...pinned('@types/node', 'ai', 'zod'),
   ])
   // Their install scripts put the binaries in place.
   await run(folder, 'npm', ['rebuild', ...runtimes])
@@ -49,11 +54,12 @@ beforeAll(async () => {
 
 const EXPRESS = `import express from 'express'
   import { createBackend } from 'respcast/backend'
-  import { decide, run } from './worker.mjs'
+  import { decide, routesOf, run } from './worker.mjs'
   const respcast = createBackend({ timeoutMs: 60_000 })
   express()
     .post('/hook', respcast.hook(decide))
     .use(express.json())
+    .use('/chat', routesOf(respcast).node)
     .get('/run', async (request, response) => response.json(await run(respcast, process.env)))
     .listen(process.env.PORT, '127.0.0.1')`
 
@@ -82,6 +88,8 @@ const RUNTIMES: Record<string, (env: Env) => string[]> = {
     bin('deno'),
     'serve',
     '--allow-env',
+    // The AI SDK reads it at import.
+    '--allow-sys=hostname',
     '--allow-net=127.0.0.1',
     '--host=127.0.0.1',
     `--port=${PORT}`,
@@ -91,12 +99,14 @@ const RUNTIMES: Record<string, (env: Env) => string[]> = {
 }
 
 test.each(Object.entries(RUNTIMES))(
-  'operations, token, hook and consume run on %s',
+  'operations, token, hook, consume and answers run on %s',
   async (name, commandOf) => {
     const PORT = `${await freePort()}`
     const url = `http://127.0.0.1:${PORT}`
     const hook = { 'publish-hook': [['room:*', `${url}/hook`]], 'publish-hook-timeout': '30000' }
-    const server = await open.server({ directives: { ...backendDirectives(), ...hook } })
+    const server = await open.server({
+      directives: { ...backendDirectives(), ...hook, history: '* count 1000 sender yes' },
+    })
     const FAULTY_URL = await listening(({ url: path = '' }, response) => {
       if (path.startsWith('/redirects'))
         response.writeHead(307, { location: `${server.url}/api/position` }).end()
@@ -132,6 +142,23 @@ test.each(Object.entries(RUNTIMES))(
       // workerd reports a refused connection like a lost one.
       codes: ['BADREQUEST', 'BADRESPONSE', 'TIMEOUT', name === 'workerd' ? 'UNKNOWN' : 'NOPERM'],
     })
+
+    const message = { id: 'q', role: 'user', parts: [{ type: 'text', text: 'q' }] }
+    const headers = { 'content-type': 'application/json' }
+    const started = await fetch(`${url}/chat`, {
+      method: 'POST',
+      headers,
+      body: JSON.stringify({ id: '7', message }),
+    })
+    expect(started.status, child.log).toBe(200)
+    const { channel, position } = await started.json()
+    for await (const { payload } of backendAt(server.url).consume(channel, { from: position }))
+      if (payload.includes('word')) break
+    await fetch(`${url}/chat/7/stream`, { method: 'DELETE' })
+    expect(await (await fetch(`${url}/chat/7/stream`)).json()).toMatchObject({
+      state: 'cancelled',
+      messages: [message, { parts: [{ text: expect.stringMatching(/^(word )+$/) }] }],
+    })
   },
 )
 
@@ -148,12 +175,17 @@ const NODE_TYPES = `import { createServer } from 'node:http'
   import express from 'express'
   import fastify from 'fastify'
   import 'respcast'
+  import { answerRoutes } from 'respcast/answers'
   import { createBackend } from 'respcast/backend'
   const app = fastify()
   const handler = createBackend({ env: process.env }).hook(() => {})
   createServer(handler)
   express().post('/', handler)
   app.post('/', app.respcast.hook(({ subject }) => ({ reject: subject.trim() })).fastify)
+  const routes = answerRoutes(app.respcast, { user: (request: express.Request) => request.get('user'), answer: () => new ReadableStream(), load: () => [], save() {} })
+  createServer(routes.node)
+  express().use('/api/chat', routes.node)
+  app.all('/api/chat*', routes.fastify)
   export const token: string = await app.respcast.token('42', async () => ({ channels: ['a'] }))
   for await (const { payload } of app.respcast.consume('a')) payload.trim()`
 
