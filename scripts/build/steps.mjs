@@ -35,7 +35,7 @@ const COMMON = ['package.json', 'package-lock.json', 'tsconfig.json', 'scripts/b
 const WEB = [...COMMON, 'web/tsconfig.json', 'web/client']
 
 /** The entry points that are built on the client library. */
-export const BINDINGS = ['react', 'vue', 'svelte', 'stream', 'ai', 'testing']
+export const BINDINGS = ['store', 'react', 'vue', 'svelte', 'stream', 'ai', 'testing']
 
 /** The pages of the manual that `respcast-client` contains. */
 export const CLIENT_PAGES = ['client', 'client-reference', 'client-connections', 'frameworks'].map(
@@ -75,10 +75,10 @@ export const STEPS = [
     name: 'bindings',
     // Their types are in the client's output folder.
     after: ['client'],
-    inputs: ['web/package', 'web/store', ...BINDINGS.map((name) => `web/${name}`)],
+    inputs: ['web/package', ...BINDINGS.map((name) => `web/${name}`)],
     outputs: [
       ...BINDINGS.map((name) => `dist/${name}`),
-      ...[...BINDINGS, 'store'].map((name) => `dist/client/types/web/${name}`),
+      ...BINDINGS.map((name) => `dist/client/types/web/${name}`),
     ],
     commands: [vite('web/package'), tsc('web/package/tsconfig.json'), prune('dist/client')],
   },

@@ -8,6 +8,9 @@ const STREAM = '../stream/index.ts'
 /** Not bundled into the providers, so that a page loads one client, with one set of error classes. */
 const CLIENT = '../client/index.ts'
 
+/** Shared by the three bindings. */
+const STORE = '../store/index.ts'
+
 /** Builds `web/<name>/index.ts` into `dist/<name>/<name>.js`, which contains neither a framework nor the client. */
 function library(name: string, { banner = '', minify = true } = {}): EnvironmentOptions {
   return {
@@ -20,11 +23,15 @@ function library(name: string, { banner = '', minify = true } = {}): Environment
       minify,
       lib: { entry: `../${name}/index.ts`, formats: ['es'], fileName: () => `${name}.js` },
       rolldownOptions: {
-        external: ['react', 'vue', STREAM, CLIENT],
+        external: ['react', 'vue', STREAM, CLIENT, STORE],
         makeAbsoluteExternalsRelative: false,
         output: {
           banner,
-          paths: { [STREAM]: '../stream/stream.js', [CLIENT]: '../client/client.js' },
+          paths: {
+            [STREAM]: '../stream/stream.js',
+            [CLIENT]: '../client/client.js',
+            [STORE]: '../store/store.js',
+          },
         },
       },
     },
@@ -32,6 +39,7 @@ function library(name: string, { banner = '', minify = true } = {}): Environment
 }
 
 const environments = {
+  store: library('store'),
   // The directive lets server components import the hooks.
   react: library('react', { banner: `'use client';` }),
   vue: library('vue'),

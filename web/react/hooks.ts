@@ -4,17 +4,14 @@ import type { RespcastClient } from '../client/client.ts'
 import type { AnyCodec, CodecName, DataOf } from '../client/codec.ts'
 import type { Schema } from '../client/schema.ts'
 import type { Binary, Bytes, ConnectionState, Message, RecordedMessage } from '../client/types.ts'
-import { ChannelStore } from '../store/channel-store.ts'
+import { ChannelStore, keyOf, PresenceStore, publishStore } from '../store/index.ts'
 import type {
   AnyClient,
   ChannelOptions,
   ChannelSnapshot,
   FollowOptions,
 } from '../store/channel-store.ts'
-import { keyOf } from '../store/name-key.ts'
-import { PresenceStore } from '../store/presence-store.ts'
 import type { PresenceSnapshot, PresenceStoreOptions } from '../store/presence-store.ts'
-import { publishStore } from '../store/publish-store.ts'
 import type { PublishSnapshot } from '../store/publish-store.ts'
 import { ClientContext } from './provider.ts'
 

@@ -9,7 +9,7 @@ import {
 import type { ReactNode } from 'react'
 import type { AnyClient } from '../store/channel-store.ts'
 import type { SessionOptions } from '../store/session-options.ts'
-import { Session } from '../store/session.ts'
+import { Session } from '../store/index.ts'
 
 export const ClientContext = createContext<AnyClient | undefined>(undefined)
 

@@ -1,14 +1,12 @@
 import type { Bytes, ConnectionState, Message, RecordedMessage } from '../client/types.ts'
-import { channelStore } from '../store/channel-store.ts'
+import { channelStore, PresenceStore, publishStore } from '../store/index.ts'
 import type {
   AnyClient,
   ChannelOptions,
   ChannelSnapshot,
   FollowOptions,
 } from '../store/channel-store.ts'
-import { PresenceStore } from '../store/presence-store.ts'
 import type { PresenceSnapshot, PresenceStoreOptions } from '../store/presence-store.ts'
-import { publishStore } from '../store/publish-store.ts'
 import type { PublishSnapshot } from '../store/publish-store.ts'
 import type { Store } from '../store/store.ts'
 import { isOnServer, valueOf, watch } from './stores.ts'

@@ -1,7 +1,6 @@
 import type { RespcastClient } from '../client/client.ts'
-import { LINGER_MS } from '../store/lingering-store.ts'
+import { LINGER_MS, Session } from '../store/index.ts'
 import type { SessionOptions, UserId } from '../store/session-options.ts'
-import { Session } from '../store/session.ts'
 import { isOnServer, watch } from './stores.ts'
 import type { ReadableStore } from './stores.ts'
 

@@ -12,16 +12,14 @@ import type { MaybeRefOrGetter, Plugin, Ref, ShallowRef } from 'vue'
 import type { RespcastClient } from '../client/client.ts'
 import type { From } from '../client/subscription/cursor.ts'
 import type { Bytes, ConnectionState, Message, RecordedMessage } from '../client/types.ts'
-import { channelStore } from '../store/channel-store.ts'
+import { channelStore, PresenceStore, publishStore } from '../store/index.ts'
 import type {
   AnyClient,
   ChannelOptions,
   ChannelSnapshot,
   ChannelStore,
 } from '../store/channel-store.ts'
-import { PresenceStore } from '../store/presence-store.ts'
 import type { PresenceSnapshot, PresenceStoreOptions } from '../store/presence-store.ts'
-import { publishStore } from '../store/publish-store.ts'
 import type { PublishSnapshot } from '../store/publish-store.ts'
 import type { Store } from '../store/store.ts'
 import { CLIENT } from './provider.ts'

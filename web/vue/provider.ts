@@ -12,7 +12,7 @@ import {
 import type { InjectionKey } from 'vue'
 import type { AnyClient } from '../store/channel-store.ts'
 import type { SessionOptions } from '../store/session-options.ts'
-import { Session } from '../store/session.ts'
+import { Session } from '../store/index.ts'
 
 export const CLIENT: InjectionKey<AnyClient> = Symbol('respcast')
 
