@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
+import { test } from 'vitest'
 import { channelStore } from '../../../web/store/channel-store.ts'
 import type { ChannelOptions } from '../../../web/store/channel-store.ts'
 import { connectBrowser } from '../../support/browser-client.ts'
