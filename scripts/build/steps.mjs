@@ -35,7 +35,7 @@ const COMMON = ['package.json', 'package-lock.json', 'tsconfig.json', 'scripts/b
 const WEB = [...COMMON, 'web/tsconfig.json', 'web/client']
 
 /** The entry points that are built on the client library. */
-export const BINDINGS = ['react', 'vue', 'svelte', 'stream', 'ai', 'ai-react', 'testing']
+export const BINDINGS = ['store', 'react', 'vue', 'svelte', 'stream', 'ai', 'ai-react', 'testing']
 
 /** Built with them, but not part of `respcast-client`. */
 const LIBRARIES = [...BINDINGS, 'answers']
@@ -78,10 +78,10 @@ export const STEPS = [
     name: 'bindings',
     // Their types are in the client's output folder.
     after: ['client'],
-    inputs: ['web/package', 'web/store', ...LIBRARIES.map((name) => `web/${name}`)],
+    inputs: ['web/package', ...LIBRARIES.map((name) => `web/${name}`)],
     outputs: [
       ...LIBRARIES.map((name) => `dist/${name}`),
-      ...[...LIBRARIES, 'store'].map((name) => `dist/client/types/web/${name}`),
+      ...LIBRARIES.map((name) => `dist/client/types/web/${name}`),
     ],
     commands: [vite('web/package'), tsc('web/package/tsconfig.json'), prune('dist/client')],
   },

@@ -4,7 +4,7 @@ import { reportSizes } from './report-sizes.ts'
 
 /** Entry points that the others import, so that a page has one client, one React context and one set of error classes. */
 const PATHS = Object.fromEntries(
-  ['client', 'stream', 'react', 'ai'].map((name) => [
+  ['client', 'store', 'stream', 'react', 'ai'].map((name) => [
     `../${name}/index.ts`,
     `../${name}/${name}.js`,
   ]),
@@ -34,6 +34,7 @@ function library(name: string, { banner = '', minify = true } = {}): Environment
 }
 
 const environments = {
+  store: library('store'),
   // The directive lets server components import the hooks.
   react: library('react', { banner: `'use client';` }),
   vue: library('vue'),
