@@ -11,7 +11,7 @@ import type { ReactNode } from 'react'
 import type { AnyClient } from '../store/channel-store.ts'
 import { userIn } from '../store/session-options.ts'
 import type { SessionOptions } from '../store/session-options.ts'
-import { Session } from '../store/session.ts'
+import { Session } from '../store/index.ts'
 
 export const ClientContext = createContext<AnyClient | undefined>(undefined)
 
