@@ -70,8 +70,13 @@ export class NextProject {
     for (const file of files) rmSync(join(this.folder, file), { recursive: true, force: true })
   }
 
+  /** Runs shell commands in the project. @returns Their output. */
+  type(commands: string): Promise<string> {
+    return type(this.folder, commands)
+  }
+
   build(): Promise<string> {
-    return type(this.folder, namedBlock(GUIDE, 'build'))
+    return this.type(namedBlock(GUIDE, 'build'))
   }
 
   /** Runs the guide's configuration step, with free ports. */
@@ -81,7 +86,7 @@ export class NextProject {
     const commands = namedBlock(GUIDE, 'configure')
       .replace('http://localhost:3000', this.first)
       .replaceAll('http://127.0.0.1:3000', this.second)
-    await type(this.folder, commands)
+    await this.type(commands)
     this.write('.env.local', this.read('.env.local').replace('http://127.0.0.1:8080', this.url))
     this.#flags =
       `--port ${await freePort()} --http-port ${new URL(this.url).port} --admin-port 0`.split(' ')

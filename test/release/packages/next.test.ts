@@ -2,10 +2,12 @@ import type { Browser, BrowserContext, Request } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { launchChromium } from '../../browser/chromium.ts'
 import { folderWith } from '../../support/folder.ts'
+import { pinned } from '../../support/packaged.ts'
 import { NextProject, PATIENCE, type Mode } from './next-project.ts'
 import { counted, NextTab } from './next-tab.ts'
 
 const REMOVED = 'A moderator removed you from the lobby.'
+const UNAVAILABLE = 'The chat is unavailable. Try again in a moment.'
 const SIGNALS = ['SIGTERM', 'SIGKILL'] as const
 /** It outlasts the test, so every step happens in mid-answer. */
 const ENDLESS = 'count to 9999'
@@ -35,6 +37,28 @@ const EXTRAS = {
       const [client] = useState(() => connect(url, { lazy: true, token }))
       return <RespcastProvider client={client}><Last /></RespcastProvider>
     }`,
+}
+
+const TYPED = {
+  'package.json': '{ "type": "module" }',
+  'tsconfig.json': '{ "compilerOptions": { "strict": true } }',
+  'app/hook/route.ts': `
+    import { createBackend } from 'respcast/backend'
+    export const POST = createBackend().hook(({ payload }) => ({ payload }))`,
+  'app/chat/[[...path]]/route.ts': `
+    import { convertToModelMessages, streamText } from 'ai'
+    import { MockLanguageModelV3 } from 'ai/test'
+    import { after, type NextRequest } from 'next/server'
+    import { answerRoutes } from 'respcast/answers'
+    import { createBackend } from 'respcast/backend'
+    export const { POST, GET, DELETE } = answerRoutes(createBackend(), {
+      user: (request: NextRequest) => request.cookies.get('user')?.value ?? null,
+      answer: async ({ messages, abortSignal }) =>
+        streamText({ model: new MockLanguageModelV3(), messages: await convertToModelMessages(messages), abortSignal }),
+      load: () => undefined,
+      save: () => {},
+      waitUntil: after,
+    })`,
 }
 
 const project = new NextProject(folderWith({}, afterAll))
@@ -236,6 +260,18 @@ describe.each<Mode>(['production', 'development'])('in %s, with two processes', 
     await device.say('still here')
   })
 
+  test("keeps a tab that still shows the first user out of the second's chat", async () => {
+    tolerated.push(NO_SESSION, /^Failed to load resource: .* 409/)
+    const tab = await visit('ann')
+    const stale = await secondTab(tab)
+    await tab.button('Sign out').click()
+    await tab.signIn('bob')
+    await stale.ask('count to 7')
+    await stale.page.getByText('Another user has signed in. Reload the page.').waitFor()
+    await stale.lobby.getByRole('alert').waitFor()
+    expect(await htmlOf(tab)).not.toContain('count to 7')
+  })
+
   test('resumes an answer after a reload, and cancels it through the other process', async () => {
     const ann = await visit('ann')
     await ann.ask(ENDLESS)
@@ -271,6 +307,19 @@ describe.each<Mode>(['production', 'development'])('in %s, with two processes', 
     await ann.idle()
   })
 
+  test('cancels an answer through the other process after a crash', async () => {
+    const ann = await visit('ann')
+    await ann.ask(ENDLESS)
+    const before = await ann.countsPast(2)
+    await stopRespcast('SIGKILL')
+    await project.startRespcast()
+    const other = await secondTab(ann)
+    await other.button('Stop').click()
+    await other.idle()
+    await ann.idle()
+    expect(await other.countsPast(before)).toBe(await ann.countsPast(before))
+  })
+
   test.each(SIGNALS)('shows what a page missed before a restart by %s', async (signal) => {
     const [ann, bob] = [await visit('ann'), await visit('bob', project.second)]
     await bob.say('one')
@@ -299,12 +348,13 @@ describe.each<Mode>(['production', 'development'])('in %s, with two processes', 
     await bob.ask('count to 3')
     await bob.send('lost')
     await bob.expectAlert('There is no connection. Your message was not sent.')
-    await bob.page.getByText('The assistant is not available').waitFor()
+    for (const { page } of [ann, bob]) await page.getByText(UNAVAILABLE, { exact: true }).waitFor()
     await bob.inspect(`${mode}-down`)
     await bob.button('Sign out').click()
     await bob.button('Sign in as bob').waitFor()
     await project.startRespcast()
     await ann.live()
+    await ann.page.getByText(UNAVAILABLE).waitFor({ state: 'detached' })
     await ann.say('two')
     await ann.expectMessages('bob: one', 'ann: two')
     await ann.ask('count to 3')
@@ -404,4 +454,12 @@ describe.each<Mode>(['production', 'development'])('in %s, with two processes', 
     await expect.poll(() => ann.badges(), PATIENCE).toBe(1)
     await ann.page.goto('about:blank')
   })
+})
+
+test.each(['turbopack', 'webpack'])('passes the type checks of routes with %s', async (bundler) => {
+  for (const [file, text] of Object.entries(TYPED)) project.write(`${bundler}/${file}`, text)
+  await project.type(`npm install ${pinned('typescript', '@types/node', '@types/react').join(' ')}`)
+  expect(await project.type(`npx next build ${bundler} --${bundler}`)).toContain(
+    'Running TypeScript',
+  )
 })

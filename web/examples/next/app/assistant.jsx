@@ -24,7 +24,7 @@ export function Assistant({ id, stored }) {
         </ol>
       </div>
       <form onSubmit={ask}>
-        {error && <p role="alert">The assistant is not available. Try again.</p>}
+        {error && <p role="alert">{error.message}</p>}
         <input
           aria-label="Question"
           placeholder="Who is online?"

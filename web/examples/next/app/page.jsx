@@ -34,5 +34,14 @@ async function Lobby({ user }) {
   const stored = await db.messages.all()
   const removed = (await db.removals.all()).map((row) => row.user)
   const users = USERS.filter((id) => !removed.includes(id))
-  return <Room name={ROOM} {...{ from, stored, user, users }} moderator={isModerator(user)} />
+  return (
+    <Room
+      name={ROOM}
+      from={from}
+      stored={stored}
+      user={user}
+      users={users}
+      moderator={isModerator(user)}
+    />
+  )
 }
