@@ -18,7 +18,8 @@ function library(name: string, { banner = '', minify = true } = {}): Environment
       target: 'es2022',
       outDir: `../../dist/${name}`,
       emptyOutDir: true,
-      sourcemap: true,
+      // A readable bundle needs no map, which would be twice its size.
+      sourcemap: minify,
       minify,
       lib: { entry: `../${name}/index.ts`, formats: ['es'], fileName: () => `${name}.js` },
       rolldownOptions: {
