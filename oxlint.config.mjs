@@ -128,7 +128,8 @@ export default {
     'typescript/consistent-type-imports': 'error',
     'typescript/no-explicit-any': 'error',
     'import/no-cycle': ['error', { ignoreTypes: false }],
-    'import/no-unassigned-import': ['error', { allow: ['reflect-metadata'] }],
+    // Next.js takes global styles from imports. A comment in the example would show in its guide.
+    'import/no-unassigned-import': ['error', { allow: ['reflect-metadata', '../demo/style.css'] }],
     'typescript/consistent-return': 'off',
     'typescript/no-unsafe-type-assertion': 'off',
     'unicorn/consistent-function-scoping': 'off',

@@ -325,6 +325,7 @@ describe.each<Mode>(['production', 'development'])('in %s, with two processes', 
     await bob.say('one')
     const release = await hold(ann, '**/api/token')
     await ann.page.reload()
+    const { loads } = ann
     await bob.say('two')
     await stopRespcast(signal)
     await project.startRespcast()
@@ -334,6 +335,7 @@ describe.each<Mode>(['production', 'development'])('in %s, with two processes', 
       await tab.expectMessages('bob: one', 'bob: two', 'ann: three')
       await tab.expectOnline('ann', 'bob')
     }
+    expect(ann.loads).toBe(loads)
   })
 
   test('renders and signs out while Respcast is down, and goes live without a duplicate', async () => {

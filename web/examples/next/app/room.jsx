@@ -60,7 +60,7 @@ function Composer({ name }) {
     if (await publish(text)) setText('')
   }
   return (
-    <form onSubmit={send}>
+    <form onSubmit={(event) => void send(event)}>
       {error && <p role="alert">{error}</p>}
       <input
         aria-label="Message"
