@@ -66,7 +66,9 @@ function headOf(
   const calls = answer ? lastCalls(answer) : []
   if (chat.state === 'failed' || chat.state === 'cancelled') {
     // A replay would run the client-side tools of an answer that has ended.
-    const hasOpenCall = calls.some(({ state }) => state === 'input-available')
+    const hasOpenCall = calls.some(
+      (call) => call.state === 'input-available' && !call.providerExecuted,
+    )
     const head = answer && !shown && (isInterrupted || !hasOpenCall) ? chunksOfMessage(answer) : []
     if (chat.state === 'failed') return [...head, { type: 'error', errorText: chat.error }]
     return head.length > 0 ? [...head, { type: 'abort' }] : undefined
