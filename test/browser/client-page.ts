@@ -33,15 +33,15 @@ export function bundleFrameworks(): Promise<string> {
   return bundle(FRAMEWORKS)
 }
 
-/** Bundles a module into one script. */
-export async function bundle(source: string): Promise<string> {
+/** Bundles a module into one script. @param root The folder whose packages it imports. */
+export async function bundle(source: string, root = ROOT): Promise<string> {
   const virtual: Plugin = {
     name: 'app',
     resolveId: (id) => (id === 'app' ? '\0app.js' : undefined),
     load: (id) => (id === '\0app.js' ? source : undefined),
   }
   const result = (await build({
-    root: ROOT,
+    root,
     configFile: false,
     logLevel: 'error',
     plugins: [virtual],
