@@ -6,6 +6,7 @@ import { launchChromium } from '../../browser/chromium.ts'
 import { folderWith } from '../../support/folder.ts'
 import { pinned, run } from '../../support/packaged.ts'
 import { TSC } from '../../support/tsc.ts'
+import { AI_SDKS, installSdk } from './ai-sdks.ts'
 import { installPacked } from './install-packed.ts'
 
 const BACKEND = `
@@ -45,45 +46,41 @@ const ROUND_TRIP = `
   for await (const { type } of await new RespcastChatTransport({ client, fetch }).reconnectToStream({ chatId: '1' })) console.log(type)
   client.close()`
 
-describe.each([pinned('ai', '@ai-sdk/react'), ['ai@7.0.187', '@ai-sdk/react@4.0.192']])(
-  'the packages with %s',
-  (...sdk) => {
-    let folder, browser
+describe.each(AI_SDKS)('the packages with %s', (...sdk) => {
+  let folder, browser
 
-    beforeAll(async () => {
-      folder = folderWith({}, afterAll)
-      await installPacked(
-        folder,
-        pinned('@redis/client', 'ioredis', 'react', 'react-dom', 'vite', '@types/node'),
-      )
-      // Without --engine-strict, because version 7 asks for Node.js 22.
-      await run(folder, 'npm', ['install', '--no-audit', '--ignore-scripts', ...sdk])
-      browser = await launchChromium()
-      return () => browser.close()
-    })
+  beforeAll(async () => {
+    folder = folderWith({}, afterAll)
+    await installPacked(
+      folder,
+      pinned('@redis/client', 'ioredis', 'react', 'react-dom', 'vite', '@types/node'),
+    )
+    await installSdk(folder, sdk)
+    browser = await launchChromium()
+    return () => browser.close()
+  })
 
-    test('resume and cancel in the installed example', async () => {
-      const start = () => startAnswer({}, join(folder, 'node_modules/respcast/web/examples'))
-      await expectToResume(browser, await start())
-      await expectToCancel(browser, await start())
-    })
+  test('resume and cancel in the installed example', async () => {
+    const start = () => startAnswer({}, join(folder, 'node_modules/respcast/web/examples'))
+    await expectToResume(browser, await start())
+    await expectToCancel(browser, await start())
+  })
 
-    test('stream with the client package alone', async () => {
-      const { stdout } = await run(folder, process.execPath, [
-        '--input-type=module',
-        '-e',
-        ROUND_TRIP,
-      ])
-      expect(stdout).toBe('start\nfinish\n')
-    })
+  test('stream with the client package alone', async () => {
+    const { stdout } = await run(folder, process.execPath, [
+      '--input-type=module',
+      '-e',
+      ROUND_TRIP,
+    ])
+    expect(stdout).toBe('start\nfinish\n')
+  })
 
-    test.each([
-      ['backend', BACKEND, '--lib es2022 --types node'],
-      ['page', PAGE, '--lib es2022,dom'],
-    ])('have types that fit a %s', async (name, program, flags) => {
-      writeFileSync(join(folder, `${name}.ts`), program)
-      const args = `--strict --noEmit --skipLibCheck --module nodenext ${flags} ${name}.ts`
-      expect((await run(folder, process.execPath, [TSC, ...args.split(' ')])).stdout).toBe('')
-    })
-  },
-)
+  test.each([
+    ['backend', BACKEND, '--lib es2022 --types node'],
+    ['page', PAGE, '--lib es2022,dom'],
+  ])('have types that fit a %s', async (name, program, flags) => {
+    writeFileSync(join(folder, `${name}.ts`), program)
+    const args = `--strict --noEmit --skipLibCheck --module nodenext ${flags} ${name}.ts`
+    expect((await run(folder, process.execPath, [TSC, ...args.split(' ')])).stdout).toBe('')
+  })
+})
