@@ -4,7 +4,7 @@ import { reportSizes } from './report-sizes.ts'
 
 /** Entry points that the others import, so that a page has one client, one React context and one set of error classes. */
 const PATHS = Object.fromEntries(
-  ['client', 'stream', 'react', 'ai'].map((name) => [
+  ['client', 'store', 'stream', 'react', 'ai'].map((name) => [
     `../${name}/index.ts`,
     `../${name}/${name}.js`,
   ]),
@@ -18,7 +18,8 @@ function library(name: string, { banner = '', minify = true } = {}): Environment
       target: 'es2022',
       outDir: `../../dist/${name}`,
       emptyOutDir: true,
-      sourcemap: true,
+      // A readable bundle needs no map, which would be twice its size.
+      sourcemap: minify,
       minify,
       lib: { entry: `../${name}/index.ts`, formats: ['es'], fileName: () => `${name}.js` },
       rolldownOptions: {
@@ -34,6 +35,7 @@ function library(name: string, { banner = '', minify = true } = {}): Environment
 }
 
 const environments = {
+  store: library('store'),
   // The directive lets server components import the hooks.
   react: library('react', { banner: `'use client';` }),
   vue: library('vue'),
