@@ -165,6 +165,17 @@ export function describeChatHooks(setUp) {
     return { page, routes, answers, answerTo, begin, expectChat }
   }
 
+  test('useRespcastChat reports a stop that fails in an outage, and repeats it', async () => {
+    const { page, begin, expectChat } = await open('useRespcastChat')
+    const answer = await begin()
+    await page.route('**/stream', (route) => route.fulfill({ status: 503, body: 'Down' }))
+    await page.evaluate('chat.stop()')
+    await expect.poll(() => page.evaluate('chat.error?.message')).toBe('Down')
+    await page.unrouteAll()
+    await expectChat('ready', 'Why?', 'One')
+    expect(answer.isCancelled).toBe(true)
+  })
+
   describe.each(['useChat', 'useRespcastChat'])('%s in StrictMode', (hook) => {
     const isPlain = hook === 'useChat'
 

@@ -13,8 +13,8 @@ export function inOrder<Message extends UIMessage>(
   starting: () => void,
 ): Actions<Message> {
   let queue: Promise<unknown> = Promise.resolve()
-  function enqueue<Result>(step: () => Result | Promise<Result>): Promise<Result> {
-    const result = queue.then(starting).then(step)
+  function enqueue<Result>(step: () => Result | Promise<Result>, isStart = true): Promise<Result> {
+    const result = queue.then(() => isStart && starting()).then(step)
     queue = Promise.allSettled([result])
     return result
   }
@@ -29,6 +29,6 @@ export function inOrder<Message extends UIMessage>(
       return done
     },
     regenerate: async (request) => (await enqueue(() => ({ done: regenerate(request) }))).done,
-    stop: () => enqueue(stop),
+    stop: () => enqueue(stop, false),
   }
 }

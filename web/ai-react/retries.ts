@@ -1,4 +1,3 @@
-import type { UseChatHelpers } from '@ai-sdk/react'
 import type { ChatTransport, UIMessage } from 'ai'
 import { useEffect } from 'react'
 import { sleep } from '../../shared/backend/clock.ts'
@@ -11,7 +10,7 @@ const RETRY = { baseMs: 1000, maxMs: 10_000 }
 /** Temporary failures of resumes. Resuming after a failed question would hide its error. */
 const retriable = new WeakSet<object>()
 
-/** Wraps a transport, so that {@link useRetries} knows its failed resumes. */
+/** Wraps a transport, so that {@link isDisconnection} knows its failed resumes. */
 export function watched<Message extends UIMessage>(
   transport: RespcastChatTransport<Message>,
 ): ChatTransport<Message> {
@@ -22,30 +21,36 @@ export function watched<Message extends UIMessage>(
     sendMessages: (request) => transport.sendMessages(request),
     reconnectToStream: (request) =>
       transport.reconnectToStream(request).catch((error: unknown) => {
-        const isOutage =
-          hasCode(error, 'ERR_STREAM_REQUEST') && (error.cause as Response).status > 500
-        if (isOutage || error instanceof TypeError) retriable.add(error)
+        if (isOutage(error)) retriable.add(error)
         throw error
       }),
   }
 }
 
-/** Resumes until an outage is over. The SDK itself resumes only when the page becomes visible. */
-export function useRetries({
-  error,
-  resumeStream,
-}: Pick<UseChatHelpers<UIMessage>, 'error' | 'resumeStream'>): void {
-  const isDisconnected = error && (retriable.has(error) || hasCode(error, 'ERR_STREAM_OFFLINE'))
+/** Reports whether a request failed for a reason that passes. */
+export function isOutage(error: unknown): error is Error {
+  return hasCode(error, 'ERR_STREAM_REQUEST')
+    ? (error.cause as Response).status > 500
+    : error instanceof TypeError
+}
+
+/** Reports whether a resume can end a chat's error. The SDK itself resumes only when the page becomes visible. */
+export function isDisconnection(error: Error | undefined): boolean {
+  return error !== undefined && (retriable.has(error) || hasCode(error, 'ERR_STREAM_OFFLINE'))
+}
+
+/** Repeats an attempt with backoff while it is needed. */
+export function useRetries(isNeeded: boolean, run: () => Promise<void>): void {
   useEffect(() => {
-    if (!isDisconnected) return
+    if (!isNeeded) return
     const retries = new AbortController()
     void (async () => {
       for (let attempt = 0; ; attempt++) {
         await sleep(fullJitter(attempt, RETRY, Math.random), retries.signal)
         if (retries.signal.aborted) return
-        await resumeStream()
+        await run()
       }
     })()
     return () => retries.abort()
-  }, [isDisconnected, resumeStream])
+  }, [isNeeded, run])
 }

@@ -1,13 +1,13 @@
 import { useChat } from '@ai-sdk/react'
 import type { UseChatHelpers, UseChatOptions } from '@ai-sdk/react'
 import type { UIMessage } from 'ai'
-import { useInsertionEffect, useMemo, useRef, useState } from 'react'
+import { useCallback, useInsertionEffect, useMemo, useRef, useState } from 'react'
 import { USER_HEADER } from '../../shared/expected-user.ts'
 import { RespcastChatTransport } from '../ai/index.ts'
 import type { RespcastChatTransportOptions } from '../ai/index.ts'
 import { useRespcast, useRespcastUser } from '../react/index.ts'
 import { inOrder } from './in-order.ts'
-import { useRetries, watched } from './retries.ts'
+import { isDisconnection, isOutage, useRetries, watched } from './retries.ts'
 
 /** The options of `useChat` and of the transport. */
 export type UseRespcastChatOptions<Message extends UIMessage = UIMessage> = Omit<
@@ -54,25 +54,29 @@ export function useRespcastChat<Message extends UIMessage = UIMessage>(
   const chat = useChat<Message>({ ...options, resume, transport: watched(transport) })
   const latest = useRef({ chat, transport, options })
   useInsertionEffect(() => void (latest.current = { chat, transport, options }))
-  useRetries(chat)
+  const isDisconnected = isDisconnection(chat.error)
+  useRetries(isDisconnected, chat.resumeStream)
 
-  const [stopError, setStopError] = useState<Error>()
   const { id, sendMessage, regenerate, status } = chat
-  const isBusy = status === 'submitted' || status === 'streaming'
-  const actions = useMemo(() => {
-    async function cancel(): Promise<void> {
-      try {
-        await latest.current.transport.cancel(id)
-      } catch (error) {
-        setStopError(error as Error)
-        latest.current.options.onError?.(error as Error)
-      }
+  const [failedStop, setFailedStop] = useState<{ readonly id: string; readonly error: Error }>()
+  const stop = useCallback(async () => {
+    try {
+      await latest.current.transport.cancel(id)
+      setFailedStop(undefined)
+    } catch (error) {
+      setFailedStop({ id, error: error as Error })
+      latest.current.options.onError?.(error as Error)
     }
-    return inOrder<Message>({ sendMessage, regenerate, stop: cancel }, () =>
-      setStopError(undefined),
-    )
-  }, [id, sendMessage, regenerate])
-  return { ...chat, ...actions, error: chat.error ?? (isBusy ? stopError : undefined) }
+  }, [id])
+  const actions = useMemo(
+    () => inOrder<Message>({ sendMessage, regenerate, stop }, () => setFailedStop(undefined)),
+    [sendMessage, regenerate, stop],
+  )
+  // A retry must not outlive the answer that the user meant.
+  const isRunning = status === 'submitted' || status === 'streaming' || isDisconnected
+  if (failedStop && (failedStop.id !== id || !isRunning)) setFailedStop(undefined)
+  useRetries(isOutage(failedStop?.error), actions.stop)
+  return { ...chat, ...actions, error: chat.error ?? failedStop?.error }
 }
 
 /** The backend has the earlier messages, and a long chat would outgrow its limit for bodies. It rejects system messages. */

@@ -8,6 +8,8 @@ export interface Running extends StreamHandle {
   readonly state: 'running'
   /** After a tool result or an approval: the message, and how many of its parts precede the stream. */
   readonly continues?: { readonly id: string; readonly parts: number } | undefined
+  /** For a new question: the ids of the stored messages, by which a page sees that it is stale. */
+  readonly ids?: readonly string[] | undefined
   /** Changes every few seconds while the producer is alive. */
   readonly heartbeat?: string | undefined
 }

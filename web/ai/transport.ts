@@ -15,7 +15,7 @@ import type { ChatState, Running, Started } from './protocol.ts'
 import { recover } from './recovery.ts'
 import { Requests } from './requests.ts'
 import type { RequestOptions, SendOptions } from './requests.ts'
-import { replayOf, restarting } from './resume.ts'
+import { adopt, replayOf, restarting } from './resume.ts'
 import type { SetMessages } from './resume.ts'
 
 /** Options of a {@link RespcastChatTransport}. */
@@ -79,6 +79,7 @@ export class RespcastChatTransport<
     const { turn } = activity
     const response = await inTime(posting, systemClock, abortSignal, Infinity)
     if (isMarked(response) && (response as Started).state === 'cancelled') throw cancellation()
+    if (isMarked(response)) await this.#catchUp(response as Running, options)
     const source = this.#sourceOf(response, options)
     return answerOf({ ...source, defaultId: continued?.id ?? source.defaultId }, turn, abortSignal)
   }
@@ -117,6 +118,18 @@ export class RespcastChatTransport<
   /** Stops the answer in the backend and in every tab, with `DELETE <api>/<chatId>/stream`. The SDK's `stop` only disconnects this page. */
   cancel(chatId: string, options: ChatRequestOptions = {}): Promise<void> {
     return this.#activityOf(chatId).cancel(() => this.#requests.cancel(chatId, options))
+  }
+
+  /** Shows the earlier messages that a page lacks, as those from another tab. */
+  async #catchUp({ ids = [] }: Running, options: SendOptions<Message>): Promise<void> {
+    const { abortSignal, chatId, messages } = options
+    const shown = new Set(messages.map(({ id }) => id))
+    if (!this.#options.setMessages || ids.every((id) => shown.has(id))) return
+    const { starts } = this.#activityOf(chatId)
+    // The answer must not fail for this, and the next question tries again.
+    const chat = await this.#requests.find(chatId, options, abortSignal).catch(() => undefined)
+    if (isMarked(chat) && starts === this.#activityOf(chatId).starts)
+      adopt(chat as ChatState, this.#setterOf(chatId))
   }
 
   #activityOf(chatId: string): Activity {

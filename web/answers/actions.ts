@@ -83,7 +83,7 @@ export async function start(call: Call, question: Question): Promise<Started> {
         published: done,
       }),
     )
-    return runningOf(entry)
+    return { ...runningOf(entry), ids: continued ? undefined : messages.map(({ id }) => id) }
   } catch (error) {
     const text = error instanceof Rejection ? error.message : FAILURE
     const outcome = { state: 'failed', error: text } as const

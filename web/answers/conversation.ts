@@ -48,13 +48,24 @@ export function forModel(messages: readonly UIMessage[]): UIMessage[] {
   return asJson(messages).flatMap((message, at) => {
     if (message.role !== 'assistant') return [message]
     const isContinued = at === messages.length - 1
-    const parts = message.parts.filter((part) => isUsable(part, isContinued))
+    const parts = message.parts
+      .map((part) => (isContinued ? part : interrupted(part)))
+      .filter((part) => isUsable(part, isContinued))
     if (isContinued) return [{ ...message, parts }]
     // Some providers reject reasoning that nothing follows.
     const end = parts.findLastIndex(({ type }) => !/^(reasoning|step-start|data-)/.test(type))
     const kept = parts.filter(({ type }, index) => index <= end || type.startsWith('data-'))
     return kept.length > 0 ? [{ ...message, parts: kept }] : []
   })
+}
+
+/** A call that may have run stays, or the model would repeat a payment that the user stopped too late. */
+function interrupted(part: Part): Part {
+  if (!isTool(part) || hasResult(part) || part.providerExecuted) return part
+  if (part.state === 'input-streaming' || (part.approval && !part.approval.approved)) return part
+  const { output: _output, preliminary: _preliminary, ...call } = part as Record<string, unknown>
+  const errorText = 'The call was interrupted, and may or may not have taken effect.'
+  return { ...call, state: 'output-error', errorText } as Part
 }
 
 function isUsable(part: Part, isContinued: boolean): boolean {

@@ -60,7 +60,6 @@ export function testProcesses(gateways) {
     calls[1].end()
     await asked
     expect(stored()).toEqual(['q1', 'a1', 'q2', 'a2'])
-    await stale.resumeStream()
     expect(textsOf(stale.messages)).toEqual(stored())
   })
 

@@ -45,16 +45,28 @@ function starting() {
   })
 }
 
+function failedIfStarted(part) {
+  const hasStarted =
+    part.state === 'input-available' ||
+    part.preliminary ||
+    (part.state === 'approval-responded' && part.approval.approved)
+  if (!hasStarted || part.providerExecuted) return part
+  const errorText = 'The call was interrupted, and may or may not have taken effect.'
+  return { ...part, state: 'output-error', errorText, preliminary: false }
+}
+
 /**
- * Removes from an earlier answer what would fail every later question: a call without a result, even an approved one, text that is still
+ * Removes from an earlier answer what would fail every later question: a call that never started, text that is still
  * empty, and reasoning that is unfinished or that nothing follows.
  */
 function finishedPartOf(message) {
-  const parts = message.parts.filter(({ type, state, text, toolCallId, preliminary }) =>
-    toolCallId
-      ? state.startsWith('output-') && !preliminary
-      : state !== 'streaming' || (type === 'text' && text !== ''),
-  )
+  const parts = message.parts
+    .map(failedIfStarted)
+    .filter(({ type, state, text, toolCallId, preliminary }) =>
+      toolCallId
+        ? state.startsWith('output-') && !preliminary
+        : state !== 'streaming' || (type === 'text' && text !== ''),
+    )
   while (/^(reasoning|step-start|data-)/.test(parts.at(-1)?.type)) parts.pop()
   return { ...message, parts }
 }

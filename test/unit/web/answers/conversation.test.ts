@@ -65,10 +65,9 @@ test.each([
 
 test.each([
   call('input-streaming'),
-  call('input-available'),
-  { ...DONE, preliminary: true },
+  call('input-available', { providerExecuted: true }),
   ASKED,
-  APPROVED,
+  DENIED,
   { type: 'text', text: '', state: 'streaming' },
   { type: 'reasoning', text: 'hm', state: 'done' },
 ])('keeps an earlier %j from the model', (part) => {
@@ -76,6 +75,16 @@ test.each([
   expect(forModel([answer(DONE, part), asked])).toEqual([answer(DONE), asked])
   expect(forModel([answer({ type: 'step-start' }, part), asked])).toEqual([asked])
 })
+
+test.each([call('input-available'), { ...DONE, preliminary: true }, APPROVED])(
+  'tells the model that an earlier %j may have run',
+  (part) => {
+    const fields = { approval: part.approval, errorText: expect.stringContaining('interrupted') }
+    expect(forModel([answer(part), ...chatOf('q')])[0]).toEqual(
+      answer(call('output-error', fields)),
+    )
+  },
+)
 
 test('gives the model the approval that it continues from', () => {
   expect(forModel([answer(APPROVED)])).toEqual([answer(APPROVED)])
