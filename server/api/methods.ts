@@ -3,7 +3,8 @@ import { consumeMethod } from '../../shared/backend/consume.ts'
 import { hookMethod } from '../../shared/backend/hook.ts'
 import type { Backend } from '../../shared/backend/index.ts'
 import { IssueClock } from '../../shared/backend/issue-clock.ts'
-import { tokenMethod, type SigningSettings } from '../../shared/backend/token.ts'
+import { snapshotMethod } from '../../shared/backend/snapshot.ts'
+import { tokenMethods, type SigningSettings } from '../../shared/backend/token.ts'
 import { methodsOf } from '../../shared/operations/methods.ts'
 import type { SecretAlgorithm } from '../../shared/token/mint-types.ts'
 import { DEFAULT_LIFETIME_SECONDS } from '../../shared/token/mint.ts'
@@ -32,7 +33,8 @@ export function backendOf(host: MethodsHost, log: LineLog): Backend {
     log.warn({ cause: shown(String(error), host.config.boolean('hide-user-data-from-log')) }, text)
   return {
     ...operations,
-    token: tokenMethod(() => signingOf(host), clock),
+    ...tokenMethods(() => signingOf(host), clock),
+    snapshot: snapshotMethod(operations.position, warn('a snapshot has no position')),
     hook: hookMethod(() => keysOf(host), warn('publish hook failed')),
     consume: consumeMethod({
       read: operations.read,

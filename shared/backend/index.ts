@@ -12,7 +12,8 @@ import {
   signingOf,
   type BackendOptions,
 } from './settings.ts'
-import { tokenMethod, type TokenMethod } from './token.ts'
+import { snapshotMethod, type SnapshotMethod } from './snapshot.ts'
+import { tokenMethods, type TokenMethod, type TokenRouteMethod } from './token.ts'
 import { Transport } from './transport.ts'
 
 export { BackendError } from '../operations/error.ts'
@@ -25,12 +26,17 @@ export type { ConsumeOptions, Gap } from './consume.ts'
 export type { HookFunction, HookMessage } from './hook-call.ts'
 export type { HookHandler, HookOptions, HookRoute } from './hook.ts'
 export type { BackendOptions, JwtOptions } from './settings.ts'
-export type { Grants } from './token.ts'
+export type { Snapshot } from './snapshot.ts'
+export type { Grants, TokenRouteOptions } from './token.ts'
 
 /** The backend API. It has no connection to close, and its methods can be destructured. */
 export interface Backend extends OperationMethods {
   /** Mints a token. If the grants are a function, the issue time is taken before it runs. */
   token: TokenMethod
+  /** Makes the route from which a provider fetches its tokens. */
+  tokenRoute: TokenRouteMethod
+  /** Loads a channel's state, with the position from which a page continues it. */
+  snapshot: SnapshotMethod
   /** Makes the HTTP handler of a publish hook. */
   hook: HookMethod
   /** Iterates over the messages of channels with history, across restarts and outages. */
@@ -54,7 +60,10 @@ export function createBackend(options: BackendOptions = {}): Backend {
   )
   return {
     ...methods,
-    token: tokenMethod(() => signingOf(options), issueClock),
+    ...tokenMethods(() => signingOf(options), issueClock),
+    snapshot: snapshotMethod(methods.position, ({ code, message }) =>
+      console.warn(`respcast: a snapshot has no position after ${code} ${message}`),
+    ),
     hook: hookMethod(
       () => signatureKeysOf(options),
       (error) => console.error('respcast: the publish hook failed:', error),

@@ -4,7 +4,7 @@ import { optionNames } from '../options.ts'
 import { subjectOf } from '../subject.ts'
 import type { MintRequest, SecretKeyOptions, TokenSettings } from '../token/mint-types.ts'
 import { createMint, isMintFault, readSecret, type Signer } from '../token/mint.ts'
-import { isRecord } from './checks.ts'
+import { checkOptions, isRecord } from './checks.ts'
 import type { IssueClock } from './issue-clock.ts'
 
 /** The permissions, lifetime and further claims of a token. */
@@ -20,16 +20,30 @@ export type TokenMethod = (
   grants?: Grants | (() => Grants | PromiseLike<Grants>),
 ) => Promise<string>
 
+/** Options of `tokenRoute`. */
+export interface TokenRouteOptions<Incoming> {
+  /** Returns the signed-in user's id, which becomes the subject. Null gives status 401. */
+  user(request: Incoming): string | null | undefined | PromiseLike<string | null | undefined>
+  grants(user: string, request: Incoming): Grants | PromiseLike<Grants>
+}
+
+/** Makes the handler of a token route. The issue time precedes both lookups, so a sign-out or removal during them covers the token. */
+export type TokenRouteMethod = <Incoming = Request>(
+  options: TokenRouteOptions<Incoming>,
+) => (request: Incoming) => Promise<Response>
+
 /** The issuer and its secret. */
 export type SigningSettings = TokenSettings & Omit<SecretKeyOptions, 'privateKey'>
 
-/** Builds `token`. @param settingsOf Called for each token, since a secret can be rotated. */
-export function tokenMethod(
+/** Builds `token` and `tokenRoute`. @param settingsOf Called for each token, since a secret can be rotated. */
+export function tokenMethods(
   settingsOf: () => SigningSettings | Promise<SigningSettings>,
   clock: IssueClock,
-): TokenMethod {
-  return async (user, grants = {}) => {
-    const issuedAtMs = clock.issueMs()
+): { readonly token: TokenMethod; readonly tokenRoute: TokenRouteMethod } {
+  async function issue(
+    issuedAtMs: number,
+    ...[user, grants = {}]: Parameters<TokenMethod>
+  ): Promise<string> {
     if (typeof user !== 'string') throw badArgument('user', 'must be a string')
     // Stripping the prefix would give ann's identity to a user who names herself jwt:ann.
     if (subjectOf(user))
@@ -40,6 +54,30 @@ export function tokenMethod(
       createMint(settings, signerOf(settings), clock),
     )
     return failingAs('BADREQUEST', () => mint({ ...fields, sub: user, issuedAtMs }))
+  }
+
+  return {
+    token: (user, grants) => issue(clock.issueMs(), user, grants),
+    tokenRoute(options) {
+      checkOptions(options, { user: 'a function', grants: 'a function' })
+      for (const name of ['user', 'grants'] as const)
+        if (!options[name]) throw badArgument(name, 'is required')
+      return async (request, response?: unknown) => {
+        // Express would ignore the result, and never respond.
+        if ('writeHead' in Object(response))
+          throw badArgument(
+            'tokenRoute',
+            'returns a Response. In Express, send the result of token()',
+          )
+        const issuedAtMs = clock.issueMs()
+        const headers = { 'cache-control': 'no-store' }
+        const user = await options.user(request)
+        if (!user) return new Response(null, { status: 401, headers })
+        return new Response(await issue(issuedAtMs, user, () => options.grants(user, request)), {
+          headers,
+        })
+      }
+    },
   }
 }
 

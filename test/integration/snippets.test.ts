@@ -49,6 +49,7 @@ const SURROUNDINGS = `
     const roomsOf: typeof db.roomsOf
     const savedPosition: typeof db.position
     const store: typeof db.save
+    function userIdOf(request: Request): Promise<string | null>
     function onGap(): void
     const signal: AbortSignal
     const position: string

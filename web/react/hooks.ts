@@ -11,7 +11,7 @@ import type {
   ChannelSnapshot,
   FollowOptions,
 } from '../store/channel-store.ts'
-import type { PresenceSnapshot, PresenceStoreOptions } from '../store/presence-store.ts'
+import type { PresenceResult, PresenceStoreOptions } from '../store/presence-store.ts'
 import type { PublishSnapshot } from '../store/publish-store.ts'
 import { ClientContext } from './provider.ts'
 
@@ -167,7 +167,7 @@ export function useChannel(
 export function usePresence<Info = unknown>(
   name: Bytes | null | undefined,
   { enabled = true, countOnly = false }: PresenceStoreOptions = {},
-): PresenceSnapshot<Info> {
+): PresenceResult<Info> {
   const client = useAnyClient()
   const wanted = enabled ? name : undefined
   const key = keyOf(wanted)

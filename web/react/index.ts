@@ -7,6 +7,7 @@ export type {
   FollowOptions,
 } from '../store/channel-store.ts'
 export type {
+  PresenceResult,
   PresenceSnapshot,
   PresenceState,
   PresenceStoreOptions,

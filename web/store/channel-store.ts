@@ -71,7 +71,7 @@ type ItemOf<Value> = Value extends readonly (infer Item)[] ? Item : never
 
 /** Reaction to messages and gaps. */
 export interface ChannelReaction<Data, Value> {
-  /** Makes the next value of the last one and a message. Without it the value is the last message. */
+  /** Makes the next value of the last one and a message. Without it the value is the last message, or with `itemKey` a list of their data. */
   reduce?(value: Value, message: Message<Data>): Value
   /** Identifies the items of a value that is an array. An item replaces an earlier one with its key, such as its copy in a snapshot. */
   itemKey?(item: ItemOf<Value>): unknown
@@ -334,8 +334,10 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
   #reduce(before: Value, message: Message<Data>): Value {
     const { reaction } = this
     // Without `reduce` the type of the value is that of a message.
-    if (!reaction.reduce) return message as unknown as Value
-    const value = reaction.reduce(before, message)
+    if (!reaction.reduce && !reaction.itemKey) return message as unknown as Value
+    const value = reaction.reduce
+      ? reaction.reduce(before, message)
+      : ([...((before ?? []) as unknown[]), message.data] as Value)
     if (!reaction.itemKey || !Array.isArray(value) || value === before) return value
     // Items without a key are all different.
     const byKey = new Map(

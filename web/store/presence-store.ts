@@ -31,6 +31,12 @@ export interface PresenceSnapshot<Info = unknown> extends PresenceState<Info> {
   readonly error?: string | undefined
 }
 
+/** A type of its own, so that a {@link PresenceSnapshot} that an application builds needs no further field. */
+export interface PresenceResult<Info = unknown> extends PresenceSnapshot<Info> {
+  /** The ids of the members, such as `42`. Empty if there is no list of `members`. */
+  readonly subjects: readonly string[]
+}
+
 /** Options of a room, as the bindings take them. */
 export interface PresenceStoreOptions {
   /** False: nothing is watched, and the status is `pending`. Default true. */
@@ -40,7 +46,7 @@ export interface PresenceStoreOptions {
 }
 
 /** The members of one channel as a store, for the bindings of React, Vue and Svelte. */
-export class PresenceStore<Info> extends LingeringStore<PresenceSnapshot<Info>> {
+export class PresenceStore<Info> extends LingeringStore<PresenceResult<Info>> {
   readonly #client: AnyClient
   readonly #name: Bytes | null | undefined
   readonly #countOnly: boolean
@@ -58,6 +64,7 @@ export class PresenceStore<Info> extends LingeringStore<PresenceSnapshot<Info>> 
     super(client, enabled ? name : undefined, {
       status: 'pending',
       members: countOnly ? undefined : new Map(),
+      subjects: [],
       count: 0,
       denial: undefined,
       paused: undefined,
@@ -77,7 +84,13 @@ export class PresenceStore<Info> extends LingeringStore<PresenceSnapshot<Info>> 
       countOnly: this.#countOnly,
       ...this.binding,
       on: {
-        change: ({ members, count }) => this.change({ members, count, loading: false }),
+        change: ({ members, count }) => {
+          const subjects = Array.from(
+            members?.values() ?? [],
+            ({ subject, user }) => subject ?? user,
+          )
+          this.change({ members, subjects, count, loading: false })
+        },
         status: (status) => this.#status(status),
         denied: (denial) => this.change({ denial, loading: false }),
         paused: (paused) => this.change({ paused }),

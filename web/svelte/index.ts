@@ -6,7 +6,7 @@ import type {
   ChannelSnapshot,
   FollowOptions,
 } from '../store/channel-store.ts'
-import type { PresenceSnapshot, PresenceStoreOptions } from '../store/presence-store.ts'
+import type { PresenceResult, PresenceStoreOptions } from '../store/presence-store.ts'
 import type { PublishSnapshot } from '../store/publish-store.ts'
 import type { Store } from '../store/store.ts'
 import { isOnServer, valueOf, watch } from './stores.ts'
@@ -66,7 +66,7 @@ export function presence<Info = unknown>(
   client: MaybeStore<AnyClient>,
   name: Name,
   options: MaybeStore<PresenceStoreOptions> = {},
-): ReadableStore<PresenceSnapshot<Info>> {
+): ReadableStore<PresenceResult<Info>> {
   return readable(client, name, options, (...args) => new PresenceStore<Info>(...args))
 }
 
@@ -181,6 +181,7 @@ export type {
   FollowOptions,
 } from '../store/channel-store.ts'
 export type {
+  PresenceResult,
   PresenceSnapshot,
   PresenceState,
   PresenceStoreOptions,

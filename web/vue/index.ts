@@ -19,7 +19,7 @@ import type {
   ChannelSnapshot,
   ChannelStore,
 } from '../store/channel-store.ts'
-import type { PresenceSnapshot, PresenceStoreOptions } from '../store/presence-store.ts'
+import type { PresenceResult, PresenceStoreOptions } from '../store/presence-store.ts'
 import type { PublishSnapshot } from '../store/publish-store.ts'
 import type { Store } from '../store/store.ts'
 import { CLIENT } from './provider.ts'
@@ -139,7 +139,7 @@ export interface VuePresenceOptions extends Omit<PresenceStoreOptions, 'enabled'
 export function usePresence<Info = unknown>(
   name: MaybeRefOrGetter<Bytes | null | undefined>,
   { enabled = true, countOnly }: VuePresenceOptions = {},
-): Readonly<ShallowRef<PresenceSnapshot<Info>>> {
+): Readonly<ShallowRef<PresenceResult<Info>>> {
   const client = anyClient()
   return useStore(name, enabled, (of) => new PresenceStore<Info>(client, of, { countOnly }))
 }
@@ -221,6 +221,7 @@ export type {
   FollowOptions,
 } from '../store/channel-store.ts'
 export type {
+  PresenceResult,
   PresenceSnapshot,
   PresenceState,
   PresenceStoreOptions,

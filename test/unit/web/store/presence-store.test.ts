@@ -18,6 +18,7 @@ test('A presence store shows members and states, and catches up when it is shown
   await subscription.ready
   await store.snapshot().setState('away')
   await expect.poll(() => store.snapshot().members?.get('jwt:test')?.state).toBe('away')
+  expect(store.snapshot().subjects).toEqual(['test'])
   vi.useFakeTimers()
   hide()
   vi.advanceTimersByTime(LINGER_MS)

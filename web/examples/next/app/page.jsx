@@ -26,22 +26,10 @@ async function Lobby({ user }) {
   const removal = await db.removals.get(user)
   if (removal) return <p role="alert">{removal.message}</p>
 
-  // The position comes before the snapshot, so no message falls between the two.
-  const from = await respcast.position(ROOM, { timeoutMs: 1000 }).catch((error) => {
-    if (!error.retry) throw error
-    return 'start' // Respcast is down: replay all that it keeps when it is back
-  })
-  const stored = await db.messages.all()
+  const snapshot = await respcast.snapshot(ROOM, () => db.messages.all())
   const removed = (await db.removals.all()).map((row) => row.user)
   const users = USERS.filter((id) => !removed.includes(id))
   return (
-    <Room
-      name={ROOM}
-      from={from}
-      stored={stored}
-      user={user}
-      users={users}
-      moderator={isModerator(user)}
-    />
+    <Room name={ROOM} snapshot={snapshot} user={user} users={users} moderator={isModerator(user)} />
   )
 }

@@ -4,20 +4,17 @@ import { useState } from 'react'
 import { useChannel, usePresence, usePublish } from 'respcast/react'
 import { deleteMessage, removeMember } from './moderation.js'
 
-export function Room({ name, from, stored, user, users, moderator }) {
+export function Room({ name, snapshot, user, users, moderator }) {
   const router = useRouter()
   const { value, status, error } = useChannel(name, {
+    ...snapshot,
     codec: 'json',
-    from,
-    initial: stored,
-    reduce: (messages, { data }) => [...messages, data],
     itemKey: (message) => message.id,
     onGap: () => router.refresh(),
   })
-  const { members } = usePresence(name)
+  const { subjects: online } = usePresence(name)
   if (error) return <p role="alert">{error}</p>
 
-  const online = [...(members?.values() ?? [])].map((member) => member.subject)
   const messages = value.toSorted((a, b) => a.time - b.time)
   return (
     <>
