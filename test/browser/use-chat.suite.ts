@@ -207,15 +207,16 @@ export function describeChatHooks(setUp) {
 
     // A transport hears of a question only after the SDK has read its files.
     test.each([
-      ['a question', 'undefined', []],
-      ...(isPlain ? [] : [['a question with a FileList', FILE_LIST, [{ filename: 'notes.txt' }]]]),
-    ])('stops %s from the same tick', async (_, files, parts) => {
+      ['a question', 'undefined'],
+      ...(isPlain ? [] : [['a question with a FileList', FILE_LIST]]),
+    ])('stops %s from the same tick', async (_, files) => {
       const { page, routes, answers, expectChat } = await open(hook)
       await page.evaluate(
         `Promise.all([chat.sendMessage({ text: 'Why?', files: ${files} }), chat.stop()])`,
       )
       await routes.drain()
       expect(answers.get('Why?').isCancelled).toBe(true)
+      const parts = files === FILE_LIST ? [{ filename: 'notes.txt' }] : []
       await expectChat('ready', [...parts, { text: 'Why?' }])
     })
 

@@ -10,9 +10,9 @@ export class Conversation {
   id = crypto.randomUUID()
   model
   page
-  pageReplies = []
+  pageReplies: string[] = []
   /** The backend's work after its responses. */
-  background = []
+  background: Promise<unknown>[] = []
   #stored
 
   constructor(kit, script, holdAt) {

@@ -23,7 +23,7 @@ export function expectedOf(reference, each) {
         ...calls.filter((id) => id.startsWith('form')),
         ...idsOf(chunks, 'tool-approval-request'),
       )
-    expected.pageReplies = [...expected.pageReplies, ...unsent].toSorted()
+    expected.pageReplies = expected.pageReplies.concat(unsent).toSorted()
   }
   // An answer that fails before its first part is an empty message, which is not stored. Only the page that got it can keep it.
   const keepsEmpty = !isNewPage && !hasSetMessages && chunks.some(({ transient }) => !transient)
