@@ -58,7 +58,7 @@ test.each(['library', 'plugin', 'outage'])(
       codec: 'text',
       itemKey: (text) => text,
       onGap: () =>
-        void plugin.snapshot('room:7', () => [...rows]).then((next) => store.offer(next)),
+        void plugin.snapshot('room:7', () => [...rows]).then((fresh) => store.offer(fresh)),
     })
     store.subscribe(() => undefined)
     await expect.poll(() => store.snapshot().value).toEqual(['a', 'b'])
