@@ -23,7 +23,7 @@ export interface Gap {
 /** Options of `consume`. */
 export interface ConsumeOptions {
   /** The position after which to read, or one for each channel. `'0'`, null and undefined are all that is kept. If absent: `'$'`, now. */
-  readonly from?: string | Readonly<Record<string, string>> | null | undefined
+  readonly from?: string | Readonly<Record<string, string | null | undefined>> | null | undefined
   /** Is awaited when messages were lost. Without it, the loop throws `GAP`. */
   readonly onGap?: ((gap: Gap) => unknown) | undefined
   /** Is awaited before each retry. Throw to end the loop. By default the error is logged. */
@@ -76,9 +76,14 @@ function startsOf(channels: unknown, from: unknown): Positions {
   if (names.length === 0 || !names.every((name) => typeof name === 'string')) {
     throw badArgument('channels', 'must be a channel name, or an array of at least one')
   }
+  // A channel that was added has no position yet. If none has one, the keys are probably in another form.
+  const isKeyed =
+    isRecord(from) && (Object.keys(from).length === 0 || names.some((name) => name in from))
   return new Map(
     names.map((name) => {
-      const [argument, start] = isRecord(from) ? [`from.${name}`, from[name]] : ['from', from]
+      const [argument, start] = isRecord(from)
+        ? [`from.${name}`, from[name] ?? (isKeyed && '0')]
+        : ['from', from]
       if (typeof start === 'string' && START.test(start.trim())) return [name, start.trim()]
       throw badArgument(argument, 'must be a position, "0" or "$"')
     }),

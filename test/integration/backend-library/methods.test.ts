@@ -110,7 +110,7 @@ describe.each(Object.entries({ library, plugin }))('the %s', (_, start) => {
     ])
     expect(gaps).toMatchObject([{ channel: 'room:7' }])
     await expect(take(consume('news'), 1)).rejects.toMatchObject({ code: 'NOHISTORY' })
-    expect(() => consume('room:7', { from: {} })).toThrow('from.room:7')
+    expect(() => consume('room:7', { from: { 7: '0' } })).toThrow('from.room:7')
   })
 
   test('a waiting consume ends on abort and on return', async () => {

@@ -22,6 +22,8 @@ test('consume never moves back to a lagging position, and asks for less after an
 test.each([
   [{}, '$'],
   [{ from: null }, '0'],
+  [{ from: {} }, '0'],
+  [{ from: { a: null } }, '0'],
   [{ from: undefined }, '0'],
 ])('consume with %o starts at %s', async (options, start) => {
   const fetch = async (_, { body }) =>
