@@ -58,7 +58,12 @@ export class Application {
 
 /** Passes a failure to `onError`, or logs it. It never throws. */
 export function report(options: AnyOptions, error: unknown): void {
-  const log = (failure: unknown): void => console.error('respcast: answerRoutes:', failure)
+  // An outage fails every request, and its stack trace says nothing.
+  const log = (failure: unknown): void =>
+    console.error(
+      'respcast: answerRoutes:',
+      (failure as { retry?: boolean } | null)?.retry ? String(failure) : failure,
+    )
   const notify = async (): Promise<unknown> =>
     options.onError ? options.onError(error) : log(error)
   notify().catch(log)
