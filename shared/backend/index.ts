@@ -26,7 +26,7 @@ export type { ConsumeOptions, Gap } from './consume.ts'
 export type { HookFunction, HookMessage } from './hook-call.ts'
 export type { HookHandler, HookOptions, HookRoute } from './hook.ts'
 export type { BackendOptions, JwtOptions } from './settings.ts'
-export type { Snapshot } from './snapshot.ts'
+export type { Snapshot } from '../snapshot.ts'
 export type { Grants, TokenRouteOptions } from './token.ts'
 
 /** The backend API. It has no connection to close, and its methods can be destructured. */

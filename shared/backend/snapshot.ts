@@ -1,16 +1,12 @@
 import { BackendError, badArgument } from '../operations/error.ts'
 import type { CallOptions, OperationMethods } from '../operations/methods.ts'
+import type { Snapshot } from '../snapshot.ts'
+import { wallMs } from './clock.ts'
 
 /** A page is waiting, and can render without a position. */
 const TIMEOUT_MS = 1000
 /** No server has this epoch, so following from it starts with a gap, at which the page loads a new snapshot. */
-const UNKNOWN_POSITION = '1-0'
-
-/** The options with which `useChannel` continues from loaded state. */
-export interface Snapshot<Value> {
-  readonly from: string
-  readonly initial: Value
-}
+const UNKNOWN_EPOCH = 1
 
 /** Takes a channel's position and then loads its state, so that no message falls between the two. It also works during an outage. */
 export type SnapshotMethod = <Value>(
@@ -31,7 +27,8 @@ export function snapshotMethod(
       (error: unknown) => {
         if (!(error instanceof BackendError && error.retry)) throw error
         log(error)
-        return UNKNOWN_POSITION
+        // A page recognizes a new snapshot by its position.
+        return `${UNKNOWN_EPOCH}-${wallMs()}`
       },
     )
     return { from, initial: await load() }

@@ -1,3 +1,4 @@
+export type { Snapshot } from '../../shared/snapshot.ts'
 export type {
   AnyClient,
   ChannelOptions,

@@ -169,6 +169,7 @@ export function connection(client: MaybeStore<AnyClient>): ReadableStore<Connect
 }
 
 export { respcast } from './provider.ts'
+export type { Snapshot } from '../../shared/snapshot.ts'
 export type { ReadableStore } from './stores.ts'
 export type { PublishSnapshot } from '../store/publish-store.ts'
 export type { SessionOptions, UserId } from '../store/session-options.ts'

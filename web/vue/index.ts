@@ -210,6 +210,7 @@ export function useConnection(): Readonly<ShallowRef<ConnectionState>> {
 }
 
 export { RespcastProvider } from './provider.ts'
+export type { Snapshot } from '../../shared/snapshot.ts'
 export type { PublishSnapshot } from '../store/publish-store.ts'
 export type { SessionOptions, UserId } from '../store/session-options.ts'
 export type {
