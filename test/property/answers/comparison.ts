@@ -56,7 +56,6 @@ export async function expectSameAnswers(kit, seed, stride) {
     const expected = expectedOf(original, { ...each, points, version: kit.version })
     const subject = new Subject(bed, script, each.at, each)
     const actual = await interrupt(subject, each).finally(() => subject.close())
-    if (kit.debug) return kit.debug(seed, each, actual, expected, points) // TEMP
     expect(actual, JSON.stringify(each)).toEqual(expected)
   })
 }
