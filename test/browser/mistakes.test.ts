@@ -22,9 +22,10 @@ describeInChromium('common mistakes in a page', (browser) => {
       // A server per transport: warnings are sampled, so one transport's logins could hide the next one's from a shared log.
       server = await startServer({ logFile })
       page = await openHarness(browser(), server.httpPort, transport)
-      await page.route('**/svelte.js', (route) =>
-        route.fulfill({ path: join(ROOT, 'dist/svelte/svelte.js') }),
-      )
+      for (const file of ['svelte', 'store'])
+        await page.route(`**/${file}.js`, (route) =>
+          route.fulfill({ path: join(ROOT, `dist/${file}/${file}.js`) }),
+        )
     })
 
     afterAll(async () => {
