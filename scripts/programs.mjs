@@ -27,6 +27,11 @@ export const PROGRAMS = {
       file: 'test/bench/latency/run.ts',
     },
     {
+      name: 'fleet',
+      summary: 'two gateways with and without history, beside Socket.IO',
+      file: 'test/bench/fleet/run.ts',
+    },
+    {
       name: 'storm',
       summary: '10,000 clients that reconnect at once',
       file: 'test/bench/storm/run.ts',

@@ -3,6 +3,7 @@ import { mkdtempSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { freePort } from '../support/free-port.ts'
 import { ISSUER_DIRECTIVES, PUBLIC_KEY } from './tokens.ts'
 
 /** The server's core, and the load's. */
@@ -38,7 +39,7 @@ export function isInstalled(program: string): boolean {
  * @param upstreamPort Port of the upstream on 127.0.0.1; 0: it runs alone.
  * @param directives Extra lines for the configuration file.
  */
-export function startRespcast(
+export async function startRespcast(
   port: number,
   httpPort: number,
   root: string,
@@ -53,7 +54,7 @@ export function startRespcast(
     [
       `port ${port}`,
       `http-port ${httpPort}`,
-      'admin-port 0',
+      `admin-port ${await freePort()}`,
       `dir ${dir}`,
       'maxclients 200000',
       'loglevel warning',
@@ -101,7 +102,7 @@ export async function startGateway(
 }
 
 /** Waits until a gateway hands messages to its upstream. */
-async function publishes(port: number): Promise<void> {
+export async function publishes(port: number): Promise<void> {
   const deadline = Date.now() + START_MS
   for (;;) {
     const answer = await new Promise<string>((resolve) => {
@@ -159,15 +160,22 @@ export function startPlainWs(port: number, tls: readonly string[] = []): Promise
   return start('plain ws', process.execPath, args, port, 0, '--version')
 }
 
-/** Starts Socket.IO with connection state recovery, with the same Node.js options as Respcast. @param secret The HS256 key of tokens. */
+/**
+ * Starts Socket.IO with connection state recovery, with the same Node.js options as Respcast.
+ *
+ * @param secret The HS256 key of tokens.
+ * @param redisPort Turns on the Redis Streams adapter.
+ */
 export function startSocketIo(
   port: number,
   secret: string,
   tls: readonly string[] = [],
+  redisPort?: number,
 ): Promise<BenchServer> {
   const main = join(import.meta.dirname, 'peers/socket-io-server.mjs')
   const args = [YOUNG_GENERATION, main, secret, String(port), ...tls]
-  return start('socket.io', process.execPath, args, port, 0, '--version')
+  const env = { REDIS_PORT: `${redisPort ?? ''}` }
+  return start('socket.io', process.execPath, args, port, 0, '--version', SERVER_CPU, env)
 }
 
 /** Starts a NATS with a WebSocket listener without TLS. */
@@ -192,12 +200,13 @@ async function start(
   httpPort: number,
   versionFlag: string,
   cpu = SERVER_CPU,
+  env: NodeJS.ProcessEnv = {},
 ): Promise<BenchServer> {
   const version = spawnSync(
     program,
     name === 'respcast' ? [args[0] ?? '', versionFlag] : [versionFlag],
   )
-  const child = spawn('taskset', ['-c', cpu, program, ...args], { stdio: 'ignore' })
+  const child = spawn('taskset', ['-c', cpu, program, ...args], { stdio: 'ignore', env: { ...process.env, ...env } })
   await listening(port, child)
   if (httpPort > 0) await listening(httpPort, child)
   return {

@@ -2,10 +2,11 @@
  *
  *   cc -O2 -o openload openload.c -lssl -lcrypto
  *   openload --proto resp|ws|nats|plain|socketio --port P --publish-port P --pid PID --subscribers N --channels C
- *            [--payload B] [--token T] [--tls 1] [--follow 1] [--sleep 1] [--lossy 1]
+ *            [--payload B] [--token T] [--tls 1] [--follow 1] [--sleep 1] [--lossy 1] [--stream 1]
  *
  * Subscribers speak RESP3 over TCP (resp), RESP3 over WebSocket (ws), NATS over WebSocket (nats), or the protocol of
  * a server in ../peers (plain, socketio). One publisher connects without TLS: over WebSocket to those two, otherwise over TCP.
+ * With --stream, it adds Socket.IO's messages to the stream of the Redis Streams adapter instead.
  * A lost message is an error. With --lossy, a trial ends after a silence, and counts the subscribers that lost one without a gap push.
  * The generator polls without a pause, unless --sleep lets it wait for up to 1 ms, to share its core.
  *
@@ -53,7 +54,7 @@ struct histogram {
 };
 
 static enum protocol protocol;
-static int port, publish_port, server_pid, subscribers, channels, payload = 200, follow, sleep_ms, lossy;
+static int port, publish_port, server_pid, subscribers, channels, payload = 200, follow, sleep_ms, lossy, stream;
 static volatile sig_atomic_t is_ended;
 static const char *token;
 static SSL_CTX *tls;
@@ -178,11 +179,17 @@ static void watch(struct peer *peer) {
   if (epoll_ctl(epoll, EPOLL_CTL_ADD, peer->fd, &event)) fail("epoll");
 }
 
+/* The adapter's XADD for a broadcast, up to the last argument. At its default of 10,000 entries, a burst loses messages. */
+static const char STREAM_BROADCAST[] =
+    "*14\r\n$4\r\nXADD\r\n$9\r\nsocket.io\r\n$6\r\nMAXLEN\r\n$1\r\n~\r\n$6\r\n200000\r\n$1\r\n*\r\n"
+    "$3\r\nuid\r\n$7\r\nemitter\r\n$3\r\nnsp\r\n$6\r\n/rooms\r\n$4\r\ntype\r\n$1\r\n3\r\n$4\r\ndata\r\n";
+
 static size_t encode_publish(char *into, int channel, uint32_t sequence) {
   char name[32], text[SEND_BYTES];
   int name_bytes = sprintf(name, "bench.%d", channel);
   char *out = protocol >= PLAIN ? text : into;
   size_t at = protocol == PLAIN  ? sprintf(out, "P %s ", name)
+              : stream           ? sprintf(out, "{\"packet\":{\"type\":2,\"data\":[\"message\",\"")
               : protocol == SOCKET_IO ? sprintf(out, "42/rooms,[\"publish\",\"%s\",\"", name)
               : protocol == NATS ? sprintf(out, "PUB %s %d\r\n", name, payload)
                                  : sprintf(out, "*3\r\n$7\r\nPUBLISH\r\n$%d\r\n%s\r\n$%d\r\n", name_bytes, name, payload);
@@ -191,6 +198,10 @@ static size_t encode_publish(char *into, int channel, uint32_t sequence) {
   for (int i = 0; i < DIGITS; i++) out[at + MARK_BYTES + i] = 'A' + (sequence >> 4 * i & 15);
   at += payload;
   if (protocol == SOCKET_IO) at += sprintf(out + at, "\"]");
+  if (stream) {
+    at += sprintf(out + at, "},\"opts\":{\"rooms\":[\"%s\"],\"except\":[],\"flags\":{}}}", name);
+    return sprintf(into, "%s$%zu\r\n%s\r\n", STREAM_BROADCAST, at, text);
+  }
   if (protocol >= PLAIN) return frame(into, text, at);
   memcpy(out + at, "\r\n", 2);
   return at + 2;
@@ -305,6 +316,7 @@ static void parse_option(const char *name, const char *value) {
   else if (!strcmp(name, "--follow")) follow = atoi(value);
   else if (!strcmp(name, "--sleep")) sleep_ms = atoi(value);
   else if (!strcmp(name, "--lossy")) lossy = atoi(value);
+  else if (!strcmp(name, "--stream")) stream = atoi(value);
   else if (!strcmp(name, "--tls")) tls = atoi(value) ? SSL_CTX_new(TLS_client_method()) : NULL;
   else errno = EINVAL, fail(name);
 }
@@ -328,7 +340,7 @@ int main(int argc, char **argv) {
     watch(&peers[i]);
   }
   publisher = dial(publish_port, 0);
-  if (protocol >= PLAIN) upgrade(&publisher);
+  if (protocol >= PLAIN && !stream) upgrade(&publisher);
   if (protocol == NATS) request(&publisher, 0, "CONNECT {\"verbose\":false}\r\nPING\r\n", "PONG");
   watch(&publisher);
   puts("ready");

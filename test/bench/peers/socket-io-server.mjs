@@ -1,6 +1,7 @@
 /**
  * Socket.IO with connection state recovery at its defaults: `socket-io-server.mjs SECRET PORT [TLS_PORT CERT KEY]`. Clients log in with a
  * token and join one room, or those of their choice in `/rooms`. A recovered connection skips the token check, as it does by default.
+ * If `REDIS_PORT` is set, it uses the Redis Streams adapter.
  *
  * This file is JavaScript because a TypeScript loader would add to the memory that the benchmark compares.
  */
@@ -17,6 +18,13 @@ const io = new Server({
   transports: ['websocket'],
   pingTimeout: 3_600_000,
 })
+
+if (process.env.REDIS_PORT) {
+  const { createAdapter } = await import('@socket.io/redis-streams-adapter')
+  const { Redis } = await import('ioredis')
+  // The adapter reads the reply to XREAD in its RESP2 form.
+  io.adapter(createAdapter(new Redis(Number(process.env.REDIS_PORT), '127.0.0.1', { protocol: 2 })))
+}
 
 async function authenticate(socket, next) {
   try {

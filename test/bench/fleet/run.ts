@@ -1,0 +1,89 @@
+/**
+ * Two gateways in front of Valkey under an open-loop load, with and without history, beside Socket.IO with its Redis Streams adapter. The
+ * setups alternate, each run starts them anew, and the tables show the median and range of the runs.
+ *
+ * `npm run bench -- fleet [--only LOADS --servers NAMES --runs N --seconds S --against DIR]`. Separate names with `|`. `--against` adds the
+ * build in another directory.
+ */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { parseArgs } from 'node:util'
+import { select } from '../contenders.ts'
+import { buildGenerator } from '../latency/generator.ts'
+import { median } from '../statistics.ts'
+import { markdownTable, medianAndRange } from '../table.ts'
+import { withDeployment, type Cost, type Deployment, type FleetLoad } from './measure.ts'
+import { setups } from './setups.ts'
+
+const LOADS: readonly FleetLoad[] = [
+  { name: 'inbox', channels: 2_000, subscribers: 2_000, rate: 5_000 },
+  { name: 'rooms', channels: 200, subscribers: 2_000, rate: 1_000 },
+]
+
+/** More than the default `count`, so that each measured message also removes one. */
+const WARM_UP_PER_CHANNEL = 110
+const WARM_UP_SECONDS = 3
+const BURSTS = 3
+
+interface Result {
+  readonly steady: Cost
+  readonly bursts: readonly Cost[]
+}
+
+const COLUMNS: Readonly<Record<string, (result: Result) => number | undefined>> = {
+  "Subscribers' server, µs": ({ steady }) => steady.microseconds[1],
+  'Other server, µs': ({ steady }) => steady.microseconds[2],
+  'Valkey, µs': ({ steady }) => steady.microseconds[0],
+  'Total, µs': ({ steady }) => steady.microseconds.reduce((sum, one) => sum + one),
+  'p50, ms': ({ steady }) => steady.p50Ms,
+  'p99, ms': ({ steady }) => steady.p99Ms,
+  'Saturated: messages per CPU second of Valkey': ({ bursts }) =>
+    median(bursts.map(({ published, cpu, seconds }) => published / cpu / seconds)),
+}
+
+const { values: options } = parseArgs({
+  options: {
+    only: { type: 'string', default: '' },
+    servers: { type: 'string', default: '' },
+    runs: { type: 'string', default: '3' },
+    seconds: { type: 'string', default: '8' },
+    against: { type: 'string', default: '' },
+  },
+})
+
+async function measure(deployment: Deployment, { channels }: FleetLoad): Promise<Result> {
+  for (let left = WARM_UP_PER_CHANNEL * channels; left > 0; ) {
+    left -= (await deployment.burst()).published
+  }
+  const bursts: Cost[] = []
+  while (bursts.length < BURSTS) bursts.push(await deployment.burst())
+  await deployment.steady(WARM_UP_SECONDS)
+  return { steady: await deployment.steady(Number(options.seconds)), bursts }
+}
+
+const folder = mkdtempSync(join(tmpdir(), 'openload-'))
+try {
+  const binary = buildGenerator(folder)
+  process.stdout.write(`Node.js ${process.version}. CPU time is per published message.\n\n`)
+  for (const load of select(LOADS, options.only)) {
+    const entrants = select(setups(options.against), options.servers).map((setup) => {
+      return { setup, results: [] as Result[] }
+    })
+    for (let run = 0; run < Number(options.runs); run++) {
+      for (const { setup, results } of entrants) {
+        results.push(await withDeployment(binary, setup, load, (one) => measure(one, load)))
+      }
+    }
+    const rows = entrants.map(({ setup, results }) => [
+      setup.name,
+      ...Object.values(COLUMNS).map((read) =>
+        medianAndRange(results.flatMap((result) => read(result) ?? []), 3),
+      ),
+    ])
+    const head = [`${load.name} at ${load.rate}/s`, ...Object.keys(COLUMNS)]
+    process.stdout.write(`${markdownTable(head, rows)}\n`)
+  }
+} finally {
+  rmSync(folder, { recursive: true })
+}
