@@ -13,6 +13,7 @@ import type { PublishHooks } from '../hook/hooks.ts'
 import type { Presence } from '../presence/presence.ts'
 import type { Registry } from '../pubsub/registry.ts'
 import type { Counters } from '../stats/counters.ts'
+import type { Samples } from '../stats/samples.ts'
 import type { TokenSessions } from '../token/session/sessions.ts'
 import type { Census } from './census.ts'
 
@@ -34,6 +35,7 @@ export interface MetricsHost {
   readonly log: Logger
   readonly presence: Presence
   readonly registry: Registry
+  readonly samples: Pick<Samples, 'onProbe'>
   readonly tokens: TokenSessions
 }
 

@@ -9,6 +9,7 @@ import {
 import { emptyCensus, takeCensus, type Census } from './census.ts'
 import type { Figure, MetricsHost, Sample } from './figure.ts'
 import { FIGURES } from './figures.ts'
+import { LOOP_LAG_METRICS, LoopLag } from './loop-lag.ts'
 
 /**
  * The answer to `/metrics`. Nothing is counted here: figures are read where they are counted, at each scrape, and each
@@ -17,11 +18,13 @@ import { FIGURES } from './figures.ts'
 export class Metrics {
   readonly #server: MetricsHost
   readonly #registry = new Registry()
+  readonly #loopLag: LoopLag
   #census: Census = emptyCensus()
 
   constructor(server: MetricsHost) {
     this.#server = server
     for (const figure of FIGURES) this.#register(figure)
+    this.#loopLag = new LoopLag(this.#registry)
   }
 
   /** The media type of {@link scrape}: the text format of Prometheus, version 0.0.4. */
@@ -32,11 +35,13 @@ export class Metrics {
   /** Begins to measure the process: the event loop's delay is measured from one scrape to the next. */
   watchProcess(): void {
     processMetrics()
+    this.#server.samples.onProbe = (lagMs) => this.#loopLag.record(lagMs)
   }
 
   /** All current figures, and those of the process. */
   async scrape(): Promise<string> {
     this.#census = await takeCensus(this.#server.clients.all(), this.#server.scheduler)
+    this.#loopLag.collect()
     // All other figures are read before the next await, so that they are of one moment.
     const own = this.#registry.metrics()
     const ofProcess = processMetrics().metrics()
@@ -105,14 +110,14 @@ const PER_SOCKET = [
   'nodejs_active_resources_total',
 ]
 
-/** Resolution of the event loop's delay, in ms. */
-const EVENT_LOOP_PRECISION_MS = 10
+/** {@link LoopLag} replaces prom-client's probe, which can only be slowed down. */
+const EVENT_LOOP_PRECISION_MS = 3_600_000
 
 let ofProcess: Registry | undefined
 
 /**
  * The metrics of the process under their usual names (`process_...`, `nodejs_...`): CPU, memory, descriptors, garbage
- * collection, the event loop's delay. Measuring begins with the first call. There is one registry for the process, even
+ * collection. Measuring begins with the first call. There is one registry for the process, even
  * if it runs several servers: the measurement cannot be stopped.
  */
 function processMetrics(): Registry {
@@ -122,6 +127,7 @@ function processMetrics(): Registry {
     register: ofProcess,
     eventLoopMonitoringPrecision: EVENT_LOOP_PRECISION_MS,
   })
-  for (const name of PER_SOCKET) ofProcess.removeSingleMetric(name)
+  for (const name of [...PER_SOCKET, ...Object.keys(LOOP_LAG_METRICS)])
+    ofProcess.removeSingleMetric(name)
   return ofProcess
 }

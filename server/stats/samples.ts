@@ -65,6 +65,8 @@ interface Parts {
 
 /** Load and trouble of the last 15 minutes, read on the clock from counters that are kept anyway. */
 export class Samples {
+  /** Gets the event-loop lag of each probe. */
+  onProbe: ((lagMs: number) => void) | undefined
   readonly #parts: Parts
   readonly #startMs: number
   #pass: Progress | undefined
@@ -85,7 +87,9 @@ export class Samples {
     let probedMs = this.#nowMs()
     this.#timer = this.#parts.clock.every(PROBE_MS, () => {
       const nowMs = this.#nowMs()
-      this.#lagMs = Math.max(this.#lagMs, nowMs - probedMs - PROBE_MS)
+      const lagMs = nowMs - probedMs - PROBE_MS
+      this.#lagMs = Math.max(this.#lagMs, lagMs)
+      this.onProbe?.(lagMs)
       probedMs = nowMs
       if (nowMs - this.#openedMs >= INTERVAL_MS) this.#finishInterval()
     })

@@ -44,6 +44,24 @@ describe('a scrape', () => {
     }
   })
 
+  test('reports a stall of the event loop once', async () => {
+    const server = new TestCore()
+    const metrics = metricsOf(server)
+    metrics.watchProcess()
+    server.samples.start()
+    const lagsAfter = async (ms) => {
+      server.clock.advance(ms)
+      const lines = (await metrics.scrape()).matchAll(/^nodejs_eventloop_lag_(\w+)_seconds (.*)/gm)
+      return Object.fromEntries(
+        [...lines].map(([, name, value]) => [name, Math.round(value * 1e3)]),
+      )
+    }
+    const onTime = server.clock.monotonicMs.bind(server.clock)
+    server.clock.monotonicMs = () => onTime() + 300
+    expect(await lagsAfter(1_000)).toMatchObject({ min: 0, p50: 0, mean: 15, p99: 300, max: 300 })
+    expect(await lagsAfter(1_000)).toMatchObject({ mean: 0, max: 0 })
+  })
+
   test('lists no open sockets, which cost time for each of them', async () => {
     expect(await metricsOf(new TestCore()).scrape()).not.toContain('nodejs_active_')
   })
