@@ -28,8 +28,11 @@ const READ_BYTES = 262_144
  *
  * `broken` ends an epoch: every script then reports the epoch 0, until a recorder begins the next one. {@link SHARES} adds two keys, and the
  * fields tallied, stamp, mixed and skipped. {@link AGREEMENT} adds votes to `:members`, and the field agreed.
+ *
+ * Code that runs for each message uses locals, and converts with `+ 0`, because `tonumber` parses its argument twice.
  */
 const OPENING = `
+local ARGV, call, find, format, match = ARGV, redis.call, string.find, string.format, string.match
 local state = KEYS[1]
 local index, order, expiry = state .. ':index', state .. ':order', state .. ':expiry'
 local lists, companions = state .. ':l:', state .. ':c:'
@@ -46,11 +49,11 @@ local now = time[1] * 1000 + math.floor(time[2] / 1000)
 /** A channel's line of the index as a table, and changes to its list. */
 export const TAILS = `
 local function tailOf(line)
-  local floor, last, length, bytes, size, rule = string.match(line, '^(%d+) (%d+) (%d+) (%d+) (%d+) (%d+)$')
-  return {floor = tonumber(floor), last = tonumber(last), length = tonumber(length), bytes = tonumber(bytes), size = tonumber(size), rule = tonumber(rule)}
+  local floor, last, length, bytes, size, rule = match(line, '^(%d+) (%d+) (%d+) (%d+) (%d+) (%d+)$')
+  return {floor = floor + 0, last = last + 0, length = length + 0, bytes = bytes + 0, size = size + 0, rule = rule + 0}
 end
 local function lineOf(tail)
-  return string.format('%d %d %d %d %d %d', tail.floor, tail.last, tail.length, tail.bytes, tail.size, tail.rule)
+  return format('%d %d %d %d %d %d', tail.floor, tail.last, tail.length, tail.bytes, tail.size, tail.rule)
 end
 local function account(tail, sign, payloadBytes, senderBytes)
   local size = sign * (${MESSAGE_OVERHEAD_BYTES} + payloadBytes + senderBytes)
@@ -63,12 +66,13 @@ local function clear(channel, tail)
   memory = memory - tail.size + size
   tail.floor, tail.length, tail.bytes, tail.size = tail.last, 0, 0, size
 end
-local function shift(channel, tail)
-  local entry = redis.call('LPOP', lists .. channel)
+local function shift(channel, tail, list)
+  local entry = call('LPOP', list)
   if not entry then return clear(channel, tail) end
-  local _, stop, number, senderBytes = string.find(entry, '^%d+ (%d+) %d+ (%d+) ')
-  account(tail, -1, #entry - stop - senderBytes, tonumber(senderBytes))
-  tail.floor = math.max(tail.floor, tonumber(number))
+  local _, stop, number, senderBytes = find(entry, '^[^ ]+ (%d+) [^ ]+ (%d+) ')
+  number, senderBytes = number + 0, senderBytes + 0
+  account(tail, -1, #entry - stop - senderBytes, senderBytes)
+  if number > tail.floor then tail.floor = number end
 end
 `
 
@@ -99,10 +103,15 @@ end
  * arguments begin at `rest`.
  */
 export const LIMITS = `
-local maxMemory, ruleCount = tonumber(ARGV[2]), tonumber(ARGV[3])
+local maxMemory, ruleCount = ARGV[2] + 0, ARGV[3] + 0
 local rest = 4 + 4 * ruleCount
 local function limit(rule, offset)
-  return rule < ruleCount and tonumber(ARGV[4 + 4 * rule + offset]) or 0
+  return rule < ruleCount and ARGV[4 + 4 * rule + offset] + 0 or 0
+end
+local function push(list, first, second)
+  local length = #list
+  list[length + 1] = first
+  list[length + 2] = second
 end
 ${SHARES}
 local function raise(name, number)
@@ -177,60 +186,71 @@ if live ~= tonumber(ARGV[1]) or from <= rest or from > #ARGV then return {live, 
 local count = (#ARGV - from + 1) / 3
 
 -- What a failing script has written stays, so the epoch counts as broken until the last line.
-redis.call('HSET', state, 'broken', 1, 'head', head + count)
-local channels, tails, ruleFloors = {}, {}, {}
+call('HSET', state, 'broken', '1', 'head', head + count)
+local isTallied = tallied == head
+local channels, slots, used = {}, {}, 0
 for at = from, #ARGV, 3 do
-  if tails[ARGV[at]] == nil then
-    channels[#channels + 1], tails[ARGV[at]] = ARGV[at], false
+  local channel = ARGV[at]
+  if not slots[channel] then
+    used = used + 1
+    channels[used], slots[channel] = channel, used
   end
 end
-for at, line in ipairs(redis.call('HMGET', index, unpack(channels))) do
-  tails[channels[at]] = line and tailOf(line)
-  if line then untally(channels[at], tails[channels[at]]) end
+local tails = call('HMGET', index, unpack(channels))
+for slot = 1, used do
+  local tail = tails[slot] and tailOf(tails[slot])
+  tails[slot] = tail
+  if tail and tallied then untally(channels[slot], tail) end
 end
 
-local expiring, prefix, stamp = {}, ARGV[1] .. ' ', string.format(' %d ', now)
+local expiring, prefix, stamp = {}, ARGV[1] .. ' ', format(' %d ', now)
+local ruleText, rule, maxCount, maxBytes, ruleFloor
 for at = from, #ARGV, 3 do
-  local channel, rule, body = ARGV[at], tonumber(ARGV[at + 1]), ARGV[at + 2]
-  local tail = tails[channel]
+  local channel, body = ARGV[at], ARGV[at + 2]
+  if ARGV[at + 1] ~= ruleText then
+    ruleText, rule = ARGV[at + 1], ARGV[at + 1] + 0
+    maxCount, maxBytes, ruleFloor = limit(rule, 0), limit(rule, 1), nil
+  end
+  local tail, list = tails[slots[channel]], lists .. channel
   if not tail then
-    ruleFloors[rule] = ruleFloors[rule] or tonumber(redis.call('HGET', state, 'floor:' .. rule)) or 0
-    tail = {floor = ruleFloors[rule], last = head, length = 0, bytes = 0, size = ${CHANNEL_OVERHEAD_BYTES} + #channel}
-    tails[channel], memory = tail, memory + tail.size
+    ruleFloor = ruleFloor or tonumber(call('HGET', state, 'floor:' .. ruleText)) or 0
+    tail = {floor = ruleFloor, last = head, length = 0, bytes = 0, size = ${CHANNEL_OVERHEAD_BYTES} + #channel}
+    tails[slots[channel]], memory = tail, memory + tail.size
   end
   head = head + 1
-  local entry, maxCount = prefix .. string.format('%d', head), limit(rule, 0)
-  if body ~= '' then entry = entry .. stamp .. body end
+  local number = format('%d', head)
+  local entry = body == '' and prefix .. number or prefix .. number .. stamp .. body
   if body == '' or maxCount == 0 then
     tail.floor = head
   else
-    if redis.call('RPUSH', lists .. channel, entry) ~= tail.length + 1 then
+    if call('RPUSH', list, entry) ~= tail.length + 1 then
       clear(channel, tail)
-      redis.call('RPUSH', lists .. channel, entry)
+      call('RPUSH', list, entry)
     end
-    if tail.length == 0 then
-      expiring[#expiring + 1] = now + limit(rule, 2)
-      expiring[#expiring + 1] = channel
-    end
-    local _, stop, senderBytes = string.find(body, '^(%d+) ')
-    account(tail, 1, #body - stop - senderBytes, tonumber(senderBytes))
+    if tail.length == 0 then push(expiring, format('%d', now + limit(rule, 2)), channel) end
+    local digits = match(body, '^%d+')
+    local senderBytes = digits + 0
+    account(tail, 1, #body - #digits - 1 - senderBytes, senderBytes)
   end
-  tail.last, tail.rule = head, rule
-  while tail.length > maxCount or tail.bytes > limit(rule, 1) do shift(channel, tail) end
-  redis.call('SPUBLISH', companions .. channel, entry)
+  tail.last, tail.rule, tail.score = head, rule, number
+  while tail.length > maxCount or tail.bytes > maxBytes do shift(channel, tail, list) end
+  call('SPUBLISH', companions .. channel, entry)
 end
 
-local lines, scores = {}, {}
-for at, channel in ipairs(channels) do
-  local tail = tails[channel]
-  lines[2 * at - 1], lines[2 * at], scores[2 * at - 1], scores[2 * at] = channel, lineOf(tail), tail.last, channel
+local words = {}
+for slot = 1, used do
+  words[2 * slot - 1] = channels[slot]
+  words[2 * slot] = lineOf(tails[slot])
 end
-redis.call('HSET', index, unpack(lines))
-redis.call('ZADD', order, unpack(scores))
-if #expiring > 0 then redis.call('ZADD', expiry, unpack(expiring)) end
+call('HSET', index, unpack(words))
+for slot = 1, used do words[2 * slot - 1], words[2 * slot] = tails[slot].score, channels[slot] end
+call('ZADD', order, unpack(words))
+if #expiring > 0 then call('ZADD', expiry, unpack(expiring)) end
+-- Spares catchUp reading them again.
+if isTallied then rank(channels, tails) end
 evict()
 saveShares()
-redis.call('HSET', state, 'broken', 0, 'memory', math.max(memory, 0))
+call('HSET', state, 'broken', '0', 'memory', math.max(memory, 0))
 return {live, head, count}
 `)
 
@@ -244,25 +264,32 @@ if live ~= tonumber(ARGV[1]) then return {live, head, 0} end
 local budget = ${EXPIRED_MESSAGES}
 local inEffect, indexed = unpack(redis.call('HMGET', state, 'rules', 'indexed'))
 local due = inEffect ~= indexed and {} or redis.call('ZRANGE', expiry, 0, now, 'BYSCORE', 'LIMIT', 0, ${EXPIRED_CHANNELS})
-for _, channel in ipairs(due) do
+local lines, changes, later, emptied = #due > 0 and call('HMGET', index, unpack(due)), {}, {}, {}
+-- A key of the wrong type fails here, before any list differs from the index.
+local lengths = {}
+for at, channel in ipairs(due) do lengths[at] = lines[at] and call('LLEN', lists .. channel) end
+for at, channel in ipairs(due) do
   if budget == 0 then break end
-  local line, endsAt = redis.call('HGET', index, channel), nil
-  if line then
-    local tail = tailOf(line)
-    local size = tail.size
-    if redis.call('LLEN', lists .. channel) ~= tail.length then clear(channel, tail) end
+  local endsAt
+  if lines[at] then
+    local tail, list = tailOf(lines[at]), lists .. channel
+    local size, maxCount, maxBytes, ageMs = tail.size, limit(tail.rule, 0), limit(tail.rule, 1), limit(tail.rule, 2)
+    if lengths[at] ~= tail.length then clear(channel, tail) end
     while tail.length > 0 do
-      endsAt = string.match(redis.call('LINDEX', lists .. channel, 0), '^%d+ %d+ (%d+)') + limit(tail.rule, 2)
-      if tail.length > limit(tail.rule, 0) or tail.bytes > limit(tail.rule, 1) then endsAt = now end
+      endsAt = match(call('LINDEX', list, '0'), '^%d+ %d+ (%d+)') + ageMs
+      if tail.length > maxCount or tail.bytes > maxBytes then endsAt = now end
       if endsAt > now or budget == 0 then break end
-      shift(channel, tail)
+      shift(channel, tail, list)
       budget, endsAt = budget - 1, nil
     end
-    redis.call('HSET', index, channel, lineOf(tail))
+    push(changes, channel, lineOf(tail))
     tally(channel, tail, tail.size - size)
   end
-  if endsAt then redis.call('ZADD', expiry, endsAt, channel) else redis.call('ZREM', expiry, channel) end
+  if endsAt then push(later, format('%d', endsAt), channel) else emptied[#emptied + 1] = channel end
 end
+if #changes > 0 then call('HSET', index, unpack(changes)) end
+if #later > 0 then call('ZADD', expiry, unpack(later)) end
+if #emptied > 0 then call('ZREM', expiry, unpack(emptied)) end
 local hasMore = evict()
 saveShares()
 redis.call('HSET', state, 'beat', now, 'memory', math.max(memory, 0))

@@ -17,7 +17,7 @@ const CANDIDATES = 32
  * for which that is true, so a change by an earlier release or a failed script starts the tally over. There are no accounts while the
  * history is far below its limit, which spares most deployments their cost, or while the fleet is `mixed` (see CHECK_IN).
  *
- * Needs `tailOf`, `limit`, `ruleCount` and `maxMemory`.
+ * Needs `tailOf`, `limit`, `push`, `ruleCount` and `maxMemory`.
  */
 export const SHARES = `
 local shares, ranks = state .. ':shares', state .. ':ranks'
@@ -37,33 +37,47 @@ local function field(name)
   if fields[name] == nil then fields[name] = redis.call('HGET', shares, name) end
   return fields[name]
 end
-local function sizeOf(account) return account and tonumber(field(account)) or 0 end
+local function sizeOf(account) return account and (fields[account] or field(account) or 0) + 0 or 0 end
 local function prefixOf(channel, headLength)
   local start = 0
-  if string.sub(channel, 1, ${EVENT_PREFIX.length}) == '${EVENT_PREFIX}' then
+  if find(channel, '${EVENT_PREFIX}', 1, true) == 1 then
     start = string.find(channel, ':', ${EVENT_PREFIX.length + 1}, true) or 0
   end
-  local stop = string.find(channel, ':', math.max(headLength, string.find(channel, ':', start + 1, true) or 0) + 1, true)
+  local first = find(channel, ':', start + 1, true)
+  local stop = first and find(channel, ':', (first > headLength and first or headLength) + 1, true)
   return stop and string.sub(channel, start + 1, stop)
 end
 -- Adds bytes to the accounts of a channel, and appends its ranks to a list if one is given.
 local function tally(channel, tail, bytes, list)
   if not tallied or tail.last > tallied then return end
-  local rule = rules[math.min(tail.rule, ruleCount - 1)]
-  local suffix = list and string.format('%016d', tail.last) .. channel
+  local rule = rules[tail.rule < ruleCount and tail.rule or ruleCount - 1]
+  local number = list and format('%016d', tail.last)
   fields[rule.account], changed[rule.account] = sizeOf(rule.account) + bytes, true
-  if list then list[#list + 1] = rule.account .. suffix end
+  if list then list[#list + 1] = rule.account .. number .. channel end
   local prefix = prefixOf(channel, rule.headLength)
   if not prefix then return end
   local account = rule.start .. string.format('%d ', #prefix) .. prefix
   fields[account], changed[account] = sizeOf(account) + bytes, true
-  if list then list[#list + 1] = account .. suffix end
+  if list then list[#list + 1] = account .. number .. channel end
   if fields[account] > sizeOf(field(rule.largest)) then fields[rule.largest], changed[rule.largest] = account, true end
 end
 local function untally(channel, tail) tally(channel, tail, -tail.size, unranked) end
 local function unrank()
   if #unranked > 0 then redis.call('ZREM', ranks, unpack(unranked)) end
   unranked = {}
+end
+
+-- Adds channels to the accounts. They must be all that were written after the tallied ones, up to the newest of them.
+local function rank(channels, tails)
+  local ranked, scored = {}, {}
+  for at, tail in ipairs(tails) do
+    if tail then
+      if tail.last > tallied then tallied = tail.last end
+      tally(channels[at], tail, tail.size, ranked)
+    end
+  end
+  for at = 1, #ranked do push(scored, '0', ranked[at]) end
+  if #scored > 0 then call('ZADD', ranks, unpack(scored)) end
 end
 
 -- Tallies the channels that were written since. Returns true if more are left.
@@ -79,18 +93,12 @@ local function catchUp()
     tallied = 0
   end
   unrank()
+  if tallied == head then return false end
   local channels = redis.call('ZRANGE', order, string.format('(%d', tallied), '+inf', 'BYSCORE', 'LIMIT', 0, ${TALLIED_CHANNELS})
   if #channels == 0 then return false end
-  local ranked, scored, from = {}, {}, tallied
-  for at, line in ipairs(redis.call('HMGET', index, unpack(channels))) do
-    if line then
-      local tail = tailOf(line)
-      tallied = math.max(tallied, tail.last)
-      tally(channels[at], tail, tail.size, ranked)
-    end
-  end
-  for at, rank in ipairs(ranked) do scored[2 * at - 1], scored[2 * at] = '0', rank end
-  if #scored > 0 then redis.call('ZADD', ranks, unpack(scored)) end
+  local tails, from = call('HMGET', index, unpack(channels)), tallied
+  for at, line in ipairs(tails) do tails[at] = line and tailOf(line) end
+  rank(channels, tails)
   return #channels == ${TALLIED_CHANNELS} and tallied > from
 end
 

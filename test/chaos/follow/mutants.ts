@@ -57,7 +57,7 @@ export const HISTORY_MUTANTS: readonly HistoryMutant[] = [
     name: 'entries are also published on a global channel',
     breaks: 'plain subscribers are unaffected',
     file: 'server/history/upstream/scripts.ts',
-    search: "redis.call('SPUBLISH', companions .. channel, entry)",
+    search: "call('SPUBLISH', companions .. channel, entry)",
     replace:
       "for _, verb in ipairs({'SPUBLISH', 'PUBLISH'}) do redis.call(verb, companions .. channel, entry) end",
     faults: [],

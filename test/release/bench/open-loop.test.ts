@@ -4,6 +4,8 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { compile } from '../../bench/c-program.ts'
 import { contenders, select } from '../../bench/contenders.ts'
+import { withDeployment } from '../../bench/fleet/measure.ts'
+import { setups } from '../../bench/fleet/setups.ts'
 import { buildGenerator, connectGenerator } from '../../bench/latency/generator.ts'
 import { INBOX } from '../../bench/latency/loads.ts'
 import { measureStorm, SCENARIOS } from '../../bench/storm/measure.ts'
@@ -52,6 +54,12 @@ describe('an open-loop load', () => {
       expect(trial.p99Ms).toBeGreaterThan(0)
     },
   )
+
+  test.each(setups())('published to Valkey is delivered completely: $name', async (setup) => {
+    const load = { ...LOAD, rate: 500 }
+    const trial = await withDeployment(binary, setup, load, (one) => one.steady(0.1))
+    expect(trial).toMatchObject({ published: 50, deliveries: 250 })
+  })
 
   test('far past capacity slows the publisher, and loses no message or subscriber', async () => {
     const generator = await connect('Respcast')
