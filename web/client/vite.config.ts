@@ -85,17 +85,19 @@ export default defineConfig({
     emptyOutDir: true,
     lib: {
       entry: 'index.ts',
-      name: 'Respcast',
-      formats: ['es', 'iife'],
       fileName: (format) => (format === 'es' ? 'client.js' : 'client.global.js'),
     },
     // The minifier inlines constants only while they are `const`.
     rolldownOptions: {
-      output: {
+      output: (['es', 'iife'] as const).map((format) => ({
+        format,
+        name: 'Respcast',
+        // A second map would repeat all the sources in the package.
+        sourcemap: format === 'es',
         minify: true,
         comments: false,
         topLevelVar: false,
-      },
+      })),
     },
   },
 })
