@@ -63,8 +63,12 @@ export const LAYERS = {
     'node:fs',
     'node:http',
     'node:https',
+    'node:net',
     'node:path',
+    'node:perf_hooks',
+    'node:tls',
     'node:util',
+    'ws',
   ],
   'main.ts': [],
 }

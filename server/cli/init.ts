@@ -25,7 +25,9 @@ export const INIT_FLAGS: readonly string[] = ['--issuer', '--audience']
 export const CONFIGURATION = 'respcast.conf'
 const USERS = 'users.acl'
 const SECRET = 'jwt-secret'
-const BACKEND_PASSWORD = 'backend-password'
+
+/** The name of the file with the password of the user `backend`. */
+export const BACKEND_PASSWORD = 'backend-password'
 
 /** The role of the first tokens. */
 const ROLE = 'member'
@@ -33,8 +35,8 @@ const ROLE = 'member'
 /** The user with the most that tokens may grant. */
 const CEILING = 'browsers'
 
-/** The channels of the README and the guides. Tokens may be granted them, and the backend may publish to them. */
-const CHANNELS = '&news &news:* &room:* &user:* &typing:* &ticker &ticker:* &answer:*'
+/** The channels of the README, the guides and `respcast bench`. Tokens may be granted them, and the backend may publish to them. */
+const CHANNELS = '&news &news:* &room:* &user:* &typing:* &ticker &ticker:* &answer:* &bench:*'
 
 /** PSUBSCRIBE needs a rule that equals its pattern, so the pattern of docs/presence.md has its own. */
 const EVENT_CHANNELS = `&${EVENT_PREFIX}* &${EVENT_PREFIX}*:room:*`
@@ -173,6 +175,9 @@ history-save yes
 
 # Optional: stream a model's answers. See docs/answers.md.
 # history answer:* count 20000 age 600 bytes 4mb
+
+# Optional: let respcast bench measure clients that resume.
+# history bench:*
 
 # Optional: let your backend check or store messages from browsers before they are delivered. See docs/publishing.md.
 # To create the secret: (umask 077; echo "whsec_$(openssl rand -base64 32)" > hook-secret)

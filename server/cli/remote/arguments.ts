@@ -3,7 +3,7 @@ import { BackendError, badArgument } from '../../../shared/operations/error.ts'
 import { findDirective } from '../../config/directives.ts'
 import {
   CONNECTION_DIRECTIVES,
-  DURATION_FLAG,
+  DURATION,
   SHARED_FLAGS,
   takesPairs,
   type Flag,
@@ -159,9 +159,9 @@ function assignOperands({ operands }: Syntax, words: readonly Word[]): [Paramete
 
 function valueOf(parameter: Parameter, words: readonly Word[]): unknown {
   if (takesPairs(parameter)) return Object.fromEntries(words.map(pairOf))
-  const { name, schema } = parameter
+  const { name, value, schema } = parameter
   const text = words[0]?.text ?? ''
-  if (name === DURATION_FLAG) return secondsOf(text)
+  if (value === DURATION) return secondsOf(name, text)
   if (schema.type === 'boolean') return true
   // The schema rejects any other text, and names the range.
   return schema.type?.includes('integer') && /^\d+$/.test(text) ? Number(text) : text
@@ -173,10 +173,9 @@ function pairOf({ text }: Word): [channel: string, position: string] {
   return [text.slice(0, end), text.slice(end + 1)]
 }
 
-function secondsOf(text: string): number {
+function secondsOf(flag: string, text: string): number {
   const [, count, unit = ''] = /^([1-9]\d*)([smhd]?)$/.exec(text) ?? []
-  if (count === undefined)
-    throw badArgument(DURATION_FLAG, 'must be a duration, such as 90s, 10m, 1h or 7d')
+  if (count === undefined) throw badArgument(flag, 'must be a duration, such as 90s, 10m, 1h or 7d')
   return Number(count) * (UNIT_SECONDS[unit] ?? 1)
 }
 

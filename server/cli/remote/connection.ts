@@ -49,6 +49,11 @@ export class Connection implements Link {
     return reply
   }
 
+  /** Pipelines encoded commands, once a {@link send} has logged in. Their replies come from {@link receive}. */
+  write(commands: Uint8Array): void {
+    this.#socket?.write(commands)
+  }
+
   /** Returns the next value, without a time limit, or undefined once the connection has ended. */
   async receive(): Promise<RespValue | undefined> {
     for (;;) {

@@ -56,7 +56,7 @@ async function publish({ channel, payload, ...options }: Fields, link: Link): Pr
 }
 
 /** Names an invalid argument as the command line does. The message of a `badArgument` begins with that name. */
-function renamed(error: BackendError, { names }: Invocation): BackendError {
+export function renamed(error: BackendError, { names }: Invocation): BackendError {
   const { code, argument = '', message } = error
   const name = names.get(argument)
   if (code !== 'BADREQUEST' || name === undefined) return error

@@ -26,6 +26,8 @@ export async function runRemote(syntax: Syntax, args: readonly string[]): Promis
   let target: Target | undefined
   try {
     const invocation = readArguments(syntax, args, (path) => isFile(resolve(process.cwd(), path)))
+    if (syntax.operation === 'bench')
+      return await (await import('../bench/bench.ts')).bench(invocation, isJson, report)
     const find = (): Target => (target = findTarget(invocation, report))
     if (syntax.operation === 'tail') await tail(invocation, find, isJson, report)
     else await perform(syntax.operation, invocation, find, isJson)

@@ -9,6 +9,7 @@ import {
   type OperationName,
 } from '../../../shared/operations/table.ts'
 import type { DirectiveName } from '../../config/directives.ts'
+import { BENCH } from '../bench/options.ts'
 
 /** A flag, as help shows it. */
 export interface Flag {
@@ -33,13 +34,13 @@ export interface Parameter extends Flag {
 export interface Syntax extends Pick<Operation, 'summary' | 'example'> {
   /** In kebab case. */
   readonly name: string
-  readonly operation: OperationName | 'tail'
+  readonly operation: OperationName | 'tail' | 'bench'
   readonly operands: readonly Parameter[]
   readonly flags: readonly Parameter[]
 }
 
-/** The flag that takes `seconds` with a unit. */
-export const DURATION_FLAG = '--for'
+/** The placeholder of a flag that takes seconds, or a number with a unit. */
+export const DURATION = '<duration>'
 
 /** The flags of all these commands. */
 export const SHARED_FLAGS: readonly Flag[] = [
@@ -77,13 +78,14 @@ const TAIL: Entry = {
   example: { channel: 'room:7' },
 }
 
-/** One command for each operation, and `tail`. */
+/** One command for each operation, `tail` and `bench`. */
 export const REMOTE_COMMANDS: readonly Syntax[] = [
   ...OPERATION_NAMES.map((name) => {
     const syntax = syntaxOf(name, operationOf(name))
     return name === 'publish' ? forOneMessage(syntax) : syntax
   }),
   syntaxOf('tail', TAIL),
+  syntaxOf('bench', BENCH),
 ]
 
 /** Finds a command by its own name or that of its operation. */
@@ -109,7 +111,7 @@ function syntaxOf(
       schema,
       readsInput,
       name: `${positional.includes(key) ? '' : '--'}${kebabCase(key)}`,
-      value: placeholderOf(schema),
+      value: key === 'duration' ? DURATION : placeholderOf(schema),
       text: `${schema.description}${readsInput ? ' Pass - to read standard input.' : ''}`,
       isRequired: required.includes(key),
     }
@@ -130,7 +132,7 @@ function syntaxOf(
 
 function withUnit(seconds: Parameter): Parameter {
   const text = 'The duration with a unit, such as 90s, 10m, 1h or 7d.'
-  return { ...seconds, name: DURATION_FLAG, value: '<duration>', text }
+  return { ...seconds, name: '--for', value: DURATION, text }
 }
 
 /** A shell needs neither batches nor base64. */

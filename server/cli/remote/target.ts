@@ -19,7 +19,7 @@ export interface Target {
 }
 
 /**
- * Finds the server that a command line means.
+ * Finds the server that a command line means, and the arguments that load its configuration.
  *
  * @param report Gets a note if it is not obvious which configuration applies.
  * @throws RespcastError `ERR_CONFIG`: the configuration, or a file that it names, cannot be used.
@@ -27,7 +27,7 @@ export interface Target {
 export function findTarget(
   { argv: given, user, passwordFile }: Invocation,
   report: (note: string) => void,
-): Target {
+): Target & Pick<Invocation, 'argv'> {
   const cwd = process.cwd()
   const exported = passwordFile === undefined ? exportedLogin() : undefined
   const isForDev = passwordFile === undefined && exported === undefined && hasDevKey(cwd)
@@ -46,6 +46,7 @@ export function findTarget(
       ? config.text('requirepass')
       : readPasswordFile('--password-file', resolve(cwd, passwordFile))
   return {
+    argv,
     node: { host: localHost(config.list('bind')), port },
     tls: isTls ? localTls(config) : undefined,
     user: user ?? 'default',

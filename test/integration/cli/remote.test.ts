@@ -43,7 +43,7 @@ async function listen(onCommand: (socket: Socket) => void): Promise<Address> {
   return peer.address() as AddressInfo
 }
 
-test.each(REMOTE_COMMANDS.filter(({ name }) => name !== 'tail' && name !== 'undo'))(
+test.each(REMOTE_COMMANDS.filter(({ name }) => !['tail', 'bench', 'undo'].includes(name)))(
   'the example of $name runs',
   async (syntax) => {
     const [, line = ''] = /^Example: respcast (.*)/m.exec(usageOf(syntax)) ?? []
