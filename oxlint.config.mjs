@@ -18,7 +18,7 @@ export const LAYERS = {
   audit: ['node:fs', 'node:path'],
   resp: [],
   config: ['node:child_process', 'node:fs', 'node:os', 'node:path'],
-  delivery: ['node:buffer'],
+  delivery: ['node:buffer', 'node:zlib'],
   pubsub: [],
   upstream: ['node:crypto', 'node:net', 'node:tls'],
   broker: ['node:crypto'],

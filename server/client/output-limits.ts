@@ -71,6 +71,8 @@ export class OutputGuard {
    * reply that comes later.
    */
   afterWrite(output: Output<Client>, nowMs: number): void {
+    // The delay is the server's, and it bounds the queue's growth meanwhile. A soft clock keeps running.
+    if (output.isCompressing) return
     if (!output.isHeldUp) {
       // It is not judged again before the next write: its soft clock must not run on until then.
       output.limiter?.reset()

@@ -1,5 +1,15 @@
+import type { DeflateBudget } from './deflate-budget.ts'
+import { cacheOfReply, MIN_DEFLATE_BYTES, type DeflateCache } from './deflate-cache.ts'
+import { deflatedFrame, type DeflatedPart } from './deflate.ts'
 import { frameHeader, frameOf } from './frame.ts'
-import { Segment, type DropTest, type Pinnable, type ShareHolder, type Write } from './segment.ts'
+import {
+  Segment,
+  type DropTest,
+  type Pinnable,
+  type ShareHolder,
+  type Slice,
+  type Write,
+} from './segment.ts'
 
 /** The end of a share that grows with its segment. */
 const OPEN = -1
@@ -135,21 +145,45 @@ export class OutputQueue {
     this.#closedBytes = 0
   }
 
+  /** Compresses what {@link take} returns next, unless another receiver already has. @returns False if the budget ran out first. */
+  compress(most: number, budget: DeflateBudget): boolean {
+    const first = this.#source
+    if (first === undefined) return true
+    let firstEnd = this.#end
+    if (first instanceof Segment) {
+      const slice = first.slice(this.#start, this.#firstEnd(first), most)
+      if (slice.compressed && this.#rest === undefined) return true
+      firstEnd = slice.end
+    }
+    if (!compressRange(first, this.#start, firstEnd, budget)) return false
+    let room = most - (firstEnd - this.#start)
+    for (const { source, start, end } of this.#rest ?? []) {
+      if (room <= 0) break
+      const length = Math.min(room, (end === OPEN ? source.length : end) - start)
+      if (!compressRange(source, start, start + length, budget)) return false
+      room -= length
+    }
+    return true
+  }
+
   /**
    * Takes the content of one write off the front: whole frames, at most `most` bytes, or one larger frame (a run of
    * replies counts as one).
    *
    * @param framed Put it in one WebSocket message.
+   * @param compresses Use the parts that {@link compress} has prepared.
    */
-  take(most: number, framed: boolean): Write {
+  take(most: number, framed: boolean, compresses = false): Write {
     const source = this.#source
     if (source === undefined) return NOTHING
     if (this.#rest === undefined && source instanceof Segment) {
       const slice = source.slice(this.#start, this.#firstEnd(source), most)
       this.#advance(slice.end, slice.length)
+      if (compresses) return slice.compressed ?? compressedWrite(source, slice)
       return framed ? slice.framed : slice.plain
     }
-    if (this.#rest === undefined && (!framed || this.#end - this.#start <= JOIN_BYTES)) {
+    const plainBytes = compresses ? MIN_DEFLATE_BYTES - 1 : JOIN_BYTES
+    if (this.#rest === undefined && (!framed || this.#end - this.#start <= plainBytes)) {
       // A run of replies, which is one item: the answer to most reads.
       const replies = (source as Buffer).subarray(this.#start, this.#end)
       const buffers = [framed ? frameOf(replies) : replies]
@@ -159,13 +193,18 @@ export class OutputQueue {
     }
     const buffers: Buffer[] = []
     const from: Pinnable[] = []
+    const parts: DeflatedPart[] | undefined = compresses ? [] : undefined
     let length = 0
     while (this.#source !== undefined) {
-      if (this.#source instanceof Segment) from.push(this.#source)
+      const next = this.#source
+      const start = this.#start
+      if (next instanceof Segment) from.push(next)
       const taken = this.#takeItem(buffers, most - length, length === 0)
       if (taken === 0) break
+      if (parts) cacheOf(next, taken)?.collect(start, start + taken, length, parts)
       length += taken
     }
+    if (parts?.length) return { buffers: deflatedFrame(buffers, parts), length, from }
     if (framed) buffers.unshift(frameHeader(length))
     const joined = buffers.length > 1 && length <= JOIN_BYTES
     return joined
@@ -255,6 +294,34 @@ export class OutputQueue {
     if (this.#rest) (this.#rest[this.#rest.length - 1] as Item).end = end
     else this.#end = end
   }
+}
+
+/** Undefined if nothing in `length` bytes of the source can be compressed. */
+function cacheOf(source: Buffer | Segment, length: number): DeflateCache | undefined {
+  if (length < MIN_DEFLATE_BYTES) return undefined
+  return source instanceof Segment ? source.deflateCache() : cacheOfReply(source)
+}
+
+function compressRange(
+  source: Buffer | Segment,
+  start: number,
+  end: number,
+  budget: DeflateBudget,
+): boolean {
+  return cacheOf(source, end - start)?.fill(start, end, budget) ?? true
+}
+
+function compressedWrite(segment: Segment, slice: Slice): Write {
+  const { end, length } = slice
+  const parts: DeflatedPart[] = []
+  const isComplete = cacheOf(segment, length)?.collect(end - length, end, 0, parts) ?? true
+  const write =
+    parts.length === 0
+      ? slice.framed
+      : { buffers: deflatedFrame(slice.plain.buffers, parts), length, from: slice.plain.from }
+  // A receiver that could not wait must not cost the others their compression.
+  if (isComplete) slice.compressed = write
+  return write
 }
 
 function retain(source: Buffer | Segment): void {

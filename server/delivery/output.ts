@@ -1,4 +1,6 @@
 import type { ReplyWriter, Protocol } from '../resp/reply-writer.ts'
+import { DeflateBudget } from './deflate-budget.ts'
+import { compressibleReply } from './deflate-cache.ts'
 import { Gates, type Gate } from './gates.ts'
 import type { OutputLimiter } from './limiter.ts'
 import { OutputQueue } from './output-queue.ts'
@@ -64,6 +66,8 @@ export class Output<Owner extends OutputOwner = OutputOwner> implements Writer {
   requested: RequestedOutput | undefined
   readonly #flusher: WriteScheduler<Owner>
   readonly #queue = new OutputQueue(this)
+  /** Set if the client has negotiated permessage-deflate. */
+  readonly #deflate: DeflateBudget | undefined
   #ownPushes: OutputQueue | undefined
   /** Places of replies that come later, and what waits for them; undefined if there are none. */
   #gates: Gates | undefined
@@ -87,6 +91,7 @@ export class Output<Owner extends OutputOwner = OutputOwner> implements Writer {
     this.sink = sink
     sink.writer = this
     this.#flusher = flusher
+    this.#deflate = sink.compresses ? new DeflateBudget() : undefined
   }
 
   /** Reports whether nothing more is queued: its client has been closed. */
@@ -107,6 +112,11 @@ export class Output<Owner extends OutputOwner = OutputOwner> implements Writer {
   /** Reports whether what is queued waits, for the kernel or for a reply that comes later. */
   get isHeldUp(): boolean {
     return this.#isBlocked || this.#gates !== undefined
+  }
+
+  /** Reports whether the socket is writable, but the next write is still being compressed. */
+  get isCompressing(): boolean {
+    return this.#deflate?.isWaiting === true
   }
 
   /** Bytes queued here and in the socket; the kernel's own buffer does not count. */
@@ -170,6 +180,7 @@ export class Output<Owner extends OutputOwner = OutputOwner> implements Writer {
   /** Writes nothing more of what is queued, or will be, until {@link release}, unless the client is closed and its queue dropped. */
   withhold(): void {
     this.#isWithheld = true
+    this.#deflate?.endWait()
   }
 
   release(): void {
@@ -205,7 +216,9 @@ export class Output<Owner extends OutputOwner = OutputOwner> implements Writer {
   /** Puts the reply that `writer` holds, which may be empty, in its place. Nothing happens if the place was forgotten. */
   fill(place: Gate, writer: ReplyWriter): void {
     if (this.#gates === undefined) return
-    place.fill(writer.buffer, writer.start, writer.end)
+    if (this.#deflate && writer.compressible) {
+      place.fill(compressibleReply(writer), 0, writer.end - writer.start)
+    } else place.fill(writer.buffer, writer.start, writer.end)
     if (!this.#gates.release(this.#queue)) return
     if (this.#gates.isEmpty) this.#gates = undefined
     this.#wantFlush(true)
@@ -238,8 +251,11 @@ export class Output<Owner extends OutputOwner = OutputOwner> implements Writer {
     }
   }
 
-  #reply({ buffer, start, end }: ReplyWriter): void {
-    if (this.sink.translate === undefined) {
+  #reply(writer: ReplyWriter): void {
+    const { buffer, start, end } = writer
+    if (this.#deflate && writer.compressible) {
+      this.#tail().append(compressibleReply(writer), 0, end - start)
+    } else if (this.sink.translate === undefined) {
       this.#tail().append(buffer, start, end)
     } else {
       const own = this.sink.translate(buffer.subarray(start, end))
@@ -259,8 +275,11 @@ export class Output<Owner extends OutputOwner = OutputOwner> implements Writer {
     else this.#isQueued = false
     this.#isEndPending = false
     if (this.#isWithheld) return
+    const deflate = this.#deflate
+    deflate?.renew()
     while (!this.#isBlocked && !this.#queue.isEmpty) {
-      const write = this.#queue.take(MOST_BYTES_IN_FLIGHT, this.sink.framed)
+      if (deflate && this.#waitsForCompression(deflate)) return this.#wantFlush(false)
+      const write = this.#queue.take(MOST_BYTES_IN_FLIGHT, this.sink.framed, deflate !== undefined)
       this.bytes += write.length
       this.writes++
       this.lastWriteMs = nowMs
@@ -268,12 +287,19 @@ export class Output<Owner extends OutputOwner = OutputOwner> implements Writer {
       this.#isBlocked = true
       for (const memory of write.from) memory.pin()
     }
+    deflate?.endWait()
     if (this.#isClosed && this.#queue.isEmpty && !this.#isOver && this.#gates === undefined) {
       this.#isOver = true
       this.sink.end(this.#close)
     }
     this.requested?.noteHeld(this.heldBytes)
     if (!this.#isBlocked) this.pacer?.drained()
+  }
+
+  #waitsForCompression(budget: DeflateBudget): boolean {
+    if (this.#queue.compress(MOST_BYTES_IN_FLIGHT, budget)) return false
+    // A closed client has only a short time to get its close frame.
+    return !this.#isClosed && budget.tryWait(this.heldBytes)
   }
 
   /** The kernel has taken the last write: goes on at the end of this turn. */

@@ -1,4 +1,5 @@
 import { FRESH_ARENAS, type Arenas } from './arenas.ts'
+import { DeflateCache, MIN_DEFLATE_BYTES } from './deflate-cache.ts'
 import {
   frameHeader,
   frameHeaderLength,
@@ -60,6 +61,9 @@ const DOLLAR = 0x24
 /** Runs up to this size are copied into one buffer with their WebSocket header. */
 const JOINED_BYTES = 65_536
 
+/** Small messages are compressed in batches of about this size. A write that holds only some of a batch sends them uncompressed. */
+const BATCH_BYTES = 8_192
+
 const NOTHING = Buffer.alloc(0)
 
 /** Shared by all segments that hold one piece; never added to. */
@@ -94,6 +98,8 @@ export class Slice {
   readonly end: number
   /** Bytes of RESP. */
   readonly length: number
+  /** The run as one WebSocket message for clients with permessage-deflate, once the first has been sent it. */
+  compressed: Write | undefined
   /** The run's buffers, or the arena that starts with room for a header and then holds the whole run. */
   readonly #bytes: readonly Buffer[] | Buffer
   readonly #from: readonly Pinnable[]
@@ -164,6 +170,9 @@ export class Segment {
   #headroom = MAX_FRAME_HEADER_BYTES
   #slice: Slice | undefined
   #sliceStart = -1
+  #deflateCache: DeflateCache | undefined
+  /** Number of frames that the cache covers. */
+  #cachedFrames = 0
 
   constructor(kind: MessageKind = 'message', name = '', arenas = FRESH_ARENAS) {
     this.kind = kind
@@ -306,7 +315,7 @@ export class Segment {
     for (const [at, to] of this.#frameEnds.entries()) {
       if (to <= start) continue
       if (to > end) break
-      const channel = this.#channels?.[at] ?? this.#channelOf(from, to)
+      const channel = this.#channelAt(at, from, to)
       if (!drops(this.kind, isPattern ? this.name : channel, channel)) {
         const last = runs.at(-1)
         if (last?.end === from) last.end = to
@@ -315,6 +324,35 @@ export class Segment {
       from = to
     }
     return runs
+  }
+
+  /** The compressible parts of all frames so far: each large message alone, and batches of consecutive small ones of one channel. */
+  deflateCache(): DeflateCache {
+    const cache = (this.#deflateCache ??= new DeflateCache((from, to) => this.#buffersOf(from, to)))
+    const ends = this.#frameEnds
+    let start = this.#cachedFrames === 0 ? 0 : (ends[this.#cachedFrames - 1] as number)
+    let batchStart = start
+    let batchChannel: string | undefined
+    for (let at = this.#cachedFrames; at < ends.length; at++) {
+      const end = ends[at] as number
+      const channel = end - start < MIN_DEFLATE_BYTES ? this.#channelAt(at, start, end) : undefined
+      if (channel === undefined || channel !== batchChannel || start - batchStart >= BATCH_BYTES) {
+        cache.allow(batchStart, start)
+        batchStart = start
+        batchChannel = channel
+      }
+      start = end
+    }
+    cache.allow(batchStart, start)
+    this.#cachedFrames = ends.length
+    return cache
+  }
+
+  #channelAt(index: number, start: number, end: number): string {
+    return (
+      this.#channels?.[index] ??
+      (this.kind === 'pmessage' ? this.#channelOf(start, end) : this.name)
+    )
   }
 
   /** The channel in the pattern message `[start, end)`: the third bulk string of its frame. */

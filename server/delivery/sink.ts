@@ -15,6 +15,8 @@ export interface Sink {
   writer: Writer | undefined
   /** Each write is one WebSocket message, and has its header in front. */
   readonly framed: boolean
+  /** Of a WebSocket: its peer has negotiated permessage-deflate. */
+  readonly compresses?: boolean
   /** Of a WebSocket: the largest message that its peer may send, in bytes. It is fixed at the upgrade. */
   readonly maxPayload?: number
   /** Bytes handed over that the kernel has not taken yet. */

@@ -8,7 +8,6 @@ import type { KeepAlive } from '../transport/keep-alive.ts'
 import { changeServerOptions, SharedReadBuffer } from '../transport/raw-socket.ts'
 import { connectWebSocket, type ReceptionHost } from '../transport/reception.ts'
 import {
-  CompressingSink,
   DirectInput,
   ServedWebSocket,
   serveWebSocket,
@@ -16,6 +15,7 @@ import {
   type WebSocketHost,
 } from '../transport/websocket.ts'
 import { subprotocolProblem } from './credentials.ts'
+import { declineSmallWindows, DEFLATE } from './deflate-offers.ts'
 import {
   isOwnListener,
   refusalOfCookie,
@@ -40,15 +40,6 @@ const MAX_BUFFERED_CHUNKS = 1_024
 
 /** Larger messages may arrive in as many chunks as the smallest TCP segments would make of them (RFC 9293: 536 bytes). */
 const SEGMENT_BYTES = 536
-
-/** Compression with bounded memory for each connection; small messages are sent as they are. */
-const DEFLATE = {
-  serverNoContextTakeover: true,
-  clientNoContextTakeover: true,
-  serverMaxWindowBits: 10,
-  threshold: 1_024,
-  zlibDeflateOptions: { memLevel: 5 },
-}
 
 /** Time for the closing handshake, in ms: a peer that never logs in is gone 7 s after it connected, `auth-timeout` included. */
 const CLOSE_TIMEOUT_MS = 1_500
@@ -111,6 +102,7 @@ export class WebSocketEndpoint {
     if (problem !== undefined) return { status: 400, error: problem }
     const refusal = refusalOfPlace(request, entrance) ?? refusalOfCookie(request, core)
     if (refusal) return refusal
+    if (core.config.boolean('ws-permessage-deflate')) declineSmallWindows(request.headers)
     const rejection = core.admission.admit({ transport: 'websocket', ip, listener })
     return rejection && rejectionRefusal(rejection)
   }
@@ -122,12 +114,12 @@ export class WebSocketEndpoint {
     const { socket } = request.raw
     const ip = peerAddress(request)
     waiting?.release(socket)
-    const compresses = core.config.boolean('ws-permessage-deflate')
-    const Transport = compresses ? CompressingSink : WebSocketSink
     const maxPayload = core.config.memory('ws-max-payload')
-    const sink = new Transport(webSocket, socket, maxPayload, isOwnListener(this.#entrance))
+    const sink = new WebSocketSink(webSocket, socket, maxPayload, isOwnListener(this.#entrance))
     // Before the login pauses it: a stream that is paused goes on reading.
-    if (!compresses) this.#input?.divert(socket, new DirectInput(webSocket, socket, maxPayload))
+    // ws inflates asynchronously, so with compression a direct message could overtake an earlier one.
+    if (!sink.compresses)
+      this.#input?.divert(socket, new DirectInput(webSocket, socket, maxPayload))
     const connection = connectWebSocket(
       core,
       {

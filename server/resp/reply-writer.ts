@@ -43,6 +43,11 @@ export function errorLine(code: ReplyCode, text: string): ErrorLine {
 /** Somewhere in a writer's bytes; see {@link ReplyWriter.mark}. */
 type Mark = number
 
+interface Span {
+  readonly start: Mark
+  readonly end: Mark
+}
+
 /**
  * Writes the reply of one command at a time, in the protocol of the client that sent it.
  *
@@ -60,6 +65,7 @@ export class ReplyWriter {
   #start = 0
   #at = 0
   #errors = 0
+  #compressible: Span[] | undefined
 
   constructor(onError: (code: string) => void = () => {}) {
     this.#onError = onError
@@ -83,6 +89,11 @@ export class ReplyWriter {
     return this.#errors
   }
 
+  /** The parts of the current reply that may be compressed, each on its own. */
+  get compressible(): readonly Span[] | undefined {
+    return this.#compressible
+  }
+
   /** Starts a reply after the previous one. */
   begin(protocol: Protocol): void {
     this.protocol = protocol
@@ -93,6 +104,7 @@ export class ReplyWriter {
     }
     this.#start = this.#at
     this.#errors = 0
+    this.#compressible = undefined
   }
 
   /** The current position, for {@link rollback}. Valid until the next `begin`. */
@@ -103,6 +115,13 @@ export class ReplyWriter {
   /** Discards everything written since `mark`. */
   rollback(mark: Mark): void {
     this.#at = this.#start + mark
+    this.#compressible = this.#compressible?.filter(({ end }) => end <= mark)
+  }
+
+  /** Allows the compression of everything written since `mark`. It must be the content of a single channel. */
+  allowCompression(mark: Mark): void {
+    this.#compressible ??= []
+    this.#compressible.push({ start: mark, end: this.mark() })
   }
 
   /** `+text`. */

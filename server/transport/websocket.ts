@@ -32,8 +32,9 @@ const CONTROLS_PER_SECOND = 10
  */
 export class WebSocketSink extends SocketSink {
   override readonly framed: boolean = true
+  readonly compresses: boolean
   readonly maxPayload: number
-  protected readonly webSocket: WebSocket
+  readonly #webSocket: WebSocket
 
   /**
    * @param socket The socket that was upgraded.
@@ -41,49 +42,31 @@ export class WebSocketSink extends SocketSink {
    */
   constructor(webSocket: WebSocket, socket: Socket, maxPayload: number, isRaw = true) {
     super(socket, undefined, isRaw)
+    this.compresses = webSocket.extensions === 'permessage-deflate'
     this.maxPayload = maxPayload
-    this.webSocket = webSocket
+    this.#webSocket = webSocket
   }
 
   override write(buffers: readonly Buffer[]): boolean {
     // No frame may follow a close frame (RFC 6455 section 5.5.1).
-    if (this.webSocket.readyState !== this.webSocket.OPEN) return true
+    if (this.#webSocket.readyState !== this.#webSocket.OPEN) return true
     return super.write(buffers)
   }
 
   override end(close: WebSocketClose | undefined): void {
-    this.webSocket.close(close?.code ?? NORMAL_CLOSURE, close?.reason ?? '')
+    this.#webSocket.close(close?.code ?? NORMAL_CLOSURE, close?.reason ?? '')
   }
 
   override terminate(): void {
-    this.webSocket.terminate()
+    this.#webSocket.terminate()
   }
 
   override pause(): void {
-    this.webSocket.pause()
+    this.#webSocket.pause()
   }
 
   override resume(): void {
-    this.webSocket.resume()
-  }
-}
-
-/**
- * Sink of a WebSocket with permessage-deflate: ws compresses and frames each message itself, in its own time. Nothing is
- * shared, and nothing may overtake it.
- */
-export class CompressingSink extends WebSocketSink {
-  override readonly framed = false
-
-  override get pendingBytes(): number {
-    return this.webSocket.bufferedAmount
-  }
-
-  override write(buffers: readonly Buffer[]): boolean {
-    if (this.webSocket.readyState !== this.webSocket.OPEN) return true
-    const message = buffers.length === 1 ? (buffers[0] as Buffer) : Buffer.concat(buffers)
-    this.webSocket.send(message, { binary: true }, () => this.writer?.onWritable())
-    return false
+    this.#webSocket.resume()
   }
 }
 

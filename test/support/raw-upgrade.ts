@@ -105,6 +105,8 @@ export function clientFrame(payload: Buffer | string, options: FrameOptions = {}
 /** A frame that a server sent. */
 export interface ServerFrame {
   readonly opcode: number
+  /** RSV1 is set. */
+  readonly isCompressed: boolean
   readonly payload: Buffer
 }
 
@@ -123,7 +125,8 @@ export function serverFrames(received: Buffer): ServerFrame[] {
           ? received.readUInt16BE(at + 2)
           : Number(received.readBigUInt64BE(at + 2))
     if (start + length > received.length) break
-    frames.push({ opcode, payload: received.subarray(start, start + length) })
+    const isCompressed = ((received[at] as number) & 0x40) !== 0
+    frames.push({ opcode, isCompressed, payload: received.subarray(start, start + length) })
     at = start + length
   }
   return frames

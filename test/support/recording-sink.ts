@@ -12,6 +12,7 @@ interface Recorded {
  */
 export class RecordingSink implements Sink {
   readonly framed: boolean
+  readonly compresses: boolean
   writer: Writer | undefined
   blocks = false
   pendingBytes = 0
@@ -22,7 +23,8 @@ export class RecordingSink implements Sink {
   readonly #writes: Recorded[] = []
   #taken = 0
 
-  constructor(framed = false) {
+  constructor(framed = false, compresses = false) {
+    this.compresses = compresses
     this.framed = framed
   }
 

@@ -50,6 +50,8 @@ export interface RawClient {
 export interface RawWebSocket extends RawClient {
   /** The subprotocol that the server chose; empty is none. */
   readonly protocol: string
+  /** Bytes received so far, before decompression. */
+  wireBytes(): number
   /** Sends a text message. */
   sendText(text: string): void
   /** Messages since the last call, one buffer each. `take` and the like do not use them up. */
@@ -302,6 +304,8 @@ export async function connectWebSocket(
     ...(options.localAddress === undefined ? {} : { localAddress: options.localAddress }),
   })
   const inbox = new Inbox()
+  let socket: Socket | undefined
+  webSocket.once('upgrade', (response) => (socket = response.socket))
   let messages: Buffer[] = []
   webSocket.on('message', (data) => {
     messages.push(data as Buffer)
@@ -324,6 +328,7 @@ export async function connectWebSocket(
   // One object: `isClosed` is a getter, which spreading would freeze.
   return Object.assign(rawClient(wire, inbox, closed), {
     protocol: webSocket.protocol,
+    wireBytes: () => socket?.bytesRead ?? 0,
     sendText: (text: string) => webSocket.send(text),
     takeMessages: () => {
       const taken = messages

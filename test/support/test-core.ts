@@ -139,6 +139,8 @@ export interface ConnectOptions {
   readonly listener?: 'public' | 'admin'
   /** A token that comes with the upgrade. */
   readonly token?: string
+  /** Of a WebSocket: it has negotiated permessage-deflate. */
+  readonly compresses?: boolean
 }
 
 /** No limit on output, and none on the subscriptions of WebSockets; nothing on disk. */
@@ -219,7 +221,7 @@ export class TestCore extends Core {
   /** A connection that was just accepted: RESP2 over TCP, RESP3 over WebSocket. */
   connect(options: ConnectOptions = {}): TestClient {
     const { transport = 'tcp' } = options
-    const sink = new RecordingSink(transport === 'websocket')
+    const sink = new RecordingSink(transport === 'websocket', options.compresses)
     const peer = {
       address: options.address ?? `127.0.0.1:${40_001 + this.#connected++}`,
       localAddress: '127.0.0.1:6380',

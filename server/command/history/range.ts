@@ -118,12 +118,13 @@ function readOptions(request: Request): RangeOptions | ErrorLine {
   return { ...options, count }
 }
 
-/** Stream entries hold only strings, so a message without a sender has no such field. */
+/** Writes messages of one channel. Stream entries hold only strings, so a message without a sender has no such field. */
 export function writeMessages(
   reply: ReplyWriter,
   messages: readonly Recorded[],
   hasTime: boolean,
 ): void {
+  const mark = reply.mark()
   reply.array(messages.length)
   for (const message of messages) {
     const { payload, sender, timeMs } = message
@@ -135,4 +136,5 @@ export function writeMessages(
     reply.array(fields.length)
     for (const field of fields) reply.bulk(field)
   }
+  reply.allowCompression(mark)
 }

@@ -125,6 +125,7 @@ export const scan: Handler = (context, request) => {
 function writePage(reply: ReplyWriter, { cursor, members }: ScanPage): void {
   reply.array(2)
   reply.bulk(cursor)
+  const mark = reply.mark()
   reply.array(2 * members.length)
   for (const [user, { info, state }] of members) {
     reply.bulk(user)
@@ -134,4 +135,5 @@ function writePage(reply: ReplyWriter, { cursor, members }: ScanPage): void {
       else reply.bulk(value)
     }
   }
+  reply.allowCompression(mark)
 }

@@ -187,7 +187,7 @@ export const WEBSOCKET = {
   'ws-pong-timeout': seconds(10, 'How long a client has to answer a ping.', { min: 1 }),
   'ws-permessage-deflate': boolean(
     'no',
-    'Offer compression. It costs about 100 kB per connection.',
+    'Compress messages of 1 KB or more, once for all subscribers, and accept compressed commands.',
     AT_START,
   ),
   'ws-max-payload': memory('64kb', 'Maximum size of a message or command from a WebSocket.', {

@@ -1,33 +1,22 @@
 import { Socket } from 'node:net'
 import { EventEmitter } from 'node:events'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { CLOSES } from '../../../server/client/close.ts'
 import { Connection } from '../../../server/transport/connection.ts'
 import { KeepAlive } from '../../../server/transport/keep-alive.ts'
 import {
   serveWebSocket,
-  CompressingSink,
+  WebSocketSink,
   type ServedWebSocket,
 } from '../../../server/transport/websocket.ts'
 import { command, TestCore } from '../../support/test-core.ts'
 
-/** A WebSocket of ws as far as it is used: it notes what it is told, and takes messages when the test says so. */
+/** A WebSocket of ws as far as it is used: it notes what it is told. */
 class FakeWebSocket extends EventEmitter {
   readonly OPEN = 1
   readyState = 1
-  bufferedAmount = 0
+  extensions = 'permessage-deflate'
   readonly calls: string[] = []
-  /** Tells that the oldest message was taken. */
-  readonly taken: (() => void)[] = []
-
-  send(data: Buffer, options: { binary: boolean }, callback: () => void): void {
-    this.calls.push(`send ${options.binary ? 'binary' : 'text'} ${data.toString('latin1')}`)
-    this.bufferedAmount += data.length
-    this.taken.push(() => {
-      this.bufferedAmount -= data.length
-      callback()
-    })
-  }
 
   close(code: number, reason: string): void {
     this.calls.push(`close ${code} ${reason}`)
@@ -57,29 +46,32 @@ class FakeWebSocket extends EventEmitter {
 }
 
 describe('A sink on a WebSocket with compression', () => {
-  test('gives each write to ws as one binary message, and is writable once ws has taken it', () => {
-    const webSocket = new FakeWebSocket()
-    const sink = new CompressingSink(webSocket.served, new Socket(), 65_536)
-    let writable = 0
-    sink.writer = { onWritable: () => writable++ }
-    expect(sink.framed).toBe(false)
-    expect(sink.write([Buffer.from('a'), Buffer.from('b')])).toBe(false)
-    expect([webSocket.calls, sink.pendingBytes, writable]).toEqual([['send binary ab'], 2, 0])
-    webSocket.taken.shift()?.()
-    expect([sink.pendingBytes, writable]).toEqual([0, 1])
-  })
+  test.each([
+    ['permessage-deflate', true],
+    ['', false],
+  ])(
+    'with the negotiated extensions "%s" asks for compressed frames: %s',
+    (extensions, compresses) => {
+      const webSocket = Object.assign(new FakeWebSocket(), { extensions })
+      const sink = new WebSocketSink(webSocket.served, new Socket(), 65_536)
+      expect([sink.framed, sink.compresses]).toEqual([true, compresses])
+    },
+  )
 
   test('writes nothing after the close frame', () => {
     const webSocket = new FakeWebSocket()
-    const sink = new CompressingSink(webSocket.served, new Socket(), 65_536)
+    const socket = new Socket()
+    const write = vi.spyOn(socket, 'write')
+    const sink = new WebSocketSink(webSocket.served, socket, 65_536)
     sink.end({ code: 4403, reason: 'why' })
     expect(sink.write([Buffer.from('late')])).toBe(true)
     expect(webSocket.calls).toEqual(['close 4403 why'])
+    expect(write).not.toHaveBeenCalled()
   })
 
   test('closes with 1000 where there is nothing to tell, and hands the rest on', () => {
     const webSocket = new FakeWebSocket()
-    const sink = new CompressingSink(webSocket.served, new Socket(), 65_536)
+    const sink = new WebSocketSink(webSocket.served, new Socket(), 65_536)
     sink.pause()
     sink.resume()
     sink.end(undefined)
