@@ -20,6 +20,8 @@ export class Front {
   readonly requests: IncomingMessage[] = []
   /** The number of WebSocket handshakes that were answered with an error. */
   failedUpgrades = 0
+  /** Receives what the server sends on WebSockets, from the handshake on. */
+  tap: ((chunk: Buffer) => void) | undefined
   readonly #port: number
   readonly #target: number
   readonly #server = createServer()
@@ -95,6 +97,7 @@ export class Front {
     const upstream = connect(this.#target, '127.0.0.1')
     upstream.write(`GET ${url} HTTP/1.1\r\n${lines.join('')}\r\n`)
     this.#track(socket, 'websocket')
+    if (this.tap) upstream.on('data', this.tap)
     pipeline(socket, upstream, socket, () => socket.destroy())
   }
 
