@@ -47,6 +47,11 @@ export const PROGRAMS = {
       file: 'test/bench/latency/workers.ts',
     },
     { name: 'crowd', summary: '100,000 WebSockets on one process', file: 'test/bench/crowd.ts' },
+    {
+      name: 'compression',
+      summary: 'CPU time and wire bytes, with and without compression',
+      file: 'test/bench/compression/run.ts',
+    },
   ],
   measure: [
     {
