@@ -1,5 +1,5 @@
 import { test } from 'vitest'
-import { COMPRESSING, expectCompression } from '../../integration/delivery/compression.suite.ts'
+import { COMPRESSING, expectCompression } from '../../integration/delivery/expect-compression.ts'
 import { gatewayOn } from '../../support/gateway-on.ts'
 import { RealFleet } from '../../support/real-fleet.ts'
 

@@ -7,7 +7,7 @@ import { embedIn, hostApplication, serve, TOKEN } from '../../support/host-appli
 import { eventually, opener } from '../../support/opened.ts'
 import { clientFrame } from '../../support/raw-upgrade.ts'
 import { encodeCommand } from '../../support/resp-client.ts'
-import { COMPRESSING, expectCompression } from './compression.suite.ts'
+import { COMPRESSING, expectCompression } from './expect-compression.ts'
 
 const open = opener()
 
