@@ -45,14 +45,18 @@ async function greeting(
   const port = resp[0]?.port ?? 0
   const portFlag = `${port}` === findDirective('port')?.default ? '' : ` --port ${port}`
   const users = upstream === '' ? 'not persisted' : 'stored in the upstream'
+  const pages = [
+    `  page    ${await link('demo')}`,
+    // Presence counts users, not tabs, so a second member needs its own token.
+    `  guest   ${await link('guest')}  (the page as a second user)`,
+  ]
+  const login = `(user admin, password ${dev.adminPassword})`
   return [
     `Respcast ${RESPCAST_VERSION}, development profile: loopback only, users are ${users}.`,
     '',
     `  RESP    ${resp.map(({ address }) => address).join(', ')}`,
-    `  page    ${await link('demo')}`,
-    // Presence counts users, not tabs, so a second member needs its own token.
-    `  guest   ${await link('guest')}  (the page as a second user)`,
-    `  admin   http://127.0.0.1:${admin}/  (user admin, password ${dev.adminPassword})`,
+    ...(http === undefined ? [] : pages),
+    `  admin   ${admin === undefined ? 'no console' : `http://127.0.0.1:${admin}/`}  ${login}`,
     ...(upstream === '' ? [] : [`  upstream  ${upstream}`]),
     '',
     'In another terminal:',
