@@ -206,7 +206,10 @@ async function start(
     program,
     name === 'respcast' ? [args[0] ?? '', versionFlag] : [versionFlag],
   )
-  const child = spawn('taskset', ['-c', cpu, program, ...args], { stdio: 'ignore', env: { ...process.env, ...env } })
+  const child = spawn('taskset', ['-c', cpu, program, ...args], {
+    stdio: 'ignore',
+    env: { ...process.env, ...env },
+  })
   await listening(port, child)
   if (httpPort > 0) await listening(httpPort, child)
   return {

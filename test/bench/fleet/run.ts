@@ -19,14 +19,16 @@ import { setups } from './setups.ts'
 const LOADS: readonly FleetLoad[] = [
   { name: 'inbox', channels: 2_000, subscribers: 2_000, rate: 5_000 },
   { name: 'rooms', channels: 200, subscribers: 2_000, rate: 1_000 },
+  // Messages leave by age instead of by count, as they do with many quiet channels.
+  { name: 'sparse', channels: 15_000, subscribers: 15_000, rate: 2_000, limits: 'age 2' },
 ]
 
 /** More than the default `count`, so that each measured message also removes one. */
 const WARM_UP_PER_CHANNEL = 110
-const WARM_UP_SECONDS = 3
+const WARM_UP_SECONDS = 5
 const BURSTS = 3
 
-interface Result {
+interface Result extends Pick<Deployment, 'kilobytes'> {
   readonly steady: Cost
   readonly bursts: readonly Cost[]
 }
@@ -40,6 +42,8 @@ const COLUMNS: Readonly<Record<string, (result: Result) => number | undefined>> 
   'p99, ms': ({ steady }) => steady.p99Ms,
   'Saturated: messages per CPU second of Valkey': ({ bursts }) =>
     median(bursts.map(({ published, cpu, seconds }) => published / cpu / seconds)),
+  'Server, kB per client': ({ kilobytes }) => kilobytes[1],
+  'Valkey, kB per client': ({ kilobytes }) => kilobytes[0],
 }
 
 const { values: options } = parseArgs({
@@ -52,14 +56,16 @@ const { values: options } = parseArgs({
   },
 })
 
-async function measure(deployment: Deployment, { channels }: FleetLoad): Promise<Result> {
-  for (let left = WARM_UP_PER_CHANNEL * channels; left > 0; ) {
+async function measure(deployment: Deployment, { channels, limits }: FleetLoad): Promise<Result> {
+  for (let left = limits ? 0 : WARM_UP_PER_CHANNEL * channels; left > 0;) {
     left -= (await deployment.burst()).published
   }
   const bursts: Cost[] = []
   while (bursts.length < BURSTS) bursts.push(await deployment.burst())
+  await deployment.restoreRoles()
   await deployment.steady(WARM_UP_SECONDS)
-  return { steady: await deployment.steady(Number(options.seconds)), bursts }
+  const steady = await deployment.steady(Number(options.seconds))
+  return { steady, bursts, kilobytes: deployment.kilobytes }
 }
 
 const folder = mkdtempSync(join(tmpdir(), 'openload-'))
@@ -78,7 +84,10 @@ try {
     const rows = entrants.map(({ setup, results }) => [
       setup.name,
       ...Object.values(COLUMNS).map((read) =>
-        medianAndRange(results.flatMap((result) => read(result) ?? []), 3),
+        medianAndRange(
+          results.flatMap((result) => read(result) ?? []),
+          3,
+        ),
       ),
     ])
     const head = [`${load.name} at ${load.rate}/s`, ...Object.keys(COLUMNS)]

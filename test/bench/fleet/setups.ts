@@ -10,14 +10,18 @@ import { benchToken } from '../tokens.ts'
 
 export interface Setup {
   readonly name: string
-  /** @param started Gets each server as soon as it runs. @returns The load generator's options. */
-  start(valkey: BenchServer, started: BenchServer[]): Promise<Running['target']>
+  /**
+   * @param started Gets each server as soon as it runs.
+   * @param limits Options of the history rule.
+   * @returns The load generator's options.
+   */
+  start(valkey: BenchServer, started: BenchServer[], limits?: string): Promise<Running['target']>
 }
 
 function gateways(root: string, hasHistory: boolean): Setup['start'] {
-  return async (valkey, started) => {
+  return async (valkey, started, limits = '') => {
     const start = async (): Promise<BenchServer> => {
-      const rules = hasHistory ? ['history bench.*'] : []
+      const rules = hasHistory ? [`history bench.* ${limits}`] : []
       const [port, httpPort] = [await freePort(), await freePort()]
       const server = await startRespcast(port, httpPort, root, valkey.port, rules)
       started.push(server)
