@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
-import * as current from '../../../server/history/upstream/scripts.ts'
+import { APPEND, SWEEP } from '../../../server/history/upstream/scripts.ts'
 import { itemsOf } from '../../../server/upstream/replies.ts'
 import { extractCommit } from '../../compatibility/support/commits.ts'
 import { Dice } from '../../support/dice.ts'
@@ -74,7 +74,7 @@ test.each([
     const messages = Array.from({ length: dice.below(30) }, message).flat()
     const args = name === 'SWEEP' ? [] : [`${first}`, ...messages]
     const expected = await run('old', released[name], args)
-    expect(await run('new', current[name], args), `step ${step}`).toEqual(expected)
+    expect(await run('new', { APPEND, SWEEP }[name], args), `step ${step}`).toEqual(expected)
     head = Number(itemsOf(expected.reply)[1])
   }
   expect(head).toBeGreaterThan(1_000)
