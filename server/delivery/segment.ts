@@ -22,6 +22,8 @@ export interface Payload {
   copy(target: Buffer, at: number): void
   /** Its bytes, which are never changed afterwards. */
   kept(): Buffer
+  /** Its bytes without a copy, valid only as long as the payload. */
+  view?(): Buffer
 }
 
 /** A payload that is a buffer, which is never changed any more. */

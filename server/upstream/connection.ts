@@ -252,12 +252,8 @@ export class Connection {
       }
       reply.answered(value)
     }
-    this.ask({ answered, lost: (wasSent) => reply.lost(wasSent) }, [
-      ...call,
-      `${keys.length}`,
-      ...keys,
-      ...args,
-    ])
+    const command = call.concat(`${keys.length}`, keys, args)
+    this.ask({ answered, lost: (wasSent) => reply.lost(wasSent) }, command)
   }
 
   /** Sends PUBLISH or SPUBLISH on a connection that is up. Call {@link expect} next. */

@@ -77,8 +77,11 @@ export class ReadPayload implements Payload {
   }
 
   kept(): Buffer {
-    const bytes = this.#from.subarray(this.#start, this.#start + this.length)
-    return this.#isLent ? Buffer.from(bytes) : bytes
+    return this.#isLent ? Buffer.from(this.view()) : this.view()
+  }
+
+  view(): Buffer {
+    return this.#from.subarray(this.#start, this.#start + this.length)
   }
 }
 

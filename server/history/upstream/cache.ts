@@ -211,7 +211,7 @@ export class HistoryCache {
     }
   }
 
-  /** Takes a message of a companion channel: an entry, or the notice of a removal. */
+  /** Takes a message of a companion channel: an entry, or the notice of a removal. It does not keep `bytes`. */
   message(name: string, bytes: Buffer): void {
     const rule = this.#parts.policy().rules.match(name)
     const channel = this.#channels.get(name)

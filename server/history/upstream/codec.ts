@@ -5,7 +5,9 @@ import type { Message } from '../../pubsub/registry.ts'
 import type { Removal } from '../store.ts'
 import type { Recorded } from '../tail.ts'
 
-const ENTRY = /^(\d+) (\d+)(?: (\d+) (\d+) )?/
+const SPACE = 0x20
+const ZERO = 0x30
+const NINE = 0x39
 
 /** Begins the notice of an XDEL on a companion channel. The numbers follow, separated by spaces. */
 export const DELETION = 'deleted '
@@ -25,19 +27,42 @@ export function readEntry(
   bytes: Buffer,
   localMs: (upstreamMs: number) => number,
 ): Recorded | Position | undefined {
-  const [header, epoch, number, atMs, senderBytes] =
-    ENTRY.exec(bytes.toString('latin1', 0, 80)) ?? []
-  if (header === undefined) return undefined
-  if (senderBytes === undefined) return { epoch: Number(epoch), number: Number(number) }
-  const start = header.length + Number(senderBytes)
+  const epochEnd = digitsEnd(bytes, 0)
+  const numberEnd = nextFieldEnd(bytes, epochEnd)
+  if (numberEnd < 0) return undefined
+  const epoch = numberAt(bytes, 0, epochEnd)
+  const number = numberAt(bytes, epochEnd + 1, numberEnd)
+  const timeEnd = nextFieldEnd(bytes, numberEnd)
+  const headerEnd = nextFieldEnd(bytes, timeEnd)
+  if (bytes[headerEnd] !== SPACE) return { epoch, number }
+  const timeMs = numberAt(bytes, numberEnd + 1, timeEnd)
+  const senderBytes = numberAt(bytes, timeEnd + 1, headerEnd)
+  const start = headerEnd + 1 + senderBytes
   return {
-    epoch: Number(epoch),
-    number: Number(number),
+    epoch,
+    number,
     payload: bytes.toString('latin1', start),
-    sender: start === header.length ? undefined : bytes.toString('latin1', header.length, start),
-    atMs: localMs(Number(atMs)),
-    timeMs: Number(atMs),
+    sender: senderBytes === 0 ? undefined : bytes.toString('latin1', headerEnd + 1, start),
+    atMs: localMs(timeMs),
+    timeMs,
   }
+}
+
+/** @returns -1 if there is no digit at `start`. */
+function digitsEnd(bytes: Buffer, start: number): number {
+  let at = start
+  while ((bytes[at] ?? 0) >= ZERO && (bytes[at] ?? 0) <= NINE) at++
+  return at === start ? -1 : at
+}
+
+function nextFieldEnd(bytes: Buffer, previousEnd: number): number {
+  return bytes[previousEnd] === SPACE ? digitsEnd(bytes, previousEnd + 1) : -1
+}
+
+function numberAt(bytes: Buffer, start: number, end: number): number {
+  let value = 0
+  for (let at = start; at < end; at++) value = value * 10 + ((bytes[at] as number) - ZERO)
+  return value
 }
 
 /** Reports whether a message of a companion channel is the notice of an XDEL, or the empty one of an XTRIM. */
