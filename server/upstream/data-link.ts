@@ -123,6 +123,15 @@ export class DataLink {
     this.#keyed.stop()
   }
 
+  /** Reads neither messages nor replies until {@link resume}. */
+  pause(): void {
+    this.#connection.pause()
+  }
+
+  resume(): void {
+    this.#connection.resume()
+  }
+
   /** Reconnects, so that the node drops the messages that it has queued for this link. */
   dropBacklog(): void {
     this.#connection.disconnect(

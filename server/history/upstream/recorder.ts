@@ -12,14 +12,19 @@ import { SenderNotes } from './sender-notes.ts'
 import type { RecorderState } from './members.ts'
 import type { HistoryNames } from './names.ts'
 import type { Policy } from './policy.ts'
+import { ReadPacer } from './read-pacer.ts'
 import { Reindexer } from './reindex.ts'
 import { BARRIER, BEGIN, JOIN } from './scripts.ts'
-import { bytesOf, Writer, type Heard } from './writer.ts'
+import { bytesOf, type Heard } from './append-queue.ts'
+import { Writer } from './writer.ts'
 
 /** The longest wait for a working recorder to answer a mark. */
 const ANSWER_MS = 3_000
 /** The wait before the next mark after a failed attempt. */
 const RETRY_MS = 100
+/** The longest pause between reads. Followers wait for a writer's, while a standby's only delays a takeover. */
+const WRITER_PAUSE_MS = 3
+const STANDBY_PAUSE_MS = 20
 /** A recorder that holds this much unwritten drops it and joins again. */
 const MAX_UNWRITTEN_BYTES = 64 * 1_048_576
 
@@ -81,10 +86,13 @@ export class Recorder {
       },
       down: () => this.#forget(),
       message: (channel, payload) => {
-        if (channel === names.marks) this.#signal(byteStringOf(payload))
-        else this.#hear(channel, payload)
+        if (channel === names.marks) return this.#signal(byteStringOf(payload))
+        this.#hear(channel, payload)
+        pacer.noteMessage(channel.length + payload.length)
       },
     })
+    const maxPauseMs = (): number => (this.state === 'standby' ? STANDBY_PAUSE_MS : WRITER_PAUSE_MS)
+    const pacer = new ReadPacer({ ...parts, link: this.#link, maxPauseMs })
     this.#reindexer = new Reindexer(this.#link)
   }
 
@@ -283,6 +291,6 @@ export class Recorder {
 
 /** Reports whether a message is a keyspace notification about a key of the gateways. Recording it would cause the next one. */
 function isOwnNotification(channel: string, payload: Payload): boolean {
-  if (!/^__(sub)?key\w+@\d+__:/.test(channel)) return false
+  if (!channel.startsWith('__') || !/^__(sub)?key\w+@\d+__:/.test(channel)) return false
   return channel.includes(RESERVED_PREFIX) || byteStringOf(payload).includes(RESERVED_PREFIX)
 }

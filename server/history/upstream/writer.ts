@@ -3,6 +3,7 @@ import type { Clock, Timer } from '../../base/clock.ts'
 import { type DataLink, runScript } from '../../upstream/data-link.ts'
 import { numbersOf } from '../../upstream/replies.ts'
 import { APPEND, SWEEP } from './scripts.ts'
+import { MESSAGE_ARGUMENTS, AppendQueue, type Heard } from './append-queue.ts'
 
 /** Limits of one call, which keep the script short. */
 const BATCH_MESSAGES = 128
@@ -21,22 +22,6 @@ const FAR_BEHIND_MS = 1_000
 const HOLE_MS = 3_000
 
 const SWEEP_MS = 1_000
-
-/** A message that a recorder has heard. Texts are byte strings. */
-export interface Heard {
-  readonly channel: string
-  /** Index of its rule. */
-  readonly rule: number
-  /** Empty if the message is too large to keep. */
-  readonly body: string
-  /** Monotonic milliseconds. */
-  readonly atMs: number
-}
-
-/** What an unwritten message counts against a recorder's memory. */
-export function bytesOf({ channel, body }: Heard): number {
-  return channel.length + body.length + 128
-}
 
 export interface WriterParts {
   readonly clock: Clock
@@ -59,11 +44,10 @@ export interface WriterParts {
  */
 export class Writer {
   isWriting: boolean
-  queuedBytes = 0
   readonly epoch: number
   readonly #parts: WriterParts
-  /** Heard and not known to be written, by number. Removing from the front of an array would move the whole backlog. */
-  readonly #queue = new Map<number, Heard>()
+  /** Heard and not known to be written. */
+  readonly #queue = new AppendQueue()
   /** The number of the first message in the queue, or of the next one. */
   #first: number
   /** The highest number that is written or in flight. */
@@ -95,10 +79,14 @@ export class Writer {
     return { epoch: this.epoch, number: this.#first + this.#queue.size - 1 }
   }
 
+  get queuedBytes(): number {
+    return this.#queue.bytes
+  }
+
   /** The age of the oldest message that is not known to be written. */
   get lagMs(): number {
-    const oldest = this.#queue.get(this.#first)
-    return oldest ? this.#parts.clock.monotonicMs() - oldest.atMs : 0
+    const { oldestMs } = this.#queue
+    return oldestMs === undefined ? 0 : this.#parts.clock.monotonicMs() - oldestMs
   }
 
   /** For how long its calls have failed; undefined if the last one succeeded. */
@@ -112,8 +100,7 @@ export class Writer {
       this.#first++
       return
     }
-    this.#queue.set(this.#first + this.#queue.size, message)
-    this.queuedBytes += bytesOf(message)
+    this.#queue.push(message)
     this.#continue()
   }
 
@@ -122,7 +109,7 @@ export class Writer {
     this.#isStopped = true
     this.#probe?.cancel()
     this.#sweeps.cancel()
-    return [...this.#queue.values()]
+    return this.#queue.messages
   }
 
   #continue(): void {
@@ -146,17 +133,9 @@ export class Writer {
   #flush(): void {
     while (this.isWriting && !this.#isStopped && this.#calls < MAX_CALLS_IN_FLIGHT) {
       const from = Math.max(this.#first, this.#sent + 1)
-      const args: string[] = []
-      let [count, bytes] = [0, 0]
-      while (count < BATCH_MESSAGES && bytes < BATCH_BYTES) {
-        const message = this.#queue.get(from + count)
-        if (message === undefined) break
-        args.push(message.channel, String(message.rule), message.body)
-        count++
-        bytes += message.body.length
-      }
-      if (count === 0) return
-      this.#sent = from + count - 1
+      const args = this.#queue.batch(from - this.#first, BATCH_MESSAGES, BATCH_BYTES)
+      if (args.length === 0) return
+      this.#sent = from + args.length / MESSAGE_ARGUMENTS - 1
       this.#calledMs = this.#parts.clock.monotonicMs()
       this.#append(from, args)
     }
@@ -172,7 +151,7 @@ export class Writer {
   #append(first: number, messages: readonly string[]): void {
     const { link, limits, written } = this.#parts
     this.#calls++
-    const args = (): string[] => [`${this.epoch}`, ...limits(), `${first}`, ...messages]
+    const args = (): string[] => [`${this.epoch}`, ...limits(), `${first}`].concat(messages)
     runScript(link, APPEND, args, (reply) => {
       this.#calls--
       if (this.#isStopped) return
@@ -207,8 +186,8 @@ export class Writer {
     if (head !== this.#head) this.#headMovedMs = this.#parts.clock.monotonicMs()
     this.#head = head
     while (this.#first <= head && this.#queue.size > 0) {
-      this.queuedBytes -= bytesOf(this.#queue.get(this.#first) as Heard)
-      this.#queue.delete(this.#first++)
+      this.#queue.shift()
+      this.#first++
     }
     return true
   }
