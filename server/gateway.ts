@@ -97,6 +97,8 @@ export class Gateway {
     admin: [],
   }
   readonly #apps: { readonly listener: HttpListener; readonly app: FastifyInstance }[] = []
+  /** Shared by all addresses of the admin listener. */
+  #metrics: Metrics | undefined
   readonly #anyPort: boolean
   readonly #withoutHttp: boolean
   readonly #sockets: InheritedSockets
@@ -265,7 +267,7 @@ export class Gateway {
       : undefined
     const waiting = this.#waiting[listener]
     if (listener === 'public') return createPublicApp(core, keepAlive, waiting, tls, this.tracing)
-    const metrics = new Metrics(core)
+    const metrics = (this.#metrics ??= new Metrics(core))
     metrics.watchProcess()
     return createAdminApp(core, keepAlive, waiting, tls, metrics, () => this.#metricsToken)
   }

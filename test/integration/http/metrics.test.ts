@@ -40,6 +40,15 @@ describe('/metrics', () => {
     expect(text).toMatch(/^nodejs_eventloop_lag_p99_seconds \d/m)
   })
 
+  test('measures event-loop lag if the listener has several addresses', async () => {
+    const server = await open.server({ directives: { 'admin-bind': '127.0.0.1 -127.0.0.2' } })
+    const lag = async () => {
+      const text = await (await fetch(`http://127.0.0.1:${server.adminPort}/metrics`)).text()
+      return Number(/^nodejs_eventloop_lag_max_seconds (.*)/m.exec(text)?.[1])
+    }
+    await expect.poll(lag, { timeout: 10_000 }).toBeGreaterThan(0)
+  })
+
   test.each([
     '/metrics',
     '/metrics/',
