@@ -37,7 +37,7 @@ export class FrameWriter {
     } else {
       await this.#retention.watch(async () => {
         await (this.#splits ? this.#sendParts(`[${chunks.join()}]`) : this.#send(undefined, chunks))
-        return this.#send(undefined)
+        await this.#send(undefined)
       })
       if (ending) await this.#send(ending)
     }
@@ -54,10 +54,9 @@ export class FrameWriter {
   async #send(
     fields: Omit<Frame, 'id' | 'seq' | 'chunks'> | undefined,
     chunks?: readonly string[],
-  ): Promise<string> {
+  ): Promise<void> {
     const frame = encodeFrame({ id: this.#id, seq: this.#seq++, ...fields }, chunks)
     this.#retention.sent(frame)
     await sendFrame(this.#target, this.#channel, frame)
-    return frame
   }
 }

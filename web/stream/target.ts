@@ -14,8 +14,7 @@ const GIVE_UP_MS = 15_000
 /** Readers wait this long if they cannot reach the server either, as in a restart. */
 const GIVE_UP_OFFLINE_MS = 60_000
 /** A check of the history delays the next frame, so it must end well before readers time out. */
-const CHECK_MS = 3000
-const RECHECK_MS = 20
+export const CHECK_MS = 3000
 const RETRY = { baseMs: 100, maxMs: 1000 }
 /** The codes of a backend that reaches no server. */
 const OFFLINE = new Set<unknown>(['UNREACHABLE', 'TIMEOUT'])
@@ -23,6 +22,11 @@ const OFFLINE = new Set<unknown>(['UNREACHABLE', 'TIMEOUT'])
 /** A client of node-redis or ioredis, `respcast/backend`, `app.respcast`, or a `TestServer`. */
 export interface StreamTarget {
   publish(channel: string, payload: string): unknown
+}
+
+interface KeptMessage {
+  readonly position: string
+  readonly payload: string
 }
 
 /** The members in which the kinds of target differ. */
@@ -33,7 +37,7 @@ interface AnyTarget extends StreamTarget {
   history?(
     channel: string,
     options: { count: number },
-  ): Promise<{ readonly messages: readonly { readonly payload: string }[] }>
+  ): Promise<{ readonly messages: readonly KeptMessage[] }>
   // ioredis
   call?(...command: string[]): Promise<unknown>
   readonly status?: string
@@ -70,31 +74,13 @@ export function peekPosition(target: StreamTarget, channel: string): Promise<str
   )
 }
 
-/** Waits until a frame is the newest in the history, which gateways write after the publish. It gives up without an error. */
-export async function untilRecorded(
+/** Returns the newest message of a channel's history: null if there is none, and undefined if the target cannot say. */
+export async function peekNewest(
   target: AnyTarget,
   channel: string,
-  frame: string,
-): Promise<void> {
-  if (prefixesKeys(target)) return
-  const newest = async (): Promise<unknown> =>
-    target.history
-      ? (await target.history(channel, { count: 1 })).messages.map(({ payload }) => payload)
-      : call(target, 'XREVRANGE', channel, '+', '-', 'COUNT', '1')
-  for (
-    const endMs = performance.now() + CHECK_MS;
-    performance.now() < endMs;
-    await sleep(RECHECK_MS)
-  ) {
-    const reply = await inTime(newest(), systemClock, undefined, CHECK_MS).catch(() => undefined)
-    if (!Array.isArray(reply)) return
-    // Another stream's frame can hide this one for good.
-    const kept = reply
-      .flat(2)
-      .map(String)
-      .find((text) => text.startsWith('{'))
-    if (kept === frame || kept?.startsWith(frame.slice(0, frame.indexOf(','))) === false) return
-  }
+): Promise<KeptMessage | null | undefined> {
+  if (prefixesKeys(target)) return undefined
+  return inTime(askNewest(target, channel), systemClock, undefined, CHECK_MS).catch(() => undefined)
 }
 
 /** Reports whether the history has certainly dropped a message after a position. False if the target cannot say. */
@@ -135,6 +121,17 @@ async function askPosition(target: AnyTarget, channel: string): Promise<unknown>
     !prefixesKeys(target) && call(target, 'XREVRANGE', channel, '+', '-', 'COUNT', '1'),
   ])
   return position
+}
+
+async function askNewest(
+  target: AnyTarget,
+  channel: string,
+): Promise<KeptMessage | null | undefined> {
+  if (target.history) return (await target.history(channel, { count: 1 })).messages[0] ?? null
+  const reply = await call(target, 'XREVRANGE', channel, '+', '-', 'COUNT', '1')
+  if (!Array.isArray(reply)) return undefined
+  const [position, , payload = ''] = reply.flat(2).map(String)
+  return position === undefined ? null : { position, payload }
 }
 
 async function call(target: AnyTarget, ...command: string[]): Promise<unknown> {
