@@ -1,6 +1,6 @@
 /** The wire format of permessage-deflate (RFC 7692): one WebSocket message, spliced from parts that were compressed independently. */
 import { constants, deflateRawSync } from 'node:zlib'
-import { frameHeader } from './frame.ts'
+import { frameHeader, JOINED_BYTES } from './frame.ts'
 
 /** The same for all clients, so that they can share compressed bytes. */
 export const WINDOW_BITS = 10
@@ -20,9 +20,6 @@ const EMPTY_BLOCK = storedHeader(0)
 
 /** Compression must at least pay for the stored blocks around it. */
 const MIN_SAVED_BYTES = 16
-
-/** Frames up to this size are copied into one buffer. */
-const JOINED_BYTES = 65_536
 
 /** The compressed form of the bytes `[start, end)` of a message. */
 export interface DeflatedPart {

@@ -4,6 +4,9 @@ const FINAL_BINARY = 0x82
 /** The longest header of a server's frame. */
 export const MAX_FRAME_HEADER_BYTES = 10
 
+/** A payload up to this size is copied into one buffer with its header. */
+export const JOINED_BYTES = 65_536
+
 /** Bytes of the header in front of `payloadBytes` bytes: 2, 4 or 10. */
 export function frameHeaderLength(payloadBytes: number): number {
   return payloadBytes < 126 ? 2 : payloadBytes < 65_536 ? 4 : 10

@@ -3,6 +3,7 @@ import { DeflateCache, MIN_DEFLATE_BYTES } from './deflate-cache.ts'
 import {
   frameHeader,
   frameHeaderLength,
+  JOINED_BYTES,
   MAX_FRAME_HEADER_BYTES,
   writeFrameHeader,
 } from './frame.ts'
@@ -22,8 +23,6 @@ export interface Payload {
   copy(target: Buffer, at: number): void
   /** Its bytes, which are never changed afterwards. */
   kept(): Buffer
-  /** Its bytes without a copy, valid only as long as the payload. */
-  view?(): Buffer
 }
 
 /** A payload that is a buffer, which is never changed any more. */
@@ -59,9 +58,6 @@ interface Run {
 const CR = 0x0d
 const LF = 0x0a
 const DOLLAR = 0x24
-
-/** Runs up to this size are copied into one buffer with their WebSocket header. */
-const JOINED_BYTES = 65_536
 
 /** Small messages are compressed in batches of about this size. A write that holds only some of a batch sends them uncompressed. */
 const BATCH_BYTES = 8_192

@@ -1,9 +1,9 @@
 import { isError, type RespValue } from '../../shared/resp/types.ts'
 import type { Timer } from '../base/clock.ts'
 import { shown } from '../base/log.ts'
-import type { Payload } from '../delivery/segment.ts'
 import { KeyedConnection, type KeyedHost } from './keyed.ts'
 import { isSameNode, nodeText, type Node } from './node.ts'
+import type { ReadPayload } from './reader.ts'
 import { isTransient, withRemedy, isDenied, isMissingScript } from './replies.ts'
 import { onAnswer, type Reply, NO_REPLY } from './reply-queue.ts'
 import {
@@ -25,7 +25,7 @@ export interface DataLinkUser {
   /** Messages that were published at another node may be lost. Called only while the link is up. */
   readonly missed?: () => void
   /** @param payload Valid during the call. */
-  message(channel: string, payload: Payload): void
+  message(channel: string, payload: ReadPayload): void
 }
 
 export interface DataLinkHost extends KeyedHost {

@@ -80,6 +80,7 @@ export class ReadPayload implements Payload {
     return this.#isLent ? Buffer.from(this.view()) : this.view()
   }
 
+  /** Its bytes without a copy, valid only until the next message. */
   view(): Buffer {
     return this.#from.subarray(this.#start, this.#start + this.length)
   }

@@ -192,7 +192,7 @@ export class UpstreamHistoryStore implements HistoryStore {
       message: (channel, payload) => {
         if (channel === wake) return this.#sendCheckIn()
         if (channel === inbox) return this.#rollCall.message(byteStringOf(payload))
-        const bytes = payload.view?.() ?? payload.kept()
+        const bytes = payload.view()
         if (!isRemoval(bytes)) this.receivedCount++
         this.#cache.message(channel.slice(companion.length), bytes)
         this.#lag.noteMessage(link)
