@@ -14,7 +14,7 @@ export async function erase(target: Target, stem: string, channels: number): Pro
   )
   let next = 0
   try {
-    // Waits until everything that was published is recorded.
+    // Unlike XTRIM, this fails if published messages remain unrecorded.
     await call(connections[0] as Connection, 'XSCAN', '0', 'COUNT', '1')
     await Promise.all(
       connections.map(async (connection) => {

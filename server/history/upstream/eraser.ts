@@ -39,6 +39,8 @@ export class Eraser {
   }
 
   async trim(channel: string): Promise<number | ErrorLine> {
+    // It erases even if the recorders cannot write, because that frees an upstream above `maxmemory`.
+    if (!this.#parts.store.shared?.isPaused) await this.#untilRecorded()
     const reply = await this.#run(TRIM, [...this.#limits(), channel])
     return typeof reply === 'number' ? this.#confirm(reply) : UNAVAILABLE
   }

@@ -123,6 +123,40 @@ test('XSCAN 0 waits for acknowledged messages that are not recorded yet', async 
   expect(await c.ask('XSCAN 0')).toEqual(['0', ['room:1'], 0])
 })
 
+test('XTRIM erases an acknowledged message that is not recorded yet', async () => {
+  const { fleet, a, b } = await twoGateways(ROOMS)
+  const c = await fleet.add('c', { directives: ROOMS })
+  const client = await LineConnection.open(c.port)
+  for (const recorder of [a, b]) recorder.link.hold('up')
+  await client.ask('PUBLISH', 'room:1', 'late')
+  const trimmed = client.ask('XTRIM', 'room:1', 'MAXLEN', '0')
+  // A round trip to the upstream, behind the first step of XTRIM.
+  await c.ask('XPOSITION')
+  for (const recorder of [a, b]) recorder.link.release()
+  expect(await trimmed).toEqual(['1'])
+  expect(await c.ask('XSCAN 0', 'XRANGE room:1 - +')).toEqual([])
+})
+
+test('XTRIM in a pipeline erases exactly the messages before it', async () => {
+  const { a } = await twoGateways(ROOMS)
+  const { raw } = await LineConnection.open(a.port)
+  const rooms = Array.from({ length: 30 }, (_, at) => `room:${at}`)
+  for (const room of rooms)
+    raw.send(`PUBLISH ${room} before\r\nXTRIM ${room} MAXLEN 0\r\nPUBLISH ${room} after\r\n`)
+  for (let left = rooms.length * 3; left > 0; left--) expect(await raw.takeLine()).toMatch(/^:/)
+  await a.ask('XSCAN 0')
+  for (const room of rooms)
+    expect(await a.ask(`XRANGE ${room} - +`)).toEqual([[expect.any(String), ['payload', 'after']]])
+})
+
+test('XTRIM frees memory while recording is stuck above maxmemory', async () => {
+  const { upstream, a } = await cached()
+  await upstream.ask('CONFIG', 'SET', 'maxmemory', '1')
+  await a.ask('PUBLISH room:2 late')
+  expect(await a.ask('XTRIM room:1 MAXLEN 0')).toBe(2)
+  expect(await upstream.ask('EXISTS', LIST)).toBe(0)
+})
+
 test('XSCAN starts over in a new epoch', async () => {
   const { upstream, a } = await twoGateways(ROOMS)
   await upstream.ask('EVAL', "for at = 1, 700 do redis.call('PUBLISH', 'room:' .. at, '') end", '0')
