@@ -113,6 +113,7 @@ export class GuardBed {
     await until(() => notReady(this.server.core).length === 0)
     this.admin = await connectRaw(this.server.port)
     for (let i = 0; i < 100; i++) await this.publish(FULL, KEPT.padEnd(10_000, '.'))
+    await this.recorded()
     for (let i = 0; i < 60; i++) {
       const member = await this.#logIn('tcp', await this.server.mint(`member${i}`, EVERYTHING))
       this.#members.push(member)
@@ -156,6 +157,13 @@ export class GuardBed {
   async publish(channel: string, payload: string): Promise<void> {
     this.admin.command('PUBLISH', channel, payload)
     expect(await this.admin.takeLine()).toMatch(/^:/)
+  }
+
+  /** Waits until all published messages are in the history, which a gateway writes after its reply. */
+  async recorded(): Promise<void> {
+    this.admin.command('XSCAN', '0', 'COUNT', '1')
+    this.admin.command('ECHO', 'recorded')
+    expect(await this.admin.takeUntil('recorded\r\n')).toMatch(/^\*/)
   }
 
   /** Gives whatever the server would do next the time of many commands that go to the upstream. */

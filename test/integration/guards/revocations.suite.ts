@@ -33,6 +33,7 @@ export function testRevocations(bed: GuardBed, isGateway: boolean): void {
     const { core } = bed.server
     const channel = bed.newName()
     await bed.publish(channel, KEPT)
+    await bed.recorded()
     const user = await bed.user()
     // A member, so that a state can be set.
     if (subject.use === 'writes') await (await user.connect('tcp')).raw.subscribe(channel)
@@ -55,6 +56,7 @@ export function testRevocations(bed: GuardBed, isGateway: boolean): void {
     if (subject.use === 'reads') {
       expect(user.clients().filter(({ subscriptions }) => subscriptions.total > 0)).toEqual([])
     }
+    await bed.recorded()
     observer.raw.command('XRANGE', channel, '-', '+')
     observer.raw.command('PRESENCE', 'SCAN', channel, '0')
     observer.raw.command('ECHO', 'looked')
