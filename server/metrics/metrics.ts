@@ -6,10 +6,17 @@ import {
   Summary,
   type SummaryConfiguration,
 } from 'prom-client'
-import { emptyCensus, takeCensus, type Census } from './census.ts'
-import type { Figure, MetricsHost, Sample } from './figure.ts'
-import { FIGURES } from './figures.ts'
+import type { Scheduler } from '../base/scheduler.ts'
+import { emptyCensus, takeCensus, type Census } from '../stats/census.ts'
+import { MEASUREMENTS } from '../stats/measurements/all.ts'
+import type { Measured, Measurement, Sample } from '../stats/measurements/measurement.ts'
+import type { Samples } from '../stats/samples.ts'
 import { LOOP_LAG_METRICS, LoopLag } from './loop-lag.ts'
+
+interface MetricsHost extends Measured {
+  readonly samples: Pick<Samples, 'onProbe'>
+  readonly scheduler: Scheduler
+}
 
 /**
  * The answer to `/metrics`. Nothing is counted here: figures are read where they are counted, at each scrape, and each
@@ -23,7 +30,7 @@ export class Metrics {
 
   constructor(server: MetricsHost) {
     this.#server = server
-    for (const figure of FIGURES) this.#register(figure)
+    for (const measurement of MEASUREMENTS) this.#register(measurement)
     this.#loopLag = new LoopLag(this.#registry)
   }
 
@@ -48,11 +55,16 @@ export class Metrics {
     return `${await own}\n${await ofProcess}`
   }
 
-  #register({ name, help, type, labels, read }: Figure): void {
-    const samples = () => {
-      const found = read(this.#server, this.#census)
-      return typeof found === 'number' ? [{ labels: {}, value: found }] : found
-    }
+  #read(measurement: Measurement): readonly Sample[] {
+    const reading =
+      'read' in measurement ? measurement.read(this.#server) : measurement.readCensus(this.#census)
+    if (typeof reading !== 'number') return reading ?? []
+    return Number.isNaN(reading) ? [] : [{ labels: {}, value: reading }]
+  }
+
+  #register(measurement: Measurement): void {
+    const { metric: name, help, type, labels = [] } = measurement
+    const samples = () => this.#read(measurement)
     const config = { name, help, labelNames: [...labels], registers: [this.#registry] }
     if (type === 'summary') {
       void new ReadSummary({ ...config, percentiles: [] }, samples)

@@ -88,13 +88,6 @@ export class Counters {
     }
   }
 
-  /** Rejected connections, for any reason. */
-  get connectionsRejected(): number {
-    let all = 0
-    for (const count of this.rejections.values()) all += count
-    return all
-  }
-
   countRejection(reason: Rejection): void {
     this.rejections.set(reason, (this.rejections.get(reason) ?? 0) + 1)
   }

@@ -1,7 +1,4 @@
-import { formatPosition } from '../../../shared/position.ts'
 import * as arg from '../argument.ts'
-import { workingRecorders } from '../../history/upstream/members.ts'
-import { usageOf } from '../../history/usage.ts'
 import type { Request } from '../../resp/request.ts'
 import { textsFrom } from '../arguments.ts'
 import { readOnly } from '../container.ts'
@@ -11,26 +8,29 @@ import type { CommandData } from '../spec.ts'
 import type { Command } from '../table.ts'
 import { memoryUse } from './memory.ts'
 import { notReady } from './readiness.ts'
-import { deliveryLagMs } from '../../stats/delivery-lag.ts'
 import { namedHooks } from '../../stats/hooks.ts'
+import {
+  fillLayout,
+  OTHER_MEASUREMENTS,
+  type InfoLayout,
+} from '../../stats/measurements/info-fields.ts'
+import { decimalSeconds, wholeMicroseconds } from '../../stats/measurements/values.ts'
 import type { InfoFields } from '../../stats/process-facts.ts'
 
 /** INFO server. */
-function serverSection(server: Services): InfoFields {
+function serverSection(server: Services): InfoLayout {
   const problems = notReady(server)
   return [
     ...server.facts.server(),
-    ['respcast_draining', Number(server.drain.isDraining)],
+    'respcast_draining',
     ['respcast_ready', Number(problems.length === 0)],
     ...problems.map((text, at) => [`respcast_problem${at}`, oneLine(text)] as const),
   ]
 }
 
 /** INFO clients. */
-function clientsSection(server: Services): InfoFields {
-  const { clients, counters, load, pause, registry } = server
+function clientsSection({ clients, load, pause }: Services): InfoLayout {
   let tracking = 0
-  let notLoggedIn = 0
   let watching = 0
   const watchedKeys = new Set<string>()
   for (const client of clients.all()) {
@@ -39,19 +39,18 @@ function clientsSection(server: Services): InfoFields {
       for (const key of client.watched.keys) watchedKeys.add(key)
     }
     if (client.tracking) tracking++
-    if (!client.authenticated) notLoggedIn++
   }
   return [
-    ['connected_clients', clients.size],
+    'connected_clients',
     ['cluster_connections', 0],
-    ['maxclients', server.config.integer('maxclients')],
-    ['http_connections', counters.http.public.open + counters.http.admin.open],
-    ['unauthenticated_clients', notLoggedIn],
+    'maxclients',
+    'http_connections',
+    'unauthenticated_clients',
     ['client_recent_max_input_buffer', load.recentMaxInput],
     ['client_recent_max_output_buffer', load.recentMaxOutput],
     ['blocked_clients', pause.waiting + clients.blocked.size],
     ['tracking_clients', tracking],
-    ['pubsub_clients', registry.subscriberCount],
+    'pubsub_clients',
     ['watching_clients', watching],
     ['clients_in_timeout_table', 0],
     ['total_watched_keys', watchedKeys.size],
@@ -61,7 +60,7 @@ function clientsSection(server: Services): InfoFields {
 }
 
 /** INFO memory. The runtime manages the memory; values that only an allocator would know are 0. */
-function memorySection(server: Services): InfoFields {
+function memorySection(server: Services): InfoLayout {
   const { used, peak, rss, startup, system, clientBytes, overhead, dataset } = memoryUse(server)
   const maxMemory = server.config.memory('maxmemory')
   return [
@@ -127,7 +126,7 @@ const SCRIPTS: InfoFields = [
 ]
 
 /** INFO persistence: nothing is ever loaded or saved. */
-function persistenceSection({ facts }: Services): InfoFields {
+function persistenceSection({ facts }: Services): InfoLayout {
   return [
     ['loading', 0],
     ['async_loading', 0],
@@ -181,30 +180,28 @@ function ratio(a: number, b: number): string {
 }
 
 /** INFO threads: one thread does all. */
-function threadsSection({ clients, counters }: Services): InfoFields {
+function threadsSection({ clients, counters }: Services): InfoLayout {
   const { writes } = counters
   return [['io_thread_0', `clients=${clients.size},reads=${counters.reads},writes=${writes}`]]
 }
 
 /** INFO stats: the fields of Redis, then those of this server alone. */
-function statsSection({ aclLog, counters, load, log, registry, table }: Services): InfoFields {
-  const { denied } = aclLog
-  const { bytesOut: bytes, writes } = counters
+function statsSection({ counters, load, table }: Services): InfoLayout {
   let commandMicroseconds = 0
   for (const command of table.all()) commandMicroseconds += command.microseconds
   return [
-    ['total_connections_received', counters.connectionsReceived],
-    ['total_commands_processed', counters.commandsProcessed],
+    'total_connections_received',
+    'total_commands_processed',
     ['instantaneous_ops_per_sec', load.commandsPerSecond],
-    ['total_net_input_bytes', counters.bytesIn],
-    ['total_net_output_bytes', bytes],
+    'total_net_input_bytes',
+    'total_net_output_bytes',
     ['total_net_repl_input_bytes', 0],
     ['total_net_repl_output_bytes', 0],
     ['instantaneous_input_kbps', load.inputKbps.toFixed(2)],
     ['instantaneous_output_kbps', load.outputKbps.toFixed(2)],
     ['instantaneous_input_repl_kbps', '0.00'],
     ['instantaneous_output_repl_kbps', '0.00'],
-    ['rejected_connections', counters.connectionsRejected],
+    'rejected_connections',
     ['sync_full', 0],
     ['sync_partial_ok', 0],
     ['sync_partial_err', 0],
@@ -214,15 +211,15 @@ function statsSection({ aclLog, counters, load, log, registry, table }: Services
     ['expired_time_cap_reached_count', 0],
     ['expire_cycle_cpu_milliseconds', 0],
     ['evicted_keys', 0],
-    ['evicted_clients', counters.evictedClients],
+    'evicted_clients',
     ['evicted_scripts', 0],
     ['total_eviction_exceeded_time', 0],
     ['current_eviction_exceeded_time', 0],
     ['keyspace_hits', 0],
     ['keyspace_misses', 0],
-    ['pubsub_channels', registry.listing.channelCount('channel')],
-    ['pubsub_patterns', registry.patternCount],
-    ['pubsubshard_channels', registry.channelCount('shard')],
+    'pubsub_channels',
+    'pubsub_patterns',
+    'pubsubshard_channels',
     ['latest_fork_usec', 0],
     ['total_forks', 0],
     ['migrate_cached_sockets', 0],
@@ -236,15 +233,15 @@ function statsSection({ aclLog, counters, load, log, registry, table }: Services
     ['tracking_total_keys', 0],
     ['tracking_total_items', 0],
     ['tracking_total_prefixes', 0],
-    ['unexpected_error_replies', counters.internalErrors],
-    ['total_error_replies', counters.errorReplies],
+    'unexpected_error_replies',
+    'total_error_replies',
     ['dump_payload_sanitizations', 0],
     ['total_reads_processed', counters.reads],
-    ['total_writes_processed', writes],
+    ['total_writes_processed', counters.writes],
     ['io_threaded_reads_processed', 0],
     ['io_threaded_writes_processed', 0],
-    ['client_query_buffer_limit_disconnections', counters.queryBufferDisconnections],
-    ['client_output_buffer_limit_disconnections', counters.outputLimitDisconnections],
+    'client_query_buffer_limit_disconnections',
+    'client_output_buffer_limit_disconnections',
     ['reply_buffer_shrinks', 0],
     ['reply_buffer_expands', 0],
     ['eventloop_cycles', 0],
@@ -252,23 +249,20 @@ function statsSection({ aclLog, counters, load, log, registry, table }: Services
     ['eventloop_duration_cmd_sum', Math.round(commandMicroseconds)],
     ['instantaneous_eventloop_cycles_per_sec', 0],
     ['instantaneous_eventloop_duration_usec', 0],
-    ['acl_access_denied_auth', denied.auth],
-    ['acl_access_denied_cmd', denied.command],
-    ['acl_access_denied_key', denied.key],
-    ['acl_access_denied_channel', denied.channel],
-    ['pubsub_messages_published', counters.messagesPublished],
-    ['pubsub_messages_delivered', counters.messagesDelivered],
-    ['pubsub_patterns_dropped', counters.patternsDropped],
-    ['publish_repeats', counters.publishRepeats],
-    ['publish_ids_evicted', counters.publishIdsEvicted],
-    ['jwt_logins_accepted', counters.tokensAccepted],
-    ['jwt_logins_refused', counters.tokensRefused],
-    ['log_lines_dropped', log.droppedLines?.() ?? 0],
+    'acl_access_denied_auth',
+    'acl_access_denied_cmd',
+    'acl_access_denied_key',
+    'acl_access_denied_channel',
+    'pubsub_messages_published',
+    'pubsub_messages_delivered',
+    'pubsub_patterns_dropped',
+    'publish_repeats',
+    'publish_ids_evicted',
   ]
 }
 
 /** INFO replication: a master without replicas. */
-function replicationSection({ facts }: Services): InfoFields {
+function replicationSection({ facts }: Services): InfoLayout {
   return [
     ['role', 'master'],
     ['connected_slaves', 0],
@@ -285,7 +279,7 @@ function replicationSection({ facts }: Services): InfoFields {
 }
 
 /** INFO commandstats: commands that were called or refused. */
-function commandStats({ table }: Services): InfoFields {
+function commandStats({ table }: Services): InfoLayout {
   const fields: [string, string][] = []
   for (const { spec, calls, microseconds, rejectedCalls, failedCalls } of table.all()) {
     if (calls + rejectedCalls === 0) continue
@@ -300,12 +294,12 @@ function commandStats({ table }: Services): InfoFields {
 }
 
 /** INFO errorstats: error replies by code. */
-function errorStats({ counters }: Services): InfoFields {
+function errorStats({ counters }: Services): InfoLayout {
   return [...counters.errors].map(([code, count]) => [`errorstat_${code}`, `count=${count}`])
 }
 
 /** INFO latencystats: percentiles of the histograms, while `latency-tracking` is on. */
-function latencyStats({ config, latency, table }: Services): InfoFields {
+function latencyStats({ config, latency, table }: Services): InfoLayout {
   const percentiles = config.list('latency-tracking-info-percentiles')
   const fields: [string, string][] = []
   if (!latency.settings.tracking) return fields
@@ -335,14 +329,12 @@ function percentile({ histogram }: Command, calls: number, share: number): numbe
 }
 
 /** INFO upstream: the links to the Redis or Valkey that several gateways share. */
-function upstreamSection(server: Services): InfoFields {
-  const { brokerStatus, clock, config } = server
-  const { figures, links, problems } = brokerStatus
-  if (!figures) return []
+function upstreamSection({ brokerStatus, clock, config }: Services): InfoLayout {
+  const { links, problems } = brokerStatus
   const nowMs = clock.monotonicMs()
   return [
     ['upstream', config.text('upstream')],
-    ['upstream_ready', problems.length === 0 ? 1 : 0],
+    'upstream_ready',
     ...problems.map((text, at) => [`upstream_problem${at}`, oneLine(text)] as const),
     ...links.map(
       ({ role, address, isUp, sinceMs }, at) =>
@@ -352,85 +344,50 @@ function upstreamSection(server: Services): InfoFields {
             `seconds=${Math.max(0, Math.floor((nowMs - sinceMs) / 1000))}`,
         ] as const,
     ),
-    ['upstream_names_wanted', figures.wanted],
-    ['upstream_names_confirmed', figures.confirmed],
-    ['upstream_lag_usec', Math.round(deliveryLagMs(server, figures) * 1000)],
-    ['upstream_messages_skipped', figures.skipped],
-    ['upstream_beacon_usec', wholeMicroseconds(figures.beaconSeconds)],
-    ['upstream_publishes', figures.publishes],
-    ['upstream_usec_per_publish', wholeMicroseconds(figures.publishSeconds / figures.publishes)],
-    ['upstream_in_flight_bytes', figures.inFlightBytes],
-    ['upstream_unwanted_bytes', figures.unwantedBytes],
-    ['upstream_reconnects', countsText(figures.reconnects)],
-    ['upstream_gaps', countsText(figures.gaps)],
-    ['upstream_gap_seconds', figures.gapSeconds.toFixed(3)],
+    'upstream_names_wanted',
+    'upstream_names_confirmed',
+    'upstream_lag_usec',
+    'upstream_messages_skipped',
+    OTHER_MEASUREMENTS,
+    'upstream_reconnects',
+    'upstream_gaps',
+    'upstream_gap_seconds',
   ]
 }
 
 /** INFO control: what gateways agree on. */
-function controlSection({ clock, control }: Services): InfoFields {
-  const { figures, self, nodes } = control
+function controlSection({ control }: Services): InfoLayout {
+  const { figures, self } = control
   const fields: [string, string | number][] = [
     ['control_role', figures === undefined ? 'alone' : 'shared'],
     ['control_number', self.number],
     ['control_name', oneLine(self.name)],
   ]
   if (!figures) return fields
-  const nowMs = clock.monotonicMs()
-  const live = nodes.filter(({ leaseEndsMs }) => leaseEndsMs > nowMs).length
   return [
     ...fields,
-    ['control_nodes', live + Number(figures.leaseSeconds > 0)],
-    ['control_lease_seconds', figures.leaseSeconds.toFixed(3)],
-    ['control_fenced', Number(figures.isFenced)],
+    'control_nodes',
+    'control_lease_seconds',
+    'control_fenced',
     ['control_fences', figures.fences],
-    ['control_fenced_seconds', figures.fencedSeconds.toFixed(3)],
-    ['control_lag', figures.lag],
+    ['control_fenced_seconds', decimalSeconds(figures.fencedSeconds)],
+    'control_lag',
     ['control_pending', figures.pending],
     ['control_applied', self.applied],
-    ['control_ack_usec', wholeMicroseconds(figures.ackSeconds)],
-    ['control_rejected', countsText(figures.rejected)],
-    ['control_questions', countsText(figures.questions)],
   ]
 }
 
 /** INFO history: the kept messages and their followers. */
-function historySection(server: Services): InfoFields {
-  const { clients, config, followers, history, registry } = server
-  const { head, log } = history
-  const usage = usageOf(history, config)
-  const { behind, replayedMessages, gaps } = followers.counters
+function historySection({ history: { shared, problems } }: Services): InfoLayout {
+  if (shared === undefined) return [OTHER_MEASUREMENTS]
   return [
-    ['history_rules', history.rules.all.length],
-    ['history_epoch', head.epoch],
-    ['history_position', formatPosition(head)],
-    ['history_channels', usage.channels],
-    ['history_messages', log.messageCount],
-    ['history_memory', usage.memoryBytes],
-    ['history_max_memory', usage.maxMemoryBytes],
-    ['history_evictions', usage.evictions],
-    ['history_recorded_messages', history.recordedCount],
-    ['history_followers', registry.listing.followerCount],
-    ['history_followers_behind', behind],
-    ['history_blocked_reads', clients.blocked.size],
-    ['history_replayed_messages', replayedMessages],
-    ['history_gaps', gaps],
-    ...sharedHistoryFields(server),
-  ]
-}
-
-/** The fields of INFO history that only a gateway with rules has. */
-function sharedHistoryFields({ clock, history }: Services): InfoFields {
-  const { shared, log, problems } = history
-  if (shared === undefined) return []
-  const ageMs = clock.monotonicMs() - shared.recordedMs
-  return [
+    OTHER_MEASUREMENTS,
     ['history_ready', Number(problems.length === 0)],
     ...problems.map((text, at) => [`history_problem${at}`, oneLine(text)] as const),
-    ['history_rules_differ', Number(shared.hasOtherRules)],
-    ['history_cache_memory', log.memoryBytes],
-    ['history_heartbeat_age_ms', Number.isFinite(ageMs) ? Math.round(ageMs) : -1],
-    ['history_recorders', workingRecorders(shared)],
+    'history_rules_differ',
+    'history_cache_memory',
+    'history_heartbeat_age_ms',
+    'history_recorders',
     // The name comes last, because it may contain commas.
     ...shared.recorders.map(
       ({ name, state, lagMs }, at) =>
@@ -443,20 +400,15 @@ function sharedHistoryFields({ clock, history }: Services): InfoFields {
 }
 
 /** INFO presence: the members and watchers of this server. */
-function presenceSection({ presence }: Services): InfoFields {
-  const { members, problems, store, watchers } = presence
+function presenceSection({ presence: { problems } }: Services): InfoLayout {
   return [
-    ['presence_rules', presence.ruleCount],
-    ['presence_members', members.size],
-    ['presence_rooms', members.roomCount],
-    ['presence_watchers', watchers.size],
-    ['presence_available', Number(store.isAvailable)],
+    OTHER_MEASUREMENTS,
     ...problems.map((text, at) => [`presence_problem${at}`, oneLine(text)] as const),
   ]
 }
 
 /** INFO hooks: one line for each publish hook. */
-function hooksSection({ hooks }: Services): InfoFields {
+function hooksSection({ hooks }: Services): InfoLayout {
   const lines = [...namedHooks(hooks)].map(([name, { calls, durations, outcomes }], at) => {
     const values = [
       ['name', name],
@@ -471,17 +423,6 @@ function hooksSection({ hooks }: Services): InfoFields {
   return [['hooks', lines.length], ...lines]
 }
 
-/** Whole microseconds; -1 where nothing was measured yet. */
-function wholeMicroseconds(seconds: number): number {
-  return Number.isNaN(seconds) ? -1 : Math.round(seconds * 1_000_000)
-}
-
-/** `total=3,closed=2,silent=1`. */
-function countsText(counts: ReadonlyMap<string, number>): string {
-  const total = [...counts.values()].reduce((sum, count) => sum + count, 0)
-  return [['total', total] as const, ...counts].map(([name, count]) => `${name}=${count}`).join(',')
-}
-
 /** A text of the upstream's may hold anything, and must not look like further fields. */
 function oneLine(text: string): string {
   return text.replaceAll(/[\0-\x1f\x7f]/g, ' ')
@@ -491,11 +432,11 @@ interface SectionSpec {
   readonly name: string
   /** Shown only when asked for, or for `all` or `everything`. */
   readonly isOnDemand?: boolean
-  /** Left out where it has no field. */
-  readonly isOptional?: boolean
+  /** Where it does not hold, it is never shown. */
+  readonly exists?: (server: Services) => boolean
   /** Where it does not hold, it is shown only when it is asked for by its name. */
   readonly concerns?: (server: Services) => boolean
-  readonly build: (server: Services) => InfoFields
+  readonly build: (server: Services) => InfoLayout
 }
 
 /** The sections in the order of Redis 8.0, then those of this server alone. */
@@ -515,7 +456,11 @@ const SECTIONS: readonly SectionSpec[] = [
   { name: 'Cluster', build: ({ cluster }) => [['cluster_enabled', cluster ? 1 : 0]] },
   { name: 'Keyspace', build: () => [] },
   { name: 'Keysizes', build: () => [] },
-  { name: 'Upstream', isOptional: true, build: upstreamSection },
+  {
+    name: 'Upstream',
+    exists: ({ brokerStatus }) => brokerStatus.figures !== undefined,
+    build: upstreamSection,
+  },
   {
     name: 'Control',
     concerns: ({ control }) => control.figures !== undefined,
@@ -543,9 +488,8 @@ export function infoText(server: Services, wanted: readonly string[]): string {
       wanted.includes(name.toLowerCase()) ||
       ((everything || (usual && !isOnDemand)) && concerns(server)),
   )
-    .map((section) => ({ ...section, fields: section.build(server) }))
-    .filter(({ isOptional = false, fields }) => !isOptional || fields.length > 0)
-    .map(({ name, fields }) => sectionText(name, fields))
+    .filter(({ exists = () => true }) => exists(server))
+    .map(({ name, build }) => sectionText(name, fillLayout(server, name, build(server))))
     .join('\r\n')
 }
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { takeCensus } from '../../../server/metrics/census.ts'
-import { FIGURES } from '../../../server/metrics/figures.ts'
+import { takeCensus } from '../../../server/stats/census.ts'
+import { Metrics } from '../../../server/metrics/metrics.ts'
 import { TestCore } from '../../support/test-core.ts'
 import { tokenFor } from '../../support/tokens.ts'
 
@@ -16,12 +16,12 @@ test('INFO, the metrics and the client listings report members and watches', asy
 
   const admin = core.connect()
   const info = admin.send('INFO')
+  const metrics = await new Metrics(core).scrape()
   const census = await takeCensus([watcher.client], core.scheduler)
   const expected = { rules: 1, members: 2, rooms: 2, watchers: 3, available: 1 }
   for (const [name, value] of Object.entries(expected)) {
     expect(info).toContain(`presence_${name}:${value}\r\n`)
-    const figure = FIGURES.find((one) => one.name === `respcast_presence_${name}`)
-    expect(figure?.read(core, census)).toBe(value)
+    expect(metrics).toContain(`\nrespcast_presence_${name} ${value}\n`)
   }
   expect(census.subscriptions.watch).toBe(3)
   expect(census.largest.tcp.subscriptions).toBe(3)

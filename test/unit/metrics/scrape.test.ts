@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { CLOSES } from '../../../server/client/close.ts'
-import { FIGURES } from '../../../server/metrics/figures.ts'
+import { MEASUREMENTS } from '../../../server/stats/measurements/all.ts'
 import { Metrics } from '../../../server/metrics/metrics.ts'
 import { RESPCAST_VERSION } from '../../../server/base/version.ts'
 import { silentLog } from '../../../server/base/log.ts'
@@ -21,7 +21,7 @@ async function scraped(server: TestCore): Promise<string[]> {
 describe('a scrape', () => {
   test('names each metric once, with its help and its type', async () => {
     const text = await metricsOf(new TestCore()).scrape()
-    for (const { name, type, help } of FIGURES) {
+    for (const { metric: name, type, help } of MEASUREMENTS) {
       expect(text.split(`# HELP ${name} ${help}\n# TYPE ${name} ${type}\n`)).toHaveLength(2)
     }
     const named = [...text.matchAll(/^# TYPE (\S+) /gm)].map(([, name]) => name)
@@ -154,7 +154,7 @@ describe('counters by name', () => {
       `${metric}{reason="protected-mode"} 1`,
       `${metric}{reason="proxy-protocol"} 0`,
     ])
-    expect(server.counters.connectionsRejected).toBe(3)
+    expect(server.connect().send('INFO', 'stats')).toContain('rejected_connections:3\r\n')
   })
 
   test('show error replies by their first word', async () => {

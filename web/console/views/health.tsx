@@ -7,7 +7,7 @@ import type { CommandSource } from '../model/command-log.ts'
 import { showSeconds } from '../model/format.ts'
 import type { Gateway } from '../model/monitor/gateways.ts'
 import { infoFields, parseInfo, readinessProblems } from '../model/monitor/info.ts'
-import type { InfoSection } from '../model/monitor/info.ts'
+import type { Fields, InfoSection } from '../model/monitor/info.ts'
 import { textOf } from '../model/reply.ts'
 import { useResource } from '../model/resource.ts'
 import { useSession, type Session } from '../model/session.ts'
@@ -182,7 +182,7 @@ interface Readiness {
   readonly problems: readonly string[]
 }
 
-function readinessOf(fields: ReadonlyMap<string, string>): Readiness | undefined {
+function readinessOf(fields: Fields): Readiness | undefined {
   const ready = fields.get('respcast_ready')
   return ready === undefined
     ? undefined

@@ -26,7 +26,7 @@ import {
 import { warningsOf } from '../model/monitor/gateways.ts'
 import { eventsOf, rateOf, readIntervals, sum, within } from '../model/monitor/history.ts'
 import { hookFindings } from '../model/monitor/hooks.ts'
-import { readinessProblems } from '../model/monitor/info.ts'
+import { readinessProblems, type FieldName } from '../model/monitor/info.ts'
 import type { Interval } from '../model/monitor/interval.ts'
 import { mergeIntervals } from '../model/monitor/merge.ts'
 import { recordingProblems, recordingWarnings } from '../model/monitor/recording.ts'
@@ -265,7 +265,7 @@ function Headlines(
   const { intervals = [], incoming, isComplete } = props
   const { sampler } = useSession()
   const now = intervals.at(-1)
-  const info = (name: string): string => showFigure(sampler.total(name))
+  const info = (name: FieldName): string => showFigure(sampler.total(name))
   const perSecond = (count: Count): string =>
     `${showFigure(now && rateOf(intervals.slice(-2), (each) => each[count]))}/s`
   const summed = sampler.readings.value.length > 1 ? ', all gateways summed' : ''

@@ -2,6 +2,7 @@ import type { Answer } from '../answers.ts'
 import { plural, showSeconds } from '../format.ts'
 import { eventsOf, sum, within } from './history.ts'
 import type { Interval } from './interval.ts'
+import type { Fields } from './info.ts'
 
 /** Events count as current for this long. Milliseconds. */
 export const RECENT_MS = 60_000
@@ -71,7 +72,7 @@ export function findingsOf(intervals: readonly Interval[]): Finding[] {
 
 interface Reading {
   readonly gateway: Answer['gateway']
-  readonly fields: ReadonlyMap<string, string>
+  readonly fields: Fields
 }
 
 /** Warns of a gateway that is behind its upstream. */

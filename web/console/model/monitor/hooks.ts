@@ -2,9 +2,7 @@ import { sumCounts, type Answer } from '../answers.ts'
 import { plural } from '../format.ts'
 import { RECENT_MS, type Finding } from './findings.ts'
 import { sum } from './history.ts'
-import { numbered } from './info.ts'
-
-type Fields = ReadonlyMap<string, string>
+import { numbered, type Fields } from './info.ts'
 
 /** The numbers of a line of INFO hooks, by their names. */
 type Counts = ReadonlyMap<string, number>

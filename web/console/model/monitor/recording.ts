@@ -1,8 +1,7 @@
 import type { Answer } from '../answers.ts'
-import { numbered } from './info.ts'
+import { numbered, type FieldName, type Fields } from './info.ts'
 import { readUpstream } from './upstream.ts'
 
-type Fields = ReadonlyMap<string, string>
 type Readings = readonly { readonly gateway: Answer['gateway']; readonly fields: Fields }[]
 
 /** Without a heartbeat for this long, a gateway reports that nothing is recorded. */
@@ -77,11 +76,11 @@ export function recordingWarnings(readings: Readings): readonly string[] {
     : reported
 }
 
-function withRules(readings: Readings, field: string): readonly Fields[] {
+function withRules(readings: Readings, field: FieldName): readonly Fields[] {
   return readings.map(({ fields }) => fields).filter((fields) => Number(fields.get(field)) > 0)
 }
 
-function total(all: readonly Fields[], field: string): number {
+function total(all: readonly Fields[], field: FieldName): number {
   return all.reduce((sum, fields) => sum + Number(fields.get(field)), 0)
 }
 

@@ -5,7 +5,7 @@ import type { Command } from '../commands.ts'
 import type { Fleet } from '../fleet.ts'
 import { textOf } from '../reply.ts'
 import { recentHookFailures, type HookFailure } from './hooks.ts'
-import { cpuPercent, infoFields, parseInfo } from './info.ts'
+import { cpuPercent, infoFields, parseInfo, type FieldName, type Fields } from './info.ts'
 
 const INTERVAL_MS = 2_000
 
@@ -17,7 +17,7 @@ export const SAMPLED_INFO = [
 /** The INFO fields of one gateway. */
 export interface Reading {
   readonly gateway: Answer['gateway']
-  readonly fields: ReadonlyMap<string, string>
+  readonly fields: Fields
   /** Since the previous sample; 100 is one core. */
   readonly cpuPercent: number | undefined
   /** Of the last minute, as far as this page has watched. */
@@ -31,7 +31,7 @@ export class Sampler {
   /** Of the gateways that the filter selects, this one first. */
   readonly readings = signal<readonly Reading[]>([])
   /** The fields of the first reading. */
-  readonly fields = computed(() => this.readings.value[0]?.fields ?? new Map<string, string>())
+  readonly fields = computed(() => this.readings.value[0]?.fields ?? infoFields([]))
   /** Error of the last sample; undefined if it succeeded. */
   readonly failure = signal<unknown>(undefined)
   readonly #send: (command: Command) => Promise<RespValue>
@@ -58,7 +58,7 @@ export class Sampler {
   }
 
   /** The sum of a numeric field over the readings; undefined if none has it. */
-  total(name: string): number | undefined {
+  total(name: FieldName): number | undefined {
     const values = this.readings.value.flatMap(({ fields }) => fields.get(name) ?? [])
     return values.length === 0 ? undefined : values.reduce((sum, each) => sum + Number(each), 0)
   }

@@ -1,4 +1,4 @@
-import { numbered } from './info.ts'
+import { numbered, type FieldName, type Fields } from './info.ts'
 
 /** A connection of the gateway to a node of the upstream. */
 export interface UpstreamLink {
@@ -39,11 +39,11 @@ export interface Counts {
 }
 
 /** Reads the fields of INFO upstream; undefined for a gateway without an upstream. */
-export function readUpstream(fields: ReadonlyMap<string, string>): Upstream | undefined {
+export function readUpstream(fields: Fields): Upstream | undefined {
   const ready = fields.get('upstream_ready')
   if (ready === undefined) return undefined
-  const figure = (name: string): number => Number(fields.get(name) ?? 0)
-  const milliseconds = (name: string): number | undefined => {
+  const figure = (name: FieldName): number => Number(fields.get(name) ?? 0)
+  const milliseconds = (name: FieldName): number | undefined => {
     const value = Number(fields.get(name) ?? -1)
     return value < 0 ? undefined : value / 1000
   }

@@ -1,6 +1,6 @@
 import { describe, expect, test, vi } from 'vitest'
 import { clientMemory } from '../../../server/client/describe.ts'
-import { takeCensus } from '../../../server/metrics/census.ts'
+import { takeCensus } from '../../../server/stats/census.ts'
 import { Metrics } from '../../../server/metrics/metrics.ts'
 import { TestCore } from '../../support/test-core.ts'
 
