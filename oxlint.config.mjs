@@ -52,6 +52,7 @@ export const LAYERS = {
     'node:util',
     'ws',
   ],
+  assembly: [],
   'core.ts': [],
   'shutdown.ts': [],
   'gateway.ts': ['fastify'],

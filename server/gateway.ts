@@ -7,7 +7,7 @@ import type { DirectiveName } from './config/directives.ts'
 import type { Settings } from './config/settings.ts'
 import type { Config } from './config/store.ts'
 import { RespcastError } from './base/errors.ts'
-import { Core } from './core.ts'
+import { createCore, type Core } from './core.ts'
 import { Shutdown } from './shutdown.ts'
 import { changeTls, tlsOptions, type ServerTls } from './transport/tls.ts'
 import { createAdminApp } from './http/admin.ts'
@@ -117,7 +117,7 @@ export class Gateway {
     const openFiles = parts.openFiles ?? openFilesLimit()
     const lowered = openFiles === undefined ? undefined : fitOpenFiles(config, openFiles)
     if (lowered !== undefined && (parts.worker?.index ?? 0) === 0) log.warn(lowered)
-    this.core = new Core({
+    this.core = createCore({
       config,
       log,
       clock: this.#clock,
@@ -151,7 +151,7 @@ export class Gateway {
       await this.#openResp()
       const http = await this.#openHttp('public')
       const admin = await this.#openHttp('admin')
-      this.core.addresses = nodeAddresses(this.core.config, this.#bound)
+      this.core.node.addresses = nodeAddresses(this.core.config, this.#bound)
       this.core.admission.open()
       return { resp: this.#listeners, http, admin }
     } catch (error) {

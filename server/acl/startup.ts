@@ -4,12 +4,15 @@ import type { Settings } from '../config/settings.ts'
 import type { CommandCatalog } from './catalog.ts'
 import { configuredUsers, OPEN_DEFAULT } from './configured-users.ts'
 import { usersOfConfig, type AclFile } from './file.ts'
+import type { SharedUsers } from './shared-users.ts'
 import type { UserTable } from './users.ts'
 
 interface UserSources {
   readonly aclFile: AclFile
   readonly config: Settings
+  readonly control: { readonly isAlone: boolean }
   readonly log: Logger
+  readonly sharedUsers: SharedUsers
   readonly table: { readonly catalog: CommandCatalog }
   readonly users: UserTable
 }
@@ -19,7 +22,13 @@ interface UserSources {
  *
  * @throws RespcastError `ERR_ACL_FILE`, `ERR_CONFIG`
  */
-export function loadUsers({ aclFile, config, log, table, users }: UserSources): void {
+export function loadUsers(sources: UserSources): void {
+  readUsers(sources)
+  const tooLarge = sources.control.isAlone ? undefined : sources.sharedUsers.sizeProblem
+  if (tooLarge !== undefined) throw new RespcastError('ERR_CONFIG', `upstream: ${tooLarge}`)
+}
+
+function readUsers({ aclFile, config, log, table, users }: UserSources): void {
   if (config.text('aclfile') !== '') {
     const error = aclFile.load()
     if (error === OPEN_DEFAULT) throw new RespcastError('ERR_CONFIG', error)

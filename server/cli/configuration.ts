@@ -2,7 +2,7 @@ import { systemClock } from '../base/clock.ts'
 import { loadConfig } from '../config/load.ts'
 import { Config } from '../config/store.ts'
 import { logValueWarnings } from '../config/warnings/value-warnings.ts'
-import { Core } from '../core.ts'
+import { createCore, type Core } from '../core.ts'
 import { RespcastError } from '../base/errors.ts'
 import { silentLog, type Logger } from '../base/log.ts'
 import type { Fetch } from '../token/verify/key-fetch.ts'
@@ -89,7 +89,7 @@ export async function withOfflineCore<T>(
   run: (core: Core) => T | Promise<T>,
   fetchKeys: Fetch = networkFetch,
 ): Promise<T> {
-  const core = new Core({
+  const core = createCore({
     config: source instanceof Config ? source : readConfig(source).config,
     clock: systemClock,
     log: silentLog(),

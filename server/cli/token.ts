@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
+import { describeUser } from '../acl/describe.ts'
 import { fromByteString, toByteString } from '../base/byte-string.ts'
 import { systemClock } from '../base/clock.ts'
 import { decodeTextFile } from '../base/text-encoding.ts'
@@ -155,13 +156,33 @@ export function signerOf(settings: Settings, iss: string | undefined): Signer | 
   }
 }
 
+type TokenInspection =
+  | {
+      readonly accepted: true
+      readonly user: string
+      readonly deny: readonly string[]
+      readonly expiresAt: string
+    }
+  | { readonly accepted: false; readonly reply: string; readonly detail: string }
+
 /** Judges a token as a login does. */
-async function judge(core: Core, token: string): ReturnType<Core['inspectToken']> {
-  const inspected = await core.inspectToken(token)
-  if (!inspected.accepted) return inspected
+async function judge(core: Core, token: string): Promise<TokenInspection> {
+  const result = await core.authenticator.authenticate(token)
+  if ('refused' in result) {
+    const { reply, detail } = result.refused
+    return { accepted: false, reply, detail }
+  }
   // Circumstances outside the token may refuse it too.
   const { allowed, revocation, ceiling } = await core.explainer.explainToken(token)
-  if (allowed) return inspected
+  if (allowed) {
+    const { user, deny, expiresAtMs } = result.ok
+    return {
+      accepted: true,
+      user: describeUser(user),
+      deny: deny.map(({ pattern }) => pattern),
+      expiresAt: new Date(expiresAtMs).toISOString(),
+    }
+  }
   const reply = revocation === undefined ? 'WRONGPASS invalid token' : 'WRONGPASS token revoked'
   const detail = revocation === undefined ? `the ceiling user ${ceiling} is disabled` : revocation
   return { accepted: false, reply, detail: fromByteString(detail) }

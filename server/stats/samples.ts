@@ -51,7 +51,7 @@ interface Totals {
   readonly events: ReadonlyMap<string, number>
 }
 
-interface Parts {
+export interface SampledParts {
   readonly aclLog: AclLog
   readonly brokerStatus: BrokerStatus
   readonly clients: ClientTable
@@ -67,7 +67,7 @@ interface Parts {
 export class Samples {
   /** Gets the event-loop lag of each probe. */
   onProbe: ((lagMs: number) => void) | undefined
-  readonly #parts: Parts
+  readonly #parts: SampledParts
   readonly #startMs: number
   #pass: Progress | undefined
   readonly #intervals: Interval[] = []
@@ -77,7 +77,7 @@ export class Samples {
   #lagMs = 0
   #timer: Timer | undefined
 
-  constructor(parts: Parts) {
+  constructor(parts: SampledParts) {
     this.#parts = parts
     this.#startMs = parts.clock.monotonicMs()
     this.#before = this.#totals()

@@ -7,6 +7,7 @@ import type { Clock } from '../base/clock.ts'
 import { ISSUER_DIRECTIVES, issuersOf } from '../config/issuers.ts'
 import type { Settings } from '../config/settings.ts'
 import type { Config } from '../config/store.ts'
+import type { LocalNode } from '../control/local-node.ts'
 import type { SharedClock } from '../control/shared-clock.ts'
 import type { WorkerLink } from '../base/worker-link.ts'
 import { workerPath } from '../storage/worker-path.ts'
@@ -42,37 +43,36 @@ interface TokenHost {
   readonly table: { readonly catalog: CommandCatalog }
   readonly users: UserTable
   readonly sharedClock: SharedClock
+  readonly fetch: Fetch
+  readonly node: LocalNode
+  readonly random: () => number
 }
 
-/**
- * Builds the parts that log tokens in and keep their sessions.
- *
- * @param ids `nodeNumber`: of this gateway, as it is now; 0 alone. `idOffset`: where its id counter starts.
- * @throws RespcastError `ERR_CONFIG`: an issuer cannot be used as it is configured.
- */
-export function createTokens(
-  server: TokenHost,
-  fetch: Fetch,
-  random: () => number,
-  ids: { readonly nodeNumber: () => number; readonly idOffset: number },
-): {
+export interface Tokens {
   authenticator: TokenAuthenticator
-  sessions: TokenSessions
+  tokens: TokenSessions
   explainer: TokenExplainer
   audit: Pick<AuditLog, 'recent'>
   /** It shares the directory lock with the revocations. */
   commandLog: CommandLog
   /** The revocations as gateways share them. */
-  shared: SharedRevocations
+  sharedRevocations: SharedRevocations
   /**
    * Takes the directory, if tokens can log in, and reads the revocations in force.
    *
    * @param readOnly The files may be those of a running server.
    * @throws RespcastError `ERR_DATA_DIR`, `ERR_DIR_IN_USE`
    */
-  open: (readOnly: boolean) => Promise<void>
-} {
-  const { config, sharedClock: clock, log, users, clients, registry } = server
+  openRevocations: (readOnly: boolean) => Promise<void>
+}
+
+/**
+ * Builds the parts that log tokens in and keep their sessions.
+ *
+ * @throws RespcastError `ERR_CONFIG`: an issuer cannot be used as it is configured.
+ */
+export function createTokens(server: TokenHost): Tokens {
+  const { config, sharedClock: clock, log, users, clients, registry, fetch, node, random } = server
   const { catalog } = server.table
   const authenticator = new TokenAuthenticator({
     issuers: configuredIssuers(config),
@@ -114,7 +114,8 @@ export function createTokens(
     terms: () => terms.issuers,
     path,
     confirm,
-    ...ids,
+    nodeNumber: node.number,
+    idOffset: node.idOffset,
     isClockSet: () => clock.isSet,
     onDurable: (isDurable, error) => {
       if (isDurable) log.info({ path }, 'revocations are durable again')
@@ -199,8 +200,15 @@ export function createTokens(
     },
   })
   config.afterChange(ISSUER_DIRECTIVES, logWarnings)
-  const shared = new SharedRevocations(revocations, sessions.revocation)
-  return { authenticator, sessions, explainer, audit, commandLog, shared, open }
+  return {
+    authenticator,
+    tokens: sessions,
+    explainer,
+    audit,
+    commandLog,
+    sharedRevocations: new SharedRevocations(revocations, sessions.revocation),
+    openRevocations: open,
+  }
 }
 
 /**

@@ -2,7 +2,8 @@ import { LocalBroker } from '../../server/broker/local.ts'
 import { LOCAL_STATUS } from '../../server/broker/status.ts'
 import type { Client, TransportName } from '../../server/client/client.ts'
 import type { Control } from '../../server/control/control.ts'
-import { Core } from '../../server/core.ts'
+import type { CoreParts } from '../../server/assembly/environment.ts'
+import { createCore, type Core } from '../../server/core.ts'
 import { silentLog, type Logger } from '../../server/base/log.ts'
 import { Scheduler } from '../../server/base/scheduler.ts'
 import type { Registry } from '../../server/pubsub/registry.ts'
@@ -158,8 +159,13 @@ export function localBroker(registry: Registry): BrokerSetup {
   return { broker: new LocalBroker(registry), status: LOCAL_STATUS, controlLine: undefined }
 }
 
+/** {@link createCore} as a base class. */
+const CoreClass = function (this: Core, parts: CoreParts) {
+  Object.assign(this, createCore(parts))
+} as unknown as new (parts: CoreParts) => Core
+
 /** The core with a clock that stands, turns that end when told to, and clients without sockets. Nothing is started. */
-export class TestCore extends Core {
+export class TestCore extends CoreClass {
   declare readonly clock: FakeClock
   readonly turn: ManualTurn
   /** Memory of messages under way; overwritten as soon as nobody should need it. */

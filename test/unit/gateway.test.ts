@@ -50,7 +50,7 @@ describe('A gateway that has started', () => {
     const server = await startServer()
     const { port, httpPort, adminPort } = server
     try {
-      expect(server.core.addresses).toEqual({
+      expect(server.core.node.addresses).toEqual({
         resp: `127.0.0.1:${port}`,
         http: `127.0.0.1:${httpPort}`,
         admin: `127.0.0.1:${adminPort}`,

@@ -79,9 +79,9 @@ describe('The name of a gateway', () => {
   test('is otherwise the machine and the port that is open', () => {
     const core = new TestCore({ port: '7001' })
     expect(core.control.self.name).toBe(`${hostname()}:7001`)
-    core.addresses = { resp: '', http: '[::1]:8080', admin: '127.0.0.1:8081' }
+    core.node.addresses = { resp: '', http: '[::1]:8080', admin: '127.0.0.1:8081' }
     expect(core.control.self.name).toBe(`${hostname()}:8080`)
-    core.addresses = { resp: '127.0.0.1:40000', http: '[::1]:8080', admin: '' }
+    core.node.addresses = { resp: '127.0.0.1:40000', http: '[::1]:8080', admin: '' }
     expect(core.control.self.name).toBe(`${hostname()}:40000`)
   })
 })

@@ -1,0 +1,40 @@
+import { Client } from '../client/client.ts'
+import { CLOSES } from '../client/close.ts'
+import { BlockedReads } from '../history/blocked-reads.ts'
+import { createHistory } from '../history/create.ts'
+import { Followers } from '../history/followers.ts'
+import { SnapshotFile } from '../history/snapshot/snapshot-file.ts'
+import { PublishHooks } from '../hook/hooks.ts'
+import { Presence } from '../presence/presence.ts'
+import type { Tokens } from '../token/tokens.ts'
+import type { Connections } from './connections.ts'
+import type { Environment } from './environment.ts'
+import type { Fleet } from './fleet.ts'
+import type { Routing } from './routing.ts'
+
+export type Channels = ReturnType<typeof createChannels>
+
+/** What rules add to a channel: history, presence and publish hooks. */
+export function createChannels(host: Environment & Connections & Routing & Tokens & Fleet) {
+  const { broker, clock, config, control, dataLine, flusher, locks, log, registry, scheduler } =
+    host
+  const stored = { broker, clock, config, control, line: dataLine, registry, scheduler }
+  const history = createHistory({
+    ...stored,
+    log,
+    atEndOfTurn: (callback) => flusher.beforeWrites(callback),
+  })
+  const snapshot = new SnapshotFile({ clock, config, history, ids: broker.memoryIds, locks, log })
+  const blockedReads = new BlockedReads(history)
+  const followers = new Followers({
+    blockedReads,
+    clock,
+    registry,
+    scheduler,
+    store: history,
+    turn: host.deliveryTurn,
+    unrecorded: (follower) => follower instanceof Client && follower.close(CLOSES.upstreamGap),
+  })
+  const presence = new Presence({ ...stored, catalog: host.table.catalog, tokens: host.tokens })
+  return { blockedReads, followers, history, hooks: new PublishHooks(host), presence, snapshot }
+}

@@ -1,0 +1,44 @@
+import type { Acl } from '../acl/create.ts'
+import { Login } from '../auth/login.ts'
+import { LOCAL_EDITS } from '../command/acl/local-edits.ts'
+import { SHARED_EDITS } from '../command/acl/shared-edits.ts'
+import { Pause } from '../command/client/pause.ts'
+import { clusterView } from '../command/cluster/view.ts'
+import type { Services } from '../command/context.ts'
+import { serveFleet } from '../command/diagnostics/fleet.ts'
+import { LatencyMonitor } from '../command/diagnostics/latency-monitor.ts'
+import { MonitorFeed } from '../command/diagnostics/monitor-feed.ts'
+import { SlowLog } from '../command/diagnostics/slowlog-entries.ts'
+import { Dispatcher } from '../command/dispatch.ts'
+import { ConfigFile } from '../command/server/config-file.ts'
+import { serveCutoffs } from '../command/token/dry-run.ts'
+import { serveHits } from '../command/token/hits.ts'
+import type { Tokens } from '../token/tokens.ts'
+import type { Connections } from './connections.ts'
+import type { Environment } from './environment.ts'
+import type { Fleet } from './fleet.ts'
+
+export type CommandState = ReturnType<typeof createCommandState>
+
+/** The state behind AUTH, CONFIG REWRITE, CLIENT PAUSE and the diagnostic commands. */
+export function createCommandState(host: Environment & Acl & Connections & Tokens & Fleet) {
+  const { clients, clock, config, control, localConfig, log, scheduler, users } = host
+  return {
+    cluster: clusterView(config),
+    configFile: new ConfigFile(config, users, log, scheduler, localConfig),
+    latency: new LatencyMonitor(config, clock),
+    login: new Login(host),
+    monitors: new MonitorFeed(clock, clients),
+    pause: new Pause(clock),
+    slowLog: new SlowLog(config, clock),
+    userEdits: control.isAlone ? LOCAL_EDITS : SHARED_EDITS,
+  }
+}
+
+/** Answers the calls of other gateways, and returns the dispatcher for clients. */
+export function serveCommands(services: Services): Dispatcher {
+  serveFleet(services)
+  serveHits(services)
+  serveCutoffs(services)
+  return new Dispatcher(services)
+}

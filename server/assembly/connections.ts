@@ -1,0 +1,53 @@
+import type { Acl } from '../acl/create.ts'
+import type { Client } from '../client/client.ts'
+import { ClientTable } from '../client/clients.ts'
+import { ClientEviction } from '../client/eviction.ts'
+import { transportLimits } from '../client/limits.ts'
+import { applyUserChanges } from '../client/lost-subscriptions.ts'
+import { OutputGuard } from '../client/output-limits.ts'
+import { ReplyRates } from '../client/reply-rates.ts'
+import { SubscriptionRates } from '../client/subscription-rates.ts'
+import { ArenaPool, type Arenas } from '../delivery/arenas.ts'
+import { Flusher } from '../delivery/flusher.ts'
+import { Turn } from '../delivery/turn.ts'
+import { Admission } from '../transport/admission.ts'
+import { RoundRobin } from '../transport/round-robin.ts'
+import type { Environment } from './environment.ts'
+
+export type Connections = ReturnType<typeof createConnections>
+
+/** The clients, their limits, and the output path to their sockets. */
+export function createConnections(host: Environment & Acl, arenas: Arenas = new ArenaPool()) {
+  const { atEndOfTurn, clock, config, counters, node, peerLog, scheduler, users } = host
+  const nowMs = (): number => clock.monotonicMs()
+  const clients = new ClientTable(clock, scheduler, node.number, node.idOffset)
+  clients.onClosed(({ origin: { id, address } }, cause) => {
+    counters.countClose(cause.name)
+    peerLog.write('clientClosed', () => ({ id, address, cause: cause.name }))
+  })
+  users.onChange((changes) => applyUserChanges(clients, changes))
+  const limited = { ...host, clients }
+  const guard = new OutputGuard(limited)
+  const eviction = new ClientEviction(limited)
+  const deliveryTurn = new Turn(arenas)
+  return {
+    clients,
+    deliveryTurn,
+    eviction,
+    guard,
+    admission: new Admission(limited),
+    flusher: new Flusher<Client>({
+      atEndOfTurn,
+      counters,
+      eviction,
+      guard,
+      nowMs,
+      turn: deliveryTurn,
+      check: () => node.checkLease(),
+    }),
+    limits: transportLimits(config),
+    replyRates: new ReplyRates(clock, config, counters),
+    subscriptionRates: new SubscriptionRates(clock, config),
+    turns: new RoundRobin({ atEndOfTurn, nowMs }),
+  }
+}

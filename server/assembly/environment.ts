@@ -1,0 +1,83 @@
+import type { Clock } from '../base/clock.ts'
+import { PeerLog, setLogLevel, type Logger } from '../base/log.ts'
+import { Scheduler } from '../base/scheduler.ts'
+import { Startup } from '../base/startup.ts'
+import type { WorkerLink } from '../base/worker-link.ts'
+import type { BrokerSetup } from '../broker/create.ts'
+import { ALL_COMMANDS } from '../command/commands.ts'
+import { CommandTable } from '../command/table.ts'
+import type { Config } from '../config/store.ts'
+import { addValidators } from '../config/validators.ts'
+import type { Control } from '../control/control.ts'
+import { LocalNode } from '../control/local-node.ts'
+import type { Arenas } from '../delivery/arenas.ts'
+import type { Registry } from '../pubsub/registry.ts'
+import { Counters } from '../stats/counters.ts'
+import type { MemoryFacts } from '../stats/process-facts.ts'
+import { DirectoryLocks } from '../storage/directory-locks.ts'
+import type { Fetch } from '../token/verify/key-fetch.ts'
+import { addUpstreamValidators, checkUpstreamFiles } from '../upstream/settings.ts'
+
+/** The environment of a core, which tests replace. */
+export interface CoreParts {
+  readonly config: Config
+  readonly clock: Clock
+  readonly log: Logger
+  readonly fetch: Fetch
+  /** 0 to 1. */
+  readonly random: () => number
+  readonly atEndOfTurn: (callback: () => void) => void
+  /** Runs long work. By default it uses `clock` and `atEndOfTurn`. */
+  readonly scheduler?: Scheduler
+  /** Called by SHUTDOWN, and at the end of a drain. */
+  readonly shutdown: () => void
+  /** Closes the listeners of a server that drains, but for administrators'. */
+  readonly stopListening?: () => void
+  /** Memory of messages that are under way. */
+  readonly arenas?: Arenas
+  /** The way to other gateways; by default that of the directive `upstream`. */
+  readonly broker?: ((registry: Registry) => BrokerSetup) | undefined
+  /** What gateways agree on; by default that of the directive `upstream-control`. */
+  readonly control?: Control
+  /** The number of this gateway among those that share revocations, as it is now; 0 alone. */
+  readonly nodeNumber?: () => number
+  /** Memory of the process. */
+  readonly memory?: () => MemoryFacts
+  readonly worker?: WorkerLink | undefined
+}
+
+export type Environment = ReturnType<typeof createEnvironment>
+
+/**
+ * Validates the configuration, and builds what every subsystem uses.
+ *
+ * @throws RespcastError `ERR_CONFIG`
+ */
+export function createEnvironment(parts: CoreParts) {
+  const { atEndOfTurn, clock, config, fetch, log, random, worker } = parts
+  addValidators(config)
+  addUpstreamValidators(config)
+  config.check()
+  checkUpstreamFiles(config)
+  config.onChange(['loglevel'], (settings) => setLogLevel(log, settings.choice('loglevel')))
+  return {
+    atEndOfTurn,
+    clock,
+    config,
+    fetch,
+    log,
+    random,
+    worker,
+    counters: new Counters(),
+    locks: new DirectoryLocks(clock, log),
+    node: new LocalNode(random, parts.nodeNumber),
+    peerLog: new PeerLog(log, clock),
+    scheduler: parts.scheduler ?? new Scheduler(clock, atEndOfTurn),
+    startup: new Startup(clock),
+    table: new CommandTable(ALL_COMMANDS, config.lines('rename-command')),
+    shutdown: (): void => {
+      worker?.endAll('shutdown')
+      parts.shutdown()
+    },
+  }
+}

@@ -1,0 +1,70 @@
+import type { Acl } from '../acl/create.ts'
+import type { Stats } from '../stats/create.ts'
+import type { Tokens } from '../token/tokens.ts'
+import type { Channels } from './channels.ts'
+import type { CommandState } from './commands.ts'
+import type { Connections } from './connections.ts'
+import type { Environment } from './environment.ts'
+import type { Fleet } from './fleet.ts'
+import type { Routing } from './routing.ts'
+
+type Subsystems = Environment &
+  Acl &
+  Connections &
+  Routing &
+  Tokens &
+  Fleet &
+  Channels &
+  Stats &
+  CommandState
+
+/** The order in which the subsystems start and stop. */
+export function lifecycle(core: Subsystems) {
+  return {
+    /**
+     * Loads the state that the first client needs: saved history, revocations, and the keys of the issuers.
+     *
+     * @param options `readOnly`: nothing is written, since `dir` may be that of a running server.
+     * @throws RespcastError `ERR_CONFIG` if a key file cannot be used, `ERR_DATA_DIR` if revocations cannot be kept.
+     */
+    async start({ readOnly = false } = {}): Promise<void> {
+      // First, so that a start that fails later saves it again.
+      if (!readOnly) await core.snapshot.load()
+      await core.openRevocations(readOnly)
+      await core.authenticator.issuers.start()
+      core.guard.start()
+      core.eviction.start()
+      core.load.start()
+      core.samples.start()
+      if (readOnly) return
+      core.control.start()
+      core.history.start()
+      core.presence.start()
+      core.broker.start()
+      core.startup.begin([core.brokerStatus, core.history, core.presence])
+    },
+
+    /** Ends all background work, after the writes in flight. Clients are the caller's. */
+    async stop(): Promise<void> {
+      core.startup.end()
+      core.guard.stop()
+      core.eviction.stop()
+      core.gapNotices.stop()
+      core.load.stop()
+      core.samples.stop()
+      core.activity.stop()
+      core.fence.stop()
+      core.peerLog.flush()
+      await Promise.all([core.history.stop(), core.presence.stop(), core.control.stop()])
+      await Promise.all([
+        core.tokens.stop(),
+        core.aclFile.close(),
+        core.configFile.settled(),
+        core.broker.stop(),
+        core.hooks.stop(),
+      ])
+      core.snapshot.save()
+      core.locks.release()
+    },
+  }
+}
