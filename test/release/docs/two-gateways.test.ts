@@ -8,7 +8,7 @@ import { freePort } from '../../support/free-port.ts'
 import { namedBlocks } from '../../support/named-blocks.ts'
 import { ROOT } from '../../support/process.ts'
 
-const PAGE = 'docs/two-gateways.md'
+const PAGE = 'docs/scaling.md'
 const PORTS = ['6390', '6381', '6382', '8081', '8082', '9081', '9082']
 
 /** The page's loops wait forever, so the shell is killed after this long to report how far it got. */
