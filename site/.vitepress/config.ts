@@ -4,7 +4,7 @@ import { defineConfig } from 'vitepress'
 import { checkAnchors } from './anchors.ts'
 import { writeLlmsText } from './llms.ts'
 import { diagrams, literalCode, repositoryLinks } from './markdown.ts'
-import { HOME, read, ROOT, SECTIONS } from './pages.ts'
+import { HOME, INDEX, read, ROOT, SECTIONS } from './pages.ts'
 import { SEARCH } from './search.ts'
 
 const { description, version } = JSON.parse(read('package.json')) as {
@@ -34,6 +34,7 @@ export default defineConfig({
     logo: icon,
     nav: [
       { text: 'Get started', link: '/docs/install' },
+      { text: 'Index', link: `/${INDEX}` },
       { text: 'Troubleshooting', link: '/docs/troubleshooting' },
       { text: 'Commands', link: '/docs/commands' },
       { text: version, link: '/CHANGELOG' },

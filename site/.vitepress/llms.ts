@@ -1,6 +1,6 @@
 import { cpSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { HOME, PAGES, read, ROOT, SECTIONS } from './pages.ts'
+import { HOME, INDEX, PAGES, read, ROOT, SECTIONS } from './pages.ts'
 
 function topicsOf(path: string): string {
   const prose = read(path).replaceAll(/^```[^]*?^```$/gm, '')
@@ -14,7 +14,7 @@ export function writeLlmsText(outDir: string): void {
   const parts = [
     title,
     `> ${summary.replaceAll('\n', ' ')}`,
-    `The [README](${HOME}) has the first steps and the main limits.`,
+    `The [README](${HOME}) has the first steps and the main limits. The [index](${INDEX}) lists the pages below.`,
     ...SECTIONS.flatMap((section) => [
       `## ${section.title}`,
       section.pages.map(({ text, path }) => `- [${text}](${path}): ${topicsOf(path)}`).join('\n'),

@@ -57,6 +57,14 @@ test.each([
   await expect.poll(() => page.url()).toBe(`${url}docs/${target}`)
 })
 
+test('the navigation leads to the index, and the index to a guide', async () => {
+  const page = await newPage({})
+  await page.goto(url, { waitUntil: 'networkidle' })
+  await page.getByRole('link', { name: 'Index', exact: true }).click()
+  await page.getByRole('main').getByRole('link', { name: 'From Pusher' }).click()
+  await expect.poll(() => page.url()).toBe(`${url}docs/coming-from/pusher.html`)
+})
+
 test('llms.txt links to the Markdown of every page', async () => {
   const get = async (path) => (await fetch(url + path)).text()
   expect((await get('llms.txt')).match(/(?<=\]\()[^)]+/g)).toEqual(PAGES)
