@@ -7,7 +7,7 @@ import { applyUserChanges } from '../client/lost-subscriptions.ts'
 import { OutputGuard } from '../client/output-limits.ts'
 import { ReplyRates } from '../client/reply-rates.ts'
 import { SubscriptionRates } from '../client/subscription-rates.ts'
-import { ArenaPool, type Arenas } from '../delivery/arenas.ts'
+import { ArenaPool } from '../delivery/arenas.ts'
 import { Flusher } from '../delivery/flusher.ts'
 import { Turn } from '../delivery/turn.ts'
 import { Admission } from '../transport/admission.ts'
@@ -17,7 +17,7 @@ import type { Environment } from './environment.ts'
 export type Connections = ReturnType<typeof createConnections>
 
 /** The clients, their limits, and the output path to their sockets. */
-export function createConnections(host: Environment & Acl, arenas: Arenas = new ArenaPool()) {
+export function createConnections(host: Environment & Acl, arenas = new ArenaPool()) {
   const { atEndOfTurn, clock, config, counters, node, peerLog, scheduler, users } = host
   const nowMs = (): number => clock.monotonicMs()
   const clients = new ClientTable(clock, scheduler, node.number, node.idOffset)
@@ -31,6 +31,7 @@ export function createConnections(host: Environment & Acl, arenas: Arenas = new 
   const eviction = new ClientEviction(limited)
   const deliveryTurn = new Turn(arenas)
   return {
+    arenas,
     clients,
     deliveryTurn,
     eviction,

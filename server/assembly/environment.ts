@@ -10,7 +10,7 @@ import type { Config } from '../config/store.ts'
 import { addValidators } from '../config/validators.ts'
 import type { Control } from '../control/control.ts'
 import { LocalNode } from '../control/local-node.ts'
-import type { Arenas } from '../delivery/arenas.ts'
+import type { ArenaPool } from '../delivery/arenas.ts'
 import type { Registry } from '../pubsub/registry.ts'
 import { Counters } from '../stats/counters.ts'
 import type { MemoryFacts } from '../stats/process-facts.ts'
@@ -33,8 +33,8 @@ export interface CoreParts {
   readonly shutdown: () => void
   /** Closes the listeners of a server that drains, but for administrators'. */
   readonly stopListening?: () => void
-  /** Memory of messages that are under way. */
-  readonly arenas?: Arenas
+  /** Memory of messages in flight. */
+  readonly arenas?: ArenaPool
   /** The way to other gateways; by default that of the directive `upstream`. */
   readonly broker?: ((registry: Registry) => BrokerSetup) | undefined
   /** What gateways agree on; by default that of the directive `upstream-control`. */

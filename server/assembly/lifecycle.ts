@@ -32,6 +32,7 @@ export function lifecycle(core: Subsystems) {
       if (!readOnly) await core.snapshot.load()
       await core.openRevocations(readOnly)
       await core.authenticator.issuers.start()
+      core.arenas.start(core.clock)
       core.guard.start()
       core.eviction.start()
       core.load.start()
@@ -47,6 +48,7 @@ export function lifecycle(core: Subsystems) {
     /** Ends all background work, after the writes in flight. Clients are the caller's. */
     async stop(): Promise<void> {
       core.startup.end()
+      core.arenas.stop()
       core.guard.stop()
       core.eviction.stop()
       core.gapNotices.stop()

@@ -1,3 +1,5 @@
+import type { Clock, Timer } from '../base/clock.ts'
+
 /** Source of the memory that segments collect frames in. */
 export interface Arenas {
   /** Returns at least so many bytes of any content, for the caller alone. */
@@ -13,6 +15,9 @@ const POOLED_BYTES = 2_048
 
 /** Bytes that are kept at most. */
 const KEPT_BYTES = 4_194_304
+
+/** Long enough that a busy server hardly notices the refill. */
+const RELEASE_MS = 10_000
 
 /** Arenas without reuse: the garbage collector frees their memory. */
 export const FRESH_ARENAS: Arenas = {
@@ -30,6 +35,19 @@ export class ArenaPool implements Arenas {
   /** By size: index n holds arenas of 512 * 2^n bytes. */
   readonly #free: Buffer[][] = []
   #keptBytes = 0
+  #timer: Timer | undefined
+
+  /** Empties the pool periodically, so that a past burst neither holds memory nor fills the pool with sizes that are not needed. */
+  start(clock: Clock): void {
+    this.#timer = clock.every(RELEASE_MS, () => {
+      this.#free.length = 0
+      this.#keptBytes = 0
+    })
+  }
+
+  stop(): void {
+    this.#timer?.cancel()
+  }
 
   take(bytes: number): Buffer {
     const size = sizeFor(bytes)

@@ -27,6 +27,20 @@ describe('A pool of arenas', () => {
   })
 })
 
+test('A running server releases the arenas of a burst, and pools new ones', async () => {
+  const server = new TestCore()
+  const { arenas, clock } = server
+  await server.start()
+  const burst = arenas.take(4_194_304)
+  arenas.give(burst)
+  clock.advance(10_000)
+  const next = arenas.take(4_194_304)
+  expect(next === burst).toBe(false)
+  arenas.give(next)
+  expect(arenas.take(4_194_304) === next).toBe(true)
+  await server.stop()
+})
+
 test('A long run of messages needs no arena of more than 512 KB', () => {
   const take = vi.spyOn(ArenaPool.prototype, 'take')
   const server = new TestCore({ 'tcp-turn-budget': '0' })
