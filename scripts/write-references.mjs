@@ -1,23 +1,20 @@
 // Regenerates the pages of the manual that come from the server's tables: `npm run references`.
 import { readFileSync, writeFileSync } from 'node:fs'
-import { commandsManual } from '../server/command/manual.ts'
-import { directivesManual, ignoredDirectivesManual } from '../server/config/manual.ts'
-import { operationsManual } from './operations-manual.ts'
+import { commandsManual } from './references/commands.ts'
+import { directivesManual, ignoredDirectivesManual } from './references/directives.ts'
 import { measuredFieldsModule, withMetricTables } from './references/metrics.ts'
+import { operationsManual } from './references/operations.ts'
 
-const PAGES = {
-  'backend-api': operationsManual,
-  commands: commandsManual,
-  directives: directivesManual,
-  'ignored-directives': ignoredDirectivesManual,
-  metrics: () =>
-    withMetricTables(readFileSync(new URL('../docs/metrics.md', import.meta.url), 'utf8')),
+const FILES = {
+  'docs/backend-api.md': operationsManual,
+  'docs/commands.md': commandsManual,
+  'docs/directives.md': directivesManual,
+  'docs/ignored-directives.md': ignoredDirectivesManual,
+  'docs/metrics.md': (file) => withMetricTables(readFileSync(file, 'utf8')),
+  'web/console/model/monitor/measured-fields.ts': measuredFieldsModule,
 }
 
-for (const [name, generate] of Object.entries(PAGES)) {
-  writeFileSync(new URL(`../docs/${name}.md`, import.meta.url), generate())
+for (const [path, generate] of Object.entries(FILES)) {
+  const file = new URL(`../${path}`, import.meta.url)
+  writeFileSync(file, generate(file))
 }
-writeFileSync(
-  new URL('../web/console/model/monitor/measured-fields.ts', import.meta.url),
-  measuredFieldsModule(),
-)

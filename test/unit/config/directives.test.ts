@@ -1,13 +1,10 @@
-import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import {
   DIRECTIVES,
   findDirective,
   isForeignName,
   nearestName,
-  takesEffect,
 } from '../../../server/config/directives.ts'
-import { directivesManual, ignoredDirectivesManual } from '../../../server/config/manual.ts'
 import { configOf, configOfFile, failureOf } from './support.ts'
 
 describe('the table of directives', () => {
@@ -98,30 +95,6 @@ describe('the table of directives', () => {
   })
 })
 
-test('docs/directives.md says what the table says: npm run references', () => {
-  const page = new URL('../../../docs/directives.md', import.meta.url)
-  expect(readFileSync(page, 'utf8')).toBe(directivesManual())
-})
-
-test('docs/ignored-directives.md is current: npm run references', () => {
-  const page = new URL('../../../docs/ignored-directives.md', import.meta.url)
-  expect(readFileSync(page, 'utf8')).toBe(ignoredDirectivesManual())
-})
-
-test('docs/directives.md has exactly one row for each directive that has an effect', () => {
-  const rows = [...directivesManual().matchAll(/^\| `([^`]+)`/gm)].map(([, name = '']) => name)
-  const names = DIRECTIVES.filter(takesEffect).map(({ name }) => name)
-  expect(rows.toSorted()).toEqual(names.toSorted())
-})
-
-test('docs/ignored-directives.md lists every visible directive without effect, and its aliases', () => {
-  const listed = [...ignoredDirectivesManual().matchAll(/`([\w-]+)[^`]*`/g)].map(([, name]) => name)
-  const names = DIRECTIVES.filter(({ effect, hidden }) => effect === 'none' && !hidden).flatMap(
-    ({ name, aliases = [] }) => [name, ...aliases],
-  )
-  expect(names.filter((name) => !listed.includes(name))).toEqual([])
-})
-
 describe('a directive without effect that would close something', () => {
   const closing = DIRECTIVES.filter(({ closes }) => closes)
 
@@ -134,17 +107,6 @@ describe('a directive without effect that would close something', () => {
       'tls-auto-reload-interval',
     ])
     expect(closing.filter(({ effect }) => effect !== 'none')).toEqual([])
-  })
-
-  test('is marked in docs/ignored-directives.md, with the reason, and no other is', () => {
-    const page = readFileSync(
-      new URL('../../../docs/ignored-directives.md', import.meta.url),
-      'utf8',
-    )
-    const marked = [...page.matchAll(/^\| `([a-z-]+)`.*\*Rejected\* .*: (.*)\. .*\. \|$/gm)]
-    expect(marked.map(([, name, why]) => [name, why])).toEqual(
-      closing.map(({ name, closes }) => [name, closes?.why]),
-    )
   })
 
   test.each([

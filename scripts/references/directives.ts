@@ -1,14 +1,14 @@
-import { DIRECTIVES, SECTIONS, takesEffect } from './directives.ts'
-import type { DirectiveName } from './directives.ts'
-import { INT_MAX, LONG_MAX, UINT_MAX, ULONG_MAX } from './spec.ts'
-import type { Bound, Spec } from './spec.ts'
+import { DIRECTIVES, SECTIONS, takesEffect } from '../../server/config/directives.ts'
+import type { DirectiveName } from '../../server/config/directives.ts'
+import { INT_MAX, LONG_MAX, UINT_MAX, ULONG_MAX } from '../../server/config/spec.ts'
+import type { Bound, Spec } from '../../server/config/spec.ts'
 import {
   CLUSTER_WITHOUT_EFFECT,
   KEYSPACE_WITHOUT_EFFECT,
   PERSISTENCE_WITHOUT_EFFECT,
   REPLICATION_WITHOUT_EFFECT,
-} from './tables/keyspace.ts'
-import { PROCESS_WITHOUT_EFFECT } from './tables/process.ts'
+} from '../../server/config/tables/keyspace.ts'
+import { PROCESS_WITHOUT_EFFECT } from '../../server/config/tables/process.ts'
 
 type Entry = readonly [name: string, spec: Spec]
 

@@ -1,5 +1,5 @@
-import { ALL_COMMANDS } from './commands.ts'
-import type { CommandSpec } from './context.ts'
+import { ALL_COMMANDS } from '../../server/command/commands.ts'
+import type { CommandSpec } from '../../server/command/context.ts'
 
 const INTRODUCTION = `# Commands
 

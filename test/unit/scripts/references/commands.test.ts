@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { ALL_COMMANDS } from '../../../server/command/commands.ts'
-import { commandsManual } from '../../../server/command/manual.ts'
+import { ALL_COMMANDS } from '../../../../server/command/commands.ts'
+import { commandsManual } from '../../../../scripts/references/commands.ts'
 
-const page = readFileSync(new URL('../../../docs/commands.md', import.meta.url), 'utf8')
+const page = readFileSync(new URL('../../../../docs/commands.md', import.meta.url), 'utf8')
 const titles = ALL_COMMANDS.map(({ name }) => name.replace('|', ' ').toUpperCase())
 
 test('docs/commands.md is current: npm run references', () => {

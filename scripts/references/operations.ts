@@ -1,5 +1,5 @@
-import type { JsonSchema } from '../shared/operations/schema.ts'
-import { OPERATION_NAMES, operationOf, type OperationName } from '../shared/operations/table.ts'
+import type { JsonSchema } from '../../shared/operations/schema.ts'
+import { OPERATION_NAMES, operationOf, type OperationName } from '../../shared/operations/table.ts'
 
 const HEAD = `# Backend operations
 
