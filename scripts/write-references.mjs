@@ -1,7 +1,11 @@
-// Regenerates the pages of the manual that come from the server's tables: `npm run references`.
+// Regenerates the pages of the manual and the console's data that come from the server's tables: `npm run references`.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { commandsManual } from './references/commands.ts'
-import { directivesManual, ignoredDirectivesManual } from './references/directives.ts'
+import {
+  directiveData,
+  directivesManual,
+  ignoredDirectivesManual,
+} from './references/directives.ts'
 import { measuredFieldsModule, withMetricTables } from './references/metrics.ts'
 import { operationsManual } from './references/operations.ts'
 
@@ -11,6 +15,7 @@ const FILES = {
   'docs/directives.md': directivesManual,
   'docs/ignored-directives.md': ignoredDirectivesManual,
   'docs/metrics.md': (file) => withMetricTables(readFileSync(file, 'utf8')),
+  'web/console/model/directive-data.ts': directiveData,
   'web/console/model/monitor/measured-fields.ts': measuredFieldsModule,
 }
 

@@ -93,13 +93,7 @@ export const STEPS = [
   },
   {
     name: 'console',
-    inputs: [
-      ...WEB,
-      'web/console',
-      'web/style',
-      'docs/directives.md',
-      'docs/ignored-directives.md',
-    ],
+    inputs: [...WEB, 'web/console', 'web/style'],
     outputs: ['dist/console'],
     commands: [vite('web/console')],
   },

@@ -1,5 +1,5 @@
 import { DIRECTIVES, SECTIONS, takesEffect } from '../../server/config/directives.ts'
-import type { DirectiveName } from '../../server/config/directives.ts'
+import type { Directive, DirectiveName } from '../../server/config/directives.ts'
 import { INT_MAX, LONG_MAX, UINT_MAX, ULONG_MAX } from '../../server/config/spec.ts'
 import type { Bound, Spec } from '../../server/config/spec.ts'
 import {
@@ -150,7 +150,7 @@ export function directivesManual(): string {
 /** The page docs/ignored-directives.md: every directive without effect but the hidden ones. */
 export function ignoredDirectivesManual(): string {
   const groups = IGNORED.map(({ title, reason, table }) => {
-    const entries = Object.entries<Spec>(table).filter(([, spec]) => !spec.hidden && !spec.closes)
+    const entries = Object.entries<Spec>(table).filter(isListed)
     const lists = ['kept', 'fixed'].map((change) => {
       const items = entries.filter(([, spec]) => changeOf(spec) === change).map(itemOf)
       return items.length === 0 ? '' : `- *${change}*: ${items.join(', ')}\n`
@@ -160,6 +160,49 @@ export function ignoredDirectivesManual(): string {
   const restricting = DIRECTIVES.filter(({ closes }) => closes)
   const table = tableOf(restricting.map((directive) => [directive.name, directive]))
   return IGNORED_INTRODUCTION + RESTRICTING_INTRODUCTION + table + groups.join('')
+}
+
+/** The module web/console/model/directive-data.ts. Its rows are tuples, because keys would add to the console's bundle. */
+export function directiveData(): string {
+  const described = (directives: readonly Directive[]): string =>
+    arrayOf(
+      directives.map((each) => [
+        each.name,
+        typeOf(each),
+        defaultOf(each),
+        changeOf(each),
+        meaningOf(each),
+      ]),
+    )
+  const groups = IGNORED.map(({ reason, table }) => {
+    const entries = Object.entries<Spec>(table).filter(isListed)
+    const rows = entries.map(([name, spec]) => [name, spec.default || '""', changeOf(spec)])
+    return `[${JSON.stringify(reason)}, ${arrayOf(rows)}]`
+  })
+  return `// Generated from server/config/tables by \`npm run references\`. Do not edit.
+
+type Row = readonly [name: string, type: string, initial: string, change: string, meaning: string]
+type Group = readonly [reason: string, rows: readonly [name: string, initial: string, change: string][]]
+
+/** The directives that have an effect. */
+export const EFFECTIVE: readonly Row[] = ${described(DIRECTIVES.filter(takesEffect))}
+
+/** The unsupported access restrictions. */
+export const RESTRICTING: readonly Row[] = ${described(DIRECTIVES.filter(({ closes }) => closes))}
+
+/** The other directives without effect, by reason. */
+export const IGNORED: readonly Group[] = [${groups.join(', ')}]
+`
+}
+
+/** An array literal with one row per line. The console shows plain text, so code spans lose their backticks. */
+function arrayOf(rows: readonly (readonly string[])[]): string {
+  return `[\n${rows.map((row) => `  ${JSON.stringify(row).replaceAll('`', '')},\n`).join('')}]`
+}
+
+/** Reports whether an ignored directive is listed under its reason. */
+function isListed([, { hidden, closes }]: Entry): boolean {
+  return !hidden && !closes
 }
 
 function code(text: string): string {
@@ -174,11 +217,15 @@ function itemOf([name, spec]: Entry): string {
 function tableOf(entries: readonly Entry[]): string {
   const rows = entries.map(([name, spec]) => {
     const names = [name, ...(spec.aliases ?? [])].map(code).join(', ')
-    const fallback = spec.type === 'lines' ? '' : code(spec.default || '""')
-    const beyond = spec.beyondLoopback === undefined ? '' : `; public ${code(spec.beyondLoopback)}`
-    return `| ${names} | ${typeOf(spec)} | ${fallback}${beyond} | ${changeOf(spec)} | ${meaningOf(spec).replaceAll('|', '\\|')} |\n`
+    return `| ${names} | ${typeOf(spec)} | ${defaultOf(spec)} | ${changeOf(spec)} | ${meaningOf(spec).replaceAll('|', '\\|')} |\n`
   })
   return `| Directive | Value | Default | Change | Description |\n|---|---|---|---|---|\n${rows.join('')}`
+}
+
+function defaultOf(spec: Spec): string {
+  const fallback = spec.type === 'lines' ? '' : code(spec.default || '""')
+  const beyond = spec.beyondLoopback === undefined ? '' : `; public ${code(spec.beyondLoopback)}`
+  return fallback + beyond
 }
 
 function meaningOf({ text, closes, file, reloaded }: Spec): string {

@@ -1,7 +1,6 @@
-import manual from '../../../docs/directives.md?raw'
-import ignored from '../../../docs/ignored-directives.md?raw'
+import { EFFECTIVE, IGNORED, RESTRICTING } from './directive-data.ts'
 
-/** A directive as docs/directives.md or docs/ignored-directives.md describes it. */
+/** A directive as the manual describes it. */
 interface Directive {
   /** `yes, no`, `seconds, 1..60`. */
   readonly type: string
@@ -11,56 +10,37 @@ interface Directive {
   readonly meaning: string
 }
 
-/** A row of the manual's tables. A bar within a cell is escaped. */
-const ROW = /^\| `([^`]+)`[^|]* \| (.*?) \| (.*?) \| (.*?) \| (.*) \|$/
+type Entry = [name: string, directive: Directive]
 
-/** A group of ignored directives: a heading, the reason, and lists. */
-const GROUP = /^## .+\n\n(.+)\n\n((?:- .+\n)+)/gm
-const LIST = /^- \*(\w+)\*: (.+)$/gm
-/** A name with its default. An alias has no default, and does not match. */
-const ITEM = /`([\w-]+) ([^`]+)`/g
-
-function plain(cell: string): string {
-  return cell.replaceAll(/[`]/g, '').replaceAll(/\\(.)/g, '$1')
+function entriesOf(rows: typeof EFFECTIVE): Entry[] {
+  return rows.map(([name, type, initial, change, meaning]) => [
+    name,
+    { type, initial, change, meaning },
+  ])
 }
 
-function rowsOf(page: string): [string, Directive][] {
-  return page.split('\n').flatMap((line) => {
-    const [, name, type = '', initial = '', change = '', meaning = ''] = ROW.exec(line) ?? []
-    if (name === undefined) return []
-    return [
-      [
-        name,
-        {
-          type: plain(type),
-          initial: plain(initial),
-          change: plain(change),
-          meaning: plain(meaning),
-        },
-      ],
-    ]
-  })
-}
+const WITHOUT_EFFECT = new Map([
+  ...entriesOf(RESTRICTING),
+  ...IGNORED.flatMap(([reason, rows]) =>
+    rows.map(([name, initial, change]): Entry => [
+      name,
+      { type: 'as in Redis or Valkey', initial, change, meaning: `No effect. ${reason}` },
+    ]),
+  ),
+])
 
-function listsOf(page: string): [string, Directive][] {
-  return [...page.matchAll(GROUP)].flatMap(([, reason = '', lists = '']) =>
-    [...lists.matchAll(LIST)].flatMap(([, change = '', items = '']) =>
-      [...items.matchAll(ITEM)].map(([, name = '', initial = '']): [string, Directive] => [
-        name,
-        { type: 'as in Redis or Valkey', initial, change, meaning: `No effect. ${reason}` },
-      ]),
-    ),
-  )
-}
-
-const IGNORED = new Map([...rowsOf(ignored), ...listsOf(ignored)])
-
-/** The manual of directives at the time of the build, which is that of the server. */
-export const DIRECTIVES: ReadonlyMap<string, Directive> = new Map([...rowsOf(manual), ...IGNORED])
+/** The directives at the time of the build, which is that of the server. */
+export const DIRECTIVES: ReadonlyMap<string, Directive> = new Map([
+  ...entriesOf(EFFECTIVE),
+  ...WITHOUT_EFFECT,
+])
 
 /** Reports whether a directive is accepted only for compatibility. */
 export function isIgnored(name: string): boolean {
-  return IGNORED.has(name) || (DIRECTIVES.get(name)?.meaning.startsWith('Has no effect.') ?? false)
+  return (
+    WITHOUT_EFFECT.has(name) ||
+    (DIRECTIVES.get(name)?.meaning.startsWith('Has no effect.') ?? false)
+  )
 }
 
 /** Reports whether CONFIG SET accepts a directive. The server decides about directives that the manual does not list. */

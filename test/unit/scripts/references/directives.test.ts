@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import {
+  directiveData,
   directivesManual,
   ignoredDirectivesManual,
 } from '../../../../scripts/references/directives.ts'
@@ -14,6 +15,11 @@ test('docs/directives.md says what the table says: npm run references', () => {
 test('docs/ignored-directives.md is current: npm run references', () => {
   const page = new URL('../../../../docs/ignored-directives.md', import.meta.url)
   expect(readFileSync(page, 'utf8')).toBe(ignoredDirectivesManual())
+})
+
+test("the console's directive data is current: npm run references", () => {
+  const module = new URL('../../../../web/console/model/directive-data.ts', import.meta.url)
+  expect(readFileSync(module, 'utf8')).toBe(directiveData())
 })
 
 test('docs/directives.md has exactly one row for each directive that has an effect', () => {
