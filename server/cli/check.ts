@@ -19,7 +19,7 @@ const STRICT = '--strict'
 /** A configuration with which a server would start. */
 interface Checked {
   /** What is open all the same. */
-  readonly openings: readonly Opening[]
+  readonly openings: readonly Opening<string>[]
   /** The directive `upstream`. */
   readonly upstream: string
   /** Its WebSocket lets nobody in. */
@@ -65,7 +65,7 @@ export async function checkConfiguration(
  */
 export async function check(args: readonly string[]): Promise<number> {
   let warnings = 0
-  const warn = ({ directive, text }: Opening | ValueWarning): void => {
+  const warn = ({ directive, text }: Opening<string> | ValueWarning): void => {
     warnings++
     process.stderr.write(`warning: ${directive}: ${text}\n`)
   }

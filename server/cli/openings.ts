@@ -1,7 +1,7 @@
 import { realpathSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { isLoopback, leavesLoopback } from '../base/addresses.ts'
-import { DIRECTIVES } from '../config/directives.ts'
+import { DIRECTIVES, type DirectiveName, type LineStart } from '../config/directives.ts'
 import { configuredFiles, statOf } from '../config/files.ts'
 import { hookLinesOf } from '../config/hook-settings.ts'
 import { issuersOf, type IssuerSettings } from '../config/issuers.ts'
@@ -9,14 +9,15 @@ import { isAdminExposed, listensOnTcp, meetsStrangers } from '../config/listener
 import { filesNeeded, maxClientsFor, openFilesLimit } from '../config/open-files.ts'
 import type { Config } from '../config/store.ts'
 import type { Core } from '../core.ts'
+import { issuerDirective } from '../token/verify/issuer.ts'
 import { tokenWarnings } from '../token/warnings.ts'
 import { upstreamOf } from '../upstream/settings.ts'
 import { writeError } from './written-files.ts'
 
 /** Something that a configuration leaves open, in one line that names the remedy and no secret. */
-export interface Opening {
+export interface Opening<Name = LineStart | 'configuration file'> {
   /** The directive to change. */
-  readonly directive: string
+  readonly directive: Name
   readonly text: string
 }
 
@@ -43,7 +44,7 @@ export function thisMachine(): Machine {
  *
  * @param core Made of the configuration, with its users loaded.
  */
-export function openingsOf(core: Core, machine: Machine): Opening[] {
+export function openingsOf(core: Core, machine: Machine): Opening<string>[] {
   const { config } = core
   return [
     ...fileOpenings(config),
@@ -72,7 +73,7 @@ function fileOpenings(config: Config): Opening[] {
 }
 
 /** @param bits Permissions that it must not have. */
-function fileOpening(directive: string, path: string, bits: number): Opening[] {
+function fileOpening(directive: Opening['directive'], path: string, bits: number): Opening[] {
   const me = process.getuid?.()
   // Windows has no such permissions.
   if (me === undefined) return []
@@ -124,12 +125,14 @@ function readOnlyStateOpenings(config: Config, machine: Machine): Opening[] {
   })
 }
 
-function inertOpenings({ withoutEffect }: Config): Opening[] {
-  if (withoutEffect.length === 0) return []
+/** The names are as written, and may be those of a module. */
+function inertOpenings({ withoutEffect }: Config): Opening<string>[] {
+  const [first] = withoutEffect
+  if (first === undefined) return []
   const names = withoutEffect.join(', ')
   return [
     {
-      directive: withoutEffect[0] ?? '',
+      directive: first,
       text: `these directives have no effect in Respcast: ${names}. Remove them.`,
     },
   ]
@@ -201,7 +204,7 @@ function ceilingOpenings(issuer: IssuerSettings): Opening[] {
   const who = issuer.alias === undefined ? 'the default issuer' : `the issuer ${issuer.alias}`
   return [
     {
-      directive: propertyOf(issuer, 'ceiling'),
+      directive: issuerDirective(issuer, 'ceiling'),
       text: `no ceiling limits what tokens from ${who} can grant. Create an ACL user with the maximum permissions, and set its name here.`,
     },
   ]
@@ -209,7 +212,8 @@ function ceilingOpenings(issuer: IssuerSettings): Opening[] {
 
 function browserOpenings(config: Config): Opening[] {
   const openings: Opening[] = []
-  const add = (directive: string, text: string): void => void openings.push({ directive, text })
+  const add = (directive: DirectiveName, text: string): void =>
+    void openings.push({ directive, text })
   if (config.list('ws-allowed-origins').includes('*')) {
     add(
       'ws-allowed-origins',
@@ -262,9 +266,4 @@ function upstreamOpenings(config: Config): Opening[] {
   const text =
     'passwords and messages are sent unencrypted to a remote upstream. Use the rediss scheme instead of redis.'
   return [{ directive: 'upstream', text }]
-}
-
-/** A property of an issuer as its line begins. */
-function propertyOf({ alias }: IssuerSettings, property: string): string {
-  return alias === undefined ? `jwt-${property}` : `issuer ${alias} ${property}`
 }

@@ -70,6 +70,9 @@ type Tables = typeof LISTENERS &
 /** Any directive's name. */
 export type DirectiveName = keyof Tables
 
+/** The start of a configuration line: a directive, or a property of the default issuer or of a named one. */
+export type LineStart = DirectiveName | `jwt-${string}` | `issuer ${string}`
+
 /** Names of the directives of a type, so that reading a value as another type is a compile-time error. */
 export type NameOf<T extends DirectiveType> = {
   [N in DirectiveName]: Tables[N]['type'] extends T ? N : never
@@ -84,7 +87,7 @@ export type ChoiceOf<N extends NameOf<'enumeration'>> = Tables[N] extends {
 
 /** A directive with its name. */
 export interface Directive extends Spec {
-  readonly name: string
+  readonly name: DirectiveName
 }
 
 /** Reports whether a directive is shown to people, and changes something in this server. */
@@ -94,7 +97,7 @@ export function takesEffect({ hidden, effect }: Spec): boolean {
 
 /** All directives, in the order of the manual. */
 export const DIRECTIVES: readonly Directive[] = SECTIONS.flatMap(({ table }) =>
-  Object.entries<Spec>(table).map(([name, spec]) => ({ ...spec, name })),
+  Object.entries<Spec>(table).map(([name, spec]) => ({ ...spec, name: name as DirectiveName })),
 )
 
 const BY_NAME: ReadonlyMap<string, Directive> = new Map(

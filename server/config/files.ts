@@ -1,12 +1,12 @@
 import { statSync, type Stats } from 'node:fs'
-import { DIRECTIVES, findDirective, type NameOf } from './directives.ts'
+import { DIRECTIVES, findDirective, type LineStart, type NameOf } from './directives.ts'
 import type { Settings } from './settings.ts'
 import type { FileTraits } from './spec.ts'
 
 /** A file or directory that a configuration names. */
 export interface ConfiguredFile extends FileTraits {
   /** As its line begins: `tls-key-file`, or `issuer shop secret-file`. */
-  readonly directive: string
+  readonly directive: LineStart
   /** Absolute. */
   readonly path: string
 }
@@ -20,7 +20,7 @@ export function configuredFiles(settings: Settings): ConfiguredFile[] {
   }
   for (const [alias, property, text = ''] of settings.lines('issuer')) {
     const file = findDirective(`jwt-${property}`)?.file
-    const directive = `issuer ${alias} ${property}`
+    const directive: LineStart = `issuer ${alias} ${property}`
     if (file) files.set(directive, { ...file, directive, path: settings.inDir(text) })
   }
   return [...files.values()].filter(({ path }) => path !== '')

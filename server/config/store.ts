@@ -149,7 +149,7 @@ export class Config extends Settings {
   }
 
   /** Reports whether a value that is not empty comes from such a source. */
-  isWritten(name: string, kind: SourceKind): boolean {
+  isWritten(name: DirectiveName, kind: SourceKind): boolean {
     const setting = this.settings.get(name)
     return setting !== undefined && setting.source.kind === kind && setting.text !== ''
   }
@@ -339,7 +339,7 @@ function changedNames(before: SettingMap, changes: readonly Change[]): ReadonlyS
   const names = changes
     .filter(({ setting }) => isNew(setting))
     .map(({ setting }) => setting.directive.name)
-  return new Set(names as DirectiveName[])
+  return new Set(names)
 }
 
 /** CONFIG REWRITE keeps the file's order of lines, not that of CONFIG SET. */

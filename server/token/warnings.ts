@@ -2,6 +2,7 @@ import { isRoleName, type User } from '../acl/user.ts'
 import type { UserTable } from '../acl/users.ts'
 import { fromByteString } from '../base/byte-string.ts'
 import type { Logger } from '../base/log.ts'
+import type { LineStart } from '../config/directives.ts'
 import { issuersOf } from '../config/issuers.ts'
 import type { Settings } from '../config/settings.ts'
 import type { CompiledGrant, GrantCompiler } from './grant/grants.ts'
@@ -14,7 +15,7 @@ import type { TrustedIssuer } from './verify/verify.ts'
 
 /** A token setting that is valid, but weak or ineffective. */
 interface TokenWarning {
-  readonly directive: string
+  readonly directive: LineStart
   readonly text: string
 }
 

@@ -1,4 +1,4 @@
-import { DIRECTIVES, findDirective, takesEffect, type DirectiveName } from '../directives.ts'
+import { DIRECTIVES, findDirective, takesEffect } from '../directives.ts'
 import type { Settings } from '../settings.ts'
 import { DIAGNOSTICS } from '../tables/diagnostics.ts'
 import type { ValueWarning } from './warning.ts'
@@ -13,7 +13,7 @@ const LARGER_UNITS = new Map([
 export function durationWarnings(settings: Settings): ValueWarning[] {
   return [
     ...DIRECTIVES.filter(({ unit }) => unit).flatMap(({ name }) =>
-      warningsOfDuration(name, Number(settings.value(name as DirectiveName))),
+      warningsOfDuration(name, Number(settings.value(name))),
     ),
     ...settings
       .lines('issuer')

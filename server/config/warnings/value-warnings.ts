@@ -3,7 +3,7 @@ import { fromByteString } from '../../base/byte-string.ts'
 import type { LineLog } from '../../base/log.ts'
 import { decodeTextFile } from '../../base/text-encoding.ts'
 import { findTextMistake } from '../../base/text-mistakes.ts'
-import { DIRECTIVES, findDirective, takesEffect, type DirectiveName } from '../directives.ts'
+import { DIRECTIVES, findDirective, takesEffect } from '../directives.ts'
 import { issuersOf } from '../issuers.ts'
 import { listenerRouters, routeWarnings, type Router } from '../routes.ts'
 import { durationWarnings } from './duration-warnings.ts'
@@ -93,7 +93,7 @@ function writtenWords(settings: Settings): WrittenWord[] {
       // Any characters make sense there.
       directive.name !== 'placeholder-separators',
   )
-    .map(({ name }) => name as DirectiveName)
+    .map(({ name }) => name)
     .filter((name) => settings.source(name).kind !== 'default')
     .flatMap((name) => wordsOf(name, name, [settings.value(name) as string | string[]].flat()))
   const named = settings.lines('issuer').flatMap(([alias, property, ...words]) => {
@@ -165,7 +165,7 @@ function wordMistake({ directive, word, kind }: WrittenWord): string | undefined
 
 function replacedLists(settings: Settings): ValueWarning[] {
   return DIRECTIVES.filter(takesEffect).flatMap((directive) => {
-    const name = directive.name as DirectiveName
+    const { name } = directive
     const replaced = settings.replacedSource(name)
     if (!replaced) return []
     const text =

@@ -2,6 +2,7 @@ import type { Glob } from '../../../shared/glob.ts'
 import type { PayloadRules } from '../../../shared/token/rules.ts'
 import { MIN_SECRET_BYTES } from '../../../shared/token/secret.ts'
 import { toByteString } from '../../base/byte-string.ts'
+import type { LineStart } from '../../config/directives.ts'
 import { keyUrlProblem } from './discovery.ts'
 import { KEY_PAIR_ALGORITHMS, SECRET_ALGORITHMS } from './keys.ts'
 
@@ -86,7 +87,7 @@ export function issuerProblems(issuers: readonly Issuer[]): string[] {
 }
 
 /** The directive that sets a property of an issuer. */
-export function issuerDirective(issuer: Pick<Issuer, 'alias'>, name: string): string {
+export function issuerDirective(issuer: Pick<Issuer, 'alias'>, name: string): LineStart {
   return issuer.alias === undefined ? `jwt-${name}` : `issuer ${issuer.alias} ${name}`
 }
 
