@@ -6,6 +6,7 @@ import type { HttpHost } from './http-host.ts'
 import { isTooManyNames, KNOWN_ERRORS } from '../resp/known-errors.ts'
 import type { ErrorLine } from '../resp/reply-writer.ts'
 import type { Refusal } from './refusal.ts'
+import { withHeaders } from './reply-headers.ts'
 
 /**
  * A refused request: its status, and a code for programs. Replies of commands keep their code and text (`NOPERM`, `WRONGPASS`,
@@ -132,6 +133,6 @@ export function fail(
 ): FastifyReply {
   counters.countHttpFailure(code)
   if (headers) void reply.headers(headers)
-  if (!isBodyRead) void reply.header('connection', 'close')
+  if (!isBodyRead) void withHeaders(reply, { connection: 'close' })
   return reply.code(status).send({ error: { code, message, ...details } })
 }

@@ -28,6 +28,7 @@ import {
 } from './entrance.ts'
 import type { Refusal } from './refusal.ts'
 import { headerProblem, peerAddress } from './headers.ts'
+import { withHeaders } from './reply-headers.ts'
 
 /** A listener that accepts WebSockets. */
 export interface WebSocketEntrance extends Entrance<ReceptionHost> {
@@ -165,9 +166,8 @@ export const NOT_AN_UPGRADE: Refusal = {
 
 /** Sends a refusal and closes the connection. */
 export function refuse(reply: FastifyReply, { status, error, headers }: Refusal): void {
-  void reply
+  void withHeaders(reply, { ...headers, connection: 'close' })
     .code(status)
-    .headers({ ...headers, connection: 'close' })
     .send({ error })
 }
 

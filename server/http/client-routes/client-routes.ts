@@ -16,6 +16,7 @@ import {
 } from '../failure.ts'
 import { JSON_TYPE, peerAddress } from '../headers.ts'
 import { withoutTimeout } from '../stalled.ts'
+import { withHeaders } from '../reply-headers.ts'
 import { readBodiesAsBytes } from './body.ts'
 import { Logins, type ClientEntrance } from './logins.ts'
 import { RequestRates } from './rates.ts'
@@ -200,6 +201,6 @@ export class ClientRoutes {
       return
     }
     this.#core.counters.countHttpFailure(failure.code)
-    void reply.headers(EVENT_HEADERS).send(event)
+    void withHeaders(reply, EVENT_HEADERS).send(event)
   }
 }
