@@ -3,6 +3,7 @@
 // and link hundreds of modules than to compile them. The bundle keeps names and layout, so stack traces need no source map.
 import { chmodSync } from 'node:fs'
 import { build } from 'vite'
+import { checks } from './checks.mjs'
 
 /**
  * A shared chunk is named after its last module. That would mislead for the chunk that most stack frames are in.
@@ -26,6 +27,7 @@ await build({
     // The declarations are there too.
     emptyOutDir: false,
     rolldownOptions: {
+      checks,
       // One build, so that the entry points share their classes.
       input: {
         main: 'server/main.ts',

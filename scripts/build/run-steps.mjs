@@ -30,14 +30,14 @@ import { dirname, join } from 'node:path'
  *
  * @param {string} root
  * @param {readonly Step[]} steps
- * @param {{ names?: readonly string[], force?: boolean }} [options] `names` selects steps, with those that they need; all by default.
- *   `force` also runs fresh steps.
+ * @param {{ names?: readonly string[], force?: boolean, quiet?: boolean }} [options] `names` selects steps, with those that they need; all by default.
+ *   `force` also runs fresh steps. `quiet` prints a step's standard output only if it fails, and no progress. Warnings always show.
  * @returns {Promise<boolean>} False if a step failed or a name is unknown. No step is still running.
  */
 export async function runSteps(
   root,
   steps,
-  { names = steps.map(({ name }) => name), force = false } = {},
+  { names = steps.map(({ name }) => name), force = false, quiet = false } = {},
 ) {
   /** @type {Map<string, Promise<string | undefined>>} */
   const started = new Map()
@@ -68,7 +68,7 @@ export async function runSteps(
     const stamp = join(root, 'dist/.stamps', name)
     if (!force && isFresh(root, stamp, hash)) return hash
     rmSync(stamp, { force: true })
-    if (!(await run(root, step))) return undefined
+    if (!(await run(root, step, quiet))) return undefined
     mkdirSync(dirname(stamp), { recursive: true })
     writeFileSync(stamp, [hash, ...filesIn(root, step.outputs)].join('\n'))
     return hash
@@ -80,17 +80,24 @@ export async function runSteps(
 /**
  * @param {string} root
  * @param {Step} step
+ * @param {boolean} quiet
  */
-async function run(root, { name, outputs, commands }) {
-  console.error(`building ${name} ...`)
+async function run(root, { name, outputs, commands }, quiet) {
+  let held = ''
+  if (!quiet) console.error(`building ${name} ...`)
   for (const path of outputs) rmSync(join(root, path), { recursive: true, force: true })
   for (const args of commands) {
     // Vite would make a development build under the NODE_ENV of a test runner.
     const env = { ...process.env, NODE_ENV: 'production' }
-    const child = spawn(process.execPath, args, { cwd: root, env, stdio: ['ignore', 2, 2] })
-    const [code, signal] = await once(child, 'exit')
+    const child = spawn(process.execPath, args, {
+      cwd: root,
+      env,
+      stdio: ['ignore', quiet ? 'pipe' : 2, 2],
+    })
+    child.stdout?.setEncoding('utf8').on('data', (text) => (held += text))
+    const [code, signal] = await once(child, 'close')
     if (code !== 0) {
-      console.error(`building ${name} failed (${signal ?? `exit code ${code}`})`)
+      console.error(`${held}building ${name} failed (${signal ?? `exit code ${code}`})`)
       return false
     }
   }

@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process'
+import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import type { TestProject } from 'vitest/node'
 import { describeMissingTools } from '../../scripts/test-tools.mjs'
@@ -13,5 +13,8 @@ export default function setup({ name }: TestProject): void {
     console.error(missing)
     process.exit(1)
   }
-  execFileSync(process.execPath, ['scripts/ensure-built.mjs'], { cwd: ROOT, stdio: 'inherit' })
+  const build = ['scripts/ensure-built.mjs', '--quiet']
+  const { status, error } = spawnSync(process.execPath, build, { cwd: ROOT, stdio: 'inherit' })
+  if (error) throw error
+  if (status !== 0) process.exit(1)
 }

@@ -2,7 +2,7 @@ import { createServer } from 'node:http'
 import { connect, type AddressInfo } from 'node:net'
 import { once } from 'node:events'
 import { fastify, type FastifyInstance } from 'fastify'
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { respcast, type EmbedOptions } from '../../server/embed.ts'
 import { DIRECTIVES } from '../../server/config/directives.ts'
 import { ask } from '../support/ask.ts'
@@ -366,7 +366,9 @@ test.each([
   },
 )
 
-test('app.respcast rejects a lone surrogate', async () => {
+test('app.respcast rejects a lone surrogate, and warns in case the promise is ignored', async () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
+  onTestFinished(() => warn.mockRestore())
   const handle = (await embed({ history: '*' })).respcast
   for (const send of ['publish', 'spublish'] as const) {
     // An unhandled rejection would fail the run.
@@ -376,6 +378,10 @@ test('app.respcast rejects a lone surrogate', async () => {
     expect(await handle[send]('😀', '😀')).toBe(0)
   }
   await expect(handle.position('\ud83d')).rejects.toThrow('channel contains a lone surrogate')
+  const warning = { type: 'RespcastWarning', detail: expect.stringContaining('lone surrogate') }
+  expect(warn.mock.calls.map(([, options]) => options)).toEqual(
+    Array.from({ length: 6 }, () => warning),
+  )
 })
 
 test('options and directives may be inherited', async () => {

@@ -1,5 +1,6 @@
 import { build, defineConfig } from 'vite'
 import type { Plugin, UserConfig } from 'vite'
+import { checks } from '../../scripts/build/checks.mjs'
 import { reportSizes } from '../package/report-sizes.ts'
 
 /** Keeps the parts that are loaded on demand files of their own, beside the library. */
@@ -68,7 +69,7 @@ function alsoBuildParts(): Plugin {
             minify,
             emptyOutDir: false,
             lib: { entry: `${folder}/${name}.ts`, formats: ['es'], fileName: () => `${name}.js` },
-            rolldownOptions: { output: { minify } },
+            rolldownOptions: { checks, output: { minify } },
           },
         })
       }
@@ -89,11 +90,12 @@ export default defineConfig({
     },
     // The minifier inlines constants only while they are `const`.
     rolldownOptions: {
+      checks,
       output: (['es', 'iife'] as const).map((format) => ({
         format,
         name: 'Respcast',
         // A second map would repeat all the sources in the package.
-        sourcemap: format === 'es',
+        ...(format === 'iife' && { sourcemap: false }),
         minify: true,
         comments: false,
         topLevelVar: false,

@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { brotliCompressSync, gzipSync } from 'node:zlib'
 import { defineConfig, type Plugin } from 'vite'
+import { checks } from '../../scripts/build/checks.mjs'
 
 /** Writes each file with Brotli and gzip too, so that the server compresses nothing. */
 const precompress: Plugin = {
@@ -33,6 +34,7 @@ export default defineConfig({
     modulePreload: { polyfill: false },
     // The first view is one script: each further request costs a slow link a round trip.
     rolldownOptions: {
+      checks,
       output: { codeSplitting: { groups: [{ name: 'first', tags: ['$initial'] }] } },
     },
   },

@@ -1,5 +1,6 @@
 import { defineConfig } from 'vite'
 import type { EnvironmentOptions } from 'vite'
+import { checks } from '../../scripts/build/checks.mjs'
 import { reportSizes } from './report-sizes.ts'
 
 /** Entry points that the others import, so that a page has one client, one React context and one set of error classes. */
@@ -23,6 +24,7 @@ function library(name: string, { banner = '', minify = true } = {}): Environment
       minify,
       lib: { entry: `../${name}/index.ts`, formats: ['es'], fileName: () => `${name}.js` },
       rolldownOptions: {
+        checks,
         external: ['react', 'vue', 'ai', '@ai-sdk/react', ...Object.keys(PATHS)],
         makeAbsoluteExternalsRelative: false,
         output: {

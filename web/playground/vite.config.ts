@@ -1,4 +1,5 @@
 import { defineConfig } from 'vite'
+import { checks } from '../../scripts/build/checks.mjs'
 
 /**
  * The page that the server shows at `/`. Everything is a file of its own: the page's policy is `default-src 'self'`, which
@@ -13,5 +14,6 @@ export default defineConfig({
     emptyOutDir: true,
     assetsInlineLimit: 0,
     modulePreload: false,
+    rolldownOptions: { checks },
   },
 })

@@ -228,7 +228,10 @@ test.each([
 test('has the methods of app.respcast, and serves the backend library', async () => {
   const app = hostApplication()
   await embedIn(app)
-  const { server, respcast } = await start(backendDirectives())
+  const { server, respcast } = await start({
+    ...backendDirectives(),
+    'publish-hook-secret-file': '',
+  })
   expect(Object.keys(respcast)).toEqual([...Object.keys(app.respcast), 'close'])
   await backendAt(`http://${addressOf(server)}/respcast`).publish('room:7', 'a')
   expect(await respcast.history('room:7')).toMatchObject({ messages: [{ payload: 'a' }] })

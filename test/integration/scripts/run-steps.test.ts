@@ -58,3 +58,17 @@ test('a failed step stops the steps that need it, and stays stale', () => {
   rmSync(path('broken'))
   expect(build()).toEqual({ status: 0, ran: ['copy'] })
 })
+
+test.each([
+  [0, /^warning\n$/],
+  [1, /^warning\nreport\n.*failed/],
+])('a quiet step that exits with %i prints %s', (code, output) => {
+  const script = `console.error('warning'); console.log('report'); process.exitCode = ${code}`
+  const steps = [{ name: 'a', inputs: [], outputs: [], commands: [['-e', script]] }]
+  const cwd = folderWith({
+    'build.mjs': `import { runSteps } from '${RUN_STEPS.href}'
+      await runSteps('.', ${JSON.stringify(steps)}, { quiet: true })`,
+  })
+  const { stdout, stderr } = spawnSync(process.execPath, ['build.mjs'], { cwd, encoding: 'utf8' })
+  expect(stdout + stderr).toMatch(output)
+})
