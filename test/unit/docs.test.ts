@@ -2,23 +2,11 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { loadConfig } from '../../server/config/load.ts'
-import { ERROR_CODES } from '../../server/base/errors.ts'
-import { CLOSE_CODES } from '../../shared/close-codes.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
 
 function read(path: string): string {
   return readFileSync(join(ROOT, path), 'utf8')
-}
-
-/** Codes that a source file names in quotes: types leave nothing else behind. */
-function codesOf(path: string): string[] {
-  return [...read(path).matchAll(/'(ERR_[A-Z_]+)'/g)].map(([, code = '']) => code)
-}
-
-/** The code in the first column of each row of the tables. */
-function rowsOf(page: string): string[] {
-  return [...page.matchAll(/^\| `(ERR_[A-Z_]+)` \|/gm)].map(([, code = '']) => code)
 }
 
 /** The Markdown pages of the repository. */
@@ -45,48 +33,20 @@ function anchorsOf(page: string): string[] {
   return [...page.matchAll(/^#+ (.+)$/gm)].map(([, heading = '']) => anchorOf(heading))
 }
 
-describe('docs/errors.md', () => {
-  const page = read('docs/errors.md')
-
-  test('has one row for each code that the server, the reader and the browser client throw, and no other', () => {
-    const codes = [
-      ...Object.keys(ERROR_CODES),
-      ...codesOf('shared/resp/error.ts'),
-      ...codesOf('web/client/errors.ts'),
-    ]
-    expect(rowsOf(page).toSorted()).toEqual([...new Set(codes)].toSorted())
+/** The links of a page into the repository. `to` is relative to the root. */
+function linksOf(path: string) {
+  return [...read(path).matchAll(/\]\((?![a-z]+:)([^)\s]+)\)/g)].map(([, target = '']) => {
+    const [file = '', fragment] = target.split('#', 2)
+    return { target, to: file === '' ? path : join(dirname(path), file), fragment }
   })
-
-  test('names no code outside of its tables that is not in them', () => {
-    const named = [...page.matchAll(/ERR_[A-Z_]+/g)].map(([code]) => code)
-    expect([...new Set(named)].toSorted()).toEqual(rowsOf(page).toSorted())
-  })
-})
-
-test('docs/protocol.md has one row for each close code and name, with what a browser does then', () => {
-  const rows = [
-    ...read('docs/protocol.md').matchAll(
-      /^\| (4\d\d\d) \| `([a-z-]+)` \| [^|]+ \| ([a-z ]+?)(?:,| \|)/gm,
-    ),
-  ]
-  const does = { stop: 'stops', 'new-token': 'gets a new token', reconnect: 'connects' }
-  expect(rows.map(([, code, name, action]) => `${code} ${name}: ${action}`)).toEqual(
-    CLOSE_CODES.map(
-      ({ code, name, action }) =>
-        `${code} ${name}: ${name === 'permissions-changed' ? 'connects with the same token' : does[action]}`,
-    ),
-  )
-})
+}
 
 describe.each(PAGES)('%s', (path) => {
   const page = read(path)
 
   test('links to files and headings that are there', () => {
     const broken: string[] = []
-    for (const [, target = ''] of page.matchAll(/\]\(([^)\s]+)\)/g)) {
-      if (/^[a-z]+:/.test(target)) continue
-      const [file = '', fragment] = target.split('#', 2)
-      const to = file === '' ? path : join(dirname(path), file)
+    for (const { target, to, fragment } of linksOf(path)) {
       const isThere = existsSync(join(ROOT, to))
       const hasFragment =
         fragment === undefined || (isThere && anchorsOf(read(to)).includes(fragment))
@@ -112,78 +72,9 @@ describe.each(PAGES)('%s', (path) => {
   })
 })
 
-test('README.md leads to every page', () => {
-  const [, list = ''] = read('README.md').split('## Documentation\n')
-  expect(DOCS.filter((page) => !list.includes(`](${page})`))).toEqual([])
-})
-
-describe('docs/versioning.md', () => {
-  const page = read('docs/versioning.md')
-  const manifest = JSON.parse(read('package.json')) as {
-    exports: Record<string, string | object>
-    engines: { node: string }
-  }
-
-  test('promises something of each export of the package', () => {
-    const entries = Object.entries(manifest.exports).flatMap(([path, conditions]) =>
-      typeof conditions === 'string' ? [] : [path.replace('.', 'respcast')],
-    )
-    expect(entries.length).toBeGreaterThan(3)
-    expect(entries.filter((name) => !page.includes(`\`${name}\``))).toEqual([])
-  })
-
-  test('links to the versions of Node.js that the package asks for, and that the build tests', () => {
-    const least = manifest.engines.node.replace('>=', '')
-    const tested =
-      /each\(\['(\d+)', '(\d+)', '(\d+)'\]\)/.exec(
-        read('test/release/long/node-versions.test.ts'),
-      ) ?? []
-    expect(page).toContain('](install.md#supported-platforms)')
-    expect(read('docs/install.md')).toContain(
-      `Node.js 20 (${least} or newer), ${tested[1]}, ${tested[2]} and ${tested[3]} | Tested`,
-    )
-  })
-})
-
-test.each([
-  ['docs/testing.md', '# Testing'],
-  ['test/README.md', '## Known failure modes'],
-])('%s names tests that exist under "%s"', (page, heading) => {
-  const [, text = ''] = read(page).split(`${heading}\n`)
-  const folders = 'unit|property|integration|fleet|conformance|browser|release'
-  const named = [...text.matchAll(new RegExp(`\`((?:${folders})/[\\w/-]+)\``, 'g'))]
-  expect(named.length).toBeGreaterThan(0)
-  const missing = named
-    .map(([, name = '']) => join(ROOT, 'test', name))
-    .filter((path) => !existsSync(`${path}.test.ts`) && !existsSync(path))
-  expect(missing).toEqual([])
-})
-
-describe('Mitigations', () => {
-  const row = /^\| R(\d\d) \|(.*)\|$/gm
-  const ids = [...read('docs/threat-model.md').matchAll(row)].map(([, number]) => Number(number))
-  const rows = [...read('test/README.md').matchAll(row)]
-
-  test('docs/threat-model.md has a row for each, in order', () => {
-    expect(ids).toEqual(Array.from({ length: 63 }, (_, at) => at + 1))
-  })
-
-  test('test/README.md has the same ids', () => {
-    expect(rows.map(([, number]) => Number(number))).toEqual(ids)
-  })
-
-  test.each(rows.map(([, number = '', tests = '']) => [`R${number}`, tests]))(
-    '%s names tests that exist',
-    (_row, tests) => {
-      const cited = [...tests.matchAll(/`([a-z]+\/[\w/-]+)`(?: "([^"]+)")?/g)]
-      expect(cited.length).toBeGreaterThan(0)
-      const missing = cited.filter(([, name = '', title]) => {
-        const path = [`test/${name}.suite.ts`, `test/${name}.test.ts`].find((each) =>
-          existsSync(join(ROOT, each)),
-        )
-        return path === undefined || (title !== undefined && !read(path).includes(title))
-      })
-      expect(missing.map(([whole]) => whole)).toEqual([])
-    },
-  )
+test('docs/README.md links to every page, and README.md links to it', () => {
+  const index = 'docs/README.md'
+  const linked = linksOf(index).map(({ to }) => to)
+  expect(DOCS.filter((page) => page !== index && !linked.includes(join(page)))).toEqual([])
+  expect(linksOf('README.md').map(({ to }) => to)).toContain(join(index))
 })

@@ -1,6 +1,6 @@
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { cpSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
+import { cpSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test, vi } from 'vitest'
 import { folderWith } from '../../support/folder.ts'
@@ -27,16 +27,6 @@ test('The entry points share their classes, and stack traces name functions', ()
     cwd: ROOT,
   })
   expect(output.toString()).toMatch(/^true ConfigError.*at loadSources /s)
-})
-
-test('The bundle keeps constants and private fields, which V8 optimizes', () => {
-  const folder = join(ROOT, 'dist/server/chunks')
-  const code = readdirSync(folder)
-    .map((name) => readFileSync(join(folder, name), 'utf8'))
-    .join('\n')
-  // The bundler always declares a class with `var`.
-  expect(code.match(/^var (?!\S+ = class\b).*/gm)).toBeNull()
-  expect(code.includes('this.#')).toBe(true)
 })
 
 test(

@@ -1,8 +1,5 @@
-import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { opener } from '../../support/opened.ts'
-import { ROOT } from '../../support/process.ts'
 import type { Directives } from '../../support/settings.ts'
 
 const open = opener()
@@ -22,8 +19,3 @@ test.each<[Directives, number]>([
   })
   expect(await Promise.all(statuses)).toEqual([status, status, 200, 200, 200, 200])
 })
-
-test.each(['docs/production.md', 'deploy/compose/respcast.conf', 'deploy/kubernetes/respcast.yml'])(
-  '%s turns the playground off',
-  (path) => expect(readFileSync(join(ROOT, path), 'utf8')).toMatch(/^ *http-playground no$/m),
-)

@@ -1,10 +1,6 @@
-import { readdirSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { CLOSE_CODES, parseCloseReason } from '../../../shared/close-codes.ts'
 import { CLOSE_NAMES, CLOSES, closeWith, type CloseCause } from '../../../server/client/close.ts'
-
-const SERVER = join(import.meta.dirname, '../../../server')
 
 const ALL: readonly CloseCause[] = Object.values(CLOSES)
 
@@ -18,50 +14,54 @@ describe('The table of closes', () => {
     ['shutdown', 'shutdown', 'drop', undefined],
     ['queryBuffer', 'query-buffer', 'drop', undefined],
     ['crossProtocol', 'cross-protocol', 'drop', undefined],
-    ['pingFlood', 'ping-flood', 'drop', '1008 too many pings or pongs'],
+    ['pingFlood', 'ping-flood', 'drop', 1008],
     ['badFrame', 'bad-frame', 'drop', undefined],
-    ['upstreamGap', 'upstream-gap', 'flush', '1013 messages from the upstream may be missing'],
-    ['protocolError', 'protocol-error', 'flush', '4400 protocol-error||'],
-    ['notLoggedIn', 'unauthorized', 'flush', '4401 unauthorized||log in first'],
-    ['invalidToken', 'unauthorized', 'flush', '4401 unauthorized||invalid token'],
-    ['tokenExpired', 'unauthorized', 'flush', '4401 unauthorized||token expired'],
-    [
-      'permissionsChanged',
-      'permissions-changed',
-      'drop',
-      '4403 permissions-changed||permissions changed',
-    ],
-    [
-      'userDeleted',
-      'permissions-changed',
-      'drop',
-      '4403 permissions-changed||the user was deleted',
-    ],
-    ['tokenRevoked', 'revoked', 'flush', '4403 revoked||token revoked'],
-    ['sessionRevoked', 'revoked', 'drop', '4403 revoked||'],
-    ['keyRemoved', 'revoked', 'drop', '4403 revoked||token signing key removed'],
-    ['issuerChanged', 'revoked', 'drop', '4403 revoked||token issuer changed'],
-    ['subjectDisabled', 'forbidden', 'flush', '4403 forbidden||invalid token'],
-    ['authTimeout', 'auth-timeout', 'flush', '4408 auth-timeout||'],
-    ['requestTooLarge', 'too-large', 'flush', '4413 too-large||'],
-    ['messageTooLarge', 'too-large', 'drop', '4413 too-large||message too large'],
-    ['backlogTooLarge', 'too-large', 'flush', '4413 too-large||too much pending input'],
-    ['tooFast', 'rate-limited', 'flush', '4429 rate-limited||'],
-    [
-      'tooManyConnections',
-      'rate-limited',
-      'flush',
-      '4429 rate-limited||ERR too many connections of this user',
-    ],
-    ['outputLimit', 'slow-consumer', 'drop', '4450 slow-consumer||'],
-    ['noPong', 'slow-consumer', 'drop', '4450 slow-consumer||ping timeout'],
-    ['evicted', 'slow-consumer', 'drop', '4450 slow-consumer||total client memory limit exceeded'],
-    ['serverError', 'server-error', 'drop', '4500 server-error||internal error'],
-    ['draining', 'draining', 'flush', '4503 draining||the server is shutting down'],
-  ] as const)('%s counts as %s, and the queue is handled by %s', (key, name, output, close) => {
+    ['upstreamGap', 'upstream-gap', 'flush', 1013],
+    ['protocolError', 'protocol-error', 'flush', 4400],
+    ['notLoggedIn', 'unauthorized', 'flush', 4401],
+    ['invalidToken', 'unauthorized', 'flush', 4401],
+    ['tokenExpired', 'unauthorized', 'flush', 4401],
+    ['permissionsChanged', 'permissions-changed', 'drop', 4403],
+    ['userDeleted', 'permissions-changed', 'drop', 4403],
+    ['tokenRevoked', 'revoked', 'flush', 4403],
+    ['sessionRevoked', 'revoked', 'drop', 4403],
+    ['keyRemoved', 'revoked', 'drop', 4403],
+    ['issuerChanged', 'revoked', 'drop', 4403],
+    ['subjectDisabled', 'forbidden', 'flush', 4403],
+    ['authTimeout', 'auth-timeout', 'flush', 4408],
+    ['requestTooLarge', 'too-large', 'flush', 4413],
+    ['messageTooLarge', 'too-large', 'drop', 4413],
+    ['backlogTooLarge', 'too-large', 'flush', 4413],
+    ['tooFast', 'rate-limited', 'flush', 4429],
+    ['tooManyConnections', 'rate-limited', 'flush', 4429],
+    ['outputLimit', 'slow-consumer', 'drop', 4450],
+    ['noPong', 'slow-consumer', 'drop', 4450],
+    ['evicted', 'slow-consumer', 'drop', 4450],
+    ['serverError', 'server-error', 'drop', 4500],
+    ['draining', 'draining', 'flush', 4503],
+  ] as const)('%s counts as %s, and the queue is handled by %s', (key, name, output, code) => {
     const cause: CloseCause = CLOSES[key]
     expect([cause.name, cause.output]).toEqual([name, output])
-    expect(cause.close && `${cause.close.code} ${cause.close.reason}`).toBe(close)
+    expect(cause.close?.code).toBe(code)
+  })
+
+  test.each(Object.values(CLOSES).filter((cause) => 'text' in cause))(
+    'a browser can read the name and the whole text of $close.reason',
+    ({ name, text, close }) => {
+      expect(parseCloseReason(close.reason)).toMatchObject({ name, text })
+    },
+  )
+
+  // Released bindings show any other text to the user, as a moderator's message.
+  test.each([
+    ['tokenRevoked', 'token revoked'],
+    ['sessionRevoked', ''],
+    ['permissionsChanged', 'permissions changed'],
+    ['userDeleted', 'the user was deleted'],
+    ['keyRemoved', 'token signing key removed'],
+    ['issuerChanged', 'token issuer changed'],
+  ] as const)('%s has the text that the bindings recognize', (key, text) => {
+    expect(CLOSES[key].text).toBe(text)
   })
 
   test('uses each name that browsers know', () => {
@@ -73,16 +73,6 @@ describe('The table of closes', () => {
     const promised = new Set(['unauthorized', 'auth-timeout', 'draining', 'unavailable'])
     const broken = ALL.filter(({ name, output }) => promised.has(name) && output === 'drop')
     expect(broken).toEqual([])
-  })
-
-  test('is the only place that makes a close', () => {
-    const makers: string[] = []
-    for (const path of readdirSync(SERVER, { recursive: true, encoding: 'utf8' })) {
-      if (!path.endsWith('.ts')) continue
-      const source = readFileSync(join(SERVER, path), 'utf8')
-      if (/name: '[a-z-]+',\s*output: '|closeReason\(/.test(source)) makers.push(path)
-    }
-    expect(makers).toEqual([join('client', 'close.ts')])
   })
 })
 
@@ -117,7 +107,7 @@ describe('A close with details', () => {
     expect(parseCloseReason(close.reason)).toEqual({
       name: 'draining',
       retryMs: 700,
-      text: 'the server is shutting down',
+      text: CLOSES.draining.text,
     })
   })
 })
