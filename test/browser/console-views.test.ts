@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Control } from '../../server/control/control.ts'
 import type { KnownNode, NodeRecord } from '../../server/control/membership/node.ts'
 import { LOCAL_STATUS, type BrokerStatus } from '../../server/broker/status.ts'
+import { replaceParts } from '../support/replace-parts.ts'
 import { FakeControl, nodeRecord } from '../support/fake-control.ts'
 import { SOME_FIGURES, SOME_LINKS, upstreamStatus } from '../support/upstream-state.ts'
 import { Bed } from './bed.ts'
@@ -232,8 +233,8 @@ describeInChromium('views of the console in Chromium', (browser) => {
     test.each(Object.keys(LOOKS))('%s: accessible, without sideways scrolling', async (look) => {
       const { view, prepare } = LOOKS[look] as Look
       const { core } = bed.server
-      Object.assign(core, { brokerStatus: statuses[look] ?? LOCAL_STATUS })
-      Object.assign(core, { control: controls[look] ?? ownControl })
+      replaceParts(core, { brokerStatus: statuses[look] ?? LOCAL_STATUS })
+      replaceParts(core, { control: controls[look] ?? ownControl })
       await console.goTo(view)
       await prepare?.(console)
       await expectGoodLook()

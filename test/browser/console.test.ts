@@ -1,5 +1,6 @@
 import type { Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import { replaceParts } from '../support/replace-parts.ts'
 import type { RawClient } from '../support/resp-client.ts'
 import type { TestGateway } from '../support/server.ts'
 import { SOME_LINKS, upstreamStatus } from '../support/upstream-state.ts'
@@ -372,7 +373,7 @@ describeInChromium('the console in Chromium', (browser) => {
       const { core } = server
       const { brokerStatus } = core
       const put = (problems: readonly string[]): void =>
-        void Object.assign(core, {
+        replaceParts(core, {
           brokerStatus: upstreamStatus({ links: SOME_LINKS, problems }),
         })
       put(['2 of 3 names are not confirmed'])
@@ -385,7 +386,7 @@ describeInChromium('the console in Chromium', (browser) => {
       await console.goTo('overview')
       await console.waitFor('tiles', 'Published')
       await console.page.getByTestId('upstream-warning').waitFor({ state: 'detached' })
-      Object.assign(core, { brokerStatus })
+      replaceParts(core, { brokerStatus })
     })
   })
 

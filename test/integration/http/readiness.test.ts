@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { replaceParts } from '../../support/replace-parts.ts'
 import { opener } from '../../support/opened.ts'
 import { upstreamStatus } from '../../support/upstream-state.ts'
 
@@ -8,7 +9,7 @@ describe('/readyz', () => {
   test('is 503 with the reasons while the upstream is not ready, and 200 again once it is', async () => {
     const { core, adminPort } = await open.server()
     const upstream = (problems: readonly string[]): void => {
-      Object.assign(core, { brokerStatus: upstreamStatus({ problems }) })
+      replaceParts(core, { brokerStatus: upstreamStatus({ problems }) })
     }
     const ready = async (): Promise<unknown> => {
       const response = await fetch(`http://127.0.0.1:${adminPort}/readyz`)
