@@ -52,10 +52,10 @@ const CHANGES: Readonly<Record<string, string>> = {
   reset: 'Keeps RESP3 on a [WebSocket](protocol.md#differences-from-tcp).',
   ping: 'Special messages request a [checkpoint](protocol.md#detecting-missed-messages) or the [retry window](protocol.md#publishing-once).',
   'client|kill':
-    'Adds the filters `JWT-SUB`, `JWT-JTI`, `JWT-ISS` and `TRANSPORT`, and reaches [all gateways](shared-state.md#killing-clients).',
+    'Adds the filters `JWT-SUB`, `JWT-JTI`, `JWT-ISS` and `TRANSPORT`, and reaches [all gateways](scaling-reference.md#killing-clients).',
   'client|list client|info info': 'Have [more fields](diagnostics.md#info).',
   'acl|setuser acl|deluser acl|load':
-    'Also edit [roles and ceilings](permissions.md#change-permissions-of-live-sessions), on [all gateways](shared-state.md#editing-users).',
+    'Also edit [roles and ceilings](permissions.md#change-permissions-of-live-sessions), on [all gateways](scaling-reference.md#editing-users).',
   config: "Covers Respcast's [directives](directives.md), on one gateway.",
   shutdown: 'Stops [all workers](workers.md#signals-and-commands).',
 }

@@ -43,7 +43,7 @@ const PROGRAMS = {
   'stream-read': ['docs/streams.md', 'readStream'],
   'stream-python': ['docs/streams.md', 'def publish_stream'],
   'ai-routes': ['docs/streams.md', 'streamText'],
-  'ai-transport': ['docs/streams.md', 'RespcastChatTransport'],
+  'ai-transport': ['docs/answers.md', 'RespcastChatTransport'],
 } as const
 
 const EXTENSIONS: Readonly<Record<string, string>> = { python: 'py', html: 'js', svelte: 'ts' }
@@ -51,8 +51,8 @@ const EXTENSIONS: Readonly<Record<string, string>> = { python: 'py', html: 'js',
 /** Copies the programs of a release's documentation, unchanged. Of an HTML or Svelte block it takes the script. */
 export function recordPrograms({ root, target }: Recording): void {
   for (const [name, [page, marker]] of Object.entries(PROGRAMS)) {
-    // The first releases have most of these programs in their README or client guide.
-    const text = [page, 'README.md', 'docs/client.md']
+    // The first releases have most of these programs in their README, client guide or streams guide.
+    const text = [page, 'README.md', 'docs/client.md', 'docs/streams.md']
       .filter((file) => existsSync(join(root, file)))
       .map((file) => readFileSync(join(root, file), 'utf8'))
       .join('\n')
