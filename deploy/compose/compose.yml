@@ -4,10 +4,9 @@
 name: respcast
 
 x-gateway: &gateway
-  build:
-    context: ../..
-    dockerfile: deploy/Dockerfile
   image: respcast
+  # The image is in no registry: gateway-1 builds it.
+  pull_policy: never
   restart: unless-stopped
   # The drain takes up to 40 s.
   stop_grace_period: 45s
@@ -51,6 +50,10 @@ services:
 
   gateway-1:
     <<: *gateway
+    # Only here, because parallel builds of one tag can fail with "already exists".
+    build:
+      context: ../..
+      dockerfile: deploy/Dockerfile
     volumes:
       - ./respcast.conf:/etc/respcast/respcast.conf:ro
       - gateway-1:/var/lib/respcast

@@ -189,6 +189,8 @@ interface ComposeFile {
       string,
       {
         readonly image: string
+        readonly build?: object
+        readonly pull_policy?: string
         readonly stop_grace_period?: string
         readonly networks?: { readonly inside: { readonly ipv4_address?: string } | null }
       }
@@ -217,6 +219,15 @@ describe('deploy/compose', () => {
       })
     expect(compose('long-and-random')).toMatchObject({ status: 0, stderr: '' })
     expect(compose('').stderr).toContain('set RESPCAST_PASSWORD')
+  })
+
+  test('builds the image of its gateways once, and never pulls it', () => {
+    const [compose] = yaml<ComposeFile>('compose/compose.yml')
+    const gateways = Object.values(compose?.services ?? {}).filter(
+      ({ image }) => image === 'respcast',
+    )
+    expect(gateways.filter(({ build }) => build !== undefined)).toHaveLength(1)
+    expect(gateways.map((gateway) => gateway.pull_policy)).toEqual(['never', 'never'])
   })
 
   test('waits for the drain of its gateways, and has pinned images', () => {
