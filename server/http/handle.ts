@@ -28,8 +28,7 @@ interface Publish<Options extends unknown[] = []> {
 }
 
 /** The publishing methods of `app.respcast`: Pub/Sub from within an application that embeds the server. */
-// Not an interface: only a type literal matches the index signature of `TestDouble`.
-export type RespcastHandle = {
+export interface RespcastHandle {
   /**
    * PUBLISH. Texts are encoded as UTF-8.
    *
@@ -38,6 +37,11 @@ export type RespcastHandle = {
   publish: Publish<[options?: PublishOptions]>
   /** SPUBLISH. */
   spublish: Publish
+}
+
+// An interface matches index signatures, as in `Record<string, unknown>`, only if it merges with a namespace that has a value.
+export declare namespace RespcastHandle {
+  export const indexable: never
 }
 
 /** The publishing methods of `app.respcast`, with `onPublish` and `position`. */
@@ -74,9 +78,10 @@ type TestDouble = RespcastHandle & {
 }
 
 /** The same for a class or an interface, which matches no index signature. `& void` keeps `undefined` out of an optional method's type. */
-type DeclaredDouble<Absent = Partial<BackendMethods>> = RespcastDecorator & {
-  [Name in keyof Absent]: NonNullable<Absent[Name]> & void
-}
+type DeclaredDouble<Others = Partial<Omit<RespcastMethods, keyof RespcastHandle>>> =
+  RespcastHandle & {
+    [Name in keyof Others]: NonNullable<Others[Name]> | (NonNullable<Others[Name]> & void)
+  }
 
 declare module 'fastify' {
   interface FastifyInstance {

@@ -1,0 +1,70 @@
+import { expect, test } from 'vitest'
+import { folderWith } from '../support/folder.ts'
+import { compile, createApplication } from './support/application.ts'
+
+const IMPORTS = `
+  import fastify from 'fastify'
+  import type { RespcastDecorator, RespcastHandle } from 'respcast'
+  import { publishStream } from 'respcast/stream'
+`
+
+const AUGMENTED = `
+  declare module 'respcast' {
+    interface RespcastHandle { announce(text: string): Promise<number> }
+  }
+  const app = fastify()
+  app.respcast.announce = (text) => app.respcast.publish('news', text)
+  const handle: RespcastHandle = app.respcast
+  const count: number = await handle.announce('hello')
+  // @ts-expect-error -- The added method is typed.
+  await app.respcast.announce(count)
+`
+
+const DOUBLES = `
+  class Double implements RespcastHandle {
+    readonly #sent: unknown[] = []
+    async publish(channel: string | Uint8Array) { return this.#sent.push(channel) }
+    async spublish() { return 0 }
+  }
+  class WithPosition extends Double { async position() { return '1-1' } }
+  class WithBan extends Double { async ban() { return { user: 'jwt:42', subject: '42', sessions: 0 } } }
+  class WithOwnNames extends WithPosition { onPublish() {} history: string[] = [] }
+  interface Spy extends RespcastHandle { calls: number }
+  declare const spy: Spy
+  declare const handle: RespcastHandle
+  declare const mixed: RespcastHandle & Pick<RespcastDecorator, 'position'>
+
+  fastify().decorate('respcast', new Double())
+  fastify().decorate('respcast', new WithPosition())
+  fastify().decorate('respcast', new WithBan())
+  // Its history is not the method of that name, so it needs the narrower type.
+  fastify().decorate('respcast', new WithOwnNames() as RespcastHandle)
+  fastify().decorate('respcast', spy)
+  fastify().decorate('respcast', handle)
+  fastify().decorate('respcast', mixed)
+  fastify().decorate('respcast', { ...handle, onPublish: (pattern) => void pattern.length })
+  // @ts-expect-error -- A double needs both publishing methods.
+  fastify().decorate('respcast', { publish: handle.publish })
+  const record: Record<string, unknown> = handle
+
+  // What a double may omit is not optional for the application.
+  const { respcast } = fastify()
+  respcast.onPublish('room:*', ({ payload }) => ({ payload: payload.trim() }))
+  const position: RespcastDecorator['position'] = respcast.position
+  const from: Awaited<ReturnType<typeof respcast.position>> = await position('room:1')
+  const sessions: number = (await respcast.ban('42', { seconds: 1 })).sessions
+  await respcast.ban({ user: '42' })
+  await publishStream(respcast, 'answer:1', [from.length, sessions])
+  // @ts-expect-error -- The user is required.
+  await respcast.ban()
+`
+
+// An augmentation applies to a whole compiler run, so each program has its own.
+test.each([
+  ['module augmentation', AUGMENTED],
+  ['classes, interfaces and literals as test doubles', DOUBLES],
+])('the built RespcastHandle supports %s', async (_what, program) => {
+  const folder = folderWith({ 'usage.ts': IMPORTS + program })
+  createApplication(folder)
+  await expect(compile(folder, ['usage.ts'])).resolves.toBeUndefined()
+})
