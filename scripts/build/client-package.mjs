@@ -1,5 +1,5 @@
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, posix } from 'node:path'
 import { BINDINGS, CLIENT_PAGES } from './steps.mjs'
 
 /**
@@ -13,12 +13,23 @@ const { version, engines, repository } = JSON.parse(
   readFileSync(join(root, 'package.json'), 'utf8'),
 )
 
+/** Reads a page of the manual. A link to a file that only the server package has becomes text that names the file. */
+function withPackedLinks(page) {
+  const codeOrLink =
+    /^```[^]*?^```|`[^`\n]*`|!?\[((?:`[^`\n]*`|[^[\]`])*)\]\(([^\s)#:]+)(?:#[^)]*)?\)/gm
+  return readFileSync(join(root, page), 'utf8').replaceAll(codeOrLink, (whole, text, target) => {
+    if (target === undefined) return whole
+    const path = posix.join(posix.dirname(page), target)
+    return CLIENT_PAGES.includes(path) ? whole : `${text} (\`respcast/${path}\`)`
+  })
+}
+
 mkdirSync(join(folder, 'docs'), { recursive: true })
 for (const name of ['client', ...BINDINGS]) {
   cpSync(join(root, 'dist', name), join(folder, name), { recursive: true })
 }
 cpSync(join(root, 'web/package/README.md'), join(folder, 'README.md'))
-for (const page of CLIENT_PAGES) cpSync(join(root, page), join(folder, page))
+for (const page of CLIENT_PAGES) writeFileSync(join(folder, page), withPackedLinks(page))
 cpSync(join(root, 'LICENSE'), join(folder, 'LICENSE'))
 const { name, ...rest } = manifest
 writeFileSync(

@@ -1,6 +1,15 @@
 import { spawnSync } from 'node:child_process'
-import { cpSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
+import { dirname, join, sep } from 'node:path'
 import type { Browser } from 'playwright-core'
 import { build } from 'vite'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -25,6 +34,13 @@ function write(name: string, text: string): void {
   writeFileSync(join(folder, name), text)
 }
 
+/** The local targets of a page's links, images, link definitions and HTML attributes, outside of code. */
+function linkedFiles(markdown: string): string[] {
+  const prose = markdown.replaceAll(/^ *```[^]*?^ *```|`[^`\n]*`/gm, '')
+  const targets = prose.match(/(?<=\]\(|^\[[^\]^]+\]: |\b(?:href|src|srcset)=")[^\s)"#?]+/gm) ?? []
+  return [...new Set(targets)].filter((target) => !/^[a-z]+:/.test(target)).map(decodeURI)
+}
+
 describe('what is packed', () => {
   /** Checks the package in a folder. @returns The faults found. */
   const faultsOf = (path: string): string =>
@@ -42,6 +58,25 @@ describe('what is packed', () => {
     expect(packed.entryCount).toBeLessThan(500)
     expect(packed.unpackedSize).toBeLessThan(6_000_000)
   })
+
+  test.each(['respcast', 'respcast-client'])(
+    'has every file that a page of %s links to',
+    (name) => {
+      const root = join(folder, 'node_modules', name)
+      const pages = readdirSync(root, { recursive: true, encoding: 'utf8' }).filter(
+        (path) => path.endsWith('.md') && !path.startsWith('node_modules'),
+      )
+      const isPacked = (path: string): boolean =>
+        (path + sep).startsWith(root + sep) && existsSync(path)
+      const broken = pages.flatMap((page) =>
+        linkedFiles(readFileSync(join(root, page), 'utf8'))
+          .filter((file) => !isPacked(join(root, dirname(page), file)))
+          .map((file) => `${page}: ${file}`),
+      )
+      expect(pages).toContain('README.md')
+      expect(broken).toEqual([])
+    },
+  )
 
   test.each<[string, string, (copy: string) => void]>([
     ['./react/react.js was not built', 'a file', (copy) => rmSync(join(copy, 'react/react.js'))],
