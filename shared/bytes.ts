@@ -73,7 +73,10 @@ export function utf8ByteString(text: string): string {
 
 /** The bytes of a {@link byteString}. */
 export function bytesOfString(text: string): Uint8Array<ArrayBuffer> {
-  return Uint8Array.from(text, (unit) => unit.charCodeAt(0))
+  // `Uint8Array.from` would first copy the string into an array of characters.
+  const bytes = new Uint8Array(text.length)
+  for (let at = 0; at < text.length; at++) bytes[at] = text.charCodeAt(at)
+  return bytes
 }
 
 /** Copies the parts into one buffer of the exact size. */
