@@ -26,9 +26,12 @@ export function fillLayout(server: Measured, section: string, layout: InfoLayout
     const value = field.section === section ? readField(server, measurement, field) : undefined
     return value === undefined ? [] : [[field.name, value] as const]
   })
-  const entries = new Set<InfoLayout[number] | string>(layout).add(OTHER_MEASUREMENTS)
-  return [...entries].flatMap((entry) => {
-    if (entry === OTHER_MEASUREMENTS) return measured.filter(([name]) => !entries.has(name))
+  const named = new Set<string>(layout.filter((entry) => typeof entry === 'string'))
+  const entries: InfoLayout = layout.includes(OTHER_MEASUREMENTS)
+    ? layout
+    : [...layout, OTHER_MEASUREMENTS]
+  return entries.flatMap((entry) => {
+    if (entry === OTHER_MEASUREMENTS) return measured.filter(([name]) => !named.has(name))
     return typeof entry === 'string' ? measured.filter(([name]) => name === entry) : [entry]
   })
 }
