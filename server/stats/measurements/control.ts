@@ -25,6 +25,7 @@ export const CONTROL = [
     metric: 'respcast_control_ack_seconds',
     type: 'summary',
     help: 'Time until all other gateways acknowledged an admin command issued here.',
+    details: 'The INFO field has the latest time.',
     info: {
       section: 'Control',
       name: 'control_ack_usec',
