@@ -1,5 +1,5 @@
 import axe from 'axe-core'
-import type { Locator, Page, WebSocket } from 'playwright-core'
+import type { Locator, Page, Request, WebSocket } from 'playwright-core'
 import { expect } from 'vitest'
 import { complaintsOf, DESKTOP, PHONE } from '../../browser/chromium.ts'
 import { screenshot } from '../../browser/example.ts'
@@ -19,6 +19,8 @@ export class NextTab {
   /** The open connections to Respcast. */
   readonly sockets = new Set<WebSocket>()
   loads = 0
+  /** Until the request for a running answer, which every page load sends, has an outcome. */
+  isResuming = true
 
   constructor(page: Page) {
     this.page = page
@@ -27,6 +29,12 @@ export class NextTab {
     this.answers = page.locator('li.assistant p')
     page.setDefaultTimeout(PATIENCE.timeout)
     page.on('load', () => this.loads++)
+    const settle = (request: Request): void => {
+      if (new URL(request.url()).pathname.endsWith('/stream')) this.isResuming = false
+    }
+    page.on('request', (request) => (this.isResuming ||= request.isNavigationRequest()))
+    page.on('response', (response) => settle(response.request()))
+    page.on('requestfailed', settle)
     page.on('websocket', (socket) => {
       if (!socket.url().endsWith('/ws')) return
       this.sockets.add(socket)

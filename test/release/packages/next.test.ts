@@ -114,6 +114,8 @@ function readHistory(token: string): Promise<Response> {
 }
 
 async function stopRespcast(signal: NodeJS.Signals): Promise<void> {
+  // A page that is still loading would get a 503, which has a test of its own.
+  for (const tab of tabs) await expect.poll(() => tab.isResuming, PATIENCE).toBe(false)
   tolerated.push(NO_SERVER)
   await project.stopRespcast(signal)
 }
