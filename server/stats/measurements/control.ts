@@ -93,13 +93,11 @@ export const CONTROL = [
     type: 'gauge',
     help: "Gateways with a valid lease whose token keys, issuers, ACL settings or publish hooks differ from this gateway's.",
     read: (server) => {
-      const { figures, self } = server.control
-      return (
-        figures &&
-        livePeers(server).filter(({ digests }) =>
-          COMPARED_DIGESTS.some((what) => differsIn(what, self.digests, digests)),
-        ).length
-      )
+      if (server.control.figures === undefined) return undefined
+      const { self } = server.control
+      return livePeers(server).filter(({ digests }) =>
+        COMPARED_DIGESTS.some((what) => differsIn(what, self.digests, digests)),
+      ).length
     },
   },
   {
