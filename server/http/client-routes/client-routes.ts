@@ -158,11 +158,9 @@ export class ClientRoutes {
     const result = isFailure(input)
       ? input
       : await this.#serve(route, input, { request, reply, caller })
-    if (typeof result === 'string') {
-      // A buffer, so that an unsent response lies outside the heap.
-      const json = route.kind === 'read' ? Buffer.from(result) : result
-      this.#unsent.send(reply.raw, json.length)
-      void reply.type(JSON_TYPE).send(json)
+    if (typeof result === 'string' || Buffer.isBuffer(result)) {
+      this.#unsent.send(reply.raw, result.length)
+      void reply.type(JSON_TYPE).send(result)
     } else if (result) {
       if (route.kind === 'stream') caller.client.close(CLOSES.quit)
       this.#reject(route, request, reply, result, isPost(route))

@@ -25,5 +25,5 @@ export interface ClientRoute<Input extends object = object> {
   /** Estimates the largest response of a `read`, which is reserved in `http-max-unsent-per-user` until its size is known. */
   responseBytes?(input: Input): number
   /** @returns A failure, the JSON of the response, or undefined if it has answered by itself. */
-  serve(input: Input, exchange: Exchange): Promise<Failure | string | undefined>
+  serve(input: Input, exchange: Exchange): Promise<Failure | string | Buffer | undefined>
 }

@@ -13,6 +13,8 @@ export const DEFAULT_COUNT = 100
 const SLICE_MESSAGES = 1_000
 const SLICE_CHARACTERS = 262_144
 
+const COMMA = Buffer.from(',')
+
 /** A range of one channel's history. The bounds are those of XRANGE, which validates them. */
 export interface PageQuery {
   /** Byte string. */
@@ -57,44 +59,49 @@ export function readPageQuery(channel: string, query: string): PageQuery | strin
  * Reads the position, and then the messages up to it. A client that follows from that position misses and repeats nothing.
  *
  * @param query Undefined: only the position.
- * @returns The JSON of the response.
+ * @returns The JSON of the response. It is a buffer, so that an unsent response lies outside the heap.
  */
 export async function readPage(
   scheduler: Slicer,
   caller: Pick<Caller, 'call'>,
   query: PageQuery | undefined,
-): Promise<string | Failure> {
+): Promise<Buffer | Failure> {
   const head = await caller.call('XPOSITION')
   if (isError(head)) return failureOfReply(head.message)
   const position = byteString(head as Uint8Array)
-  if (query === undefined) return `{"position":"${position}"}`
-  const messages = await readMessages(scheduler, caller, query, position)
-  if (isFailure(messages)) return messages
+  if (query === undefined) return Buffer.from(`{"position":"${position}"}`)
+  const slices = await readMessages(scheduler, caller, query, position)
+  if (isFailure(slices)) return slices
   // An older server ignores the parameter, and so promises nothing.
   const strict = query.isStrict ? '"strict":true,' : ''
-  return `{"position":"${position}",${strict}"messages":[${messages.join(',')}]}`
+  return Buffer.concat([
+    Buffer.from(`{"position":"${position}",${strict}"messages":[`),
+    ...slices.flatMap((slice) => [COMMA, slice]).slice(1),
+    Buffer.from(']}'),
+  ])
 }
 
-/** @returns The JSON of each message. */
+/** @returns The JSON of the messages, as one comma-separated list for each time slice. */
 async function readMessages(
   scheduler: Slicer,
   caller: Pick<Caller, 'call'>,
   query: PageQuery,
   position: string,
-): Promise<string[] | Failure> {
+): Promise<Buffer[] | Failure> {
   const { channel, isOldestFirst, isStrict, start, end = position } = query
   const [command, first, to] = isOldestFirst ? ['XRANGE', start, end] : ['XREVRANGE', end, start]
   const options = [...(query.hasTime ? ['WITHTIME'] : []), ...(isStrict ? ['STRICT'] : [])]
-  const count = Number(query.count)
-  const messages: string[] = []
+  let remaining = Number(query.count)
+  const slices: Buffer[] = []
   for (let from = first; ;) {
-    const size = Math.min(count - messages.length, SLICE_MESSAGES)
+    const size = Math.min(remaining, SLICE_MESSAGES)
     const range = [command, channel, from, to, ...options, 'COUNT', `${size}`]
     const reply = await timeSliced(scheduler, () => caller.call(...range))
     if (isError(reply)) return failureOfReply(reply.message)
     const entries = reply as readonly RespValue[]
-    messages.push(...(await encode(scheduler, channel, entries)))
-    if (entries.length < size || messages.length === count) return messages
+    slices.push(...(await encode(scheduler, channel, entries)))
+    remaining -= entries.length
+    if (entries.length < size || remaining === 0) return slices
     const [epoch, number] = byteString((entries.at(-1) as Entry)[0]).split('-')
     // STRICT continues only from a position of the current epoch.
     from = `(${isStrict && isOldestFirst ? position.split('-')[0] : epoch}-${number}`
@@ -118,18 +125,21 @@ async function encode(
   scheduler: Slicer,
   channel: string,
   entries: readonly RespValue[],
-): Promise<string[]> {
+): Promise<Buffer[]> {
   const name = jsonField('channel', Buffer.from(channel, 'latin1'))
-  const messages: string[] = []
-  const encodeSlice = (): void => {
-    for (let size = 0; size < SLICE_CHARACTERS && messages.length < entries.length;) {
-      const message = messageOf(name, entries[messages.length] as Entry)
+  let next = 0
+  const encodeSlice = (): Buffer => {
+    const messages: string[] = []
+    for (let size = 0; size < SLICE_CHARACTERS && next < entries.length; next++) {
+      const message = messageOf(name, entries[next] as Entry)
       messages.push(message)
       size += message.length
     }
+    return Buffer.from(messages.join(','))
   }
-  while (messages.length < entries.length) await timeSliced(scheduler, encodeSlice)
-  return messages
+  const slices: Buffer[] = []
+  while (next < entries.length) slices.push(await timeSliced(scheduler, encodeSlice))
+  return slices
 }
 
 /** The same object as the data of a followed message's event. */
