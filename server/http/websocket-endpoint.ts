@@ -31,7 +31,9 @@ import { headerProblem, peerAddress } from './headers.ts'
 import { withHeaders } from './reply-headers.ts'
 
 /** A listener that accepts WebSockets. */
-export interface WebSocketEntrance extends Entrance<ReceptionHost> {
+export interface WebSocketEntrance extends Entrance<
+  ReceptionHost & Pick<WebSocketHost, 'scheduler'>
+> {
   readonly keepAlive: KeepAlive
 }
 
@@ -59,6 +61,7 @@ export class WebSocketEndpoint {
     this.#host = {
       keepAlive,
       guard: core.guard,
+      scheduler: core.scheduler,
       nowMs: () => core.clock.monotonicMs(),
       tokenSizeAdvice: () => tokenSizeAdvice(core.config),
     }

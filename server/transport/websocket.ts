@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net'
 import { WebSocket, type RawData } from 'ws'
+import type { Scheduler } from '../base/scheduler.ts'
 import { CLOSES } from '../client/close.ts'
 import type { OutputGuard } from '../client/output-limits.ts'
 import type { WebSocketClose } from '../delivery/sink.ts'
@@ -74,6 +75,7 @@ export class WebSocketSink extends SocketSink {
 export interface WebSocketHost {
   readonly keepAlive: KeepAlive
   readonly guard: Pick<OutputGuard, 'closeUnresponsive'>
+  readonly scheduler: Pick<Scheduler, 'enqueue'>
   /** Monotonic milliseconds. */
   readonly nowMs: () => number
   /** The close reason for a message over `ws-max-payload` before the login. */
@@ -204,6 +206,7 @@ class WebSocketLink implements Pingable {
   received(message: Buffer, isText: boolean): void {
     this.#heard()
     this.#connection.receive(message, isText)
+    this.#yieldIfClosed()
   }
 
   get tooBigReason(): string | undefined {
@@ -219,6 +222,7 @@ class WebSocketLink implements Pingable {
   receivedLent(payloads: Buffer): void {
     this.#connection.receiveLent(payloads)
     this.#heardMs = this.#connection.client.lastHeardMs
+    this.#yieldIfClosed()
   }
 
   /**
@@ -234,6 +238,7 @@ class WebSocketLink implements Pingable {
     this.#controls = Math.min(CONTROL_BURST, this.#controls + earned) - 1
     this.#lastControlMs = nowMs
     if (this.#controls < 0) client.close(CLOSES.pingFlood)
+    this.#yieldIfClosed()
   }
 
   /**
@@ -250,6 +255,16 @@ class WebSocketLink implements Pingable {
     this.#host.keepAlive.remove(this)
     if (code === ABNORMAL_CLOSURE) this.#connection.peerClosed()
     else this.#connection.peerLeft()
+  }
+
+  /**
+   * A closed client has no turn budget, but its input is parsed until its close frame. Unless the socket is paused, Node.js reads
+   * up to 2 MB of it in one event-loop iteration.
+   */
+  #yieldIfClosed(): void {
+    if (!this.#connection.client.closed || this.#webSocket.isPaused) return
+    this.#webSocket.pause()
+    this.#host.scheduler.enqueue('closing WebSockets', () => this.#webSocket.resume())
   }
 
   #heard(): void {

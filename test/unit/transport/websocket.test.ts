@@ -15,6 +15,7 @@ import { command, TestCore } from '../../support/test-core.ts'
 class FakeWebSocket extends EventEmitter {
   readonly OPEN = 1
   readyState = 1
+  isPaused = false
   extensions = 'permessage-deflate'
   readonly calls: string[] = []
 
@@ -33,10 +34,12 @@ class FakeWebSocket extends EventEmitter {
 
   pause(): void {
     this.calls.push('pause')
+    this.isPaused = true
   }
 
   resume(): void {
     this.calls.push('resume')
+    this.isPaused = false
   }
 
   /** As the type that ws has for it. */
@@ -90,6 +93,7 @@ function serve() {
   serveWebSocket(webSocket.served, connection, {
     keepAlive,
     guard: core.guard,
+    scheduler: core.scheduler,
     nowMs: () => core.clock.monotonicMs(),
     tokenSizeAdvice: () => '',
   })
@@ -162,6 +166,25 @@ describe('A WebSocket that is served', () => {
     const { webSocket, client } = serve()
     webSocket.emit('error', Object.assign(new Error('x'), { code }))
     expect(client.closeCause).toBe(cause)
+  })
+
+  test.each<[string, (webSocket: FakeWebSocket) => unknown]>([
+    ['messages', (webSocket) => webSocket.emit('message', command('PING'), true)],
+    ['direct input', (webSocket) => webSocket.served.link?.receivedLent(command('PING'))],
+    ['pings', (webSocket) => webSocket.emit('ping')],
+    ['pongs', (webSocket) => webSocket.emit('pong')],
+  ])('yields to other clients between the %s of a closed client', (_name, send) => {
+    const { core, webSocket, client } = serve()
+    send(webSocket)
+    expect(webSocket.calls).toEqual([])
+    client.close(CLOSES.pingFlood)
+    for (let turn = 0; turn < 2; turn++) {
+      send(webSocket)
+      send(webSocket)
+      expect(webSocket.calls.splice(0)).toEqual(['pause'])
+      core.turn.end()
+      expect(webSocket.calls.splice(0)).toEqual(['resume'])
+    }
   })
 
   test('is gone once it is closed, and pinged no more', () => {
