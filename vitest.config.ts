@@ -55,6 +55,10 @@ const BUILT_CLIENT = project('standalone:built', [], {
 /** These count fake timers. In a shared worker, a real timer of an earlier file can fire meanwhile and add one. */
 const ISOLATED = ['test/unit/web/stream/*.test.ts', 'test/property/stream.test.ts']
 
+/** The soak test depends most on the machine, so it runs first and fails early. */
+const SOAK = ['test/release/long/soak.test.ts']
+const AFTER_SOAK = { sequence: { groupOrder: 2 } }
+
 export default defineConfig({
   test: {
     // Console output, such as errors that the client logs by design, is shown for failed tests only.
@@ -78,28 +82,36 @@ export default defineConfig({
 
       project('browser', ['browser'], { ...IN_CHROMIUM, ...alone(1, 2) }),
 
+      project('release:soak', [], { include: SOAK, testTimeout: 1_800_000, ...alone(1, 1) }),
       project('release:tools', ['release'], {
         exclude: ['test/release/{browser,engines,packages,long}/**'],
+        ...AFTER_SOAK,
       }),
       project('release:properties', ['property'], {
         exclude: ISOLATED,
         env: { RESPCAST_PROPERTY_SCALE: '4' },
         testTimeout: 240_000,
+        ...AFTER_SOAK,
       }),
       // Debian's Redis is the oldest upstream that is supported.
       project('release:redis', [], {
         include: ['test/fleet/**/*.test.ts', 'test/conformance/query-buffer.test.ts'],
         env: { RESPCAST_TEST_UPSTREAM: 'redis-server' },
+        ...AFTER_SOAK,
       }),
-      project('release:browser', ['release/browser'], { ...IN_CHROMIUM, ...alone(1, 2) }),
-      project('release:engines', ['release/engines'], alone(1, 2)),
+      project('release:browser', ['release/browser'], { ...IN_CHROMIUM, ...alone(3, 2) }),
+      project('release:engines', ['release/engines'], alone(3, 2)),
       project('release:packages', ['release/packages'], {
         globalSetup: [PREPARE, 'test/release/packages/pack.ts'],
         testTimeout: 240_000,
         hookTimeout: 240_000,
-        ...alone(2, 2),
+        ...alone(4, 2),
       }),
-      project('release:long', ['release/long'], { testTimeout: 1_800_000, ...alone(3, 1) }),
+      project('release:long', ['release/long'], {
+        exclude: SOAK,
+        testTimeout: 1_800_000,
+        ...alone(5, 1),
+      }),
     ],
   },
 })
