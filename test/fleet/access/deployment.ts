@@ -123,12 +123,14 @@ export class Deployment {
       const main = this.#isEmbedded ? join(import.meta.dirname, 'host.mjs') : undefined
       server.run = respcast({ onEnd: onTestFinished }, args, { cwd: this.folder, env, main })
     }
-    for (const { conf, adminPort } of servers) {
+    for (const { conf, adminPort, run } of servers) {
       await waitUntil(
         `${conf} is ready`,
         async () => (await fetch(`http://127.0.0.1:${adminPort}/readyz`, { method: 'HEAD' })).ok,
         60_000,
-      )
+      ).catch((cause: unknown) => {
+        throw new Error(`${conf} did not become ready:\n${run?.output()}`, { cause })
+      })
     }
   }
 
