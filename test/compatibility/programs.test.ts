@@ -116,7 +116,7 @@ function addressedTo({ path }: Source, { port, httpPort }: Ports): string {
   const text = readFileSync(compiled, 'utf8')
     .replaceAll(/\b6380\b/g, String(port))
     .replaceAll(origins, `ws://127.0.0.1:${httpPort}`)
-    .replaceAll(/port: (3000|8080)/g, 'port: 0')
+    .replaceAll(/(port: |listen\()(3000|8080)/g, (_, before) => `${before}0`)
   const file = compiled.replace(/\.js$/, '.local.js')
   writeFileSync(file, text)
   return file

@@ -1,4 +1,3 @@
-import { cpSync, mkdirSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import type { PlainMap } from '../../support/ask.ts'
 import { UPSTREAM } from '../../support/programs.ts'
@@ -10,7 +9,7 @@ import { startProcess, type Server } from '../support/server.ts'
 import { runProbes, stateOf, type Expected } from '../support/state.ts'
 import { playChannels } from './channels.ts'
 import { playPublishIds } from './publish-ids.ts'
-import { newFolder, writeJson, type Recording } from './recording.ts'
+import { copyStoredFiles, newFolder, writeJson, type Recording } from './recording.ts'
 import { playScenario, PROBES, SETTINGS } from './scenario.ts'
 
 /** Records data directories, and for gateways the keys of their upstream. */
@@ -30,7 +29,7 @@ async function recordStandalone(
   const dir = newFolder(recording)
   createDataDirectory(dir, { ...options, hasHistory: recording.hasHistory })
   const server = await startProcess(recording.root, { dir, skipWarmUp: false })
-  await playScenario([server])
+  await playScenario([server], recording.hasApi)
   await server.run('CONFIG', 'SET', ...Object.entries(SETTINGS).flat())
   await server.run('CONFIG', 'REWRITE')
   if (!options.userLines) await server.run('ACL', 'SAVE')
@@ -54,8 +53,10 @@ async function recordGateways(
         await startProcess(root, { dir, upstreamPort: upstream.port, name: `gw-${at + 1}` }),
       )
     }
-    await playScenario(servers)
-    const channels = recording.hasHistory ? await playChannels(servers, upstream) : undefined
+    await playScenario(servers, recording.hasApi)
+    const channels = recording.hasHistory
+      ? await playChannels(servers, upstream, recording.hasApi)
+      : undefined
     const target = join(recording.target, 'gateway', name)
     if (recording.hasPublishIds)
       writeJson(join(target, 'publish-ids.json'), await playPublishIds(servers, upstream))
@@ -79,10 +80,7 @@ async function saveDirectory(
   target: string,
   upstreamPort?: number,
 ): Promise<void> {
-  mkdirSync(join(target, 'dir'), { recursive: true })
-  for (const file of readdirSync(dir).filter((name) => /\.(conf|acl|key|log)$/.test(name))) {
-    cpSync(join(dir, file), join(target, 'dir', file))
-  }
+  copyStoredFiles(dir, join(target, 'dir'))
   const server = await startProcess(root, { dir, upstreamPort, skipWarmUp: false })
   const expected: Expected = {
     settings: (await server.run('CONFIG', 'GET', ...Object.keys(SETTINGS))) as PlainMap,

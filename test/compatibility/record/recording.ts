@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 
@@ -13,6 +13,7 @@ export interface Recording {
   readonly hasGateways: boolean
   readonly hasHistory: boolean
   readonly hasPublishIds: boolean
+  readonly hasApi: boolean
 }
 
 /** Imports a module of a release. */
@@ -23,6 +24,15 @@ export function load(root: string, path: string): Promise<object> {
 /** Creates an empty temporary folder. */
 export function newFolder({ scratch }: Pick<Recording, 'scratch'>): string {
   return mkdtempSync(join(scratch, 'folder-'))
+}
+
+/** Copies a data directory without its lock and the server's output. */
+export function copyStoredFiles(dir: string, target: string): void {
+  for (const file of readdirSync(dir).filter((name) =>
+    /\.(conf|acl|key|log|snapshot)$/.test(name),
+  )) {
+    cpSync(join(dir, file), join(target, file))
+  }
 }
 
 /** Writes a fixture, and creates its folder. */

@@ -9,6 +9,7 @@ import { RELEASES_DIR, type Release } from '../support/releases.ts'
 import { recordData } from './data.ts'
 import { recordPrograms } from './programs.ts'
 import { newFolder, writeJson } from './recording.ts'
+import { recordSnapshot } from './snapshot.ts'
 import { recordStreams } from './streams.ts'
 import { recordSurface } from './surface.ts'
 
@@ -33,9 +34,10 @@ try {
     hasHistory: existsSync(join(root, 'server/history')),
     hasPublishIds: existsSync(join(root, 'server/broker/once')),
     hasStreams: existsSync(join(root, 'web/stream')),
+    hasApi: existsSync(join(root, 'shared/operations')),
   }
   const recording = { root, scratch, ...features, target: join(RELEASES_DIR, name) }
-  for (const part of ['standalone', 'gateway', 'programs']) {
+  for (const part of ['standalone', 'gateway', 'snapshot', 'programs']) {
     rmSync(join(recording.target, part), { recursive: true, force: true })
   }
   writeJson(join(recording.target, 'release.json'), {
@@ -47,6 +49,7 @@ try {
   await recordSurface(recording)
   await recordData(recording)
   if (features.hasStreams) await recordStreams(recording)
+  if (features.hasApi) await recordSnapshot(recording)
   console.log(`recorded test/compatibility/releases/${name}`)
 } finally {
   rmSync(scratch, { recursive: true, force: true })

@@ -54,10 +54,22 @@ const REVOCATIONS = [
   ['CHANNEL', 'room:lifted', 'PERSIST'],
 ]
 
+const OPERATIONS = [
+  ['signOut', { user: 'api-signed-out', beforeMs: Date.UTC(2023, 0) }],
+  ['ban', { user: 'api-banned', reason: 'spam', message: 'Banned for spam' }],
+  ['ban', { user: 'api-suspended', seconds: 1_000_000_000 }],
+  ['ban', { user: 'api-ban-over', seconds: 1 }],
+  ['ban', { user: 'api-unbanned' }],
+  ['unban', { user: 'api-unbanned' }],
+  ['removeMember', { channel: 'room:api', user: 'api-removed', beforeMs: Date.UTC(2023, 0) }],
+  ['mute', { channel: 'room:api', user: 'api-muted' }],
+  ['closeChannel', { channel: 'room:literal-*', message: 'Closed' }],
+] as const
+
 const KEY_DIGEST = createHash('sha256').update(issuerSecret('by-key')).digest('hex')
 
 /** Makes every kind of stored change, at each of the servers in turn. */
-export async function playScenario(servers: readonly Server[]): Promise<void> {
+export async function playScenario(servers: readonly Server[], hasApi: boolean): Promise<void> {
   let turn = 0
   const next = (): Server => servers[turn++ % servers.length] as Server
   for (const edit of USER_EDITS) await next().run('ACL', ...edit)
@@ -69,7 +81,8 @@ export async function playScenario(servers: readonly Server[]): Promise<void> {
   for (const { id } of (await stateOf(next())).revocations.filter(isLifted)) {
     await next().run('TOKEN', 'UNREVOKE', String(Number(id)))
   }
-  // The revocation with a TTL of one second expires.
+  if (hasApi) for (const [name, input] of OPERATIONS) await next().operate(name, input)
+  // The revocations of one second expire.
   await sleep(1500)
 }
 
@@ -130,4 +143,19 @@ export const PROBES: readonly Probe[] = [
   command('SUBSCRIBE room:literal', 'lit2', everything),
   command('SUBSCRIBE room:expired', '42', member),
   command('SUBSCRIBE room:lifted', '42', member),
+  ...['api-signed-out', 'api-banned', 'api-suspended', 'api-unbanned'].flatMap((sub) => [
+    login(`an old token of ${sub}`, { sub, iat: secondsOf(2022) }),
+    login(`a fresh token of ${sub}`, { sub }),
+  ]),
+  login('a token from before a ban that is over', { sub: 'api-ban-over', iat: secondsOf(2022) }),
+  login(
+    'an old token of a removed member',
+    { sub: 'api-removed', iat: secondsOf(2022), respcast: member },
+    { command: ['SUBSCRIBE', 'room:api'] },
+  ),
+  command('SUBSCRIBE room:api', 'api-removed', member),
+  command('SUBSCRIBE room:api', 'api-muted', member),
+  command('PUBLISH room:api hello', 'api-muted', member),
+  command('SUBSCRIBE room:literal-*', '42', member),
+  command('SUBSCRIBE room:literal-1', '42', member),
 ]

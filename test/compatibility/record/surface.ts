@@ -32,19 +32,22 @@ export async function recordSurface(recording: Recording): Promise<void> {
     ...(await exportsOf(root)),
     directives: [...directiveNames()].map(([name]) => name).toSorted(),
     commands: await commandsOf(server),
-    routes: await routesOf(root, server),
+    routes: await routesOf(recording, server),
     metrics: await metricsOf(server),
   }
   await server.stop()
   writeJson(join(target, 'surface.json'), surface)
 }
 
-async function routesOf(root: string, server: Server): Promise<Route[]> {
+async function routesOf({ root, hasApi }: Recording, server: Server): Promise<Route[]> {
+  const table = hasApi ? await load(root, 'shared/operations/table.ts') : {}
+  const { OPERATION_NAMES = [] } = table as { OPERATION_NAMES?: readonly string[] }
+  const operations = OPERATION_NAMES.map((name) => ({ method: 'POST', path: `/api/${name}` }))
   const bundles = readdirSync(join(root, 'dist/client'))
     .filter((name) => name.endsWith('.js'))
     .map((name) => ({ method: 'GET', path: `/client/${name}` }))
   const requests = (['public', 'admin'] as const).flatMap((listener) =>
-    [...REQUESTS, ...bundles].map((request) => ({ listener, ...request })),
+    [...REQUESTS, ...bundles, ...operations].map((request) => ({ listener, ...request })),
   )
   return (await requestAll(server, requests)).filter(({ status }) => status !== 404)
 }

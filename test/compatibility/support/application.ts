@@ -9,6 +9,7 @@ const PACKAGES = [
   '@ai-sdk',
   '@types',
   'ai',
+  'express',
   'fastify',
   'ioredis',
   'jose',

@@ -1,6 +1,7 @@
 import { execFileSync, spawnSync } from 'node:child_process'
-import { symlinkSync } from 'node:fs'
+import { existsSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
+import { run } from '../../support/packaged.ts'
 import { ROOT } from '../../support/process.ts'
 import { runCompiler } from './application.ts'
 
@@ -23,5 +24,7 @@ export async function buildServer(commit: string, folder: string): Promise<void>
   extractCommit(commit, folder)
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'), 'junction')
   const options = ['-p', 'tsconfig.build.json', '--noCheck', '--declaration', 'false']
-  await runCompiler(folder, options)
+  const bundler = join(folder, 'scripts/build/bundle-server.mjs')
+  if (existsSync(bundler)) await run(folder, process.execPath, [bundler])
+  else await runCompiler(folder, options)
 }

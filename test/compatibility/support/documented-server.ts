@@ -61,6 +61,8 @@ export async function environmentFor(
     RESPCAST_URL: `http://127.0.0.1:${server.httpPort}`,
     RESPCAST_PASSWORD: 'backend-password',
     RESPCAST_JWT_SECRET: SECRET,
+    RESPCAST_JWT_ISSUER: ISSUER,
+    RESPCAST_JWT_AUDIENCE: 'chat',
     TOKEN: await mint({ claims: { iss: ISSUER, sub: '42', respcast } }),
     WS_URL: `ws://127.0.0.1:${server.httpPort}/ws`,
   }

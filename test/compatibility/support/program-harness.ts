@@ -60,6 +60,30 @@ const BACKEND = `${CLIENT}
   const route = (method) => (_path, handler) => routes.set(method, handler)
   const app = { post: route('POST'), get: route('GET'), delete: route('DELETE') }`
 
+const MODEL = `
+  import { MockLanguageModelV3 } from 'ai/test'
+  const stream = new ReadableStream({
+    start(controller) {
+      controller.enqueue({ type: 'text-start', id: '0' })
+      controller.enqueue({ type: 'text-delta', id: '0', delta: 'Hello' })
+      controller.close()
+    },
+  })
+  const model = new MockLanguageModelV3({ doStream: async () => ({ stream }) })`
+
+const LIBRARY = `
+  import { createBackend } from 'respcast/backend'
+  const respcast = createBackend()`
+
+const PRINT_REVOCATIONS = `
+  console.log((await respcast.revocations()).revocations.map((each) => each.operation + ' ' + each.subject).join())`
+
+/** Its components need a DOM. The usages run the options that they use. */
+const COMPONENTS: Harness = {
+  before: 'declare function Lines(props: { lines: string[] }): null',
+  output: null,
+}
+
 /** Publishes a blank message and a valid one to the Fastify instance `hooked`, and prints what becomes of them. */
 const THROUGH_HOOK = `
   import { connect } from 'respcast/client'
@@ -320,11 +344,9 @@ export const HARNESSES: Readonly<Record<string, Harness>> = {
       client.close()`,
     output: 'jwt:42',
   },
-  // Its components need a DOM. The usages run the options that they use.
-  'react-unread': {
-    before: 'declare function Lines(props: { lines: string[] }): null',
-    output: null,
-  },
+  'react-unread': COMPONENTS,
+  'react-provider': COMPONENTS,
+  'react-snapshot': COMPONENTS,
   schema: {
     before: `${GUIDE}
       const client = connect(url, { token, codec: 'json' })
@@ -384,16 +406,7 @@ export const HARNESSES: Readonly<Record<string, Harness>> = {
     output: 'Hello\nworld',
   },
   'ai-routes': {
-    before: `${BACKEND}
-      import { MockLanguageModelV3 } from 'ai/test'
-      const stream = new ReadableStream({
-        start(controller) {
-          controller.enqueue({ type: 'text-start', id: '0' })
-          controller.enqueue({ type: 'text-delta', id: '0', delta: 'Hello' })
-          controller.close()
-        },
-      })
-      const model = new MockLanguageModelV3({ doStream: async () => ({ stream }) })`,
+    before: `${BACKEND}${MODEL}`,
     after: `
       import { readStream } from 'respcast/stream'
       const messages = [{ role: 'user', parts: [{ type: 'text', text: 'Hi' }] }]
@@ -405,4 +418,69 @@ export const HARNESSES: Readonly<Record<string, Harness>> = {
   },
   // It calls a hook outside a component. The usages run the transport.
   'ai-transport': { before: `${CLIENT}\nconst id = '7'`, output: null },
+  'ai-chat': {
+    before: `${CLIENT}\nimport { Chat } from '@ai-sdk/react'\nconst id = '7'`,
+    output: null,
+  },
+  'ai-hook': { output: null },
+  'vue-publish': { before: 'declare const props: { id: number }', output: null },
+  'answer-routes': {
+    before: `${LIBRARY}${MODEL}
+      const userIdOf = (_request) => '42'`,
+    after: `
+      const body = JSON.stringify({ id: '7', messages: [{ id: '1', role: 'user', parts: [{ type: 'text', text: 'Hi' }] }] })
+      const headers = { 'content-type': 'application/json' }
+      await routes.POST(new Request('http://app.example/api/chat', { method: 'POST', headers, body }))
+      await routes.drain()
+      console.log([...chats.values()].flat().map(({ parts }) => parts.at(-1).text).join())`,
+    output: 'Hi,Hello',
+  },
+  'backend-start': { after: PRINT_REVOCATIONS, output: 'ban 42' },
+  'backend-token-route': {
+    before: `${LIBRARY}
+      const userIdOf = (_request) => '42'
+      const roomsOf = async (user) => ['user:' + user + ':inbox']`,
+    after: `console.log(await (await POST(new Request('http://app.example/token', { method: 'POST' }))).text())`,
+    output: 'token',
+  },
+  'backend-token': {
+    before: `${LIBRARY}
+      const user = '42'
+      const db = { roomsOf: async (_user: string) => ['room:7'] }`,
+    after: 'console.log(token)',
+    output: 'token',
+  },
+  'backend-moderate': {
+    before: LIBRARY,
+    after: PRINT_REVOCATIONS,
+    output: 'mute 43,ban 44,signOut 45',
+  },
+  'backend-read': {
+    before: `${LIBRARY}
+      await respcast.publish('room:7', 'hello')`,
+    after: 'console.log(messages[0].payload, members.length)',
+    output: 'hello 0',
+  },
+  'backend-erase': {
+    before: `${LIBRARY}
+      for (const text of ['kept', 'deleted']) await respcast.publish('room:7', text)
+      const position = await respcast.position('room:7')`,
+    after: `console.log((await respcast.history('room:7')).messages.map(({ payload }) => payload).join())`,
+    output: 'kept',
+  },
+  'express-attach': {
+    before: 'process.env.JWT_SECRET = process.env.RESPCAST_JWT_SECRET',
+    after: `
+      import { connect } from 'respcast/client'
+      import { WebSocket } from 'ws'
+      const host = '127.0.0.1:' + server.address().port
+      const headers = { 'content-type': 'application/json', connection: 'close' }
+      const post = async (path) => (await fetch('http://' + host + path, { method: 'POST', headers, body: '{"text":"hello"}' })).text()
+      const client = connect('ws://' + host + '/respcast/ws', { token: () => post('/token'), WebSocket })
+      await client.subscribe('news').ready
+      console.log(await post('/news'))
+      client.close()
+      await new Promise((resolve) => server.close(resolve))`,
+    output: '{"receivers":1}',
+  },
 }

@@ -17,6 +17,8 @@ export interface Release {
   readonly hasPublishIds?: boolean
   /** It has `respcast/stream`. */
   readonly hasStreams?: boolean
+  /** It has the backend API, `history-save`, audit logs of commands and `respcast/answers`. */
+  readonly hasApi?: boolean
 }
 
 /** Reads a JSON file of a release's fixtures. */

@@ -109,6 +109,20 @@ export class Server {
     return reply
   }
 
+  /** Calls the backend API as the administrator. @throws Error The operation fails. */
+  async operate(operation: string, input: object): Promise<void> {
+    const response = await fetch(`http://127.0.0.1:${this.adminPort}/api/${operation}`, {
+      method: 'POST',
+      headers: {
+        authorization: `Basic ${btoa(ADMIN.join(':'))}`,
+        'content-type': 'application/json',
+      },
+      body: JSON.stringify(input),
+    })
+    const body = await response.text()
+    if (!response.ok) throw new Error(`${operation}: ${body}`)
+  }
+
   /** Shuts the server down cleanly, without a drain. */
   async stop(): Promise<void> {
     for (const client of this.#clients.splice(0)) client.destroy()
