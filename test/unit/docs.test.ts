@@ -19,7 +19,53 @@ const PAGES = [
   ...DOCS,
   'test/README.md',
   'test/chaos/README.md',
+  'test/compatibility/README.md',
 ]
+
+const LINUX_PAGES = ['docs/production.md']
+
+/** Patterns for a command without its quoted text, each with a command that it must find. */
+const PASTE_HAZARDS = [
+  ['a comment, which interactive zsh passes as arguments', /(^|\s)#/, "echo 'a' # b"],
+  ['a prompt', /^\$ /, '$ curl'],
+  ['a glob in a channel or URL, which zsh rejects', /:\S*[*?[]/, 'respcast tail room:*'],
+  ['a list in a variable, which zsh does not split', /\bin \$\w/, 'for port in $PORTS'],
+  ['history expansion', /(?<!\$)![^\s=]/, 'echo "Hello!"'],
+  [
+    'GNU only',
+    /\bsed .*-i\b|\b(sha\d+sum|md5sum|nproc)\b|(?<![\w-])(timeout \d|date -d|stat -c|base64 -w|grep -\w*P)/,
+    "sed -i 's/a/b/' file",
+  ],
+] as const
+
+function hazardsOf(script: string) {
+  const commands = script
+    .replaceAll(/<<'?(\w+)'?\n.*?^\1$/gms, '')
+    // Double quotes stop neither history expansion nor command substitution.
+    .replaceAll(/'[^']*'|"[^"]*"/g, (quoted) =>
+      quoted[0] === '"' ? quoted.replaceAll(/[#*?[]/g, '') : "''",
+    )
+  return commands.split('\n').flatMap((line) =>
+    PASTE_HAZARDS.filter(([, pattern]) => pattern.test(line)).map(([hazard]) => ({
+      hazard,
+      line,
+    })),
+  )
+}
+
+test.each(PASTE_HAZARDS)('the check of commands finds %s', (hazard, _pattern, command) => {
+  expect(hazardsOf(command)).toMatchObject([{ hazard }])
+})
+
+test.each([...PAGES, 'web/examples/README.md', 'web/package/README.md'])(
+  '%s has commands that can be pasted into zsh and bash',
+  (path) => {
+    const hazards = [...read(path).matchAll(/^ *```(?:sh|bash|console)\b.*\n([^]*?)^ *```$/gm)]
+      .flatMap(([, script]) => hazardsOf(script))
+      .filter(({ hazard }) => hazard !== 'GNU only' || !LINUX_PAGES.includes(path))
+    expect(hazards).toEqual([])
+  },
+)
 
 /** A heading as the fragment of an address. */
 function anchorOf(heading: string): string {

@@ -52,8 +52,10 @@ export class Deployment {
   readonly #ports = new Map<number, number>()
   readonly #setup: Setup
   readonly #isEmbedded: boolean
+  readonly #shell: string
 
-  constructor(setup: Setup, isEmbedded = false) {
+  constructor(setup: Setup, { isEmbedded = false, shell = 'bash' }) {
+    this.#shell = shell
     this.#isEmbedded = isEmbedded
     this.#setup = setup
   }
@@ -103,11 +105,15 @@ export class Deployment {
       chown() { :; }
       ${this.#relocated(runbook(this.#setup) + runbook('helpers') + commands)}`
     const env = { PATH: process.env['PATH'], HOME: this.machine }
-    const bash = runProgram('bash', ['--norc', '-e', '-c', script], '', { cwd: this.folder, env })
-    expect(await bash.ended, `${commands}\n${bash.output()}`).toBe(0)
+    const noStartupFiles = this.#shell === 'zsh' ? '--no-rcs' : '--norc'
+    const shell = runProgram(this.#shell, [noStartupFiles, '-e', '-c', script], '', {
+      cwd: this.folder,
+      env,
+    })
+    expect(await shell.ended, `${commands}\n${shell.output()}`).toBe(0)
     if (/^reload$/m.test(commands))
       await expect.poll(reloads).toEqual(before.map((count) => count + 1))
-    return bash.output()
+    return shell.output()
   }
 
   async start(servers = this.servers): Promise<void> {

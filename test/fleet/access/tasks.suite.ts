@@ -39,7 +39,7 @@ export function testTasks(setup: Setup, tasks = TASKS): void {
     '$name',
     { timeout: 240_000 },
     async (task) => {
-      const deployment = new Deployment(setup, task.isEmbedded)
+      const deployment = new Deployment(setup, task)
       await deployment.install()
       const secret = await task.prepare?.(deployment)
       const [admin, backend] = ['admin', 'backend'].map((name) => password(deployment, name))
@@ -73,7 +73,7 @@ export function testTasks(setup: Setup, tasks = TASKS): void {
             }
             return excess.length > 0 ? excess : seen
           }
-          await expect.poll(look, { message, timeout: 90_000, interval: 500 }).toEqual(expected)
+          await expect.poll(look, { message, timeout: 90_000, interval: 200 }).toEqual(expected)
         }
       }
 
@@ -88,7 +88,7 @@ export function testTasks(setup: Setup, tasks = TASKS): void {
         // The plugin leaves signals to its application.
         ...(!task.isEmbedded && { SIGHUP: () => deployment.shell('reload') }),
         'ACL LOAD': () =>
-          deployment.shell('for port in $PORTS; do PORTS=$port admin ACL LOAD; done'),
+          deployment.shell('for port in $(echo $PORTS); do PORTS=$port admin ACL LOAD; done'),
         'a restart': () => deployment.stop().then(() => deployment.start()),
       }
       for (const [name, disturb] of Object.entries(disturbances)) {

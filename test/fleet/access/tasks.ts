@@ -15,6 +15,7 @@ export interface Task {
   readonly only?: Setup
   /** The servers are Fastify applications with the plugin. */
   readonly isEmbedded?: boolean
+  readonly shell?: 'zsh'
   /** Runs before the servers start. Its probe is observed as `secret`. */
   readonly prepare?: (deployment: Deployment) => secrets.Probe | Promise<secrets.Probe> | void
   readonly run: (deployment: Deployment, application: Application) => Promise<unknown>

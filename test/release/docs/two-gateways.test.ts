@@ -23,10 +23,13 @@ function blocksOf(language: string, ports: ReadonlyMap<string, number>): string 
     .replaceAll(/\b\d+\b/g, (digits) => String(ports.get(digits) ?? digits))
 }
 
-test(
-  `the commands of ${PAGE} print the output that it shows`,
+test.each([
+  ['', 'bash', '--norc'],
+  [', also in zsh', 'zsh', '--no-rcs'],
+])(
+  `the commands of ${PAGE} print the output that it shows%s`,
   { timeout: DEADLINE_MS + 20_000 },
-  async () => {
+  async (_suffix, program, flag) => {
     const ports = new Map<string, number>()
     for (const port of PORTS) ports.set(port, await freePort())
     const folder = folderWith()
@@ -35,7 +38,7 @@ test(
       `#!/bin/sh\nexec "${process.execPath}" "${join(ROOT, 'dist/server/main.js')}" "$@"\n`,
       { mode: 0o755 },
     )
-    const shell = spawn('bash', ['--norc', '-e', '-c', blocksOf('sh', ports)], {
+    const shell = spawn(program, [flag, '-e', '-c', blocksOf('sh', ports)], {
       cwd: folder,
       detached: true,
       env: { PATH: `${folder}:${process.env['PATH']}`, TMPDIR: folder },

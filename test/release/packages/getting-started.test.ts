@@ -37,13 +37,21 @@ function shellBlocks(page: string): string[] {
   return [...blocks].map(([, text = '']) => localize(text))
 }
 
+/** Only an interactive zsh that reads its input treats `#` and `!` as it does in pasted text. */
+const pasted = (commands: string) => [
+  '-c',
+  `printf '%s\\n' "$0" | PS1= PS2= zsh -f -i -e +m +Z +o promptsp +o promptcr`,
+  // The braces make it read everything before a command can take the rest as its input.
+  `{\n${commands}\n}`,
+]
+
 async function type(cwd: string, commands = ''): Promise<string> {
-  return (await run(cwd, 'bash', ['-e', '-c', commands], env)).stdout
+  return (await run(cwd, 'sh', pasted(commands), env)).stdout
 }
 
 /** Leaves a command running in its own terminal until the test ends. @returns The first match in its output. */
 async function leaveRunning(cwd: string, command: string, awaited: RegExp): Promise<string> {
-  const child = spawn('bash', ['-e', '-c', command], { cwd, env, detached: true })
+  const child = spawn('sh', pasted(command), { cwd, env, detached: true })
   const closed = once(child, 'close')
   onTestFinished(async () => {
     if (child.exitCode === null) process.kill(-Number(child.pid), 'SIGKILL')
@@ -69,14 +77,12 @@ const portFlags = () => localize('--port 6380 --http-port 8080 --admin-port 8081
 test.each(['fresh clone', 'tarball', 'git URL'])(
   'the README leads from a %s to a message in the browser, and revokes it',
   async (source) => {
-    const [start = '', publish = '', revoke, restore] = shellBlocks('README.md').map((text) =>
-      text.replaceAll(/^npx respcast .*/gm, localize('$& --port 6380')),
+    const [start = '', _test, publish = '', revoke, restore] = shellBlocks('README.md').map(
+      (text) => text.replaceAll(/^npx respcast .*/gm, localize('$& --port 6380')),
     )
     const spec = { tarball: inject('tarballs').server, 'git URL': `git+file://${clone}` }[source]
     const folder = spec ? folderWith({ 'package.json': '{}' }) : clone
-    const command = spec
-      ? `npm install ${spec} && npx respcast`
-      : `${start.slice(0, start.indexOf('#'))} --`
+    const command = spec ? `npm install ${spec} && npx respcast` : `${start.trim()} --`
     const url = await leaveRunning(folder, `${command} ${portFlags()}`, /http:\S+#token=\S+(?=\s)/)
     const { page } = await openPage(url)
     const news = (state: string) => page.locator(`[data-name=news][data-state=${state}]`).waitFor()
