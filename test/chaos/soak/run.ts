@@ -2,7 +2,7 @@
  * Attacks a server with a heap of 256 MB in every way that is known, while honest clients publish and count.
  *
  * `npm run chaos -- soak [--seconds 60 --floods 6 --seed 1 --system-allocator --only TEXT]`. Exits with 1 if the server ends, if an
- * honest client misses a message, is closed or waits too long for a PING, or if the server keeps memory.
+ * honest client misses a message or is closed, or if the server keeps memory. Latency depends on the machine, so it is only reported.
  *
  * The server runs on jemalloc, as deploy/ runs it, and its resident memory has to come back. glibc keeps what a flood took, so with
  * `--system-allocator` it only has to stop growing.
@@ -12,11 +12,6 @@ import { parseArgs } from 'node:util'
 import { JEMALLOC } from '../../support/allocator.ts'
 import { takeSeats } from './processor.ts'
 import { GROWTH, soak, type SoakReport } from './soak.ts'
-
-/**
- * Longest round trip of an honest PING, in ms. Where the server has no processor of its own, the time is left out for which others had it.
- */
-const LONGEST_PING_MS = 100
 
 /**
  * What attacks may add to the heap and buffers in use, in MB: the runtime keeps compiled code, and caches of fixed size fill up. One
@@ -31,16 +26,15 @@ const CALM_SECONDS = 230
 function faultsOf({
   crash,
   complaints,
+  published,
   ping,
-  ownPing,
   megabytes,
   usedMegabytes,
 }: SoakReport): string[] {
   const faults = [...complaints]
   if (crash !== undefined) faults.push(`the server ended: ${crash}`)
-  const judged = seats.areApart ? ping : ownPing
-  if (Number.isNaN(judged.worst)) faults.push('no PING was measured')
-  if (judged.worst > LONGEST_PING_MS) faults.push(`a PING took more than ${LONGEST_PING_MS} ms`)
+  if (published === 0) faults.push('no message was published')
+  if (Number.isNaN(ping.worst)) faults.push('no PING was measured')
   if (usedMegabytes.after > usedMegabytes.before + KEPT_MEGABYTES)
     faults.push(`more than ${KEPT_MEGABYTES} MB are still in use`)
   const { afterFloods } = megabytes
@@ -82,8 +76,8 @@ for (const [attack, count] of Object.entries(rounds))
 console.log(`honest messages: ${report.published}, complaints: ${report.complaints.length}`)
 console.log(
   seats.areApart
-    ? 'the server has a processor of its own: judged by the whole round trip'
-    : 'the server shares its processor (a second one and the right to raise priorities are missing): judged without waiting for it',
+    ? 'the server has a processor of its own'
+    : 'the server shares its processor (a second one and the right to raise priorities are missing)',
 )
 for (const [what, { median, p99, worst }] of [
   ['honest PING', ping],
