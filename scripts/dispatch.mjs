@@ -1,11 +1,9 @@
 // @ts-check
 // `node scripts/dispatch.mjs bench|measure|chaos [name] [option ...]`: builds what a program of programs.mjs needs, then runs it.
 import { spawn } from 'node:child_process'
-import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { runSteps } from './build/run-steps.mjs'
 import { ROOT, STEPS } from './build/steps.mjs'
-import { PROGRAMS } from './programs.mjs'
+import { headerOf, PROGRAMS } from './programs.mjs'
 
 const [script = '', ...args] = process.argv.slice(2)
 const programs = PROGRAMS[script] ?? []
@@ -30,16 +28,6 @@ function usage() {
 ${lines.join('\n')}
 
 For the options of one: npm run ${script} -- <name> --help`
-}
-
-/**
- * Returns the text of a file's first doc comment. Importing the file would run it.
- *
- * @param {string} file
- */
-function headerOf(file) {
-  const [, comment = ''] = /\/\*\*(.*?)\*\//s.exec(readFileSync(join(ROOT, file), 'utf8')) ?? []
-  return comment.replaceAll(/^ \* ?/gm, '').trim()
 }
 
 /** @param {import('./programs.mjs').Program} program */

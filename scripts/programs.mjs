@@ -1,4 +1,7 @@
 // @ts-check
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { ROOT } from './build/steps.mjs'
 
 /**
  * A benchmark, measurement or fault checker. The comment at the top of its file is its `--help`.
@@ -10,6 +13,16 @@
  * @property {readonly string[]} [steps] The build steps that it needs; `server` by default.
  * @property {readonly string[]} [nodeFlags]
  */
+
+/**
+ * Returns the text of a file's first doc comment. Importing the file would run it.
+ *
+ * @param {string} file
+ */
+export function headerOf(file) {
+  const [, comment = ''] = /\/\*\*(.*?)\*\//s.exec(readFileSync(join(ROOT, file), 'utf8')) ?? []
+  return comment.replaceAll(/^ \* ?/gm, '').trim()
+}
 
 /** The checkers keep everything that every client saw. */
 const LARGE_HEAP = ['--max-old-space-size=12000']

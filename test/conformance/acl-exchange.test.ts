@@ -59,7 +59,10 @@ describe('ACL users are exchanged with Valkey:', () => {
     ourFile = join(dir, 'ours.acl')
     for (const file of [theirFile, ourFile]) writeFileSync(file, '')
     theirs = await startRedisServer(UPSTREAM, ['--aclfile', theirFile])
-    ours = await startServer({ issuer: false, directives: { aclfile: ourFile } })
+    ours = await startServer({
+      issuer: false,
+      directives: { aclfile: ourFile, 'acl-autosave': 'no' },
+    })
     identity = await identify(theirs.host, theirs.port)
     oracle = await connectControl(theirs.port, theirs.host)
     respcast = await connectControl(ours.port)

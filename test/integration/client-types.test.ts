@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { folderWith } from '../support/folder.ts'
 import { ROOT } from '../support/process.ts'
 import { TSC } from '../support/tsc.ts'
 
@@ -17,10 +17,23 @@ const IMPORTS = `
   interface Chat { text: string }
 `
 
-/** Compiles a program against the built declarations. @returns The compiler's errors. */
-function errorsOf(program: string): string {
-  const folder = mkdtempSync(join(tmpdir(), 'respcast-types-'))
-  onTestFinished(() => rmSync(folder, { recursive: true }))
+const programs: Record<string, string> = {}
+let errors: string[]
+
+/** Tests a program against the built declarations. All share one run of the compiler. */
+function testCompiles(name: string, program: string): void {
+  const file = `program-${Object.keys(programs).length}.ts`
+  programs[file] = IMPORTS + program
+  test(name, () => {
+    expect(
+      errors.filter((error) => error.startsWith(file) || !error.startsWith('program-')),
+    ).toEqual([])
+  })
+}
+
+const folder = folderWith({}, afterAll)
+
+beforeAll(() => {
   const compilerOptions = {
     strict: true,
     exactOptionalPropertyTypes: true,
@@ -37,14 +50,15 @@ function errorsOf(program: string): string {
   }
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'), 'junction')
   writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions }))
-  writeFileSync(join(folder, 'program.ts'), IMPORTS + program)
-  const tsc = spawnSync(process.execPath, [TSC, '-p', folder], { encoding: 'utf8' })
+  for (const [file, text] of Object.entries(programs)) writeFileSync(join(folder, file), text)
+  const tsc = spawnSync(process.execPath, [TSC, '-p', '.'], { cwd: folder, encoding: 'utf8' })
   if (tsc.error) throw tsc.error
-  return tsc.stdout + tsc.stderr
-}
+  errors = (tsc.stdout + tsc.stderr).split(/^(?=\S)/m).filter(Boolean)
+})
 
-test('useChannel takes the type of the data as a type argument', () => {
-  const errors = errorsOf(`
+testCompiles(
+  'useChannel takes the type of the data as a type argument',
+  `
     typeOf(useChannel<Chat>('a').value).is<Message<Chat> | undefined>(true)
     typeOf(useChannel<Chat>('a', { codec: 'json' }).value).is<Message<Chat> | undefined>(true)
     typeOf(useChannel<string>('a', { codec: 'text' }).value).is<Message<string> | undefined>(true)
@@ -55,24 +69,24 @@ test('useChannel takes the type of the data as a type argument', () => {
     useChannel('a', { codec: 'json', initial: 0, reduce: (n, m: Message<Chat>) => n + m.data.text.length })
     function useLast<Data>(name: Bytes): Data | undefined {
       return useChannel<Data>(name).value?.data
-    }`)
-  expect(errors).toBe('')
-})
+    }`,
+)
 
-test('useChannel infers the type of the data, or takes a codec or a name as a type argument', () => {
-  const errors = errorsOf(`
+testCompiles(
+  'useChannel infers the type of the data, or takes a codec or a name as a type argument',
+  `
     declare const name: string
     typeOf(useChannel(name).value).is<Message<unknown> | undefined>(true)
     typeOf(useChannel(name, { codec: 'text' }).value).is<Message<string> | undefined>(true)
     typeOf(useChannel<'text'>(name, { codec: 'text' }).value).is<Message<string> | undefined>(true)
     typeOf(useChannel<'news'>('news').value).is<Message<unknown> | undefined>(true)
     const lines = useChannel(name, { codec: 'text', initial: [''], reduce: (all, { data }) => [...all, data] })
-    typeOf(lines.value).is<string[]>(true)`)
-  expect(errors).toBe('')
-})
+    typeOf(lines.value).is<string[]>(true)`,
+)
 
-test('options of the exported types can be passed on', () => {
-  const errors = errorsOf(`
+testCompiles(
+  'options of the exported types can be passed on',
+  `
     declare const options: import('client').SubscribeOptions
     const client = connect('/ws')
     client.subscribe('a', ({ data }) => typeOf(data).is<Uint8Array>(true), options)
@@ -80,23 +94,23 @@ test('options of the exported types can be passed on', () => {
     function useValue<Data, Value>(given: import('hooks').ChannelOptions<Data, Value>): Value {
       useChannel('a', { ...given, enabled: false })
       return useChannel<Data, Value>('a', given).value
-    }`)
-  expect(errors).toBe('')
-})
+    }`,
+)
 
-test('an interface can extend ConnectOptions', () => {
-  const errors = errorsOf(`
+testCompiles(
+  'an interface can extend ConnectOptions',
+  `
     interface Options extends ConnectOptions { room: string }
     declare const options: Options
     declare const either: TokenOptions | LoginOptions
     connect('/ws', options)
     connect('/ws', either)
-    const login: ConnectOptions = { login: { user: 'ops', password: 'secret' }, token: undefined }`)
-  expect(errors).toBe('')
-})
+    const login: ConnectOptions = { login: { user: 'ops', password: 'secret' }, token: undefined }`,
+)
 
-test('Bytes has a length, holds any buffer or view, and names a channel', () => {
-  const errors = errorsOf(`
+testCompiles(
+  'Bytes has a length, holds any buffer or view, and names a channel',
+  `
     const size = (bytes: Bytes): number => bytes.length
     const sizeOf = (codec: Codec<Chat>): number => codec.encode({ text: '' }).length
     declare const binary: Binary
@@ -107,9 +121,8 @@ test('Bytes has a length, holds any buffer or view, and names a channel', () => 
     client.psubscribe(name, ({ data }) => void data.length)
     client.ssubscribe(name, ({ data }) => void data.length)
     void client.publish(name, name)
-    void client.spublish(name, name)`)
-  expect(errors).toBe('')
-})
+    void client.spublish(name, name)`,
+)
 
 const BINDINGS = `
   import { computed, ref } from 'vue'
@@ -132,7 +145,7 @@ function inBindings(statements: string): string {
 }
 
 // Each schema turns a string into a number, so that its input and output types differ.
-test.each([
+for (const [library, schema] of [
   [
     'Zod',
     `import { z } from 'zod'
@@ -148,8 +161,10 @@ test.each([
     `import { type } from 'arktype'
      const schema = type({ size: 'string.numeric.parse' })`,
   ],
-])('a schema of %s gives the data its output type', (_library, schema) => {
-  const errors = errorsOf(`${BINDINGS}${schema}
+]) {
+  testCompiles(
+    `a schema of ${library} gives the data its output type`,
+    `${BINDINGS}${schema}
     type Data = { size: number }
     const typed = connect<{ a: Chat }>('/ws', { codec: 'json' })
     typed.subscribe('a', ({ data }) => typeOf(data).is<Data>(true), { schema })
@@ -184,11 +199,11 @@ test.each([
       // @ts-expect-error The same with a codec and a start.
       STATE({ schema, codec: 'json', from: 'start', initial: 0, reduce: (sum: number, message: Message<Chat>) => sum })
     `)}
-    typeOf(get(svelte.channel(client, storeOf('a'), storeOf({ schema }))).value?.data).is<Data | undefined>(true)`)
-  expect(errors).toBe('')
-})
+    typeOf(get(svelte.channel(client, storeOf('a'), storeOf({ schema }))).value?.data).is<Data | undefined>(true)`,
+  )
+}
 
-test.each([
+for (const [start, type] of [
   ["from: 'start'", 'string'],
   ['from: stored', 'string'],
   ['from: { last: 5 }', 'string'],
@@ -196,7 +211,7 @@ test.each([
   ['', 'string | undefined'],
   ['from: perhapsStored', 'string | undefined'],
   ['latest: flag', 'string | undefined'],
-])('with { %s }, the position of a message is %s', (start, type) => {
+]) {
   const check = `typeOf(message.position).is<${type}>(true)`
   const uses = ['', "codec: 'text',", 'schema,'].map((reading) => {
     const options = `${reading} ${start}`
@@ -212,15 +227,18 @@ test.each([
         if (message) ${check}
       `)}`
   })
-  const errors = errorsOf(`${BINDINGS}
+  testCompiles(
+    `with { ${start} }, the position of a message is ${type}`,
+    `${BINDINGS}
     declare const schema: import('client').Schema<Chat>
     declare const stored: string, perhapsStored: string | undefined, flag: boolean
-    ${uses.join('')}`)
-  expect(errors).toBe('')
-})
+    ${uses.join('')}`,
+  )
+}
 
-test('the bindings type loading, position, and options that are refs, getters or stores', () => {
-  const errors = errorsOf(`${BINDINGS}
+testCompiles(
+  'the bindings type loading, position, and options that are refs, getters or stores',
+  `${BINDINGS}
     ${inBindings(`
       const { loading, position } = STATE({})
       typeOf(loading).is<boolean>(true)
@@ -237,6 +255,5 @@ test('the bindings type loading, position, and options that are refs, getters or
     typeOf(vue.useChannel('a', { initial: ref(0), reduce: (n) => n + 1 }).value.value).is<number>(true)
     typeOf(vue.useChannel('a', { from: 'start', initial: computed(() => ['']), reduce: (all, { position }) => [...all, position] }).value.value).is<string[]>(true)
     typeOf(get(svelte.channel(client, 'a', storeOf({ from: 'start' }))).value!.position).is<string>(true)
-    typeOf(get(svelte.channel(client, 'a', storeOf({ initial: 0, reduce: (n: number) => n + 1 }))).value).is<number>(true)`)
-  expect(errors).toBe('')
-})
+    typeOf(get(svelte.channel(client, 'a', storeOf({ initial: 0, reduce: (n: number) => n + 1 }))).value).is<number>(true)`,
+)

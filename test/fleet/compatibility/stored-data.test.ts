@@ -1,3 +1,5 @@
+import { appendFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { describe, test } from 'vitest'
 import {
   changeRevocations,
@@ -37,7 +39,10 @@ describe.each(recordedGateways())('a gateway on the $variant entries of $release
 
   test('restores an empty upstream from its disk', async () => {
     const { port: upstreamPort } = await upstreamForTest()
-    await serverForTest({ dir: oldDisk(recorded), upstreamPort })
+    const dir = oldDisk(recorded)
+    // The disk knows a second gateway, which never returns.
+    appendFileSync(join(dir, 'respcast.conf'), 'upstream-rejoin-wait 1\n')
+    await serverForTest({ dir, upstreamPort })
     const joined = await serverForTest({ dir: emptyDisk(recorded), upstreamPort })
     await expectState(joined, expected)
     await expectOutcomes(joined, expected)

@@ -32,7 +32,7 @@ describe(`the backend of ${PAGE}`, () => {
     ['has stopped', (gateway: Member) => gateway.stop()],
     ['has lost the upstream', (gateway: Member) => gateway.link.stop()],
   ])('removes a member through the second gateway if the first %s', async (_name, fail) => {
-    const [a, b] = await startPair()
+    const [a, b] = await startPair({ 'upstream-lease': '5' })
     const token = await tokenOf('42', 1000)
     await fail(a)
 

@@ -17,7 +17,8 @@ async function twoGateways(): Promise<[GatewayProcess, GatewayProcess]> {
     const gateway = await GatewayProcess.start({
       upstream: upstream.url,
       acl: BACKEND_ACL,
-      directives: ['--history', 'room:*'],
+      // A ban waits for the end of a killed gateway's lease.
+      directives: ['--history', 'room:*', '--upstream-lease', '5'],
     })
     open.onEnd(() => gateway.stop())
     return gateway

@@ -229,6 +229,8 @@ describe('The password of the upstream', () => {
     const isRefused = (): boolean =>
       received.includes(CANARY) && readFileSync(logFile, 'latin1').includes(`127.0.0.1:${port}`)
     await eventually('the upstream was asked, and what it answered is in the log', isRefused)
+    // Commands would otherwise wait 3 s for the first connection.
+    server.core.startup.end()
     const text = await told(server, admin, logFile)
     expect(text).toContain('upstream_ready:0')
     expect(text).toContain('"status":"not ready"')

@@ -43,6 +43,8 @@ export interface Upstream {
 export class Peer {
   /** All that it has received since its login. */
   #text = ''
+  /** The end of `#text`, since the last search for the final reply. Searching megabytes at each poll is quadratic. */
+  #unsearched = ''
   /** The server's side of a RESP connection. */
   client!: Client
   readonly raw: RawClient
@@ -54,7 +56,9 @@ export class Peer {
   }
 
   get text(): string {
-    return (this.#text += this.raw.takeAll())
+    const received = this.raw.takeAll()
+    this.#unsearched += received
+    return (this.#text += received)
   }
 
   /** Waits for the end of what was sent: the reply to one more command, or one HTTP response. */
@@ -66,8 +70,12 @@ export class Peer {
 
   #isAnswered(): boolean {
     const { text } = this
-    // After MULTI or RESET, ECHO has another reply.
-    if (!this.isHttp) return /the-end\r\n|\+QUEUED|-NOAUTH/.test(text)
+    if (!this.isHttp) {
+      // After MULTI or RESET, ECHO has another reply.
+      if (/the-end\r\n|\+QUEUED|-NOAUTH/.test(this.#unsearched)) return true
+      this.#unsearched = this.#unsearched.slice(-'the-end\r'.length)
+      return false
+    }
     const head = text.indexOf('\r\n\r\n')
     const length = /content-length: (\d+)/i.exec(text.slice(0, head))?.[1] ?? 0
     return head >= 0 && text.length >= head + 4 + Number(length)

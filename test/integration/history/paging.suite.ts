@@ -61,7 +61,7 @@ async function readAll(read: Read, channel: string, count: number): Promise<numb
   }
 }
 
-/** Every way to read history, against every shape of it. Each cell has its own channel, so a gateway's first read is cold. */
+/** Every way to read history, against every shape of it. At a gateway each cell has its own channel, so its first read is cold. */
 export function testPaging(upstream?: () => Directives): void {
   const { clock, openSocket } = ENVIRONMENT
   const sockets: Record<string, OpenSocket> = {
@@ -185,11 +185,13 @@ export function testPaging(upstream?: () => Directives): void {
   describe.each(SHAPES)('$name', ({ length, count, padding }) => {
     const all = indexes(length)
     const payloads = all.map((at) => `${at}${padding(at)}`)
+    let shared: Promise<string> | undefined
 
     test.each([...readers, ...strict])(
       '$name over $via is short only at the end',
       async ({ via, read, isReversed }) => {
-        const channel = await fill(via, payloads)
+        const isShared = !upstream && via !== 'TestServer'
+        const channel = await (isShared ? (shared ??= fill(via, payloads)) : fill(via, payloads))
         for (const size of [count, Infinity]) {
           expect(await readAll(read, channel, size)).toEqual(isReversed ? all.toReversed() : all)
         }

@@ -11,6 +11,7 @@ import { HttpClient } from '../../support/http-client.ts'
 import { eventually, opener } from '../../support/opened.ts'
 import { TEST_ISSUER } from '../../support/server.ts'
 import type { Directives } from '../../support/settings.ts'
+import { socketSilence } from '../../support/socket-silence.ts'
 
 const open = opener()
 
@@ -192,7 +193,12 @@ test('HTTP publishes get statuses, and each message of a batch its own result an
 })
 
 test('a batch completes although its calls outlast the timeout of an inactive connection', async () => {
-  const { server } = await hooked((response) => setTimeout(() => response.end('{}'), 110))
+  const silence = socketSilence()
+  let timeouts = 0
+  const { server } = await hooked((response) => {
+    timeouts += silence.pass(11_000)
+    response.end('{}')
+  })
   const response = await fetch(`${server.url}/publish`, {
     method: 'POST',
     headers: {
@@ -204,6 +210,7 @@ test('a batch completes although its calls outlast the timeout of an inactive co
   expect(await response.json()).toEqual({
     results: Array.from({ length: 100 }, () => ({ receivers: 1 })),
   })
+  expect(timeouts).toBeGreaterThan(0)
 })
 
 test('a check over HTTP never publishes', async () => {

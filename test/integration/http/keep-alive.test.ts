@@ -1,8 +1,8 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
-import { setTimeout } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { eventually, nextTurn, opener } from '../../support/opened.ts'
 import { connectRaw, push } from '../../support/resp-client.ts'
+import { socketSilence } from '../../support/socket-silence.ts'
 
 const open = opener()
 
@@ -59,9 +59,11 @@ test.each(['text', '', 'a/b/c', 'text/plain; charset', 'application/json'])(
 
 test('A body may arrive after the keep-alive timeout', async () => {
   const { wire, post, answer } = await kept()
+  const silence = socketSilence()
   wire.send(post('a').slice(0, -1))
-  // Node.js times sockets by the real clock: 6 s for an idle one, 10 s for a request.
-  await setTimeout(6_500)
+  await expect.poll(silence.requests).toBe(1)
+  // The timeouts are 6 s for an idle socket, and 10 s for a request.
+  silence.pass(6_500)
   wire.send('x')
   expect(await answer()).toBe(ONE)
 })

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import { opener } from '../../support/opened.ts'
 import { connectRaw, type RawClient } from '../../support/resp-client.ts'
 import type { Directives } from '../../support/settings.ts'
+import { socketSilence } from '../../support/socket-silence.ts'
 
 const open = opener()
 
@@ -22,12 +23,14 @@ test(
   "A trusted proxy's idle connection lasts for its own timeout",
   { timeout: 30_000 },
   async () => {
+    const silence = socketSilence()
     const proxy = await connect(PROXIED)
     const hasty = await connect({ ...PROXIED, 'http-proxy-idle-timeout': '1' })
     const other = await connect({ ...PROXIED, 'trusted-proxies': '192.0.2.1' })
     expect(await request(proxy)).toMatch(/keep-alive: timeout=75\r/i)
     expect(await request(hasty)).toMatch(/keep-alive: timeout=1\r/i)
     expect(await request(other)).toMatch(/keep-alive: timeout=5\r/i)
+    silence.pass(6_500)
     await Promise.all([hasty.closed, other.closed])
     expect(await request(proxy)).toMatch(/^HTTP\/1.1 404/)
   },

@@ -11,13 +11,17 @@ import { commandOf } from '../../../web/client/imitation/commands.ts'
 import { TestServer } from '../../../web/testing/index.ts'
 import { ENVIRONMENT } from '../../support/browser-client.ts'
 import { LineConnection } from '../../support/line-connection.ts'
-import { opener } from '../../support/opened.ts'
+import { opener, sharedServer } from '../../support/opened.ts'
 import { PresenceView } from '../../support/presence-view.ts'
 import { tokenOf } from '../../support/real-fleet.ts'
 import { openerOf } from '../../unit/web/client/support/fake-tabs.ts'
 import { SCRIPTS, type Step } from './scripts.ts'
 
 const open = opener()
+const real = sharedServer({
+  directives: { history: [['log:*', 'count', '3', 'sender', 'yes']], presence: 'room:*' },
+})
+let scopes = 0
 const { clock } = ENVIRONMENT
 const SOON = { interval: 2 }
 
@@ -25,21 +29,24 @@ const SOON = { interval: 2 }
 interface Peer {
   readonly url: string
   readonly token: string
-  readonly epoch: number
+  /** The position that a script calls `@0`. */
+  readonly start: { readonly epoch: number; readonly number: number }
+  /** Added to the names of a script's channels and user, which keeps it apart from others on the same server. */
+  readonly scope: string
   readonly openSocket: OpenSocket
   publish(channel: string, payload: string): unknown
   erase(channel: string): unknown
 }
 
 async function realServer(openSocket: OpenSocket): Promise<Peer> {
-  const history = [['log:*', 'count', '3', 'sender', 'yes']]
-  const server = await open.server({ directives: { history, presence: 'room:*' } })
-  const backend = await LineConnection.open(server.port)
-  const names = ['log:*', 'room:*', 'news:*']
+  const scope = `scope${scopes++}-`
+  const backend = await LineConnection.open(real.port)
+  const names = ['log', 'room', 'news'].map((kind) => `${kind}:${scope}*`)
   return {
-    url: server.wsUrl,
-    token: await tokenOf('ann', 0, { channels: names, presence: names }),
-    epoch: server.core.history.head.epoch,
+    url: real.wsUrl,
+    token: await tokenOf(`${scope}ann`, 0, { channels: names, presence: names }),
+    start: { ...real.core.history.head },
+    scope,
     openSocket,
     publish: (channel, payload) => backend.ask('PUBLISH', channel, payload),
     erase: (channel) => backend.ask('XTRIM', channel, 'MAXLEN', '0'),
@@ -66,7 +73,8 @@ function testServer(): Peer {
   return {
     url: 'ws://test/ws',
     token: 'ann',
-    epoch: Number(server.position.split('-')[0]),
+    start: { epoch: Number(server.position.split('-')[0]), number: 0 },
+    scope: '',
     openSocket: environmentOf(server.WebSocket).openSocket,
     publish: (channel, payload) => server.publish(bytesOfString(channel), bytesOfString(payload)),
     erase: (channel) => server.trim(channel),
@@ -119,7 +127,7 @@ class Session {
 
   /** @returns The reply, and then all pushes since the last step: a publisher's own message may precede its reply. */
   async run([command, ...expected]: Step): Promise<string[]> {
-    const [name = '', channel = '', ...rest] = command.split(' ')
+    const [name = '', channel = '', ...rest] = this.#scoped(command).split(' ')
     const options = { ...SOON, message: command }
     if (name === 'room') {
       await expect.poll(() => [this.#shown(channel)], options).toEqual(expected)
@@ -136,10 +144,10 @@ class Session {
 
   /** @returns The reply, or nothing if pushes confirm the command. */
   #send(command: string, expected: readonly string[]): Promise<string[]> {
-    const { epoch, token } = this.#peer
-    const [name = '', ...args] = command.replaceAll('@', `${epoch}-`).split(' ')
+    const { token } = this.#peer
+    const [name = '', ...args] = this.#scoped(command).split(' ')
     const keys = expected.flatMap((line) => {
-      const [kind, key = ''] = line.split(' ')
+      const [kind, key = ''] = this.#scoped(line).split(' ')
       return kind === name.toLowerCase() ? key.replace(/^nil$/, '') : []
     })
     const names = new Set(keys)
@@ -161,7 +169,7 @@ class Session {
 
   #pushed(kind: string, items: readonly RespValue[]): void {
     if (kind === 'presence') {
-      const channel = this.#lineOf(items[1] ?? null)
+      const channel = wordsOf(items[1] ?? null).join()
       const view = this.#rooms.get(channel) ?? new PresenceView()
       this.#rooms.set(channel, view)
       view.apply(items)
@@ -175,14 +183,27 @@ class Session {
   #shown(channel: string): string {
     const { count, members = {} } = this.#rooms.get(channel) ?? {}
     const states = Object.entries(members).map(([user, [, state]]) => `${user} ${state ?? 'nil'}`)
-    return [count, ...states].join(' ')
+    return [count, ...states].join(' ').replaceAll(this.#peer.scope, '')
+  }
+
+  /** Puts the peer's names and positions into a line of a script. */
+  #scoped(line: string): string {
+    const { scope, start } = this.#peer
+    return line
+      .replaceAll(/\b(log|room|news|jwt):/g, `$&${scope}`)
+      .replaceAll(/@(\d+)/g, (_, number) => `${start.epoch}-${start.number + Number(number)}`)
   }
 
   #lineOf(value: RespValue): string {
+    const { scope, start } = this.#peer
     return (
       wordsOf(value)
         .join(' ')
-        .replaceAll(`${this.#peer.epoch}-`, '@')
+        .replaceAll(scope, '')
+        .replaceAll(
+          new RegExp(`${start.epoch}-(\\d+)`, 'g'),
+          (_, number) => `@${number - start.number}`,
+        )
         .replaceAll(/\b\d{13}\b/g, 'T')
         .replace(/^([psx]?(?:un)?subscribe \S+) \d+$/, '$1 #')
         // The server says what is wrong with a token, which a TestServer does not read.

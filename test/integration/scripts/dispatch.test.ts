@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { headerOf, PROGRAMS } from '../../../scripts/programs.mjs'
 
 const DISPATCH = join(import.meta.dirname, '../../../scripts/dispatch.mjs')
 
@@ -20,11 +21,16 @@ test.each([
   const { code, text } = await dispatch(script, '--help')
   expect(code).toBe(0)
   expect(text).toMatch(new RegExp(`^  ${first} .* \\(default\\)$`, 'm'))
-  for (const name of text.match(/(?<=^ {2})\S+/gm) ?? []) {
-    const help = await dispatch(script, name, '--help')
-    expect(help.code).toBe(0)
-    expect(help.text).toContain(`npm run ${script} -- ${name}`)
-    expect(help.text).not.toMatch(/^building |^ \*/m)
+  const programs = PROGRAMS[script]
+  expect(text.match(/(?<=^ {2})\S+/gm)).toEqual(programs.map(({ name }) => name))
+  const last = programs.at(-1)
+  expect(await dispatch(script, last.name, '--help')).toEqual({
+    code: 0,
+    text: `${headerOf(last.file)}\n`,
+  })
+  for (const { name, file } of programs) {
+    expect(headerOf(file)).toContain(`npm run ${script} -- ${name}`)
+    expect(headerOf(file)).not.toMatch(/^building |^ \*/m)
   }
 })
 

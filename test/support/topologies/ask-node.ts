@@ -59,7 +59,8 @@ export async function waitUntil(
 ): Promise<void> {
   const deadlineMs = performance.now() + patienceMs
   let problem: unknown
-  for (;;) {
+  // Most waits are for a reply, which comes within a millisecond or two.
+  for (let pauseMs = 1; ; pauseMs = Math.min(2 * pauseMs, 20)) {
     try {
       if (await holds()) return
     } catch (error) {
@@ -68,6 +69,6 @@ export async function waitUntil(
     if (performance.now() > deadlineMs) {
       throw new Error(`waited in vain for: ${what}`, { cause: problem })
     }
-    await new Promise((resolve) => setTimeout(resolve, 20))
+    await new Promise((resolve) => setTimeout(resolve, pauseMs))
   }
 }

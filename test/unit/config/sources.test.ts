@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs'
+import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { DIRECTIVES, takesEffect, type Directive } from '../../../server/config/directives.ts'
@@ -77,6 +77,8 @@ function formsOf(directive: Directive, words: Words, cwd: string): Form[] {
   const file = (content: string, encoding: BufferEncoding = 'utf8'): Form => ({
     label: `${encoding} file ${JSON.stringify(content)}`,
     load: () => {
+      // ext4 flushes a file that is overwritten, which costs more than loading it.
+      rmSync(join(cwd, 'a.conf'), { force: true })
       writeFileSync(join(cwd, 'a.conf'), content, encoding)
       return loadConfig({ ...none, argv: ['a.conf'] })
     },
