@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { cpSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { mutated, type Edit } from '../support/mutated.ts'
 import { ROOT } from '../support/process.ts'
 import type { ChaosOptions } from './chaos.ts'
 
@@ -138,10 +139,7 @@ const FOLDER = join(ROOT, 'dist/mutants')
  *
  * @throws Error What is to be changed is not there exactly once.
  */
-export function buildMutant(
-  { name, file, search, replace }: Pick<Mutant, 'name' | 'file' | 'search' | 'replace'>,
-  serial: number,
-): string {
+export function buildMutant(mutant: Edit, serial: number): string {
   const root = join(FOLDER, `${serial}`)
   const dist = join(root, 'dist')
   rmSync(root, { recursive: true, force: true })
@@ -150,13 +148,8 @@ export function buildMutant(
     cpSync(join(ROOT, part), join(root, part), { recursive: true })
   for (const part of ['page', 'console', 'client'])
     symlinkSync(join(ROOT, 'dist', part), join(dist, part))
-  const path = join(root, file)
-  const code = readFileSync(path, 'utf8')
-  const pieces = code.split(search)
-  if (pieces.length !== 2) {
-    throw new Error(`'${name}': ${file} has '${search}' ${pieces.length - 1} times instead of once`)
-  }
-  writeFileSync(path, pieces.join(replace))
+  const path = join(root, mutant.file)
+  writeFileSync(path, mutated(readFileSync(path, 'utf8'), mutant))
   execFileSync(process.execPath, [join(ROOT, 'scripts/build/bundle-server.mjs')], { cwd: root })
   return dist
 }

@@ -3,19 +3,20 @@
  *
  * `npm run chaos -- guards [--only REGEXP]`. Exits with 1 if the matrix passes without a guard, or fails with all of them.
  */
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { createVitest } from 'vitest/node'
+import { mutated } from '../../support/mutated.ts'
 import { GUARD_MUTANTS, type GuardMutant } from './mutants.ts'
 
 const root = join(import.meta.dirname, '../../..')
 
 /** @returns The first cell that fails, if any. */
 async function firstFailure(mutant?: GuardMutant): Promise<string | undefined> {
-  const transform = (code: string, id: string) =>
-    mutant && id === join(root, mutant.file)
-      ? code.replace(mutant.search, mutant.replace)
-      : undefined
+  const path = mutant && join(root, mutant.file)
+  const code = mutant && mutated(readFileSync(path, 'utf8'), mutant)
+  const transform = (_code: string, id: string) => (id === path ? code : undefined)
   const include = ['test/fleet/guard-matrix.test.ts']
   const vitest = await createVitest(
     'test',

@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { inspect, parseArgs } from 'node:util'
 import fc from 'fast-check'
+import { mutated } from '../../support/mutated.ts'
 import { ROOT } from '../../support/process.ts'
 import { CLIENT_MUTANTS, type ClientMutant } from './mutants.ts'
 import { LIBRARY_FILES, loadLibrary } from './page.ts'
@@ -51,7 +52,7 @@ async function isCaught({ name, breaks, edits }: ClientMutant): Promise<boolean>
     for (const [file, search, replace] of edits) {
       writeFileSync(
         join(root, file),
-        readFileSync(join(root, file), 'utf8').replace(search, replace),
+        mutated(readFileSync(join(root, file), 'utf8'), { name, file, search, replace }),
       )
     }
     console.log(name)
