@@ -36,13 +36,8 @@ const alone = (groupOrder: number, maxWorkers: number) => ({ maxWorkers, sequenc
 /** All files share one browser, each with its own contexts. */
 const IN_CHROMIUM = { globalSetup: [PREPARE, 'test/browser/shared-chromium.ts'] }
 
-/** The client's tests that use only its exports, with the built files in place of the sources. */
-const BUILT_CLIENT = project('standalone:built', [], {
-  include: [
-    'test/unit/web/client/{scenarios,subscription,presence,fallback}/*.test.ts',
-    'test/unit/web/client/connection/{connection,refresh}.test.ts',
-    'test/integration/client-{resume,follow,presence}.test.ts',
-  ],
+/** For the client's tests that use only its exports: the built files take the place of the sources. */
+const BUILT_CLIENT = {
   setupFiles: 'test/support/assert-built-client.ts',
   alias: Object.entries({ '(index|errors)': 'client', 'fallback/fallback': 'fallback' }).map(
     ([source, built]) => ({
@@ -50,14 +45,35 @@ const BUILT_CLIENT = project('standalone:built', [], {
       replacement: fileURLToPath(new URL(`dist/client/${built}.js`, import.meta.url)),
     }),
   ),
-})
+}
 
 /** These count fake timers. In a shared worker, a real timer of an earlier file can fire meanwhile and add one. */
 const ISOLATED = ['test/unit/web/stream/*.test.ts', 'test/property/stream.test.ts']
 
-/** The soak test depends most on the machine, so it runs first and fails early. */
-const SOAK = ['test/release/long/soak.test.ts']
-const AFTER_SOAK = { sequence: { groupOrder: 2 } }
+/** Each further worker would only load and optimize the same modules again. */
+const CPU_BOUND = alone(1, availableParallelism())
+
+/** Too costly for `npm test`: they start servers, or run large cross products or long simulations. */
+const SLOW = [
+  'test/property/{answers,client-model,history,hook-failures,revocation-checker}.test.ts',
+  'test/unit/{config/sources,embed,history/growth}.test.ts',
+]
+
+/** The folders of `test/release` that have a job of their own in .ci/release. `release:tools` takes the rest. */
+const RELEASE_PROJECTS = [
+  project('release:docs', ['release/docs', 'release/source']),
+  project('release:languages', ['release/languages', 'release/frameworks']),
+  project('release:compatibility', ['release/compatibility']),
+  project('release:access', ['release/access']),
+  project('release:browser', ['release/browser'], { ...IN_CHROMIUM, ...alone(2, 2) }),
+  project('release:engines', ['release/engines'], alone(2, 2)),
+  project('release:packages', ['release/packages'], {
+    globalSetup: [PREPARE, 'test/release/packages/pack.ts'],
+    testTimeout: 240_000,
+    hookTimeout: 240_000,
+    ...alone(3, 2),
+  }),
+]
 
 export default defineConfig({
   test: {
@@ -69,48 +85,44 @@ export default defineConfig({
       reporter: ['text-summary', 'html'],
     },
     projects: [
-      project('standalone', ['unit', 'property', 'integration', 'compatibility'], {
-        exclude: [...defaultExclude, ...ISOLATED],
+      project('quick', ['unit', 'property', 'e2e'], {
+        exclude: [...defaultExclude, ...ISOLATED, ...SLOW],
+        ...CPU_BOUND,
       }),
-      project('standalone:isolated', [], { include: ISOLATED, isolate: true }),
-      BUILT_CLIENT,
+      project('quick:isolated', [], { include: ISOLATED, isolate: true, ...CPU_BOUND }),
+
+      project('integration', [], {
+        include: ['test/{integration,compatibility}/**/*.test.ts', ...SLOW],
+      }),
+      project('integration:built', [], {
+        ...BUILT_CLIENT,
+        include: [
+          'test/unit/web/client/{scenarios,subscription,presence,fallback}/*.test.ts',
+          'test/unit/web/client/connection/{connection,refresh}.test.ts',
+          'test/integration/client-{resume,follow,presence}.test.ts',
+        ],
+      }),
 
       // Projects start in the order of their names, and these two files take longest.
       project('fleet:access', ['fleet/access']),
       project('fleet:gateways', ['fleet'], { exclude: ['test/fleet/access/**'] }),
       project('fleet:conformance', ['conformance']),
 
-      project('browser', ['browser'], { ...IN_CHROMIUM, ...alone(1, 2) }),
+      project('browser', ['browser'], { ...IN_CHROMIUM, ...alone(2, 2) }),
 
-      project('release:soak', [], { include: SOAK, testTimeout: 1_800_000, ...alone(1, 1) }),
+      ...RELEASE_PROJECTS,
       project('release:tools', ['release'], {
-        exclude: ['test/release/{browser,engines,packages,long}/**'],
-        ...AFTER_SOAK,
+        exclude: RELEASE_PROJECTS.flatMap(({ test }) => test.include ?? []),
       }),
       project('release:properties', ['property'], {
         exclude: ISOLATED,
         env: { RESPCAST_PROPERTY_SCALE: '4' },
         testTimeout: 240_000,
-        ...AFTER_SOAK,
       }),
       // Debian's Redis is the oldest upstream that is supported.
       project('release:redis', [], {
         include: ['test/fleet/**/*.test.ts', 'test/conformance/query-buffer.test.ts'],
         env: { RESPCAST_TEST_UPSTREAM: 'redis-server' },
-        ...AFTER_SOAK,
-      }),
-      project('release:browser', ['release/browser'], { ...IN_CHROMIUM, ...alone(3, 2) }),
-      project('release:engines', ['release/engines'], alone(3, 2)),
-      project('release:packages', ['release/packages'], {
-        globalSetup: [PREPARE, 'test/release/packages/pack.ts'],
-        testTimeout: 240_000,
-        hookTimeout: 240_000,
-        ...alone(4, 2),
-      }),
-      project('release:long', ['release/long'], {
-        exclude: SOAK,
-        testTimeout: 1_800_000,
-        ...alone(5, 1),
       }),
     ],
   },

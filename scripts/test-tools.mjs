@@ -96,10 +96,18 @@ const engines = [
   program('Xvfb', 'xvfb'),
 ]
 
-const release = [
-  ...engines,
+const redis = program('redis-server', 'redis-server redis-tools')
+
+const jemalloc = {
+  name: 'jemalloc',
+  isPresent: () => output('/sbin/ldconfig', '-p')?.includes('libjemalloc.so.2') === true,
+  debian: 'libjemalloc2',
+}
+
+const others = [
+  chromium,
   program('valkey-server', VALKEY.debian),
-  program('redis-server', 'redis-server redis-tools'),
+  redis,
   file('/etc/redis', 'redis-server'),
   file('/etc/valkey', 'valkey-server'),
   ...['git', 'curl', 'openssl', 'zsh', 'fish', 'haproxy', 'caddy', 'prometheus'].map((name) =>
@@ -121,21 +129,26 @@ const release = [
   program('javac', 'default-jdk-headless'),
   program('go', 'golang-go'),
   file('/usr/share/gocode/src/github.com/golang-jwt/jwt/v5', 'golang-github-golang-jwt-jwt-v5-dev'),
-  {
-    name: 'jemalloc',
-    isPresent: () => output('/sbin/ldconfig', '-p')?.includes('libjemalloc.so.2') === true,
-    debian: 'libjemalloc2',
-  },
+  jemalloc,
   ...['actionlint', 'docker-compose', 'traefik'].map(conda),
 ]
 
-/** By tier, or by the project of vitest.config.ts that needs less than its tier. */
+/** By tier, or by the project or job that needs less than its tier. */
 const TOOLS = {
   fleet: [upstream, oracle],
   'fleet:access': [upstream],
   'fleet:gateways': [upstream],
   browser: [chromium],
-  release,
+  release: [...engines, ...others],
+  'release:docs': others,
+  'release:tools': others,
+  'release:languages': others,
+  'release:packages': others,
+  'release:compatibility': [upstream, program('git'), program('python3')],
+  'release:access': [upstream, program('curl'), program('zsh')],
+  'release:properties': [],
+  'release:redis': [redis],
+  'release:soak': [jemalloc, program('taskset', 'util-linux')],
   'release:browser': [chromium, upstream],
   'release:engines': engines,
 }
@@ -163,7 +176,7 @@ export function describeMissingTools(project) {
     { source: 'brew', label: 'Homebrew', commandFor: (packages) => `brew install ${packages}` },
   ].flatMap(({ source, label, commandFor }) => {
     const packages = packagesOf(missing, source)
-    return packages === '' ? [] : [`  ${commandFor(packages)}    # ${label}`]
+    return packages === '' ? [] : [`  ${label}: ${commandFor(packages)}`]
   })
   return [
     `The ${tier} tier needs:`,

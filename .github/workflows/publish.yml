@@ -16,12 +16,15 @@ jobs:
   test:
     runs-on: ubuntu-24.04
     container:
-      image: node:20-bookworm
+      image: node:24-bookworm
       options: --init
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@v4
       - run: node scripts/check-release.mjs "$GITHUB_REF_NAME"
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
       - run: bash .ci/run
 
   release-tier:

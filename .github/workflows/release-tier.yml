@@ -11,13 +11,27 @@ permissions:
   contents: read
 
 jobs:
+  list:
+    runs-on: ubuntu-24.04
+    outputs:
+      jobs: ${{ steps.list.outputs.jobs }}
+    steps:
+      - uses: actions/checkout@v4
+      - id: list
+        run: echo "jobs=$(bash .ci/release --list | jq -Rnc '[inputs]')" >> "$GITHUB_OUTPUT"
+
   release:
+    needs: list
+    strategy:
+      fail-fast: false
+      matrix:
+        job: ${{ fromJSON(needs.list.outputs.jobs) }}
     runs-on: ubuntu-24.04
     container:
       image: node:20-bookworm
       # Reaps the processes that the tests kill.
       options: --init
-    timeout-minutes: 120
+    timeout-minutes: 45
     steps:
       - uses: actions/checkout@v4
         with:
@@ -28,4 +42,4 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - run: bash .ci/release
+      - run: bash .ci/release ${{ matrix.job }}

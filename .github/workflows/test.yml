@@ -15,15 +15,24 @@ concurrency:
 
 jobs:
   linux:
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { jobs: test, node: '20.19' }
+          - { jobs: lint typecheck, node: '24' }
+          - { jobs: integration, node: '24' }
+          - { jobs: fleet, node: '24' }
+          - { jobs: browser, node: '24' }
     runs-on: ubuntu-24.04
     container:
-      image: node:20-bookworm
+      image: node:${{ matrix.node }}-bookworm
       # Reaps the processes that the tests kill.
       options: --init
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@v4
-      - run: bash .ci/run
+      - run: bash .ci/run ${{ matrix.jobs }}
 
   other-systems:
     strategy:
@@ -39,3 +48,4 @@ jobs:
           node-version: 24
       - run: npm ci
       - run: npm test
+      - run: npm run test:integration

@@ -19,12 +19,10 @@ interface Workflow {
   readonly jobs: Readonly<Record<'test' | 'publish', Job>>
 }
 
-function readWorkflow(): Workflow {
+function readWorkflow(path = WORKFLOW): Workflow {
   // YAML 1.1 takes the key `on` for a truth value, which JSON writes as a text.
   const program = 'import json, sys, yaml; print(json.dumps(yaml.safe_load(open(sys.argv[1]))))'
-  return JSON.parse(
-    execFileSync(PYTHON, ['-c', program, WORKFLOW], { encoding: 'utf8' }),
-  ) as Workflow
+  return JSON.parse(execFileSync(PYTHON, ['-c', program, path], { encoding: 'utf8' })) as Workflow
 }
 
 const commandsOf = ({ steps }: Job): string[] => steps.flatMap(({ run }) => run ?? [])
@@ -32,6 +30,12 @@ const commandsOf = ({ steps }: Job): string[] => steps.flatMap(({ run }) => run 
 test.each(readdirSync(WORKFLOWS))('%s passes actionlint', (name) => {
   const outcome = spawnSync('actionlint', [join(WORKFLOWS, name)], { encoding: 'utf8' })
   expect(outcome).toMatchObject({ status: 0, stdout: '' })
+})
+
+test('a pull request runs every job of .ci/run', () => {
+  const { include } = readWorkflow(join(WORKFLOWS, 'test.yml')).jobs.linux.strategy.matrix
+  const listed = execFileSync(join(ROOT, '.ci/run'), ['--list'], { encoding: 'utf8' })
+  expect(include.flatMap(({ jobs }) => jobs.split(' '))).toEqual(listed.trim().split('\n'))
 })
 
 describe('the workflow that publishes', () => {

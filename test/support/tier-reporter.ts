@@ -11,9 +11,10 @@ export const PLATFORM_TAGS = [
 ]
 
 const OTHER_TIERS = `Other tiers (see docs/testing.md):
-  npm run test:fleet      gateways, workers and conformance; needs Valkey or Redis
-  npm run test:browser    the client, console, playground and examples; needs Chromium
-  npm run test:release    packages, other languages, proxies and the soak test`
+  npm run test:integration  a standalone server in depth, and earlier releases; needs only Node.js
+  npm run test:fleet        gateways, workers and conformance; needs Valkey or Redis
+  npm run test:browser      the client, console, playground and examples; needs Chromium
+  bash .ci/release          packages, other languages, proxies and the soak test`
 
 /** Ends a run with the reason for each skipped test and, after `npm test`, with the other tiers. */
 export default class TierReporter implements Reporter {

@@ -69,15 +69,10 @@ describe('docs/versioning.md', () => {
 
   test('links to the versions of Node.js that the package asks for, and that the build tests', () => {
     const least = manifest.engines.node.replace('>=', '')
-    const tested =
-      /each\(\['(\d+)', '(\d+)', '(\d+)'\]\)/.exec(
-        read('test/release/long/node-versions.test.ts'),
-      ) ?? []
+    const tested = read('.ci/release').match(/(?<=^job node-)\d+/gm)
     expect(page).toContain('](install.md#supported-platforms)')
     const row = /^\|.*Node\.js.*\| Tested/m.exec(read('docs/install.md'))?.[0]
-    expect(row?.match(/\d+(\.\d+)*/g)).toEqual(
-      expect.arrayContaining([least, tested[1], tested[2], tested[3]]),
-    )
+    expect(row?.match(/\d+(\.\d+)*/g)).toEqual(expect.arrayContaining([least, ...tested]))
   })
 })
 
@@ -86,7 +81,7 @@ test.each([
   ['test/README.md', '## Known failure modes'],
 ])('%s names tests that exist under "%s"', (page, heading) => {
   const [, text = ''] = read(page).split(`${heading}\n`)
-  const folders = 'unit|property|integration|fleet|conformance|browser|release'
+  const folders = 'unit|property|e2e|integration|fleet|conformance|browser|release'
   const named = [...text.matchAll(new RegExp(`\`((?:${folders})/[\\w/-]+)\``, 'g'))]
   expect(named.length).toBeGreaterThan(0)
   const missing = named

@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs'
-import { delimiter, join } from 'node:path'
+import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { folderWith } from '../../support/folder.ts'
-import { nodeBinaryFolder } from '../../support/node-binary.ts'
 import { run } from '../../support/packaged.ts'
+import { ROOT } from '../../support/process.ts'
 import { installPacked } from './install-packed.ts'
 
 /** Starts the plugin, connects to it, and hears what the process publishes. */
@@ -48,11 +48,10 @@ describe('the packed packages', () => {
   })
 
   test.each(['20', '22', '24', '26'])('serve and connect on Node.js %s', async (version) => {
-    const bin = await nodeBinaryFolder(version)
-    const env = { ...process.env, PATH: `${bin}${delimiter}${process.env['PATH'] ?? ''}` }
-    const { stdout } = await run(folder, join(bin, 'node'), ['program.mjs'], env)
+    const withNode = (...command) => run(folder, join(ROOT, '.ci/with-node'), [version, ...command])
+    const { stdout } = await withNode('node', 'program.mjs')
     expect(stdout).toMatch(new RegExp(`^v${version}\\.\\d+\\.\\d+ hello\\n$`))
-    const cli = await run(folder, join(folder, 'node_modules/.bin/respcast'), ['--version'], env)
+    const cli = await withNode('node_modules/.bin/respcast', '--version')
     expect(cli.stdout).toMatch(/^respcast \d/)
   })
 })
