@@ -14,7 +14,9 @@ import { argumentsOf, Server, type ServerOptions } from './server.ts'
 
 /** Starts the current server in this process, and waits until it is ready. It ends with the test. */
 export async function serverForTest(options: ServerOptions): Promise<Server> {
-  const argv = [...argumentsOf(options, [0, 0, 0]), ...argvOf(IPV4_ONLY)]
+  // Probes log in with many revoked tokens in a row.
+  const directives = { ...IPV4_ONLY, 'auth-failure-delay': '0' }
+  const argv = [...argumentsOf(options, [0, 0, 0]), ...argvOf(directives)]
   const config = new Config(loadConfig({ argv, env: {}, cwd: options.dir }))
   const gateway = new Gateway({ config, log: silentLog(), anyPort: true })
   const { resp, http = 0, admin = 0 } = await gateway.start()
