@@ -84,7 +84,7 @@ const oracle = {
 const chromium = {
   name: 'Chromium, on PATH or in CHROMIUM_PATH',
   isPresent: () => findChromium() !== undefined,
-  debian: 'chromium',
+  debian: 'chromium chromium-headless-shell',
 }
 
 const engines = [

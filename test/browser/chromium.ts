@@ -2,7 +2,7 @@ import { chromium } from 'playwright-core'
 import type { Browser, BrowserContext, BrowserServer, LaunchOptions, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, inject } from 'vitest'
 import { freePort } from '../support/free-port.ts'
-import { findChromium } from '../support/programs.ts'
+import { findChromium, findProgram } from '../support/programs.ts'
 
 /** Playwright's default viewport. */
 export const DESKTOP = { width: 1280, height: 720 }
@@ -41,7 +41,9 @@ export async function launchSuspendingChromium(): Promise<{
 
 /** Starts a Chromium that several processes share. Close it, whatever happens. */
 export async function serveChromium(): Promise<BrowserServer> {
-  return chromium.launchServer(chromiumOptions())
+  // The headless shell has the same engine, and opens a page without building a browser window.
+  const shell = process.env['CHROMIUM_PATH'] ? undefined : findProgram('chromium-headless-shell')
+  return chromium.launchServer({ ...chromiumOptions(), ...(shell && { executablePath: shell }) })
 }
 
 /** Chromium reads only the last `--disable-features`, so this list repeats Playwright's. */
