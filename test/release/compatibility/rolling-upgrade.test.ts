@@ -12,7 +12,7 @@ import { buildServer } from '../../compatibility/support/commits.ts'
 import { releases } from '../../compatibility/support/releases.ts'
 import { ADMIN, startProcess, type Server } from '../../compatibility/support/server.ts'
 import { mint, outcomeOf, stateOf, type StoredState } from '../../compatibility/support/state.ts'
-import { newDirectory } from '../../compatibility/support/test-servers.ts'
+import { newDirectory, serverForTest } from '../../compatibility/support/test-servers.ts'
 import { upstreamForTest } from '../../compatibility/support/upstream.ts'
 import { Backend, Member } from './load.ts'
 
@@ -190,7 +190,9 @@ async function expectCooperation(a: Gateway, b: Gateway, phase: string): Promise
   expect(await sharedState(a)).toEqual(await sharedState(b))
 }
 
-for (const { name, commit, hasHistory } of releases().filter(({ hasGateways }) => hasGateways)) {
+for (const { name, commit, hasHistory, hasApi } of releases().filter(
+  ({ hasGateways }) => hasGateways,
+)) {
   describe(`an upgrade from ${name}`, () => {
     const oldRoot = folderWith({}, afterAll)
     beforeAll(() => buildServer(commit, oldRoot))
@@ -473,7 +475,8 @@ for (const { name, commit, hasHistory } of releases().filter(({ hasGateways }) =
       expect(await presenceOf(upgraded.server, ['chat:1'])).toEqual({ 'chat:1': members })
     }, 180_000)
 
-    test('rejects XDEL beside the old version, which reads earlier deletions without a gap', async () => {
+    // XDEL came in the same release as the backend API.
+    test(`${hasApi ? 'accepts' : 'rejects'} XDEL beside the old version, which reads earlier deletions without a gap`, async () => {
       const upstream = await upstreamForTest()
       const start = (node: string, root?: string): Promise<Gateway> => {
         const dir = newDirectory()
@@ -491,14 +494,35 @@ for (const { name, commit, hasHistory } of releases().filter(({ hasGateways }) =
 
       const old = await start('old', oldRoot)
       await expectMembers([old, current])
-      expect(await server.ask('XDEL', 'room:1', at(2))).toMatch(/earlier release: upgrade old$/)
+      expect(await server.ask('XDEL', 'room:1', at(2))).toEqual(
+        hasApi ? 1 : expect.stringMatching(/earlier release: upgrade old$/),
+      )
       const token = await mint({ claims: { sub: '42', respcast: { channels: ['room:1'] } } })
       const follower = await LineConnection.open(old.server.port, token)
       await follower.follow('room:1', from)
-      expect(follower.events).toEqual(['b', 'c'])
+      expect(follower.events).toEqual(hasApi ? ['c'] : ['b', 'c'])
       expect(await server.run('XTRIM', 'room:2', 'MAXLEN', '0')).toBe(0)
       await old.server.stop()
-      expect(await server.run('XDEL', 'room:1', at(2))).toBe(1)
+      expect(await server.run('XDEL', 'room:1', at(2))).toBe(hasApi ? 0 : 1)
     }, 180_000)
+
+    if (!hasApi) return
+
+    test('continues the saved history of a standalone server without a gap', async () => {
+      const dir = newDirectory()
+      appendFileSync(join(dir, 'respcast.conf'), 'history room:*\nhistory-save yes\n')
+      const old = await startProcess(oldRoot, { dir })
+      onTestFinished(() => old.stop())
+      const from = (await old.run('XPOSITION')) as string
+      await old.run('PUBLISH', 'room:1', 'before')
+      await old.stop()
+
+      const current = await serverForTest({ dir })
+      await current.run('PUBLISH', 'room:1', 'after')
+      const token = await mint({ claims: { sub: '42', respcast: { channels: ['room:1'] } } })
+      const follower = await LineConnection.open(current.port, token)
+      await follower.follow('room:1', from)
+      expect(follower.events).toEqual(['before', 'after'])
+    })
   })
 }
