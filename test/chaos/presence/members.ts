@@ -11,6 +11,7 @@ import { BUSY_ROOMS, QUIET_ROOM, type PresenceTrace, type Tab, type User } from 
 const MAX_TABS = 3
 const GRANTS = { channels: ['*'], presence: ['*'] }
 const RETRY_MS = 100
+const GUEST_MS = 2_000
 /** Users who act at random, at any one time. */
 const VISITORS = 5
 
@@ -37,6 +38,7 @@ export class Members {
     for (const gateway of stage.gateways.keys()) {
       void this.#repeat(() => this.#reside(gateway))
       void this.#repeat(() => this.#migrate(gateway))
+      void this.#repeat(() => this.#dropIn(gateway))
     }
   }
 
@@ -86,6 +88,12 @@ export class Members {
       do await wait(RETRY_MS)
       while (tab?.connection.isOpen === true)
     }
+  }
+
+  /** Unsubscribes its only tab and stays away. A visitor's return or closed tab can hide a wrong grace period. */
+  async #dropIn(gateway: number): Promise<void> {
+    const tab = await this.#open(this.#newUser('guest'), gateway)
+    if ((await this.#pause(GUEST_MS)) && tab) await this.#unsubscribe(tab)
   }
 
   /** Takes some steps, then closes its tabs, unsubscribes them or is revoked. */
