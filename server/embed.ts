@@ -1,10 +1,11 @@
-import type { FastifyPluginAsync } from 'fastify'
+import type { FastifyInstance, FastifyPluginAsync } from 'fastify'
+import { fastifyPlugin } from 'fastify-plugin'
 import { mount } from './embedding/mount.ts'
 import type { EmbedOptions } from './embedding/options.ts'
 
 export type { PublishHook, PublishHookAnswer, PublishHookMessage } from '../shared/publish-hook.ts'
 export { BackendError } from '../shared/operations/error.ts'
-export type { RespcastDecorator, RespcastHandle, RespcastMethods } from './http/handle.ts'
+export type { RespcastDecorator, RespcastHandle, RespcastMethods } from './embedding/handle.ts'
 export type { RespcastRoute } from './http/route-names.ts'
 export { attach, type AttachedRespcast } from './embedding/attach.ts'
 export type { AttachOptions, EmbedOptions } from './embedding/options.ts'
@@ -19,7 +20,11 @@ export type { AttachOptions, EmbedOptions } from './embedding/options.ts'
  *
  * @throws RespcastError The configuration cannot be used, or a listener cannot be opened.
  */
-export const respcast: FastifyPluginAsync<EmbedOptions> = async (app, options) => {
+export const respcast: FastifyPluginAsync<EmbedOptions> = fastifyPlugin(register, { name: 'respcast' })
+
+export default respcast
+
+async function register(app: FastifyInstance, options: EmbedOptions): Promise<void> {
   const endRegistration = await mount(app, options, {
     log: app.log,
     slowClose:
@@ -27,5 +32,3 @@ export const respcast: FastifyPluginAsync<EmbedOptions> = async (app, options) =
   })
   app.addHook('onReady', async () => endRegistration())
 }
-
-Object.defineProperty(respcast, Symbol.for('skip-override'), { value: true })

@@ -1,7 +1,7 @@
 import type { Server } from 'node:http'
 import { fastify, type FastifyInstance } from 'fastify'
 import { trustOf } from '../base/addresses.ts'
-import { visibleLogOf } from '../http/host/log.ts'
+import { visibleLogOf } from './host/log.ts'
 import { NO_COMPILERS } from '../http/schema-compilers.ts'
 import { configOf } from './mount.ts'
 import type { EmbedOptions } from './options.ts'

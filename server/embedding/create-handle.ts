@@ -1,7 +1,7 @@
 import { hasLoneSurrogate, LONE_SURROGATE, wellFormed } from '../../shared/bytes.ts'
 import { isFields, type PublishOptions } from '../../shared/operations/methods.ts'
 import { formatPosition } from '../../shared/position.ts'
-import type { HttpHost } from './http-host.ts'
+import type { HttpHost } from '../http/http-host.ts'
 import { backendOf } from '../api/methods.ts'
 import { RespcastError } from '../base/errors.ts'
 import { toByteString } from '../base/byte-string.ts'
@@ -11,7 +11,7 @@ import { noRuleError } from '../history/rules.ts'
 import { NEWEST } from '../history/store.ts'
 import { IN_APPLICATION } from '../hook/hook.ts'
 import type { RespcastHandle, RespcastMethods } from './handle.ts'
-import type { Tracing } from './tracing.ts'
+import type { Tracing } from '../http/tracing.ts'
 
 /** `app.respcast` of a core. */
 export function handleOf(

@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import type { FastifyInstance } from 'fastify'
-import { matchesSegments, UpgradeRouter } from '../http/host/upgrades.ts'
+import { matchesSegments, UpgradeRouter } from './host/upgrades.ts'
 import { wrapMethod } from './wrap-method.ts'
 
 interface Route {

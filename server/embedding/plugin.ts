@@ -1,14 +1,14 @@
-import type { FastifyPluginAsync } from 'fastify'
+import { fastifyPlugin } from 'fastify-plugin'
 import type { LineLog } from '../base/log.ts'
 import type { KeepAlive } from '../transport/keep-alive.ts'
-import { ClientRoutes } from './client-routes/client-routes.ts'
+import { ClientRoutes } from '../http/client-routes/client-routes.ts'
 import { handleOf } from './create-handle.ts'
 import { openUnlessTaken, type OpenRoutes } from './host/routes.ts'
 import { openHostWebSocketRoute } from './host/websocket.ts'
-import type { HttpHost } from './http-host.ts'
-import { ROUTE_NAMES, type RespcastRoute } from './route-names.ts'
-import { enabledGroups } from './route-table.ts'
-import type { Tracing } from './tracing.ts'
+import type { HttpHost } from '../http/http-host.ts'
+import { ROUTE_NAMES, type RespcastRoute } from '../http/route-names.ts'
+import { enabledGroups } from '../http/route-table.ts'
+import type { Tracing } from '../http/tracing.ts'
 
 interface RespcastPluginOptions {
   readonly core: HttpHost
@@ -21,7 +21,8 @@ interface RespcastPluginOptions {
 }
 
 /** Adds `app.respcast` and the chosen routes to an embedding application. Hooks and parsers stay in child scopes. */
-export const respcastPlugin: FastifyPluginAsync<RespcastPluginOptions> = async (app, options) => {
+export const respcastPlugin = fastifyPlugin<RespcastPluginOptions>(async (app, options) => {
+  // Fastify ignores `prefix` for a plugin without a scope of its own.
   const { core, keepAlive, tracing, prefix = '', routes = ROUTE_NAMES } = options
   const { config, log } = core
   const entrance = { core, keepAlive, listener: 'public', tracing } as const
@@ -39,7 +40,4 @@ export const respcastPlugin: FastifyPluginAsync<RespcastPluginOptions> = async (
       ? openUnlessTaken(app, log, { ...group, prefix }, open)
       : app.register(async (scope) => open(scope, group.path), { prefix }))
   }
-}
-
-// `app.respcast` belongs to the scope that registers the plugin. Fastify ignores `prefix` for such plugins, so it is applied above.
-Object.defineProperty(respcastPlugin, Symbol.for('skip-override'), { value: true })
+})

@@ -3,8 +3,8 @@ import type { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
 import type { FastifyInstance } from 'fastify'
 import { attachResponse, responseOn } from '../../transport/raw-socket.ts'
-import { rejectIfPipelined } from '../pipelines.ts'
-import { isUpgrade } from '../websocket-endpoint.ts'
+import { rejectIfPipelined } from '../../http/pipelines.ts'
+import { isUpgrade } from '../../http/websocket-endpoint.ts'
 
 /** The arguments of an `upgrade` event. */
 export interface Upgrade {

@@ -174,7 +174,7 @@ describe('The plugin does not change', () => {
       import { once } from 'node:events'
       import { fastify } from 'fastify'
       import { WebSocket } from 'ws'
-      import { respcast } from './dist/server/embed.js'
+      import { respcast } from '../http/dist/server/embed.js'
       ${stateOf.toString()}
       const state = () => [stateOf(process), { ...process.env }, Error.stackTraceLimit]
       const before = state()

@@ -1,6 +1,6 @@
 import { fastify, type FastifyInstance } from 'fastify'
 import { describe, expect, test } from 'vitest'
-import { respcastPlugin } from '../../../server/http/plugin.ts'
+import { respcastPlugin } from '../../../server/embedding/plugin.ts'
 import { connectWebSocket, type RawClient, push } from '../../support/resp-client.ts'
 import { freePort } from '../../support/free-port.ts'
 import type { ServerOptions, TestGateway } from '../../support/server.ts'

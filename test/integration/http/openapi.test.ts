@@ -1,7 +1,7 @@
 import fastifySwagger from '@fastify/swagger'
 import fastify from 'fastify'
 import { describe, expect, test } from 'vitest'
-import { respcastPlugin } from '../../../server/http/plugin.ts'
+import { respcastPlugin } from '../../../server/embedding/plugin.ts'
 import { openEvents } from '../../support/event-source.ts'
 import { HttpClient } from '../../support/http-client.ts'
 import { opener } from '../../support/opened.ts'

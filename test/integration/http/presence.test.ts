@@ -1,6 +1,6 @@
 import fastify from 'fastify'
 import { describe, expect, test } from 'vitest'
-import { respcastPlugin } from '../../../server/http/plugin.ts'
+import { respcastPlugin } from '../../../server/embedding/plugin.ts'
 import { FakeClock } from '../../support/fake-clock.ts'
 import { LineConnection } from '../../support/line-connection.ts'
 import { opener } from '../../support/opened.ts'

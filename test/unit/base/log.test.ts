@@ -198,6 +198,7 @@ test('parts that serve peers write no line that is not sampled, but for their ow
     'client',
     'command',
     'delivery',
+    'embedding',
     'http',
     'pubsub',
     'resp',
@@ -222,9 +223,12 @@ test('parts that serve peers write no line that is not sampled, but for their ow
       // Once a minute at most, with the number of deliveries.
       'pubsub/options.ts',
       // Once, at start.
-      'http/host/routes.ts',
+      'embedding/host/routes.ts',
+      // Once, for a proxy that is not trusted, and for a slow close.
+      'embedding/borrow.ts',
+      'embedding/mount.ts',
       // Once for each hook that the application adds.
-      'http/create-handle.ts',
+      'embedding/create-handle.ts',
       // Of the servers upstream, which are not strangers: each problem once, and each connection that is lost.
       'upstream/data-link.ts',
       'upstream/connection.ts',

@@ -1,6 +1,6 @@
 import { fastify } from 'fastify'
 import { expect, expectTypeOf, test } from 'vitest'
-import type { RespcastDecorator, RespcastHandle } from '../../../server/http/handle.ts'
+import type { RespcastDecorator, RespcastHandle } from '../../../server/embedding/handle.ts'
 
 // `npm run typecheck` compiles this file.
 
