@@ -21,12 +21,13 @@ const REQUEST_EVENTS = new Set<unknown>(['request', 'checkContinue', 'upgrade'])
  */
 export function divertRequests(app: FastifyInstance): void {
   const { server } = app
-  // Without an `upgrade` listener, Node.js would have delivered an upgrade as a request too.
-  const upgrades = new UpgradeRouter(app, (request, response) =>
-    server.emit('request', request, response),
-  )
   // `findRoute` misses routes with constraints, and claims malformed URLs.
   const routes: Route[] = []
+  const upgrades = new UpgradeRouter(
+    app,
+    (request, response) => server.emit('request', request, response),
+    (request) => hasRoute(routes, request),
+  )
   app.addHook('onRoute', ({ method, url }) => {
     const segments = url.split('/')
     const beforeWildcard = url.endsWith('*') ? segments.pop()?.slice(0, -1) : undefined

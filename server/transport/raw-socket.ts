@@ -21,11 +21,13 @@
  * @fastify/websocket does, and {@link changeServerOptions} writes `options` of a ws server. Both are in the published types.
  *
  * {@link requestClass} overrides `upgrade` of a request. It can give way to the `shouldUpgradeCallback` option once Node.js 20 is dropped.
+ * {@link filterUpgrades} sets that option on an existing server, or wraps `onIncoming` of its parsers where Node.js lacks the option.
+ * Fallback: the `upgrade` listener serves the request.
  */
-import { IncomingMessage, ServerResponse } from 'node:http'
+import { IncomingMessage, ServerResponse, type Server } from 'node:http'
 import { Socket } from 'node:net'
 import type { Writable } from 'node:stream'
-import { TLSSocket } from 'node:tls'
+import { Server as TlsServer, TLSSocket } from 'node:tls'
 import type { ServerOptions, WebSocket, WebSocketServer } from 'ws'
 import type { Sink, WebSocketClose, Writer } from '../delivery/sink.ts'
 import type { Scheduler } from '../base/scheduler.ts'
@@ -81,6 +83,7 @@ function canWriteRaw(socket: Socket & Handled): boolean {
 interface HttpParser {
   readonly constructor: { readonly kOnHeadersComplete?: number }
   [event: number]: () => number
+  onIncoming?: (request: IncomingMessage & { upgrade: boolean }, keepAlive: boolean) => number
 }
 
 /** A socket of an HTTP server. */
@@ -124,6 +127,43 @@ export function requestClass(
     set upgrade(value: boolean | null) {
       this.offersUpgrade = value
     }
+  }
+}
+
+/**
+ * As {@link requestClass}, for a server that an application has created.
+ *
+ * @param acceptsUpgrade Undefined leaves the decision to the server.
+ * @returns A function that undoes this.
+ */
+export function filterUpgrades(
+  server: Server & { shouldUpgradeCallback?: (request: IncomingMessage) => boolean },
+  acceptsUpgrade: (request: IncomingMessage) => boolean | undefined,
+): () => void {
+  let accepts: typeof acceptsUpgrade | undefined = acceptsUpgrade
+  const original = server.shouldUpgradeCallback
+  if (original) {
+    const filter = (request: IncomingMessage): boolean =>
+      accepts?.(request) ?? original.call(server, request)
+    server.shouldUpgradeCallback = filter
+    return () => {
+      accepts = undefined
+      if (server.shouldUpgradeCallback === filter) server.shouldUpgradeCallback = original
+    }
+  }
+  const onConnection = ({ parser }: HttpSocket): void => {
+    if (!parser?.onIncoming) return
+    const { onIncoming } = parser
+    parser.onIncoming = (request, keepAlive) => {
+      request.upgrade &&= request.method === 'CONNECT' || accepts?.(request) !== false
+      return onIncoming(request, keepAlive)
+    }
+  }
+  const event: string = server instanceof TlsServer ? 'secureConnection' : 'connection'
+  server.on(event, onConnection)
+  return () => {
+    accepts = undefined
+    server.off(event, onConnection)
   }
 }
 

@@ -1,8 +1,10 @@
 import type { IncomingMessage, RequestListener, Server } from 'node:http'
 import type { Socket } from 'node:net'
+import { posix } from 'node:path'
 import { TLSSocket } from 'node:tls'
 import type { FastifyInstance } from 'fastify'
-import { attachResponse, responseOn } from '../../transport/raw-socket.ts'
+import { RESP3_SUBPROTOCOL } from '../../../shared/subprotocol.ts'
+import { attachResponse, filterUpgrades, responseOn } from '../../transport/raw-socket.ts'
 import { rejectIfPipelined } from '../../http/pipelines.ts'
 import { isUpgrade } from '../../http/websocket-endpoint.ts'
 
@@ -50,14 +52,27 @@ export class UpgradeRouter {
   readonly #urls: string[] = []
   readonly #dispatch: RequestListener
 
-  /** @param dispatch Routes an upgrade as a request. */
-  constructor(app: FastifyInstance, dispatch: RequestListener) {
+  /**
+   * @param dispatch Routes an upgrade as a request.
+   * @param claims Reports whether a request is for Respcast.
+   */
+  constructor(
+    app: FastifyInstance,
+    dispatch: RequestListener,
+    claims = (request: IncomingMessage): boolean => this.#claims(request),
+  ) {
     this.#app = app
     this.#dispatch = dispatch
     routers.set(app.server, this)
     // First, because the listener of @fastify/websocket may run the route synchronously.
     app.server.prependListener('upgrade', this.#onUpgrade)
+    // That listener must not turn the application's own requests into upgrades.
+    const endFilter = filterUpgrades(app.server, (request) => {
+      if (claims(request)) return isWebSocket(request)
+      return this.#isOnlyListener ? false : undefined
+    })
     app.addHook('onClose', (_app, done) => {
+      endFilter()
       app.server.off('upgrade', this.#onUpgrade)
       routers.delete(app.server)
       done()
@@ -70,9 +85,28 @@ export class UpgradeRouter {
 
   readonly #onUpgrade = (request: IncomingMessage, socket: Socket, head: Buffer): void => {
     upgrades.set(request, { socket, head })
-    const isOnlyListener = this.#app.server.listenerCount('upgrade') === 1
-    if (isOnlyListener || (isWebSocket(request) && this.#hasRoute(request.url ?? '')))
-      this.take(request, socket, head)
+    if (this.#isOnlyListener || this.#claims(request)) this.take(request, socket, head)
+  }
+
+  get #isOnlyListener(): boolean {
+    return this.#app.server.listenerCount('upgrade') === 1
+  }
+
+  #claims(request: IncomingMessage): boolean {
+    if (!isWebSocket(request)) return false
+    return this.#hasRoute(request.url ?? '') || (this.#isOnlyListener && this.#mayBeRouted(request))
+  }
+
+  /** With `rewriteUrl` or options of the router, other paths lead to the WebSocket route too. */
+  #mayBeRouted({ url = '', headers }: IncomingMessage): boolean {
+    if (headers['sec-websocket-protocol']?.includes(RESP3_SUBPROTOCOL)) return true
+    const params = this.#app.findRoute({ method: 'GET', url })?.params
+    if (params === undefined || '*' in params) return true
+    const path = url.toLowerCase()
+    return (
+      path.includes('%') ||
+      this.#urls.some((each) => path.includes(`/${posix.basename(each).toLowerCase()}`))
+    )
   }
 
   /** Serves an upgrade, whatever other listeners the server has. */
@@ -85,6 +119,7 @@ export class UpgradeRouter {
       const isHandled = !socket.writable || responseOn(socket) !== undefined
       if (isHandled) return
       if (isWebSocket(request)) this.#route(request, socket)
+      // These passed no filter, as on the second server that Fastify opens for `localhost`.
       else if (!request.complete || request.readableLength > 0) this.#routeWithBody(request)
       else this.#serveWithoutUpgrade(request, socket, head)
     })

@@ -139,12 +139,19 @@ describe('The plugin does not change', () => {
     return Object.fromEntries([...names, ...settings]) as Record<string, unknown>
   }
 
-  test('the server, apart from one upgrade listener that it removes at the end', async () => {
+  test('the server, apart from one upgrade listener and its filter, which it removes at the end', async () => {
     const app = hostApplication()
     const before = stateOf(app.server)
     await embedIn(app)
     await app.ready()
-    expect(stateOf(app.server)).toEqual({ ...before, 'on upgrade': [expect.any(Function)] })
+    const filter = before['shouldUpgradeCallback']
+      ? { shouldUpgradeCallback: expect.any(Function) }
+      : { 'on connection': [...before['on connection'], expect.any(Function)] }
+    expect(stateOf(app.server)).toEqual({
+      ...before,
+      ...filter,
+      'on upgrade': [expect.any(Function)],
+    })
     await app.close()
     expect(stateOf(app.server)).toEqual(before)
   })
@@ -174,7 +181,7 @@ describe('The plugin does not change', () => {
       import { once } from 'node:events'
       import { fastify } from 'fastify'
       import { WebSocket } from 'ws'
-      import { respcast } from '../http/dist/server/embed.js'
+      import { respcast } from './dist/server/embed.js'
       ${stateOf.toString()}
       const state = () => [stateOf(process), { ...process.env }, Error.stackTraceLimit]
       const before = state()
