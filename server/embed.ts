@@ -20,7 +20,9 @@ export type { AttachOptions, EmbedOptions } from './embedding/options.ts'
  *
  * @throws RespcastError The configuration cannot be used, or a listener cannot be opened.
  */
-export const respcast: FastifyPluginAsync<EmbedOptions> = fastifyPlugin(register, { name: 'respcast' })
+export const respcast: FastifyPluginAsync<EmbedOptions> = fastifyPlugin(register, {
+  name: 'respcast',
+})
 
 export default respcast
 

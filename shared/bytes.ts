@@ -79,6 +79,15 @@ export function bytesOfString(text: string): Uint8Array<ArrayBuffer> {
   return bytes
 }
 
+/** Views a typed array, a `DataView` or an `ArrayBuffer` as bytes, also one of another realm, as in Jest. Undefined for other values. */
+export function bytesIn(value: unknown): Uint8Array | undefined {
+  if (value instanceof Uint8Array) return value
+  if (ArrayBuffer.isView(value))
+    return new Uint8Array(value.buffer, value.byteOffset, value.byteLength)
+  const isBuffer = Object.prototype.toString.call(value).endsWith('ArrayBuffer]')
+  return isBuffer ? new Uint8Array(value as ArrayBuffer) : undefined
+}
+
 /** Copies the parts into one buffer of the exact size. */
 export function concatBytes(parts: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
   const whole = new Uint8Array(parts.reduce((total, { length }) => total + length, 0))

@@ -8,6 +8,17 @@ Each operation is a method of [\`respcast/backend\`](backend-library.md) and \`a
 
 A method takes the arguments in its signature by position, and the others in a last object. You can also pass all of them in one object.
 The methods \`publish\` and \`position\` return the bare count and position, and \`publishBatch(messages)\` returns each message's count.
+
+Methods and routes also take these values as databases and forms have them. Any other wrong type gives \`BADREQUEST\` with the argument's name.
+
+| For | You can pass |
+|---|---|
+| \`user\`, \`sender\`, \`id\` | An integer below 2^53, or a \`bigint\` |
+| An integer | Its digits as a string, or a \`bigint\` |
+| A boolean | \`1\` or \`0\`, or the strings \`true\`, \`false\`, \`on\`, \`off\`, \`1\` and \`0\` |
+| \`beforeMs\`, \`sinceMs\` | A \`Date\`, or an ISO 8601 time with seconds and a zone |
+| \`payload\` of a method | A typed array, \`DataView\` or \`ArrayBuffer\` |
+| An omitted argument | \`null\`, except for \`sender\`, whose omission erases the messages of all users |
 `
 
 /** The text of docs/backend-api.md. */

@@ -1,4 +1,5 @@
-import { BackendError, badArgument } from '../../shared/operations/error.ts'
+import { checkCall } from '../../shared/backend/checks.ts'
+import { BackendError } from '../../shared/operations/error.ts'
 import type { Invoke } from '../../shared/operations/methods.ts'
 import { operationOf } from '../../shared/operations/table.ts'
 import type { CommandCatalog } from '../acl/catalog.ts'
@@ -37,15 +38,13 @@ export interface InProcessHost extends ReceptionHost {
 export function invokeInProcess(host: InProcessHost): Invoke {
   const user = unrestrictedUser(host.table.catalog, APPLICATION)
   return async (name, input, { signal, timeoutMs }) => {
+    checkCall(input, { signal, timeoutMs })
     const operation = operationOf(name)
     const validate = await prepareOperations()
     validate(operation.input, input)
     const limitMs = timeoutMs ?? TIMEOUT_MS + (operation.waitMs?.(input) ?? 0)
-    if (!(limitMs > 0)) throw badArgument('timeoutMs', 'must be a positive number')
     signal?.throwIfAborted()
-    if (host.admission.closing) {
-      throw new BackendError({ code: 'STOPPED', message: 'the server has stopped', retry: false })
-    }
+    if (host.admission.closing) throw stoppedError()
     const caller = connectBackend(host, PEER)
     host.clients.setIdentity(caller.client, { user, ceilings: [], token: undefined })
     caller.client.authenticate()
@@ -72,4 +71,9 @@ export function invokeInProcess(host: InProcessHost): Invoke {
       caller.client.close(CLOSES.quit)
     }
   }
+}
+
+/** The error of a call after the application has closed. */
+export function stoppedError(): BackendError {
+  return new BackendError({ code: 'STOPPED', message: 'the server has stopped', retry: false })
 }

@@ -1,3 +1,4 @@
+import { normalized } from '../../shared/operations/normalize.ts'
 import type { Link } from '../../shared/operations/operation.ts'
 import { operationOf, type OperationName } from '../../shared/operations/table.ts'
 import { loadValidator, type Validator } from './validate.ts'
@@ -16,11 +17,12 @@ export async function prepareOperations(): Promise<Validator> {
  */
 export async function runOperation(
   name: OperationName,
-  input: unknown,
+  given: unknown,
   link: Link,
 ): Promise<Record<string, unknown>> {
   const operation = operationOf(name)
   const validate = validator ?? (await prepareOperations())
+  const input = normalized(operation.input, given)
   validate(operation.input, input)
   return operation.run(link, input as Record<string, unknown>)
 }

@@ -20,7 +20,10 @@ type Subsystems = Environment &
 
 /** The order in which the subsystems start and stop. */
 export function lifecycle(core: Subsystems) {
+  let hasStopped = false
   return {
+    hasStopped: (): boolean => hasStopped,
+
     /**
      * Loads the state that the first client needs: saved history, revocations, and the keys of the issuers.
      *
@@ -65,6 +68,7 @@ export function lifecycle(core: Subsystems) {
         core.broker.stop(),
         core.hooks.stop(),
       ])
+      hasStopped = true
       core.snapshot.save()
       core.locks.release()
     },

@@ -28,6 +28,7 @@ export interface HttpHost extends ReceptionHost, EventStreamHost {
   readonly admission: Pick<Admission, 'admit' | 'closing' | 'isTooFast' | 'joined' | 'whenDue'>
   /** The clock of token expiry. */
   readonly sharedClock: Pick<Clock, 'wallMs'>
+  hasStopped(): boolean
   /** Publishes from within the process, and returns the receiver count. */
   publish(space: PublishSpace, channel: Buffer, payload: Buffer): number | Promise<number>
 }

@@ -1,6 +1,7 @@
 // Checks of what the server cannot check, because it never sees it.
 
 import { BackendError, badArgument } from '../operations/error.ts'
+import type { CallOptions } from '../operations/methods.ts'
 import { optionNames } from '../options.ts'
 
 /** No operation nests its arguments deeper. This also ends a cycle. */
@@ -45,10 +46,10 @@ export function checkOptions<Options extends object>(
   }
 }
 
-/** Serializes arguments. @throws {BackendError} For a value that JSON would drop or change. */
-export function exactJson(input: Record<string, unknown>): string {
+/** Checks a call of an operation. @throws {BackendError} For an invalid option, or a value that JSON would drop or change. */
+export function checkCall(input: Record<string, unknown>, options: CallOptions): void {
+  checkOptions(options, { signal: 'an AbortSignal', timeoutMs: 'a positive number' })
   for (const [name, value] of Object.entries(input)) checkValue(name, value, 1)
-  return JSON.stringify(input)
 }
 
 function checkValue(path: string, value: unknown, depth: number): void {

@@ -1,5 +1,6 @@
 import { byteString, utf8Bytes } from '../bytes.ts'
 import { BackendError, badArgument } from '../operations/error.ts'
+import { idAsText } from '../operations/normalize.ts'
 import { optionNames } from '../options.ts'
 import { subjectOf } from '../subject.ts'
 import type { MintRequest, SecretKeyOptions, TokenSettings } from '../token/mint-types.ts'
@@ -42,8 +43,9 @@ export function tokenMethods(
 ): { readonly token: TokenMethod; readonly tokenRoute: TokenRouteMethod } {
   async function issue(
     issuedAtMs: number,
-    ...[user, grants = {}]: Parameters<TokenMethod>
+    ...[id, grants = {}]: Parameters<TokenMethod>
   ): Promise<string> {
+    const user = idAsText(id)
     if (typeof user !== 'string') throw badArgument('user', 'must be a string')
     // Stripping the prefix would give ann's identity to a user who names herself jwt:ann.
     if (subjectOf(user))

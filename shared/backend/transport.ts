@@ -6,7 +6,7 @@ import { operationOf, type OperationName } from '../operations/table.ts'
 import { NOT_PUBLISHED, RETRY_AGE_HEADER } from '../retry-window.ts'
 import { sendAttempt, type Attempt } from './attempt.ts'
 import { Budget } from './budget.ts'
-import { checkOptions, exactJson, isRecord } from './checks.ts'
+import { checkCall, isRecord } from './checks.ts'
 import { monotonicMs, sleep } from './clock.ts'
 import type { Failure } from './outcome.ts'
 import type { Connection } from './settings.ts'
@@ -42,9 +42,9 @@ export class Transport {
 
   /** @throws {BackendError} Or the reason of the signal. */
   async invoke(name: OperationName, input: Fields, options: CallOptions): Promise<Fields> {
-    checkOptions(options, { signal: 'an AbortSignal', timeoutMs: 'a positive number' })
+    checkCall(input, options)
     const { signal, timeoutMs } = options
-    const body = exactJson(input)
+    const body = JSON.stringify(input)
     const calledMs = monotonicMs()
     // While the server answers earlier calls, waiting behind them does not use up the default timeout.
     const startMs = (): number =>

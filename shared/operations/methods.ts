@@ -1,6 +1,5 @@
-import { byteString } from '../bytes.ts'
-import { optionNames } from '../options.ts'
 import { badArgument } from './error.ts'
+import { fieldsOf, isFields, normalized } from './normalize.ts'
 import type { Flat } from './schema.ts'
 import {
   OPERATION_NAMES,
@@ -84,12 +83,15 @@ export function methodsOf(invoke: Invoke, cutoffMs: () => number): OperationMeth
   const method =
     (name: OperationName) =>
     async (...args: unknown[]): Promise<unknown> => {
-      const { signal, timeoutMs, ...input } = namedArguments(name, args)
-      if (operationOf(name).input.properties?.['beforeMs']) input['beforeMs'] ??= cutoffMs()
-      const result = await invoke(name, name === 'publish' ? withBase64(input) : input, {
-        signal,
-        timeoutMs,
-      } as CallOptions)
+      const { signal, timeoutMs, ...given } = namedArguments(name, args)
+      const schema = operationOf(name).input
+      const input = normalized(schema, given) as Fields
+      if (schema.properties?.['beforeMs']) input['beforeMs'] ??= cutoffMs()
+      const options = {
+        signal: signal ?? undefined,
+        timeoutMs: normalized({ type: 'integer' }, timeoutMs ?? undefined),
+      }
+      const result = await invoke(name, input, options as CallOptions)
       // These two return bare values, as the plugin's methods of the same names do.
       if (name === 'position') return result['position']
       if (name !== 'publish') return result
@@ -97,14 +99,17 @@ export function methodsOf(invoke: Invoke, cutoffMs: () => number): OperationMeth
       return results?.map((each) => each.receivers) ?? receivers
     }
   const methods = Object.fromEntries(OPERATION_NAMES.map((name) => [name, method(name)]))
-  const publishBatch = (messages: unknown, options?: CallOptions): Promise<unknown> =>
-    method('publish')({ ...options, messages: messages ?? null })
+  const publishBatch = async (messages: unknown, options?: CallOptions): Promise<unknown> => {
+    if (!Array.isArray(messages)) throw badArgument('messages', 'must be an array')
+    return method('publish')({ ...options, messages })
+  }
   return { ...methods, publishBatch } as Record<keyof OperationMethods, unknown> as OperationMethods
 }
 
 function namedArguments(name: OperationName, args: readonly unknown[]): Fields {
   const names = positionalNames(name, args)
-  const [options = {}, extra] = args.slice(names.length)
+  const [given, extra] = args.slice(names.length)
+  const options = given ?? {}
   if (!isFields(options) || extra !== undefined) {
     throw badArgument(
       'options',
@@ -114,12 +119,9 @@ function namedArguments(name: OperationName, args: readonly unknown[]): Fields {
   const fields = fieldsOf(options)
   for (const [at, each] of names.entries()) {
     if (args[at] === undefined) continue
-    if (each in fields) throw badArgument(each, 'is given twice')
+    if (fields[each] !== undefined) throw badArgument(each, 'is given twice')
     fields[each] = args[at]
   }
-  // Leaving it out would erase the messages of all users.
-  if ('sender' in options && options['sender'] === undefined)
-    throw badArgument('sender', 'is undefined')
   return fields
 }
 
@@ -130,31 +132,4 @@ function positionalNames(name: OperationName, args: readonly unknown[]): readonl
   if (args.length > 1 || !isFields(first)) return positional
   const isValue = input.properties?.[firstName]?.type === 'object' && !isFields(first[firstName])
   return isValue ? positional : []
-}
-
-function withBase64(message: Fields): Fields {
-  const { payload, ...rest } = message
-  const { messages } = rest
-  if (Array.isArray(messages)) {
-    return {
-      ...message,
-      messages: messages.map((each: unknown) =>
-        isFields(each) ? withBase64(fieldsOf(each)) : each,
-      ),
-    }
-  }
-  return payload instanceof Uint8Array
-    ? { ...rest, b64payload: btoa(byteString(payload)) }
-    : message
-}
-
-/** Reports whether a value can hold named arguments. */
-export function isFields(value: unknown): value is Fields {
-  return Object.prototype.toString.call(value) === '[object Object]'
-}
-
-/** A plain copy, with inherited options and without undefined ones. */
-function fieldsOf(options: Fields): Fields {
-  const entries = optionNames(options).map((name) => [name, options[name]] as const)
-  return Object.fromEntries(entries.filter(([, value]) => value !== undefined))
 }

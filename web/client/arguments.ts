@@ -1,5 +1,5 @@
 import type { CommandArgument } from '../../shared/resp/command.ts'
-import { utf8Bytes, utf8Text, wellFormed } from '../../shared/bytes.ts'
+import { bytesIn, utf8Bytes, utf8Text, wellFormed } from '../../shared/bytes.ts'
 import type { Codec } from './codec.ts'
 
 /**
@@ -16,11 +16,8 @@ export function argumentOf(
   remedy = 'pass a string or bytes',
 ): CommandArgument {
   if (typeof value === 'string') return wellFormed(value, what)
-  if (value instanceof Uint8Array) return value
-  if (ArrayBuffer.isView(value)) {
-    return new Uint8Array(value.buffer, value.byteOffset, value.byteLength)
-  }
-  if (isArrayBuffer(value)) return new Uint8Array(value)
+  const bytes = bytesIn(value)
+  if (bytes) return bytes
   throw new TypeError(`${what} cannot be ${kindOf(value)}: ${remedy}`)
 }
 
@@ -42,14 +39,8 @@ export function warnIfPattern(channel: Uint8Array): void {
  * @throws {TypeError} For data that the codec does not make text or bytes of. What the codec throws.
  */
 export function payloadOf(data: unknown, codec: Codec<unknown>): CommandArgument {
-  const isBinary = ArrayBuffer.isView(data) || isArrayBuffer(data)
-  const encoded = isBinary ? data : codec.encode(data)
+  const encoded = bytesIn(data) ?? codec.encode(data)
   return argumentOf(encoded, 'A payload', "pass a string or bytes, or use codec: 'json'")
-}
-
-/** Also for buffers of another frame, or of a test environment with globals of its own. */
-function isArrayBuffer(value: unknown): value is ArrayBuffer {
-  return Object.prototype.toString.call(value) === '[object ArrayBuffer]'
 }
 
 function kindOf(value: unknown): string {

@@ -6,11 +6,11 @@ import { OPERATION_NAMES, operationOf } from '../../../shared/operations/table.t
 const UNUSED = { send: () => expect.unreachable('a command was sent') }
 
 const WRONG = {
-  string: [7, true, null, ['a'], {}, '\ud83d'],
-  integer: ['1', 1.5, -1, 1e21, null, Number.NaN],
-  boolean: ['true', 0, null],
-  array: ['a', {}, null],
-  object: ['a', [], {}, null],
+  string: [7.5, 2 ** 53, true, ['a'], {}, '\ud83d'],
+  integer: ['', '1s', '1e3', 1.5, -1, 1e21, Number.NaN],
+  boolean: ['', 'maybe', 2],
+  array: ['a', {}],
+  object: ['a', [], {}],
 }
 
 async function expectRejected(name, input, argument) {
@@ -39,7 +39,8 @@ describe.each(OPERATION_NAMES)('%s', (name) => {
   test('names a wrong, missing or unknown argument, and sends nothing', async () => {
     await expectRejected(name, { ...example, dryrun: true }, 'dryrun')
     for (const argument of input.required)
-      await expectRejected(name, { ...example, [argument]: undefined }, argument)
+      for (const none of [undefined, null])
+        await expectRejected(name, { ...example, [argument]: none }, argument)
     for (const [argument, { type, minLength, 'x-max-bytes': most }] of Object.entries(
       input.properties,
     )) {

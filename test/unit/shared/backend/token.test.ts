@@ -44,7 +44,7 @@ test.each(['HS256', 'HS384', 'HS512'] as const)(
 )
 
 test.each([
-  [42, {}, 'user'],
+  [2 ** 53, {}, 'user'],
   ['jwt:ann', {}, 'prefix'],
   ['a b', {}, 'whitespace'],
   ['42', () => {}, 'grants'],

@@ -146,7 +146,7 @@ test('a retry waits for Retry-After, and a permanent error has none', async () =
   expect(await after(3000, call)).toMatchObject({ code: 'NOPERM' })
 })
 
-test.each([NaN, Infinity, 1n, () => 1, Symbol('s'), new Date(0), new Map()])(
+test.each([NaN, Infinity, () => 1, Symbol('s'), new Date(0), new Map()])(
   'a value that JSON would change is not sent (%#)',
   async (value) => {
     const { ban, read, requests } = backendOf([works])

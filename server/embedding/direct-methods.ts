@@ -1,0 +1,133 @@
+// Programs rely on more than the operations offer when they pass only text or bytes: a synchronous publish, any bytes as the channel, and
+// the `ERR_` codes. Such calls go directly to the core, and all others to the operation.
+
+import { bytesIn, hasLoneSurrogate, LONE_SURROGATE, wellFormed } from '../../shared/bytes.ts'
+import { BackendError, badArgument } from '../../shared/operations/error.ts'
+import type { OperationMethods } from '../../shared/operations/methods.ts'
+import { isFields } from '../../shared/operations/normalize.ts'
+import { formatPosition } from '../../shared/position.ts'
+import { stoppedError } from '../api/in-process.ts'
+import { RespcastError } from '../base/errors.ts'
+import type { PeerLog } from '../base/log.ts'
+import { noRuleError } from '../history/rules.ts'
+import { NEWEST } from '../history/store.ts'
+import type { HttpHost } from '../http/http-host.ts'
+import type { Tracing } from '../http/tracing.ts'
+import type { RespcastHandle } from './handle.ts'
+
+type Method<Result> = (...args: unknown[]) => Promise<Result>
+
+/** Builds `publish` and `spublish`. */
+export function publishMethods(
+  core: HttpHost,
+  operations: OperationMethods,
+  tracing: Tracing | undefined,
+  peerLog: PeerLog,
+): Record<keyof RespcastHandle, Method<number>> {
+  const operation = operations.publish as Method<number>
+  /** The values may come from a user, so they must not crash an application that ignores the promise. */
+  const logged = (result: Promise<number>): Promise<number> => {
+    result.catch((error: Error) => peerLog.write('invalidText', () => ({ cause: error.message })))
+    return result
+  }
+  const direct = (
+    name: keyof RespcastHandle,
+    channel: unknown,
+    payload: unknown,
+  ): Promise<number> => {
+    const error = errorOf('channel', channel) ?? errorOf('payload', payload)
+    if (error) return logged(Promise.reject(error))
+    const message = { channel: copyOf(channel), payload: copyOf(payload) }
+    let count: number | undefined
+    const run = (): Promise<number> => {
+      const space = name === 'publish' ? 'channel' : 'shard'
+      const receivers = core.publish(space, message.channel, message.payload)
+      if (typeof receivers === 'number') count = receivers
+      return Promise.resolve(receivers)
+    }
+    // The core's own rejection comes first, because it has another code.
+    if (core.hasStopped()) return logged(run().then(() => Promise.reject(stoppedError())))
+    const promise = tracing ? tracing.publish(name, message, undefined, run) : run()
+    return withCount(promise, count)
+  }
+  return {
+    publish(...args) {
+      const [channel, payload, options] = args
+      if (isFields(options)) return operation(...args)
+      return isData(channel) && isData(payload)
+        ? direct('publish', channel, payload)
+        : logged(operation(...args))
+    },
+    spublish: (channel, payload) => direct('spublish', channel, payload),
+  }
+}
+
+/** Builds `position`. */
+export function positionMethod(core: HttpHost, operations: OperationMethods): Method<string> {
+  const operation = operations.position as Method<string>
+  return async (...args) => {
+    const [channel, options] = args
+    if (!isData(channel)) return operation(...args)
+    if (isFields(options)) return operation(...args).catch(asNoPosition)
+    if (typeof channel === 'string') wellFormed(channel, 'channel')
+    const position = await positionOf(core, copyOf(channel).toString('latin1'))
+    if (core.hasStopped()) throw stoppedError()
+    return position
+  }
+}
+
+function asNoPosition(error: unknown): never {
+  if (!(error instanceof BackendError) || ['BADREQUEST', 'STOPPED'].includes(error.code))
+    throw error
+  throw new RespcastError('ERR_NO_POSITION', `${error.code} ${error.message}`, { cause: error })
+}
+
+async function positionOf({ history, startup }: HttpHost, key: string): Promise<string> {
+  if (startup.pending) await startup.pending
+  return new Promise((resolve, reject) => {
+    const settle = (failure: string | undefined): void => {
+      if (failure === undefined) resolve(formatPosition(history.head))
+      else reject(new RespcastError('ERR_NO_POSITION', failure))
+    }
+    const answer = history.rules.match(key)
+      ? history.want({ channels: [], upTo: NEWEST }, settle)
+      : noRuleError(key)
+    if (typeof answer !== 'object') settle(answer)
+  })
+}
+
+/** Gives a promise the conversions and methods of a number. @param count Undefined if the upstream has yet to answer. */
+function withCount(promise: Promise<number>, count: number | undefined): Promise<number> {
+  const valueOf = (): number => {
+    if (count !== undefined) return count
+    throw new RespcastError(
+      'ERR_NOT_AWAITED',
+      'the receiver count comes from the upstream: await the result of app.respcast.publish() or spublish()',
+    )
+  }
+  return Object.assign(promise, {
+    valueOf,
+    toJSON: valueOf,
+    toString: (radix?: number) => valueOf().toString(radix),
+    toFixed: (digits?: number) => valueOf().toFixed(digits),
+    toExponential: (digits?: number) => valueOf().toExponential(digits),
+    toPrecision: (digits?: number) => valueOf().toPrecision(digits),
+    toLocaleString: (locales?: Intl.LocalesArgument, options?: Intl.NumberFormatOptions) =>
+      valueOf().toLocaleString(locales, options),
+  })
+}
+
+function isData(value: unknown): boolean {
+  return typeof value === 'string' || bytesIn(value) !== undefined
+}
+
+function errorOf(name: string, value: unknown): Error | undefined {
+  if (!isData(value)) return badArgument(name, 'must be a string or bytes')
+  const isMalformed = typeof value === 'string' && hasLoneSurrogate(value)
+  return isMalformed ? new TypeError(`${name} ${LONE_SURROGATE}`) : undefined
+}
+
+/** A copy, since the core keeps the bytes and the caller may change them. */
+function copyOf(data: unknown): Buffer {
+  return Buffer.from(typeof data === 'string' ? data : (bytesIn(data) as Uint8Array))
+}
