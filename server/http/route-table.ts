@@ -1,13 +1,29 @@
+import type { HTTPMethods } from 'fastify'
 import { isRouteOn } from '../config/routes.ts'
 import type { Settings } from '../config/settings.ts'
 import { apiRoutes } from './api/route.ts'
 import type { ClientRoute } from './client-routes/route.ts'
 import { eventsRoutes, type EventsEntrance } from './events-route.ts'
 import { historyRoutes } from './history/route.ts'
-import type { PathRoutes } from '../embedding/host/routes.ts'
 import { presenceRoutes } from './presence/route.ts'
 import { publishRoutes } from './publish/route.ts'
 import type { RespcastRoute } from './route-names.ts'
+
+/** Built-in routes at the path that a directive names. */
+export interface PathRoutes {
+  readonly directive:
+    | 'http-events-path'
+    | 'http-publish-path'
+    | 'http-history-path'
+    | 'http-presence-path'
+    | 'http-api-path'
+  readonly path: string
+  /** The `prefix` option of the plugin. */
+  readonly prefix: string
+  readonly method: HTTPMethods
+  /** The routes also serve everything below the path. */
+  readonly hasSubpaths: boolean
+}
 
 /** The routes at the path that one directive names. */
 export interface RouteGroup extends Omit<PathRoutes, 'path' | 'prefix'> {

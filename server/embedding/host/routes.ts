@@ -1,21 +1,6 @@
-import type { FastifyInstance, HTTPMethods } from 'fastify'
+import type { FastifyInstance } from 'fastify'
 import type { Logger } from '../../base/log.ts'
-
-/** Built-in routes at the path that a directive names. */
-export interface PathRoutes {
-  readonly directive:
-    | 'http-events-path'
-    | 'http-publish-path'
-    | 'http-history-path'
-    | 'http-presence-path'
-    | 'http-api-path'
-  readonly path: string
-  /** The `prefix` option of the plugin. */
-  readonly prefix: string
-  readonly method: HTTPMethods
-  /** The routes also serve everything below the path. */
-  readonly hasSubpaths: boolean
-}
+import type { PathRoutes } from '../../http/route-table.ts'
 
 /** Adds built-in routes. */
 export type OpenRoutes = (scope: FastifyInstance, path: string) => void | Promise<void>
