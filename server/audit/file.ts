@@ -3,7 +3,7 @@ import * as nodeFiles from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
 import type { Clock, Timer } from '../base/clock.ts'
 import { RespcastError } from '../base/errors.ts'
-import { syncFolderOf } from '../storage/files.ts'
+import { syncFile, syncFolderOf } from '../storage/files.ts'
 
 /** The location and limits of an audit file. */
 export interface AuditOptions {
@@ -184,7 +184,7 @@ export class AuditFile<Entry extends Dated> {
     try {
       await this.#confirm()
       await this.#appendAll(lines)
-      await this.#handle?.sync()
+      if (this.#handle) await syncFile(this.#handle)
       this.#problem = undefined
     } catch (error) {
       // After an fsync that failed, what was written before it may be lost: rather twice than never.
@@ -231,7 +231,7 @@ export class AuditFile<Entry extends Dated> {
     const handle = this.#handle
     this.#handle = undefined
     try {
-      await handle?.sync()
+      if (handle) await syncFile(handle)
     } finally {
       // Node.js 26 ends the process when it collects an open handle.
       await handle?.close()

@@ -88,4 +88,6 @@ function stopOnSignals(log: Logger, { core }: Gateway, end: () => void): void {
   const onSignal = shutdownHandler(log, core, end)
   process.on('SIGTERM', onSignal)
   process.on('SIGINT', onSignal)
+  // There SIGHUP means that the console was closed, and the process has seconds left.
+  if (process.platform === 'win32') process.on('SIGHUP', end).on('SIGBREAK', end)
 }

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import {
   closeSync,
+  fsync,
   fsyncSync,
   openSync,
   readFileSync,
@@ -65,7 +66,7 @@ export async function replaceFileLater(
       if (mode !== undefined) await file.chmod(mode)
       if (Buffer.isBuffer(content)) await writeWhole(file, content)
       else for await (const piece of content) await writeWhole(file, piece)
-      await file.sync()
+      await syncFile(file)
     } finally {
       await file.close()
     }
@@ -148,13 +149,26 @@ export class SharedWrites<Result> {
   }
 }
 
+/** Waits until a file is on disk. Yarn's Plug'n'Play replaces `FileHandle` with a class whose `sync` only throws. */
+export async function syncFile(file: FileHandle): Promise<void> {
+  try {
+    await file.sync()
+  } catch (error) {
+    // After a real failure, a second fsync could succeed although the data is lost.
+    if (!String(error).includes('Method not implemented')) throw error
+    await new Promise<void>((resolve, reject) =>
+      fsync(file.fd, (failure) => (failure ? reject(failure) : resolve())),
+    )
+  }
+}
+
 /** Writes the folder of a file to disk, so that a new or renamed file is found there after a crash. */
 export async function syncFolderOf(path: string, files: Pick<Files, 'open'>): Promise<void> {
   // Windows rejects fsync on a directory with EPERM.
   if (process.platform === 'win32') return
   const folder = await files.open(dirname(path), 'r')
   try {
-    await folder.sync()
+    await syncFile(folder)
   } finally {
     await folder.close()
   }

@@ -1,7 +1,9 @@
 import { constants } from 'node:os'
 
+const IS_WINDOWS = process.platform === 'win32'
+
 /** nodemon restarts with SIGUSR2. */
-const SIGNALS = ['SIGHUP', 'SIGINT', 'SIGTERM', 'SIGUSR2'] as const
+const SIGNALS = ['SIGHUP', 'SIGINT', 'SIGTERM', IS_WINDOWS ? 'SIGBREAK' : 'SIGUSR2'] as const
 
 /** Of all instances of the plugin, which must not mistake each other's listeners for the application's. */
 const stops = new Set<() => Promise<void>>()
@@ -43,7 +45,8 @@ function onSignal(signal: NodeJS.Signals): void {
   isEnding = true
   void Promise.allSettled(Array.from(stops, (stop) => stop())).then(() => {
     stopListening()
-    process.kill(process.pid, signal)
+    // Windows cannot raise a signal.
+    if (!IS_WINDOWS) process.kill(process.pid, signal)
     // PID 1 ignores a signal that has no listener.
     process.exit(128 + constants.signals[signal])
   })

@@ -10,6 +10,7 @@ import {
   removeLeftovers,
   replaceFileLater,
   SECRET_MODE,
+  syncFile,
   writeWhole,
   type Files,
 } from '../../storage/files.ts'
@@ -263,7 +264,7 @@ export class RevocationLog {
     }
     const handle = this.#handle ?? (await this.#openHandle())
     await writeWhole(handle, bytes)
-    const [{ nlink }] = await Promise.all([handle.stat(), handle.sync()])
+    const [{ nlink }] = await Promise.all([handle.stat(), syncFile(handle)])
     this.#bytes += bytes.length
     this.#entries += entries
     // The file was removed: bytes written to it are lost with the process.
@@ -282,6 +283,8 @@ export class RevocationLog {
     // A request that comes from here on is not of this rewrite.
     this.#mustRewrite = false
     const written = { bytes: 0, entries: 0 }
+    // Windows cannot replace a file that is open.
+    await this.#closeHandle()
     await replaceFileLater(this.#path, this.#content(written), this.#files)
     await this.#openHandle()
     this.#bytes = written.bytes

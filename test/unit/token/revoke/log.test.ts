@@ -499,3 +499,25 @@ describe('A disk that fails', () => {
     expect(table.problem).toBeDefined()
   })
 })
+
+test('A log is closed before it is replaced, as Windows requires', async () => {
+  const open = vi.fn<typeof nodeFiles.open>(nodeFiles.open)
+  const rename = vi.fn<typeof nodeFiles.rename>(async (from, to) => {
+    if (open.mock.settledResults.some(({ value }) => value.fd !== -1)) throw new Error('EPERM')
+    await nodeFiles.rename(from, to)
+  })
+  const table = await opened({ ...nodeFiles, open, rename })
+  await nodeFiles.rm(path)
+  await revoke(table, 'a')
+  expect([states, rename.mock.calls.length]).toEqual([[], 2])
+  expect(targets(await opened())).toEqual(['a'])
+})
+
+test("A log is durable with Yarn's FileHandle, which lacks sync", async () => {
+  const sync = () => {
+    throw new Error('Method not implemented.')
+  }
+  await revoke(await opened(broken({ sync })), 'a')
+  expect(states).toEqual([])
+  expect(targets(await opened())).toEqual(['a'])
+})
