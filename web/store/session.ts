@@ -6,7 +6,7 @@ import { OWNER } from '../client/owner.ts'
 import type { OwnerOptions } from '../client/owner.ts'
 import { checkOptions, configurationOf, userIn } from './session-options.ts'
 import type { SessionOptions } from './session-options.ts'
-import { socketUrl } from './socket-url.ts'
+import { pathAdvice, socketUrl } from './socket-url.ts'
 import { fetchToken, TokenRouteError } from './token-route.ts'
 
 /** Components that mount because the client has stopped must not restart it in a loop. */
@@ -52,7 +52,9 @@ export class Session {
         handles: (error) => this.#handles(error),
       },
     }
-    this.client = connect<Record<string, unknown>>(socketUrl(options.url ?? ''), settings)
+    const url = socketUrl(options.url ?? '')
+    this.client = connect<Record<string, unknown>>(url, settings)
+    this.#adviseOnFailure(pathAdvice(url))
   }
 
   /** Reports whether it can continue with these options. If not, close it and create another. @throws {TypeError} */
@@ -103,6 +105,17 @@ export class Session {
   close(): void {
     this.#listen('removeEventListener')
     this.client.close()
+  }
+
+  /** Browsers hide the status of a failed upgrade, so a wrong path looks like an outage. */
+  #adviseOnFailure(advice: string | undefined): void {
+    if (advice === undefined) return
+    const stop = this.client.on('state', (state) => {
+      const hasFailed =
+        'cause' in state && (state.cause.code === 1006 || state.cause.name === 'timeout')
+      if (hasFailed) this.#print('error', advice)
+      if (hasFailed || state.status === 'authenticating') stop()
+    })
   }
 
   get #isHeld(): boolean {

@@ -2,8 +2,20 @@
 export function socketUrl(url: string): string {
   // Not `URL`: that of React Native is incomplete.
   const [first = ''] = url.trim().split(/\s*,\s*(?=(?:http|ws)s?:\/\/)/i)
-  if (!/^(https?:\/\/|wss?:\/\/[^/]+$|\/$)/i.test(first)) return first
+  return /^(https?:\/\/|wss?:\/\/[^/]+$|\/$)/i.test(first) ? withDefaultPath(first) : first
+}
+
+/** Advice for a WebSocket URL that has never answered, unless it has the default path. Any path can be right, so none is rewritten. */
+export function pathAdvice(url: string): string | undefined {
+  // The query may hold a secret.
+  const [given = ''] = url.split(/[?#]/)
+  const usual = withDefaultPath(given)
+  if (usual === given) return undefined
+  return `Respcast cannot connect to ${given}. Unless ws-path or your proxy uses that path, set url to ${usual}`
+}
+
+function withDefaultPath(url: string): string {
   const [, origin = '', path = '', query = ''] =
-    /^(\w+:\/\/[^/?#]*)?([^?#]*)([^#]*)/.exec(first) ?? []
+    /^(\w+:\/\/[^/?#]*)?([^?#]*)([^#]*)/.exec(url) ?? []
   return `${origin.replace(/^http/i, 'ws')}${path.replace(/(\/ws)?\/*$/, '')}/ws${query}`
 }

@@ -200,3 +200,25 @@ test.each([
   await expect.poll(show()).toMatchObject(LIVE)
   expect(printed).toEqual([expect.stringContaining(level + ': The token route (POST /token)')])
 })
+
+test.each([
+  ['ws://test/respcast?key=secret', 'ws://test/respcast/ws'],
+  ['ws://test/respcast/ws/', 'ws://test/respcast/ws'],
+  ['http://test/respcast', undefined],
+])('if %s never answers, the console names %s, once', async (url, usual) => {
+  const { server, show, printed, client } = mount({ url })
+  server.stop()
+  let attempts = 0
+  client.on('state', ({ status }) => status === 'connecting' && attempts++)
+  show()
+  await expect.poll(() => attempts).toBeGreaterThan(2)
+  expect(printed).toEqual(usual ? [expect.stringMatching(`^[^?]*set url to ${usual}$`)] : [])
+})
+
+test('a custom path that has answered gets no advice in an outage', async () => {
+  const { server, show, printed, client } = mount({ url: 'ws://test/socket' })
+  await expect.poll(show()).toMatchObject(LIVE)
+  server.stop()
+  await expect.poll(() => client.state.cause?.code).toBe(1006)
+  expect(printed).toEqual([])
+})
