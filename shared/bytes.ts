@@ -4,7 +4,8 @@ const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
 
 /** The UTF-8 bytes of a text. Lone surrogates become U+FFFD. */
 export function utf8Bytes(text: string): Uint8Array {
-  return encoder.encode(text)
+  // Under jsdom, the encoder belongs to another realm.
+  return bytesIn(encoder.encode(text)) as Uint8Array
 }
 
 /** Completes the error for a text that {@link hasLoneSurrogate}. */

@@ -1,4 +1,4 @@
-import { hasLoneSurrogate, isBase64, LONE_SURROGATE } from './bytes.ts'
+import { bytesIn, hasLoneSurrogate, isBase64, LONE_SURROGATE } from './bytes.ts'
 import type { PublishHookAnswer } from './publish-hook.ts'
 
 type Member = readonly [name: string, value: unknown]
@@ -56,7 +56,8 @@ function malformed(members: readonly Member[]): Error {
 
 function answerOfMember(name: string, value: unknown): PublishHookAnswer | undefined {
   if (name === 'drop' && value === true) return { drop: true }
-  if (name === 'payload' && value instanceof Uint8Array) return { payload: value }
+  const bytes = bytesIn(value)
+  if (name === 'payload' && bytes) return { payload: bytes }
   if (typeof value !== 'string') return undefined
   if (name === 'payload' && hasLoneSurrogate(value))
     throw new TypeError(`the answer ${LONE_SURROGATE}`)

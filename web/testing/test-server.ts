@@ -1,4 +1,4 @@
-import { byteString, utf8Bytes, utf8Text, wellFormed } from '../../shared/bytes.ts'
+import { bytesIn, byteString, utf8Bytes, utf8Text, wellFormed } from '../../shared/bytes.ts'
 import { closeReason } from '../../shared/close-codes.ts'
 import { compileGlob, type Glob } from '../../shared/glob.ts'
 import { checkNumbers } from '../../shared/options.ts'
@@ -255,5 +255,5 @@ export class TestServer {
 }
 
 function bytesOf(value: CommandArgument, name: string): Uint8Array {
-  return typeof value === 'string' ? utf8Bytes(wellFormed(value, name)) : value
+  return typeof value === 'string' ? utf8Bytes(wellFormed(value, name)) : (bytesIn(value) ?? value)
 }
