@@ -57,6 +57,7 @@ export const LAYERS = {
   embedding: [
     'fastify',
     'fastify-plugin',
+    'node:crypto',
     'node:diagnostics_channel',
     'node:fs',
     'node:http',

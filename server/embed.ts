@@ -1,5 +1,6 @@
 import type { FastifyInstance, FastifyPluginAsync } from 'fastify'
 import { fastifyPlugin } from 'fastify-plugin'
+import { failStart } from './embedding/host/pm2.ts'
 import { mount } from './embedding/mount.ts'
 import type { EmbedOptions } from './embedding/options.ts'
 
@@ -9,6 +10,9 @@ export type { RespcastDecorator, RespcastHandle, RespcastMethods } from './embed
 export type { RespcastRoute } from './http/route-names.ts'
 export { attach, type AttachedRespcast } from './embedding/attach.ts'
 export type { AttachOptions, EmbedOptions } from './embedding/options.ts'
+
+const SLOW_CLOSE =
+  "app.close() waits for the application's requests or close hooks. End your own streams in a preClose hook"
 
 /**
  * Respcast within a Fastify application: the WebSocket at `ws-path` of its own listener, RESP on `port`, and
@@ -27,10 +31,6 @@ export const respcast: FastifyPluginAsync<EmbedOptions> = fastifyPlugin(register
 export default respcast
 
 async function register(app: FastifyInstance, options: EmbedOptions): Promise<void> {
-  const endRegistration = await mount(app, options, {
-    log: app.log,
-    slowClose:
-      "app.close() waits for the application's requests or close hooks. End your own streams in a preClose hook",
-  })
+  const { endRegistration } = await mount(app, options, SLOW_CLOSE).catch(failStart)
   app.addHook('onReady', async () => endRegistration())
 }

@@ -18,6 +18,7 @@ import type { Logger } from './base/log.ts'
 import type { WorkerLink } from './base/worker-link.ts'
 import { Metrics } from './metrics/metrics.ts'
 import { nodeAddresses, type Bound, type NodeAddresses } from './stats/node-facts.ts'
+import type { StateFiles } from './storage/directory-locks.ts'
 import { networkFetch } from './token/verify/network-fetch.ts'
 import { KeepAlive } from './transport/keep-alive.ts'
 import { fitOpenFiles, openFilesLimit } from './config/open-files.ts'
@@ -47,6 +48,8 @@ interface GatewayParts {
   readonly openFiles?: number
   /** Set if this gateway is one of several `workers`. */
   readonly worker?: WorkerLink
+  /** By default in `dir`. */
+  readonly state?: StateFiles
 }
 
 /** Addresses of a started gateway. */
@@ -125,6 +128,7 @@ export class Gateway {
       random: Math.random,
       atEndOfTurn,
       worker: parts.worker,
+      state: parts.state,
       shutdown: parts.onShutdown ?? (() => void this.stop()),
       stopListening: () => this.#stopListening(),
     })

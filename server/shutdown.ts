@@ -42,6 +42,11 @@ export class Shutdown {
     return this.#pagesClosed
   }
 
+  /** Closes the current pages, and keeps admitting new ones. */
+  async disconnectPages(): Promise<void> {
+    await this.#close(isPage)
+  }
+
   /** Closes every client. The caller has stopped admitting new ones. */
   async closeAll(onPagesClosed: () => void): Promise<void> {
     const { clients, clock, presence } = this.#core

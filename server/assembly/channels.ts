@@ -16,15 +16,14 @@ export type Channels = ReturnType<typeof createChannels>
 
 /** What rules add to a channel: history, presence and publish hooks. */
 export function createChannels(host: Environment & Connections & Routing & Tokens & Fleet) {
-  const { broker, clock, config, control, dataLine, flusher, locks, log, registry, scheduler } =
-    host
+  const { broker, clock, config, control, dataLine, flusher, log, registry, scheduler } = host
   const stored = { broker, clock, config, control, line: dataLine, registry, scheduler }
   const history = createHistory({
     ...stored,
     log,
     atEndOfTurn: (callback) => flusher.beforeWrites(callback),
   })
-  const snapshot = new SnapshotFile({ clock, config, history, ids: broker.memoryIds, locks, log })
+  const snapshot = new SnapshotFile({ ...host, history, ids: broker.memoryIds })
   const blockedReads = new BlockedReads(history)
   const followers = new Followers({
     blockedReads,

@@ -14,7 +14,8 @@ import type { ArenaPool } from '../delivery/arenas.ts'
 import type { Registry } from '../pubsub/registry.ts'
 import { Counters } from '../stats/counters.ts'
 import type { MemoryFacts } from '../stats/process-facts.ts'
-import { DirectoryLocks } from '../storage/directory-locks.ts'
+import { DirectoryLocks, type StateFiles } from '../storage/directory-locks.ts'
+import { workerPath } from '../storage/worker-path.ts'
 import type { Fetch } from '../token/verify/key-fetch.ts'
 import { addUpstreamValidators, checkUpstreamFiles } from '../upstream/settings.ts'
 
@@ -44,6 +45,8 @@ export interface CoreParts {
   /** Memory of the process. */
   readonly memory?: () => MemoryFacts
   readonly worker?: WorkerLink | undefined
+  /** By default in `dir`. */
+  readonly state?: StateFiles | undefined
 }
 
 export type Environment = ReturnType<typeof createEnvironment>
@@ -60,6 +63,10 @@ export function createEnvironment(parts: CoreParts) {
   config.check()
   checkUpstreamFiles(config)
   config.onChange(['loglevel'], (settings) => setLogLevel(log, settings.choice('loglevel')))
+  const state: StateFiles = parts.state ?? {
+    locks: new DirectoryLocks(clock, log),
+    statePath: (path) => workerPath(path, worker?.index),
+  }
   return {
     atEndOfTurn,
     clock,
@@ -69,7 +76,7 @@ export function createEnvironment(parts: CoreParts) {
     random,
     worker,
     counters: new Counters(),
-    locks: new DirectoryLocks(clock, log),
+    ...state,
     node: new LocalNode(random, parts.nodeNumber),
     peerLog: new PeerLog(log, clock),
     scheduler: parts.scheduler ?? new Scheduler(clock, atEndOfTurn),

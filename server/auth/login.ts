@@ -589,13 +589,14 @@ export class Login {
     }))
   }
 
-  #logRefused(client: Client, { detail, kid, jti, key, tokenHash }: TokenRefusal): void {
+  #logRefused(client: Client, { code, detail, kid, jti, key, tokenHash }: TokenRefusal): void {
     const { counters, peerLog } = this.#parts
     const { id, address } = client.origin
     counters.tokensRefused++
     peerLog.write('tokenRefused', () => ({
       id,
       address,
+      fault: code,
       detail,
       kid,
       jti,

@@ -2,11 +2,15 @@ import { Server } from 'node:http'
 import { Server as HttpsServer } from 'node:https'
 import { sleep } from '../base/clock.ts'
 import { RespcastError } from '../base/errors.ts'
+import type { Shutdown } from '../shutdown.ts'
 import type { RespcastMethods } from './handle.ts'
 import { visibleLogOf } from './host/log.ts'
+import { failStart } from './host/pm2.ts'
 import { hasUpgradeRouter } from './host/upgrades.ts'
+import { replaceViteInstance } from './host/vite.ts'
 import { borrow } from './borrow.ts'
-import { closeWithServer } from './close.ts'
+import { closeWithServer, outliveServer } from './close.ts'
+import { configOf } from './config.ts'
 import { divertRequests } from './divert.ts'
 import { mount } from './mount.ts'
 import type { AttachOptions } from './options.ts'
@@ -21,6 +25,8 @@ const OPTION_NAMES = Object.keys({
   routes: 1,
   log: 1,
   anyPort: 1,
+  signals: 1,
+  testing: 1,
 } satisfies Record<keyof AttachOptions, 1>)
 
 const SLOW_CLOSE =
@@ -36,38 +42,47 @@ export interface AttachedRespcast extends RespcastMethods {
  * Runs Respcast on a `node:http` or `node:https` server, before or after it listens. Browsers connect to `/respcast/ws`.
  *
  * ```ts
- * const respcast = await attach(app.listen(3000, '127.0.0.1'), { directives: { ... } })
+ * const respcast = await attach(server, { directives: { ... } })
+ * server.listen(3000, '127.0.0.1')
  * ```
  *
  * @throws RespcastError The configuration cannot be used, or the RESP port cannot be opened. The server is left as it was.
  */
-export async function attach(
+export function attach(
   server: Server | HttpsServer,
   options: AttachOptions = {},
 ): Promise<AttachedRespcast> {
+  return attachTo(server, options).catch(failStart)
+}
+
+async function attachTo(server: Server, options: AttachOptions): Promise<AttachedRespcast> {
   checkServer(server)
   checkOptions(options)
-  const app = borrow(server, options)
+  const config = configOf(options)
+  const app = borrow(server, config, options)
   const log = options.log ?? visibleLogOf(app)
   divertRequests(app)
   const started = start()
-  const close = closeWithServer(
-    app,
-    started.catch(() => {}),
-    (error) => log.error({ reason: String(error) }, 'failed to stop'),
-  )
+  const settled = started.catch(() => undefined)
+  const close = options.testing
+    ? outliveServer(app, settled)
+    : closeWithServer(app, settled, (error) =>
+        log.error({ reason: String(error) }, 'failed to stop'),
+      )
 
-  async function start(): Promise<void> {
+  async function start(): Promise<Shutdown> {
     // `listen(port, host)` binds a tick later. With the address known, an unsafe configuration fails here and not in an event.
     await sleep(0)
     const { prefix = DEFAULT_PREFIX } = options
-    const endRegistration = await mount(app, { ...options, prefix }, { log, slowClose: SLOW_CLOSE })
+    if (!options.testing) await replaceViteInstance(config.path('dir'), { server, close })
+    const { endRegistration, gateway } = await mount(app, { ...options, prefix }, SLOW_CLOSE)
     // Deferred, so that the code after `await attach()` or in the callback of `listen` has added its hooks.
     const onListening = (): void => void sleep(0).then(() => endRegistration(true))
     app.addHook('preClose', async () => void server.off('listening', onListening))
     await app.ready()
     if (server.listening) onListening()
     else server.once('listening', onListening)
+    return gateway.shutdown
   }
 
   try {

@@ -1,14 +1,14 @@
 import type { Server } from 'node:http'
 import { fastify, type FastifyInstance } from 'fastify'
 import { trustOf } from '../base/addresses.ts'
+import type { Settings } from '../config/settings.ts'
 import { visibleLogOf } from './host/log.ts'
 import { NO_COMPILERS } from '../http/schema-compilers.ts'
-import { configOf } from './mount.ts'
 import type { EmbedOptions } from './options.ts'
 
 /** Creates a Fastify instance for an application's server, which stays as it is. */
-export function borrow(server: Server, options: EmbedOptions): FastifyInstance {
-  const isTrusted = trustOf(configOf(options).list('trusted-proxies'))
+export function borrow(server: Server, config: Settings, options: EmbedOptions): FastifyInstance {
+  const isTrusted = trustOf(config.list('trusted-proxies'))
   const listeners = server.listeners('clientError')
   const app = fastify({
     serverFactory: () => server,

@@ -1,4 +1,5 @@
 import type { FastifyInstance } from 'fastify'
+import type { Shutdown } from '../shutdown.ts'
 import { wrapMethod } from './wrap-method.ts'
 
 /**
@@ -11,7 +12,7 @@ import { wrapMethod } from './wrap-method.ts'
  */
 export function closeWithServer(
   app: FastifyInstance,
-  started: Promise<void>,
+  started: Promise<unknown>,
   onError: (error: unknown) => void,
 ): () => Promise<void> {
   const { server } = app
@@ -35,4 +36,21 @@ export function closeWithServer(
     release()
     return closeApp()
   }
+}
+
+/**
+ * For `testing`: closing the server only disconnects the pages, because supertest closes it after every request.
+ *
+ * @returns A function that closes the instance.
+ */
+export function outliveServer(
+  app: FastifyInstance,
+  started: Promise<Shutdown | undefined>,
+): () => Promise<void> {
+  const unwrap = wrapMethod(app.server, 'close', (close, args) => {
+    void started.then((shutdown) => shutdown?.disconnectPages())
+    return close(...args)
+  })
+  let closing: Promise<void> | undefined
+  return () => (closing ??= started.then(() => app.close()).finally(unwrap))
 }

@@ -1,60 +1,75 @@
-import { Server as TlsServer } from 'node:tls'
 import type { FastifyInstance } from 'fastify'
 import { savesHistory } from '../config/files.ts'
-import { loadSources } from '../config/load.ts'
-import { optionStatements } from '../config/options.ts'
-import type { Statement } from '../config/parse.ts'
-import { checkRoutes, mountableRoutes } from '../config/routes.ts'
-import { Config } from '../config/store.ts'
+import { mountableRoutes } from '../config/routes.ts'
+import type { Config } from '../config/store.ts'
 import { logValueWarnings } from '../config/warnings/value-warnings.ts'
-import { asksForWorkers } from '../config/workers.ts'
 import type { Timer } from '../base/clock.ts'
 import { RespcastError } from '../base/errors.ts'
 import { Gateway } from '../gateway.ts'
 import { publicAddressOf, rejectPublicListener } from './host/listener.ts'
 import { afterCloseHooks } from './host/close-hooks.ts'
-import { visibleLogOf } from './host/log.ts'
+import { problemLogOf, visibleLogOf } from './host/log.ts'
 import { HostRequests } from './host/requests.ts'
 import { beforeUnhandledSignal } from './host/signals.ts'
 import { respcastPlugin } from './plugin.ts'
 import { ROUTE_NAMES } from '../http/route-names.ts'
-import { silentLog, type LineLog } from '../base/log.ts'
+import type { Logger } from '../base/log.ts'
+import type { StateFiles } from '../storage/directory-locks.ts'
+import { checkedConfigOf, configOf } from './config.ts'
 import type { EmbedOptions } from './options.ts'
+import { claimStateFiles, noStateFiles } from './state.ts'
 
 /** Before the 10 s after which Docker kills a process. */
 const SLOW_CLOSE_MS = 5_000
 
-/** What differs between a Fastify application and a server that Respcast is attached to. */
-interface Host {
-  /** Takes warnings about the configuration, unless the options have a logger. */
-  readonly log: Pick<LineLog, 'warn'>
-  /** Why closing may be slow, and the remedy. */
-  readonly slowClose: string
+const SHARING =
+  'To run several processes of one application, give them the same upstream. In tests, set the option testing: true.'
+
+interface Mounted {
+  /** To be called once the application has added its publish hooks. Messages of token sessions wait for that. */
+  readonly endRegistration: (isOverdue?: boolean) => void
+  readonly gateway: Gateway
 }
 
 /**
  * Starts a gateway, and adds its routes and `app.respcast` to a Fastify instance.
  *
- * @returns A function to call once the application has added its publish hooks. Messages of token sessions wait for that.
+ * @param slowClose Why closing may be slow, and the remedy.
  */
 export async function mount(
   app: FastifyInstance,
   options: EmbedOptions,
-  host: Host,
-): Promise<(isOverdue?: boolean) => void> {
-  const { prefix, routes = ROUTE_NAMES } = options
-  checkRouteNames(routes)
-  const config = configOf(options)
-  if (asksForWorkers(config)) {
-    throw new RespcastError(
-      'ERR_CONFIG',
-      'workers: the application owns the process. Run several instances of it with the same upstream, and remove workers.',
-    )
+  slowClose: string,
+): Promise<Mounted> {
+  const config = checkedConfigOf(options, app)
+  const log = options.log ?? problemLogOf(app, config)
+  logValueWarnings(config, options.log ?? visibleLogOf(app), [options.routes ?? ROUTE_NAMES])
+  let state: StateFiles | undefined
+  try {
+    state = options.testing ? noStateFiles(log) : await claimStateFiles(config, log)
+    return await start(app, options, { config, log, state }, slowClose)
+  } catch (error) {
+    state?.locks.release()
+    if (!(error instanceof RespcastError && error.code === 'ERR_DIR_IN_USE')) throw error
+    throw new RespcastError(error.code, `${error.message} ${SHARING}`)
   }
-  logValueWarnings(config, options.log ?? host.log, [routes])
-  checkRoutes(config, routes)
-  checkHttpTls(config, app)
-  const gateway: Gateway = gatewayFor(app, config, options, () => started)
+}
+
+interface Parts {
+  readonly config: Config
+  readonly log: Logger
+  readonly state: StateFiles
+}
+
+async function start(
+  app: FastifyInstance,
+  options: EmbedOptions,
+  parts: Parts,
+  slowClose: string,
+): Promise<Mounted> {
+  const { prefix, routes = ROUTE_NAMES } = options
+  const { config } = parts
+  const gateway: Gateway = gatewayFor(app, parts, options, () => started)
   if (options.log === undefined) {
     gateway.core.hooks.logTo(visibleLogOf(app))
     gateway.core.snapshot.log = visibleLogOf(app)
@@ -62,7 +77,8 @@ export async function mount(
   // The RESP port opens before the application can call `onPublish`.
   const endRegistration = gateway.core.hooks.beginRegistration()
   const started = gateway.start()
-  if (savesHistory(config)) saveWith(app, gateway, started, host)
+  if (savesHistory(config))
+    saveWith(app, gateway, started, { slowClose, signals: options.signals ?? true })
   await started
   stopWith(app, gateway)
   const { core, keepAlive, tracing } = gateway
@@ -79,7 +95,7 @@ export async function mount(
     await gateway.stop()
     throw error
   }
-  return endRegistration
+  return { endRegistration, gateway }
 }
 
 /** Closes the pages with the application's listener, and the rest after its requests and close hooks, which may still publish. */
@@ -111,12 +127,14 @@ function saveWith(
   app: FastifyInstance,
   gateway: Gateway,
   started: Promise<unknown>,
-  { slowClose }: Host,
+  { slowClose, signals }: { readonly slowClose: string; readonly signals: boolean },
 ): void {
   const { clock, snapshot } = gateway.core
   const onExit = (): void => snapshot.saveAtExit()
   process.once('exit', onExit)
-  const endSignals = beforeUnhandledSignal(() => started.then(() => gateway.stop()))
+  const endSignals = signals
+    ? beforeUnhandledSignal(() => started.then(() => gateway.stop()))
+    : undefined
   let warning: Timer | undefined
   app.addHook('preClose', async () => {
     warning = clock.after(SLOW_CLOSE_MS, () => {
@@ -127,59 +145,8 @@ function saveWith(
     warning?.cancel()
     await gateway.stop()
     process.off('exit', onExit)
-    endSignals()
+    endSignals?.()
   })
-}
-
-function checkRouteNames(routes: unknown): void {
-  const names: readonly unknown[] = ROUTE_NAMES
-  if (Array.isArray(routes) && routes.every((name) => names.includes(name))) return
-  const expected = ROUTE_NAMES.map((name) => `"${name}"`).join(', ')
-  throw new RespcastError(
-    'ERR_CONFIG',
-    `routes: expected an array of ${expected}, got ${JSON.stringify(routes)}`,
-  )
-}
-
-/** @param implied Directives that describe the application's listener. They override the options. */
-export function configOf(
-  options: EmbedOptions,
-  implied: Readonly<Record<string, string>> = {},
-): Config {
-  // The plugin has no admin listener.
-  const ofListener = optionStatements({ 'admin-port': '0', ...implied }).map(
-    (statement): Statement => ({ ...statement, where: "the application's listener" }),
-  )
-  const config = new Config(
-    loadSources({
-      file: options.file,
-      fileWhere: 'option file',
-      statements: [...optionStatements(options.directives ?? {}), ...ofListener],
-      env: process.env,
-      cwd: process.cwd(),
-    }),
-  )
-  if (config.integer('http-port') !== 0) return config
-  // `http-port 0` turns off the checks for public listeners, but not the application's listener.
-  return configOf(options, { ...implied, 'http-port': '8080' })
-}
-
-/** Rejects TLS settings that the application's listener does not fulfill. */
-function checkHttpTls(config: Config, app: FastifyInstance): void {
-  if (!config.boolean('http-tls')) return
-  if (!app.initialConfig.https && !(app.server instanceof TlsServer)) {
-    throw new RespcastError(
-      'ERR_CONFIG',
-      "http-tls: the application owns the listener. Set Fastify's https option or attach to an HTTPS server, and remove http-tls.",
-    )
-  }
-  if (config.choice('http-tls-auth-clients') !== 'no') {
-    throw new RespcastError(
-      'ERR_CONFIG',
-      'http-tls-auth-clients: the application owns the listener. Set requestCert in its HTTPS options, and ' +
-        'remove http-tls-auth-clients.',
-    )
-  }
 }
 
 /**
@@ -189,12 +156,12 @@ function checkHttpTls(config: Config, app: FastifyInstance): void {
  */
 function gatewayFor(
   app: FastifyInstance,
-  config: Config,
+  { config, log, state }: Parts,
   options: EmbedOptions,
   started: () => Promise<unknown>,
 ): Gateway {
-  const { log = silentLog(), anyPort = false } = options
-  const parts = { log, anyPort, withoutHttp: true }
+  const anyPort = Boolean(options.anyPort) && !options.testing
+  const parts = { log, state, anyPort, withoutHttp: true }
   if (config.source('http-bind').kind !== 'default') return new Gateway({ ...parts, config })
   try {
     return new Gateway({ ...parts, config: configOf(options, { 'http-bind': '*' }) })
@@ -206,7 +173,7 @@ function gatewayFor(
     if (current !== undefined) throw publicListenerError(current, unsafe)
     const endCheck = rejectPublicListener(app.server, async (address) => {
       const error = publicListenerError(address, unsafe)
-      log.error(error.message)
+      options.log?.error(error.message)
       // A start that is still running would open the RESP port after the stop.
       await Promise.allSettled([started()])
       await gateway.stop()

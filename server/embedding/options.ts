@@ -13,7 +13,7 @@ export interface EmbedOptions {
    * as for a standalone process (allowed origins, a password for the default user); otherwise `app.listen()` fails.
    */
   readonly directives?: Readonly<Record<string, DirectiveValue>>
-  /** Without one, only warnings about the configuration, failures of publish hooks and `history-save` are logged, to the application's logger. */
+  /** Takes the whole log. Without one, problems go to the application's logger, or become process warnings. */
   readonly log?: Logger
   /** With `port 0`: any free port instead of none. */
   readonly anyPort?: boolean
@@ -21,11 +21,15 @@ export interface EmbedOptions {
   readonly prefix?: string
   /** The routes to mount; all by default. */
   readonly routes?: readonly RespcastRoute[]
+  /** With `history-save`, a signal that the application does not handle first saves the history. `false` adds no signal listener. */
+  readonly signals?: boolean | undefined
+  /** For tests: it writes no file, opens no port, ignores `upstream` and admits only loopback clients, whatever the directives say. */
+  readonly testing?: boolean | undefined
 }
 
 /** Options of `attach`. */
 export interface AttachOptions extends EmbedOptions {
-  /** Without one, problems with the configuration, publish hooks and `history-save` become process warnings. */
+  /** Takes the whole log. Without one, problems become process warnings. */
   readonly log?: Logger
   /** A path prefix that the application does not use. The default is `/respcast`. An empty one needs `routes`. */
   readonly prefix?: string

@@ -14,14 +14,14 @@ import {
 } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { hostname } from 'node:os'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { sleep, type Clock, type Timer } from '../base/clock.ts'
 import { RespcastError } from '../base/errors.ts'
 import { isDiskFull } from './files.ts'
 import { stampOf, type LockStamp } from './lock-stamp.ts'
 
 /** Name of a lock file, before its number. */
-const LOCK_NAME = 'respcast.lock.'
+export const LOCK_NAME = 'respcast.lock.'
 
 /** Interval at which a holder shows that it lives, in ms. */
 const BEAT_MS = 2_000
@@ -46,6 +46,8 @@ interface Holder {
   readonly startedMs: number
   /** Time of the lock; milliseconds since 1970. */
   readonly sinceMs: number
+  /** See {@link LockOptions}. Absent if an earlier release holds it. */
+  readonly group?: string
 }
 
 /** `unknown`: on another machine, in another container, or its file is not whole. */
@@ -60,8 +62,16 @@ interface Found {
   readonly verdict: Verdict
 }
 
+/** Options for all locks of a server. */
+export interface LockOptions {
+  /** Names the servers that have the same state, because they share it through an upstream. */
+  readonly group?: string
+  /** Creates a folder that is missing. @throws The system's error. */
+  readonly create?: (folder: string) => void
+}
+
 /** Options of a {@link DirectoryLock}. */
-interface LockParts {
+interface LockParts extends LockOptions {
   readonly folder: string
   readonly clock: Clock
   /** Waits for so many milliseconds, and keeps the process alive; tests replace it. */
@@ -129,18 +139,34 @@ export class DirectoryLock {
    * @throws RespcastError `ERR_DIR_IN_USE`, `ERR_DATA_DIR`
    */
   async take(): Promise<void> {
+    const found = await this.#watch(({ verdict }) => verdict === 'alive')
+    if (found !== undefined) throw this.#inUse(found)
+  }
+
+  /** As {@link take}, for a server that can use another folder. @returns False if a server of its group holds this one. */
+  async takeIfFree(): Promise<boolean> {
+    // Without /proc, a running PID is no proof, but watching each busy folder would add up.
+    const found = await this.#watch(
+      ({ verdict, holder }) =>
+        verdict === 'alive' || (holder?.start === '' && holder.host === hostname()),
+    )
+    if (found?.holder?.group !== undefined && found.holder.group !== this.#parts.group)
+      throw this.#inUse(found)
+    return found === undefined
+  }
+
+  /** Takes the lock unless its holder turns out to be alive. @returns The lock that is in the way. */
+  async #watch(isAlive: (found: Found) => boolean): Promise<Found | undefined> {
     const { sleep: wait = sleep, onWait } = this.#parts
-    const first = this.#attempt()
-    if (first === undefined) return
-    const watched = timeOf(first)
-    let found: Found | undefined = first
-    for (let waitedMs = 0; found !== undefined; waitedMs += LOOK_MS) {
-      if (found.verdict === 'alive') throw this.#inUse(found)
+    let found = this.#attempt()
+    const watched = found && timeOf(found)
+    for (let waitedMs = 0; found !== undefined && !isAlive(found); waitedMs += LOOK_MS) {
       if (waitedMs === BEAT_MS) onWait?.(describe(found.holder))
-      if (timeOf(found) !== watched) throw this.#inUse(found)
+      if (timeOf(found) !== watched) break
       if (waitedMs < SILENT_MS) await wait(LOOK_MS)
       found = this.#attempt(waitedMs < SILENT_MS ? undefined : found.number)
     }
+    return found
   }
 
   /**
@@ -260,8 +286,9 @@ export class DirectoryLock {
 
   /** Names the holder. @returns False on a full disk, where the empty file still locks through its heartbeat. */
   #sign(file: number): boolean {
+    const { clock, group = '' } = this.#parts
     try {
-      writeSync(file, `${JSON.stringify(self(this.#parts.clock))}\n`)
+      writeSync(file, `${JSON.stringify({ ...self(clock), group })}\n`)
       return true
     } catch (error) {
       if (isDiskFull(error)) return false
@@ -326,6 +353,7 @@ export class DirectoryLock {
   }
 
   #numbers(): number[] {
+    this.#parts.create?.(this.#parts.folder)
     return readdirSync(this.#parts.folder)
       .filter((name) => name.startsWith(LOCK_NAME))
       .map((name) => name.slice(LOCK_NAME.length))
@@ -450,11 +478,12 @@ export function foldersOf(paths: readonly string[]): string[] {
   return [...new Set(paths.filter((path) => path !== '').map((path) => realFolder(dirname(path))))]
 }
 
-/** A folder without symbolic links in its path; as it is if it does not exist. */
+/** A folder without symbolic links in its path, the same before and after it is created. */
 function realFolder(folder: string): string {
   try {
     return realpathSync(folder)
   } catch {
-    return folder
+    const parent = dirname(folder)
+    return parent === folder ? folder : join(realFolder(parent), basename(folder))
   }
 }

@@ -1,14 +1,23 @@
 import type { Clock } from '../base/clock.ts'
 import type { Logger } from '../base/log.ts'
-import { DirectoryLock, foldersOf } from './directory-lock.ts'
+import { DirectoryLock, foldersOf, type LockOptions } from './directory-lock.ts'
+
+/** Where a server keeps its state files. */
+export interface StateFiles {
+  readonly locks: DirectoryLocks
+  /** Maps the configured path of a state file to this server's own. Empty keeps that state in memory. */
+  readonly statePath: (path: string) => string
+}
 
 /** The locks of one server. Files in the same directory share a lock. */
 export class DirectoryLocks {
   readonly #clock: Clock
   readonly #log: Logger
+  readonly #options: LockOptions
   readonly #byFolder = new Map<string, DirectoryLock>()
 
-  constructor(clock: Clock, log: Logger) {
+  constructor(clock: Clock, log: Logger, options: LockOptions = {}) {
+    this.#options = options
     this.#clock = clock
     this.#log = log
   }
@@ -29,7 +38,7 @@ export class DirectoryLocks {
         'dir is locked: waiting to see whether the server that holds the lock is still running',
       )
     }
-    const lock = new DirectoryLock({ folder, clock: this.#clock, onWait })
+    const lock = new DirectoryLock({ ...this.#options, folder, clock: this.#clock, onWait })
     this.#byFolder.set(folder, lock)
     return lock
   }

@@ -10,8 +10,7 @@ import type { Config } from '../config/store.ts'
 import type { LocalNode } from '../control/local-node.ts'
 import type { SharedClock } from '../control/shared-clock.ts'
 import type { WorkerLink } from '../base/worker-link.ts'
-import { workerPath } from '../storage/worker-path.ts'
-import type { DirectoryLocks } from '../storage/directory-locks.ts'
+import type { StateFiles } from '../storage/directory-locks.ts'
 import { RespcastError } from '../base/errors.ts'
 import { andThen } from '../base/eventually.ts'
 import { shown, type Logger } from '../base/log.ts'
@@ -30,14 +29,13 @@ import type { PreparedIssuers } from './verify/trusted-issuers.ts'
 import { omissionLogger, tokenWarnings } from './warnings.ts'
 
 /** The parts of the core that tokens work with. */
-interface TokenHost {
+interface TokenHost extends StateFiles {
   readonly worker?: WorkerLink | undefined
   readonly broker: Broker
   readonly clients: ClientTable
   readonly clock: Clock
   readonly scheduler: Scheduler
   readonly config: Config
-  readonly locks: DirectoryLocks
   readonly log: Logger
   readonly registry: Registry
   readonly table: { readonly catalog: CommandCatalog }
@@ -98,8 +96,8 @@ export function createTokens(server: TokenHost): Tokens {
       keysRemoved: (_issuer, keyIds) => sessions.keysRemoved(keyIds),
     },
   })
-  const path = workerPath(config.path('token-log-file'), server.worker?.index)
-  const auditPath = workerPath(config.path('token-audit-file'), server.worker?.index)
+  const path = server.statePath(config.path('token-log-file'))
+  const auditPath = server.statePath(config.path('token-audit-file'))
   const locks = server.locks.of([path, auditPath])
   // Not the same as `isHeld`, because `history-save` takes the lock too.
   let isTaken = locks.length === 0

@@ -1,8 +1,7 @@
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import type { Logger } from '../../base/log.ts'
 import { workerPath } from '../../storage/worker-path.ts'
-import { decodeLog } from '../../token/revoke/log.ts'
-import { idOf, type Revocation } from '../../token/revoke/revocation.ts'
+import { countRevocations } from '../../token/revoke/stored.ts'
 
 /**
  * Warns about revocations that only a removed worker has, because it stopped before the upstream received them.
@@ -15,17 +14,11 @@ export function warnAboutRemovedWorkers(
   nowMs: number,
   log: Logger,
 ): void {
-  let known: ReadonlyMap<number, unknown> | undefined
   for (let index = count; ; index++) {
     const path = workerPath(tokenLog, index)
     if (!existsSync(path)) return
     try {
-      known ??= revocationsIn(tokenLog)
-      let revocations = 0
-      for (const [id, record] of revocationsIn(path)) {
-        const isInEffect = record && !record.isMerged && (record.expiresAtMs ?? Infinity) > nowMs
-        if (isInEffect && !known.has(id)) revocations++
-      }
+      const revocations = countRevocations(path, nowMs, tokenLog)
       if (revocations === 0) continue
       log.warn(
         { path, revocations },
@@ -35,20 +28,4 @@ export function warnAboutRemovedWorkers(
       log.warn({ path, reason: String(error) }, 'cannot check the token log of a removed worker')
     }
   }
-}
-
-/** The revocations that a token log mentions, by id; undefined for a lifted one. */
-function revocationsIn(path: string): Map<number, Revocation | undefined> {
-  const records = new Map<number, Revocation | undefined>()
-  for (const entry of decodeLog(readFileSync(path), path).entries) {
-    if (entry.op === 'revoke') records.set(entry.record.id, entry.record)
-    else if (entry.op === 'lift') records.set(entry.id, undefined)
-    else if (entry.op === 'register') {
-      const id = idOf(entry.key)
-      if (id !== undefined && typeof entry.value !== 'string') {
-        records.set(id, entry.value ?? undefined)
-      }
-    }
-  }
-  return records
 }

@@ -1,5 +1,34 @@
 import type { FastifyInstance } from 'fastify'
-import type { LineLog, PlainLog } from '../../base/log.ts'
+import type { FaultCode } from '../../../shared/token/fault.ts'
+import { systemClock } from '../../base/clock.ts'
+import { logTo, type LineLog, type Logger, type PlainLog } from '../../base/log.ts'
+import { findDirective } from '../../config/directives.ts'
+import type { Settings } from '../../config/settings.ts'
+
+/** A problem that returns, such as an outage of the upstream, is reported again after this time. */
+const REPEAT_MS = 3_600_000
+
+/** The fields that tell problems with the same text apart. Clients choose some values, so their number is limited. */
+const SUBJECTS = ['directive', 'origin', 'role', 'fault', 'issuer', 'path']
+const MAX_SUBJECTS = 10
+
+/** The directives to check when a token is rejected. */
+const OF_FAULTS: Readonly<Record<string, string>> = {
+  'unknown-issuer': 'jwt-issuer',
+  'no-audience': 'jwt-audience',
+  'wrong-audience': 'jwt-audience',
+  algorithm: 'jwt-algorithms',
+  signature: 'jwt-secret jwt-secret-file',
+  lifetime: 'jwt-max-lifetime',
+  'too-long': 'jwt-max-token-size',
+} satisfies Partial<Record<FaultCode, string>>
+
+interface Line extends Record<string, unknown> {
+  readonly level: string
+  readonly msg: string
+  readonly directive?: string
+  readonly fault?: FaultCode
+}
 
 /** Returns the application's logger. Fastify has none by default, and problems then become process warnings. */
 export function visibleLogOf(app: FastifyInstance): PlainLog & LineLog {
@@ -7,4 +36,30 @@ export function visibleLogOf(app: FastifyInstance): PlainLog & LineLog {
   const warn = (fields: object, text: string): void =>
     process.emitWarning(text, { type: 'RespcastWarning', detail: JSON.stringify(fields) })
   return { debug: () => {}, info: () => {}, warn, error: warn }
+}
+
+/** A log for the server that passes each problem on to the application once, with the options that it names. */
+export function problemLogOf(app: FastifyInstance, config: Settings): Logger {
+  const visible = visibleLogOf(app)
+  const reported = new Map<string, Set<string>>()
+  const write = (json: string): void => {
+    const { level, msg, time: _time, ...fields } = JSON.parse(json) as Line
+    const isBadToken = fields.fault !== undefined && fields.fault !== 'expired'
+    // `leftOut` counts repeats.
+    if (!(level === 'warn' || level === 'error' || isBadToken) || 'leftOut' in fields) return
+    const subjects = reported.get(msg) ?? new Set()
+    const subject = JSON.stringify(fields, SUBJECTS)
+    if (subjects.has(subject) || subjects.size >= MAX_SUBJECTS) return
+    if (subjects.size === 0) systemClock.after(REPEAT_MS, () => reported.delete(msg))
+    reported.set(msg, subjects.add(subject))
+    const named = `${msg} ${fields.directive} ${OF_FAULTS[fields.fault ?? '']}`.match(
+      /[a-z]+(-[a-z]+)+/g,
+    )
+    const options = [...new Set(named)].filter(findDirective).map((name) => `directives['${name}']`)
+    visible[level === 'error' ? level : 'warn'](
+      { ...fields, ...(options.length > 0 && { options }) },
+      msg,
+    )
+  }
+  return logTo(config.choice('loglevel'), { write })
 }

@@ -8,19 +8,20 @@ import { idLimitsOf } from '../../broker/once/once.ts'
 import { savesHistory } from '../../config/files.ts'
 import type { Settings } from '../../config/settings.ts'
 import type { DirectoryLock } from '../../storage/directory-lock.ts'
-import type { DirectoryLocks } from '../../storage/directory-locks.ts'
+import type { StateFiles } from '../../storage/directory-locks.ts'
 import { createFileNow, isDiskFull, removeLeftovers, syncFolderOf } from '../../storage/files.ts'
 import { MemoryHistoryStore } from '../memory-store.ts'
 import type { HistoryStore } from '../store.ts'
 import { encodeSnapshot, readSnapshot } from './format.ts'
 import { Restore } from './restore.ts'
 
-interface SnapshotParts {
+export const SNAPSHOT_NAME = 'history.snapshot'
+
+interface SnapshotParts extends StateFiles {
   readonly clock: Clock
   readonly config: Settings
   readonly history: HistoryStore
   readonly ids: MemoryIds
-  readonly locks: DirectoryLocks
   readonly log: PlainLog
 }
 
@@ -41,7 +42,7 @@ export class SnapshotFile {
   constructor(parts: SnapshotParts) {
     this.#parts = parts
     this.log = parts.log
-    this.#path = parts.config.inDir('history.snapshot')
+    this.#path = parts.statePath(parts.config.inDir(SNAPSHOT_NAME))
   }
 
   /**

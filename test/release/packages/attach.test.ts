@@ -34,6 +34,7 @@ test.each([
     'koa.mjs',
     GUIDE_SERVER.replace("express from 'express'", "Koa from 'koa'")
       .replace('express()', 'new Koa()')
+      .replace('createServer(app)', 'createServer((...args) => app.callback()(...args))')
       .replace(/^app\.use.*^}\)/ms, KOA_ROUTES),
   ],
   [

@@ -224,6 +224,7 @@ test('parts that serve peers write no line that is not sampled, but for their ow
       'pubsub/options.ts',
       // Once, at start.
       'embedding/host/routes.ts',
+      'embedding/state.ts',
       // Once, for a proxy that is not trusted, and for a slow close.
       'embedding/borrow.ts',
       'embedding/mount.ts',

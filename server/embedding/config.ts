@@ -1,0 +1,98 @@
+import { Server as TlsServer } from 'node:tls'
+import type { FastifyInstance } from 'fastify'
+import { RespcastError } from '../base/errors.ts'
+import { loadSources } from '../config/load.ts'
+import { optionStatements } from '../config/options.ts'
+import type { Statement } from '../config/parse.ts'
+import { checkRoutes } from '../config/routes.ts'
+import { defaultSettings } from '../config/settings.ts'
+import { Config } from '../config/store.ts'
+import { asksForWorkers } from '../config/workers.ts'
+import { ROUTE_NAMES } from '../http/route-names.ts'
+import type { EmbedOptions } from './options.ts'
+
+/** What the option `testing` overrides, besides the upstream. */
+const TESTING = {
+  port: '0',
+  'tls-port': '0',
+  unixsocket: '',
+  'history-save': 'no',
+  'acl-autosave': 'no',
+  // Test tools often listen on all interfaces. Only loopback clients get in.
+  'http-bind': '127.0.0.1',
+}
+
+/** Reads the options, and rejects what an embedded server cannot do. @throws RespcastError `ERR_CONFIG` */
+export function checkedConfigOf(options: EmbedOptions, app: FastifyInstance): Config {
+  const { routes = ROUTE_NAMES } = options
+  checkRouteNames(routes)
+  for (const name of ['signals', 'testing'] as const) {
+    if (typeof (options[name] ?? false) !== 'boolean')
+      throw new RespcastError('ERR_CONFIG', `${name}: expected true or false`)
+  }
+  const config = configOf(options)
+  if (asksForWorkers(config)) {
+    throw new RespcastError(
+      'ERR_CONFIG',
+      'workers: the application owns the process. Run several instances of it with the same upstream, and remove workers.',
+    )
+  }
+  checkRoutes(config, routes)
+  checkHttpTls(config, app)
+  return config
+}
+
+function checkRouteNames(routes: unknown): void {
+  const names: readonly unknown[] = ROUTE_NAMES
+  if (Array.isArray(routes) && routes.every((name) => names.includes(name))) return
+  const expected = ROUTE_NAMES.map((name) => `"${name}"`).join(', ')
+  throw new RespcastError(
+    'ERR_CONFIG',
+    `routes: expected an array of ${expected}, got ${JSON.stringify(routes)}`,
+  )
+}
+
+/** @param implied Directives that describe the application's listener. They override the options. */
+export function configOf(
+  options: EmbedOptions,
+  implied: Readonly<Record<string, string>> = {},
+): Config {
+  // The plugin has no admin listener.
+  const ofListener = optionStatements({
+    'admin-port': '0',
+    ...(options.testing && TESTING),
+    ...implied,
+  }).map((statement): Statement => ({ ...statement, where: "the application's listener" }))
+  const loaded = loadSources({
+    file: options.file,
+    fileWhere: 'option file',
+    statements: [...optionStatements(options.directives ?? {}), ...ofListener],
+    env: process.env,
+    cwd: process.cwd(),
+  })
+  const standalone = options.testing
+    ? [...defaultSettings()].filter(([name]) => name.startsWith('upstream'))
+    : []
+  const config = new Config({ ...loaded, settings: new Map([...loaded.settings, ...standalone]) })
+  if (config.integer('http-port') !== 0) return config
+  // `http-port 0` turns off the checks for public listeners, but not the application's listener.
+  return configOf(options, { ...implied, 'http-port': '8080' })
+}
+
+/** Rejects TLS settings that the application's listener does not fulfill. */
+function checkHttpTls(config: Config, app: FastifyInstance): void {
+  if (!config.boolean('http-tls')) return
+  if (!app.initialConfig.https && !(app.server instanceof TlsServer)) {
+    throw new RespcastError(
+      'ERR_CONFIG',
+      "http-tls: the application owns the listener. Set Fastify's https option or attach to an HTTPS server, and remove http-tls.",
+    )
+  }
+  if (config.choice('http-tls-auth-clients') !== 'no') {
+    throw new RespcastError(
+      'ERR_CONFIG',
+      'http-tls-auth-clients: the application owns the listener. Set requestCert in its HTTPS options, and ' +
+        'remove http-tls-auth-clients.',
+    )
+  }
+}

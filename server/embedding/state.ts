@@ -1,0 +1,146 @@
+import { createHash } from 'node:crypto'
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { systemClock } from '../base/clock.ts'
+import { RespcastError } from '../base/errors.ts'
+import type { Logger } from '../base/log.ts'
+import { statOf } from '../config/files.ts'
+import { issuersOf } from '../config/issuers.ts'
+import type { Settings } from '../config/settings.ts'
+import { SNAPSHOT_NAME } from '../history/snapshot/snapshot-file.ts'
+import { LOCK_NAME } from '../storage/directory-lock.ts'
+import { DirectoryLocks, type StateFiles } from '../storage/directory-locks.ts'
+import { workerPath } from '../storage/worker-path.ts'
+import { countRevocations } from '../token/revoke/stored.ts'
+
+/** Watchers skip dot folders, and an install would empty `node_modules`. The development profile locks `.respcast` itself. */
+const HIDDEN = '.respcast/embedded'
+
+const STATE_FILES = ['token-log-file', 'token-audit-file'] as const
+
+/** The folders of one application. Each process has a numbered slot, as a worker has. */
+interface Layout {
+  pathOf(path: string, slot: number): string
+  create(folder: string, slot: number): void
+}
+
+/** State that stays in memory. */
+export function noStateFiles(log: Logger): StateFiles {
+  return { locks: new DirectoryLocks(systemClock, log), statePath: () => '' }
+}
+
+/**
+ * Chooses the folder of an embedded server's state. A gateway locks a free slot; the caller releases it if no server takes it over.
+ *
+ * @throws RespcastError `ERR_DATA_DIR`, `ERR_DIR_IN_USE`
+ */
+export async function claimStateFiles(config: Settings, log: Logger): Promise<StateFiles> {
+  const group = groupOf(config)
+  const layout = layoutOf(config, group !== '')
+  const stateOf = (slot: number): StateFiles => ({
+    locks: new DirectoryLocks(systemClock, log, {
+      group,
+      create: (folder) => layout.create(folder, slot),
+    }),
+    statePath: (path) => path && layout.pathOf(path, slot),
+  })
+  if (issuersOf(config).length === 0) return stateOf(0)
+  const logs: string[] = []
+  const logOf = (slot: number): string => stateOf(slot).statePath(config.path('token-log-file'))
+  while (existsSync(logOf(logs.length))) logs.push(logOf(logs.length))
+  if (group === '') {
+    warnOfOtherSlots(logs, log)
+    return stateOf(0)
+  }
+  // Newest first: if the upstream has lost its data, a slot that was idle lacks the latest revocations.
+  const times = logs.map((path) => statOf(path)?.mtimeMs ?? 0)
+  const used = [...times.keys()].sort((a, b) => (times[b] ?? 0) - (times[a] ?? 0))
+  for (let at = 0; ; at++) {
+    const state = stateOf(used[at] ?? at)
+    if (await takeIfFree(state, config)) return state
+  }
+}
+
+async function takeIfFree({ locks, statePath }: StateFiles, config: Settings): Promise<boolean> {
+  const needed = locks.of(STATE_FILES.map((name) => statePath(config.path(name))))
+  try {
+    for (const lock of needed) if (!(await lock.takeIfFree())) return false
+    return true
+  } finally {
+    if (!needed.every((lock) => lock.isHeld)) locks.release()
+  }
+}
+
+/** Processes swap slots across restarts, so they must be of one fleet. Empty for a server whose revocations are its own. */
+function groupOf(config: Settings): string {
+  const upstream = config.text('upstream')
+  if (upstream === '' || !config.boolean('upstream-control')) return ''
+  // The lock file is public, so credentials stay out of the hash.
+  const fleet = `${upstream.replace(/\/\/.*@/s, '//')} ${config.text('upstream-namespace')}`
+  return createHash('sha256').update(fleet).digest('hex')
+}
+
+function layoutOf(config: Settings, isShared: boolean): Layout {
+  const isConfigured = (['dir', ...STATE_FILES] as const).some(
+    (name) => config.source(name).kind !== 'default' && config.text(name) !== '',
+  )
+  if (isConfigured)
+    return { pathOf: workerPath, create: (folder, slot) => slot > 0 && createFolder(folder) }
+  // `dir` itself stays, because relative paths of secrets start there.
+  const hidden = config.inDir(HIDDEN)
+  const isInPlace = staysInWorkingFolder(config, hidden, isShared)
+  return {
+    pathOf: (path, slot) =>
+      isInPlace && slot === 0 ? path : workerPath(join(hidden, basename(path)), slot),
+    create(folder, slot) {
+      if (isInPlace && slot === 0) return
+      createFolder(folder)
+      const ignore = join(hidden, '.gitignore')
+      if (!existsSync(ignore)) writeFileSync(ignore, '*\n')
+    },
+  }
+}
+
+function createFolder(folder: string): void {
+  mkdirSync(folder, { recursive: true, mode: 0o700 })
+}
+
+/** Releases up to 0.3.0 keep their state in the working folder. After a rollback, both folders have some. */
+function staysInWorkingFolder(config: Settings, hidden: string, isShared: boolean): boolean {
+  const tokenLog = config.path('token-log-file')
+  const files = [tokenLog, config.path('token-audit-file'), config.inDir(SNAPSHOT_NAME)]
+  if (!files.some(existsSync) && !hasLock(config.path('dir'))) return false
+  const hiddenLog = tokenLog && join(hidden, basename(tokenLog))
+  const nowMs = systemClock.wallMs()
+  if (isShared || countRevocations(hiddenLog, nowMs) === 0) return true
+  if (countRevocations(tokenLog, nowMs) === 0) return false
+  throw new RespcastError(
+    'ERR_DATA_DIR',
+    `dir: both ${tokenLog} and ${hiddenLog} have revocations in effect. Move one of these files away, and repeat its revocations.`,
+  )
+}
+
+function hasLock(folder: string): boolean {
+  try {
+    return readdirSync(folder).some((name) => name.startsWith(LOCK_NAME))
+  } catch {
+    // No server can have locked a folder that it cannot list.
+    return false
+  }
+}
+
+/** For an application that has given up its upstream. */
+function warnOfOtherSlots([own, ...others]: readonly string[], log: Logger): void {
+  for (const path of others) {
+    try {
+      const revocations = countRevocations(path, systemClock.wallMs(), own)
+      if (revocations === 0) continue
+      log.warn(
+        { path, revocations },
+        'the token log of another process has revocations that this one lacks: repeat them, and delete the file',
+      )
+    } catch (error) {
+      log.warn({ path, reason: String(error) }, 'cannot check the token log of another process')
+    }
+  }
+}

@@ -1,0 +1,46 @@
+import { once } from 'node:events'
+import { expect, test } from 'vitest'
+import { workingFolder } from '../../support/attached.ts'
+import { BEARER, embedIn, hostApplication, serve } from '../../support/host-application.ts'
+import { recordedLog } from '../../support/recorded-log.ts'
+
+const VITE = { origin: 'http://localhost:5173' }
+
+async function warningsAfter(directives, requests) {
+  const { start, warnings } = workingFolder()
+  const app = await start(directives)
+  const { server } = app
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const url = `http://127.0.0.1:${server.address().port}/respcast/publish/news`
+  for (const headers of requests)
+    await (await fetch(url, { method: 'POST', headers: { ...BEARER, ...headers } })).text()
+  await app.close()
+  return warnings()
+}
+
+test.each([
+  ['ws-allowed-origins', {}, VITE],
+  ['jwt-audience', { 'jwt-audience': 'other' }, {}],
+  ['jwt-issuer', { 'jwt-issuer': 'other' }, {}],
+  ['jwt-max-lifetime', { 'jwt-max-lifetime': 60 }, {}],
+])('a wrong %s is printed once, with the option', async (name, directives, headers) => {
+  expect(await warningsAfter(directives, [headers, headers, headers])).toEqual([
+    expect.stringContaining(`directives['${name}']`),
+  ])
+})
+
+test.each([
+  [{}, 10],
+  [{ loglevel: 'nothing' }, 0],
+])('with %j, 30 origins print %i warnings', async (directives, count) => {
+  const requests = Array.from({ length: 30 }, (_, at) => ({ origin: `http://${at}.example` }))
+  expect(await warningsAfter(directives, requests)).toHaveLength(count)
+})
+
+test("the plugin reports to the application's logger", async () => {
+  const { log, lines } = recordedLog()
+  const app = hostApplication({ loggerInstance: log })
+  await embedIn(app)
+  await (await serve(app)).http.post('/publish/news', 'a', VITE)
+  expect(lines.filter(({ origin }) => origin)).toMatchObject([VITE])
+})

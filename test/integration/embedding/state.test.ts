@@ -1,0 +1,154 @@
+import { once } from 'node:events'
+import { readdirSync, readFileSync, rmSync } from 'node:fs'
+import { createServer } from 'node:http'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { createServer as createVite } from 'vite'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { attach } from '../../../server/embed.ts'
+import { workingFolder } from '../../support/attached.ts'
+import { freePort } from '../../support/free-port.ts'
+import { TOKEN } from '../../support/host-application.ts'
+import { connectWebSocket } from '../../support/resp-client.ts'
+
+const SAVING = { history: 'news', 'history-save': true }
+/** Where releases up to 0.3.0 keep their state. */
+const IN_PLACE = { dir: '.' }
+
+async function use(app, user = 'ann') {
+  if (user) await app.ban(user)
+  await app.publish('news', 'kept')
+  await app.close()
+}
+
+async function expectKept(app) {
+  expect(await app.banned()).toEqual(['jwt:ann'])
+  expect((await app.history('news')).messages).toMatchObject([{ payload: 'kept' }])
+}
+
+test('new state is in a folder that git ignores, and survives a restart', async () => {
+  const { folder, start, warnings } = workingFolder()
+  await use(await start(SAVING))
+  await expectKept(await start(SAVING))
+  expect([readdirSync(folder), warnings()]).toEqual([['.respcast', 'secret'], []])
+  expect(readFileSync(join(folder, '.respcast/embedded/.gitignore'), 'utf8')).toBe('*\n')
+})
+
+test('a server without state creates nothing', async () => {
+  const { folder } = workingFolder()
+  await use(await attach(createServer(), { directives: { port: 0 } }), '')
+  expect(readdirSync(folder)).toEqual(['secret'])
+})
+
+test('the next ban restores a folder that git clean has removed', async () => {
+  const { folder, start } = workingFolder()
+  const app = await start()
+  await app.ban('ann')
+  rmSync(join(folder, '.respcast'), { recursive: true })
+  await use(app, 'bob')
+  expect(await (await start()).banned()).toHaveLength(2)
+})
+
+test.each([{}, { 'token-log-file': 'bans' }, { 'token-audit-file': '' }])(
+  'state in the working folder stays in use, with %j',
+  async (directives) => {
+    const { folder, start } = workingFolder()
+    await use(await start({ ...SAVING, ...directives, ...IN_PLACE }))
+    await expectKept(await start({ ...SAVING, ...directives }))
+    expect(readdirSync(folder)).not.toContain('.respcast')
+  },
+)
+
+test.each([
+  ['ann', ''],
+  ['', 'ann'],
+  ['ann', 'bob'],
+])('no ban is forgotten with "%s" before a rollback and "%s" during it', async (before, during) => {
+  const { start } = workingFolder()
+  await use(await start(SAVING), before)
+  await use(await start({ ...SAVING, ...IN_PLACE }), during)
+  if (before && during) await expect(start(SAVING)).rejects.toThrow('have revocations in effect')
+  else await expectKept(await start(SAVING))
+})
+
+test('a second standalone server names both remedies, and spares the first', async () => {
+  const { start } = workingFolder()
+  const first = await start()
+  await once(first.server.listen(0, '127.0.0.1'), 'listening')
+  await expect(start()).rejects.toMatchObject({
+    code: 'ERR_DIR_IN_USE',
+    message: expect.stringMatching(/same upstream.*testing: true/),
+  })
+  expect(await first.ban('ann')).toMatchObject({ sessions: 0 })
+})
+
+test('a restart of Vite hands over the state and the RESP port', async () => {
+  const { folder, start } = workingFolder()
+  const [port, vitePort, apps] = [await freePort(), await freePort(), []]
+  const configureServer = async ({ httpServer }) =>
+    void apps.push(await start({ ...SAVING, port }, {}, httpServer))
+  const vite = await createVite({
+    root: folder,
+    configFile: false,
+    logLevel: 'error',
+    server: { host: '127.0.0.1', port: vitePort },
+    plugins: [{ name: 'respcast', configureServer }],
+  })
+  onTestFinished(() => vite.close())
+  await vite.listen()
+  await apps[0].ban('ann')
+  await apps[0].publish('news', 'kept')
+  await vite.restart()
+  await expectKept(apps[1])
+})
+
+test('signals: false adds no listener, and still saves', async () => {
+  const { start } = workingFolder()
+  const before = process.listeners('SIGTERM')
+  const app = await start(SAVING, { signals: false })
+  expect(process.listeners('SIGTERM')).toEqual(before)
+  await use(app)
+  await expectKept(await start(SAVING))
+})
+
+describe('testing', () => {
+  test("uses none of the application's files, ports or upstream", async () => {
+    const { folder, start, warnings } = workingFolder()
+    const directives = { ...SAVING, ...IN_PLACE, port: await freePort(), unixsocket: 'socket' }
+    await use(await start(directives))
+    const before = readdirSync(folder)
+    const upstream = {
+      upstream: `redis://127.0.0.1:${directives.port}`,
+      'upstream-password-file': 'none',
+    }
+    const apps = await Promise.all(
+      [{}, upstream].map((more) => start({ ...directives, ...more }, { testing: true })),
+    )
+    for (const app of apps) {
+      expect(await app.banned()).toEqual([])
+      await use(app, 'bob')
+    }
+    expect([readdirSync(folder), warnings()]).toEqual([before, []])
+    await expectKept(await start(directives))
+  })
+
+  test('outlives a server that listens for each request', async () => {
+    const { server, publish } = await workingFolder().start({}, { testing: true })
+    for (let round = 0; round < 2; round++) {
+      await once(server.listen(0), 'listening')
+      const page = await connectWebSocket(`ws://127.0.0.1:${server.address().port}/respcast/ws`, {
+        token: TOKEN,
+      })
+      await page.takeAccepted('jwt:42')
+      await page.subscribe('news')
+      expect(await publish('news', 'a')).toBe(1)
+      await promisify(server.close.bind(server))()
+    }
+  })
+
+  test('rejects the text of an environment variable', async () => {
+    await expect(workingFolder().start({}, { testing: 'false' })).rejects.toThrow(
+      'testing: expected true or false',
+    )
+  })
+})
