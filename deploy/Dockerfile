@@ -4,7 +4,7 @@ WORKDIR /src
 COPY package.json package-lock.json ./
 RUN npm ci --ignore-scripts
 COPY . .
-RUN npm run build && npm prune --omit=dev --ignore-scripts && rm -rf dist/package
+RUN npm run build && npm prune --omit=dev --ignore-scripts && rm -rf dist/cjs dist/package
 
 FROM node:24-bookworm-slim
 # jemalloc returns memory after a flood, which glibc's allocator keeps.

@@ -25,7 +25,8 @@ function checkPackage(folder) {
   }
   for (const [entry, conditions] of Object.entries(manifest.exports)) {
     if (typeof conditions === 'string') continue
-    if (Object.keys(conditions)[0] !== 'types')
+    const { require = {}, ...others } = conditions
+    if ([require, others].some((each) => Object.keys(each)[0] !== 'types'))
       faults.push(`${name}: the types condition of ${entry} must come first`)
     const seen = new Set()
     followTypes(join(folder, conditions.types), seen, (from, to) =>
@@ -43,17 +44,20 @@ function checkPackage(folder) {
 }
 
 /** Every path in the entry points of a manifest. */
-function pathsOf({ bin = {}, exports, unpkg, jsdelivr, sideEffects = [] }) {
-  const targets = Object.values(exports).flatMap((entry) =>
-    typeof entry === 'string' ? [entry] : Object.values(entry),
-  )
+function pathsOf({ bin = {}, exports, types, typesVersions, unpkg, jsdelivr, sideEffects = [] }) {
   const others = [unpkg, jsdelivr].filter((path) => path !== undefined)
   return [
-    ...targets,
+    ...leavesOf([exports, types, typesVersions]),
     ...others,
     ...Object.values(bin),
     ...sideEffects.filter((path) => !path.includes('*')),
   ]
+}
+
+function leavesOf(value = {}) {
+  return typeof value === 'string'
+    ? [value]
+    : Object.values(value).flatMap((each) => leavesOf(each))
 }
 
 function packagesOf(files) {

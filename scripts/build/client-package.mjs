@@ -1,5 +1,5 @@
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { join, posix } from 'node:path'
+import { basename, join, posix } from 'node:path'
 import { BINDINGS, CLIENT_PAGES } from './steps.mjs'
 
 /**
@@ -25,8 +25,11 @@ function withPackedLinks(page) {
 }
 
 mkdirSync(join(folder, 'docs'), { recursive: true })
-for (const name of ['client', ...BINDINGS]) {
-  cpSync(join(root, 'dist', name), join(folder, name), { recursive: true })
+for (const name of ['client', 'cjs/web', ...BINDINGS]) {
+  cpSync(join(root, 'dist', name), join(folder, name), {
+    recursive: true,
+    filter: (path) => !basename(path).startsWith('answers.'),
+  })
 }
 cpSync(join(root, 'web/package/README.md'), join(folder, 'README.md'))
 for (const page of CLIENT_PAGES) writeFileSync(join(folder, page), withPackedLinks(page))

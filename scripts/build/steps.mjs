@@ -98,8 +98,15 @@ export const STEPS = [
     commands: [vite('web/console')],
   },
   {
+    name: 'commonjs',
+    after: ['server', 'bindings'],
+    inputs: [],
+    outputs: ['dist/cjs'],
+    commands: [['scripts/build/commonjs.mjs']],
+  },
+  {
     name: 'package',
-    after: ['bindings'],
+    after: ['commonjs'],
     inputs: [...CLIENT_PAGES, 'LICENSE'],
     outputs: ['dist/package'],
     commands: [['scripts/build/client-package.mjs']],

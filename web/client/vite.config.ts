@@ -94,8 +94,6 @@ export default defineConfig({
       output: (['es', 'iife'] as const).map((format) => ({
         format,
         name: 'Respcast',
-        // A second map would repeat all the sources in the package.
-        ...(format === 'iife' && { sourcemap: false }),
         minify: true,
         comments: false,
         topLevelVar: false,

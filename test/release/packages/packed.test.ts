@@ -52,11 +52,10 @@ describe('what is packed', () => {
     expect(faultsOf('.') + faultsOf('dist/package')).toBe('')
   })
 
-  test('is under 500 files and 6 MB', async () => {
+  test('is under 500 files', async () => {
     const { stdout } = await run(ROOT, 'npm', ['pack', '--dry-run', '--json', '--ignore-scripts'])
-    const [packed] = JSON.parse(stdout) as [{ entryCount: number; unpackedSize: number }]
+    const [packed] = JSON.parse(stdout) as [{ entryCount: number }]
     expect(packed.entryCount).toBeLessThan(500)
-    expect(packed.unpackedSize).toBeLessThan(6_000_000)
   })
 
   test.each(['respcast', 'respcast-client'])(

@@ -1,0 +1,43 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fastifyPlugin } from 'fastify-plugin'
+import { expect, test } from 'vitest'
+import { hostApplication } from '../../support/host-application.ts'
+import { run } from '../../support/packaged.ts'
+import { ROOT } from '../../support/process.ts'
+
+const { exports, typesVersions } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
+const ENTRIES = Object.keys(exports).filter((path) => exports[path].types)
+
+test('the module is a plugin that others can depend on', async () => {
+  const app = hostApplication()
+  let receivers
+  void app.register(import('../../../server/embed.ts'), { testing: true })
+  await app.register(
+    fastifyPlugin(async ({ respcast }) => void (receivers = await respcast.publish('a', 'b')), {
+      dependencies: ['respcast'],
+    }),
+  )
+  expect(receivers).toBe(0)
+})
+
+test.each([
+  ['the very same exports', [], 'required[name] === imported[name]'],
+  ['the same names without require(esm)', ['--no-experimental-require-module'], 'name in required'],
+])('require and import give %s', async (_, flags, isSame) => {
+  const program = `${JSON.stringify(ENTRIES)}.map((path) => 'respcast' + path.slice(1))
+    .map((entry) => [entry, require(entry)])
+    .forEach(async ([entry, required]) => {
+      const imported = await import(entry)
+      console.log(Object.keys(imported).every((name) => ${isSame}) || entry)
+    })`
+  expect((await run(ROOT, process.execPath, [...flags, '-e', program])).stdout).toBe(
+    'true\n'.repeat(ENTRIES.length),
+  )
+})
+
+test('moduleResolution node10 finds the types of every subpath', () => {
+  expect(Object.entries(typesVersions['*'])).toEqual(
+    ENTRIES.slice(1).map((path) => [path.slice(2), [exports[path].types]]),
+  )
+})
