@@ -59,6 +59,13 @@ const SLOW = [
   'test/unit/{config/sources,embed,history/growth}.test.ts',
 ]
 
+const FROM_TARBALLS = {
+  globalSetup: [PREPARE, 'test/release/packages/pack.ts'],
+  testTimeout: 240_000,
+  hookTimeout: 240_000,
+  ...alone(3, 2),
+}
+
 /** The folders of `test/release` that have a job of their own in .ci/release. `release:tools` takes the rest. */
 const RELEASE_PROJECTS = [
   project('release:docs', ['release/docs', 'release/source']),
@@ -67,12 +74,8 @@ const RELEASE_PROJECTS = [
   project('release:access', ['release/access']),
   project('release:browser', ['release/browser'], { ...IN_CHROMIUM, ...alone(2, 2) }),
   project('release:engines', ['release/engines'], alone(2, 2)),
-  project('release:packages', ['release/packages'], {
-    globalSetup: [PREPARE, 'test/release/packages/pack.ts'],
-    testTimeout: 240_000,
-    hookTimeout: 240_000,
-    ...alone(3, 2),
-  }),
+  project('release:packages', ['release/packages'], FROM_TARBALLS),
+  project('release:hosts', ['release/hosts'], FROM_TARBALLS),
 ]
 
 export default defineConfig({

@@ -145,6 +145,7 @@ const TOOLS = {
   'release:languages': others,
   'release:packages': others,
   'release:compatibility': [upstream, program('git'), program('python3')],
+  'release:hosts': [upstream, chromium, program('git'), program('ps', 'procps')],
   'release:access': [upstream, program('curl'), program('zsh')],
   'release:properties': [],
   'release:redis': [redis],

@@ -1,0 +1,130 @@
+import {
+  appendFileSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  mkdirSync,
+  readdirSync,
+} from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { buildServer } from '../../compatibility/support/commits.ts'
+import { upstreamForTest } from '../../compatibility/support/upstream.ts'
+import { connectBrowser } from '../../support/browser-client.ts'
+import { folderWith } from '../../support/folder.ts'
+import { pinned, run } from '../../support/packaged.ts'
+import { installPacked } from '../packages/install-packed.ts'
+import { ENV, guideApplication, PATIENCE, SAVING, startNode } from './guide-application.ts'
+
+const installed = folderWith({}, afterAll)
+beforeAll(() => installPacked(installed, ['pm2@7.0.4', ...pinned('express')]))
+
+/** A daemon of the test's own, which contacts no server. */
+function pm2In(folder: string) {
+  const env = {
+    ...ENV,
+    PM2_HOME: folderWith({ touch: '' }),
+    PM2_DISCRETE_MODE: 'true',
+    PM2_DISABLE_VERSION_CHECK: 'true',
+  }
+  const pm2 = (line) => run(folder, join(installed, 'node_modules/.bin/pm2'), line.split(' '), env)
+  onTestFinished(() => pm2('kill'))
+  const list = async () => JSON.parse((await pm2('jlist')).stdout).map(({ pm2_env }) => pm2_env)
+  return { pm2, list }
+}
+
+test('two pm2 processes with an upstream both serve, also after a reload', async () => {
+  const upstream = `redis://127.0.0.1:${(await upstreamForTest()).port}`
+  const app = await guideApplication({ upstream, history: 'news' }, installed)
+  const { pm2, list } = pm2In(app.folder)
+  const pids = new Set()
+  const countPids = async () => pids.add(await app.post('/pid')).size
+  await pm2('start server.mjs -i 2 --listen-timeout 30000')
+  await expect.poll(countPids, PATIENCE).toBe(2)
+  const token = async () =>
+    (await fetch(`http://127.0.0.1:${app.port}/token`, { method: 'POST' })).text()
+  const client = connectBrowser(`ws://127.0.0.1:${app.port}/respcast/ws`, { token })
+  onTestFinished(() => client.close())
+  const seen = []
+  const news = client.subscribe('news', (message) => void seen.push(message.text()))
+  await app.addState()
+  await pm2('reload all')
+  await expect.poll(countPids, PATIENCE).toBe(4)
+  await app.expectState()
+  await expect.poll(() => news.status, PATIENCE).toBe('live')
+  for (let count = 0; count < 40; count++) await app.post('/news', { text: 'later' })
+  await expect.poll(() => seen.filter((text) => text === 'later')).toHaveLength(40)
+  expect(await list()).toMatchObject([1, 2].map(() => ({ status: 'online', restart_time: 1 })))
+})
+
+test('without an upstream, the second pm2 process exits and says so', async () => {
+  const app = await guideApplication({}, installed)
+  const { pm2, list } = pm2In(app.folder)
+  await pm2('start server.mjs -i 2 --no-autorestart')
+  const ended = async () => (await list()).filter(({ status }) => status !== 'online')
+  await expect.poll(ended, PATIENCE).toMatchObject([{ status: 'stopped' }])
+  expect(readFileSync((await ended())[0].pm_err_log_path, 'utf8')).toContain('the same upstream')
+  await app.started()
+  for (let count = 0; count < 40; count++)
+    expect(await app.post('/news', { text: 'a' })).toEqual({ receivers: 0 })
+})
+
+test('a reload of a single pm2 process keeps its state', async () => {
+  const app = await guideApplication(SAVING, installed)
+  const { pm2 } = pm2In(app.folder)
+  await pm2('start server.mjs -i 1')
+  const pid = await app.started()
+  await app.addState()
+  await pm2('reload all')
+  expect(await app.started(pid)).not.toBe(pid)
+  await app.expectState()
+})
+
+test.each([
+  ['pm2 --watch', (folder) => pm2In(folder).pm2('start server.mjs --watch')],
+  ['node --watch', (folder) => startNode(folder, ['--watch', 'server.mjs'])],
+])('%s restarts only for an edit, and git sees no state', async (_, watch) => {
+  const app = await guideApplication(SAVING, installed)
+  await run(app.folder, 'git', ['init', '--quiet'])
+  const status = async () => (await run(app.folder, 'git', ['status', '--porcelain'])).stdout
+  const before = await status()
+  await watch(app.folder)
+  const pid = await app.started()
+  await app.addState()
+  const beats = new Set()
+  const lock = join(app.folder, '.respcast/embedded/respcast.lock.1')
+  await expect.poll(() => beats.add(statSync(lock).mtimeMs).size).toBe(3)
+  expect([await app.post('/pid'), await status()]).toEqual([pid, before])
+  appendFileSync(join(app.folder, 'server.mjs'), '\n')
+  await app.started(pid)
+  await app.expectState()
+})
+
+test('an application of 0.3.0 upgrades in place, with its ban and its history', async () => {
+  const old = folderWith()
+  await buildServer('c8db7b7e', old)
+  const app = await guideApplication(SAVING)
+  const modules = join(app.folder, 'node_modules')
+  mkdirSync(modules)
+  symlinkSync(old, join(modules, 'respcast'))
+  symlinkSync(join(installed, 'node_modules/express'), join(modules, 'express'))
+  const child = startNode(app.folder, ['server.mjs'])
+  await app.started()
+  await app.addState()
+  const before = await app.post('/call/history', { channel: 'news' })
+  await child.kill('SIGTERM')
+  rmSync(modules, { recursive: true })
+  symlinkSync(join(installed, 'node_modules'), modules)
+  for (let start = 0; start < 2; start++) {
+    child.spawn()
+    await app.started()
+    await app.expectState()
+    expect((await app.post('/call/history', { channel: 'news' })).messages[0].position).toBe(
+      before.messages[0].position,
+    )
+    await child.kill('SIGTERM')
+  }
+  expect(child.log).toBe('')
+  expect(readdirSync(app.folder)).not.toContain('.respcast')
+})

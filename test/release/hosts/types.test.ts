@@ -1,0 +1,60 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, inject, test } from 'vitest'
+import { folderWith } from '../../support/folder.ts'
+import { pinned, run } from '../../support/packaged.ts'
+import { installPacked } from '../packages/install-packed.ts'
+
+const folder = folderWith({}, afterAll)
+const bin = (name) => join(folder, 'node_modules/.bin', name)
+beforeAll(() =>
+  installPacked(folder, [
+    'typescript@5.9.3',
+    '@arethetypeswrong/cli@0.18.5',
+    ...pinned('react', '@types/react', '@types/node'),
+  ]),
+)
+
+test.each(['server', 'client'])('the %s package has types under every resolution', async (name) => {
+  // These two are scripts for a page, without exports.
+  const excluded = ['--exclude-entrypoints', 'tabs-worker.js', 'client.global.js']
+  const { stdout } = await run(folder, bin('attw'), [
+    inject('tarballs')[name],
+    '--no-definitely-typed',
+    ...excluded,
+  ])
+  expect(stdout).toContain('No problems found')
+})
+
+const PROGRAM = `
+  import { fastify } from 'fastify'
+  import respcast from 'respcast'
+  import { BackendError, createBackend } from 'respcast/backend'
+  import type { RespcastClient } from 'respcast/client'
+  import { useChannel } from 'respcast/react'
+  declare module 'respcast/react' { interface Register { client: RespcastClient<{ news: string }> } }
+  export function wrong() {
+    useChannel('news')
+    // @ts-expect-error
+    useChannel('other')
+    // @ts-expect-error
+    createBackend().ban('42', { minutes: 1 })
+  }
+  const app = fastify()
+  app.register(respcast, { testing: true }).ready(async () => {
+    console.log(await app.respcast.ban('').catch((error) => error instanceof BackendError))
+  })
+`
+
+test.each(['commonjs', 'node16', 'nodenext'])(
+  'TypeScript 5 compiles CommonJS with module %s',
+  async (module) => {
+    writeFileSync(join(folder, 'usage.cts'), PROGRAM)
+    await run(
+      folder,
+      bin('tsc'),
+      `--strict --esModuleInterop --target es2022 --module ${module} usage.cts`.split(' '),
+    )
+    expect((await run(folder, process.execPath, ['usage.cjs'])).stdout).toBe('true\n')
+  },
+)

@@ -1,0 +1,106 @@
+import { appendFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { tokenMinter } from '../../../server/token/minter.ts'
+import { launchChromium } from '../../browser/chromium.ts'
+import { folderWith } from '../../support/folder.ts'
+import { freePort } from '../../support/free-port.ts'
+import { namedBlock } from '../../support/named-blocks.ts'
+import { pinned } from '../../support/packaged.ts'
+import { askNode } from '../../support/topologies/ask-node.ts'
+import { installPacked } from '../packages/install-packed.ts'
+import { ENV, guideApplication, PATIENCE, startNode } from './guide-application.ts'
+
+const installed = folderWith({}, afterAll)
+beforeAll(() => installPacked(installed, pinned('express', 'vite', 'react', 'react-dom')))
+
+const token = await tokenMinter({
+  issuer: 'my-app',
+  audience: 'my-app',
+  secret: ENV.JWT_SECRET,
+}).mint({ sub: '42', subscribe: ['news'] })
+const PAGE = `<!doctype html><main></main><script type="module">
+  import { createElement } from 'react'
+  import { createRoot } from 'react-dom/client'
+  import { RespcastProvider, useChannel } from 'respcast/react'
+  function News() {
+    const { status, value } = useChannel('news')
+    return value?.data ?? status
+  }
+  const props = { url: location.search.slice(1), user: '42', token: () => '${token}', codec: 'text' }
+  createRoot(document.querySelector('main')).render(createElement(RespcastProvider, props, createElement(News)))
+</script>`
+
+async function startVite(folder: string, config: string) {
+  writeFileSync(join(folder, 'index.html'), PAGE)
+  writeFileSync(join(folder, 'vite.config.mjs'), config)
+  const port = await freePort()
+  const vite = startNode(folder, [
+    'node_modules/vite/bin/vite.js',
+    '--host',
+    '127.0.0.1',
+    '--port',
+    `${port}`,
+  ])
+  await expect.poll(() => vite.log, PATIENCE).toContain('ready in')
+  const browser = await launchChromium()
+  onTestFinished(() => browser.close())
+  const page = await browser.newPage()
+  const origin = `http://127.0.0.1:${port}`
+  const expectText = (text) => expect.poll(() => page.textContent('main'), PATIENCE).toBe(text)
+  return { vite, page, origin, expectText, open: (url) => page.goto(`${origin}/?${url}`) }
+}
+
+test('a plugin that attaches survives restarts, with its history and its RESP port', async () => {
+  const { folder, port } = await guideApplication({}, installed)
+  const lines = [
+    `port ${port}`,
+    'jwt-issuer my-app',
+    'jwt-audience my-app',
+    `jwt-secret ${ENV.JWT_SECRET}`,
+    'history news',
+    'history-save yes',
+  ]
+  writeFileSync(join(folder, 'respcast.conf'), lines.join('\n'))
+  const { vite, page, open, expectText } = await startVite(
+    folder,
+    namedBlock('docs/express.md', 'vite.config.mjs'),
+  )
+  for (const round of [1, 2]) {
+    await open('/respcast/ws')
+    await expectText('live')
+    await askNode({ port }, 'PUBLISH', 'news', 'hello')
+    await expectText('hello')
+    await page.goto('about:blank')
+    appendFileSync(join(folder, 'vite.config.mjs'), '\n')
+    await expect.poll(() => vite.log.match(/server restarted/g), PATIENCE).toHaveLength(round)
+  }
+  expect(await askNode({ port }, 'XRANGE', 'news', '-', '+')).toHaveLength(2)
+})
+
+test.each([false, true])(
+  'a proxy with changeOrigin %s works, or the server names the option',
+  async (changeOrigin) => {
+    const app = await guideApplication({}, installed)
+    const server = startNode(app.folder, ['server.mjs'])
+    await app.started()
+    const proxy = {
+      '/respcast': { target: `http://127.0.0.1:${app.port}`, ws: true, changeOrigin },
+    }
+    const { page, origin, open, expectText } = await startVite(
+      app.folder,
+      `export default ${JSON.stringify({ server: { proxy } })}`,
+    )
+    await open('/respcast/ws')
+    if (changeOrigin) {
+      await expect.poll(() => server.log, PATIENCE).toContain("directives['ws-allowed-origins']")
+      return expect(server.log).toContain(origin)
+    }
+    await expectText('live')
+    for (const url of ['/respcast', `ws://127.0.0.1:${app.port}/respcast`, '/respcast/ws/']) {
+      const advice = page.waitForEvent('console', (line) => line.text().includes('set url to'))
+      await open(url)
+      expect((await advice).text()).toMatch(/set url to \S*\/respcast\/ws$/)
+    }
+  },
+)
