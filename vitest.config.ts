@@ -15,6 +15,8 @@ function project(name: string, folders: string[], options: Options = {}) {
     globalSetup: PREPARE,
     setupFiles: 'test/support/property-seed.ts',
     tags: PLATFORM_TAGS,
+    // Many tests embed a server with a setup mistake. Those that check its warning spy on `emitWarning`.
+    execArgv: ['--disable-warning=RespcastWarning'],
     // Tests keep no state in modules, so files share one module graph: imports are most of a short file's time.
     isolate: false,
     experimental: { fsModuleCache: true },
