@@ -10,6 +10,7 @@ A method takes the arguments in its signature by position, and the others in a l
 The methods \`publish\` and \`position\` return the bare count and position, and \`publishBatch(messages)\` returns each message's count.
 
 Methods and routes also take these values as databases and forms have them. Any other wrong type gives \`BADREQUEST\` with the argument's name.
+The TypeScript and OpenAPI types describe only the plain forms.
 
 | For | You can pass |
 |---|---|
