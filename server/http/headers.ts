@@ -1,3 +1,4 @@
+import type { Duplex } from 'node:stream'
 import type { IncomingMessage } from 'node:http'
 import { plainAddress } from '../base/addresses.ts'
 
@@ -77,4 +78,22 @@ export function peerAddress(request: PeerRequest): string {
     if (address !== undefined) return address
   }
   return plainAddress(request.socket.remoteAddress ?? '') ?? ''
+}
+
+/**
+ * Answers headers that the parser rejects: too large, or on Node.js 26 too many. Fastify's answer lacks `Connection: close`, so a client
+ * would send its next request on the closed connection.
+ */
+export function rejectHeaderOverflow(error: NodeJS.ErrnoException, socket: Duplex): void {
+  if (error.code !== 'HPE_HEADER_OVERFLOW' || !socket.writable) return
+  const reason = 'Request Header Fields Too Large'
+  const body = JSON.stringify({
+    error: reason,
+    message: 'Exceeded maximum allowed HTTP header size',
+    statusCode: 431,
+  })
+  socket.write(
+    `HTTP/1.1 431 ${reason}\r\nConnection: close\r\nContent-Length: ${body.length}\r\nContent-Type: application/json\r\n\r\n${body}`,
+  )
+  socket.destroy()
 }

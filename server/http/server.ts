@@ -15,7 +15,7 @@ import { requestClass } from '../transport/raw-socket.ts'
 import { guardPeers, type ServerTls } from '../transport/tls.ts'
 import { keepTicketKeys } from '../transport/tls-tickets.ts'
 import type { WaitingSockets } from '../transport/waiting-sockets.ts'
-import { headerProblem, MAX_HEADERS, SECURITY_HEADERS } from './headers.ts'
+import { headerProblem, MAX_HEADERS, SECURITY_HEADERS, rejectHeaderOverflow } from './headers.ts'
 import { limitPipelines, rejectIfPipelined } from './pipelines.ts'
 import { keepProxiesConnected } from './proxy-idle.ts'
 import { NO_COMPILERS } from './schema-compilers.ts'
@@ -103,6 +103,7 @@ export function createHttpServer(
   })
   // The runtime drops what goes beyond, an Origin too, so one more has to be seen.
   app.server.maxHeadersCount = MAX_HEADERS + 1
+  app.server.prependListener('clientError', rejectHeaderOverflow)
   app.addHook('onRequest', (request, reply, done) => {
     const problem = headerProblem(request.raw.rawHeaders)
     if (problem === undefined) {
