@@ -81,20 +81,22 @@ function groupOf(config: Settings): string {
 }
 
 function layoutOf(config: Settings, isShared: boolean): Layout {
-  const isConfigured = (['dir', ...STATE_FILES] as const).some(
-    (name) => config.source(name).kind !== 'default' && config.text(name) !== '',
-  )
-  if (isConfigured)
+  const isSet = (name: 'dir' | (typeof STATE_FILES)[number]): boolean =>
+    config.source(name).kind !== 'default' && config.text(name) !== ''
+  if (isSet('dir') || isSet('token-log-file'))
     return { pathOf: workerPath, create: (folder, slot) => slot > 0 && createFolder(folder) }
   // `dir` itself stays, because relative paths of secrets start there.
   const hidden = config.inDir(HIDDEN)
-  const isInPlace = staysInWorkingFolder(config, hidden, isShared)
+  const namedAudit = isSet('token-audit-file') ? config.path('token-audit-file') : undefined
+  const isInPlace = staysInWorkingFolder(config, { hidden, isShared, namedAudit })
   return {
-    pathOf: (path, slot) =>
-      isInPlace && slot === 0 ? path : workerPath(join(hidden, basename(path)), slot),
+    pathOf(path, slot) {
+      const stays = path === namedAudit || (isInPlace && slot === 0)
+      return workerPath(stays ? path : join(hidden, basename(path)), slot)
+    },
     create(folder, slot) {
       if (isInPlace && slot === 0) return
-      createFolder(folder)
+      for (const each of [hidden, folder]) createFolder(each)
       const ignore = join(hidden, '.gitignore')
       if (!existsSync(ignore)) writeFileSync(ignore, '*\n')
     },
@@ -106,10 +108,20 @@ function createFolder(folder: string): void {
 }
 
 /** Releases up to 0.3.0 keep their state in the working folder. After a rollback, both folders have some. */
-function staysInWorkingFolder(config: Settings, hidden: string, isShared: boolean): boolean {
+function staysInWorkingFolder(
+  config: Settings,
+  {
+    hidden,
+    isShared,
+    namedAudit,
+  }: { hidden: string; isShared: boolean; namedAudit: string | undefined },
+): boolean {
   const tokenLog = config.path('token-log-file')
-  const files = [tokenLog, config.path('token-audit-file'), config.inDir(SNAPSHOT_NAME)]
-  if (!files.some(existsSync) && !hasLock(config.path('dir'))) return false
+  const hasState = [tokenLog, config.inDir(SNAPSHOT_NAME)].some(existsSync)
+  // An audit log that the user has named, and its lock, may be there in either layout.
+  const hasTraces =
+    !namedAudit && (existsSync(config.path('token-audit-file')) || hasLock(config.path('dir')))
+  if (!hasState && !hasTraces) return false
   const hiddenLog = tokenLog && join(hidden, basename(tokenLog))
   const nowMs = systemClock.wallMs()
   if (isShared || countRevocations(hiddenLog, nowMs) === 0) return true

@@ -34,6 +34,17 @@ test('new state is in a folder that git ignores, and survives a restart', async 
   expect(readFileSync(join(folder, '.respcast/embedded/.gitignore'), 'utf8')).toBe('*\n')
 })
 
+test('naming the audit log moves no other state', async () => {
+  const { folder, start } = workingFolder()
+  await use(await start(SAVING))
+  for (let round = 0; round < 2; round++) {
+    const app = await start({ ...SAVING, 'token-audit-file': 'audit' })
+    await expectKept(app)
+    await app.close()
+  }
+  expect(readdirSync(folder)).toEqual(['.respcast', 'audit', 'respcast.lock.2', 'secret'])
+})
+
 test('a server without state creates nothing', async () => {
   const { folder } = workingFolder()
   await use(await attach(createServer(), { directives: { port: 0 } }), '')
@@ -49,15 +60,17 @@ test('the next ban restores a folder that git clean has removed', async () => {
   expect(await (await start()).banned()).toHaveLength(2)
 })
 
-test.each([{}, { 'token-log-file': 'bans' }, { 'token-audit-file': '' }])(
-  'state in the working folder stays in use, with %j',
-  async (directives) => {
-    const { folder, start } = workingFolder()
-    await use(await start({ ...SAVING, ...directives, ...IN_PLACE }))
-    await expectKept(await start({ ...SAVING, ...directives }))
-    expect(readdirSync(folder)).not.toContain('.respcast')
-  },
-)
+test.each([
+  {},
+  { 'token-log-file': 'bans' },
+  { 'token-audit-file': '' },
+  { 'token-audit-file': 'audit' },
+])('state in the working folder stays in use, with %j', async (directives) => {
+  const { folder, start } = workingFolder()
+  await use(await start({ ...SAVING, ...directives, ...IN_PLACE }))
+  await expectKept(await start({ ...SAVING, ...directives }))
+  expect(readdirSync(folder)).not.toContain('.respcast')
+})
 
 test.each([
   ['ann', ''],
