@@ -35,9 +35,9 @@ const PROGRAM = `
   declare module 'respcast/react' { interface Register { client: RespcastClient<{ news: string }> } }
   export function wrong() {
     useChannel('news')
-    // @ts-expect-error
+    // @ts-expect-error -- The application has no such channel.
     useChannel('other')
-    // @ts-expect-error
+    // @ts-expect-error -- There is no such argument.
     createBackend().ban('42', { minutes: 1 })
   }
   const app = fastify()
