@@ -1,7 +1,6 @@
 import { byteString, utf8Bytes } from '../bytes.ts'
 import { BackendError, badArgument } from '../operations/error.ts'
-import { idAsText } from '../operations/normalize.ts'
-import { optionNames } from '../options.ts'
+import { fieldsOf, idAsText } from '../operations/normalize.ts'
 import { subjectOf } from '../subject.ts'
 import type { MintRequest, SecretKeyOptions, TokenSettings } from '../token/mint-types.ts'
 import { createMint, isMintFault, readSecret, type Signer } from '../token/mint.ts'
@@ -50,7 +49,7 @@ export function tokenMethods(
     // Stripping the prefix would give ann's identity to a user who names herself jwt:ann.
     if (subjectOf(user))
       throw badArgument('user', 'must be the subject, such as 42, without the prefix jwt:')
-    const fields = fieldsOf(typeof grants === 'function' ? await grants() : grants)
+    const fields = checkedGrants(typeof grants === 'function' ? await grants() : grants)
     const settings = await settingsOf()
     const mint = await failingAs('CONFIG', async () =>
       createMint(settings, signerOf(settings), clock),
@@ -83,7 +82,7 @@ export function tokenMethods(
   }
 }
 
-function fieldsOf(grants: unknown): Grants {
+function checkedGrants(grants: unknown): Grants {
   // A promise is a lookup that began before the issue time.
   if (!isRecord(grants)) {
     throw badArgument(
@@ -94,7 +93,7 @@ function fieldsOf(grants: unknown): Grants {
   for (const name of ['sub', 'issuedAtMs']) {
     if (name in grants) throw badArgument(name, 'is set by token(), and cannot be in the grants')
   }
-  return Object.fromEntries(optionNames(grants).map((name) => [name, grants[name]]))
+  return fieldsOf(grants)
 }
 
 function signerOf(settings: SigningSettings): Signer {
