@@ -30,9 +30,10 @@ export function normalized(schema: JsonSchema, value: unknown, name = ''): unkno
     if (Array.isArray(value) && value.length === 0) return {}
     return isFields(value) ? normalizedFields(schema, value) : value
   }
-  if (items) {
-    const isList = Array.isArray(value) && value.length <= maxItems
-    return isList ? value.map((item: unknown) => normalized(items, item)) : value
+  if (items && Array.isArray(value)) {
+    if (value.length > maxItems)
+      throw badArgument(name, `must not have more than ${maxItems} items`)
+    return value.map((item: unknown) => normalized(items, item))
   }
   if (type === 'boolean') return BOOLEANS.get(value) ?? value
   if (type === 'integer') return integerOf(value, name === 'beforeMs' || name === 'sinceMs')

@@ -154,6 +154,12 @@ describe.each(['library', 'attach', 'plugin'])('%s', (entrance) => {
     expect(messages.map(({ payload }) => payload)).toEqual(Array(8).fill('hi'))
   })
 
+  test('names the size of a batch of bytes that is too long', async () => {
+    const { methods } = await ENTRANCES[entrance]()
+    const batch = Array.from({ length: 129 }, () => ({ channel: 'a', payload: Buffer.from('b') }))
+    expect(await outcomeOf(methods.publishBatch(batch))).toBe('BADREQUEST messages')
+  })
+
   test('mints for a numeric id, and checks the options of a call', async () => {
     const { methods } = await ENTRANCES[entrance]()
     const token = await methods.token(42, { subscribe: ['room:7'] })
