@@ -53,10 +53,11 @@ export function refusalOfRate(
   { core, waiting, listener, isExposed }: Entrance,
 ): Refusal | undefined {
   const isUnknownPeer = (listener === 'public' || isExposed) && trustedHops(core.config) > 0
-  // The server's own listeners have counted the connections that do not come through a proxy. With hops, any may.
+  // The server's own listeners have counted the connections that come from neither a proxy nor a backend's address. With hops, any may.
   const isCounted =
     waiting !== undefined &&
     !isUnknownPeer &&
+    !core.admission.backends.hasBackend(ip) &&
     ip === plainAddress(request.raw.socket.remoteAddress ?? '')
   return !isCounted && core.admission.isTooFast('http', ip) ? rejectionRefusal('rate') : undefined
 }

@@ -25,7 +25,10 @@ export interface HttpHost extends ReceptionHost, EventStreamHost {
   readonly table: { readonly catalog: CommandCatalog }
   readonly scheduler: Scheduler
   readonly startup: Pick<Startup, 'pending'>
-  readonly admission: Pick<Admission, 'admit' | 'closing' | 'isTooFast' | 'joined' | 'whenDue'>
+  readonly admission: Pick<
+    Admission,
+    'admit' | 'backends' | 'closing' | 'countTooFast' | 'isTooFast' | 'joined' | 'whenDue'
+  >
   /** The clock of token expiry. */
   readonly sharedClock: Pick<Clock, 'wallMs'>
   hasStopped(): boolean

@@ -91,7 +91,9 @@ export function createHttpServer(
   watchConnections(app, waiting, tls !== undefined, ({ remoteAddress = '' }) => {
     // A proxy opens connections for many. Upgrades that come through it count by the address that it vouches for.
     const isProxy = trustProxy !== false && trustProxy(remoteAddress)
-    return !isProxy && core.admission.isTooFast('http', remoteAddress)
+    // At a backend's address too, only the request shows whose connection it is.
+    if (isProxy || core.admission.backends.hasBackend(remoteAddress)) return false
+    return core.admission.isTooFast('http', remoteAddress)
   })
   if (listener === 'public') readForwarded(app, core.config, core.log)
   if (trustProxy) keepProxiesConnected(app, core.config, trustProxy)

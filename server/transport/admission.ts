@@ -1,4 +1,5 @@
 import type { UserTable } from '../acl/users.ts'
+import { BackendLogins } from '../auth/backend-logins.ts'
 import { isLoopback, networkOf } from '../base/addresses.ts'
 import {
   comesByHttp,
@@ -26,6 +27,8 @@ interface Arrival {
   /** Of one that comes by HTTP; the public one by default. */
   readonly listener?: 'public' | 'admin'
   readonly isExposed?: boolean | undefined
+  /** A call of the backend API, which may use `maxclients-reserve`. */
+  readonly isBackend?: boolean
 }
 
 interface AdmissionServer {
@@ -66,6 +69,7 @@ const ADMIN_UNAUTHENTICATED = ADMIN_PLACES / 2
  * as long as it lasts; an honest browser logs in within a round trip, long before it is the oldest.
  */
 export class Admission {
+  readonly backends: BackendLogins
   readonly #server: AdmissionServer
   readonly #byPlace = new Map<string, Place>()
   readonly #rates = { http: new AddressRates(), tcp: new AddressRates() }
@@ -78,6 +82,7 @@ export class Admission {
 
   constructor(server: AdmissionServer) {
     this.#server = server
+    this.backends = new BackendLogins(server)
     this.#upgrades = new UpgradeBatches(server.scheduler, server.clock, 'upgrades')
     server.clients.onClosed((client) => this.#left(client))
   }
@@ -144,13 +149,18 @@ export class Admission {
    * @param ip Empty for a Unix socket, which has no limit.
    */
   isTooFast(kind: 'http' | 'tcp', ip: string): boolean {
-    const { clock, config, counters, peerLog } = this.#server
+    const { clock, config } = this.#server
     if (ip === '') return false
     const perSecond = config.integer(`${kind}-connection-rate-per-ip`)
     if (this.#rates[kind].admits(ip, perSecond, clock.monotonicMs())) return false
-    counters.countRejection('rate')
-    peerLog.write('connectionRate', () => ({ ip, kind }))
+    this.countTooFast(kind, ip)
     return true
+  }
+
+  /** Counts and logs a rejection by one of these rates. */
+  countTooFast(kind: 'http' | 'tcp', ip: string): void {
+    this.#server.counters.countRejection('rate')
+    this.#server.peerLog.write('connectionRate', () => ({ ip, kind }))
   }
 
   /**
@@ -165,7 +175,7 @@ export class Admission {
     const listener = listenerOf(arrival)
     const reason = this.#rejectionOf(arrival, listener)
     if (reason === undefined) {
-      this.#makeRoom(listener, arrival.ip)
+      this.#makeRoom(listener, arrival)
       return undefined
     }
     counters.countRejection(reason)
@@ -190,13 +200,13 @@ export class Admission {
   }
 
   #rejectionOf(
-    { transport, ip }: Arrival,
+    { transport, ip, isBackend }: Arrival,
     listener: ClientOrigin['listener'],
   ): Rejection | undefined {
     const { clients, config, users } = this.#server
     if (this.#closing || this.#closed.has(listener)) return 'shutdown'
     const isHopeless = !clients.anyLingers && this.#oldestWithoutLogin(listener) === undefined
-    if (isHopeless && this.#isFull(listener)) return 'maxclients'
+    if (isHopeless && this.#isFull(listener, isBackend)) return 'maxclients'
     const isWeb = comesByHttp(transport)
     const most = config.integer(isWeb ? 'ws-max-connections-per-ip' : 'tcp-max-connections-per-ip')
     if (
@@ -212,12 +222,12 @@ export class Admission {
   }
 
   /** Reports whether a newcomer has to take another's place. */
-  #isFull(listener: ClientOrigin['listener']): boolean {
+  #isFull(listener: ClientOrigin['listener'], isBackend = false): boolean {
     const { clients, config } = this.#server
     const most = config.integer('maxclients')
     const taken = clients.sockets
     if (listener === 'admin') return taken >= most + ADMIN_PLACES
-    if (listener === 'resp') return taken >= most
+    if (listener === 'resp' || isBackend) return taken >= most
     const reserve = Math.min(config.integer('maxclients-reserve'), most * LARGEST_RESERVE)
     return taken >= most - Math.floor(reserve)
   }
@@ -229,7 +239,7 @@ export class Admission {
     return stranger ?? (listener === 'admin' ? first(unauthenticated.of('admin')) : undefined)
   }
 
-  #makeRoom(listener: ClientOrigin['listener'], ip: string): void {
+  #makeRoom(listener: ClientOrigin['listener'], { ip, isBackend }: Arrival): void {
     const { clients, config, users } = this.#server
     const { unauthenticated } = clients
     if (listener === 'public') {
@@ -240,7 +250,7 @@ export class Admission {
     } else if (!users.defaultIsOpen) {
       this.#keepBelow(config.integer('tcp-max-unauthenticated'), unauthenticated.of('resp'))
     }
-    if (!this.#isFull(listener) || clients.hurryOldest()) return
+    if (!this.#isFull(listener, isBackend) || clients.hurryOldest()) return
     const oldest = this.#oldestWithoutLogin(listener)
     if (oldest) this.#evict(oldest)
   }

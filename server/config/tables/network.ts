@@ -70,7 +70,7 @@ export const LISTENERS = {
   'maxclients-reserve': integer(
     100,
     [0, INT_MAX],
-    'Slots of `maxclients` reserved for RESP, which public WebSockets cannot use. Capped at a quarter of `maxclients`.',
+    'Slots of `maxclients` reserved for RESP and the backend API, which public WebSockets cannot use. Capped at a quarter of `maxclients`.',
     { unit: 'connections' },
   ),
 }

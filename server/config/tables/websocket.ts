@@ -56,7 +56,7 @@ export const HTTP = {
   'http-connection-rate-per-ip': integer(
     0,
     [0, INT_MAX],
-    'New HTTP connections per IP address (IPv6: per /64), with bursts of twice the rate. 0 is unlimited.',
+    'New HTTP connections per IP address (IPv6: per /64), with bursts of twice the rate. For the backend API, only failed logins count. 0 is unlimited.',
     { beyondLoopback: '50', unit: 'per second' },
   ),
   'admin-insecure': boolean(

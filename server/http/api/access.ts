@@ -1,5 +1,4 @@
 import type { IncomingHttpHeaders } from 'node:http'
-import { basicOf } from '../credentials.ts'
 import type { Failure } from '../failure.ts'
 
 const FROM_PAGE: Failure = {
@@ -9,19 +8,22 @@ const FROM_PAGE: Failure = {
 }
 
 /** It has no Basic challenge, which would make a browser ask for the password and remember it. */
-const NO_PASSWORD: Failure = {
+export const NO_PASSWORD: Failure = {
   status: 401,
   code: 'NOAUTH',
   message:
     'the backend API requires HTTP Basic with an ACL user and its password; tokens and cookies are not accepted',
 }
 
+/** The answer beyond `http-connection-rate-per-ip`. */
+export const TOO_MANY_FAILURES: Failure = {
+  status: 429,
+  code: 'TOOFAST',
+  message: 'too many failed logins from this address',
+  headers: { 'retry-after': '1' },
+}
+
 /** Browsers send `Origin` with every POST. `Sec-Fetch-Site` also covers a proxy that removes it. */
 export function failureOfPage(headers: IncomingHttpHeaders): Failure | undefined {
   return (headers.origin ?? headers['sec-fetch-site']) === undefined ? undefined : FROM_PAGE
-}
-
-/** The failure of a request that has no user and password. */
-export function failureOfCredentials(headers: IncomingHttpHeaders): Failure | undefined {
-  return basicOf(headers.authorization) ? undefined : NO_PASSWORD
 }

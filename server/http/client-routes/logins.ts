@@ -2,12 +2,13 @@ import type { IncomingMessage } from 'node:http'
 import { Socket } from 'node:net'
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import type { Identity } from '../../acl/authorize.ts'
+import type { LoginAttempt } from '../../auth/backend-logins.ts'
 import { hostAndPort, LocalAddress } from '../../base/addresses.ts'
 import { CLOSES } from '../../client/close.ts'
 import type { Caller } from '../../transport/caller.ts'
 import { EventSink } from '../../transport/event-sink.ts'
 import { connectBackend, connectCaller, type ReceptionHost } from '../../transport/reception.ts'
-import { failureOfCredentials } from '../api/access.ts'
+import { NO_PASSWORD, TOO_MANY_FAILURES } from '../api/access.ts'
 import { authenticate, NO_AUTH } from '../authenticate.ts'
 import { basicOf } from '../credentials.ts'
 import {
@@ -75,6 +76,8 @@ export class Logins {
       return (await before.login) ?? before.caller
     }
     before?.caller.client.close(CLOSES.peerEnded)
+    const attempt = kind === 'operation' ? this.#countBackend(request, ip) : undefined
+    if (attempt && isFailure(attempt)) return attempt
     const caller = this.#connect(request, ip, kind)
     if (isFailure(caller)) return caller
     // An EventSource cannot send headers.
@@ -94,6 +97,7 @@ export class Logins {
       this.#bySocket.set(socket, lasting)
     }
     const failure = await login
+    attempt?.end(failure === undefined)
     if (failure) {
       caller.client.close(CLOSES.quit)
       return failure
@@ -104,9 +108,17 @@ export class Logins {
     return caller
   }
 
+  #countBackend({ headers }: FastifyRequest, ip: string): LoginAttempt | Failure {
+    const { admission } = this.#core
+    const basic = basicOf(headers.authorization)
+    if (basic === undefined) return NO_PASSWORD
+    const attempt = admission.backends.begin(ip, basic)
+    if (attempt === undefined) admission.countTooFast('http', ip)
+    return attempt ?? TOO_MANY_FAILURES
+  }
+
   #connect(request: FastifyRequest, ip: string, kind: Kind): Caller | Failure {
-    const noPassword = kind === 'operation' && failureOfCredentials(request.headers)
-    if (noPassword) return noPassword
+    const isBackend = kind === 'operation'
     const isStream = kind === 'stream'
     const { listener, isExposed } = this.#entrance
     const core = this.#core
@@ -115,10 +127,10 @@ export class Logins {
       tokenOf(request, core, { query: isStream }) !== undefined ||
       basicOf(request.headers.authorization) !== undefined
     if (!hasCredentials) return failureOfLine(NO_AUTH)
-    const tooFast = refusalOfRate(request, ip, this.#entrance)
+    const tooFast = !isBackend && refusalOfRate(request, ip, this.#entrance)
     if (tooFast) return failureOf(tooFast)
     const transport = isStream ? 'sse' : 'http'
-    const rejection = core.admission.admit({ transport, ip, listener, isExposed })
+    const rejection = core.admission.admit({ transport, ip, listener, isExposed, isBackend })
     if (rejection) return failureOf(rejectionRefusal(rejection))
     const peer = {
       listener,
@@ -127,7 +139,7 @@ export class Logins {
       localAddress: this.#local.of(socket),
       origin: request.headers.origin,
     } as const
-    if (kind === 'operation') return connectBackend(core, peer)
+    if (isBackend) return connectBackend(core, peer)
     if (!isStream) return connectCaller(core, peer)
     const caller = connectCaller(core, peer, new EventSink(socket, isOwnListener(this.#entrance)))
     core.admission.joined(caller.client, ip)

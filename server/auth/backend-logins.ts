@@ -1,0 +1,75 @@
+import { createHash } from 'node:crypto'
+import { networkOf } from '../base/addresses.ts'
+import type { Clock } from '../base/clock.ts'
+import { AddressRates } from '../client/peer-rates.ts'
+import type { Config } from '../config/store.ts'
+
+/** How long a login is remembered, and how many are. The oldest is evicted. */
+const KNOWN_MS = 600_000
+const MAX_KNOWN = 10_000
+
+/** A shorter password could be guessed by a client that shares the backend's address. Those of `respcast init` are longer. */
+const UNGUESSABLE_LENGTH = 24
+
+interface Credentials {
+  readonly user: string
+  readonly password: string
+}
+
+/** A login that may be verified. */
+export interface LoginAttempt {
+  end(isLoggedIn: boolean): void
+}
+
+/**
+ * Applies `http-connection-rate-per-ip` to the failed logins of the backend API, and to no others. Behind a proxy without keep-alive,
+ * each call is a login.
+ */
+export class BackendLogins {
+  readonly #host: { readonly clock: Clock; readonly config: Config }
+  readonly #failures = new AddressRates()
+  /** The last login of each network, and of each digest of a network and credentials. Oldest first. */
+  readonly #known = new Map<string, number>()
+
+  constructor(host: { readonly clock: Clock; readonly config: Config }) {
+    this.#host = host
+  }
+
+  /** Reports whether a backend has recently logged in from an address. */
+  hasBackend(ip: string): boolean {
+    return this.#known.size > 0 && this.#isKnown(networkOf(ip))
+  }
+
+  /**
+   * Counts a login as failed until it succeeds. Beyond the rate, no password is verified, or the answer would still reveal a right guess.
+   *
+   * @returns Undefined if the address has failed too often.
+   */
+  begin(ip: string, { user, password }: Credentials): LoginAttempt | undefined {
+    const { clock, config } = this.#host
+    const perSecond = config.integer('http-connection-rate-per-ip')
+    if (perSecond === 0 || ip === '') return { end() {} }
+    const network = networkOf(ip)
+    const login = createHash('sha256').update(`${network} ${user}:${password}`).digest('base64')
+    const isCounted = !this.#isKnown(login)
+    if (isCounted && !this.#failures.admits(ip, perSecond, clock.monotonicMs())) return undefined
+    const end = (isLoggedIn: boolean): void => {
+      if (!isLoggedIn) return void this.#known.delete(login)
+      const nowMs = clock.monotonicMs()
+      if (isCounted) this.#failures.bucketOf(network, perSecond, nowMs).take(perSecond, nowMs, -1)
+      this.#remember(network, nowMs)
+      if (password.length >= UNGUESSABLE_LENGTH) this.#remember(login, nowMs)
+    }
+    return { end }
+  }
+
+  #isKnown(key: string): boolean {
+    return this.#host.clock.monotonicMs() - (this.#known.get(key) ?? -Infinity) < KNOWN_MS
+  }
+
+  #remember(key: string, nowMs: number): void {
+    this.#known.delete(key)
+    this.#known.set(key, nowMs)
+    if (this.#known.size > MAX_KNOWN) this.#known.delete(this.#known.keys().next().value as string)
+  }
+}
