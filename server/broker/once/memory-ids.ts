@@ -1,10 +1,11 @@
 import { UNKNOWN, type PublishAnswer } from '../answer.ts'
-import { KEY_REUSED, SAMPLED_USERS, type IdLimits, type Once } from './once.ts'
+import { IdList, type Listed } from './id-list.ts'
+import { KEY_REUSED, SAMPLED_USERS, SWEPT_IDS, type IdLimits, type Once } from './once.ts'
 
 type Done = (answer: PublishAnswer) => void
 
 /** What was published under an id. */
-interface Used {
+interface Used extends Listed<Used> {
   readonly digest: string
   /** Monotonic milliseconds. */
   readonly endsMs: number
@@ -21,14 +22,14 @@ export interface SavedId extends Pick<Once, 'user' | 'id'>, Pick<Used, 'digest' 
 type NewId = Pick<Once, 'user' | 'id' | 'digest' | 'nowMs' | 'limits' | 'evicted'>
 
 /** The ids of one user, oldest first. */
-type Ids = Map<string, Used>
+type Ids = IdList<Used>
 
 /** The ids of one process: of a standalone server, or of a gateway that may not keep data in its upstream. */
 export class MemoryIds {
   readonly #users = new Map<string, Ids>()
   #rotation = this.#users.entries()
   /** A sample alone would miss a few busy users among many quiet ones. */
-  #largest: Ids = new Map()
+  #largest: Ids = new IdList()
   #size = 0
 
   get size(): number {
@@ -66,7 +67,7 @@ export class MemoryIds {
 
   *saved(): Generator<SavedId> {
     for (const [user, ids] of this.#users) {
-      for (const [id, { digest, endsMs, answers }] of ids) {
+      for (const { id, digest, endsMs, answers } of ids.values()) {
         const counts = Array.from(answers, (one) => (typeof one === 'number' ? one : undefined))
         yield { user, id, digest, endsMs, counts }
       }
@@ -95,17 +96,29 @@ export class MemoryIds {
     // Two, so that the rotation outruns new users.
     this.#nextUser(nowMs)
     this.#nextUser(nowMs)
-    const own: Ids = this.#users.get(user) ?? new Map<string, Used>()
+    const own: Ids = this.#users.get(user) ?? new IdList()
     this.#delete(own, id)
-    while (own.size >= limits.maxIdsPerUser) this.#evict(own, once)
+    const youngEndsMs = limits.keptMs ? nowMs + limits.windowMs - limits.keptMs : Infinity
+    for (let left = SWEPT_IDS; left > 0 && own.size >= limits.maxIdsPerUser; left--) {
+      if ((own.oldest as Used).endsMs > youngEndsMs) break
+      this.#evict(own, once)
+    }
     while (this.#size >= limits.maxIds) {
       const others = Array.from({ length: SAMPLED_USERS }, () => this.#nextUser(nowMs) ?? own)
       for (const ids of others) this.#measure(ids)
       const largest = this.#largest.size > own.size ? this.#largest : own
       if (this.#size >= limits.maxIds) this.#evict(largest, once)
     }
-    const used = { digest, endsMs: nowMs + limits.windowMs, answers: [undefined] }
-    this.#users.set(user, own.set(id, used))
+    const used = {
+      id,
+      digest,
+      endsMs: nowMs + limits.windowMs,
+      answers: [undefined],
+      older: undefined,
+      newer: undefined,
+    }
+    own.add(used)
+    this.#users.set(user, own)
     this.#size++
     this.#measure(own)
     return used
@@ -115,25 +128,23 @@ export class MemoryIds {
     if (ids.size > this.#largest.size) this.#largest = ids
   }
 
-  /** The ids of the next user in rotation, without the expired ones. */
+  /** The ids of the next user in rotation, after a sweep of the expired ones. */
   #nextUser(nowMs: number): Ids | undefined {
     const next = this.#rotation.next()
     const entry = next.done ? (this.#rotation = this.#users.entries()).next().value : next.value
     if (entry === undefined) return undefined
     const [user, ids] = entry
-    for (const [id, { endsMs }] of ids) {
-      if (endsMs > nowMs) break
-      this.#delete(ids, id)
-    }
+    for (let left = SWEPT_IDS; left > 0 && ids.oldest && ids.oldest.endsMs <= nowMs; left--)
+      this.#delete(ids, ids.oldest.id)
     if (ids.size === 0) this.#users.delete(user)
     return ids
   }
 
   #evict(ids: Ids, once: NewId): void {
-    const [oldest] = ids
+    const { oldest } = ids
     if (oldest === undefined) return
-    if (oldest[1].endsMs > once.nowMs) once.evicted++
-    this.#delete(ids, oldest[0])
+    if (oldest.endsMs > once.nowMs) once.evicted++
+    this.#delete(ids, oldest.id)
   }
 
   #delete(ids: Ids, id: string): void {

@@ -7,10 +7,18 @@ export const KEY_REUSED = 'KEYREUSED this id was already used for a different me
 /** A full store evicts from the user with the most ids among the publisher, the largest one seen so far, and this many others. */
 export const SAMPLED_USERS = 4
 
+/** Ids that one call removes at most, which keeps it short. */
+export const SWEPT_IDS = 32
+
+/** Twice the default timeout of `respcast/backend`. A busy backend uses up `publish-max-ids-per-user` before its first retry. */
+const BACKEND_KEPT_MS = 10_000
+
 export interface IdLimits {
   readonly windowMs: number
   readonly maxIds: number
   readonly maxIdsPerUser: number
+  /** `maxIdsPerUser` evicts no id that is younger than this. */
+  readonly keptMs?: number
 }
 
 /** A publish with an id. The store sets the last two fields before it answers. */
@@ -33,11 +41,12 @@ export interface Once {
   evicted: number
 }
 
-export function idLimitsOf(settings: Settings): IdLimits {
+export function idLimitsOf(settings: Settings, isBackend = false): IdLimits {
   return {
     windowMs: settings.seconds('http-idempotency-window') * 1000,
     maxIds: settings.integer('publish-max-ids'),
     maxIdsPerUser: settings.integer('publish-max-ids-per-user'),
+    keptMs: isBackend ? BACKEND_KEPT_MS : 0,
   }
 }
 

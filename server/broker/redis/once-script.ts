@@ -4,16 +4,13 @@ import type { Message } from '../../pubsub/registry.ts'
 import { numbersOf } from '../../upstream/replies.ts'
 import { scriptOf } from '../../upstream/script.ts'
 import { NOT_PUBLISHED, type PublishAnswer } from '../answer.ts'
-import { digestOf, KEY_REUSED, SAMPLED_USERS, type Once } from '../once/once.ts'
+import { digestOf, KEY_REUSED, SAMPLED_USERS, SWEPT_IDS, type Once } from '../once/once.ts'
 
 /** The layout of the hash. A gateway leaves any other alone. */
 const FORMAT = '1'
 
 /** The first item of the script's reply. The others are the receiver count and the number of evicted ids. */
 const OUTCOMES = { unknown: 0, first: 1, repeat: 2, reused: 3 } as const
-
-/** Expired ids that one call removes at most, which keeps it short. */
-const SWEPT_IDS = 32
 
 /**
  * Checks an id, publishes and stores the id, atomically. All ids are in one hash, so that the script needs no command beyond those of the
@@ -111,7 +108,10 @@ for _ = 1, ${SWEPT_IDS} do
   if not due or tonumber(due) > now then break end
   if not dropOldest(owner, now) then rotate(owner, now + window) end
 end
-for _ = 1, math.min(sizeOf(user) - mostOfUser + 1, ${SWEPT_IDS}) do dropOldest(user, math.huge) end
+local kept = tonumber(ARGV[14])
+for _ = 1, math.min(sizeOf(user) - mostOfUser + 1, ${SWEPT_IDS}) do
+  if not dropOldest(user, kept > 0 and now + window - kept or math.huge) then break end
+end
 for _ = 1, ${SWEPT_IDS} do
   if total < most then break end
   local largestSize = sizeOf(largest)
@@ -156,7 +156,9 @@ export function onceArguments(
     action === 'publish' ? byteStringOf(payload) : '',
     note?.key ?? '',
     note ? byteStringOf(note.payload) : '',
-    ...[limits.windowMs, limits.maxIds, limits.maxIdsPerUser, adjustment].map(String),
+    ...[limits.windowMs, limits.maxIds, limits.maxIdsPerUser, adjustment, limits.keptMs ?? 0].map(
+      String,
+    ),
   ]
 }
 

@@ -131,7 +131,7 @@ function onceOf({ client, server }: Sender, request: Request, instead: Once['ins
     digest: part?.digest ?? digestOf([request.bytes(2), request.bytes(3)]),
     index: part?.index ?? 0,
     instead,
-    limits: idLimitsOf(server.config),
+    limits: idLimitsOf(server.config, client.origin.transport === 'api'),
     nowMs: server.clock.monotonicMs(),
     isRepeat: false,
     evicted: 0,

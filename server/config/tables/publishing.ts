@@ -45,5 +45,9 @@ export const PUBLISHING = {
     [1, INT_MAX],
     'Remembered ids of `XPUBLISH` and idempotency keys. Above it, users with many ids lose their oldest.',
   ),
-  'publish-max-ids-per-user': integer(10_000, [1, INT_MAX], 'The same for each user.'),
+  'publish-max-ids-per-user': integer(
+    10_000,
+    [1, INT_MAX],
+    'The same for each user. Calls of the backend API evict only ids that are older than 10 s.',
+  ),
 }

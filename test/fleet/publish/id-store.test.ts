@@ -163,3 +163,13 @@ test('shrinks to lowered limits', async () => {
   for (let id = 0; id < 20; id++) await publish({ ...limits, maxIds: 10 }, 'last', `${id}`)
   expect((await inspect()).total).toBe(10)
 })
+
+test("keeps a backend's young ids beyond its limit, within the total, and then shrinks", async () => {
+  const limits = { windowMs: WINDOW_MS, maxIds: 100, maxIdsPerUser: 10, keptMs: 100 }
+  for (let id = 0; id < 150; id++) await publish(limits, 'backend', `${id}`)
+  expect((await publish(limits, 'backend', '50')).outcome).toBe('repeat')
+  expect((await inspect()).total).toBe(100)
+  nowMs += 100
+  for (const id of 'abc') await publish(limits, 'backend', id)
+  expect((await inspect()).total).toBe(10)
+})

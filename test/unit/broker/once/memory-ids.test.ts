@@ -98,3 +98,12 @@ test('removes the expired ids of users who never return', () => {
   expect(bed.ids.size).toBeLessThan(40)
   expect(bed.evicted).toBe(0)
 })
+
+test("keeps a backend's young ids beyond its limit, within the total, and then shrinks", () => {
+  const bed = new Bed()
+  const limits = { ...LIMITS, maxIdsPerUser: 10, keptMs: 100 }
+  for (let i = 0; i < 150; i++) bed.send({ limits, id: `${i}` })
+  expect([bed.ids.size, bed.send({ limits, id: '50', nowMs: 99 })]).toEqual([100, 'repeat 51'])
+  const sizes = ['a', 'b', 'c'].map((id) => bed.send({ limits, id, nowMs: 100 }) && bed.ids.size)
+  expect(sizes).toEqual([69, 38, 10])
+})
