@@ -1,3 +1,4 @@
+import { withParts } from '../../shared/backend/batching/parts.ts'
 import { badSetting } from '../../shared/backend/checks.ts'
 import { consumeMethod } from '../../shared/backend/consume.ts'
 import { hookMethod } from '../../shared/backend/hook.ts'
@@ -28,7 +29,7 @@ export interface MethodsHost extends InProcessHost {
 /** The methods of `respcast/backend` for an embedding application, with the server's own secrets. */
 export function backendOf(host: MethodsHost, log: LineLog): Backend {
   const clock = new IssueClock(() => host.clock.wallMs())
-  const operations = methodsOf(invokeInProcess(host), () => clock.cutoffMs())
+  const operations = methodsOf(withParts(invokeInProcess(host)), () => clock.cutoffMs())
   const warn = (text: string) => (error: unknown) =>
     log.warn({ cause: shown(String(error), host.config.boolean('hide-user-data-from-log')) }, text)
   return {

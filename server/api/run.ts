@@ -2,7 +2,7 @@ import { normalized } from '../../shared/operations/normalize.ts'
 import type { Link } from '../../shared/operations/operation.ts'
 import { operationOf, type OperationName } from '../../shared/operations/table.ts'
 import { withRemedies } from './remedies.ts'
-import { loadValidator, type Validator } from './validate.ts'
+import { checkSizes, loadValidator, type Validator } from './validate.ts'
 
 let validator: Validator | undefined
 
@@ -23,6 +23,7 @@ export async function runOperation(
 ): Promise<Record<string, unknown>> {
   const operation = operationOf(name)
   const validate = validator ?? (await prepareOperations())
+  checkSizes(operation.input, given)
   const input = normalized(operation.input, given)
   validate(operation.input, input)
   return operation.run(withRemedies(link, operation.commands), input as Record<string, unknown>)

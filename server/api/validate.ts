@@ -1,6 +1,7 @@
 import type { ErrorObject, Options } from '@fastify/ajv-compiler'
 import { hasLoneSurrogate, LONE_SURROGATE } from '../../shared/bytes.ts'
 import { badArgument, type BackendError } from '../../shared/operations/error.ts'
+import { isFields } from '../../shared/operations/normalize.ts'
 import type { JsonSchema } from '../../shared/operations/schema.ts'
 
 /** Longest part of a client's key that an error repeats. */
@@ -43,6 +44,20 @@ export async function loadValidator(): Promise<Validator> {
       compiled.set(schema, validate)
     }
     if (!validate(input)) throw errorOf(validate.errors?.[0] as ErrorObject)
+  }
+}
+
+/** Rejects a list or map with too many entries, before any work is spent on them. @throws {BackendError} */
+export function checkSizes({ properties = {} }: JsonSchema, input: unknown): void {
+  if (!isFields(input)) return
+  for (const [name, { maxItems = Infinity, maxProperties = Infinity }] of Object.entries(
+    properties,
+  )) {
+    const value = input[name]
+    if (Array.isArray(value) && value.length > maxItems)
+      throw badArgument(name, `must not have more than ${maxItems} items`)
+    if (isFields(value) && Object.keys(value).length > maxProperties)
+      throw badArgument(name, `must not have more than ${maxProperties} properties`)
   }
 }
 

@@ -1,9 +1,14 @@
+import type { Operation } from '../operations/operation.ts'
 import type { Attempt } from './attempt.ts'
 import { monotonicMs } from './clock.ts'
 import type { Connection } from './settings.ts'
 
 /** The timeout is divided among at most this many URLs, so that a long list leaves each enough time. */
 const MAX_SHARES = 3
+
+/** A request is hedged after this part of its URL's share, but well before a busy server forgets its publish ids. */
+const HEDGE_SHARE = 1 / 3
+const MAX_HEDGE_MS = 5_000
 
 /** The time of one call. An operation's wait extends the default timeout only for a server that shows signs of life. */
 export class Budget {
@@ -38,9 +43,16 @@ export class Budget {
   }
 
   /** The limits of an attempt that starts now. */
-  nextAttempt(): Pick<Attempt, 'silenceMs' | 'limitMs' | 'onAlive'> {
+  nextAttempt({
+    repeat,
+    commands,
+  }: Operation): Pick<Attempt, 'silenceMs' | 'limitMs' | 'hedgeMs' | 'onAlive'> {
     const silenceMs = Math.min(this.#shareMs, this.leftMs())
     const limitMs = Math.min(silenceMs + this.#waitMs, this.#deadlineMs - monotonicMs())
-    return { silenceMs, limitMs, onAlive: () => (this.#wasAlive = true) }
+    // Removing access is urgent, and waits only while a gateway is failing.
+    const isUrgent = commands.some((each) => each.startsWith('token|revoke|'))
+    const dueMs = repeat === 'never' ? Infinity : isUrgent ? 0 : this.#waitMs
+    const hedgeMs = dueMs + Math.min(this.#shareMs * HEDGE_SHARE, MAX_HEDGE_MS)
+    return { silenceMs, limitMs, hedgeMs, onAlive: () => (this.#wasAlive = true) }
   }
 }

@@ -1,6 +1,7 @@
 // The entry point `respcast/backend`. It needs only `fetch` and Web Crypto.
 
 import { methodsOf, type OperationMethods } from '../operations/methods.ts'
+import { withParts } from './batching/parts.ts'
 import { wallMs } from './clock.ts'
 import { consumeMethod, type ConsumeMethod } from './consume.ts'
 import { hookMethod, type HookMethod } from './hook.ts'
@@ -55,7 +56,7 @@ export function createBackend(options: BackendOptions = {}): Backend {
   checkSettings(options)
   let transport: Transport | undefined
   const methods = methodsOf(
-    (...call) => (transport ??= new Transport(connectionOf(options))).invoke(...call),
+    withParts((...call) => (transport ??= new Transport(connectionOf(options))).invoke(...call)),
     () => issueClock.cutoffMs(),
   )
   return {

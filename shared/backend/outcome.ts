@@ -8,6 +8,8 @@ export interface Failure {
   /** The error comes from the backend API, not from the network, a proxy or another server. */
   readonly isAnswer?: boolean
   readonly mayHaveRun: boolean
+  /** A second copy of the request was sent, and may have run. */
+  readonly isHedged?: boolean
   readonly retryAfterMs?: number
 }
 
@@ -18,6 +20,12 @@ const NO_API =
   'set "http-api yes" or use the admin listener, check the path of the URL, and upgrade a server that has no backend API'
 const WRONG_HOST = 'a proxy denies the request, or the host name is not in admin-hosts'
 
+/** Ends the message of a proxy's 413. */
+export const PROXY_SIZE_LIMIT = 'the request exceeds the size limit of a proxy'
+
+/** The Retry-After of these codes spreads the reconnects of browsers, and is longer than the default timeout. */
+const ADMISSION_ERRORS = ['TOOFAST', 'NOROOM']
+
 /** The codes and likely causes of responses that are not the API's. */
 const STATUSES: Readonly<Record<number, readonly [code: string, cause: string]>> = {
   400: ['BADRESPONSE', 'check the scheme, host and port of the URL'],
@@ -25,7 +33,7 @@ const STATUSES: Readonly<Record<number, readonly [code: string, cause: string]>>
   403: ['BADRESPONSE', WRONG_HOST],
   404: ['NOAPI', NO_API],
   405: ['NOAPI', NO_API],
-  413: ['BADRESPONSE', 'the request exceeds the size limit of a proxy'],
+  413: ['BADRESPONSE', PROXY_SIZE_LIMIT],
   421: ['BADRESPONSE', WRONG_HOST],
 }
 
@@ -47,7 +55,15 @@ export async function outcomeOf(
     retryAfterMs: Number(headers.get('retry-after')) * 1000 || 0,
   }
   const error = body?.['error']
-  if (isErrorFields(error)) return { ...facts, error, isAnswer: true }
+  if (isErrorFields(error)) {
+    return {
+      error,
+      isAnswer: true,
+      // The status of a batch is that of its first failed message.
+      mayHaveRun: facts.mayHaveRun || error.receivers !== undefined,
+      retryAfterMs: ADMISSION_ERRORS.includes(error.code) ? 0 : facts.retryAfterMs,
+    }
+  }
   const [code, cause] = explain(status)
   const message = `${url} answered with HTTP status ${status}: ${cause}`
   return { ...facts, error: { code, message, retry: code === 'UNREACHABLE' } }

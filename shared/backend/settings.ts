@@ -23,8 +23,10 @@ export interface BackendOptions {
   readonly password?: string | undefined
   /** The time limit of a call with its retries. An operation that waits gets its wait on top while the server responds. Default: 5000. */
   readonly timeoutMs?: number | undefined
-  /** The calls in flight, above which further ones are queued. Default: 32. */
+  /** The requests in flight, above which further ones are queued. Revocations have as many again. Default: 32. */
   readonly concurrency?: number | undefined
+  /** Concurrent publishes share requests. Turn it off if each needs its own, as for its trace context. Default: true. */
+  readonly autoBatch?: boolean | undefined
   /** For `token`. Defaults: `RESPCAST_JWT_SECRET`, `RESPCAST_JWT_ISSUER` and `RESPCAST_JWT_AUDIENCE`. */
   readonly jwt?: JwtOptions | undefined
   /** For `hook`: the content of `publish-hook-secret-file`. Default: `RESPCAST_HOOK_SECRET`. */
@@ -41,6 +43,7 @@ const OPTIONS: OptionKinds<BackendOptions> = {
   password: 'a string',
   timeoutMs: 'a positive number',
   concurrency: 'a positive number',
+  autoBatch: 'a boolean',
   jwt: 'an object',
   hookSecret: 'a string',
   env: 'an object',
@@ -67,6 +70,7 @@ export interface Connection {
   readonly authorization: string
   readonly timeoutMs: number
   readonly concurrency: number
+  readonly autoBatch: boolean
   readonly fetch: NonNullable<BackendOptions['fetch']>
 }
 
@@ -99,6 +103,7 @@ export function connectionOf(options: BackendOptions): Connection {
     authorization: `Basic ${btoa(utf8ByteString(`${username}:${password}`))}`,
     timeoutMs: options.timeoutMs ?? DEFAULT_TIMEOUT_MS,
     concurrency: options.concurrency ?? DEFAULT_CONCURRENCY,
+    autoBatch: options.autoBatch ?? true,
     fetch: options.fetch ?? ((url, init) => fetch(url, init)),
   }
 }

@@ -1,7 +1,6 @@
-import { BackendError } from '../operations/error.ts'
 import { monotonicMs, sleep } from './clock.ts'
 
-/** A slot ends by itself, so that slow calls block no others. A request that workerd cancels would also never release its own. */
+/** A slot ends by itself, so that slow calls block no others. */
 const LEASE_MS = 1_000
 
 interface Slot {
@@ -24,11 +23,13 @@ export class Slots {
    * Runs a call once it has a slot.
    *
    * @param deadlineMs Returns the end of the wait, which may move.
-   * @throws {BackendError} `TIMEOUT`, or the reason of the signal.
+   * @param late Runs instead of the call at that time.
+   * @throws The reason of the signal.
    */
   async run<Result>(
     call: () => Promise<Result>,
     deadlineMs: () => number,
+    late: () => Result,
     signal: AbortSignal | undefined,
   ): Promise<Result> {
     const slot: Slot = { untilMs: 0 }
@@ -40,11 +41,7 @@ export class Slots {
         signal?.throwIfAborted()
         slot.wake = new AbortController()
         await sleep(Math.min(LEASE_MS, deadlineMs() - monotonicMs()), slot.wake.signal)
-        if (monotonicMs() >= deadlineMs()) {
-          const message =
-            'the request was not sent, because earlier calls got no answer in time (timeoutMs, concurrency)'
-          throw new BackendError({ code: 'TIMEOUT', message, retry: true })
-        }
+        if (monotonicMs() >= deadlineMs()) return late()
       }
       return await call()
     } finally {

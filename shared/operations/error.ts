@@ -2,25 +2,23 @@ import { errorPrefix } from '../error-prefix.ts'
 import { isTemporaryError } from '../temporary-error.ts'
 import { boolean, integer, list, object, orNull, string, type ValueOf } from './schema.ts'
 
+const CAUSE = {
+  code: string('A stable code, such as BADREQUEST or NOPERM.'),
+  message: string('The cause. Its wording can change.'),
+  retry: boolean('The same request may succeed later or at another gateway, and is safe to send.'),
+}
+
 /** The `error` of a failed operation's response. */
-export const ERROR = object(
-  {
-    code: string('A stable code, such as BADREQUEST or NOPERM.'),
-    message: string('The cause. Its wording can change.'),
-    retry: boolean(
-      'The same request may succeed later or at another gateway, and is safe to send.',
-    ),
-  },
-  {
-    argument: string('The argument that is wrong, missing or unknown.'),
-    channel: string('With GAP: the channel that lost messages.'),
-    position: string('With GAP: the position to continue from.'),
-    receivers: list(
-      'For a batch: the outcome of each message.',
-      orNull(integer('The receiver count, or null if the message failed.')),
-    ),
-  },
-)
+export const ERROR = object(CAUSE, {
+  argument: string('The argument that is wrong, missing or unknown.'),
+  channel: string('With GAP: the channel that lost messages.'),
+  position: string('With GAP: the position to continue from.'),
+  receivers: list(
+    'For a batch: the outcome of each message.',
+    orNull(integer('The receiver count, or null if the message failed.')),
+  ),
+  errors: list('For a batch: the error of each message, or null.', orNull(object(CAUSE))),
+})
 
 /** The fields of {@link ERROR}. */
 export type ErrorFields = ValueOf<typeof ERROR>

@@ -56,7 +56,7 @@ export type PlainMethods = {
 
 /** One method for each operation. They reject with a `BackendError`. */
 export interface OperationMethods extends PlainMethods {
-  /** Publishes a batch in order, and returns the receiver counts. It rejects if any message fails. */
+  /** Publishes any number of messages in order, and returns the receiver counts. It rejects if any message fails. */
   publishBatch(
     this: void,
     messages: readonly BatchMessage[],

@@ -24,15 +24,13 @@ const ISO_TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{1,9})?(Z|[+-]\d\d:\d\d)$/
  * @throws {BackendError}
  */
 export function normalized(schema: JsonSchema, value: unknown, name = ''): unknown {
-  const { type, items, maxItems = Infinity } = schema
+  const { type, items } = schema
   if (type === 'object') {
     // PHP encodes an empty map as an array.
     if (Array.isArray(value) && value.length === 0) return {}
     return isFields(value) ? normalizedFields(schema, value) : value
   }
   if (items && Array.isArray(value)) {
-    if (value.length > maxItems)
-      throw badArgument(name, `must not have more than ${maxItems} items`)
     return value.map((item: unknown) => normalized(items, item))
   }
   if (type === 'boolean') return BOOLEANS.get(value) ?? value

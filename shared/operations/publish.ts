@@ -1,9 +1,16 @@
-import { bytesOfString } from '../bytes.ts'
+import { bytesOfString, hasLoneSurrogate, LONE_SURROGATE, utf8Length } from '../bytes.ts'
 import type { CommandArgument } from '../resp/command.ts'
 import { isError, type RespValue } from '../resp/types.ts'
 import { MAX_BATCH_MESSAGES, MAX_ID_BYTES, NOT_PUBLISHED } from '../retry-window.ts'
-import { BackendError, badArgument, fieldsOfLine, unknownOutcome } from './error.ts'
+import {
+  BackendError,
+  badArgument,
+  fieldsOfLine,
+  unknownOutcome,
+  type ErrorFields,
+} from './error.ts'
 import { CHANNEL } from './fields.ts'
+import { isFields } from './normalize.ts'
 import { operation } from './operation.ts'
 import { integer, list, object, text, type ValueOf } from './schema.ts'
 
@@ -58,7 +65,7 @@ export const publish = operation({
     if (messages === undefined) {
       const command = commandOf(input, '', defaultId)
       const reply = await link.send(command)
-      if (isError(reply)) throw failureOf([command], [reply], false)
+      if (isError(reply)) throw new BackendError(causeOf([command], [reply]))
       return { receivers: Number(reply) }
     }
     const other = Object.keys(input).find((name) => name !== 'messages')
@@ -67,12 +74,34 @@ export const publish = operation({
       commandOf(message, `messages[${at}].`, defaultId && `${defaultId}/${at}`),
     )
     const replies = await Promise.all(commands.map((command) => link.send(command)))
-    if (replies.some(isError)) throw failureOf(commands, replies, true)
+    if (replies.some(isError)) throw failureOf(commands, replies)
     const results = replies.map((reply) => ({ receivers: Number(reply) }))
     return { receivers: results.reduce((sum, { receivers }) => sum + receivers, 0), results }
   },
   show: ({ receivers }) => ({ text: String(receivers) }),
 })
+
+/** Validates a message of a batch where the server's validator is not at hand. @throws {BackendError} */
+export function checkMessage(message: unknown, at: number): void {
+  const path = `messages[${at}]`
+  const { properties = {} } = MESSAGE
+  if (!isFields(message)) throw badArgument(path, 'must be an object')
+  for (const [name, value] of Object.entries(message)) {
+    const fail = (problem: string): BackendError => badArgument(`${path}.${name}`, problem)
+    if (!Object.hasOwn(properties, name))
+      throw fail(`is not an argument; expected ${Object.keys(properties).join(', ')}`)
+    const {
+      minLength = 0,
+      'x-max-bytes': most = Infinity,
+      'x-expected': expected,
+    } = properties[name] ?? {}
+    if (typeof value !== 'string') throw fail(`must be ${expected ?? 'a string'}`)
+    if (value.length < minLength) throw fail('must not be empty')
+    if (hasLoneSurrogate(value)) throw fail(LONE_SURROGATE)
+    if (utf8Length(value) > most) throw fail(`must be at most ${most} bytes`)
+  }
+  commandOf(message, `${path}.`, undefined)
+}
 
 /** @param path Precedes the argument's name in errors. */
 function commandOf(
@@ -99,27 +128,28 @@ function decoded(base64: string, path: string): Uint8Array {
 }
 
 /** A batch with a failed message fails as a whole, so that no caller overlooks it. */
-function failureOf(
-  commands: readonly Command[],
-  replies: readonly RespValue[],
-  isBatch: boolean,
-): BackendError {
+function failureOf(commands: readonly Command[], replies: readonly RespValue[]): BackendError {
+  const cause = causeOf(commands, replies)
+  return new BackendError({
+    ...cause,
+    message: `messages[${replies.findIndex(isError)}]: ${cause.message}`,
+    receivers: replies.map((reply) => (isError(reply) ? null : Number(reply))),
+    errors: replies.map((reply, at) =>
+      isError(reply) ? causeOf(commands.slice(at, at + 1), [reply]) : null,
+    ),
+  })
+}
+
+/** The first error, unless a repeat of the commands could publish twice. */
+function causeOf(commands: readonly Command[], replies: readonly RespValue[]): ErrorFields {
   const lines = replies.map((reply) => (isError(reply) ? reply.message : undefined))
-  const at = lines.findIndex((line) => line !== undefined)
-  const first = fieldsOfLine(lines[at] ?? '')
+  const first = fieldsOfLine(lines.find((line) => line !== undefined) ?? '')
   const mayDuplicate = commands.some(([name], index) => {
     const line = lines[index]
     if (name === 'XPUBLISH' || line?.startsWith(NOT_PUBLISHED)) return false
     return line === undefined || line.startsWith('TRYAGAIN')
   })
-  const fields =
-    first.retry && mayDuplicate
-      ? unknownOutcome(`${first.message}. Pass an id to make a retry safe`)
-      : first
-  if (!isBatch) return new BackendError(fields)
-  return new BackendError({
-    ...fields,
-    message: `messages[${at}]: ${fields.message}`,
-    receivers: replies.map((reply) => (isError(reply) ? null : Number(reply))),
-  })
+  return first.retry && mayDuplicate
+    ? unknownOutcome(`${first.message}. Pass an id to make a retry safe`)
+    : first
 }

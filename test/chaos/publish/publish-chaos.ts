@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Redis } from 'ioredis'
 import { Dice } from '../../support/dice.ts'
 import { waitUntil } from '../../support/topologies/ask-node.ts'
+import { StreamingBackend } from './backend.ts'
 import { check, type Published, type Violation } from './checker.ts'
 import { publishAndLeave } from './leavers.ts'
 import { HOOKED_CHANNEL, PLAIN_CHANNEL, Publisher } from './publisher.ts'
@@ -18,6 +19,8 @@ export interface PublishChaosOptions {
   readonly clients: number
   /** Messages per second of all clients together. */
   readonly rate: number
+  /** Streams of the backend at each gateway, with up to 25 messages a second each. */
+  readonly streams: number
   /** Names of {@link FAULTS}. Each round injects all of them. */
   readonly faults: readonly string[]
   readonly rounds: number
@@ -38,10 +41,12 @@ export interface PublishReport {
   readonly faults: number
   /** Attempts to send a message that the subscriber already had, and so lost replies. */
   readonly repeats: number
+  /** The same for batches of `respcast/backend`. */
+  readonly repeatedBatches: number
   readonly violations: readonly Violation[]
 }
 
-/** Publishes with `retry` through gateways under faults, and checks what a subscriber at the upstream receives. */
+/** Publishes from pages with `retry` and from backends through gateways under faults, and checks what a subscriber at the upstream receives. */
 export async function publishChaos(options: PublishChaosOptions): Promise<PublishReport> {
   const stops: (() => unknown)[] = []
   try {
@@ -88,6 +93,17 @@ async function run(options: PublishChaosOptions, onEnd: OnEnd): Promise<PublishR
   const isOnline = (): boolean => publishers.every(({ client }) => client.state.status === 'online')
   await waitUntil('all clients are online', isOnline, 60_000)
 
+  const urls = sites.map(({ front }) => `http://127.0.0.1:${front.port}`)
+  const backends = urls.map((own, at) => {
+    const streams = Array.from(
+      { length: options.streams },
+      (_, each) => clients + at * options.streams + each,
+    )
+    return new StreamingBackend([own, ...urls], streams, ownDice(), (payload) => known.has(payload))
+  })
+  const repeatedBatches = (): number =>
+    backends.reduce((sum, each) => sum + each.repeatedBatches, 0)
+
   const pending: Promise<void>[] = []
   const turns = ownDice()
   // By ticks, not by the clock: a busy machine gets less load instead of a backlog.
@@ -95,6 +111,7 @@ async function run(options: PublishChaosOptions, onEnd: OnEnd): Promise<PublishR
     for (let due = (rate * TICK_MS) / 1000; turns.unit() < due; due--) {
       pending.push(turns.pick(publishers).publish())
     }
+    pending.push(...backends.map((backend) => backend.tick()))
   }, TICK_MS)
   onEnd(() => clearInterval(load))
 
@@ -110,7 +127,8 @@ async function run(options: PublishChaosOptions, onEnd: OnEnd): Promise<PublishR
   }
 
   let faults = 0
-  const roundsDue = (): number => rounds + (repeats === 0 ? MAX_EXTRA_ROUNDS : 0)
+  const roundsDue = (): number =>
+    rounds + (repeats === 0 || repeatedBatches() === 0 ? MAX_EXTRA_ROUNDS : 0)
   for (let round = 0; round < roundsDue(); round++) {
     for (const name of options.faults) {
       const fault = FAULTS[name]
@@ -121,6 +139,8 @@ async function run(options: PublishChaosOptions, onEnd: OnEnd): Promise<PublishR
       const site = dice.pick(busy.length > 0 ? busy : sites)
       tell(`${name} at gateway ${sites.indexOf(site)}, with ${site.front.connectionCount} clients`)
       await leave(site)
+      // After a failover, a backend stays with the other gateway.
+      backends[sites.indexOf(site)]?.restart()
       await fault(site, dice, { upstream, hook, outageMs })
       faults++
     }
@@ -131,13 +151,14 @@ async function run(options: PublishChaosOptions, onEnd: OnEnd): Promise<PublishR
   while (!(await Promise.race([settled, sleep(1_000)]))) for (const site of sites) await leave(site)
   // Its reply follows every message that has been published.
   await subscriber.ping()
-  const published = publishers.flatMap((publisher) => publisher.published)
+  const published = [...publishers, ...backends].flatMap((publisher) => publisher.published)
   return {
     published,
     arrived: arrived.length,
     left: stored.length,
     faults,
     repeats,
+    repeatedBatches: repeatedBatches(),
     violations: check(published, arrived, stored),
   }
 }

@@ -1,7 +1,7 @@
 /**
- * Clients publish with `retry` through gateways, while connections drop, gateways are killed, the hook fails and senders leave.
+ * Pages with `retry` and batching backends publish through gateways, while connections drop, gateways are killed, the hook fails and senders leave.
  *
- * `npm run chaos -- publish [--clients 500 --gateways 3 --rate 500 --rounds 10 --rest 1000 --outage 3000 --seed 1]`, with a `valkey-server`. Each round injects
+ * `npm run chaos -- publish [--clients 500 --gateways 3 --rate 500 --streams 30 --rounds 10 --rest 1000 --outage 3000 --seed 1]`, with a `valkey-server`. Each round injects
  * the faults of `--fault drop,kill,cut-upstream,script-flush,hook-down,hook-500`. Exits with 1 if a guarantee is violated, or if no reply was lost.
  *
  * With `--mutants` it runs on copies of the server that have a bug, and exits with 1 unless each violates its guarantee.
@@ -17,6 +17,7 @@ const { values } = parseArgs({
     clients: { type: 'string', default: '500' },
     gateways: { type: 'string', default: '3' },
     rate: { type: 'string', default: '500' },
+    streams: { type: 'string', default: '30' },
     fault: { type: 'string', default: Object.keys(FAULTS).join() },
     rounds: { type: 'string', default: '10' },
     rest: { type: 'string', default: '1000' },
@@ -31,6 +32,7 @@ const options = {
   gateways: Number(values.gateways),
   clients: Number(values.clients),
   rate: Number(values.rate),
+  streams: Number(values.streams),
   faults: values.fault.split(','),
   rounds: Number(values.rounds),
   restMs: Number(values.rest),
@@ -38,14 +40,22 @@ const options = {
   tell: (text: string) => console.log(`${(performance.now() / 1000).toFixed(1)} s  ${text}`),
 }
 
-function print({ published, arrived, left, faults, repeats, violations }: PublishReport): void {
+function print({
+  published,
+  arrived,
+  left,
+  faults,
+  repeats,
+  repeatedBatches,
+  violations,
+}: PublishReport): void {
   const outcomes = published.map(({ outcome }) =>
     typeof outcome === 'object'
       ? `${outcome.reason}, ${outcome.mayBePublished ? 'maybe' : 'not'} published`
       : `${outcome}`,
   )
   console.log(
-    `faults ${faults}, messages ${published.length}, arrived ${arrived}, repeats ${repeats}, senders that left ${left}`,
+    `faults ${faults}, messages ${published.length}, arrived ${arrived}, repeats ${repeats}, repeated batches ${repeatedBatches}, senders that left ${left}`,
   )
   for (const outcome of new Set(outcomes)) {
     console.log(`  ${outcome}: ${outcomes.filter((one) => one === outcome).length}`)
@@ -68,6 +78,6 @@ if (values.mutants) {
 } else {
   const report = await publishChaos(options)
   print(report)
-  isPassed = report.violations.length === 0 && report.repeats > 0
+  isPassed = report.violations.length === 0 && report.repeats > 0 && report.repeatedBatches > 0
 }
 process.exit(isPassed ? 0 : 1)

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import { BACKEND_ACL } from '../../support/backend-library.ts'
 import type { Dice } from '../../support/dice.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'
 import { Node } from '../../support/topologies/node.ts'
@@ -30,13 +31,18 @@ export async function startStage(
   onEnd(() => balancer.stop())
   const hook = new ChaosHook(dice)
   onEnd(() => hook.stop())
-  const directives = ['--publish-hook', HOOKED_CHANNEL, await hook.start()]
+  const directives = ['--publish-hook', HOOKED_CHANNEL, await hook.start(), '--http-api', 'yes']
   const sites: Site[] = []
   while (sites.length < count) {
     const back = await TcpProxy.start(upstream.port)
     onEnd(() => back.stop())
     const url = `redis://127.0.0.1:${back.port}`
-    const gateway = await GatewayProcess.start({ upstream: url, directives, ...(dist && { dist }) })
+    const gateway = await GatewayProcess.start({
+      upstream: url,
+      acl: BACKEND_ACL,
+      directives,
+      ...(dist && { dist }),
+    })
     onEnd(() => gateway.stop())
     const front = await TcpProxy.start(Number(new URL(gateway.wsUrl).port))
     onEnd(() => front.stop())

@@ -6,9 +6,10 @@ import { FAULTS } from '../../chaos/publish/stage.ts'
 /** `npm run chaos -- publish` has 500 clients and ten rounds. */
 test('resolved messages arrive once and in order while connections and gateways fail', async () => {
   const size = { gateways: 3, clients: 45, rate: 200, rounds: 1, restMs: 400, outageMs: 1000 }
-  const report = await publishChaos({ ...size, seed: 1, faults: Object.keys(FAULTS) })
+  const report = await publishChaos({ ...size, streams: 10, seed: 1, faults: Object.keys(FAULTS) })
   expect(report.violations).toEqual([])
   expect(report.repeats).toBeGreaterThan(0)
+  expect(report.repeatedBatches).toBeGreaterThan(0)
 }, 180_000)
 
 const rejected = (reason: string, mayBePublished = false) => ({ reason, mayBePublished })

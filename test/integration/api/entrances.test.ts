@@ -154,10 +154,10 @@ describe.each(['library', 'attach', 'plugin'])('%s', (entrance) => {
     expect(messages.map(({ payload }) => payload)).toEqual(Array(8).fill('hi'))
   })
 
-  test('names the size of a batch of bytes that is too long', async () => {
+  test('takes a batch of bytes that is too long for one request', async () => {
     const { methods } = await ENTRANCES[entrance]()
     const batch = Array.from({ length: 129 }, () => ({ channel: 'a', payload: Buffer.from('b') }))
-    expect(await outcomeOf(methods.publishBatch(batch))).toBe('BADREQUEST messages')
+    expect(await methods.publishBatch(batch)).toEqual(Array(129).fill(0))
   })
 
   test('mints for a numeric id, and checks the options of a call', async () => {

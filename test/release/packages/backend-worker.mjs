@@ -1,4 +1,4 @@
-// A backend in the form that Bun, Deno and workerd serve. `/hook` is its publish hook, `/chat` has answers, and `/run` uses the rest of the library.
+// A backend in the form that Bun, Deno and workerd serve. `/hook` is its publish hook, `/chat` has answers, `/burst` publishes, and `/run` uses the rest of the library.
 import { answerRoutes } from 'respcast/answers'
 import { BackendError, createBackend } from 'respcast/backend'
 
@@ -52,6 +52,23 @@ export async function run(respcast, env) {
   return { statuses, payloads, codes }
 }
 
+let shared
+let requests = 0
+
+/** All incoming requests use one backend. Each ends with calls in flight, which workerd cancels. */
+export async function burst(env) {
+  const count = (url, init) => (
+    (requests += init.body?.includes('awaited') ? 1 : 0),
+    fetch(url, init)
+  )
+  shared ??= createBackend({ env, timeoutMs: 60_000, concurrency: 2, fetch: count })
+  const all = (length, call) => Promise.all(Array.from({ length }, call))
+  await all(3, () => shared.position('burst'))
+  await all(20, () => shared.publish('burst', `awaited ${crypto.randomUUID()}`))
+  void all(300, () => shared.publish('other', 'abandoned'))
+  return requests
+}
+
 const chats = new Map()
 
 /** The answer goes on after its response, until it is cancelled. */
@@ -73,6 +90,8 @@ export default {
   async fetch(request, env, context) {
     const respcast = globalThis.process ? fromProcess : createBackend({ env, timeoutMs: 60_000 })
     if (request.url.includes('/chat')) return routesOf(respcast).fetch(request, env, context)
+    if (request.url.endsWith('/burst'))
+      return Response.json(await burst(globalThis.process?.env ?? env))
     if (!request.url.endsWith('/run')) return respcast.hook(decide)(request)
     return Response.json(await run(respcast, globalThis.process?.env ?? env))
   },

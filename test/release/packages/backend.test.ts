@@ -54,12 +54,13 @@ beforeAll(async () => {
 
 const EXPRESS = `import express from 'express'
   import { createBackend } from 'respcast/backend'
-  import { decide, routesOf, run } from './worker.mjs'
+  import { burst, decide, routesOf, run } from './worker.mjs'
   const respcast = createBackend({ timeoutMs: 60_000 })
   express()
     .post('/hook', respcast.hook(decide))
     .use(express.json())
     .use('/chat', routesOf(respcast).node)
+    .get('/burst', async (request, response) => response.json(await burst(process.env)))
     .get('/run', async (request, response) => response.json(await run(respcast, process.env)))
     .listen(process.env.PORT, '127.0.0.1')`
 
@@ -99,7 +100,7 @@ const RUNTIMES: Record<string, (env: Env) => string[]> = {
 }
 
 test.each(Object.entries(RUNTIMES))(
-  'operations, token, hook, consume and answers run on %s',
+  'operations, batches, token, hook, consume and answers run on %s',
   async (name, commandOf) => {
     const PORT = `${await freePort()}`
     const url = `http://127.0.0.1:${PORT}`
@@ -142,6 +143,19 @@ test.each(Object.entries(RUNTIMES))(
       // workerd reports a refused connection like a lost one.
       codes: ['BADREQUEST', 'BADRESPONSE', 'TIMEOUT', name === 'workerd' ? 'UNKNOWN' : 'NOPERM'],
     })
+
+    const bursts = await Promise.all(Array.from({ length: 40 }, () => fetch(`${url}/burst`)))
+    expect(
+      bursts.map(({ status }) => status),
+      child.log,
+    ).toEqual(Array(40).fill(200))
+    expect(Math.max(...(await Promise.all(bursts.map((each) => each.json()))))).toBeLessThanOrEqual(
+      80,
+    )
+    const { messages } = await backendAt(server.url).history('burst', { count: 1000 })
+    expect([messages.length, new Set(messages.map(({ payload }) => payload)).size]).toEqual([
+      800, 800,
+    ])
 
     const message = { id: 'q', role: 'user', parts: [{ type: 'text', text: 'q' }] }
     const headers = { 'content-type': 'application/json' }

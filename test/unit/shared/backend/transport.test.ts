@@ -1,58 +1,22 @@
 import { inspect } from 'node:util'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { createBackend, type BackendOptions } from '../../../../shared/backend/index.ts'
 import { RETRY_AGE_HEADER } from '../../../../shared/retry-window.ts'
 import { publishStream } from '../../../../web/stream/index.ts'
+import {
+  after,
+  answers,
+  backendOf,
+  echoes,
+  hangs,
+  inTurn,
+  refuses,
+  resets,
+  RESULT,
+  works,
+} from './bed.ts'
 
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
-
-type Server = (init: RequestInit) => Promise<Response>
-
-const RESULT = { receivers: 1, position: '1-1', messages: [], channels: {} }
-const works: Server = async () => Response.json(RESULT)
-const hangs: Server = () => new Promise(() => {})
-const fails =
-  (code: string): Server =>
-  () =>
-    Promise.reject(new TypeError('fetch failed', { cause: { code } }))
-const [refuses, resets] = [fails('ECONNREFUSED'), fails('ECONNRESET')]
-const echoes =
-  (status: number, headers = {}): Server =>
-  async (init) =>
-    Response.json(init.headers, { status, headers })
-const answers =
-  (code: string, retry: boolean, message = ''): Server =>
-  async () =>
-    Response.json({ error: { code, message, retry } }, { status: retry ? 503 : 400 })
-const inTurn =
-  (...servers: Server[]): Server =>
-  (init) =>
-    (servers.shift() ?? works)(init)
-
-/** A backend whose `fetch` calls these functions, one for each URL. */
-function backendOf(servers: Server[], options?: BackendOptions) {
-  const requests: { at: number; headers: Record<string, string> }[] = []
-  const backend = createBackend({
-    url: servers.map((_, at) => `http://127.0.0.1/${at}`),
-    password: 'hunter2',
-    fetch: (url, init) => {
-      const at = Number(url.split('/')[3])
-      if (init.method === 'POST')
-        requests.push({ at, headers: init.headers as Record<string, string> })
-      return servers[at]!(init)
-    },
-    ...options,
-  })
-  return { ...backend, requests }
-}
-
-/** The result or error after this much fake time. */
-async function after(ms: number, call: Promise<unknown>): Promise<unknown> {
-  const settled = call.catch((error: unknown) => error)
-  await vi.advanceTimersByTimeAsync(ms)
-  return Promise.race([settled, Promise.resolve('pending')])
-}
 
 test.each([
   ['refuses', refuses, undefined],
@@ -63,15 +27,17 @@ test.each([
   ['hangs', hangs, '2500'],
 ])('if the first server %s, a publish and later calls go to the second', async (_, first, age) => {
   const { publish, requests } = backendOf([first, works])
+  const hedges = first === hangs ? [[0, '834']] : []
   expect(await after(5000, publish('a', 'x'))).toBe(1)
   expect(await after(5000, publish('a', 'x'))).toBe(1)
   expect(requests.map(({ at, headers }) => [at, headers[RETRY_AGE_HEADER]])).toEqual([
     [0, undefined],
+    ...hedges,
     [1, age],
     [1, undefined],
   ])
   const keys = requests.map(({ headers }) => headers['idempotency-key'])
-  expect(keys.map((key) => key === keys[0])).toEqual([true, true, false])
+  expect(keys.map((key) => key === keys[0])).toEqual([true, ...hedges.map(() => true), true, false])
 })
 
 test.each([
@@ -174,6 +140,9 @@ test('publishStream outlasts an outage with unknown outcomes, but not a permanen
   })
 })
 
+/** Each fills a request. */
+const LARGE = 'x'.repeat(33_000)
+
 const burstOf = (call) =>
   Promise.all(Array.from({ length: 500 }, () => call().catch(({ code }) => code)))
 
@@ -191,7 +160,7 @@ test('a burst that outlasts the timeout succeeds over few connections', async ()
     new Set(
       await after(
         20_000,
-        burstOf(() => publish('a', 'x')),
+        burstOf(() => publish('a', LARGE)),
       ),
     ),
   ).toEqual(new Set([1]))
@@ -202,10 +171,12 @@ test('a burst to a silent server fails within the timeout, and only a sent publi
   const { publish, requests } = backendOf([hangs])
   const codes = await after(
     5000,
-    burstOf(() => publish('a', 'x')),
+    burstOf(() => publish('a', LARGE)),
   )
   expect(new Set(codes)).toEqual(new Set(['UNKNOWN', 'TIMEOUT']))
-  expect(codes.filter((code) => code === 'UNKNOWN')).toHaveLength(requests.length)
+  expect(codes.filter((code) => code === 'UNKNOWN')).toHaveLength(
+    new Set(requests.map(({ headers }) => headers['idempotency-key'])).size,
+  )
 })
 
 test('a slow call blocks no other, and a queued one can be aborted', async () => {
@@ -217,4 +188,72 @@ test('a slow call blocks no other, and a queued one can be aborted', async () =>
   expect(await after(0, aborted)).toBe('stop')
   expect(await after(1000, publish('a', 'x'))).toBe(1)
   expect(requests).toHaveLength(2)
+})
+
+const BANNED = { user: 'jwt:42', subject: '42', sessions: 1, lifted: 1, id: 1 }
+
+test.each([
+  ['ban', '42'],
+  ['signOut', '42'],
+  ['unban', '42'],
+  ['undo', 1],
+])('%s does not queue behind publishes or reads', async (name, argument) => {
+  const backend = backendOf([
+    async (init) => (init.body?.includes('channel') ? hangs(init) : Response.json(BANNED)),
+  ])
+  void burstOf(() => backend.publish('a', LARGE))
+  void burstOf(() => backend.position('a'))
+  expect(await after(0, backend[name](argument))).toEqual(BANNED)
+})
+
+test('TOOFAST is retried although its Retry-After exceeds the timeout', async () => {
+  const error = { code: 'TOOFAST', message: '', retry: true }
+  const tooFast = async () =>
+    Response.json({ error }, { status: 429, headers: { 'retry-after': '5' } })
+  expect(await after(1000, backendOf([inTurn(tooFast, tooFast)]).publish('a', 'x'))).toBe(1)
+})
+
+const slowly = (ms, server) => (init) =>
+  new Promise((resolve) => setTimeout(resolve, ms)).then(() => server(init))
+const posts = (server) => (init) => (init.method === 'POST' ? server : works)(init)
+const unpublished = answers('TRYAGAIN', true, 'not published')
+
+test.each([
+  ['the first is lost', hangs, works, 1],
+  ['both are slow', slowly(4500, works), slowly(4500, works), 1],
+  ['the server has no ids', slowly(4000, works), answers('UNKNOWN', false), 1],
+  ['the second is refused', slowly(4000, works), refuses, 1],
+  ['the second is denied', hangs, answers('NOPERM', false), 'NOPERM'],
+  ['only the second may have run', slowly(4950, unpublished), hangs, 'UNKNOWN'],
+])('a publish with two copies in flight, when %s', async (_, first, second, outcome) => {
+  const { publish, requests } = backendOf([posts(inTurn(first, second))])
+  expect(
+    await after(
+      5000,
+      publish('a', 'x').catch(({ code }) => code),
+    ),
+  ).toBe(outcome)
+  const key = { 'idempotency-key': requests[0].headers['idempotency-key'] }
+  expect(requests).toMatchObject([{}, { headers: { ...key, [RETRY_AGE_HEADER]: '1667' } }])
+})
+
+test.each([
+  ['ban', '42', 2],
+  ['unban', '42', 1],
+  ['undo', 1, 1],
+])(
+  '%s that waits for a gateway has the result of its first copy',
+  async (name, argument, copies) => {
+    const first = slowly(8000, async () => Response.json(BANNED))
+    const second = slowly(6300, async () => Response.json({ ...BANNED, sessions: 0 }))
+    const backend = backendOf([posts(inTurn(first, second))])
+    expect(await after(9000, backend[name](argument))).toEqual(BANNED)
+    expect(backend.requests).toHaveLength(copies)
+  },
+)
+
+test('an overloaded server gets few second copies', async () => {
+  const { position, requests } = backendOf([slowly(2500, works)])
+  await after(2500, Promise.all(Array.from({ length: 32 }, () => position('a'))))
+  expect(requests).toHaveLength(32 + 4)
 })
