@@ -1,5 +1,4 @@
-import { monotonicMs, sleep } from '../../shared/backend/clock.ts'
-import type { BackendError } from '../../shared/operations/error.ts'
+import { monotonicMs } from '../../shared/backend/clock.ts'
 import type { OperationMethods } from '../../shared/operations/methods.ts'
 import type { KeptMessage } from '../../shared/operations/reading.ts'
 import { parseJsonObject } from '../../shared/token/text.ts'
@@ -7,11 +6,7 @@ import type { Outcome, Running } from '../ai/protocol.ts'
 import { comparePositions } from '../client/positions.ts'
 import type { StreamHandle, StreamTarget } from '../stream/index.ts'
 import { sendFrame } from '../stream/target.ts'
-
-const POLL_MS = 250
-/** A long poll holds a connection, and the server limits those. Further waits of this process poll at intervals. */
-const MAX_LONG_POLLS = 16
-let longPolls = 0
+import { hasChanged } from './changes.ts'
 
 /** The result of `createBackend` or `attach`, or `app.respcast`. */
 export type AnswerBackend = StreamTarget & Pick<OperationMethods, 'history' | 'read'>
@@ -81,26 +76,10 @@ export class ChatLog {
     const endMs = monotonicMs() + limitMs
     while (!test(view) && monotonicMs() < endMs) {
       const waitMs = Math.max(Math.ceil(endMs - monotonicMs()), 1)
-      if (await this.#changes(view, waitMs, signal)) view = await this.read(signal)
+      if (await hasChanged(this.#backend, this.#channel, view.position, waitMs, signal))
+        view = await this.read(signal)
     }
     return view
-  }
-
-  /** Waits, and reports whether a view is outdated. */
-  async #changes({ position }: View, limitMs: number, signal?: AbortSignal): Promise<boolean> {
-    const isLong = longPolls < MAX_LONG_POLLS
-    if (isLong) longPolls++
-    else await sleep(Math.min(POLL_MS, limitMs), signal)
-    try {
-      const options = { waitMs: isLong ? limitMs : 0, count: 1, signal }
-      return (await this.#backend.read({ [this.#channel]: position }, options)).messages.length > 0
-    } catch (error) {
-      if ((error as Partial<BackendError>).code !== 'GAP') throw error
-      await sleep(POLL_MS, signal)
-      return true
-    } finally {
-      if (isLong) longPolls--
-    }
   }
 
   async write(entry: Entry): Promise<void> {
