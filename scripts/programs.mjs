@@ -60,6 +60,16 @@ export const PROGRAMS = {
       file: 'test/bench/run.ts',
     },
     {
+      name: 'backend',
+      summary: 'publishing through respcast/backend, beside node-redis',
+      file: 'test/bench/backend/run.ts',
+    },
+    {
+      name: 'answers',
+      summary: 'simultaneous AI answers and bans, behind nginx',
+      file: 'test/bench/backend/answers.ts',
+    },
+    {
       name: 'workers',
       summary: 'one gateway against two workers',
       file: 'test/bench/latency/workers.ts',

@@ -139,7 +139,7 @@ async function says(started: Started, text: string, times: number): Promise<void
   }
 }
 
-const nginx: ProxyKind = {
+export const nginx: ProxyKind = {
   name: 'nginx',
   forwardsTcp: true,
   impatience: {
@@ -173,7 +173,7 @@ worker_processes 1;
 daemon off;
 pid ${folder}/nginx.pid;
 error_log stderr notice;
-events {}
+events { worker_connections 4096; }
 http {
 access_log off;
 ${paths}

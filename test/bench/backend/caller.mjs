@@ -1,0 +1,31 @@
+// The backend process of the benchmark. It runs the built library, without a loader. Each message from its parent starts a round.
+import { randomUUID } from 'node:crypto'
+import { createClient } from '@redis/client'
+
+const { kind, library, port, url, callers, bytes } = JSON.parse(process.argv[2])
+const payload = 'x'.repeat(bytes)
+
+async function connect() {
+  if (kind === 'library') {
+    const { createBackend } = await import(library)
+    const { publish } = createBackend({ url, password: 'secret' })
+    return (channel) => publish(channel, payload)
+  }
+  const redis = await createClient({ socket: { host: '127.0.0.1', port } }).connect()
+  return kind === 'XPUBLISH'
+    ? (channel) => redis.sendCommand(['XPUBLISH', randomUUID(), channel, payload])
+    : (channel) => redis.publish(channel, payload)
+}
+
+const publish = await connect()
+process.on('disconnect', () => process.exit())
+process.on('message', async (seconds) => {
+  const state = { isOver: false, count: 0 }
+  setTimeout(() => (state.isOver = true), seconds * 1000)
+  const call = async (_, at) => {
+    for (; !state.isOver; state.count++) await publish(`news:${at}`)
+  }
+  await Promise.all(Array.from({ length: callers }, call))
+  process.send(state.count)
+})
+process.send('ready')
