@@ -80,6 +80,12 @@ export const PROGRAMS = {
       summary: 'CPU time and wire bytes, with and without compression',
       file: 'test/bench/compression/run.ts',
     },
+    {
+      name: 'volume',
+      summary: 'time, memory and stalls of each operation, route and list',
+      file: 'test/bench/volume/run.ts',
+      steps: ['server', 'bindings'],
+    },
   ],
   measure: [
     {

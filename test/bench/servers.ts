@@ -14,7 +14,7 @@ export const LOAD_CPU = '1'
 const START_MS = 60_000
 
 /** The Node.js option that the deployment files pass. */
-const YOUNG_GENERATION = '--max-semi-space-size=8'
+export const YOUNG_GENERATION = '--max-semi-space-size=8'
 
 /** A server under load. */
 export interface BenchServer {
@@ -192,7 +192,8 @@ export function startNats(port: number, webSocketPort: number): Promise<BenchSer
   return start('nats', 'nats-server', ['-c', file], webSocketPort, 0, '--version')
 }
 
-async function start(
+/** Starts a program on one core, and waits until it listens. */
+export async function start(
   name: BenchServer['name'],
   program: string,
   args: readonly string[],
@@ -220,6 +221,7 @@ async function start(
     version: version.stdout.toString().trim().split('\n', 1)[0] ?? '',
     stop: () =>
       new Promise((resolve) => {
+        if (child.exitCode !== null || child.signalCode !== null) resolve()
         child.once('exit', () => resolve())
         // It would drain if it had not noticed yet that the load has gone.
         child.kill('SIGKILL')
