@@ -2,7 +2,7 @@ import type { Link } from '../../shared/operations/operation.ts'
 import type { CommandArgument } from '../../shared/resp/command.ts'
 import type { RespValue } from '../../shared/resp/types.ts'
 import { fromByteString } from '../base/byte-string.ts'
-import type { Scheduler, TimeSlice } from '../base/scheduler.ts'
+import { visitAll, type Scheduler, type TimeSlice } from '../base/scheduler.ts'
 import { NOT_PUBLISHED } from '../broker/answer.ts'
 import type { Settings } from '../config/settings.ts'
 import { channelVariableOf } from '../config/starter/platform.ts'
@@ -12,6 +12,8 @@ import { NOT_RUN, type Caller } from '../transport/caller.ts'
 /** Runs the commands of one operation through the dispatcher. A long operation is time-sliced between its commands. */
 export class CallerLink implements Link {
   readonly defaultId: string | undefined
+  readonly forEach: Link['forEach'] = (items, visit) => visitAll(this.#scheduler, items, visit)
+  spill: Link['spill']
   readonly #caller: Caller
   readonly #scheduler: Scheduler
   readonly #settings: Settings | undefined

@@ -18,6 +18,8 @@ const COMMAND_DENIED = /^NOPERM User (\S+) has no permissions to run the '\S+' c
 export function withRemedies(link: Link, commands: readonly string[]): Link {
   return {
     defaultId: link.defaultId,
+    forEach: link.forEach,
+    spill: link.spill,
     async send(command) {
       const reply = await link.send(command)
       if (!isError(reply)) return reply

@@ -190,3 +190,23 @@ export class Scheduler {
     }
   }
 }
+
+/** {@link Scheduler.forEach} for async code. It rejects with the first error of `visit`, and skips the remaining items. */
+export function visitAll<T>(
+  scheduler: Pick<Scheduler, 'forEach'>,
+  items: Iterable<T>,
+  visit: (item: T) => void,
+): Promise<void> {
+  return new Promise((resolve, reject) => {
+    let hasFailed = false
+    const guarded = (item: T): void => {
+      try {
+        if (!hasFailed) visit(item)
+      } catch (error) {
+        hasFailed = true
+        reject(error)
+      }
+    }
+    scheduler.forEach(items, guarded, resolve)
+  })
+}

@@ -1,5 +1,6 @@
 import { RespReader } from '../../shared/resp/reader.ts'
 import { isPush, type RespValue } from '../../shared/resp/types.ts'
+import type { Scheduler } from '../base/scheduler.ts'
 import type { Client } from '../client/client.ts'
 import { CLOSES } from '../client/close.ts'
 import type { Sink, Writer } from '../delivery/sink.ts'
@@ -9,6 +10,9 @@ import type { ConnectionHost } from './connection.ts'
 /** The replies to commands whose client was closed first, as by a revocation. They differ in identity only. */
 export const NOT_RUN: RespValue = { type: 'error', message: 'TRYAGAIN the client was closed' }
 export const MAY_HAVE_RUN: RespValue = { ...NOT_RUN }
+
+/** Longer output is parsed in pieces of this size, one for each event-loop iteration. */
+const PIECE_BYTES = 32_768
 
 /** A sink that hands replies to a {@link Caller} instead of sending them. */
 export interface CallerSink extends Sink {
@@ -21,28 +25,50 @@ export class ValueSink implements CallerSink {
   readonly pendingBytes = 0
   writer: Writer | undefined
   listener: CallerSink['listener']
-  readonly #reader = new RespReader()
+  readonly #scheduler: Pick<Scheduler, 'repeat'>
+  readonly #reader = new RespReader({ maxItems: Infinity })
+  readonly #unparsed: Uint8Array[] = []
+  #hasEnded = false
+
+  constructor(scheduler: Pick<Scheduler, 'repeat'>) {
+    this.#scheduler = scheduler
+  }
 
   write(buffers: readonly Buffer[]): boolean {
     // Copied, because the output reuses its buffers.
-    this.#reader.push(Buffer.concat(buffers))
-    for (let value = this.#reader.next(); value !== undefined; value = this.#reader.next()) {
-      if (!isPush(value)) this.listener?.replied(value)
-    }
+    const { buffer, byteOffset, length } = Buffer.concat(buffers)
+    const bytes = new Uint8Array(buffer, byteOffset, length)
+    const isIdle = this.#unparsed.length === 0
+    for (let at = 0; at < length; at += PIECE_BYTES)
+      this.#unparsed.push(bytes.subarray(at, at + PIECE_BYTES))
+    if (isIdle && length <= PIECE_BYTES) this.#parsePiece()
+    else if (isIdle) this.#scheduler.repeat('replies', () => this.#parsePiece())
     return true
   }
 
   end(): void {
-    this.listener?.ended()
+    this.#hasEnded = true
+    if (this.#unparsed.length === 0) this.listener?.ended()
   }
 
   terminate(): void {
-    this.listener?.ended()
+    this.end()
   }
 
   pause(): void {}
 
   resume(): void {}
+
+  /** @returns True if more pieces wait. */
+  #parsePiece(): boolean {
+    const piece = this.#unparsed.shift()
+    if (piece) this.#reader.push(piece)
+    for (let value = this.#reader.next(); value !== undefined; value = this.#reader.next()) {
+      if (!isPush(value)) this.listener?.replied(value)
+    }
+    if (this.#hasEnded) this.end()
+    return this.#unparsed.length > 0
+  }
 }
 
 /** A client whose commands come from HTTP requests. They pass the dispatcher like any others, in the order of the calls. */

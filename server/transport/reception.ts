@@ -1,3 +1,4 @@
+import type { Scheduler } from '../base/scheduler.ts'
 import { Client, type ClientOrigin } from '../client/client.ts'
 import type { ClientTable } from '../client/clients.ts'
 import type { ClientLimits } from '../client/limits.ts'
@@ -14,6 +15,7 @@ export interface ReceptionHost extends ConnectionHost {
   readonly clients: ClientTable
   readonly flusher: Flusher<Client>
   readonly guard: OutputGuard
+  readonly scheduler: Scheduler
 }
 
 /** A peer as a RESP listener sees it. */
@@ -54,7 +56,7 @@ export function connectWebSocket(
  */
 export function connectCaller(host: ReceptionHost, peer: HttpPeer, events?: EventSink): Caller {
   const { limits, login } = host
-  const sink = events ?? new ValueSink()
+  const sink = events ?? new ValueSink(host.scheduler)
   // Only RESP3 has the pushes of a token session, which a request has no use for.
   const client = events
     ? newClient(host, 'sse', peer, sink, 3, limits.eventStreamClients)
@@ -65,7 +67,7 @@ export function connectCaller(host: ReceptionHost, peer: HttpPeer, events?: Even
 
 /** Makes a client for the backend API. It has the limits of a RESP connection, and no permission until it logs in. */
 export function connectBackend(host: ReceptionHost, peer: HttpPeer): Caller {
-  const sink = new ValueSink()
+  const sink = new ValueSink(host.scheduler)
   const client = newClient(host, 'api', peer, sink, 2, host.limits.tcpClients)
   client.requireLogin()
   return new Caller(host, client, sink)

@@ -13,6 +13,12 @@ export interface Link {
   readonly user?: string | undefined
   /** The environment variable with that user's channels. */
   readonly channelVariable?: string | undefined
+  /** Set within the server. See {@link forEach}. */
+  readonly forEach?:
+    | (<T>(items: Iterable<T>, visit: (item: T) => void) => Promise<void>)
+    | undefined
+  /** Serializes and empties a list that will be a field of the result, so that a long one never lies on the server's heap. */
+  readonly spill?: ((list: unknown[]) => Promise<void>) | undefined
 }
 
 /** A result for people. It holds users' text as it is, so escape it for a terminal. */
@@ -71,4 +77,14 @@ export function accepted(reply: RespValue): RespValue {
 /** The words of a command's option, or none without a value. */
 export function option(name: string, value: string | number | undefined): string[] {
   return value === undefined ? [] : [name, String(value)]
+}
+
+/** Visits the items of a long reply. Within the server, it yields to other clients. */
+export async function forEach<T>(
+  link: Link,
+  items: Iterable<T>,
+  visit: (item: T) => void,
+): Promise<void> {
+  if (link.forEach) return link.forEach(items, visit)
+  for (const item of items) visit(item)
 }

@@ -6,3 +6,13 @@ import { FakeClock } from './fake-clock.ts'
 export function testScheduler(clock: Clock = new FakeClock()): Scheduler {
   return new Scheduler(clock, atEndOfTurn)
 }
+
+/** A scheduler whose budget is spent after every step, and the number of event-loop iterations that it has asked for. */
+export function busyScheduler(): { scheduler: Scheduler; iterations: () => number } {
+  let [nowMs, iterations] = [0, 0]
+  const scheduler = new Scheduler({ monotonicMs: () => (nowMs += 5) }, (callback) => {
+    iterations++
+    atEndOfTurn(callback)
+  })
+  return { scheduler, iterations: () => iterations }
+}

@@ -17,6 +17,7 @@ import type { HttpHost } from '../http-host.ts'
 import { jsonAsUtf8 } from '../publish/charset.ts'
 import { factsRoute } from './facts.ts'
 import { describeOperation } from './openapi.ts'
+import { ResultJson } from './result-json.ts'
 
 /** Shorter than an id, because a batch appends each message's index. */
 const KEY = /^[ -~]{1,250}$/
@@ -60,9 +61,10 @@ function routeOf({ core }: ApiEntrance, name: OperationName, url: string): Clien
     serve: async ({ json }, { caller, request }) => {
       try {
         const id = takesId ? defaultIdOf(core, request.headers) : undefined
-        return JSON.stringify(
-          await runOperation(name, json, new CallerLink(caller, core.scheduler, id, core.config)),
-        )
+        const link = new CallerLink(caller, core.scheduler, id, core.config)
+        const result = new ResultJson(core.scheduler)
+        link.spill = result.spill
+        return await result.encode(await runOperation(name, json, link))
       } catch (error) {
         if (error instanceof BackendError) return failureOfError(error)
         throw error
