@@ -5,14 +5,14 @@ export function boundTo<Value>(options: object, value: Value): Value {
 
 /** As `Object.keys`, with inherited properties and getters. Inherited methods are left out. */
 export function optionNames(options: object): string[] {
-  const names = new Set(Object.keys(options))
+  const names = Object.keys(options)
   for (let owner: unknown = options; (owner = Object.getPrototypeOf(owner));) {
     // `Object.prototype`, also that of another realm.
     if (Object.hasOwn(owner, 'isPrototypeOf')) break
     for (const [name, { value }] of Object.entries(Object.getOwnPropertyDescriptors(owner)))
-      if (typeof value !== 'function') names.add(name)
+      if (typeof value !== 'function' && !names.includes(name)) names.push(name)
   }
-  return [...names]
+  return names
 }
 
 /**

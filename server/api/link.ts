@@ -9,6 +9,11 @@ import { channelVariableOf } from '../config/starter/platform.ts'
 import { ArgumentList } from '../resp/request.ts'
 import { NOT_RUN, type Caller } from '../transport/caller.ts'
 
+/** The commands of a batch that run without a pause. Each may deliver to thousands. */
+const COMMANDS_PER_STEP = 16
+
+type Command = readonly CommandArgument[]
+
 /** Runs the commands of one operation through the dispatcher. A long operation is time-sliced between its commands. */
 export class CallerLink implements Link {
   readonly defaultId: string | undefined
@@ -37,13 +42,36 @@ export class CallerLink implements Link {
 
   async send(command: readonly CommandArgument[]): Promise<RespValue> {
     this.#unanswered++
-    const reply = await this.#caller.send(
-      new ArgumentList(command.map((word) => Buffer.from(word))),
-    )
+    const reply = await this.#caller.send(requestOf(command))
     // Yielding after the reply keeps a batch in order.
     if (--this.#unanswered === 0 && this.#slice?.isOver) await this.#slice.next()
     this.#slice ??= this.#scheduler.timeSlice()
-    const isUnpublished = reply === NOT_RUN && command[0] === 'PUBLISH'
-    return isUnpublished ? { type: 'error', message: NOT_PUBLISHED } : reply
+    return replyTo(command, reply)
   }
+
+  /** All batches share one queue, so they keep their order, and other operations pass them. */
+  async sendAll(commands: readonly Command[]): Promise<RespValue[]> {
+    const steps: Promise<RespValue[]>[] = []
+    for (let at = 0; at < commands.length; at += COMMANDS_PER_STEP) {
+      const step = commands.slice(at, at + COMMANDS_PER_STEP)
+      steps.push(
+        new Promise((resolve) =>
+          this.#scheduler.runOrEnqueue('batches', () =>
+            resolve(this.#caller.sendAll(step.map(requestOf))),
+          ),
+        ),
+      )
+    }
+    return (await Promise.all(steps))
+      .flat()
+      .map((reply, at) => replyTo(commands[at] as Command, reply))
+  }
+}
+
+function requestOf(command: Command): ArgumentList {
+  return new ArgumentList(command.map((word) => Buffer.from(word)))
+}
+
+function replyTo([name]: Command, reply: RespValue): RespValue {
+  return reply === NOT_RUN && name === 'PUBLISH' ? { type: 'error', message: NOT_PUBLISHED } : reply
 }

@@ -1,4 +1,4 @@
-import type { Link } from '../../shared/operations/operation.ts'
+import { sendAll, type Link } from '../../shared/operations/operation.ts'
 import type { CommandArgument } from '../../shared/resp/command.ts'
 import { isError, type RespValue } from '../../shared/resp/types.ts'
 import { CHANNEL_DENIED } from '../acl/authorize.ts'
@@ -16,17 +16,22 @@ const COMMAND_DENIED = /^NOPERM User (\S+) has no permissions to run the '\S+' c
  * @param commands All that the task runs, as ACL rules name them, so that one change is enough.
  */
 export function withRemedies(link: Link, commands: readonly string[]): Link {
+  async function advised(command: Command, reply: RespValue): Promise<RespValue> {
+    if (!isError(reply)) return reply
+    const advice = isChannelDenied(reply)
+      ? await channelAdvice(link, command)
+      : commandAdvice(reply.message, commands)
+    return { ...reply, message: reply.message + advice }
+  }
   return {
     defaultId: link.defaultId,
     forEach: link.forEach,
     spill: link.spill,
-    async send(command) {
-      const reply = await link.send(command)
-      if (!isError(reply)) return reply
-      const advice = isChannelDenied(reply)
-        ? await channelAdvice(link, command)
-        : commandAdvice(reply.message, commands)
-      return { ...reply, message: reply.message + advice }
+    send: async (command) => advised(command, await link.send(command)),
+    async sendAll(batch) {
+      const replies = await sendAll(link, batch)
+      if (!replies.some(isError)) return replies
+      return Promise.all(replies.map((reply, at) => advised(batch[at] as Command, reply)))
     },
   }
 }

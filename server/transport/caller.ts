@@ -99,12 +99,26 @@ export class Caller {
 
   /** The same for a request that is ready. */
   send(request: ArgumentList): Promise<RespValue> {
-    if (this.client.closed) return Promise.resolve(NOT_RUN)
-    return new Promise((resolve) => {
-      this.#unanswered.push(resolve)
+    return new Promise((resolve) => this.#submit([request], resolve))
+  }
+
+  /** Runs one or more requests as a pipeline, whose replies are written together. */
+  sendAll(requests: readonly ArgumentList[]): Promise<RespValue[]> {
+    const replies: RespValue[] = []
+    return new Promise((resolve) =>
+      this.#submit(requests, (reply) => {
+        if (replies.push(reply) === requests.length) resolve(replies)
+      }),
+    )
+  }
+
+  #submit(requests: readonly ArgumentList[], replied: (reply: RespValue) => void): void {
+    if (this.client.closed) return requests.forEach(() => replied(NOT_RUN))
+    for (const request of requests) {
+      this.#unanswered.push(replied)
       this.#waiting.push(request)
-      if (!this.client.isWaiting) this.#run()
-    })
+    }
+    if (!this.client.isWaiting) this.#run()
   }
 
   replied(value: RespValue): void {

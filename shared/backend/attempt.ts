@@ -7,6 +7,9 @@ import type { Slots } from './slots.ts'
 
 const MAX_PROBE_INTERVAL_MS = 10_000
 
+/** The default reason of an abort captures a stack trace each time. */
+const OVER = new Error('the attempt is over')
+
 /**
  * Under a route's `fetchCache` setting, Next.js caches even a POST, so a repeated operation would not run. `internal` bypasses that cache,
  * whereas `force-cache` overrides `cache: 'no-store'`. Other runtimes ignore `next`.
@@ -37,7 +40,7 @@ export async function sendAttempt(connection: Connection, attempt: Attempt): Pro
   const { fetch } = connection
   signal?.throwIfAborted()
   const done = new AbortController()
-  const end = (): void => done.abort()
+  const end = (): void => done.abort(OVER)
   signal?.addEventListener('abort', end)
   const first = request(connection, attempt, false, done.signal)
   let isHedged = false

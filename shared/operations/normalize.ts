@@ -53,28 +53,36 @@ export function isFields(value: unknown): value is Fields {
 
 /** A plain copy, with inherited options. */
 export function fieldsOf(options: Fields): Fields {
-  return Object.fromEntries(optionNames(options).map((name) => [name, options[name]]))
+  const fields: Fields = {}
+  for (const name of optionNames(options)) setField(fields, name, options[name])
+  return fields
+}
+
+/** Several times faster than `Object.fromEntries`. An assignment to `__proto__` would change the prototype. */
+function setField(fields: Fields, name: string, value: unknown): void {
+  if (name === '__proto__') Object.defineProperty(fields, name, { value, enumerable: true })
+  else fields[name] = value
 }
 
 function normalizedFields(
   { properties = {}, additionalProperties }: JsonSchema,
   fields: Fields,
 ): Fields {
-  const entries: [string, unknown][] = []
+  const result: Fields = {}
   for (const name of optionNames(fields)) {
     const value = fields[name]
     const schema = Object.hasOwn(properties, name) ? properties[name] : undefined
-    if (additionalProperties) entries.push([name, normalized(additionalProperties, value)])
+    if (additionalProperties) setField(result, name, normalized(additionalProperties, value))
     else if (value === undefined || (value === null && schema)) {
       // Leaving it out would erase the messages of all users.
       if (name === 'sender' && schema) throw badArgument(name, `is ${value}`)
     } else {
       const bytes = name === 'payload' && schema && !fields['b64payload'] && bytesIn(value)
-      if (bytes) entries.push(['b64payload', btoa(byteString(bytes))])
-      else entries.push([name, schema ? normalized(schema, value, name) : value])
+      if (bytes) setField(result, 'b64payload', btoa(byteString(bytes)))
+      else setField(result, name, schema ? normalized(schema, value, name) : value)
     }
   }
-  return Object.fromEntries(entries)
+  return result
 }
 
 function integerOf(value: unknown, isTime: boolean): unknown {

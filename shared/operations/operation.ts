@@ -7,6 +7,8 @@ import type { Schema } from './schema.ts'
 export interface Link {
   /** Runs a command after those of earlier calls. Strings are UTF-8. An error reply is a value. */
   send(command: readonly CommandArgument[]): Promise<RespValue>
+  /** The same for a batch, if the link has a cheaper way. */
+  sendAll?(commands: readonly (readonly CommandArgument[])[]): Promise<RespValue[]>
   /** The id of messages that have none: a request's `Idempotency-Key`. */
   readonly defaultId?: string | undefined
   /** The ACL user, for error messages. */
@@ -66,6 +68,14 @@ export function operation<
 /** Runs a command. @throws {BackendError} For an error reply. */
 export async function call(link: Link, ...command: readonly CommandArgument[]): Promise<RespValue> {
   return accepted(await link.send(command))
+}
+
+/** Runs commands in order, without waiting between them. An error reply is a value. */
+export function sendAll(
+  link: Link,
+  commands: readonly (readonly CommandArgument[])[],
+): Promise<RespValue[]> {
+  return link.sendAll?.(commands) ?? Promise.all(commands.map((command) => link.send(command)))
 }
 
 /** Returns a reply that is no error. @throws {BackendError} */

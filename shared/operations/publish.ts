@@ -11,7 +11,7 @@ import {
 } from './error.ts'
 import { CHANNEL } from './fields.ts'
 import { isFields } from './normalize.ts'
-import { operation } from './operation.ts'
+import { operation, sendAll } from './operation.ts'
 import { integer, list, object, text, type ValueOf } from './schema.ts'
 
 /** Redis' limit. Over HTTP, `http-max-payload` applies first. */
@@ -73,7 +73,7 @@ export const publish = operation({
     const commands = messages.map((message, at) =>
       commandOf(message, `messages[${at}].`, defaultId && `${defaultId}/${at}`),
     )
-    const replies = await Promise.all(commands.map((command) => link.send(command)))
+    const replies = await sendAll(link, commands)
     if (replies.some(isError)) throw failureOf(commands, replies)
     const results = replies.map((reply) => ({ receivers: Number(reply) }))
     return { receivers: results.reduce((sum, { receivers }) => sum + receivers, 0), results }

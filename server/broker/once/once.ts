@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import type { Settings } from '../../config/settings.ts'
 import type { PublishAnswer } from '../answer.ts'
 
@@ -52,11 +52,14 @@ export function idLimitsOf(settings: Settings, isBackend = false): IdLimits {
 
 /** 144 bits of SHA-256 over the parts and their lengths. Strings are byte strings. */
 export function digestOf(parts: readonly (Buffer | string)[]): string {
-  const hash = createHash('sha256')
+  // One call, because a `Hash` object costs more than hashing a usual message.
+  const bytes = Buffer.allocUnsafe(
+    parts.reduce((sum, { length }) => sum + `${length} `.length + length, 0),
+  )
+  let at = 0
   for (const part of parts) {
-    hash.update(`${part.length} `)
-    if (typeof part === 'string') hash.update(part, 'latin1')
-    else hash.update(part)
+    at += bytes.write(`${part.length} `, at, 'latin1')
+    at += typeof part === 'string' ? bytes.write(part, at, 'latin1') : part.copy(bytes, at)
   }
-  return hash.digest().toString('base64', 0, 18)
+  return hash('sha256', bytes, 'base64').slice(0, 24)
 }
