@@ -496,7 +496,7 @@ export class Login {
   #refusalOfSubject(client: Client, grant: CompiledGrant): LoginRefusal | undefined {
     const { ceilings } = this.#parts.authenticator.grants.identityOf(grant)
     if (ceilings.some(({ enabled }) => !enabled)) return REFUSALS.disabled
-    return client.isWeb && this.#isCrowded(client, grant) ? REFUSALS.crowded : undefined
+    return this.#isCrowded(client, grant) ? REFUSALS.crowded : undefined
   }
 
   /** With subscriptions a connection can only be given another token of its own subject. */
@@ -510,7 +510,8 @@ export class Login {
     const { clients, config } = this.#parts
     const most = config.integer('ws-max-connections-per-user')
     // Publishers over HTTP have rates instead.
-    const counts = ({ isWeb, origin }: Client): boolean => isWeb && origin.transport !== 'http'
+    const counts = ({ isWeb, origin }: Client): boolean =>
+      isWeb ? origin.transport !== 'http' : config.boolean('tcp-token-limits')
     if (most === 0 || !counts(client) || client.identity.user.name === userName) return false
     let count = 0
     for (const other of clients.ofUser(userName)) if (counts(other)) count++

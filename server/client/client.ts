@@ -134,7 +134,7 @@ export class Client implements Subscriber {
   transaction: OpenTransaction | undefined
   /** Made by the first message that the upstream answers later. */
   inFlight: PublishesInFlight | undefined
-  /** Of a WebSocket, once a rate is set. */
+  /** Of a WebSocket or a token session over RESP, once a rate is set. */
   rates: ClientRates | undefined
   /** Names that its command waits for. */
   pendingNames: PendingNames | undefined

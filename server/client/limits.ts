@@ -1,5 +1,6 @@
 import type { Settings } from '../config/settings.ts'
 import { ParserPool } from '../resp/request-parser.ts'
+import type { RateLimits } from './rates.ts'
 
 /** Limits on the subscriptions of one transport's clients. Infinity is no limit. */
 export interface ClientLimits {
@@ -29,11 +30,9 @@ export interface ClientLimits {
 interface ConnectionLimits {
   /** `client-query-buffer-limit`. */
   readonly queryBufferBytes: number
-  /** Rates of a WebSocket; 0 is no limit. */
-  readonly commandsPerSecond: number
-  readonly publishesPerSecond: number
-  readonly subscriptionsPerSecond: number
-  readonly inputBytesPerSecond: number
+}
+
+interface Rates extends RateLimits {
   /** Some rate is limited. */
   readonly anyRate: boolean
 }
@@ -42,6 +41,9 @@ interface ConnectionLimits {
 export interface TransportLimits {
   /** Limits that hold for every transport. */
   readonly connections: ConnectionLimits
+  readonly webSocketRates: Rates
+  /** Of a token session over RESP. */
+  readonly tcpTokenRates: Rates
   /** Both with the limits on the requests of their transport. */
   readonly tcpParsers: ParserPool
   readonly webSocketParsers: ParserPool
@@ -62,19 +64,11 @@ const MOST_ARGUMENTS = 2_147_483_647
 /** The limits of each transport, kept up to date by {@link Settings.cached}. */
 export function transportLimits(settings: Settings): TransportLimits {
   return {
-    connections: settings.cached((now) => {
-      const rates = {
-        commandsPerSecond: now.integer('ws-command-rate'),
-        publishesPerSecond: now.integer('ws-publish-rate'),
-        subscriptionsPerSecond: now.integer('ws-subscription-rate'),
-        inputBytesPerSecond: now.memory('ws-input-rate'),
-      }
-      return {
-        ...rates,
-        anyRate: Object.values(rates).some((rate) => rate > 0),
-        queryBufferBytes: now.memory('client-query-buffer-limit'),
-      }
-    }),
+    connections: settings.cached((now) => ({
+      queryBufferBytes: now.memory('client-query-buffer-limit'),
+    })),
+    webSocketRates: settings.cached((now) => ratesOf(now, true)),
+    tcpTokenRates: settings.cached((now) => ratesOf(now, now.boolean('tcp-token-limits'))),
     tcpParsers: new ParserPool(
       settings.cached((now) => ({
         maxBulkBytes: now.memory('proto-max-bulk-len'),
@@ -115,6 +109,17 @@ export function transportLimits(settings: Settings): TransportLimits {
       maxNamesPerCommand: Number.POSITIVE_INFINITY,
     })),
   }
+}
+
+/** Subscriptions always count, because they load the upstream. The other rates would cripple a service that publishes with a token. */
+function ratesOf(now: Settings, hasAll: boolean): Rates {
+  const rates = {
+    commandsPerSecond: hasAll ? now.integer('ws-command-rate') : 0,
+    publishesPerSecond: hasAll ? now.integer('ws-publish-rate') : 0,
+    subscriptionsPerSecond: now.integer('ws-subscription-rate'),
+    inputBytesPerSecond: hasAll ? now.memory('ws-input-rate') : 0,
+  }
+  return { ...rates, anyRate: Object.values(rates).some((rate) => rate > 0) }
 }
 
 function browserLimits(now: Settings): ClientLimits {

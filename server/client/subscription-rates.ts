@@ -6,8 +6,8 @@ import { PeerRates } from './peer-rates.ts'
 import { peerOf } from './reply-rates.ts'
 
 /**
- * Enforces `ws-subscription-rate` on HTTP requests and event streams. Each of them may be a new connection, so those of one user and
- * address share a bucket.
+ * Enforces `ws-subscription-rate` on HTTP requests, event streams and a token's reads over RESP. Each of them may be a new
+ * connection, so those of one user and address share a bucket.
  */
 export class SubscriptionRates {
   readonly #clock: Clock
@@ -19,6 +19,12 @@ export class SubscriptionRates {
     this.#settings = settings
   }
 
+  /** Settles when a connection is within its own rates again. @returns Undefined if it is now. */
+  whenPaid(client: Client): Promise<void> | undefined {
+    const waitMs = client.closed ? 0 : client.rates?.waitMs(this.#clock.monotonicMs())
+    return waitMs ? this.#wait(waitMs).then(() => this.whenPaid(client)) : undefined
+  }
+
   /** Counts subscriptions if the rate allows any. @returns Otherwise a promise that settles when it is worth asking again. */
   take(client: Client, count: number): Promise<void> | undefined {
     const perSecond = this.#settings.integer('ws-subscription-rate')
@@ -27,6 +33,10 @@ export class SubscriptionRates {
     const bucket = this.#peers.bucketOf(peerOf(client), perSecond, nowMs)
     const waitMs = bucket.take(perSecond, nowMs, 0)
     if (waitMs === 0) return void bucket.take(perSecond, nowMs, count)
+    return this.#wait(waitMs)
+  }
+
+  #wait(waitMs: number): Promise<void> {
     return new Promise((resolve) => {
       this.#clock.after(Math.min(waitMs, LONGEST_WAIT_MS), resolve)
     })

@@ -76,6 +76,8 @@ export class Connection {
   #isRenewing = false
   #bytesBeforeLogin = 0
   #commandsBeforeLogin = 0
+  /** Outlives a login, so that RESET and AUTH earn no new burst. */
+  #rates: ClientRates | undefined
   #throttledSinceMs: number | undefined
   /** Ends a WebSocket whose command stays unfinished. */
   #unfinished: Timer | undefined
@@ -204,10 +206,8 @@ export class Connection {
     this.#host.counters.reads++
     const nowMs = this.#host.clock.monotonicMs()
     client.lastHeardMs = nowMs
-    if (client.isWebSocket && this.#host.limits.connections.anyRate) {
-      client.rates ??= new ClientRates(this.#host.limits.connections, nowMs)
-      client.rates.countInput(chunk.length, nowMs)
-    }
+    this.#selectRates()
+    client.rates?.countInput(chunk.length, nowMs)
     this.#host.dispatcher.startBatch(nowMs)
     if (client.isWebSocket && !client.authenticated) {
       this.#bytesBeforeLogin += chunk.length
@@ -219,6 +219,18 @@ export class Connection {
     // An argument that is larger than the query buffer must not become a command by its last bytes.
     const large = this.#parser().argumentBytesAfter(chunk.length)
     return large === 0 || this.#fits(large)
+  }
+
+  /** Over RESP, the rates depend on the login, which any command of a pipeline can change. */
+  #selectRates(): void {
+    const { client } = this
+    if (!client.isWebSocket && client.identity.token === undefined) {
+      client.rates = undefined
+      return
+    }
+    const { clock, limits } = this.#host
+    const rates = client.isWebSocket ? limits.webSocketRates : limits.tcpTokenRates
+    if (rates.anyRate) client.rates = this.#rates ??= new ClientRates(rates, clock.monotonicMs())
   }
 
   /** The peer sends nothing more. Its requests are still answered. */
@@ -272,6 +284,7 @@ export class Connection {
       }
       if (!found) return
       if (parser.unauthenticated && client.isWebSocket && this.#isOneTooMany()) return
+      this.#selectRates()
       let waiting: Promise<void> | undefined
       try {
         waiting = dispatcher.execute(client, parser)
@@ -293,7 +306,8 @@ export class Connection {
   }
 
   /**
-   * Throttles a WebSocket that is above one of its rates, and closes one that does not slow down.
+   * Throttles a client that is above one of its rates, and closes a WebSocket that does not slow down. A Redis client would only
+   * reconnect and send everything again.
    *
    * @returns False if it keeps to them.
    */
@@ -308,7 +322,7 @@ export class Connection {
       return false
     }
     this.#throttledSinceMs ??= nowMs
-    const throttledMs = nowMs - this.#throttledSinceMs
+    const throttledMs = client.isWebSocket ? nowMs - this.#throttledSinceMs : 0
     if (throttledMs > LONGEST_THROTTLE_MS) {
       const text = `too many ${rates.worst(nowMs)}`
       client.close(closeWith(CLOSES.tooFast, { text, retryMs: LONGEST_THROTTLE_MS }))

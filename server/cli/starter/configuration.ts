@@ -44,6 +44,9 @@ jwt-secret-file ${SECRET}
 # add them to the users ${CEILING} and backend in ${USERS}.
 jwt-ceiling ${CEILING}
 
+# A token has the rate limits of a WebSocket on the RESP port too.
+tcp-token-limits yes
+
 # Keep history and publish ids across a clean restart. This writes message payloads to dir, by default the working directory.
 history-save yes
 

@@ -6,7 +6,7 @@ import type { Command } from '../table.ts'
 
 /**
  * Counts the upstream subscriptions that a command is about to cause against `ws-subscription-rate`. A WebSocket is throttled after the
- * command, and an HTTP request waits before it.
+ * command, and an HTTP request or a token over RESP waits before it.
  *
  * @returns Undefined if the command may run now.
  */
@@ -16,7 +16,13 @@ export function chargeSubscriptions(
   command: Command,
   request: Request,
 ): Promise<void> | undefined {
-  if (!command.reads || !client.isWeb || services.config.text('upstream') === '') return undefined
+  if (!command.reads) return undefined
+  if (!client.isWeb) {
+    if (client.identity.token === undefined) return undefined
+    // Its names were counted when it arrived, and over RESP one command can have any number of them.
+    if (command.channels?.holds !== undefined) return services.subscriptionRates.whenPaid(client)
+  }
+  if (services.config.text('upstream') === '') return undefined
   if (!client.isWebSocket) {
     return services.subscriptionRates.take(client, countNew(services, command, request))
   }

@@ -25,6 +25,7 @@ const DEFAULTS = {
   'jwt-audience': 'respcast',
   'jwt-ceiling': CEILING,
   'stop-timeout': '4',
+  'tcp-token-limits': 'yes',
   'token-audit-to-log': 'yes',
 } as const
 

@@ -168,6 +168,10 @@ export const LIMITS = {
     '64kb',
     'Payloads of at least this size are shared among subscribers. Smaller ones are copied.',
   ),
+  'tcp-token-limits': boolean(
+    'no',
+    'Applies ws-command-rate, ws-publish-rate, ws-input-rate and ws-max-connections-per-user to token sessions over RESP too.',
+  ),
   'tcp-max-subscriptions': integer(
     0,
     [0, INT_MAX],

@@ -279,7 +279,7 @@ export const WEBSOCKET = {
   'ws-subscription-rate': integer(
     0,
     [0, INT_MAX],
-    'New subscriptions per WebSocket. A gateway also counts history reads, and HTTP requests per user and address. 0 is unlimited.',
+    'New subscriptions per WebSocket, or token session over RESP. A gateway also counts history reads, and HTTP requests per user and address. 0 is unlimited.',
     { beyondLoopback: '200', unit: 'per second' },
   ),
   'ws-input-rate': memory('0', 'Bytes received per WebSocket. 0 is unlimited.', {

@@ -13,11 +13,11 @@ function allowedSince(startMs: number): number {
   return 3 + Math.ceil((performance.now() - startMs) / 1000)
 }
 
-function ratesOf({ transport, use, label }: Subject): string[] {
+function ratesOf({ transport, use, label, spec }: Subject): string[] {
   if (transport === 'sse') return ['http-connection-rate-per-ip']
   if (transport === 'http') return ['http-publish-rate-per-ip', 'http-publish-rate-per-user']
-  // RESP is for backends, and has no rate of commands.
-  if (transport === 'tcp') return []
+  // It ends the token session, and RESP has no rates without one.
+  if (transport === 'tcp' && spec?.name === 'reset') return []
   if (use === 'writes') return ['ws-command-rate', 'ws-publish-rate']
   const subscribes = use === 'reads' && /subscribe|watch/.test(label)
   return subscribes ? ['ws-command-rate', 'ws-subscription-rate'] : ['ws-command-rate']
@@ -26,13 +26,14 @@ function ratesOf({ transport, use, label }: Subject): string[] {
 const CELLS = SUBJECTS.flatMap((subject) => ratesOf(subject).map((rate) => ({ ...subject, rate })))
 
 export function testRates(bed: GuardBed): void {
-  test.each(CELLS.filter(({ transport }) => transport === 'websocket'))(
+  test.each(CELLS.filter(({ transport }) => transport === 'websocket' || transport === 'tcp'))(
     '$label keeps to $rate',
     async (subject) => {
       bed.set(subject.rate, '1')
+      if (subject.transport === 'tcp') bed.set('tcp-token-limits', 'yes')
       const user = await bed.user()
       const startMs = performance.now()
-      const { client, raw } = await user.connect('websocket')
+      const { client, raw } = await user.connect(subject.transport)
       // The login has sent one command.
       const before = client.commands
       raw.send(
@@ -44,7 +45,7 @@ export function testRates(bed: GuardBed): void {
     },
   )
 
-  test.each(CELLS.filter(({ transport }) => transport !== 'websocket'))(
+  test.each(CELLS.filter(({ transport }) => transport === 'http' || transport === 'sse'))(
     '$label keeps to $rate',
     async (subject) => {
       bed.set(subject.rate, '1')
@@ -79,7 +80,7 @@ export function testRates(bed: GuardBed): void {
   )
 }
 
-const NAMING = SUBJECTS.filter(({ transport, use }) => transport !== 'tcp' && use !== 'none')
+const NAMING = SUBJECTS.filter(({ use }) => use !== 'none')
 
 const IN_MULTI = NAMING.filter(({ spec }) => spec).map((subject) => ({
   ...subject,
@@ -97,7 +98,7 @@ export function testUpstreamSubscriptions(bed: GuardBed): void {
       const user = await bed.user()
       const names = Array.from({ length: ATTEMPTS }, () => bed.newName())
       const startMs = performance.now()
-      const socket = subject.spec && (await user.connect('websocket'))
+      const socket = subject.spec && (await user.connect(subject.transport))
       for (const name of names) {
         if (socket) socket.raw.send(subject.encode(name, ''))
         else await user.send(subject, name)

@@ -172,3 +172,79 @@ describe('commands of one WebSocket', () => {
     expect(count).toBeLessThanOrEqual(3)
   })
 })
+
+describe('a token over TCP', () => {
+  const repeated = (count: number, ...words: string[]): string[][] => Array(count).fill(words)
+
+  async function start(directives: Record<string, string>) {
+    const clock = new FakeClock(Date.now())
+    const [server, raw] = await open.withTcp({ clock, directives })
+    const logIn = ['AUTH', 'jwt', await server.mint('42', { channels: ['*'] })]
+    await raw.assertPong()
+    const client = [...server.core.clients.ofUser('default')][0]!
+    const send = (...commands: string[][]): void =>
+      raw.send(Buffer.concat(commands.map((words) => encodeCommand(...words))))
+    async function pass(seconds: number): Promise<void> {
+      for (let i = 0; i < seconds * 10; i++) {
+        clock.advance(100)
+        await nextTurn()
+      }
+    }
+    const throttled = () =>
+      eventually('it is throttled', () => Boolean(client.rates?.waitMs(clock.monotonicMs())))
+    return { client, logIn, pass, raw, send, server, throttled }
+  }
+
+  const names = Array.from({ length: 220 }, (_, at) => `room:${at}`)
+
+  test.each([
+    ['one command', [['SUBSCRIBE', ...names]]],
+    ['a pipeline', names.map((name) => ['SUBSCRIBE', name])],
+    ['a transaction', [['MULTI'], ['SUBSCRIBE', ...names], ['EXEC']]],
+  ])('subscribes at ws-subscription-rate in %s, and stays connected', async (_, commands) => {
+    const { client, logIn, pass, raw, send, throttled } = await start({
+      'ws-subscription-rate': '10',
+    })
+    send(logIn, ...commands)
+    await throttled()
+    await pass(15)
+    expect(client.subscriptions.names('channel').size).toBeLessThanOrEqual(170)
+    await pass(7)
+    await raw.takeUntil(':220\r\n')
+  })
+
+  test('earns no new burst from RESET and AUTH', async () => {
+    const { client, logIn, send, throttled } = await start({ 'ws-subscription-rate': '10' })
+    const round = [logIn, ['SUBSCRIBE', ...names.slice(0, 15)]]
+    send(...round, ['RESET'], ...round)
+    await throttled()
+    expect(client.subscriptions.any).toBe(false)
+  })
+
+  test('keeps to ws-input-rate and ws-max-connections-per-user with tcp-token-limits', async () => {
+    const { logIn, raw, send, server, throttled } = await start({
+      'tcp-token-limits': 'yes',
+      'ws-input-rate': '1000',
+      'ws-max-connections-per-user': '1',
+    })
+    await raw.assertReply(logIn, '+OK\r\n')
+    await (await open.tcp(server)).assertReply(logIn, '-ERR too many connections of this user\r\n')
+    send(['ECHO', 'x'.repeat(3000)])
+    await throttled()
+  })
+
+  test.each([
+    ['without tcp-token-limits', 'no', []],
+    ['after RESET', 'yes', [['RESET']]],
+    ['after a login with a password', 'yes', [['AUTH', 'default', 'any']]],
+  ])('publishes at any rate %s', async (_, isLimited, commands) => {
+    const { logIn, raw, send } = await start({
+      'tcp-token-limits': isLimited,
+      'ws-command-rate': '1',
+      'ws-publish-rate': '1',
+      'ws-subscription-rate': '1',
+    })
+    send(logIn, ...commands, ...repeated(50, 'PUBLISH', 'a', 'm'), ['ECHO', 'end'])
+    expect(await raw.takeUntil('end\r\n')).toContain(':0\r\n'.repeat(50))
+  })
+})
