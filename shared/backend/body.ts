@@ -1,20 +1,25 @@
-import { concatBytes } from '../bytes.ts'
-
 /** Reads the body of a request, and stops at a limit. */
 export async function readBody(
   body: AsyncIterable<Uint8Array> | readonly Uint8Array[],
   maxBytes: number,
 ): Promise<Uint8Array | 'too large' | 'incomplete'> {
-  const chunks: Uint8Array[] = []
+  // One growing buffer, because the sender chooses the size of a chunk, and a kept chunk costs far more than its one byte.
+  let buffer = new Uint8Array(0)
   let bytes = 0
   try {
     for await (const chunk of body) {
-      bytes += chunk.length
-      if (bytes > maxBytes) return 'too large'
-      chunks.push(chunk)
+      const end = bytes + chunk.length
+      if (end > maxBytes) return 'too large'
+      if (end > buffer.length) {
+        const full = buffer
+        buffer = new Uint8Array(Math.min(Math.max(end, bytes * 2), maxBytes))
+        buffer.set(full)
+      }
+      buffer.set(chunk, bytes)
+      bytes = end
     }
   } catch {
     return 'incomplete'
   }
-  return concatBytes(chunks)
+  return buffer.subarray(0, bytes)
 }
