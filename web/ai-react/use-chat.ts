@@ -35,9 +35,7 @@ export function useRespcastChat<Message extends UIMessage = UIMessage>(
     throw new TypeError('useRespcastChat makes its own transport and chat. Pass their options')
   const user = useRespcastUser()
   const transport: RespcastChatTransport<Message> = new RespcastChatTransport({
-    prepareSendMessagesRequest: ({ body, id, messages, trigger, messageId }) => ({
-      body: { ...body, id, messages: newsOf(messages), trigger, messageId },
-    }),
+    stored: true,
     ...options,
     client: useRespcast(),
     fetch(url, init) {
@@ -77,12 +75,4 @@ export function useRespcastChat<Message extends UIMessage = UIMessage>(
   if (failedStop && (failedStop.id !== id || !isRunning)) setFailedStop(undefined)
   useRetries(isOutage(failedStop?.error), actions.stop)
   return { ...chat, ...actions, error: chat.error ?? failedStop?.error }
-}
-
-/** The backend has the earlier messages, and a long chat would outgrow its limit for bodies. It rejects system messages. */
-function newsOf<Message extends UIMessage>(messages: Message[]): Message[] {
-  const start = messages.findLastIndex(
-    ({ role, parts }) => role === 'assistant' && parts.length > 0,
-  )
-  return messages.filter(({ role }, at) => at >= start || role === 'system')
 }

@@ -1,4 +1,5 @@
 import { cancellation } from './errors.ts'
+import { StoredChat } from './stored-chat.ts'
 import { Turn } from './turn.ts'
 
 /** Why an answer starts. `automatic` is a continuation after tool results. */
@@ -17,6 +18,7 @@ export function activityOf(client: object, chat: string): Activity {
 
 /** Orders the starts, resumes and cancels of one chat in one page, so that each applies to the answer that the user meant. */
 export class Activity {
+  readonly stored = new StoredChat()
   turn = new Turn()
   /** Counts the starts. */
   starts = 0

@@ -18,6 +18,11 @@ export function hasResult(part: ToolPart): boolean {
     : part.state === 'output-error' || part.state === 'output-denied'
 }
 
+/** Counts the parts with content. The SDK does not show a step until it has one. */
+export function sizeOf({ parts }: UIMessage): number {
+  return parts.filter(({ type }) => type !== 'step-start').length
+}
+
 /** Identifies a call within its message. Some providers reuse an id in the next step. */
 export function callKey(step: number, toolCallId: string): string {
   return `${step} ${toolCallId}`
@@ -63,10 +68,16 @@ export function withReplies<Message extends UIMessage>(
   stored: Message,
   copy: UIMessage | undefined,
 ): Message {
-  const replies = callsOf(copy)
-  return replies.size === 0
+  if (!copy) return stored
+  // Only stored calls are indexed, because forged ids can collide in a hash table.
+  const calls = callsOf(stored)
+  mapCalls(copy, (reply, key) => {
+    if (calls.has(key)) calls.set(key, reply)
+    return reply
+  })
+  return calls.size === 0
     ? stored
-    : mapCalls(stored, (call, key) => withReply(call, replies.get(key)))
+    : mapCalls(stored, (call, key) => withReply(call, calls.get(key)))
 }
 
 function withReply(call: ToolPart, reply: ToolPart | undefined): ToolPart {

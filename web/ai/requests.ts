@@ -7,6 +7,7 @@ import type {
 } from 'ai'
 import { boundTo } from '../../shared/options.ts'
 import { StreamError } from '../stream/index.ts'
+import { errorTextOf } from './error-text.ts'
 
 /** A value, or a function that returns it for each request. */
 type Resolvable<Value> = Value | (() => Value | PromiseLike<Value>)
@@ -46,13 +47,20 @@ export class Requests<Message extends UIMessage> {
     this.api = String(options.api ?? '/api/chat')
   }
 
-  /** `POST <api>`. It has no signal, because a cancel needs the response to know that there is an answer to stop. */
-  async start(options: SendOptions<Message>): Promise<unknown> {
+  /**
+   * `POST <api>`. It has no signal, because a cancel needs the response to know that there is an answer to stop.
+   *
+   * @param toSend Selects the messages, unless the application prepares its own body or URL.
+   */
+  async start(options: SendOptions<Message>, toSend: () => Promise<UIMessage[]>): Promise<unknown> {
     const { chatId: id, messages, trigger, messageId } = options
     const fields = { id, messages, trigger, messageId }
     const draft = await this.#draft(id, options, true)
     const prepared = await this.#options.prepareSendMessagesRequest?.({ ...draft, ...fields })
-    const body = JSON.stringify(prepared?.body ?? { ...draft.body, ...fields })
+    const isMoved = (prepared?.api ?? draft.api) !== draft.api
+    const body = JSON.stringify(
+      prepared?.body ?? { ...draft.body, ...fields, messages: isMoved ? messages : await toSend() },
+    )
     return jsonIn(await this.#send(draft, prepared, { method: 'POST', body }))
   }
 
@@ -113,7 +121,8 @@ export class Requests<Message extends UIMessage> {
     if (response.ok) return response
     // The message and fields of the SDK's own error, since applications parse them.
     const [statusCode, responseBody] = [response.status, await response.clone().text()]
-    const message = responseBody || `${init.method} ${url} failed with ${statusCode}`
+    const fallback = `${init.method} ${url} failed with ${statusCode}`
+    const message = errorTextOf(statusCode, responseBody, fallback)
     const error = new StreamError('ERR_STREAM_REQUEST', message, { cause: response })
     throw Object.assign(error, { url, statusCode, responseBody })
   }

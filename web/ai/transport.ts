@@ -23,6 +23,8 @@ export interface RespcastChatTransportOptions<Message extends UIMessage = UIMess
   extends Omit<ReadStreamOptions, 'signal'>, RequestOptions<Message> {
   /** The result of `connect`. Its token must allow subscribing to the channels of the answers. */
   readonly client: StreamClient
+  /** Whether the backend stores the chat, so that requests leave out earlier messages. By default, the transport detects `answerRoutes`. */
+  readonly stored?: boolean | undefined
   /** Updates the chat's messages at once. With `answerRoutes`, it lets the transport show the stored messages. */
   readonly setMessages?:
     | ((update: <Each extends UIMessage>(messages: Each[]) => Each[], chatId: string) => void)
@@ -74,7 +76,7 @@ export class RespcastChatTransport<
     const activity = this.#activityOf(chatId)
     const posting = activity.start(
       continued && continuesByItself(continued) ? 'automatic' : cause,
-      () => this.#requests.start(options),
+      () => this.#start(options),
     )
     const { turn } = activity
     const response = await inTime(posting, systemClock, abortSignal, Infinity)
@@ -94,6 +96,7 @@ export class RespcastChatTransport<
     const turn = await inTime(activity.resume(), systemClock, abortSignal, Infinity)
     const response = await this.#requests.find(chatId, options, abortSignal)
     if (abortSignal?.aborted) throw abortSignal.reason
+    activity.stored.found(response)
     // A question that was sent meanwhile has its own reader.
     if (response === undefined || starts !== activity.starts) return null
 
@@ -118,6 +121,19 @@ export class RespcastChatTransport<
   /** Stops the answer in the backend and in every tab, with `DELETE <api>/<chatId>/stream`. The SDK's `stop` only disconnects this page. */
   cancel(chatId: string, options: ChatRequestOptions = {}): Promise<void> {
     return this.#activityOf(chatId).cancel(() => this.#requests.cancel(chatId, options))
+  }
+
+  async #start(options: SendOptions<Message>): Promise<unknown> {
+    const { abortSignal, chatId } = options
+    const { stored } = this.#activityOf(chatId)
+    // The SDK may change its array while this waits.
+    const messages = [...options.messages]
+    const find = (): Promise<unknown> => this.#requests.find(chatId, options, abortSignal)
+    const response = await this.#requests.start(options, () =>
+      stored.toSend(messages, find, this.#options.stored),
+    )
+    stored.accepted(response, messages)
+    return response
   }
 
   /** Shows the earlier messages that a page lacks, as those from another tab. */

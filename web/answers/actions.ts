@@ -4,6 +4,7 @@ import type { ChatState, Running, Started } from '../ai/protocol.ts'
 import { ChunkQueue } from '../stream/chunk-queue.ts'
 import { publishStream } from '../stream/index.ts'
 import type { Application } from './application.ts'
+import { checkAdded } from './body-limits.ts'
 import { prefixOf } from './channels.ts'
 import { isActive, isAfter, isRival } from './chat-log.ts'
 import type { AnswerBackend, ChatLog, Entry, Run, View } from './chat-log.ts'
@@ -22,6 +23,7 @@ export interface Call {
   readonly log: ChatLog
   readonly user: string
   readonly request: unknown
+  readonly maxValues: number
   /** Takes work that outlives the response. It must not reject. */
   readonly background: (work: Promise<void>) => void
 }
@@ -43,7 +45,7 @@ export async function start(call: Call, question: Question): Promise<Started> {
   }
   // A request that is going to be rejected must not replace the running answer.
   const stored = await application.load()
-  withQuestion(stored, question)
+  checkAdded(stored, withQuestion(stored, question), call.maxValues)
 
   const output = new ChunkQueue<UIMessageChunk>(undefined, () => undefined)
   const channel = `${prefixOf(call.user)}${crypto.randomUUID()}`

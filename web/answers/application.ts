@@ -1,4 +1,5 @@
 import type { UIMessage } from 'ai'
+import { errorTextOf } from '../ai/error-text.ts'
 import { readerOf } from '../stream/source.ts'
 import type { SourceReader } from '../stream/source.ts'
 import type { AnswerRequest, AnswerRoutesOptions, Chat } from './options.ts'
@@ -36,8 +37,10 @@ export class Application {
   async answer(fields: Omit<AnswerRequest<UIMessage, unknown>, keyof Chat>): Promise<SourceReader> {
     const [request, used] = observed({ ...this.#chat, ...fields })
     const result = await this.#options.answer(request)
-    if (isResponse(result) && !result.ok)
-      throw new Rejection(result.status, (await result.text()) || 'The question was rejected.')
+    if (isResponse(result) && !result.ok) {
+      const text = errorTextOf(result.status, await result.text(), 'The question was rejected.')
+      throw new Rejection(result.status, text)
+    }
     if (isResponse(result) || typeof result !== 'object' || result === null) {
       throw new TypeError(
         'answer must return the result of streamText, or a UI message stream. Do not call toUIMessageStreamResponse()',
@@ -85,9 +88,32 @@ export function isMessage(value: unknown): value is UIMessage {
   )
 }
 
-/** A copy as the page would get it. */
+/** A copy as the page would get it. It shares the strings, which hold the text and files of a whole chat. */
 export function asJson<Value>(value: Value): Value {
-  return JSON.parse(JSON.stringify(value)) as Value
+  return copyOf(value) as Value
+}
+
+function copyOf(value: unknown): unknown {
+  if (typeof value === 'string' || typeof value === 'boolean' || value === null) return value
+  if (typeof value === 'number') return Number.isFinite(value) ? value + 0 : null
+  if (typeof value === 'object' && !('toJSON' in value)) {
+    if (Array.isArray(value)) return [...value].map((item) => copyOf(item) ?? null)
+    const keys = Object.keys(value)
+    // Assigning an index would allocate an array of that length, and `__proto__` would set the prototype.
+    if (
+      Object.getPrototypeOf(value) === Object.prototype &&
+      !keys.some((key) => /^(\d+|__proto__)$/.test(key))
+    ) {
+      const copy: Record<string, unknown> = {}
+      for (const key of keys) {
+        const field = copyOf((value as typeof copy)[key])
+        if (field !== undefined) copy[key] = field
+      }
+      return copy
+    }
+  }
+  const text = JSON.stringify(value) as string | undefined
+  return text && JSON.parse(text)
 }
 
 function checkOwner(name: string, used: ReadonlySet<string>): void {

@@ -3,10 +3,9 @@
 import { readUIMessageStream } from 'ai'
 import type { UIMessage, UIMessageChunk } from 'ai'
 import { joinDeltas } from '../ai/chunks.ts'
-import { hasResult, isTool, unsentQuestions, withReplies } from '../ai/parts.ts'
-import type { Part } from '../ai/parts.ts'
+import { hasResult, isTool, mapCalls, sizeOf, unsentQuestions, withReplies } from '../ai/parts.ts'
+import type { Part, ToolPart } from '../ai/parts.ts'
 import { asJson } from './application.ts'
-import { sizeOf } from './question.ts'
 import type { Question } from './question.ts'
 import { outdated, Rejection } from './rejection.ts'
 
@@ -89,9 +88,19 @@ export async function messageOf(
     },
   })
   let last: UIMessage | undefined
-  const start = continued && { message: asJson(continued) }
+  // The SDK clones the message at every chunk, so earlier tool results stay out of it.
+  const outputs = new Map<unknown, unknown>()
+  const detach = (call: ToolPart): ToolPart => {
+    if (call.state !== 'output-available') return call
+    const placeholder = crypto.randomUUID()
+    outputs.set(placeholder, call.output)
+    return { ...call, output: placeholder }
+  }
+  const attach = (call: ToolPart): ToolPart =>
+    outputs.has(call.output) ? ({ ...call, output: outputs.get(call.output) } as ToolPart) : call
+  const start = continued && { message: asJson(mapCalls(continued, detach)) }
   for await (const message of readUIMessageStream({ stream, onError, ...start })) last = message
-  return last && sizeOf(last) > 0 ? last : undefined
+  return last && sizeOf(last) > 0 ? mapCalls(last, attach) : undefined
 }
 
 /**

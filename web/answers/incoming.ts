@@ -1,7 +1,8 @@
 import { readBody } from '../../shared/backend/body.ts'
 import { utf8Text } from '../../shared/bytes.ts'
+import { checkText, checkValue } from './body-limits.ts'
 import { chatIdOf } from './question.ts'
-import { Rejection } from './rejection.ts'
+import { Rejection, tooLarge } from './rejection.ts'
 
 /** The used part of a request of Node.js, Express or Fastify. */
 export interface ServerRequest {
@@ -33,7 +34,11 @@ export function chatIdIn({ url = '' }: AnyRequest): string {
 }
 
 /** Returns the JSON of a POST, also after a body parser. @throws {Rejection} */
-export async function jsonIn(request: AnyRequest, maxBytes: number): Promise<unknown> {
+export async function jsonIn(
+  request: AnyRequest,
+  maxBytes: number,
+  maxValues: number,
+): Promise<unknown> {
   // Another site cannot send this type with the user's cookies, unless the application allows it.
   if (!/^application\/json\s*(;|$)/i.test(headerOf(request, 'content-type') ?? ''))
     throw new Rejection(415, 'The content type must be application/json.')
@@ -44,12 +49,18 @@ export async function jsonIn(request: AnyRequest, maxBytes: number): Promise<unk
   if (isFetch || request.readableDidRead === false) {
     body = await readBody((isFetch ? (body ?? []) : request) as AsyncIterable<Uint8Array>, maxBytes)
     if (body === 'incomplete') throw new Rejection(408, 'The request is incomplete.')
-    if (body === 'too large')
-      throw new Rejection(413, `The request is larger than ${maxBytes} bytes.`)
+    if (body === 'too large') throw tooLarge(`The request is larger than ${maxBytes} bytes.`)
   }
+  if (body instanceof Uint8Array) body = utf8Text(body)
+  if (typeof body === 'string') body = parse(body, maxValues)
+  checkValue(body, maxValues)
+  return body
+}
+
+function parse(text: string, maxValues: number): unknown {
+  checkText(text, maxValues)
   try {
-    if (body instanceof Uint8Array) body = utf8Text(body)
-    return typeof body === 'string' ? JSON.parse(body) : body
+    return JSON.parse(text)
   } catch {
     throw new Rejection(400, 'The body is not JSON.')
   }

@@ -48,4 +48,6 @@ export interface AnswerRoutesOptions<Message extends UIMessage = UIMessage, Inco
   readonly onError?: ((error: unknown) => unknown) | undefined
   /** A larger request gets status 413. Default: 32 MB. */
   readonly maxBodyBytes?: number | undefined
+  /** A request with more JSON values gets status 413. A fifth of them may be new to the chat. Default: 250,000. */
+  readonly maxBodyValues?: number | undefined
 }

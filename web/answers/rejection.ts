@@ -1,3 +1,5 @@
+import { SEND_LESS } from '../ai/error-text.ts'
+
 /** A request that the routes reject. The page shows the message. */
 export class Rejection extends Error {
   readonly status: number
@@ -6,6 +8,11 @@ export class Rejection extends Error {
     super(message)
     this.status = status
   }
+}
+
+/** For a request that exceeds a limit on its size. */
+export function tooLarge(reason: string): Rejection {
+  return new Rejection(413, `${reason} ${SEND_LESS}`)
 }
 
 /** For a page that continues a message from which its chat has moved on. */

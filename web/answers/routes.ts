@@ -8,6 +8,7 @@ import { cancel, find, start } from './actions.ts'
 import type { Call } from './actions.ts'
 import { Application, isResponse, report } from './application.ts'
 import type { AnyOptions } from './application.ts'
+import { MAX_BODY_VALUES } from './body-limits.ts'
 import { digestOf, prefixOf } from './channels.ts'
 import { ChatLog } from './chat-log.ts'
 import type { AnswerBackend } from './chat-log.ts'
@@ -109,6 +110,7 @@ function checked(backend: AnswerBackend, options: AnyOptions): AnyOptions {
     waitUntil: 'a function',
     onError: 'a function',
     maxBodyBytes: 'a positive number',
+    maxBodyValues: 'a positive number',
   })
   for (const name of ['user', 'answer', 'load', 'save'] as const)
     if (!options[name]) throw new TypeError(`answerRoutes needs the function ${name}`)
@@ -132,12 +134,14 @@ async function respond(
     throw new Rejection(409, 'Another user has signed in. Reload the page.')
 
   const maxBytes = options.maxBodyBytes ?? MAX_BODY_BYTES
-  const question = method === 'POST' ? await questionOf(await jsonIn(request, maxBytes)) : undefined
+  const maxValues = options.maxBodyValues ?? MAX_BODY_VALUES
+  const question =
+    method === 'POST' ? await questionOf(await jsonIn(request, maxBytes, maxValues)) : undefined
   const chatId = question?.chatId ?? chatIdIn(request)
   const key = await digestOf([user, chatId])
   const application = new Application(options, { user, chatId, key })
   const log = new ChatLog(backend, `${prefix}chat:${key}`)
-  const call = { backend, application, log, user, request, background }
+  const call = { backend, application, log, user, request, maxValues, background }
   const result = await (question ? start(call, question) : (method === 'GET' ? find : cancel)(call))
   return result
     ? Response.json({ ...MARK, ...result }, { headers: HEADERS })

@@ -47,3 +47,46 @@ test.each([
   expect(expected).toHaveLength(4)
   expect(await traceOf(RespcastChatTransport, options, text)).toEqual(expected)
 })
+
+test.each([
+  [413, '<!DOCTYPE html><pre>PayloadTooLargeError', /body limit.*shorter message/],
+  [413, '{"error":"Payload Too Large"}', /body limit.*shorter message/],
+  [413, '', /body limit.*shorter message/],
+  [413, 'At most three files', /^At most three files$/],
+  [502, '\n<html><h1>nginx</h1></html>', /^POST \/api\/chat failed with 502$/],
+  [504, 'Gateway Timeout', /failed with 504$/],
+  [403, 'Blocked by <b>a firewall</b>', /failed with 403$/],
+  [500, '\u001f\u008b\u0008', /failed with 500$/],
+  [400, '{"error":"no <b>tags</b>"}', /^{"error"/],
+  [404, 'The path must end in /<chat id>/stream.', /^The path/],
+])('shows status %i with %j as %s', async (status, responseBody, message) => {
+  const headers = { 'content-type': 'text/html' }
+  const fetch = async () => new Response(responseBody, { status, headers })
+  const chat = new Chat({
+    transport: new RespcastChatTransport({ client: streamBed().client, fetch }),
+  })
+  await chat.sendMessage({ text: 'q' })
+  expect(chat.error).toMatchObject({ message: expect.stringMatching(message), responseBody })
+})
+
+test.each([
+  ['no route to resume', {}, () => new Response(null, { status: 404 }), [0, 3, 3]],
+  ['nothing to resume', {}, () => new Response(null, { status: 204 }), [0, 3, 3]],
+  ['stored: false', { stored: false }, undefined, [3, 3]],
+  ['stored: true', { stored: true }, undefined, [2, 2]],
+])('posts a long chat to a hand-written route with %s', async (_, options, resume, expected) => {
+  const counts = []
+  async function fetch(_url, { body }) {
+    counts.push(body ? JSON.parse(body).messages.length : 0)
+    return body ? Response.json({}) : resume()
+  }
+  const transport = new RespcastChatTransport({ client: streamBed().client, fetch, ...options })
+  const messages = ['user', 'assistant', 'user'].map((role, at) => ({
+    id: `${at}`,
+    role,
+    parts: [{ type: 'text', text: 'x'.repeat(20_000) }],
+  }))
+  for (let i = 0; i < 2; i++)
+    await expect(transport.sendMessages({ chatId: '7', messages })).rejects.toThrow('handle')
+  expect(counts).toEqual(expected)
+})

@@ -1,5 +1,5 @@
-import { expect, test } from 'vitest'
-import { forModel, withQuestion } from '../../../../web/answers/conversation.ts'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { forModel, messageOf, withQuestion } from '../../../../web/answers/conversation.ts'
 import { questionOf } from '../../../../web/answers/question.ts'
 
 /** `q1` is a question, `a1` an answer, and `q1!` a changed copy. */
@@ -88,4 +88,15 @@ test.each([call('input-available'), { ...DONE, preliminary: true }, APPROVED])(
 
 test('gives the model the approval that it continues from', () => {
   expect(forModel([answer(APPROVED)])).toEqual([answer(APPROVED)])
+})
+
+test('continues a message without cloning its tool results for each chunk', async () => {
+  const clone = vi.spyOn(globalThis, 'structuredClone')
+  onTestFinished(() => clone.mockRestore())
+  const [done, data] = [
+    { ...DONE, output: 'large' },
+    { type: 'data-x', data: 1 },
+  ]
+  expect(await messageOf([data], answer(done), expect.unreachable)).toEqual(answer(done, data))
+  expect(JSON.stringify(clone.mock.calls)).not.toContain('large')
 })
