@@ -8,9 +8,20 @@ const { answerRoutes } = await import(`${root}/dist/answers/answers.js`)
 
 const respcast = createBackend()
 const chats = new Map()
+const turns = Array.from({ length: Number(process.env.STORED_TURNS) }, (_, at) => [
+  { id: `q${at}`, role: 'user', parts: [{ type: 'text', text: 'Why?' }] },
+  {
+    id: `a${at}`,
+    role: 'assistant',
+    parts: [
+      { type: 'tool-find', toolCallId: 'c', state: 'output-available', input: {}, output: [at] },
+      { type: 'text', text: 'x'.repeat(4000) },
+    ],
+  },
+]).flat()
 const answers = answerRoutes(respcast, {
   user: () => 'ada',
-  load: ({ key }) => chats.get(key),
+  load: ({ key, chatId }) => chats.get(key) ?? (chatId === 'chat' ? turns : []),
   save: ({ key, messages }) => chats.set(key, messages),
   answer: () =>
     ReadableStream.from([
@@ -30,6 +41,7 @@ async function sendToken(request, response) {
 createServer((request, response) => {
   if (request.url === '/hook') hook(request, response)
   else if (request.url === '/token') void sendToken(request, response)
+  else if (request.url === '/drain') void answers.drain().then(() => response.end())
   else answers.node(request, response)
 }).listen(Number(httpPort), '127.0.0.1')
 
