@@ -1,9 +1,17 @@
+import { ReplyWriter } from '../resp/reply-writer.ts'
 import { ArgumentList, type Request } from '../resp/request.ts'
 import type { CommandContext, Completion, ReadCompletion, ReadContext } from './context.ts'
 import { Deferred, type Later } from './deferred.ts'
 
 /** Names per scheduler task. Replies are flushed and permissions are checked between two tasks of a command. */
 export const NAMES_PER_SLICE = 512
+
+/** A larger reply is time-sliced. */
+const LONG_REPLY_BYTES = 1_048_576
+
+/** A step of a long reply ends at either limit. */
+const STEP_BYTES = 262_144
+const STEP_ENTRIES = 512
 
 /** Handles the names `[from, to)`. @returns False to stop, its reply being complete. */
 type HandleNames = (context: CommandContext, from: number, to: number) => boolean
@@ -69,4 +77,54 @@ export function sliceOf(request: Request, slice: CommandContext['nextSlice']): R
   const args = [request.bytes(0)]
   for (let i = slice.first; i <= slice.last; i++) args.push(request.bytes(i))
   return new ArgumentList(args)
+}
+
+/**
+ * Writes a command's whole reply. A long one is encoded over several event-loop iterations, unless it is part of a transaction.
+ *
+ * @param bytes An estimate, with `ENTRY_BYTES` for each entry.
+ * @param write Yields after each entry. Its data must not change meanwhile.
+ */
+export function writeLongReply(
+  { client, inTransaction, reply, server }: ReadContext & Partial<Pick<CommandContext, 'client'>>,
+  bytes: number,
+  write: (reply: ReplyWriter) => Iterator<void>,
+): void | Promise<ReadCompletion> {
+  if (inTransaction || bytes <= LONG_REPLY_BYTES) {
+    for (const entries = write(reply); !entries.next().done;);
+    return undefined
+  }
+  // Other commands use the shared writer meanwhile.
+  const own = new ReplyWriter(undefined, bytes)
+  own.protocol = reply.protocol
+  const entries = write(own)
+  // A deposit until the dispatcher charges the real size, or all of a user's connections would pass the rate at once.
+  const rate = client?.output.requested
+  rate?.charge(bytes)
+  return new Promise((resolve) => {
+    server.scheduler.repeat('long replies', () => {
+      try {
+        if (!client?.closed && step(entries, own)) return true
+        resolve((later) => {
+          rate?.charge(-bytes)
+          later.reply.adopt(own)
+        })
+      } catch (error) {
+        // The dispatcher logs and answers an error that a completion throws.
+        resolve(() => {
+          throw error
+        })
+      }
+      return false
+    })
+  })
+}
+
+/** @returns True if entries remain. */
+function step(entries: Iterator<void>, reply: ReplyWriter): boolean {
+  const end = reply.mark() + STEP_BYTES
+  for (let count = 0; count < STEP_ENTRIES && reply.mark() < end; count++) {
+    if (entries.next().done) return false
+  }
+  return true
 }

@@ -1,11 +1,10 @@
 import { comparePositions, type Position } from '../../shared/position.ts'
 import { indexOfTime, type Bound } from '../../shared/range-bound.ts'
+import { ENTRY_BYTES } from '../../shared/resp/reply-size.ts'
+import { SortedList } from '../base/sorted-list.ts'
 import { isJumpedOver } from './jumps.ts'
 import type { FollowExtent, Numbering, Start } from './store.ts'
 import type { Recorded, Tail } from './tail.ts'
-
-/** What an entry counts against the size of a reply besides its payload, so that empty messages are bounded too. */
-const ENTRY_BYTES = 128
 
 /** An id of XREAD with the number 0 or none, which may be a Unix time in milliseconds. */
 export interface TimeStart extends Bound {
@@ -24,8 +23,34 @@ export interface ReadLimits {
   readonly count: number
   /** A larger message is a gap, because the reader cannot receive it. */
   readonly maxMessageBytes: number
-  /** For all channels together. */
-  readonly maxReplyBytes: number
+}
+
+/** One channel's part of a reply. It grows up to the count or the next gap, which the next read reports. */
+export class Stream {
+  readonly channel: string
+  readonly messages: Recorded[] = []
+  /** The message that {@link take} would add. */
+  next: Recorded | undefined
+  readonly #tail: Tail
+  readonly #first: number
+  readonly #limits: ReadLimits
+
+  constructor(tail: Tail, first: number, limits: ReadLimits) {
+    this.channel = tail.channel
+    this.next = tail.at(first)
+    this.#tail = tail
+    this.#first = first
+    this.#limits = limits
+  }
+
+  take(): void {
+    const { count, maxMessageBytes } = this.#limits
+    const taken = this.next as Recorded
+    const length = this.messages.push(taken)
+    const next = length < count ? this.#tail.at(this.#first + length) : undefined
+    this.next =
+      next?.epoch === taken.epoch && next.payload.length <= maxMessageBytes ? next : undefined
+  }
 }
 
 /** Something after a channel's start is lost. Everything that is kept after the loss follows `position`. */
@@ -56,40 +81,56 @@ export function resolveTime(
   return start.isBare || isWithinEpoch ? { last: tail.length - index } : start
 }
 
-/**
- * Reads the messages after each start, up to the count or the next gap.
- *
- * @returns The messages of each source, or the first gap. Undefined if they exceed `maxReplyBytes`.
- */
-export function readStreams(
+/** @returns An empty stream for each source, or the first gap. */
+export function openStreams(
   sources: readonly ReadSource[],
   history: Numbering,
-  { count, maxMessageBytes, maxReplyBytes }: ReadLimits,
-): readonly (readonly Recorded[])[] | ReadGap | undefined {
-  const streams: Recorded[][] = []
-  let bytes = 0
+  limits: ReadLimits,
+): readonly Stream[] | ReadGap {
+  const streams: Stream[] = []
   for (const { tail, start } of sources) {
     const index = firstIndexOf(tail, start, history)
     if (typeof index !== 'number') return { channel: tail.channel, position: index }
     const first = tail.at(index)
-    if (first && first.payload.length > maxMessageBytes) {
+    if (first && first.payload.length > limits.maxMessageBytes) {
       return { channel: tail.channel, position: first }
     }
-    const messages: Recorded[] = []
-    for (
-      let next = first;
-      next && messages.length < count;
-      next = tail.at(index + messages.length)
-    ) {
-      // The next read reports the gap that follows.
-      if (next.epoch !== first?.epoch || next.payload.length > maxMessageBytes) break
-      bytes += ENTRY_BYTES + next.payload.length
-      if (bytes > maxReplyBytes) return undefined
-      messages.push(next)
-    }
-    streams.push(messages)
+    streams.push(new Stream(tail, index, limits))
   }
   return streams
+}
+
+/** What a message counts against the size of a reply. */
+export function replyBytesOf({ payload }: Recorded): number {
+  return ENTRY_BYTES + payload.length
+}
+
+/** Takes all messages, unless they exceed `maxBytes`. @returns Their size, or a size above the limit. */
+export function takeAll(streams: readonly Stream[], maxBytes: number): number {
+  let bytes = 0
+  for (const stream of streams) {
+    for (; stream.next && bytes <= maxBytes; stream.take()) bytes += replyBytesOf(stream.next)
+  }
+  return bytes
+}
+
+/** Takes the oldest messages of all streams. The first may exceed `maxBytes`. @returns Their size. */
+export function takePage(streams: readonly Stream[], count: number, maxBytes: number): number {
+  const nextOf = (at: number): Recorded => streams[at]?.next as Recorded
+  const order = new SortedList<number>((a, b) => comparePositions(nextOf(a), nextOf(b)) || a - b)
+  for (const [at, { next }] of streams.entries()) if (next) order.add(at)
+  let bytes = 0
+  for (let taken = 0; taken < count && order.first !== undefined; taken++) {
+    const at = order.first
+    const size = replyBytesOf(nextOf(at))
+    if (taken > 0 && bytes + size > maxBytes) break
+    bytes += size
+    order.delete(at)
+    const stream = streams[at] as Stream
+    stream.take()
+    if (stream.next) order.add(at)
+  }
+  return bytes
 }
 
 /** @returns The index of the first message after a start, or the position at which its gap ends. */

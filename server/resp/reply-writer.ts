@@ -61,13 +61,15 @@ export class ReplyWriter {
 
   /** Called with the code (`ERR`, `NOPERM`, ...) of each error written: INFO's errorstats. */
   readonly #onError: (code: string) => void
-  #slab: Buffer = Buffer.allocUnsafeSlow(SLAB_BYTES)
+  #slab: Buffer
   #start = 0
   #at = 0
   #errors = 0
   #compressible: Span[] | undefined
 
-  constructor(onError: (code: string) => void = () => {}) {
+  /** @param capacity Room for a first reply that is written without {@link begin}. */
+  constructor(onError: (code: string) => void = () => {}, capacity = SLAB_BYTES) {
+    this.#slab = Buffer.allocUnsafeSlow(capacity)
     this.#onError = onError
   }
 
@@ -105,6 +107,14 @@ export class ReplyWriter {
     this.#start = this.#at
     this.#errors = 0
     this.#compressible = undefined
+  }
+
+  /** Replaces the current reply with that of another writer, without copying it. The other must not be used again. */
+  adopt(other: ReplyWriter): void {
+    this.#slab = other.#slab
+    this.#start = other.#start
+    this.#at = other.#at
+    this.#compressible = other.#compressible
   }
 
   /** The current position, for {@link rollback}. Valid until the next `begin`. */

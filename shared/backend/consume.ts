@@ -1,7 +1,7 @@
 import { fullJitter } from '../backoff.ts'
 import { BackendError, badArgument } from '../operations/error.ts'
+import type { KeptMessage } from '../operations/message.ts'
 import type { OperationMethods } from '../operations/methods.ts'
-import type { KeptMessage } from '../operations/reading.ts'
 import type { ResultOf } from '../operations/table.ts'
 import { comparePositions, parsePosition } from '../position.ts'
 import { checkOptions, isRecord } from './checks.ts'
@@ -9,7 +9,10 @@ import { sleep } from './clock.ts'
 
 /** Below the 30 s after which many proxies end a request. */
 const WAIT_MS = 20_000
-const COUNT = 100
+/** One busy channel may fill the page. */
+const PAGE = { count: 1_000, limit: 1_000 }
+/** For 0.3.0, which has no `limit`. */
+const UNPAGED = { count: 100 }
 const BACKOFF = { baseMs: 250, maxMs: 5_000 }
 const START = /^(\d{1,16}-\d{1,16}|[0$])$/
 
@@ -40,6 +43,12 @@ export type ConsumeMethod = (
 
 type Positions = Map<string, string>
 
+/** The state of one loop. */
+interface Reader {
+  readonly positions: Positions
+  size: { readonly count: number; readonly limit?: number }
+}
+
 interface ConsumeParts {
   readonly read: OperationMethods['read']
   /** The default of `onError`. */
@@ -60,7 +69,12 @@ export function consumeMethod(parts: ConsumeParts): ConsumeMethod {
     const stop = new AbortController()
     // A worker that has saved no position yet must not skip its backlog.
     const from = 'from' in options ? (options.from ?? '0') : '$'
-    const messages = follow(parts, startsOf(channels, from), options, stop)
+    const messages = follow(
+      parts,
+      { positions: startsOf(channels, from), size: PAGE },
+      options,
+      stop,
+    )
     const end = messages.return.bind(messages)
     // A generator's own `return` would wait for the next message.
     messages.return = (value) => {
@@ -92,7 +106,7 @@ function startsOf(channels: unknown, from: unknown): Positions {
 
 async function* follow(
   parts: ConsumeParts,
-  positions: Positions,
+  reader: Reader,
   options: ConsumeOptions,
   stop: AbortController,
 ): ReturnType<ConsumeMethod> {
@@ -102,7 +116,7 @@ async function* follow(
   options.signal?.addEventListener('abort', abort)
   try {
     while (!signal.aborted && !parts.isClosed?.()) {
-      for (const message of await nextMessages(parts, positions, options, signal)) {
+      for (const message of await nextMessages(parts, reader, options, signal)) {
         if (signal.aborted) return
         yield message
       }
@@ -115,17 +129,18 @@ async function* follow(
 /** Reads until a call succeeds, or the signal aborts. */
 async function nextMessages(
   { read, log, isClosed }: ConsumeParts,
-  positions: Positions,
+  reader: Reader,
   options: ConsumeOptions,
   signal: AbortSignal,
 ): Promise<KeptMessage[]> {
-  for (let failures = 0, count = COUNT; !signal.aborted;) {
+  const { positions } = reader
+  for (let failures = 0, { size } = reader; !signal.aborted;) {
     try {
       // `$` is resolved first and without a wait, or a retry or a gap would move it past messages.
       const unfixed = [...positions].filter(([, position]) => position === '$')
       const channels = Object.fromEntries(unfixed.length > 0 ? unfixed : positions)
       const waitMs = unfixed.length > 0 || [...positions.values()].includes('0') ? 0 : WAIT_MS
-      return advance(positions, await read(channels, { count, waitMs, signal }), count)
+      return advance(positions, await read(channels, { ...size, waitMs, signal }), size.count)
     } catch (error) {
       if (signal.aborted || isClosed?.()) break
       if (!(error instanceof BackendError)) throw error
@@ -136,9 +151,13 @@ async function nextMessages(
       } else if (error.retry) {
         await (options.onError ? options.onError(error) : log(error))
         await sleep(fullJitter(failures++, BACKOFF, Math.random), signal)
-      } else if (code === 'ERR' && count > 1) {
+        // The outage may have been an upgrade.
+        size = reader.size = PAGE
+      } else if (code === 'BADREQUEST' && error.argument === 'limit' && size.limit) {
+        size = reader.size = UNPAGED
+      } else if (code === 'ERR' && !size.limit && size.count > 1) {
         // A reply above the size limit has no code of its own.
-        count = Math.ceil(count / 4)
+        size = { count: Math.ceil(size.count / 4) }
       } else throw error
     }
   }

@@ -3,8 +3,8 @@ import { subjectOf } from '../subject.ts'
 import { BackendError } from './error.ts'
 import { CHANNEL, counted, DRY_RUN, MAX_NAME_BYTES, POSITION, USER } from './fields.ts'
 import { keptChannels, PAGE } from './listing.ts'
+import { messagesOf } from './message.ts'
 import { call, operation, type Link } from './operation.ts'
-import { messagesOf } from './reading.ts'
 import { boolean, integer, object, text } from './schema.ts'
 
 export const deleteMessage = operation({
@@ -85,7 +85,11 @@ async function erase(
   const field = subjectOf(sender ?? '') ? 'sender' : 'subject'
   const counts = { messages: 0, withoutSender: 0 }
   for (let start = '-'; ;) {
-    const page = messagesOf('', await call(link, 'XRANGE', channel, start, '+', 'COUNT', `${PAGE}`))
+    const page = await messagesOf(
+      link,
+      '',
+      await call(link, 'XRANGE', channel, start, '+', 'COUNT', `${PAGE}`),
+    )
     const positions: string[] = []
     for (const message of page) {
       if (sender === undefined || message[field] === sender) positions.push(message.position)

@@ -10,7 +10,7 @@ import {
   namesOf,
   textField,
 } from './fields.ts'
-import { accepted, call, operation, type Link } from './operation.ts'
+import { accepted, call, forEach, operation, type Link } from './operation.ts'
 import {
   boolean,
   integer,
@@ -51,7 +51,9 @@ export const members = operation({
       const [next, page] = listOf(
         await call(link, 'PRESENCE', 'SCAN', channel, cursor, 'COUNT', `${PAGE}`),
       )
-      for (const [user, fields] of pairsOf(page)) found.set(textOf(user), memberOf(user, fields))
+      await forEach(link, pairsOf(page), ([user, fields]) =>
+        found.set(textOf(user), memberOf(user, fields)),
+      )
       cursor = textOf(next)
     } while (cursor !== '0')
     return { members: [...found.values()], count: found.size }
@@ -105,9 +107,9 @@ export const channels = operation({
       found.set(key, entry)
       return entry
     }
-    const live = listOf(await call(link, 'PUBSUB', 'CHANNELS', pattern)).map(bytesOf)
+    const live = listOf(await call(link, 'PUBSUB', 'CHANNELS', pattern))
     for (let at = 0; at < live.length; at += PAGE) {
-      const counts = await call(link, 'PUBSUB', 'NUMSUB', ...live.slice(at, at + PAGE))
+      const counts = await call(link, 'PUBSUB', 'NUMSUB', ...live.slice(at, at + PAGE).map(bytesOf))
       for (const [name, count] of pairsOf(counts))
         entryOf(bytesOf(name)).subscribers = Number(count)
     }

@@ -97,8 +97,13 @@ export const HISTORY_COMMANDS: CommandRecord = {
     flags: ['readonly', 'blocking'],
     categories: [...READER.categories, 'blocking'],
     syntax:
-      '[COUNT <count>] [BLOCK <milliseconds>] STREAMS <channel> [<channel> ...] <id> [<id> ...]',
-    arguments: [COUNT, arg.integer('milliseconds', { token: 'BLOCK', optional: true }), STREAMS],
+      '[COUNT <count>] [BLOCK <milliseconds>] [PAGE <size>] STREAMS <channel> [<channel> ...] <id> [<id> ...]',
+    arguments: [
+      COUNT,
+      arg.integer('milliseconds', { token: 'BLOCK', optional: true }),
+      arg.integer('size', { token: 'PAGE', optional: true }),
+      STREAMS,
+    ],
     summary: 'Returns the messages of channels after a position, and may wait for them.',
     guards: { ...LISTING, channels: { ...ONE_CHANNEL, split: splitRead } },
     follows: 'xrange',

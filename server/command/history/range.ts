@@ -8,6 +8,7 @@ import {
   type Bound,
 } from '../../../shared/range-bound.ts'
 import { readRange, type RangeQuery } from '../../history/range.ts'
+import { replyBytesOf } from '../../history/read.ts'
 import { bookmarkAt, hasGap } from '../../history/replay.ts'
 import { NEWEST, type Numbering } from '../../history/store.ts'
 import type { Recorded, Tail } from '../../history/tail.ts'
@@ -17,6 +18,7 @@ import { parseInteger } from '../arguments.ts'
 import type { CommandContext, Completion, Handler } from '../context.ts'
 import type { Later } from '../deferred.ts'
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../error-texts.ts'
+import { writeLongReply } from '../slices.ts'
 import { INVALID_ID, optionAt } from './follow-arguments.ts'
 import { ruleOf } from './follow.ts'
 import { whenReadable } from './when-loaded.ts'
@@ -84,7 +86,8 @@ function load(context: CommandContext, read: RangeRead): void | Later<Completion
     if (!messages || messages.some(({ payload }) => payload.length > client.maxMessageBytes)) {
       return current.reply.error(mayBeTime(start, head) ? TIME_GAP : RANGE_GAP)
     }
-    return writeMessages(current.reply, messages, read.hasTime)
+    const bytes = messages.reduce((sum, message) => sum + replyBytesOf(message), 0)
+    return writeLongReply(current, bytes, (to) => writeMessages(to, messages, read.hasTime))
   })
 }
 
@@ -119,11 +122,11 @@ function readOptions(request: Request): RangeOptions | ErrorLine {
 }
 
 /** Writes messages of one channel. Stream entries hold only strings, so a message without a sender has no such field. */
-export function writeMessages(
+export function* writeMessages(
   reply: ReplyWriter,
   messages: readonly Recorded[],
   hasTime: boolean,
-): void {
+): Generator<void> {
   const mark = reply.mark()
   reply.array(messages.length)
   for (const message of messages) {
@@ -135,6 +138,7 @@ export function writeMessages(
     if (hasTime) fields.push('time', `${timeMs}`)
     reply.array(fields.length)
     for (const field of fields) reply.bulk(field)
+    yield
   }
   reply.allowCompression(mark)
 }

@@ -16,21 +16,27 @@ import {
   type StreamList,
 } from './follow-arguments.ts'
 
-/** `XREAD [COUNT n] [BLOCK ms] STREAMS channel ... id ...`. */
+/** A page is merged in one step. */
+const MAX_PAGE = 5_000
+
+/** `XREAD [COUNT n] [BLOCK ms] [PAGE n] STREAMS channel ... id ...`. */
 interface XreadArguments extends StreamList {
   /** For each channel; `Infinity` for all. */
   readonly count: number
   /** `Infinity` for `BLOCK 0`, and 0 without `BLOCK`. */
   readonly blockMs: number
+  /** The most messages of all channels together. */
+  readonly page: number | undefined
 }
 
 export function readXreadArguments(request: Request): XreadArguments | ErrorLine {
   let [count, blockMs] = [Infinity, 0]
+  let page: number | undefined
   for (let at = 1; at + 1 < request.count; at += 2) {
     const word = optionAt(request, at)
     if (word === 'streams') {
       const list = readStreamList(request, at + 1, 'xread')
-      return typeof list === 'string' ? list : { ...list, count, blockMs }
+      return typeof list === 'string' ? list : { ...list, count, blockMs, page }
     }
     if (word === 'count') {
       const value = parseInteger(request.text(at + 1))
@@ -41,6 +47,9 @@ export function readXreadArguments(request: Request): XreadArguments | ErrorLine
       const value = parseTimeout(request.text(at + 1), 0)
       if (typeof value === 'string') return value
       blockMs = value || Infinity
+    } else if (word === 'page') {
+      page = parseInteger(request.text(at + 1)) ?? 0
+      if (page < 1 || page > MAX_PAGE) return `ERR PAGE must be an integer from 1 to ${MAX_PAGE}`
     } else break
   }
   return SYNTAX_ERROR

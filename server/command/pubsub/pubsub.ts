@@ -1,5 +1,6 @@
 import * as arg from '../argument.ts'
 import { compileGlob } from '../../../shared/glob.ts'
+import { ENTRY_BYTES } from '../../../shared/resp/reply-size.ts'
 import type { Control } from '../../control/control.ts'
 import type { PublishSpace } from '../../pubsub/registry.ts'
 import type { ReplyWriter } from '../../resp/reply-writer.ts'
@@ -7,7 +8,7 @@ import type { CommandContext, Handler } from '../context.ts'
 import { subcommandArity } from '../error-texts.ts'
 import { CONTAINER, helpOf } from '../container.ts'
 import { LISTING, PLAIN, unlimitedNames } from '../guards/description.ts'
-import { writeBulks } from '../replies.ts'
+import { writeLongReply } from '../slices.ts'
 import type { CommandData, CommandRecord } from '../spec.ts'
 import { splitXpublish } from './publish-request.ts'
 import { publish, xcheck, xpublish } from './publish.ts'
@@ -28,18 +29,27 @@ function channels(space: PublishSpace): Handler {
     const pattern = request.count === 3 ? request.text(2) : undefined
     const fleet = fleetOf(context)
     if (fleet !== undefined) {
-      return fleet.names(space, pattern).then((names) => (later) => {
-        writeBulks(later.reply, [...names])
-      })
+      return fleet.names(space, pattern).then((names) => (later) => writeNames(later, [...names]))
     }
-    const glob = pattern === undefined ? undefined : compileGlob(pattern)
-    const names: string[] = []
-    for (const name of server.registry.listing.channelNames(space)) {
-      if (!glob || glob.matches(name)) names.push(name)
-    }
-    writeBulks(reply, names)
-    return undefined
+    return writeNames(context, [...server.registry.listing.channelNames(space)], pattern)
   }
+}
+
+function writeNames(
+  context: CommandContext,
+  names: readonly string[],
+  pattern?: string,
+): ReturnType<Handler> {
+  const glob = pattern === undefined ? undefined : compileGlob(pattern)
+  return writeLongReply(context, names.length * ENTRY_BYTES, function* (reply) {
+    const matching: string[] = []
+    for (const name of names) {
+      if (!glob || glob.matches(name)) matching.push(name)
+      yield
+    }
+    reply.array(matching.length)
+    for (const name of matching) yield reply.bulk(name)
+  })
 }
 
 function numSub(space: PublishSpace): Handler {

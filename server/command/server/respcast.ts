@@ -1,4 +1,5 @@
 import * as arg from '../argument.ts'
+import { ENTRY_BYTES } from '../../../shared/resp/reply-size.ts'
 import { hasCommand } from '../../acl/user.ts'
 import { CLOSES } from '../../client/close.ts'
 import type { KnownNode, NodeRecord } from '../../control/membership/node.ts'
@@ -7,7 +8,7 @@ import type { ReplyWriter } from '../../resp/reply-writer.ts'
 import type { Request } from '../../resp/request.ts'
 import { textsFrom, parseIdArgument } from '../arguments.ts'
 import { ADMIN, CONTAINER, helpOf, readOnly } from '../container.ts'
-import type { CommandContext, ReadContext } from '../context.ts'
+import type { CommandContext, ReadCompletion, ReadContext } from '../context.ts'
 import { AUDIT } from '../diagnostics/audit.ts'
 import { authfailures } from '../diagnostics/auth-failures.ts'
 import { FLEET } from '../diagnostics/fleet.ts'
@@ -19,20 +20,22 @@ import { TOKEN_USERS } from '../diagnostics/token-users.ts'
 import { SYNTAX_ERROR } from '../error-texts.ts'
 import { LISTING, PLAIN, QUERY } from '../guards/description.ts'
 import { writeBulks, writeField, writeFields } from '../replies.ts'
+import { writeLongReply } from '../slices.ts'
 import type { CommandData } from '../spec.ts'
 import { ticket } from './ticket.ts'
 
 /** RESPCAST PATTERNS: each pattern with the number of its subscribers. */
-function patterns({ reply, server }: ReadContext): void {
-  reply.map(server.registry.patternCount)
-  for (const { name, size } of server.registry.patterns()) {
-    reply.bulk(name)
-    reply.integer(size)
-  }
+function patterns(context: ReadContext): void | Promise<ReadCompletion> {
+  const all = Array.from(context.server.registry.patterns(), ({ name, size }) => ({ name, size }))
+  return writeLongReply(context, all.length * ENTRY_BYTES, function* (reply) {
+    reply.map(all.length)
+    for (const { name, size } of all) yield writeField(reply, name, size)
+  })
 }
 
 /** RESPCAST SUBSCRIPTIONS <client-id>: the subscriptions of one client, each with the user who made it. */
-function subscriptions({ reply, server }: ReadContext, request: Request): void {
+function subscriptions(context: ReadContext, request: Request): void | Promise<ReadCompletion> {
+  const { reply, server } = context
   const id = parseIdArgument(request.text(2))
   if (id === undefined) {
     reply.error('ERR Invalid client ID')
@@ -50,12 +53,23 @@ function subscriptions({ reply, server }: ReadContext, request: Request): void {
     ...(client.subscriptions.names('follow').size > 0 ? [['followed', 'follow'] as const] : []),
     ...(client.subscriptions.names('watch').size > 0 ? [['watched', 'watch'] as const] : []),
   ] as const
-  reply.map(spaces.length)
-  for (const [title, space] of spaces) {
-    const names = client.subscriptions.names(space)
-    reply.bulk(title)
-    writeFields(reply, [...names])
-  }
+  const lists = spaces.map(([title, space]) => {
+    const [names, users]: [string[], string[]] = [[], []]
+    for (const [name, user] of client.subscriptions.names(space)) {
+      names.push(name)
+      users.push(user)
+    }
+    return { title, names, users }
+  })
+  const count = lists.reduce((sum, { names }) => sum + names.length, 0)
+  return writeLongReply(context, count * ENTRY_BYTES, function* (to) {
+    to.map(lists.length)
+    for (const { title, names, users } of lists) {
+      to.bulk(title)
+      to.map(names.length)
+      for (const [at, name] of names.entries()) yield writeField(to, name, users[at])
+    }
+  })
 }
 
 /** RESPCAST CHECK <rule> [<rule> ...]: tries the rules of a role. */

@@ -61,13 +61,13 @@ async function fill({ admin }: Bed, backlog: Backlog, size: number): Promise<str
 
 const consume: Run = async ({ backend }, size, rooms) => {
   let next = 0
-  const signal = AbortSignal.timeout(120_000)
+  const signal = AbortSignal.timeout(300_000)
   const onError = (error: Error): never => assert.fail(error)
   for await (const { payload } of backend.consume(rooms, { from: '0', onError, signal })) {
     assert.equal(Number(payload), next)
     if (++next === size) return
   }
-  assert.fail(`only ${next} messages in two minutes`)
+  assert.fail(`only ${next} messages in five minutes`)
 }
 
 const read: Run = async ({ backend }, size, rooms) => {

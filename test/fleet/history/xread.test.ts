@@ -320,3 +320,11 @@ describe('the events feed', () => {
     expect(await eventsAt(a, [a, b, b])).toEqual(expected)
   })
 })
+
+test('a backlog stays cached for its next page, beyond upstream-linger', async () => {
+  const { a, record, cached } = await bed(['a'], { 'upstream-linger': '0' })
+  await record('1', '2')
+  const [streams, unfinished] = (await a.ask('XREAD PAGE 1 STREAMS room:1 room:2 0 0')) as Plain[]
+  expect([payloadsOf(streams), unfinished]).toEqual([['1'], ['room:1']])
+  await eventually(cached).toBe('room:1')
+})

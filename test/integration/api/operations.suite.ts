@@ -366,6 +366,18 @@ export function testOperations(setUp: () => Promise<Directives[]>): void {
     expect(await waiting).toEqual(['d'])
   })
 
+  test('read returns the oldest messages up to its limit', async () => {
+    const [one, other] = [fresh().channel, fresh().channel]
+    await fill(other, 'a', 'b', 'c')
+    await fill(one, 'd')
+    const first = await backend('read', { channels: { [one]: '0', [other]: '0' }, limit: 2 })
+    expect(payloads(first)).toEqual(['a', 'b'])
+    expect(payloads(await backend('read', { channels: first.channels, limit: 2 }))).toEqual([
+      'c',
+      'd',
+    ])
+  })
+
   test('read reports a gap, with the channel and where to continue', async () => {
     const channel = 'short:a b\nc'
     const { position } = await backend('position', { channel })

@@ -35,11 +35,12 @@ test.each([
   expect(reply.replace(/\d+ payload| /g, '')).toBe(payloads)
 })
 
-test('a range without COUNT holds every message, however many and large', () => {
-  const count = (bed: HistoryBed) => bed.publisher.send('XRANGE', 'room:7', '-', '+').split('\r')[0]
-  expect(count(filled(...Array<string>(1_001).fill('a')))).toBe('*1001')
-  expect(count(filled(...Array<string>(3).fill('a'.repeat(500_000))))).toBe('*3')
-  expect(count(filled('a'.repeat(2_000_000), 'b'))).toBe('*2')
+test('a range without COUNT holds every message, however many and large', async () => {
+  const count = async (bed: HistoryBed) =>
+    (await bed.publisher.sendAndWait('XRANGE', 'room:7', '-', '+')).split('\r')[0]
+  expect(await count(filled(...Array<string>(1_001).fill('a')))).toBe('*1001')
+  expect(await count(filled(...Array<string>(3).fill('a'.repeat(500_000))))).toBe('*3')
+  expect(await count(filled('a'.repeat(2_000_000), 'b'))).toBe('*2')
 })
 
 test.each([

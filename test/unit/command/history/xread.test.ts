@@ -38,6 +38,12 @@ test.each([
   ['COUNT 5 STREAMS room:a room:c + +', 'room:a 4 a'],
   ['STREAMS room:a room:b @4 $', ''],
   ['BLOCK 0 STREAMS room:b room:a 0 @0', 'GAP room:a 2'],
+  ['PAGE 1 STREAMS room:a room:b room:c 0 0 0', 'room:b 2 b room:a'],
+  ['PAGE 2 STREAMS room:a room:b 0 0', 'room:a 3 a room:b 2 b room:a'],
+  ['PAGE 3 STREAMS room:a room:a 0 0', 'room:a 3 a 4 a room:a 3 a room:a'],
+  ['PAGE 9 COUNT 1 STREAMS room:a room:b 0 0', 'room:a 3 a room:b 2 b'],
+  ['PAGE 1 STREAMS room:a $', ''],
+  ['PAGE 1 STREAMS room:b room:a 0 @0', 'GAP room:a 2'],
   ['STREAMS room:a @2', 'room:a 3 a 4 a'],
   ['STREAMS room:b 5-5', 'GAP room:b 1'],
   ['STREAMS room:b @5', 'GAP room:b 1'],
@@ -54,20 +60,24 @@ test.each([
   ['COUNT x STREAMS room:a 0', /^ERR value is not an integer/],
   ['BLOCK -1 STREAMS room:a 0', /^ERR timeout is negative/],
   ['BLOCK 1.5 STREAMS room:a 0', /^ERR timeout is not an integer/],
+  ['PAGE 0 STREAMS room:a 0', /^ERR PAGE must be an integer from 1 to 5000/],
+  ['PAGE 5001 STREAMS room:a 0', /^ERR PAGE must/],
   ['NOACK STREAMS room:a 0', /^ERR syntax error/],
   ['STREAMS room:a news 0 0', /^NOHISTORY .*'news'/],
 ])('XREAD %s is rejected', (line, error) => {
   expect(xread(filled(), line)).toMatch(error)
 })
 
-test('a reply above 32 MB is an error for a browser, and whole for a backend', () => {
+test('a reply above 32 MB is an error for a browser, and whole for a backend', async () => {
   const bed = new HistoryBed({ history: [['room:*', 'bytes', '16mb']] })
   for (const name of 'abc') bed.publish(`room:${name}`, '.'.repeat(11_200_000))
   const page = bed.follower({ transport: 'websocket' })
   page.client.becomeDefault()
   const line = 'STREAMS room:a room:b room:c 0 0 0'
   expect(xread(bed, line, page)).toMatch(/^ERR the reply would exceed 32 MB/)
-  expect(bed.publisher.send('XREAD', ...line.split(' ')).length).toBeGreaterThan(33_600_000)
+  expect((await bed.publisher.sendAndWait('XREAD', ...line.split(' '))).length).toBeGreaterThan(
+    33_600_000,
+  )
 })
 
 test('a message that a WebSocket cannot receive is a gap between the others', () => {

@@ -1,9 +1,16 @@
 import { expect, test } from 'vitest'
 import { createBackend } from '../../../../shared/backend/index.ts'
 
-test('consume never moves back to a lagging position, and asks for less after an oversized reply', async () => {
+test('consume never moves back to a lagging position, and asks a server without pages for less after an oversized reply', async () => {
   const message = { channel: 'a', position: '1-6' }
+  const unknown = {
+    code: 'BADREQUEST',
+    message: 'limit is not an argument',
+    retry: false,
+    argument: 'limit',
+  }
   const replies = [
+    Response.json({ error: unknown }, { status: 400 }),
     Response.json({ messages: [], channels: { a: '1-3' } }),
     Response.json({ error: { code: 'ERR', message: 'too large', retry: false } }, { status: 400 }),
     Response.json({ messages: [message], channels: { a: '1-6' } }),
@@ -16,7 +23,10 @@ test('consume never moves back to a lagging position, and asks for less after an
     fetch: async (_, { body }) => replies[requests.push(JSON.parse(body as string)) - 1],
   })
   expect((await consume('a', { from: '1-5' }).next()).value).toEqual(message)
-  expect(requests).toMatchObject([100, 100, 25].map((count) => ({ channels: { a: '1-5' }, count })))
+  const sizes = [{ count: 1_000, limit: 1_000 }, { count: 100 }, { count: 100 }, { count: 25 }]
+  expect(requests).toEqual(
+    sizes.map((size) => ({ channels: { a: '1-5' }, waitMs: 20_000, ...size })),
+  )
 })
 
 test.each([
