@@ -12,6 +12,9 @@ import { NOT_RUN, type Caller } from '../transport/caller.ts'
 /** The commands of a batch that run without a pause. Each may deliver to thousands. */
 const COMMANDS_PER_STEP = 16
 
+/** A command with more words takes milliseconds. It waits in a queue, so that those of many callers do not add up to one stall. */
+const MAX_DIRECT_WORDS = 256
+
 type Command = readonly CommandArgument[]
 
 /** Runs the commands of one operation through the dispatcher. A long operation is time-sliced between its commands. */
@@ -24,6 +27,7 @@ export class CallerLink implements Link {
   readonly #settings: Settings | undefined
   #slice: TimeSlice | undefined
   #unanswered = 0
+  #queued = 0
 
   constructor(caller: Caller, scheduler: Scheduler, defaultId?: string, settings?: Settings) {
     this.#settings = settings
@@ -42,7 +46,7 @@ export class CallerLink implements Link {
 
   async send(command: readonly CommandArgument[]): Promise<RespValue> {
     this.#unanswered++
-    const reply = await this.#caller.send(requestOf(command))
+    const reply = await this.#start(command)
     // Yielding after the reply keeps a batch in order.
     if (--this.#unanswered === 0 && this.#slice?.isOver) await this.#slice.next()
     this.#slice ??= this.#scheduler.timeSlice()
@@ -65,6 +69,20 @@ export class CallerLink implements Link {
     return (await Promise.all(steps))
       .flat()
       .map((reply, at) => replyTo(commands[at] as Command, reply))
+  }
+
+  #start(command: Command): Promise<RespValue> {
+    const request = requestOf(command)
+    if (this.#queued === 0 && command.length <= MAX_DIRECT_WORDS) return this.#caller.send(request)
+    this.#queued++
+    return new Promise((resolve) => {
+      const run = (): void => {
+        this.#queued--
+        resolve(this.#caller.send(request))
+      }
+      // Twice, because the first task runs in the iteration that has validated all these words.
+      this.#scheduler.enqueue('commands', () => this.#scheduler.enqueue('commands', run))
+    })
   }
 }
 

@@ -95,7 +95,7 @@ export async function withBed<Result>(
     }
     const { createBackend } = await import(join(setup.library, 'dist/server/backend.js'))
     const backend: Backend = createBackend({ env, timeoutMs: 60_000 })
-    // The first operation of a process compiles the validator.
+    // The first operation of a process loads the validator.
     await backend.channels('none')
     const connect = (): Line => {
       const line = new Line(server.port)

@@ -1,7 +1,7 @@
 /**
  * Time, memory growth and the longest stall of another client, for each operation, ready-made route and console list. Each row runs at a
  * usual size and at ten times that, on a new server with a 256 MB heap and the default limits. "Wait" is the other client's longest round
- * trip, and "stall" the most CPU time that the measured process spent within one.
+ * trip, and "stall" the most CPU time that the measured process spent within one. One call precedes each row, and loads the server's validator.
  *
  * `npm run bench -- volume [--only TEXT --gateway --scales 1,10 --against DIR --library DIR]`. `--only` takes several texts, separated by `|`.
  * `--gateway` puts the server in front of Valkey. `--against` measures the build in another directory instead, and `--library` takes only

@@ -17,3 +17,16 @@ test.each(ROWS)('measures $name', async (row) => {
   const result = await measure(setup, row, Math.ceil(row.size / 10))
   expect(Object.values(result).filter(Number.isFinite)).toHaveLength(5)
 })
+
+test.each([false, true])(
+  'a backlog of 100,000 messages fits a 256 MB heap; gateway: %s',
+  async (isGateway) => {
+    for (const name of ['read: 100 in each room', 'consume: room after room']) {
+      const row = ROWS.find((each) => each.name === name)
+      await expect(
+        measure({ root, library: root, isGateway }, row, 100_000),
+      ).resolves.toHaveProperty('cpuMs')
+    }
+  },
+  300_000,
+)
