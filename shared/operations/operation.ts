@@ -19,7 +19,7 @@ export interface Link {
   readonly forEach?:
     | (<T>(items: Iterable<T>, visit: (item: T) => void) => Promise<void>)
     | undefined
-  /** Serializes and empties a list that will be a field of the result, so that a long one never lies on the server's heap. */
+  /** Serializes and empties a list that will be a field of the result, so that a long one never lies on the server's heap. It may wait for other long results. */
   readonly spill?: ((list: unknown[]) => Promise<void>) | undefined
 }
 

@@ -69,13 +69,10 @@ export async function readPages(
     // A channel without a message is complete up to the head. A fresh position survives the eviction of other channels.
     for (const cursor of open)
       if (cursor.taken === 0 && !unfinished.has(cursor)) cursor.position = head
-    if (limit !== undefined || due.length < entries.length) break
+    open = [...unfinished].filter(({ taken }) => taken < count)
+    if (limit !== undefined || due.length < entries.length || open.length === 0) break
     await link.spill?.(messages)
-    const rest = await readOn(
-      link,
-      [...unfinished].filter(({ taken }) => taken < count),
-      count,
-    )
+    const rest = await readOn(link, open, count)
     if (rest === undefined) break
     ;[open, page] = rest
   }

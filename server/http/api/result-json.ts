@@ -29,12 +29,20 @@ class Chunks {
   }
 }
 
+/** Results that spill are completed one at a time. Side by side, they would all hold memory, and all finish too late for their callers. */
+export interface SpillQueue {
+  last?: Promise<void>
+}
+
 /** Serializes the result of one operation. The lists among its fields are time-sliced. */
 export class ResultJson {
   readonly #scheduler: Scheduler
   readonly #lists = new Map<readonly unknown[], Chunks>()
+  readonly #queue: SpillQueue
+  #leave: (() => void) | undefined
 
-  constructor(scheduler: Scheduler) {
+  constructor(scheduler: Scheduler, queue: SpillQueue = {}) {
+    this.#queue = queue
     this.#scheduler = scheduler
   }
 
@@ -42,6 +50,15 @@ export class ResultJson {
   readonly spill = async (list: unknown[]): Promise<void> => {
     this.#lists.set(list, await this.#encodeItems(list))
     list.length = 0
+    if (this.#leave) return
+    const previous = this.#queue.last
+    this.#queue.last = new Promise((resolve) => (this.#leave = resolve))
+    await previous
+  }
+
+  /** Lets the next result continue. Call it after a failure too. */
+  close(): void {
+    this.#leave?.()
   }
 
   /** The same text as `JSON.stringify`, with the spilled items in their lists. */

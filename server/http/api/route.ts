@@ -17,7 +17,7 @@ import type { HttpHost } from '../http-host.ts'
 import { jsonAsUtf8 } from '../publish/charset.ts'
 import { factsRoute } from './facts.ts'
 import { describeOperation } from './openapi.ts'
-import { ResultJson } from './result-json.ts'
+import { ResultJson, type SpillQueue } from './result-json.ts'
 
 /** Shorter than an id, because a batch appends each message's index. */
 const KEY = /^[ -~]{1,250}$/
@@ -53,21 +53,24 @@ export function apiRoutes(entrance: ApiEntrance, path: string): ClientRoute[] {
 
 function routeOf({ core }: ApiEntrance, name: OperationName, url: string): ClientRoute<Body> {
   const takesId = operationOf(name).repeat === 'with-id'
+  const spills: SpillQueue = {}
   return {
     kind: 'operation',
     url,
     operation: describeOperation(name),
     parse: readBody,
     serve: async ({ json }, { caller, request }) => {
+      const result = new ResultJson(core.scheduler, spills)
       try {
         const id = takesId ? defaultIdOf(core, request.headers) : undefined
         const link = new CallerLink(caller, core.scheduler, id, core.config)
-        const result = new ResultJson(core.scheduler)
         link.spill = result.spill
         return await result.encode(await runOperation(name, json, link))
       } catch (error) {
         if (error instanceof BackendError) return failureOfError(error)
         throw error
+      } finally {
+        result.close()
       }
     },
   }

@@ -94,7 +94,7 @@ export async function withBed<Result>(
       RESPCAST_JWT_AUDIENCE: 'bench',
     }
     const { createBackend } = await import(join(setup.library, 'dist/server/backend.js'))
-    const backend: Backend = createBackend({ env, timeoutMs: 60_000 })
+    const backend: Backend = createBackend({ env, timeoutMs: 120_000 })
     // The first operation of a process loads the validator.
     await backend.channels('none')
     const connect = (): Line => {

@@ -130,6 +130,7 @@ export const MESSAGE_ROWS: readonly Row[] = [
     assert.equal(JSON.parse(body).messages.length, size)
   }),
   row('read: 100 in each room', INTERLEAVED, read),
+  row('read: four callers', INTERLEAVED, (...args) => times(4, 4, () => read(...args))),
   row('read: large messages', LARGE, read),
   row('consume: interleaved rooms', INTERLEAVED, consume),
   row('consume: room after room', ROOM_AFTER_ROOM, consume),

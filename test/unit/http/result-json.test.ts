@@ -32,3 +32,16 @@ test('rejects for an item that fails in a later iteration', async () => {
   const json = new ResultJson(busyScheduler().scheduler)
   await expect(json.encode({ list: [...LONG, 1n] })).rejects.toThrow('BigInt')
 })
+
+test('completes spilled results one at a time, while others pass', async () => {
+  const [{ scheduler }, queue] = [busyScheduler(), {}]
+  const [first, second, short] = [1, 2, 3].map(() => new ResultJson(scheduler, queue))
+  const order: string[] = []
+  await first.spill([1])
+  const waiting = second.spill([2]).then(() => order.push('second'))
+  await first.spill([...LONG])
+  order.push(String(await short.encode({ list: [] })))
+  first.close()
+  await waiting
+  expect(order).toEqual(['{"list":[]}', 'second'])
+})
