@@ -7,6 +7,9 @@ import { subjectOf } from './subject.ts'
 /** The longest TTL of a revocation, a hundred years. */
 export const MAX_TTL_SECONDS = 3_155_760_000
 
+/** The largest COUNT of TOKEN REVOCATIONS. */
+export const MAX_REVOCATION_PAGE = 1_000
+
 /** A command, with its name first. */
 export type TaskCommand = readonly [name: string, ...args: string[]]
 

@@ -26,6 +26,19 @@ tests:
               summary: 'a:8081 cannot write its audit log. Revocations are in effect but will not survive a restart.'
   - interval: 1m
     input_series:
+      - series: 'respcast_revocations_usage_ratio{instance="a:8081", quota="routine"}'
+        values: '0.9x30'
+      - series: 'respcast_revocations_usage_ratio{instance="a:8081", quota="bans"}'
+        values: '0.8x30'
+    alert_rule_test:
+      - alertname: RespcastRevocationsNearLimit
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { instance: 'a:8081', quota: 'routine', severity: 'warning' }
+            exp_annotations:
+              summary: 'a:8081 is near its limit of active revocations in the quota routine.'
+  - interval: 1m
+    input_series:
       - series: 'respcast_backplane_ready{job="respcast", instance="a:8081"}'
         values: '0x30'
     alert_rule_test:
@@ -429,6 +442,7 @@ tests:
     alert_rule_test:
       - { alertname: RespcastDown, eval_time: 20m }
       - { alertname: RespcastRevocationsNotDurable, eval_time: 20m }
+      - { alertname: RespcastRevocationsNearLimit, eval_time: 20m }
       - { alertname: RespcastUpstreamDown, eval_time: 20m }
       - { alertname: RespcastFenced, eval_time: 20m }
       - { alertname: RespcastUpstreamUnconfirmed, eval_time: 20m }

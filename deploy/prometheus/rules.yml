@@ -15,6 +15,12 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} cannot write its {{ $labels.log }} log. Revocations are in effect but will not survive a restart.'
+      - alert: RespcastRevocationsNearLimit
+        expr: respcast_revocations_usage_ratio >= 0.9
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} is near its limit of active revocations in the quota {{ $labels.quota }}.'
       - alert: RespcastUpstreamDown
         expr: respcast_backplane_ready == 0
         for: 30s

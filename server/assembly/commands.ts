@@ -11,6 +11,7 @@ import { MonitorFeed } from '../command/diagnostics/monitor-feed.ts'
 import { SlowLog } from '../command/diagnostics/slowlog-entries.ts'
 import { Dispatcher } from '../command/dispatch.ts'
 import { ConfigFile } from '../command/server/config-file.ts'
+import { serveAuditSearch } from '../command/token/audit-search.ts'
 import { serveCutoffs } from '../command/token/dry-run.ts'
 import { serveHits } from '../command/token/hits.ts'
 import type { Tokens } from '../token/tokens.ts'
@@ -39,6 +40,7 @@ export function createCommandState(host: Environment & Acl & Connections & Token
 export function serveCommands(services: Services): Dispatcher {
   serveFleet(services)
   serveHits(services)
+  serveAuditSearch(services)
   serveCutoffs(services)
   return new Dispatcher(services)
 }

@@ -1,5 +1,4 @@
-import { extname } from 'node:path'
-import { AuditFile, type AuditOptions } from './file.ts'
+import { AuditFile, siblingPath, type AuditOptions } from './file.ts'
 
 /** An administrative command, as one line of its log. Texts are UTF-8. */
 export interface CommandEntry {
@@ -34,7 +33,10 @@ export class CommandLog {
   /** @param options Those of the revocations' audit log. */
   constructor(options: AuditOptions) {
     const fileOf = (kind: CommandKind): AuditFile<CommandEntry> =>
-      new AuditFile({ ...options, path: pathOf(options.path, kind), isLazy: true }, isCommandEntry)
+      new AuditFile(
+        { ...options, path: siblingPath(options.path, kind), isLazy: true },
+        isCommandEntry,
+      )
     this.#files = { admin: fileOf('admin'), data: fileOf('data') }
   }
 
@@ -67,12 +69,6 @@ export class CommandLog {
   async close(): Promise<void> {
     await Promise.all(Object.values(this.#files).map((file) => file.close()))
   }
-}
-
-/** `token-audit.admin.log`, which a log shipper's glob `token-audit.log*` does not match. */
-function pathOf(path: string, kind: CommandKind): string {
-  const extension = extname(path)
-  return path && `${path.slice(0, path.length - extension.length)}.${kind}${extension}`
 }
 
 function isCommandEntry(value: object): value is CommandEntry {

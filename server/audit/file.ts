@@ -1,9 +1,11 @@
 import { existsSync } from 'node:fs'
 import * as nodeFiles from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
+import { extname } from 'node:path'
 import type { Clock, Timer } from '../base/clock.ts'
 import { RespcastError } from '../base/errors.ts'
 import { syncFile, syncFolderOf } from '../storage/files.ts'
+import { linesWith } from './search.ts'
 
 /** The location and limits of an audit file. */
 export interface AuditOptions {
@@ -104,8 +106,7 @@ export class AuditFile<Entry extends Dated> {
       // A rotated file that is missing or unreadable does not prevent the start.
       const rotatedRecords = recordsOf(await readTail(rotated).catch(() => ''))
       this.#unsupported = versionError(path, records) ?? versionError(rotated, rotatedRecords)
-      const entries = records.map(({ at: _text, version: _version, ...entry }): object => entry)
-      this.#recent = entries.filter(this.#isEntry).slice(-RECENT_ENTRIES)
+      this.#recent = this.#entriesOf(records).slice(-RECENT_ENTRIES)
       this.#isTorn = text !== '' && !text.endsWith('\n')
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException
@@ -159,6 +160,32 @@ export class AuditFile<Entry extends Dated> {
   recent(count: number, sinceMs = 0): readonly Entry[] {
     const entries = this.#recent.filter(({ atMs }) => atMs >= sinceMs)
     return entries.slice(-Math.max(count, 0) || entries.length).toReversed()
+  }
+
+  /**
+   * Searches both files, newest first; or the entries in memory if there is no usable file.
+   *
+   * @param texts The line of a match contains one of them. Other lines are not parsed.
+   */
+  async search(
+    texts: readonly string[],
+    test: (entry: Entry) => boolean,
+    count: number,
+  ): Promise<Entry[]> {
+    const path = this.#path
+    await this.#last
+    if (path === '' || this.problem) return this.recent(Infinity).filter(test).slice(0, count)
+    const found: Entry[] = []
+    for await (const line of linesWith([path, `${path}.1`], texts)) {
+      if (found.push(...this.#entriesOf(recordsOf(line)).filter(test)) >= count) break
+    }
+    return found
+  }
+
+  #entriesOf(records: readonly AuditRecord[]): Entry[] {
+    return records
+      .map(({ at: _text, version: _version, ...entry }): object => entry)
+      .filter(this.#isEntry)
   }
 
   /** Closes the file after the writes that are under way. */
@@ -248,6 +275,12 @@ export class AuditFile<Entry extends Dated> {
     if (this.#bytes === 0) await syncFolderOf(this.#path, this.#files)
     return handle
   }
+}
+
+/** Such as `token-audit.admin.log`, which a log shipper's glob `token-audit.log*` does not match. */
+export function siblingPath(path: string, name: string): string {
+  const extension = extname(path)
+  return path && `${path.slice(0, path.length - extension.length)}.${name}${extension}`
 }
 
 /** The time as text comes first, for human readers. */

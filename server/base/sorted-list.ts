@@ -34,7 +34,12 @@ export class SortedList<T> {
     if (index === block.length) block.push(item)
     else block.splice(index, 0, item)
     if (block.length <= MAX_BLOCK_ITEMS) return
-    this.#blocks.splice(at + 1, 0, block.splice(MAX_BLOCK_ITEMS / 2))
+    this.#blocks.splice(
+      at,
+      1,
+      block.slice(0, MAX_BLOCK_ITEMS / 2),
+      block.slice(MAX_BLOCK_ITEMS / 2),
+    )
   }
 
   delete(item: T): void {
@@ -51,6 +56,33 @@ export class SortedList<T> {
       const block = this.#blocks[at] as T[]
       while (index < block.length) yield block[index++] as T
     }
+  }
+
+  /**
+   * Iterates while the list may change. It can still yield an item that was just deleted, or miss one that was just added.
+   *
+   * @param side Negative for the items before the starting point, and positive for those after it. By default it starts at an end.
+   */
+  *walk(isReversed = false, side = (_item: T): number => (isReversed ? -1 : 1)): Generator<T> {
+    for (let sideOf = side; ;) {
+      const items = isReversed ? this.#before(sideOf) : this.#after(sideOf)
+      const last = items.at(-1)
+      if (last === undefined) return
+      yield* items
+      sideOf = (item) => this.#compare(item, last)
+    }
+  }
+
+  #after(side: (item: T) => number): T[] {
+    const [at, index] = this.#seek((item) => side(item) > 0)
+    return this.#blocks[at]?.slice(index) ?? []
+  }
+
+  #before(side: (item: T) => number): T[] {
+    const [at, index] = this.#seek((item) => side(item) >= 0)
+    return (
+      (index > 0 ? this.#blocks[at]?.slice(0, index) : this.#blocks[at - 1])?.toReversed() ?? []
+    )
   }
 
   /** The block and index of the first item that passes, or the end of the last block. */

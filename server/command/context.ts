@@ -122,7 +122,7 @@ export interface Services extends Pick<ReadinessHost, 'admission' | 'authenticat
   readonly sharedKills: Pick<SharedKills, 'keep'> | undefined
   readonly userEdits: UserEdits
   /** Revocations by administrators. */
-  readonly audit: Pick<AuditLog, 'recent'>
+  readonly audit: Pick<AuditLog, 'recent' | 'find' | 'findModeration'>
   readonly commandLog: Pick<CommandLog, 'append' | 'recent'>
   readonly counters: Counters
   readonly pause: Pause

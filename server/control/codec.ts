@@ -240,6 +240,7 @@ export function encodeNode(record: NodeRecord): string {
     applied,
     isDraining,
     isJoining: record.isJoining,
+    mergesRevocations: record.mergesRevocations,
     digests,
     parts,
     clockSkewMs,
@@ -277,6 +278,7 @@ export function decodeNode(id: string, number: number, text: string): NodeRecord
     applied: textOf(fields['applied']),
     isDraining: fields['isDraining'] === true,
     ...(fields['isJoining'] === true && { isJoining: true }),
+    ...(fields['mergesRevocations'] === true && { mergesRevocations: true }),
     digests: {
       issuers: textOf(digests['issuers']),
       acl: textOf(digests['acl']),

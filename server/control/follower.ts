@@ -4,7 +4,7 @@ import type { Logger } from '../base/log.ts'
 import type { Scheduler } from '../base/scheduler.ts'
 import { Conflicts } from './conflicts.ts'
 import type { Journal, Position } from './journal.ts'
-import type { Ledger } from './ledger.ts'
+import type { Ledger } from './ledger/ledger.ts'
 import type { Change, SharedPart } from './part.ts'
 import { isNewer, splitKey, type Register } from './register.ts'
 import type { ControlStore, Heartbeat, LoggedEntry } from './store.ts'
@@ -45,6 +45,9 @@ const RETRY_MS = 500
 
 /** Rounds of one catching up: the log may be trimmed meanwhile. */
 const MOST_ROUNDS = 5
+
+/** Registers that are encoded at a time to restore the upstream. */
+const SUPPLIED_AT_ONCE = 1_000
 
 const GONE = { state: 'gone' } as const
 
@@ -303,9 +306,9 @@ export class LogFollower {
     // Everything that is there is known here by now.
     if (ledger.size === there.size) return true
     const slice = scheduler.timeSlice()
-    const lacking: Register[] = []
+    const lacking: string[] = []
     for (const register of ledger.lacking(there, this.#valueOf)) {
-      if (register !== undefined) lacking.push(register)
+      if (register !== undefined) lacking.push(register.key)
       if (slice.isOver) await slice.next()
     }
     if (lacking.length > 0) {
@@ -314,7 +317,12 @@ export class LogFollower {
         'the upstream is missing users or revocations: restoring them from this gateway',
       )
     }
-    return (await supply(lacking, 'merge')) && era === this.#era
+    for (let at = 0; at < lacking.length; at += SUPPLIED_AT_ONCE) {
+      const keys = lacking.slice(at, at + SUPPLIED_AT_ONCE)
+      const registers = keys.flatMap((key) => ledger.registerOf(key, this.#valueOf) ?? [])
+      if (!(await supply(registers, 'merge'))) return false
+    }
+    return era === this.#era
   }
 
   /** Puts an entry in force, but for those of its registers that are older than what is. */

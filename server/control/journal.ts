@@ -26,6 +26,13 @@ export interface LocalState {
   set(changes: ReadonlyMap<string, string | undefined>): Promise<boolean>
 }
 
+/** The stamps of the registers that a gateway knows. */
+export interface Stamps {
+  take(register: KeptRegister): boolean
+  stampOf(key: string): Stamp | undefined
+  hasValue(key: string): boolean
+}
+
 /** Where a gateway keeps what it has applied, so that nothing acknowledged is lost with the upstream. */
 export interface Journal {
   /** What was kept when the process started: registers, tombstones included, and the last position. */
@@ -34,6 +41,8 @@ export interface Journal {
     readonly position: Position | undefined
   }
   readonly local: LocalState
+  /** Moves the registers that need only their stamp from {@link kept} to `stamps`, so that they are not in memory twice. */
+  useStamps?(stamps: Stamps): void
   /** Settles after the fsync. Never rejects. @returns False where it could not be written. */
   append(registers: readonly Register[], position: Position): Promise<boolean>
   /**

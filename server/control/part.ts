@@ -64,6 +64,8 @@ export interface SharedPart {
   joined?(nowMs: number): void
   /** Called with a register of the upstream that this gateway is about to overwrite with a newer one. */
   overwriting?(register: Register): void
+  /** With {@link forgets}: the keys that were dropped since the last call, and should not wait for the sweep. */
+  takeDropped?(): readonly string[]
   /** The names that have a value now. */
   names(): Iterable<string>
   /** The value of a name now; undefined if it has none. */

@@ -12,11 +12,12 @@ import { Confirmations, type Awaited, type Confirmed } from './confirmations.ts'
 import type { CommitOutcome, CommitRequest, Control, ControlFigures } from './control.ts'
 import type { ControlEntry } from './entry.ts'
 import { LogFollower } from './follower.ts'
+import { Forgetting } from './ledger/forgetting.ts'
 import { Joining, marksPart } from './membership/joining.ts'
 import type { Journal } from './journal.ts'
 import { Lease } from './membership/lease.ts'
 import { MismatchWatch } from './membership/mismatches.ts'
-import { Ledger } from './ledger.ts'
+import { Ledger } from './ledger/ledger.ts'
 import type { ControlNames } from './names.ts'
 import type { KnownNode, NodeRecord } from './membership/node.ts'
 import type { Namespace, SharedPart } from './part.ts'
@@ -105,6 +106,7 @@ export class SharedControl implements Control, ControlUser {
   readonly #ledger = new Ledger()
   readonly #marks = new Map<string, string>()
   readonly #follower: LogFollower
+  readonly #forgetting: Forgetting
   readonly #lease: Lease
   readonly #joining: Joining
   readonly #rejoin: Rejoin
@@ -196,6 +198,15 @@ export class SharedControl implements Control, ControlUser {
       supply: (registers, mode) => this.#supply(registers, mode),
       join: () => this.#joining.run(),
     })
+    this.#forgetting = new Forgetting({
+      ledger: this.#ledger,
+      parts: this.#shared,
+      unsettled: () => new Set([...this.#pending.keys(), ...this.#works.keys()]),
+      isCurrent: () => this.#follower.isCurrent && line.isUp,
+      isFirst: () => this.#roster.live.every(({ number }) => number > this.#number),
+      hasJoiningPeer: () => this.#roster.live.some(({ isJoining }) => isJoining),
+      forget: (keys) => store.forget(keys),
+    })
     this.share(marksPart(this.#marks))
     line.attach(this)
   }
@@ -224,6 +235,7 @@ export class SharedControl implements Control, ControlUser {
     }
     for (const part of this.#shared.values()) part.start?.(journal.local, namespace)
     const byPart = new Map<SharedPart, Register[]>()
+    journal.useStamps?.(this.#ledger)
     for (const kept of journal.kept.registers) {
       if (!this.#ledger.take(kept)) continue
       const { key, version, uuid, value } = kept
@@ -580,19 +592,9 @@ export class SharedControl implements Control, ControlUser {
       await this.#commitPending()
       if (this.#lag === 0 && !this.#isFenced && !this.self.isDraining)
         await this.#joining.commitDue()
-      await this.#forgetSome()
+      await this.#forgetting.run()
       await this.#repairSome()
     }
-  }
-
-  /** Forgets what has ended; the first of the gateways takes it out of the upstream. */
-  async #forgetSome(): Promise<void> {
-    const forgotten = this.#ledger.forgetSome(SWEPT_REGISTERS, (prefix, name) => {
-      const part = this.#shared.get(prefix)
-      return part?.forgets !== true || part.valueOf(name) !== undefined
-    })
-    const isFirst = this.#roster.live.every(({ number }) => number > this.#number)
-    if (forgotten.length > 0 && isFirst) await this.#parts.store.forget(forgotten)
   }
 
   /** Commits anew what somebody without the key has overwritten: a gateway that starts would not learn of it. */

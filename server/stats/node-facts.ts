@@ -108,6 +108,7 @@ export function nodeFacts(
       registry.channelCount('shard') +
       registry.patternCount,
     isDraining: drain.isDraining,
+    mergesRevocations: config.boolean('token-merge-revocations') || undefined,
     digests: { ...digests, keys: keysDigest(issuers), users: sharedUsers.digest },
     differingUsers: { names: sharedUsers.differing, count: sharedUsers.differing.length },
   }

@@ -50,7 +50,7 @@ export interface Tokens {
   authenticator: TokenAuthenticator
   tokens: TokenSessions
   explainer: TokenExplainer
-  audit: Pick<AuditLog, 'recent'>
+  audit: Pick<AuditLog, 'recent' | 'find' | 'findModeration'>
   /** It shares the directory lock with the revocations. */
   commandLog: CommandLog
   /** The revocations as gateways share them. */

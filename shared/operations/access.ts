@@ -1,8 +1,11 @@
 import * as task from '../access-tasks.ts'
 import { CONFIRM_MS } from '../fleet.ts'
-import { confirmed, previewed, requireAll } from './confirmed.ts'
+import { textOf } from '../resp/shape.ts'
+import type { RespValue } from '../resp/types.ts'
+import { confirmed, futureCutoffWarning, previewed, requireAll, WARNING } from './confirmed.ts'
 import { CHANNEL, counted, DRY_RUN, MAX_NAME_BYTES, NAMES, namesOf, USER } from './fields.ts'
 import { operation, type Display, type Link } from './operation.ts'
+import { warningOf } from './revocations.ts'
 import { integer, object, text } from './schema.ts'
 
 const REMOVAL = {
@@ -44,20 +47,25 @@ const OF_USER = {
   waitMs,
 }
 const OF_MEMBER = { ...OF_USER, commands: ['token|revoke|channel'] }
-const LIFTING = { commands: ['token|lift'], result: object({ ...NAMES, ...LIFTED }), waitMs }
+const LIFTING = {
+  commands: ['token|lift'],
+  result: object({ ...NAMES, ...LIFTED }, WARNING),
+  waitMs,
+}
 
 export const signOut = operation({
   ...OF_USER,
   summary: "Ends a user's current tokens. A new sign-in works at once.",
   input: object({ user: USER }, CUTOFF),
+  result: object({ ...NAMES, ...SESSIONS }, WARNING),
   positional: ['user'],
   example: { user: '42' },
   async run(link, { user, ...options }) {
     const beforeMs = options.beforeMs ?? (await cutoffOf(link, task.signOut(user, UP_TO_NOW)))
     const command = task.signOut(user, { ...options, beforeMs })
-    return { ...namesOf(user), sessions: await revoke(link, command, options) }
+    return { ...namesOf(user), ...(await revoke(link, command, options)) }
   },
-  show: ({ user, sessions }, input) => removal(user, 'signed out', sessions, input),
+  show: (result, input) => removal(result.user, 'signed out', result, input),
 })
 
 export const ban = operation({
@@ -67,9 +75,9 @@ export const ban = operation({
   positional: ['user'],
   example: { user: '42', seconds: 3600 },
   async run(link, { user, ...options }) {
-    return { ...namesOf(user), sessions: await revoke(link, task.ban(user, options), options) }
+    return { ...namesOf(user), ...(await revoke(link, task.ban(user, options), options)) }
   },
-  show: ({ user, sessions }, input) => removal(user, `banned ${span(input)}`, sessions, input),
+  show: (result, input) => removal(result.user, `banned ${span(input)}`, result, input),
 })
 
 export const unban = operation({
@@ -79,25 +87,25 @@ export const unban = operation({
   positional: ['user'],
   example: { user: '42' },
   async run(link, { user }) {
-    return { ...namesOf(user), lifted: await lift(link, task.unban(user)) }
+    return { ...namesOf(user), ...(await lift(link, task.unban(user))) }
   },
-  show: ({ user, lifted }) => lifting(user, 'banned', lifted),
+  show: (result) => lifting(result.user, 'banned', result),
 })
 
 export const removeMember = operation({
   ...OF_MEMBER,
   summary: "Takes a channel from a user's current tokens. A later token can grant it again.",
   input: object({ channel: CHANNEL, user: USER }, CUTOFF),
+  result: object({ ...NAMES, ...SESSIONS }, WARNING),
   positional: ['channel', 'user'],
   example: { channel: 'room:7', user: '42', message: 'A moderator removed you' },
   async run(link, { channel, user, ...options }) {
     const beforeMs =
       options.beforeMs ?? (await cutoffOf(link, task.removeMember(channel, user, UP_TO_NOW)))
     const command = task.removeMember(channel, user, { ...options, beforeMs })
-    return { ...namesOf(user), sessions: await revoke(link, command, options) }
+    return { ...namesOf(user), ...(await revoke(link, command, options)) }
   },
-  show: ({ user, sessions }, input) =>
-    removal(user, `removed from ${input.channel}`, sessions, input),
+  show: (result, input) => removal(result.user, `removed from ${input.channel}`, result, input),
 })
 
 export const mute = operation({
@@ -112,8 +120,8 @@ export const mute = operation({
     const present = await previewed(link, task.removeMember(channel, user, UP_TO_NOW))
     return { ...namesOf(user), sessions: Number(present.get('sessions')) }
   },
-  show: ({ user, sessions }, input) =>
-    removal(user, `muted in ${input.channel} ${span(input)}`, sessions, input),
+  show: (result, input) =>
+    removal(result.user, `muted in ${input.channel} ${span(input)}`, result, input),
 })
 
 export const unmute = operation({
@@ -123,9 +131,9 @@ export const unmute = operation({
   positional: ['channel', 'user'],
   example: { channel: 'room:7', user: '42' },
   async run(link, { channel, user }) {
-    return { ...namesOf(user), lifted: await lift(link, task.unmute(channel, user)) }
+    return { ...namesOf(user), ...(await lift(link, task.unmute(channel, user))) }
   },
-  show: ({ user, lifted }, { channel }) => lifting(user, `muted in ${channel}`, lifted),
+  show: (result, { channel }) => lifting(result.user, `muted in ${channel}`, result),
 })
 
 export const closeChannel = operation({
@@ -136,9 +144,9 @@ export const closeChannel = operation({
   result: object(SESSIONS),
   example: { channel: 'room:7', seconds: 3600 },
   async run(link, { channel, ...options }) {
-    return { sessions: await revoke(link, task.closeChannel(channel, options), options) }
+    return revoke(link, task.closeChannel(channel, options), options)
   },
-  show: ({ sessions }, input) => removal(input.channel, `closed ${span(input)}`, sessions, input),
+  show: (result, input) => removal(input.channel, `closed ${span(input)}`, result, input),
 })
 
 export const openChannel = operation({
@@ -146,24 +154,25 @@ export const openChannel = operation({
   summary: 'Opens a closed channel.',
   input: object({ channel: CHANNEL }),
   positional: ['channel'],
-  result: object(LIFTED),
+  result: object(LIFTED, WARNING),
   example: { channel: 'room:7' },
   async run(link, { channel }) {
-    return { lifted: await lift(link, task.openChannel(channel)) }
+    return lift(link, task.openChannel(channel))
   },
-  show: ({ lifted }, { channel }) => lifting(channel, 'closed', lifted),
+  show: (result, { channel }) => lifting(channel, 'closed', result),
 })
 
-/** @returns The number of affected sessions. */
+type Warned<Result> = Result & { warning?: string | undefined }
+
 async function revoke(
   link: Link,
   command: task.TaskCommand,
   { dryRun }: task.TaskOptions,
-): Promise<number> {
+): Promise<Warned<{ sessions: number }>> {
   const reply = dryRun
     ? requireAll(await previewed(link, command), 'the sessions could not be counted at')
     : await confirmed(link, command)
-  return Number(reply.get('sessions'))
+  return { sessions: Number(reply.get('sessions')), ...warningIn(reply) }
 }
 
 /** The server's time, or the issue time of the user's newest live token on any gateway if the issuer's clock is ahead. */
@@ -171,25 +180,34 @@ async function cutoffOf(link: Link, dryRun: task.TaskCommand): Promise<number> {
   return Number((await previewed(link, dryRun)).get('before'))
 }
 
-async function lift(link: Link, command: task.TaskCommand): Promise<number> {
-  return Number((await confirmed(link, command)).get('lifted'))
+async function lift(link: Link, command: task.TaskCommand): Promise<Warned<{ lifted: number }>> {
+  const reply = await confirmed(link, command)
+  return { lifted: Number(reply.get('lifted')), ...warningIn(reply) }
+}
+
+function warningIn(reply: ReadonlyMap<string, RespValue>): { warning?: string } {
+  return futureCutoffWarning(textOf(reply.get('future-cutoff')), textOf(reply.get('future-id')))
 }
 
 function removal(
   name: string,
   state: string,
-  sessions: number,
+  result: Warned<{ sessions: number }>,
   { dryRun, channel }: task.TaskOptions & { readonly channel?: string },
 ): Display {
   const note = channel?.includes('*')
     ? ' The * is part of the name, and matches no other channel.'
     : ''
   const start = dryRun ? `Dry run: ${name} would be` : `${name} is`
-  return { text: `${start} ${state} (${counted(sessions, 'session')} affected).${note}` }
+  return {
+    text: `${start} ${state} (${counted(result.sessions, 'session')} affected).${note}${warningOf([result])}`,
+  }
 }
 
-function lifting(name: string, state: string, lifted: number): Display {
-  return { text: `${name} ${lifted > 0 ? 'is no longer' : 'was not'} ${state}.` }
+function lifting(name: string, state: string, result: Warned<{ lifted: number }>): Display {
+  return {
+    text: `${name} ${result.lifted > 0 ? 'is no longer' : 'was not'} ${state}.${warningOf([result])}`,
+  }
 }
 
 function span({ seconds }: task.TimedOptions): string {

@@ -1,9 +1,12 @@
 import type { TaskCommand } from '../access-tasks.ts'
 import { CONFIRM_MS } from '../fleet.ts'
+import { showId } from '../id.ts'
 import { listOf, recordOf, textOf } from '../resp/shape.ts'
 import type { RespValue } from '../resp/types.ts'
 import { BackendError } from './error.ts'
+import { shownTime } from './fields.ts'
 import { call, type Link } from './operation.ts'
+import { string } from './schema.ts'
 
 type Reply = ReadonlyMap<string, RespValue>
 
@@ -31,4 +34,21 @@ export function requireAll(reply: Reply, problem: string): Reply {
     message: `${problem} ${missing.join(', ')}`,
     retry: true,
   })
+}
+
+export const WARNING = {
+  warning: string(
+    'Present if a cutoff is in the future, and so covers new tokens too. Says how to undo it.',
+  ),
+}
+
+/** The value of {@link WARNING}, from fields of a reply. A dry run has no id. */
+export function futureCutoffWarning(cutoff: string, id: string): { warning?: string } {
+  if (cutoff === '') return {}
+  const effect = `is in the future, so it also covers new tokens until ${shownTime(Number(cutoff))}.`
+  if (id === '') return { warning: `The cutoff ${effect}` }
+  const shown = showId(Number(id))
+  return {
+    warning: `The cutoff of revocation ${shown} ${effect} Only undo lifts it: run "respcast undo ${shown}" as an administrator.`,
+  }
 }

@@ -6,7 +6,7 @@ import { isSubscribed } from '../subscriptions.ts'
 import { BackendError, badArgument } from './error.ts'
 import { CHANNEL, counted, NAMES, namesOf, USER } from './fields.ts'
 import { call, operation, type Link } from './operation.ts'
-import { REVOCATION, revocationOf, rowOf } from './revocations.ts'
+import { listRevocations, REVOCATION, rowOf, warningOf } from './revocations.ts'
 import {
   boolean,
   choice,
@@ -21,6 +21,9 @@ import {
 import { shownSubscriptions, SUBSCRIPTIONS, subscriptionsOf } from './subscriptions.ts'
 
 const SESSIONS_PER_GATEWAY = 20
+
+/** The kinds of revocations that can reject any of a user's tokens. */
+const LOGIN_KINDS = ['sub', 'group', 'role', 'kid', 'key', 'issuer', 'all']
 
 const VERDICT = object(
   {
@@ -97,19 +100,18 @@ export const explain = operation({
     const { verdicts, ...count } = ofToken
       ? { verdicts: [verdictOf(ofToken, null)] }
       : await ofSessions(link, namesOf(name).user, channel, question)
-    const listed = async (...filter: string[]): Promise<ValueOf<typeof REVOCATION>[]> =>
-      name === ''
-        ? []
-        : listOf(await call(link, 'TOKEN', 'REVOCATIONS', ...filter)).map(revocationOf)
     return {
       ...(name === '' ? { user: null, subject: null } : namesOf(name)),
       allowed: verdicts.length === 0 ? null : verdicts.some(({ allowed }) => allowed),
       ...count,
       verdicts,
-      revocations: [
-        ...(await listed('USER', name)).filter(({ kind }) => kind !== 'channel' && kind !== 'jti'),
-        ...(await listed('USER', name, 'CHANNEL', channel)),
-      ],
+      revocations:
+        name === ''
+          ? []
+          : [
+              ...(await listRevocations(link, ['USER', name], { kinds: LOGIN_KINDS })),
+              ...(await listRevocations(link, ['USER', name, 'CHANNEL', channel])),
+            ],
     }
   },
   show({ user, allowed, sessions, verdicts, revocations }, { channel, action = 'subscribe' }) {
@@ -117,7 +119,7 @@ export const explain = operation({
       const found = revocations.length === 0 ? '' : ' These revocations may apply.'
       return {
         rows: revocations.map(rowOf),
-        text: `${user} is not connected.${found} Pass a token to check its grants.`,
+        text: `${user} is not connected.${found}${warningOf(revocations)} Pass a token to check its grants.`,
       }
     }
     const connected = sessions ? ` It is connected, with ${counted(sessions, 'session')}.` : ''
@@ -134,7 +136,7 @@ export const explain = operation({
           subscriptions: subscriptions ? shownSubscriptions(subscriptions) : null,
         }),
       ),
-      text: `${user ?? 'The token'} ${allowed ? 'can' : 'cannot'} ${action} to ${channel}${clause}.${connected}`,
+      text: `${user ?? 'The token'} ${allowed ? 'can' : 'cannot'} ${action} to ${channel}${clause}.${connected}${warningOf(revocations)}`,
     }
   },
 })

@@ -1,20 +1,22 @@
 import * as task from '../access-tasks.ts'
 import { CONFIRM_MS } from '../fleet.ts'
 import { parseId, showId } from '../id.ts'
-import { fieldsOf, listOf } from '../resp/shape.ts'
-import type { RespValue } from '../resp/types.ts'
+import { fieldsOf, listOf, textOf } from '../resp/shape.ts'
+import { isError, type RespValue } from '../resp/types.ts'
 import { userOf } from '../subject.ts'
-import { confirmed } from './confirmed.ts'
+import { confirmed, futureCutoffWarning, WARNING } from './confirmed.ts'
 import { badArgument } from './error.ts'
 import { CHANNEL, counted, NAMES, namesOf, shownTime, USER } from './fields.ts'
-import { call, operation, option } from './operation.ts'
+import { accepted, call, operation, option, type Link } from './operation.ts'
 import {
+  boolean,
   choice,
   integer,
   list,
   object,
   orNull,
   string,
+  text,
   type Schema,
   type ValueOf,
 } from './schema.ts'
@@ -29,25 +31,28 @@ const RECORD = {
   message: string('The text for clients.'),
 }
 
-export const REVOCATION = object({
-  ...RECORD,
-  operation: choice(
-    'The operation with this effect, or revoke if there is none.',
-    'signOut',
-    'ban',
-    'removeMember',
-    'mute',
-    'closeChannel',
-    'revoke',
-  ),
-  user: orNull(NAMES.user),
-  subject: orNull(NAMES.subject),
-  for: orNull(string('The sessions that lose the channel, such as "role member".')),
-  only: orNull(string('publish or subscribe, if only one is denied.')),
-  beforeMs: orNull(integer('The cutoff. Later tokens are not affected.')),
-  untilMs: orNull(integer('Its end. Tokens from before a ban stay revoked after it.')),
-  sessions: integer('The number of sessions that it ended.'),
-})
+export const REVOCATION = object(
+  {
+    ...RECORD,
+    operation: choice(
+      'The operation with this effect, or revoke if there is none.',
+      'signOut',
+      'ban',
+      'removeMember',
+      'mute',
+      'closeChannel',
+      'revoke',
+    ),
+    user: orNull(NAMES.user),
+    subject: orNull(NAMES.subject),
+    for: orNull(string('The sessions that lose the channel, such as "role member".')),
+    only: orNull(string('publish or subscribe, if only one is denied.')),
+    beforeMs: orNull(integer('The cutoff. Later tokens are not affected.')),
+    untilMs: orNull(integer('Its end. Tokens from before a ban stay revoked after it.')),
+    sessions: integer('The number of sessions that it ended.'),
+  },
+  WARNING,
+)
 
 /** An active revocation. */
 export type Revocation = ValueOf<typeof REVOCATION>
@@ -55,25 +60,94 @@ export type Revocation = ValueOf<typeof REVOCATION>
 export const revocations = operation({
   summary: 'Lists the active revocations.',
   commands: ['token|revocations'],
-  input: object({}, { user: USER, channel: CHANNEL }),
+  input: object(
+    {},
+    {
+      user: USER,
+      channel: CHANNEL,
+      count: integer('Return one page of this size. Default: all revocations.', {
+        minimum: 1,
+        maximum: task.MAX_REVOCATION_PAGE,
+      }),
+      cursor: orNull(
+        text('The cursor of the previous page.', 33, {
+          pattern: '^\\d{1,16}-\\d{1,16}$',
+          'x-expected': 'the cursor of the previous page',
+        }),
+      ),
+    },
+  ),
   positional: ['user'],
-  result: object({ revocations: list('Oldest first.', REVOCATION) }),
+  result: object(
+    { revocations: list('Oldest first.', REVOCATION) },
+    { cursor: orNull(string('With count: selects the next page. Null after the last.')) },
+  ),
   example: { user: '42' },
-  async run(link, { user, channel }) {
-    const reply = await call(
-      link,
-      'TOKEN',
-      'REVOCATIONS',
-      ...option('SUB', user),
-      ...option('CHANNEL', channel),
-    )
-    return { revocations: listOf(reply).map(revocationOf) }
+  waitMs: ({ user, channel, count }) => ((user ?? channel ?? count) === undefined ? 60_000 : 0),
+  async run(link, { user, channel, count, cursor = null }) {
+    const filter = [...option('SUB', user), ...option('CHANNEL', channel)]
+    if (count !== undefined) return pageOf(await link.send(pageCommand(filter, count, cursor)))
+    return { revocations: await listRevocations(link, filter, { cursor, spill: link.spill }) }
   },
-  show: (result) => ({
-    rows: result.revocations.map(rowOf),
-    text: `${counted(result.revocations.length, 'revocation')}.`,
+  show: ({ revocations: found, cursor }) => ({
+    rows: found.map(rowOf),
+    text: `${counted(found.length, 'revocation')}.${warningOf(found)}${cursor ? ` The cursor of the next page is ${cursor}` : ''}`,
   }),
 })
+
+/** Small enough to decode without delaying other clients. */
+const PAGE = 250
+
+interface ListOptions extends Pick<Link, 'spill'> {
+  readonly cursor?: string | null
+  readonly kinds?: readonly string[]
+}
+
+/** Reads all pages of TOKEN REVOCATIONS. */
+export async function listRevocations(
+  link: Link,
+  filter: readonly string[],
+  { cursor = null, kinds, spill }: ListOptions = {},
+): Promise<Revocation[]> {
+  const words = [...filter, ...option('KIND', kinds?.join())]
+  const found: Revocation[] = []
+  let next = cursor
+  do {
+    const reply = await link.send(pageCommand(words, PAGE, next))
+    // Servers up to 0.3.0 have neither pages nor KIND.
+    if (next === null && isError(reply) && reply.message.startsWith('ERR ')) {
+      const all = listOf(await call(link, 'TOKEN', 'REVOCATIONS', ...filter)).map(revocationOf)
+      return all.filter(({ kind }) => kinds?.includes(kind) ?? true)
+    }
+    const page = pageOf(reply)
+    found.push(...page.revocations)
+    await spill?.(found)
+    next = page.cursor
+  } while (next !== null)
+  return found
+}
+
+function pageCommand(filter: readonly string[], count: number, cursor: string | null): string[] {
+  return [
+    'TOKEN',
+    'REVOCATIONS',
+    ...filter,
+    'COUNT',
+    `${count}`,
+    ...option('CURSOR', cursor ?? undefined),
+  ]
+}
+
+function pageOf(reply: RespValue): { revocations: Revocation[]; cursor: string | null } {
+  const [cursor, entries] = listOf(accepted(reply))
+  return { revocations: listOf(entries).map(revocationOf), cursor: textOf(cursor) || null }
+}
+
+/** The first warning among results, to append to a sentence. */
+export function warningOf(results: readonly { readonly warning?: string | undefined }[]): string {
+  const warning = results.find((each) => each.warning)?.warning
+  return warning ? ` ${warning}` : ''
+}
 
 const ID: Schema<string | number> = {
   type: ['string', 'integer'],
@@ -113,6 +187,11 @@ export const audit = operation({
         maximum: 1_000,
       }),
       sinceMs: integer('Only entries from this Unix time on.', { minimum: 0, maximum: 1e13 }),
+      user: {
+        ...USER,
+        description: 'Search all stored entries for this subject (42) or name (jwt:42).',
+      },
+      moderation: boolean('Leave out sign-outs, removals and revocations of single tokens.'),
     },
   ),
   positional: [],
@@ -128,13 +207,16 @@ export const audit = operation({
     ),
   }),
   example: { count: 20 },
-  async run(link, { count = AUDIT_ENTRIES, sinceMs }) {
+  waitMs: ({ user, moderation }) => (user !== undefined || moderation ? 5_000 : 0),
+  async run(link, { count = AUDIT_ENTRIES, sinceMs, user, moderation }) {
     const reply = await call(
       link,
       'RESPCAST',
       'AUDIT',
+      ...(moderation ? ['MODERATION'] : []),
       ...option('COUNT', count),
       ...option('SINCE', sinceMs),
+      ...option('USER', user),
     )
     return {
       entries: listOf(reply)
@@ -190,6 +272,7 @@ export function revocationOf(entry: RespValue): Revocation {
     beforeMs: Number(field('before')) || null,
     untilMs: Number(field('hard-until') || field('expires')) || null,
     sessions: Number(field('hit')),
+    ...futureCutoffWarning(field('future-cutoff'), field('id')),
   }
 }
 

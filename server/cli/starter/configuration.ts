@@ -47,6 +47,9 @@ jwt-ceiling ${CEILING}
 # A token has the rate limits of a WebSocket on the RESP port too.
 tcp-token-limits yes
 
+# Keep repeated sign-outs and removals of a user from accumulating.
+token-merge-revocations yes
+
 # Keep history and publish ids across a clean restart. This writes message payloads to dir, by default the working directory.
 history-save yes
 

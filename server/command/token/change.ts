@@ -2,7 +2,9 @@ import { toByteString } from '../../base/byte-string.ts'
 import { sum } from '../../base/eventually.ts'
 import type { CommitOutcome } from '../../control/control.ts'
 import type { ErrorLine, ReplyWriter } from '../../resp/reply-writer.ts'
-import type { BegunRevocation, RevocationActor } from '../../token/revoke/enforcement.ts'
+import type { RevocationActor } from '../../token/revoke/audit.ts'
+import type { BegunRevocation } from '../../token/revoke/enforcement.ts'
+import type { Revocation } from '../../token/revoke/revocation.ts'
 import type { Wait } from '../../token/revoke/wait.ts'
 import { actorOf, ALL_SOON, fencedWithinMs, localFirstError } from '../commit.ts'
 import type { CommandContext, Completion } from '../context.ts'
@@ -17,14 +19,14 @@ interface BegunChange {
   readonly notDurable: ErrorLine
   /** The count of TOKEN LIFT, for the reply to WAIT. */
   readonly lifted?: number | undefined
+  /** A revocation of the target whose cutoff is in the future, for the reply to WAIT. */
+  readonly ahead?: Revocation | undefined
   readonly answer: (reply: ReplyWriter, sessions: number) => void
 }
 
 /** Has it done at the other gateways as well, and answers. */
-export async function finish(
-  context: CommandContext,
-  { begun, wait, notDurable, lifted, answer }: BegunChange,
-): Promise<Completion> {
+export async function finish(context: CommandContext, change: BegunChange): Promise<Completion> {
+  const { begun, wait, notDurable, answer } = change
   const committed = commit(context, begun, wait)
   const [outcome, ...here] = await Promise.all([committed, ...begun.map(({ done }) => done)])
   const isDurable =
@@ -36,7 +38,7 @@ export async function finish(
     : here.reduce((total, each) => total + each.sessions, 0)
   return ({ reply }) => {
     const error = outcome && localFirstError(outcome, isDurable)
-    if (wait && (!outcome || isCommitted)) writeResult(reply, sessions, isDurable, outcome, lifted)
+    if (wait && (!outcome || isCommitted)) writeResult(reply, sessions, isDurable, outcome, change)
     else if (error !== undefined) reply.error(error)
     else if (!isDurable) reply.error(notDurable)
     else answer(reply, sessions)
@@ -62,10 +64,10 @@ function writeResult(
   sessions: number,
   isDurable: boolean,
   outcome: Committed | undefined,
-  lifted: number | undefined,
+  { lifted, ahead }: BegunChange,
 ): void {
   const { confirmed = [], missing = [], unstored = [] } = outcome ?? {}
-  reply.map(5 + Number(unstored.length > 0) + Number(lifted !== undefined))
+  reply.map(5 + Number(unstored.length > 0) + Number(lifted !== undefined) + (ahead ? 2 : 0))
   if (lifted !== undefined) writeField(reply, 'lifted', lifted)
   writeField(reply, 'sessions', sessions)
   reply.bulk('confirmed')
@@ -77,6 +79,10 @@ function writeResult(
   )
   writeField(reply, 'fenced-by', fencedWithinMs(missing))
   writeField(reply, 'durable', isDurable ? 1 : 0)
+  if (ahead) {
+    writeField(reply, 'future-cutoff', ahead.beforeMs)
+    writeField(reply, 'future-id', ahead.id)
+  }
   if (unstored.length === 0) return
   reply.bulk('unstored')
   writeBulks(reply, unstored.map(toByteString))

@@ -68,11 +68,13 @@ export async function fleetDryRun(
     else sessions += count
   }
   return ({ reply }) => {
-    reply.map(3)
+    const isAhead = server.tokens.revocations.isAhead(typed)
+    reply.map(3 + Number(isAhead))
     writeField(reply, 'sessions', sessions)
     writeField(reply, 'before', beforeMs)
     reply.bulk('missing')
     writeBulks(reply, missing)
+    if (isAhead) writeField(reply, 'future-cutoff', beforeMs)
   }
 }
 

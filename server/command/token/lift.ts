@@ -3,10 +3,10 @@ import { authorize } from '../../acl/authorize.ts'
 import { issuersOf } from '../../config/issuers.ts'
 import type { ErrorLine } from '../../resp/reply-writer.ts'
 import { ArgumentList, type Request } from '../../resp/request.ts'
-import { standingOf } from '../../token/revoke/lift.ts'
+import { overlaps, standingOf } from '../../token/revoke/lift.ts'
 import { ordersOf, readLift } from '../../token/revoke/order.ts'
 import type { Revocation, RevocationOrder } from '../../token/revoke/revocation.ts'
-import { pairOf } from '../../token/revoke/user-pair.ts'
+import { pairOf, subjectNameOf } from '../../token/revoke/user-pair.ts'
 import { BAD_WAIT, readWait, type Wait } from '../../token/revoke/wait.ts'
 import { parseIdArgument, textsFrom } from '../arguments.ts'
 import { NOT_SYNCED } from '../commit.ts'
@@ -15,6 +15,8 @@ import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../error-texts.ts'
 import { finish, revokerOf } from './change.ts'
 
 const LIFT_NOT_DURABLE = 'MISCONF revocation is lifted but not durable'
+
+const MAY_BE_MERGED = ". If it was merged, it still applies: list the user's revocations again"
 
 /** TOKEN UNREVOKE <id> [WAIT <n|ALL> <ms>]. */
 export function unrevoke(context: CommandContext, request: Request): void | Promise<Completion> {
@@ -50,8 +52,9 @@ function liftById(
   wait: Wait | undefined,
 ): void | Promise<Completion> {
   const named = context.server.tokens.revocations.get(id)
-  if (!named) return context.reply.error(`ERR No active revocation with id ${id}`)
-  return takeBack(context, [named], wait)
+  if (named) return takeBack(context, [named], wait)
+  const hint = context.server.config.boolean('token-merge-revocations') ? MAY_BE_MERGED : ''
+  context.reply.error(`ERR No active revocation with id ${id}${hint}`)
 }
 
 /** TOKEN LIFT <target> [<option> ...]. */
@@ -79,7 +82,14 @@ function liftStanding(
 ): Promise<Completion> {
   const { client, server } = context
   const table = server.tokens.revocations
-  const { same, wider } = standingOf(orders, table.list(), {
+  const candidates = orders.flatMap((order) => {
+    const subject = subjectNameOf(order)
+    return [...(subject === undefined ? table.subjects.general : table.subjects.of(subject))]
+  })
+  const ahead = candidates.find(
+    (record) => table.isAhead(record) && orders.some((order) => overlaps(record, order)),
+  )
+  const { same, wider } = standingOf(orders, candidates, {
     nowMs: server.sharedClock.wallMs(),
     hasOneIssuer: issuersOf(server.config).length === 1,
   })
@@ -96,7 +106,7 @@ function liftStanding(
     same.find((record) => !mayLift(record)),
     wider[0],
   )
-  const done = takeBack(context, records, wait, records.length)
+  const done = takeBack(context, records, wait, records.length, ahead)
   return error === undefined ? done : done.then(() => (later) => later.reply.error(error))
 }
 
@@ -119,6 +129,7 @@ function takeBack(
   records: readonly Revocation[],
   wait: Wait | undefined,
   lifted?: number,
+  ahead?: Revocation,
 ): Promise<Completion> {
   const { revocation, revocations: table } = context.server.tokens
   const begun = records
@@ -133,6 +144,7 @@ function takeBack(
     wait,
     notDurable: LIFT_NOT_DURABLE,
     lifted,
+    ahead,
     answer: (later) => (lifted === undefined ? later.ok() : later.integer(lifted)),
   })
 }

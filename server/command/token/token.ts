@@ -7,6 +7,7 @@ import { ADMIN, CONTAINER, helpOf } from '../container.ts'
 import type { CommandContext, Completion } from '../context.ts'
 import { LISTING, PLAIN } from '../guards/description.ts'
 import type { CommandData } from '../spec.ts'
+import { admit } from './admit.ts'
 import { finish, revokerOf } from './change.ts'
 import { dryRun, fleetDryRun, writeDryRun } from './dry-run.ts'
 import { explain, explainClient, isAboutClient, why } from './explain.ts'
@@ -29,12 +30,15 @@ function revoke(context: CommandContext, request: Request): void | Promise<Compl
     return fleetDryRun(context, words, read)
   } else if (read.dryRun) {
     writeDryRun(context, ordersOf(read))
-  } else if (server.tokens.revocations.isFull) {
-    reply.error(TOO_MANY)
   } else {
-    const atMs = Math.floor(server.sharedClock.wallMs())
+    const orders = ordersOf(read)
+    const admitted = admit(server, orders)
+    if (!admitted) return reply.error(TOO_MANY)
+    const merged = admitted.summaries.map((summary) => revocation.merge(summary))
+    const begun = orders.map((order) => revocation.begin(order, revokerOf(context), admitted.atMs))
     return finish(context, {
-      begun: ordersOf(read).map((order) => revocation.begin(order, revokerOf(context), atMs)),
+      begun: [...merged, ...begun],
+      ahead: begun.find(({ record }) => server.tokens.revocations.isAhead(record))?.record,
       wait: read.wait,
       notDurable: NOT_DURABLE,
       answer: (later, sessions) => later.integer(sessions),
@@ -167,7 +171,7 @@ export const token: CommandData = {
         'Lifts the bans of a subject, or the mutes or closures of a channel. Options: FOR, FROM, ONLY and WAIT, as in REVOKE.',
         'Without permission for UNREVOKE, it lifts only your own.',
       ],
-      complexity: 'O(N) with N revocations.',
+      complexity: 'O(N) with N revocations of the subject, or without one.',
       guards: { ...PLAIN, isUnaudited: true },
       follows: 'token|unrevoke',
       handler: lift,
@@ -175,13 +179,20 @@ export const token: CommandData = {
     revocations: {
       ...COMMON,
       arity: -2,
-      syntax: '[SUB <sub>] [USER <user>] [CHANNEL <channel>]',
+      syntax:
+        '[SUB <sub>] [USER <user>] [CHANNEL <channel>] [KIND <kinds>] [SEARCH <text>] [COUNT <count>] [CURSOR <cursor>] [REV]',
       arguments: [
         arg.string('sub', { token: 'SUB', optional: true }),
         arg.string('user', { token: 'USER', optional: true }),
         arg.string('channel', { token: 'CHANNEL', optional: true }),
+        arg.string('kinds', { token: 'KIND', optional: true }),
+        arg.string('text', { token: 'SEARCH', optional: true }),
+        arg.integer('count', { token: 'COUNT', optional: true }),
+        arg.string('cursor', { token: 'CURSOR', optional: true }),
+        arg.word('REV', { optional: true }),
       ],
-      summary: 'Lists the active revocations, oldest first.',
+      summary:
+        'Lists the active revocations, oldest first. With COUNT, returns the next cursor and one page.',
       help: ['Lists the active revocations, or only those of a subject or a channel.'],
       complexity: 'O(N) with N revocations.',
       guards: LISTING,

@@ -27,6 +27,7 @@ const DEFAULTS = {
   'stop-timeout': '4',
   'tcp-token-limits': 'yes',
   'token-audit-to-log': 'yes',
+  'token-merge-revocations': 'yes',
 } as const
 
 /** These platforms append their own addresses to X-Forwarded-For. By a variable that only they set. */

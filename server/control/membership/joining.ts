@@ -3,7 +3,7 @@ import type { Settings } from '../../config/settings.ts'
 import type { Logger } from '../../base/log.ts'
 import type { Scheduler } from '../../base/scheduler.ts'
 import { namespaceOf } from '../../upstream/settings.ts'
-import type { Ledger } from '../ledger.ts'
+import type { Ledger } from '../ledger/ledger.ts'
 import { MARKS, type Edit, type SharedPart } from '../part.ts'
 import { nextVersion, splitKey, type Register } from '../register.ts'
 

@@ -1,4 +1,5 @@
 import { RESPCAST_VERSION } from '../../base/version.ts'
+import { QUOTAS } from '../../token/revoke/revocation.ts'
 import { Counters } from '../counters.ts'
 import type { Measurement } from './measurement.ts'
 import { samplesBy } from './values.ts'
@@ -159,6 +160,17 @@ export const SERVER = [
     type: 'gauge',
     help: 'Active revocations.',
     read: ({ tokens }) => tokens.revocations.size,
+  },
+  {
+    metric: 'respcast_revocations_usage_ratio',
+    type: 'gauge',
+    labels: ['quota'],
+    help: 'Active revocations as a share of their limit, for each quota: routine, channels, bans and keys.',
+    read: ({ tokens }) =>
+      samplesBy(
+        'quota',
+        QUOTAS.map((quota) => [quota, tokens.revocations.usageOf(quota)]),
+      ),
   },
   {
     metric: 'respcast_durable_log_problem',

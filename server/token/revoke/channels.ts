@@ -6,16 +6,16 @@ import { PatternIndex, type PatternEntry } from '../../pubsub/pattern-index.ts'
 import type { Overlay } from '../../pubsub/subscriber.ts'
 import { isDenied, type CompiledGrant } from '../grant/grants.ts'
 import { isInScope, type Revocation } from './revocation.ts'
+import type { SubjectIndex } from './subjects.ts'
 
 type Direction = 'subscribe' | 'publish'
 
 /** The one channel that the glob `*` does not match, though as a target it means every channel. */
 const EMPTY = ''
 
-/** A revocation with `FOR SUB`, and its compiled target. */
-interface SubjectRecord {
-  readonly record: Revocation
-  readonly glob: Glob
+/** Reports whether a target is more than a plain name. Most are plain, and compiling them would waste time and memory. */
+export function isPattern(target: string): boolean {
+  return /[*?[\\]/.test(target)
 }
 
 /** The revocations of channels in force, and which channels each session loses by them. */
@@ -23,13 +23,18 @@ export class RevokedChannels {
   readonly #index = new PatternIndex()
   readonly #byTarget = new Map<string, { readonly entry: PatternEntry; records: Revocation[] }>()
   /** Every removal from a room adds one of these, so they are kept apart and cost other subjects nothing. */
-  readonly #bySubject = new Map<string, SubjectRecord[]>()
+  readonly #bySubject: SubjectIndex
+  /** The compiled targets of those that have a pattern. */
+  readonly #globs = new Map<Revocation, Glob>()
+
+  /** @param bySubject The caller maintains it. */
+  constructor(bySubject: SubjectIndex) {
+    this.#bySubject = bySubject
+  }
 
   add(record: Revocation): void {
     if (record.scope?.kind === 'sub') {
-      const records = this.#bySubject.get(record.scope.name) ?? []
-      records.push({ record, glob: compileGlob(record.target) })
-      this.#bySubject.set(record.scope.name, records)
+      if (isPattern(record.target)) this.#globs.set(record, compileGlob(record.target))
       return
     }
     const known = this.#byTarget.get(record.target)
@@ -44,10 +49,7 @@ export class RevokedChannels {
 
   delete(record: Revocation): void {
     if (record.scope?.kind === 'sub') {
-      const { name } = record.scope
-      const left = this.#bySubject.get(name)?.filter((each) => each.record.id !== record.id) ?? []
-      if (left.length > 0) this.#bySubject.set(name, left)
-      else this.#bySubject.delete(name)
+      this.#globs.delete(record)
       return
     }
     const known = this.#byTarget.get(record.target)
@@ -60,13 +62,12 @@ export class RevokedChannels {
 
   /** The revocation that takes a channel away from a session in one direction, if there is one. */
   find(grant: CompiledGrant, channel: string, direction: Direction): Revocation | undefined {
-    const own = this.#bySubject
-      .get(grant.sub)
-      ?.find(
-        ({ record, glob }) =>
-          applies(record, grant, direction) && (record.target === '*' || glob.matches(channel)),
-      )
-    if (own) return own.record
+    for (const record of this.#bySubject.of(grant.sub)) {
+      if (!applies(record, grant, direction)) continue
+      const { target } = record
+      if (target === '*' || (this.#globs.get(record)?.matches(channel) ?? target === channel))
+        return record
+    }
     if (this.#byTarget.size === 0) return undefined
     for (const { name } of this.#index.matching(channel)) {
       const found = this.#among(name, grant, direction)
@@ -77,8 +78,10 @@ export class RevokedChannels {
 
   /** Reports whether a message that comes by `pattern` may be on a channel that a session has lost. */
   mayReach(grant: CompiledGrant, pattern: Glob, meter: StepMeter): boolean {
-    for (const { record, glob } of this.#bySubject.get(grant.sub) ?? []) {
-      if (applies(record, grant, 'subscribe') && pattern.mayOverlap(glob, meter)) return true
+    for (const record of this.#bySubject.of(grant.sub)) {
+      if (!applies(record, grant, 'subscribe')) continue
+      if (pattern.mayOverlap(this.#globs.get(record) ?? compileGlob(record.target), meter))
+        return true
     }
     for (const [target, { entry }] of this.#byTarget) {
       if (!this.#among(target, grant, 'subscribe')) continue
@@ -93,6 +96,7 @@ export class RevokedChannels {
 }
 
 function applies(record: Revocation, grant: CompiledGrant, direction: Direction): boolean {
+  if (record.kind !== 'channel') return false
   return (record.only === undefined || record.only === direction) && isInScope(record, grant)
 }
 

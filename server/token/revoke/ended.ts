@@ -1,3 +1,4 @@
+import { MultiMap } from '../../base/set-map.ts'
 import type { CompiledGrant } from '../grant/grants.ts'
 import { isFrom, isOfKey, issuedBy, nameKeys, namesOf, nameKey } from './revocation.ts'
 import type { Revocation } from './revocation.ts'
@@ -15,7 +16,7 @@ export const MOST_ENDED = 10_000
  */
 export class EndedRevocations {
   readonly #byId = new Map<number, Revocation>()
-  readonly #byName = new Map<string, Revocation[]>()
+  readonly #byName = new MultiMap<string, Revocation>()
   readonly #newId: () => number
 
   /** @param newId An id that no revocation has. */
@@ -46,11 +47,7 @@ export class EndedRevocations {
     const record = this.#byId.get(id)
     if (!record) return undefined
     this.#byId.delete(id)
-    for (const key of nameKeys(record)) {
-      const left = this.#byName.get(key)?.filter((each) => each !== record) ?? []
-      if (left.length > 0) this.#byName.set(key, left)
-      else this.#byName.delete(key)
-    }
+    for (const key of nameKeys(record)) this.#byName.delete(key, record)
     return record
   }
 
@@ -58,7 +55,7 @@ export class EndedRevocations {
   refusing(grant: CompiledGrant): Revocation | undefined {
     if (grant.issuedAtMs !== 0 || this.#byName.size === 0) return undefined
     for (const [kind, name] of namesOf(grant)) {
-      for (const record of this.#byName.get(nameKey(kind, name)) ?? []) {
+      for (const record of this.#byName.get(nameKey(kind, name))) {
         if (holdsWithoutIssueTime(record) && isFrom(record, grant)) return record
       }
     }
@@ -74,11 +71,7 @@ export class EndedRevocations {
 
   #insert(record: Revocation): void {
     this.#byId.set(record.id, record)
-    for (const key of nameKeys(record)) {
-      const known = this.#byName.get(key)
-      if (known) known.push(record)
-      else this.#byName.set(key, [record])
-    }
+    for (const key of nameKeys(record)) this.#byName.add(key, record)
   }
 
   /** Puts the older half together: one record for each issuer that FROM or ISSUER named, and one for all. */

@@ -1,4 +1,3 @@
-import { fromByteString } from '../../base/byte-string.ts'
 import type { Client } from '../../client/client.ts'
 import { CLOSES, closeWith, type CodedCause } from '../../client/close.ts'
 import {
@@ -14,12 +13,13 @@ import type { CompiledGrant } from '../grant/grants.ts'
 import { tell, tokenPushes, unsubscribePush, type LostSubscription } from '../session/pushes.ts'
 import { ReturnSlots } from '../session/return-slots.ts'
 import type { SessionHost } from '../session/host.ts'
-import type { AuditEntry } from './audit.ts'
+import { auditEntryOf, type AuditEntry, type RevocationActor } from './audit.ts'
 import { reachOf } from './channels.ts'
 import { isSameOrder, withDerivedId } from './collision.ts'
-import { optionsOf, readOrder, type ReadOrder } from './order.ts'
-import { isFrom, isInScope, isNamed, isOfKey, messageOf, namesKey } from './revocation.ts'
-import type { Revocation, RevocationOrder } from './revocation.ts'
+import { isSummary, type Summary } from './merge.ts'
+import { readOrder, type ReadOrder } from './order.ts'
+import { isFrom, isInScope, isNamed, isOfKey, messageOf, namesKey, quotaOf } from './revocation.ts'
+import type { Quota, Revocation, RevocationOrder } from './revocation.ts'
 import type { RevocationTable } from './table.ts'
 import {
   blockedTargets,
@@ -28,15 +28,6 @@ import {
   sessionsOfScope,
   type LiveSessions,
 } from './targets.ts'
-
-/** The administrator who gives an order. */
-export interface RevocationActor {
-  /** Name of the ACL user, a byte string. */
-  readonly user: string
-  readonly address: string
-  /** Id of the gateway; left out by one that is alone. */
-  readonly node?: string | undefined
-}
 
 /** A revocation that was just ordered, and is in force here. */
 export interface BegunRevocation {
@@ -62,6 +53,10 @@ interface RevocationOutcome {
   readonly durable: boolean
 }
 
+/** The share of a quota from which the log warns, as the shipped alert does. */
+const WARNING_USAGE = 0.9
+const WARNING_INTERVAL_MS = 600_000
+
 const SPACES: Readonly<Record<MessageKind, HeldSpace>> = {
   message: 'channel',
   pmessage: 'pattern',
@@ -82,6 +77,7 @@ export class Enforcement {
   /** Cuts under way, by the id of their record. */
   readonly #cutting = new Map<number, Promise<void>>()
   readonly #inFlight = new Set<Promise<unknown>>()
+  readonly #warnedMs = new Map<Quota, number>()
   /** Called with a record in force here that gateways do not have so, and are to have. */
   onUncommitted: (record: Revocation) => void = () => {}
 
@@ -173,6 +169,7 @@ export class Enforcement {
   begin(order: RevocationOrder, actor: RevocationActor, atMs?: number): BegunRevocation {
     const targets = this.targets(order)
     const record = this.#table.add(order, actor.user, targets.length, atMs)
+    this.#warnIfNearLimit(quotaOf(record))
     const enforced = this.#enforce(record, targets).then(() => targets.length)
     const written = this.#table.commit({ op: 'revoke', record })
     const finish = async (): Promise<RevocationOutcome> => {
@@ -181,6 +178,38 @@ export class Enforcement {
       return { sessions, durable }
     }
     return { record, enforced, done: this.#track(finish()) }
+  }
+
+  /** Replaces records with their summary. The audit log has the calls that made them, and gets no entry. */
+  merge(summary: Summary): BegunRevocation {
+    const record = this.#table.add(summary, '', summary.hit, summary.atMs)
+    this.#enforceSummary(record)
+    const written = this.#table.commit({ op: 'revoke', record })
+    const done = written.then((durable) => ({ sessions: 0, durable }))
+    return { record, enforced: Promise.resolve(0), done }
+  }
+
+  /** Spares the sessions with later tokens. It does not yield, since the removals that restricted the others may be gone. */
+  #enforceSummary(record: Revocation): void {
+    if (record.kind === 'channel') return void this.#enforce(record, this.targets(record))
+    for (const client of this.targets(record)) {
+      const grant = this.#sessions.grantOf(client)
+      if (!grant || !isInScope(record, grant)) continue
+      this.#cutter(record)(client, grant)
+      client.forget()
+    }
+  }
+
+  #warnIfNearLimit(quota: Quota): void {
+    const { clock, log } = this.#parts
+    const usage = this.#table.usageOf(quota)
+    const sinceMs = clock.monotonicMs() - (this.#warnedMs.get(quota) ?? -Infinity)
+    if (usage < WARNING_USAGE || sinceMs < WARNING_INTERVAL_MS) return
+    this.#warnedMs.set(quota, clock.monotonicMs())
+    log.warn(
+      { quota, usage },
+      'active revocations are near their limit: see RespcastRevocationsNearLimit in docs/runbooks.md',
+    )
   }
 
   /** Settles when every in-flight TOKEN REVOKE and UNREVOKE has written both logs. */
@@ -210,6 +239,10 @@ export class Enforcement {
     // All are in force before the first session is cut: cutting leaves time to others.
     const hit = new Set<Client>()
     for (const record of adopted) {
+      if (isSummary(record)) {
+        this.#enforceSummary(record)
+        continue
+      }
       const targets = this.targets(record)
       for (const client of targets) hit.add(client)
       if (targets.length > 0) cuts.push(this.#enforce(record, targets))
@@ -451,21 +484,7 @@ export class Enforcement {
     atMs = Math.floor(this.#parts.clock.wallMs()),
   ): Promise<void> {
     const { audit, config, log } = this.#parts
-    const entry: AuditEntry = {
-      atMs,
-      action,
-      by: fromByteString(actor.user),
-      address: actor.address,
-      ...(actor.node === undefined ? {} : { node: actor.node }),
-      id: record.id,
-      kind: record.kind,
-      target: fromByteString(record.target),
-      options: fromByteString(optionsOf(record)),
-      reason: record.reason,
-      message: record.message,
-      hit,
-      durable,
-    }
+    const entry = auditEntryOf(action, record, actor, { atMs, hit, durable })
     if (config.boolean('token-audit-to-log')) {
       const { target, options, reason, message, ...rest } = entry
       const userData = config.boolean('hide-user-data-from-log')

@@ -1,10 +1,10 @@
 import { asciiJson } from '../../base/ascii-json.ts'
-import type { Journal, KeptRegister, Position } from '../../control/journal.ts'
+import type { Journal, KeptRegister, Position, Stamps } from '../../control/journal.ts'
 import type { Register } from '../../control/register.ts'
 import { LoggedLocalState } from './local-state.ts'
 import { lineOfEntry, lineOfRegister, type LogEntry, type RegisterEntry } from './log.ts'
 import type { RecordTexts } from './record-text.ts'
-import { idOf, keyOf, type Revocation } from './revocation.ts'
+import { idOf, isOfKey, keyOf, type Revocation } from './revocation.ts'
 
 /** Deletions that are remembered; beyond it the oldest are forgotten. */
 export const MOST_DELETIONS = 100_000
@@ -19,6 +19,7 @@ export class RegisterJournal implements Journal {
   readonly #registers = new Map<string, RegisterEntry>()
   /** Keys of deletions, oldest first. */
   readonly #deletions = new Set<string>()
+  #stamps: Stamps | undefined
   #position: Position | undefined
   /** Keys of registers that are not in the file yet. */
   #noted: string[] = []
@@ -55,6 +56,23 @@ export class RegisterJournal implements Journal {
       registers.push({ key, version, uuid, isDeleted: value === null, value: text })
     }
     return { registers, position: this.#position }
+  }
+
+  useStamps(stamps: Stamps): void {
+    this.#stamps = stamps
+    for (const { key, version, uuid, value } of this.#registers.values()) {
+      if (!isImmutable(value)) continue
+      stamps.take({ key, version, uuid, isDeleted: false, value: undefined })
+      this.#registers.delete(key)
+    }
+  }
+
+  /** The register of a record that {@link entries} leaves out after {@link useStamps}. */
+  registerOf(record: Revocation | undefined): RegisterEntry | undefined {
+    if (!isImmutable(record)) return undefined
+    const key = keyOf(record.id)
+    const stamp = this.#stamps?.hasValue(key) ? this.#stamps.stampOf(key) : undefined
+    return stamp && { op: 'register', key, version: stamp.version, uuid: stamp.uuid, value: record }
   }
 
   append(registers: readonly Register[], position: Position): Promise<boolean> {
@@ -104,7 +122,7 @@ export class RegisterJournal implements Journal {
       this.#noted.length -= keys.length
       let lines = ''
       for (const key of keys) {
-        const entry = this.#registers.get(key)
+        const entry = this.#registers.get(key) ?? this.registerOf(this.#find(idOf(key) ?? 0))
         if (entry !== undefined) lines += lineOfEntry(entry)
       }
       await this.#write(Buffer.from(lines, 'latin1'), keys.length)
@@ -119,7 +137,8 @@ export class RegisterJournal implements Journal {
       this.#position = { id, uuid, epoch }
     } else if (entry.op === 'register') {
       const { key, value } = entry
-      this.#registers.set(key, entry)
+      if (this.#stamps && isImmutable(value)) this.#registers.delete(key)
+      else this.#registers.set(key, entry)
       this.#deletions.delete(key)
       if (value === null) this.#noteDeletion(key)
     } else if (entry.op === 'local') this.local.take(entry)
@@ -127,7 +146,7 @@ export class RegisterJournal implements Journal {
 
   /** Reports whether gateways have a register of this revocation. */
   knows(id: number): boolean {
-    return this.#registers.has(keyOf(id))
+    return this.#registers.has(keyOf(id)) || this.#stamps?.hasValue(keyOf(id)) === true
   }
 
   /** Forgets the register of a revocation that was lifted here alone: it is unknown here, should gateways still have it. */
@@ -178,4 +197,9 @@ export class RegisterJournal implements Journal {
       return
     }
   }
+}
+
+/** Reports whether a value is a record that always equals its register. One of keys can grow. */
+function isImmutable(value: RegisterEntry['value'] | undefined): value is Revocation {
+  return typeof value === 'object' && value !== null && !isOfKey(value.kind)
 }

@@ -33,6 +33,14 @@ export function standingOf(
   return standing
 }
 
+/** Reports whether a record with the same subject as an order, or like it with none, denies part of what lifting the order restores. */
+export function overlaps(record: Revocation, { kind, target, issuer }: RevocationOrder): boolean {
+  if (issuer !== undefined && (record.issuer ?? issuer) !== issuer) return false
+  return (
+    kind === 'sub' || record.kind === 'sub' || (record.kind === kind && record.target === target)
+  )
+}
+
 function covers(
   record: Revocation,
   { kind, target, scope, only, issuer }: RevocationOrder,

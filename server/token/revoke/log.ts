@@ -147,9 +147,11 @@ export class RevocationLog {
   /**
    * Reads the file; it may be missing.
    *
+   * @param take Receives each entry. All of them together may not fit in the heap.
+   * @returns Their number.
    * @throws RespcastError `ERR_DATA_DIR`: it cannot be read, or is damaged.
    */
-  async read(): Promise<readonly LogEntry[]> {
+  async read(take: (entry: LogEntry) => void): Promise<number> {
     const path = this.#path
     let bytes: Buffer
     try {
@@ -157,17 +159,20 @@ export class RevocationLog {
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw unusable(path, 'read', error)
       this.#mustRewrite = true
-      return []
+      return 0
     }
-    const { entries, goodBytes } = decodeLog(bytes, path)
+    this.#entries = 0
+    const goodBytes = scanLog(bytes, path, (entry) => {
+      this.#entries++
+      take(entry)
+    })
     const isCurrentFormat = bytes.toString('latin1', 0, LOG_HEADER.length) === LOG_HEADER
     this.#bytes = goodBytes
-    this.#entries = entries.length
     // An unfinished entry must not precede the next one.
     const droppedBytes = bytes.length - goodBytes
     this.#mustRewrite = droppedBytes > 0 || !isCurrentFormat
     if (droppedBytes > 0) this.#hooks.onUnfinished({ offset: goodBytes, bytes: droppedBytes })
-    return entries
+    return this.#entries
   }
 
   /**
@@ -273,9 +278,7 @@ export class RevocationLog {
 
   /** Reports whether the file is large, and more than half of its entries are of no use any more. */
   #isMostlyStale(): boolean {
-    if (this.#bytes < this.#compactAtBytes) return false
-    this.#compactAtBytes = this.#bytes * 2
-    return this.#entries > this.#live.count() * 2
+    return this.#bytes >= this.#compactAtBytes && this.#entries > this.#live.count() * 2
   }
 
   /** Replaces the log by one with everything in force. */
@@ -368,21 +371,17 @@ function lineOf(json: string): string {
  * One that is whole and wrong was acknowledged, and is damage like any other: a revocation that is lost opens what its owner
  * believes closed.
  *
- * @returns The entries, and the number of bytes up to the end of the last good one.
+ * @returns The number of bytes up to the end of the last good one.
  * @throws RespcastError `ERR_DATA_DIR`: the file is no such log, or is damaged, so that acknowledged entries are lost.
  */
-export function decodeLog(
-  bytes: Buffer,
-  path: string,
-): { readonly entries: readonly LogEntry[]; readonly goodBytes: number } {
+export function scanLog(bytes: Buffer, path: string, take: (entry: LogEntry) => void): number {
   const start = bytes.toString('latin1', 0, MAX_HEADER_BYTES)
   const [header, version] = HEADER.exec(start) ?? []
   if (header === undefined || version === undefined) {
     if (!LOG_HEADER.startsWith(start)) throw notALog(path)
-    return { entries: [], goodBytes: 0 }
+    return 0
   }
   if (Number(version) > FORMAT_VERSION) throw tooNew(path, version)
-  const entries: LogEntry[] = []
   let at = header.length
   while (at < bytes.length) {
     const read = readEntry(bytes, at)
@@ -390,10 +389,10 @@ export function decodeLog(
       if (!isUnfinished(bytes, at) || hasEntryAfter(bytes, at, read?.end)) throw damaged(path, at)
       break
     }
-    entries.push(read.entry)
+    take(read.entry)
     at = read.end + 1
   }
-  return { entries, goodBytes: at }
+  return at
 }
 
 /** @returns The entry and the index at which its line ends; undefined if there is no whole one. */
@@ -462,11 +461,9 @@ function readRegister({
   value,
 }: Readonly<Record<string, unknown>>): RegisterEntry | undefined {
   if (!isText(key) || !isText(uuid) || typeof version !== 'number') return undefined
-  const register = { op: 'register', key, version, uuid } as const
-  if (idOf(key) === undefined || value === null) {
-    return value === null || isText(value) ? { ...register, value } : undefined
-  }
-  return isRecord(value) ? { ...register, value } : undefined
+  const isValue = (each: unknown): each is RegisterEntry['value'] =>
+    each === null || (idOf(key) === undefined ? isText(each) : isRecord(each))
+  return isValue(value) ? { op: 'register', key, version, uuid, value } : undefined
 }
 
 function isText(value: unknown): value is string {

@@ -90,8 +90,33 @@ export function idOf(key: string): number | undefined {
   return key.startsWith(KEY_START) ? Number(key.slice(KEY_START.length)) : undefined
 }
 
-/** Maximum number of revocations in force. */
+/** Maximum number of active revocations in each {@link Quota}. */
 export const MAX_REVOCATIONS = 250_000
+
+export const QUOTAS = ['routine', 'channels', 'bans', 'keys'] as const
+
+/** Each class of revocations has its own limit, so that frequent ones cannot block an emergency. */
+export type Quota = (typeof QUOTAS)[number]
+
+export function quotaOf(order: RevocationOrder): Quota {
+  const { kind } = order
+  if (kind === 'jti' || isSubjectCutoff(order)) return 'routine'
+  if (kind === 'channel') return 'channels'
+  return kind === 'sub' || kind === 'group' || kind === 'role' ? 'bans' : 'keys'
+}
+
+/** Reports whether an order is a user's sign-out, or their removal from channels. */
+export function isSubjectCutoff({ kind, scope, beforeMs }: RevocationOrder): boolean {
+  return beforeMs !== undefined && (kind === 'sub' || scope?.kind === 'sub')
+}
+
+/** A position in the list of revocations, which is the same at all gateways. */
+export type ListPosition = Pick<Revocation, 'atMs' | 'id'>
+
+/** Sorts oldest first. */
+export function byAge(one: ListPosition, other: ListPosition): number {
+  return one.atMs - other.atMs || one.id - other.id
+}
 
 /** The name of an issuer in FROM and ISSUER: its alias, or `default`. */
 export function issuerLabel(alias: string | undefined): string {

@@ -20,6 +20,7 @@ export class SharedRevocations implements SharedPart {
   readonly onlyTakes = true
   readonly #table: RevocationTable
   readonly #enforcement: Enforcement
+  readonly #dropped: string[] = []
 
   constructor(table: RevocationTable, enforcement: Enforcement) {
     this.#table = table
@@ -32,6 +33,14 @@ export class SharedRevocations implements SharedPart {
    */
   set onUncommitted(listener: (name: string) => void) {
     this.#enforcement.onUncommitted = (record) => listener(String(record.id))
+  }
+
+  start(): void {
+    this.#table.onAbsorbed = (id) => this.#dropped.push(keyOf(id))
+  }
+
+  takeDropped(): readonly string[] {
+    return this.#dropped.splice(0)
   }
 
   /** Settles when the sessions of a record that is in force here have lost what it takes. */

@@ -1,7 +1,9 @@
 import { IDS_PER_NODE } from '../../../shared/id.ts'
 import type { Clock } from '../../base/clock.ts'
 import { PeriodicJob } from '../../base/periodic-job.ts'
-import type { Scheduler } from '../../base/scheduler.ts'
+import type { Progress, Scheduler } from '../../base/scheduler.ts'
+import { MultiMap } from '../../base/set-map.ts'
+import { SortedList } from '../../base/sorted-list.ts'
 import type { Journal } from '../../control/journal.ts'
 import { idBase } from '../../control/membership/node.ts'
 import type { CompiledGrant } from '../grant/grants.ts'
@@ -12,8 +14,8 @@ import { EndedRevocations } from './ended.ts'
 import type { IssuerTerms } from './order.ts'
 import { RecordTexts } from './record-text.ts'
 import {
+  byAge,
   coversIssueTime,
-  idOf,
   isFrom,
   isOfKey,
   issuedBy,
@@ -22,8 +24,11 @@ import {
   nameKey,
   nameKeys,
   namesOf,
+  quotaOf,
 } from './revocation.ts'
-import type { Revocation, RevocationOrder } from './revocation.ts'
+import type { ListPosition, Quota, Revocation, RevocationOrder } from './revocation.ts'
+import { StoredRevocations } from './stored.ts'
+import { SubjectIndex } from './subjects.ts'
 
 /** Interval at which the table looks for records that have ended, in ms. */
 const LOOK_MS = 1_000
@@ -36,10 +41,12 @@ const ID_BLOCK = 1_000
 
 interface Kept {
   readonly record: Revocation
-  /** Wall clock, see {@link RevocationTable.endOf}; undefined for no end. */
-  readonly endsAtMs: number | undefined
+  /** Wall clock, see {@link RevocationTable.endOf}; infinite for no end. */
+  readonly endsAtMs: number
   /** Monotonic: the record is kept until then, even if the wall clock is set. */
-  readonly untilMs: number
+  untilMs: number
+  /** It did not come from gateways, which may have no register of it. */
+  readonly isOwn: boolean
 }
 
 /**
@@ -49,8 +56,11 @@ interface Kept {
  * end follows `jwt-max-lifetime` ({@link endOf}), so that a longer one does not let a token return either.
  */
 export class RevocationTable {
+  readonly subjects = new SubjectIndex()
   /** Revocations of channels, for the overlays of sessions. */
-  readonly channels = new RevokedChannels()
+  readonly channels = new RevokedChannels(this.subjects)
+  /** Called for each record that a summary has replaced. */
+  onAbsorbed: (id: number) => void = () => {}
   /** Called once for each record that has ended, when it is no longer in force. */
   onExpired: (record: Revocation) => void = () => {}
   /** Called for each record that may reject a token or channel which was allowed before. */
@@ -70,15 +80,18 @@ export class RevocationTable {
   readonly #terms: () => readonly IssuerTerms[]
   readonly #log: RevocationLog | undefined
   readonly #byId = new Map<number, Kept>()
-  /** Most names have one. */
-  readonly #byName = new Map<string, Revocation | Revocation[]>()
-  /** Ids of the records that did not come from gateways: they may have no register of them. */
-  readonly #own = new Set<number>()
+  /** The records that reject tokens by another name than their subject. */
+  readonly #byName = new MultiMap<string, Revocation>()
+  readonly #byAge = new SortedList<Revocation>(byAge)
+  readonly #counts: Record<Quota, number> = { routine: 0, channels: 0, bans: 0, keys: 0 }
   /** Ids of the records of keys. */
   readonly #ofKeys = new Set<number>()
-  /** Ids of records that end, by the second in which they do. */
-  readonly #ends = new Map<number, number[]>()
-  #nextEnd = Number.POSITIVE_INFINITY
+  /** The records that end, soonest first. */
+  readonly #ends = new SortedList<Kept>(
+    (one, other) => one.endsAtMs - other.endsAtMs || one.record.id - other.record.id,
+  )
+  #ending: Progress | undefined
+  readonly #scheduler: Scheduler
   readonly #expiry: PeriodicJob
   /** The counter of ids: beyond every id that was given standalone. A gateway adds its number and offset. */
   #nextId = 1
@@ -106,6 +119,7 @@ export class RevocationTable {
     const { clock, terms = () => [], path = '', files, confirm, nodeNumber = () => 0 } = options
     const { onDurable = () => {}, onUnfinished = () => {} } = options
     this.#clock = clock
+    this.#scheduler = options.scheduler
     this.#expiry = new PeriodicJob(
       clock,
       () => this.#look(),
@@ -126,9 +140,9 @@ export class RevocationTable {
     return this.#byId.size
   }
 
-  /** No room is left for another record: {@link MAX_REVOCATIONS}. */
-  get isFull(): boolean {
-    return this.#byId.size >= MAX_REVOCATIONS
+  /** The used share of a quota; from 1 on it is full. */
+  usageOf(quota: Quota): number {
+    return this.#counts[quota] / MAX_REVOCATIONS
   }
 
   /** The problem that `/readyz` reports; undefined if there is none. */
@@ -163,10 +177,18 @@ export class RevocationTable {
 
   /** Those of them that did not come from gateways, though they may know them since. */
   *own(): IterableIterator<Revocation> {
-    for (const id of this.#own) {
-      const kept = this.#byId.get(id)
-      if (kept !== undefined) yield kept.record
-    }
+    for (const { record, isOwn } of this.#byId.values()) if (isOwn) yield record
+  }
+
+  /** The active records beyond a position, by age. The table may change meanwhile. */
+  walk(isReversed: boolean, from?: ListPosition): Iterable<Revocation> {
+    return this.#byAge.walk(isReversed, from && ((record) => byAge(record, from)))
+  }
+
+  /** Reports whether a cutoff is further in the future than clock skew and rounding explain, and so also covers new tokens. */
+  isAhead({ beforeMs = 0 }: RevocationOrder): boolean {
+    const seconds = (beforeMs - this.#clock.wallMs()) / 1000 - 1
+    return seconds > 0 && this.#terms().every(({ leewaySeconds }) => seconds > leewaySeconds)
   }
 
   /** The records of keys in force (KID, KEY). */
@@ -176,9 +198,13 @@ export class RevocationTable {
 
   /** The revocation that refuses a token, if there is one. */
   refusing(grant: CompiledGrant): Revocation | undefined {
+    for (const record of this.subjects.of(grant.sub)) {
+      if (record.kind === 'sub' && isFrom(record, grant) && this.#covers(record, grant))
+        return record
+    }
     if (this.#byName.size > 0) {
       for (const [kind, name] of namesOf(grant)) {
-        for (const record of this.#named(nameKey(kind, name))) {
+        for (const record of this.#byName.get(nameKey(kind, name))) {
           if (isFrom(record, grant) && this.#covers(record, grant)) return record
         }
       }
@@ -215,28 +241,29 @@ export class RevocationTable {
    */
   followTerms(): void {
     const nowMs = this.#clock.wallMs()
-    this.#ends.clear()
-    this.#nextEnd = Number.POSITIVE_INFINITY
-    for (const [id, kept] of this.#byId) {
-      const endsAtMs = this.endOf(kept.record)
-      if (endsAtMs === undefined) continue
-      const untilMs = kept.untilMs + endsAtMs - (kept.endsAtMs ?? endsAtMs)
-      this.#byId.set(id, { ...kept, endsAtMs, untilMs })
-      this.#endAt(id, Math.ceil(endsAtMs / 1000))
-    }
+    this.#scheduler.forEach(this.#byId.keys(), (id) => this.#retime(id))
     const isInForce = (record: Revocation): boolean => (this.endOf(record) ?? Infinity) > nowMs
     for (const record of this.#ended.take(isInForce)) {
-      this.#insert(record)
-      if (!this.#journal.knows(record.id)) this.#own.add(record.id)
+      this.#insert(record, !this.#journal.knows(record.id))
     }
+  }
+
+  /** Moves the end of a record to that under the current terms. */
+  #retime(id: number): Kept | undefined {
+    const kept = this.#byId.get(id)
+    const endsAtMs = kept && this.endOf(kept.record)
+    if (!kept || endsAtMs === undefined || endsAtMs === kept.endsAtMs) return kept
+    const moved = { ...kept, endsAtMs, untilMs: kept.untilMs + endsAtMs - kept.endsAtMs }
+    this.#ends.delete(kept)
+    this.#ends.add(moved)
+    this.#byId.set(id, moved)
+    return moved
   }
 
   /** Recomputes when records end after the clock has been set, and ends those that are over. */
   followClock(): void {
-    for (const [id, kept] of this.#byId) {
-      if (kept.endsAtMs === undefined) continue
-      this.#byId.set(id, { ...kept, untilMs: this.#untilMs(kept.endsAtMs) })
-    }
+    const offsetMs = this.#untilMs(0)
+    for (const kept of this.#byId.values()) kept.untilMs = kept.endsAtMs + offsetMs
     this.followTerms()
     this.#look()
   }
@@ -263,43 +290,39 @@ export class RevocationTable {
   async open(mustBeWritable: boolean, readOnly = false, tookOver = false): Promise<void> {
     this.#isReadOnly = readOnly
     if (!this.#log) return
-    const entries = await this.#log.read()
-    const inForce = new Map<number, Revocation>()
-    for (const entry of entries) {
-      if (entry.op === 'revoke') inForce.set(entry.record.id, entry.record)
-      else if (entry.op === 'lift') {
-        inForce.delete(entry.id)
-        this.#journal.forget(entry.id)
-      } else if (entry.op === 'register') this.#readRegister(entry, inForce)
-      this.#journal.take(entry)
-      this.#nextId = Math.max(this.#nextId, nextIdOf(entry))
-    }
+    const { inForce, entries } = await this.#replay(this.#log)
     const nowMs = this.#clock.wallMs()
     const isClockSet = readOnly || this.#isClockSet()
     for (const record of inForce.values()) {
+      // The start needs more heap than any later moment.
+      inForce.delete(record.id)
       if (this.#byId.has(record.id)) continue
       const endsAtMs = this.endOf(record)
       // An ended channel revocation is not remembered, so a fast clock would lose it for good.
       if ((endsAtMs ?? Infinity) > nowMs || (record.kind === 'channel' && !isClockSet)) {
-        this.#insert(record, endsAtMs)
-        if (!this.#journal.knows(record.id)) this.#own.add(record.id)
+        this.#insert(record, !this.#journal.knows(record.id), endsAtMs)
       } else this.#ended.add(record)
     }
     if (!mustBeWritable) return
-    if (tookOver && entries.length > 0) {
+    if (tookOver && entries > 0) {
       this.#nextId = (Math.floor((this.#nextId - 1) / ID_BLOCK) + 1) * ID_BLOCK + 1
     }
-    await this.#log.prepare(tookOver || this.#liveCount() < entries.length)
+    await this.#log.prepare(tookOver || this.#liveCount() < entries)
   }
 
-  #readRegister(
-    { key, value }: Extract<LogEntry, { readonly op: 'register' }>,
-    inForce: Map<number, Revocation>,
-  ): void {
-    const id = idOf(key)
-    if (id === undefined) return
-    if (typeof value === 'object' && value !== null) inForce.set(id, value)
-    else inForce.delete(id)
+  async #replay(
+    log: RevocationLog,
+  ): Promise<{ inForce: Map<number, Revocation>; entries: number }> {
+    const stored = new StoredRevocations((id, isAbsorbed) => {
+      if (isAbsorbed) this.#journal.forget(id)
+    })
+    const entries = await log.read((entry) => {
+      if (entry.op === 'lift') this.#journal.forget(entry.id)
+      this.#journal.take(entry)
+      stored.take(entry)
+      this.#nextId = Math.max(this.#nextId, nextIdOf(entry))
+    })
+    return { inForce: stored.records, entries }
   }
 
   /** Puts a revocation in force. It survives a restart once {@link commit} has settled. */
@@ -309,9 +332,10 @@ export class RevocationTable {
     hit: number,
     atMs = Math.floor(this.#clock.wallMs()),
   ): Revocation {
-    const record: Revocation = { ...order, id: this.#takeId(), by, atMs, hit }
-    this.#insert(record)
-    this.#own.add(record.id)
+    // In the form that a restart would load, which takes a third of the memory.
+    const text = JSON.stringify({ ...order, id: this.#takeId(), by, atMs, hit })
+    const record = JSON.parse(text) as Revocation
+    this.#insert(record, true)
     return record
   }
 
@@ -324,7 +348,7 @@ export class RevocationTable {
   adopt(record: Revocation, isKnown = this.get(record.id) !== undefined): void {
     if (isKnown) this.lift(record.id)
     const endsAtMs = this.endOf(record)
-    if ((endsAtMs ?? Infinity) > this.#clock.wallMs()) this.#insert(record, endsAtMs)
+    if ((endsAtMs ?? Infinity) > this.#clock.wallMs()) this.#insert(record, false, endsAtMs)
     else {
       this.#ended.add(record)
       this.onAdded(record)
@@ -352,9 +376,7 @@ export class RevocationTable {
         this.#ended.add(record)
         continue
       }
-      this.#file({ ...kept, record })
-      this.#own.add(record.id)
-      if (kept.endsAtMs !== undefined) this.#endAt(record.id, Math.ceil(kept.endsAtMs / 1000))
+      this.#file({ ...kept, record, isOwn: true })
     }
     const isWritten = records.length > 0 && !this.#isReadOnly
     return { records, written: (isWritten && this.#log?.rewrite()) || Promise.resolve(true) }
@@ -362,17 +384,17 @@ export class RevocationTable {
 
   /** Takes a revocation out of force. @returns The record, if there was one. */
   lift(id: number): Revocation | undefined {
-    const record = this.#byId.get(id)?.record
-    if (!record) return this.#ended.delete(id)
+    const kept = this.#byId.get(id)
+    if (!kept) return this.#ended.delete(id)
+    const { record } = kept
     this.#byId.delete(id)
-    this.#own.delete(id)
+    this.#byAge.delete(record)
+    this.#ends.delete(kept)
     this.#ofKeys.delete(id)
+    this.#counts[quotaOf(record)]--
+    this.subjects.delete(record)
     if (record.kind === 'channel') this.channels.delete(record)
-    for (const key of nameKeys(record)) {
-      const left = this.#named(key).filter((each) => each !== record)
-      if (left.length > 0) this.#byName.set(key, left)
-      else this.#byName.delete(key)
-    }
+    if (record.kind !== 'sub') for (const key of nameKeys(record)) this.#byName.delete(key, record)
     return record
   }
 
@@ -387,11 +409,9 @@ export class RevocationTable {
     const known = kept?.record.keys ?? []
     const added = keys.filter((key) => !known.includes(key))
     if (!kept || added.length === 0) return undefined
-    const isOwn = this.#own.has(id)
     this.lift(id)
     const record: Revocation = { ...kept.record, keys: [...known, ...added] }
     this.#file({ ...kept, record })
-    if (isOwn) this.#own.add(id)
     return record
   }
 
@@ -425,9 +445,17 @@ export class RevocationTable {
     return id
   }
 
-  #insert(record: Revocation, endsAtMs = this.endOf(record)): void {
-    this.#file({ record, endsAtMs, untilMs: this.#untilMs(endsAtMs ?? Infinity) })
-    if (endsAtMs !== undefined) this.#endAt(record.id, Math.ceil(endsAtMs / 1000))
+  #insert(record: Revocation, isOwn: boolean, endsAtMs = this.endOf(record) ?? Infinity): void {
+    if (this.subjects.isAbsorbed(record)) return this.onAbsorbed(record.id)
+    let untilMs = this.#untilMs(endsAtMs)
+    for (const { id } of this.subjects.absorbedBy(record)) {
+      // The wall clock may have been set forward since that record was added.
+      untilMs = Math.max(untilMs, this.#byId.get(id)?.untilMs ?? 0)
+      this.lift(id)
+      this.#journal.forget(id)
+      this.onAbsorbed(id)
+    }
+    this.#file({ record, endsAtMs, untilMs, isOwn })
   }
 
   #untilMs(endsAtMs: number): number {
@@ -440,69 +468,41 @@ export class RevocationTable {
     this.onAdded(record)
     if (isOfKey(record.kind)) this.#ofKeys.add(record.id)
     if (record.kind === 'channel') this.channels.add(record)
-    for (const key of nameKeys(record)) {
-      const known = this.#byName.get(key)
-      if (known === undefined) this.#byName.set(key, record)
-      else if (Array.isArray(known)) known.push(record)
-      else this.#byName.set(key, [known, record])
-    }
-  }
-
-  #named(key: string): readonly Revocation[] {
-    const known = this.#byName.get(key) ?? []
-    return Array.isArray(known) ? known : [known]
-  }
-
-  #endAt(id: number, second: number): void {
-    const ids = this.#ends.get(second)
-    if (ids) ids.push(id)
-    else this.#ends.set(second, [id])
-    this.#nextEnd = Math.min(this.#nextEnd, second)
+    if (record.kind !== 'sub') for (const key of nameKeys(record)) this.#byName.add(key, record)
+    this.subjects.add(record)
+    this.#byAge.add(record)
+    this.#counts[quotaOf(record)]++
+    if (kept.endsAtMs === Infinity) return
+    this.#ends.add(kept)
     this.#expiry.schedule()
   }
 
   #nextLookMs(): number | undefined {
-    if (this.#ends.size === 0) return undefined
-    // `#nextEnd` is rounded up, so a record can end a second before it.
-    const isNear = (this.#nextEnd - 1) * 1000 - this.#clock.wallMs() < LOOK_MS
-    return isNear ? NEAR_LOOK_MS : LOOK_MS
+    const { first } = this.#ends
+    return first && (first.endsAtMs - this.#clock.wallMs() < LOOK_MS ? NEAR_LOOK_MS : LOOK_MS)
   }
 
   #look(): void {
-    const wallMs = this.#clock.wallMs()
-    const nowSecond = Math.ceil(wallMs / 1000)
-    if (nowSecond < this.#nextEnd || !this.#isClockSet()) return
-    const nowMs = this.#clock.monotonicMs()
-    const ended: Revocation[] = []
-    this.#nextEnd = Number.POSITIVE_INFINITY
-    for (const [second, ids] of this.#ends) {
-      const left = second > nowSecond ? ids : this.#end(ids, nowMs, wallMs, ended)
-      if (left.length === 0) {
-        this.#ends.delete(second)
-        continue
-      }
-      this.#ends.set(second, left)
-      this.#nextEnd = Math.min(this.#nextEnd, second)
-    }
-    if (this.#ends.size === 0) this.#expiry.cancel()
-    for (const record of ended) this.onExpired(record)
-  }
-
-  /** Lifts the records whose time is over, and adds them to `ended`. @returns The ids that either clock still holds. */
-  #end(ids: readonly number[], nowMs: number, wallMs: number, ended: Revocation[]): number[] {
-    const left: number[] = []
-    for (const id of ids) {
-      const kept = this.#byId.get(id)
-      if (!kept) continue
-      if (kept.untilMs > nowMs || (kept.endsAtMs ?? Infinity) > wallMs) {
-        left.push(id)
-        continue
-      }
+    if (this.#ending?.isDone === false || !this.#isClockSet()) return
+    this.#ending = this.#scheduler.forEach(this.#due(), (id) => {
+      // {@link followTerms} may not have reached this record yet.
+      const kept = this.#retime(id)
+      if (!kept || kept.untilMs > this.#clock.monotonicMs() || kept.endsAtMs > this.#clock.wallMs())
+        return
       this.lift(id)
       this.#ended.add(kept.record)
-      ended.push(kept.record)
+      this.onExpired(kept.record)
+    })
+    if (!this.#ends.first) this.#expiry.cancel()
+  }
+
+  /** The ids of the records that have ended by the wall clock. */
+  *#due(): IterableIterator<number> {
+    const wallMs = this.#clock.wallMs()
+    for (const { endsAtMs, record } of this.#ends.walk()) {
+      if (endsAtMs > wallMs) return
+      yield record.id
     }
-    return left
   }
 
   /** A record that gateways share is counted once, if it is in force here. */
@@ -522,10 +522,11 @@ export class RevocationTable {
     const held = new Set<Revocation>()
     yield* this.#journal.entries((record) => held.add(record))
     // After the registers: a record may know of more keys than its register.
-    for (const record of this.#ended.list()) {
-      if (!held.has(record)) yield { op: 'revoke', record }
+    for (const records of [this.#ended.list(), this.list()]) {
+      for (const record of records) {
+        if (!held.has(record)) yield this.#journal.registerOf(record) ?? { op: 'revoke', record }
+      }
     }
-    for (const record of this.list()) if (!held.has(record)) yield { op: 'revoke', record }
   }
 }
 

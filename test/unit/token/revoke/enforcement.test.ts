@@ -250,7 +250,7 @@ describe('TOKEN REVOKE of identities', () => {
 
 test('More revocations than there may be are refused', async () => {
   const { server, token } = revocable()
-  vi.spyOn(server.tokens.revocations, 'isFull', 'get').mockReturnValue(true)
+  vi.spyOn(server.tokens.revocations, 'usageOf').mockReturnValue(1)
   expect(await token('REVOKE SUB 42')).toBe(
     '-ERR too many active revocations. Remove some with TOKEN UNREVOKE, or give them a TTL\r\n',
   )

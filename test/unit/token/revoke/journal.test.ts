@@ -6,12 +6,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import type { Position } from '../../../../server/control/journal.ts'
 import type { Register } from '../../../../server/control/register.ts'
 import { MOST_DELETIONS, RegisterJournal } from '../../../../server/token/revoke/journal.ts'
-import {
-  decodeLog,
-  encodeEntry,
-  LOG_HEADER,
-  type LogEntry,
-} from '../../../../server/token/revoke/log.ts'
+import { encodeEntry, LOG_HEADER, type LogEntry } from '../../../../server/token/revoke/log.ts'
 import { RecordTexts } from '../../../../server/token/revoke/record-text.ts'
 import { keyOf, type Revocation } from '../../../../server/token/revoke/revocation.ts'
 import { RevocationTable } from '../../../../server/token/revoke/table.ts'
@@ -20,6 +15,7 @@ import { folderWith } from '../../../support/folder.ts'
 import { keptOf } from '../../../support/kept-register.ts'
 import { testScheduler } from '../../../support/scheduler.ts'
 import { revocationOrder } from '../../../support/tokens.ts'
+import { decodeLog } from './support.ts'
 
 let path: string
 const tables: RevocationTable[] = []

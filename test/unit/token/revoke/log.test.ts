@@ -6,7 +6,6 @@ import type { Clock } from '../../../../server/base/clock.ts'
 import { RevocationTable } from '../../../../server/token/revoke/table.ts'
 import type { RevocationOrder } from '../../../../server/token/revoke/revocation.ts'
 import {
-  decodeLog,
   encodeEntry,
   LOG_HEADER,
   type LogEntry,
@@ -16,6 +15,7 @@ import { revocationOrder } from '../../../support/tokens.ts'
 import { FakeClock } from '../../../support/fake-clock.ts'
 import { folderWith } from '../../../support/folder.ts'
 import { testScheduler } from '../../../support/scheduler.ts'
+import { decodeLog } from './support.ts'
 
 let folder: string
 let path: string

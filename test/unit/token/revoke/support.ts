@@ -1,3 +1,4 @@
+import { scanLog, type LogEntry } from '../../../../server/token/revoke/log.ts'
 import { TestCore, type TestClient } from '../../../support/test-core.ts'
 import type { Directives } from '../../../support/settings.ts'
 import type { ConnectOptions } from '../../../support/test-core.ts'
@@ -56,3 +57,9 @@ export const closeOf = ({ sink }: TestClient): { code: number; reason: string } 
   sink.ends.at(-1)
 
 export const NO_CHANNEL = '-NOPERM No permissions to access a channel\r\n'
+
+/** The entries of a token log, and the bytes up to the end of the last whole one. */
+export function decodeLog(bytes: Buffer, path: string) {
+  const entries: LogEntry[] = []
+  return { entries, goodBytes: scanLog(bytes, path, (entry) => entries.push(entry)) }
+}

@@ -1,5 +1,5 @@
-import type { KeptRegister } from './journal.ts'
-import { isNewer, splitKey, type Register, type Stamp } from './register.ts'
+import type { KeptRegister } from '../journal.ts'
+import { isNewer, splitKey, type Register, type Stamp } from '../register.ts'
 
 interface Known extends Stamp {
   readonly isDeleted: boolean
@@ -8,7 +8,7 @@ interface Known extends Stamp {
 /** The newest version of each register that this gateway knows. The values are with their owners. */
 export class Ledger {
   readonly #known = new Map<string, Known>()
-  #sweep: IterableIterator<[string, Known]> | undefined
+  #sweep: IterableIterator<string> | undefined
 
   /** Registers that are known, deleted ones included. */
   get size(): number {
@@ -34,26 +34,25 @@ export class Ledger {
     return registers.filter((register) => isNewer(register, this.#known.get(register.key)))
   }
 
-  /**
-   * Looks at the next registers, a few at each call, and forgets those whose owner has forgotten them: a revocation that ended long ago
-   * has no value any more, and was not deleted.
-   *
-   * @returns Their keys.
-   */
-  forgetSome(most: number, hasValue: (prefix: string, name: string) => boolean): string[] {
-    this.#sweep ??= this.#known.entries()
-    const forgotten: string[] = []
-    for (let count = 0; count < most; count++) {
+  /** Reports whether a register is known, and not deleted. */
+  hasValue(key: string): boolean {
+    return this.#known.get(key)?.isDeleted === false
+  }
+
+  forget(key: string): void {
+    this.#known.delete(key)
+  }
+
+  /** The keys of the next registers. Successive calls cycle through all. */
+  sweep(most: number): string[] {
+    this.#sweep ??= this.#known.keys()
+    const keys: string[] = []
+    while (this.#sweep && keys.length < most) {
       const next = this.#sweep.next()
-      if (next.done === true) {
-        this.#sweep = undefined
-        break
-      }
-      const [key, { isDeleted }] = next.value
-      if (!isDeleted && !hasValue(...splitKey(key))) forgotten.push(key)
+      if (next.done === true) this.#sweep = undefined
+      else keys.push(next.value)
     }
-    for (const key of forgotten) this.#known.delete(key)
-    return forgotten
+    return keys
   }
 
   /**

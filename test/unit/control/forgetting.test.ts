@@ -1,0 +1,32 @@
+import { expect, test } from 'vitest'
+import { Forgetting } from '../../../server/control/ledger/forgetting.ts'
+import { Ledger } from '../../../server/control/ledger/ledger.ts'
+import { FakePart } from '../../support/control-fleet.ts'
+
+test.each(['its replacement is uncommitted', 'a gateway joins', 'this gateway is behind'] as const)(
+  'a dropped register stays at the upstream while %s',
+  async (cause) => {
+    let now: typeof cause | undefined = cause
+    const ledger = new Ledger()
+    const dropped = Array.from({ length: 1_200 }, (_, at) => `r:${at}`)
+    for (const key of dropped) ledger.take({ key, version: 1, uuid: 'a', value: 'v' })
+    ledger.take({ key: 'r:0', version: 2, uuid: 'a', value: undefined })
+    const forgotten: string[] = []
+    const part = Object.assign(new FakePart('r'), { takeDropped: () => dropped.splice(0) })
+    const forgetting = new Forgetting({
+      ledger,
+      parts: new Map([['r', part]]),
+      unsettled: () => new Set(now === 'its replacement is uncommitted' ? ['b'] : []),
+      hasJoiningPeer: () => now === 'a gateway joins',
+      isCurrent: () => now !== 'this gateway is behind',
+      isFirst: () => true,
+      forget: async (keys) => void forgotten.push(...keys),
+    })
+    for (let i = 0; i < 2; i++) await forgetting.run()
+    expect(forgotten).toEqual([])
+    now = undefined
+    await forgetting.run()
+    // The tombstone stays.
+    expect([forgotten.length, ledger.size]).toEqual([1_199, 1])
+  },
+)

@@ -1,0 +1,75 @@
+import { expect, test, vi } from 'vitest'
+import { recordedLog } from '../../../support/recorded-log.ts'
+import { TestCore } from '../../../support/test-core.ts'
+import { NOW, tokenFor } from '../../../support/tokens.ts'
+import { closeOf, login, revocable } from './support.ts'
+
+const MERGING = { 'token-merge-revocations': 'yes' }
+const REVOKED = '-WRONGPASS token revoked\r\n'
+
+test.each([
+  ['SUB 42', 'yes', 2],
+  ['SUB jwt:42', 'yes', 4],
+  ['CHANNEL room FOR SUB 42 BEFORE NOW', 'yes', 2],
+  ['SUB 42', 'no', 9],
+  ['SUB 42 HARD TTL 60', 'yes', 9],
+  ['SUB 42 PERSIST', 'yes', 9],
+  [`SUB 42 BEFORE ${(NOW + 60) * 1000}`, 'yes', 9],
+])('nine times %s, with merging %s, keep %i records', async (line, merges, size) => {
+  const { server, token } = revocable({ 'token-merge-revocations': merges })
+  for (let i = 0; i < 9; i++) await token(`REVOKE ${line}`)
+  expect(server.tokens.revocations.size).toBe(size)
+})
+
+test('other issuers, channels and directions are not repeats', async () => {
+  const { server, token } = revocable(MERGING)
+  const lines = [
+    'SUB 42',
+    'SUB 42 FROM default',
+    'CHANNEL 42 FOR SUB 42',
+    'CHANNEL a FOR SUB 42',
+    'CHANNEL a FOR SUB 42 ONLY PUBLISH',
+  ]
+  for (const line of [...lines, ...lines, ...lines]) await token(`REVOKE ${line} BEFORE NOW`)
+  expect(server.tokens.revocations.size).toBe(2 * lines.length)
+})
+
+test('a merged call survives its own undo, that of the newest, and a step of the clock', async () => {
+  const { server, token } = revocable(MERGING)
+  for (let i = 0; i < 2; i++) await token('REVOKE SUB 42')
+  server.clock.stepWall(100_000_000)
+  await token('REVOKE SUB 42')
+  server.clock.advance(5_000)
+  server.clock.stepWall(-100_000_000)
+  expect(await token('UNREVOKE 2')).toContain('If it was merged, it still applies')
+  expect(await token('UNREVOKE 4')).toBe('+OK\r\n')
+  expect(await login(server.connect(), tokenFor({}))).toBe(REVOKED)
+})
+
+test("at the limit, a user's earlier removals become a sign-out that spares later tokens", async () => {
+  const { server, token, session } = revocable(MERGING)
+  const table = server.tokens.revocations
+  vi.spyOn(table, 'usageOf').mockImplementation(() => table.size / 3)
+  const [old, fresh] = [await session(undefined, { iat: NOW - 10 }), await session()]
+  for (const room of 'abc') {
+    await token(`REVOKE CHANNEL ${room} FOR SUB 42 BEFORE ${(NOW - 5) * 1000}`)
+    server.clock.advance(1)
+  }
+  expect(closeOf(old)).toBeUndefined()
+  expect(await token('REVOKE SUB 7')).toBe(':0\r\n')
+  expect([table.size, closeOf(old)?.code, closeOf(fresh)]).toEqual([3, 4403, undefined])
+  expect(await token('REVOKE SUB 8')).toContain('-ERR too many')
+})
+
+test('the log warns once before the limit', async () => {
+  const { log, lines } = recordedLog()
+  const server = new TestCore({}, log)
+  const table = server.tokens.revocations
+  vi.spyOn(table, 'usageOf').mockImplementation(() => table.size / 10)
+  const warnings: number[] = []
+  for (let i = 0; i < 10; i++) {
+    await server.connect().sendAndWait('TOKEN', 'REVOKE', 'SUB', `${i}`)
+    warnings.push(lines.filter((line) => JSON.stringify(line).includes('near their limit')).length)
+  }
+  expect(warnings.join('')).toBe('0000000011')
+})
