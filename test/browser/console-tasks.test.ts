@@ -60,6 +60,21 @@ describeInChromium("an operator's tasks in the console", (browser) => {
     await card('Recent denials').getByRole('link', { name: 'billing' }).waitFor()
   })
 
+  test('a ban is found behind many sign-outs', async () => {
+    await bed.command('TOKEN', 'REVOKE', 'SUB', 'ada', 'HARD', 'PERSIST', 'REASON', 'spam')
+    for (let at = 0; at < 1_000; at++) await bed.command('TOKEN', 'REVOKE', 'SUB', `u${at}`)
+    await open('revocations')
+    await console.button('Older').click()
+    await link('jwt:u799').waitFor()
+    await page.getByRole('searchbox').fill('banned')
+    await link('jwt:ada').click()
+    await card('Revocations').getByText('spam').waitFor()
+    await console.goTo('audit')
+    await page.getByRole('searchbox').fill('jwt:ada')
+    await console.button('Search older entries of this user').click()
+    await page.getByText('spam').waitFor()
+  })
+
   test('links lead from a busy channel to its subscriber, whose tokens are revoked', async () => {
     const ada = await bed.subscribe('ada', 'news:sport')
     const ticking = setInterval(() => bed.terminal.command('PUBLISH', 'news:sport', 'tick'), 200)

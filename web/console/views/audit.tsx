@@ -20,7 +20,7 @@ import type { Answer } from '../model/answers.ts'
 import { fullCommandText } from '../model/commands.ts'
 import { showDate, showRevocationOptions } from '../model/format.ts'
 import { aclNamesIn, idForms } from '../model/names.ts'
-import { bytesOf, fieldsOf, recordOf } from '../model/reply.ts'
+import { bytesOf, fieldsOf, listOf, recordOf } from '../model/reply.ts'
 import { useSession } from '../model/session.ts'
 import type { FactList } from '../components/dialog.tsx'
 import { ChannelLink, RevocationTarget, UserLink } from '../components/links.tsx'
@@ -28,6 +28,7 @@ import { route, setParameter } from '../model/route.ts'
 
 /** The server keeps a thousand entries in memory. */
 const AUDIT = ['RESPCAST', 'AUDIT', 'COUNT', '1000'] as const
+const MODERATION = ['RESPCAST', 'AUDIT', 'MODERATION', 'COUNT', '1000'] as const
 const COMMANDS = ['RESPCAST', 'AUDIT', 'COMMANDS', 'COUNT', '1000'] as const
 const REFUSALS = ['ACL', 'LOG', '128'] as const
 const AUTH_FAILURES = ['RESPCAST', 'AUTHFAILURES'] as const
@@ -69,9 +70,20 @@ export function AuditView() {
   const session = useSession()
   const feed = FEEDS.find(({ name }) => name === route.value.parameters.get('feed')) ?? FEEDS[0]
   const [opened, setOpened] = useState<AuditRow>()
+  const [filter, setFilter] = useState('')
+  /** Reads the audit files, so it runs on request only. */
+  const [isSearching, setSearching] = useState(false)
+  const searches = isSearching && feed.name === 'audit'
+  const searchLabel = filter ? 'Search older entries of this user' : 'Hide routine entries'
   const resource = useFleetResource(
     async (source) => {
       const { fleet } = session
+      if (searches) {
+        const reply = await session.send(filter ? [...AUDIT, 'USER', filter] : MODERATION, source)
+        return listOf(reply).map((record) =>
+          parseAuditEntry({ record, hit: Number(fieldsOf(record)('hit')) }),
+        )
+      }
       if (feed.name === 'commands') return (await fleet.ask(COMMANDS, source)).flatMap(commandRows)
       if (feed.name === 'audit')
         return mergeAudit(await fleet.ask(AUDIT, source)).map(parseAuditEntry)
@@ -87,8 +99,8 @@ export function AuditView() {
         parseLogEntry(entry, failures.get(entry.gateway.id) ?? new Map()),
       )
     },
-    feed.name,
-    REFRESH_MS,
+    `${feed.name} ${searches}`,
+    searches ? undefined : REFRESH_MS,
   )
   const columns = useMemo(() => columnsOf(feed).filter(({ title }) => title !== ''), [feed])
   return (
@@ -124,6 +136,17 @@ export function AuditView() {
             options={FEEDS.map(({ name, title }) => [name, title] as const)}
             onChange={(chosen) => setParameter('feed', chosen)}
           />
+        }
+        onFilter={(text) => {
+          setFilter(text.trim())
+          setSearching(false)
+        }}
+        actions={
+          feed.name === 'audit' && (
+            <button type="button" onClick={() => setSearching(!searches)}>
+              {searches ? 'Show the latest entries' : searchLabel}
+            </button>
+          )
         }
         tableKey={feed.name}
         label={`${feed.title}, newest first`}

@@ -1,15 +1,15 @@
 import { useMemo, useState } from 'preact/hooks'
 import { showId } from '../../../shared/id.ts'
-import { EffectSentence, UndoButton, useRevocations } from '../components/access/revocations.tsx'
+import { EffectSentence, UndoButton, useRevocationPage } from '../components/access/revocations.tsx'
+import { Pager, usePages } from '../components/channel/pager.tsx'
 import type { Column } from '../components/table/data-table.tsx'
 import { FactsDialog } from '../components/dialog.tsx'
 import { MissingGateways } from '../components/fleet-bar.tsx'
 import { FilteredTable } from '../components/table/filtered-table.tsx'
 import { RefreshButton, ViewHeader } from '../components/view-header.tsx'
-import { searchTextsOf } from '../model/access/effect.ts'
 import { showDate } from '../model/format.ts'
 import type { RevocationRow } from '../model/access/revocations.ts'
-import { useServerTimeMs } from '../model/server-time.ts'
+import { useSettled } from '../model/settled.ts'
 import { RevocationFormCard } from './revocation-form.tsx'
 import type { FactList } from '../components/dialog.tsx'
 import { UserLink } from '../components/links.tsx'
@@ -17,9 +17,11 @@ import { UserLink } from '../components/links.tsx'
 /** Revokes tokens and channels, and lists the revocations in force. */
 export function RevocationsView() {
   const [opened, setOpened] = useState<RevocationRow>()
-  const resource = useRevocations()
-  const { loading, refresh } = resource
-  const nowMs = useServerTimeMs()
+  const [filter, setFilter] = useState('')
+  const search = useSettled(filter.trim())
+  const pages = usePages()
+  const resource = useRevocationPage(search, pages.cursor)
+  const { value, loading, refresh } = resource
   const columns = useMemo(() => columnsOf(refresh), [])
 
   return (
@@ -29,7 +31,7 @@ export function RevocationsView() {
         commands={[
           'TOKEN REVOKE kind target ... DRYRUN',
           'TOKEN REVOKE kind target ...',
-          'TOKEN REVOCATIONS',
+          'TOKEN REVOCATIONS REV COUNT 200 SEARCH text',
           'TOKEN UNREVOKE id',
         ]}
       >
@@ -39,15 +41,23 @@ export function RevocationsView() {
       <RevocationFormCard onRevoked={refresh} />
       <h2 class="section">Active revocations</h2>
       <FilteredTable
-        resource={resource}
+        resource={{ ...resource, value: value?.rows }}
         filterLabel="Filter by user, channel, ID or reason"
-        textsOf={(row) => searchTextsOf(row, nowMs)}
+        onFilter={(text) => {
+          setFilter(text)
+          pages.reset()
+        }}
+        actions={
+          (pages.cursor ?? value?.next) && (
+            <Pager pages={pages} next={value?.next} labels={['Newer', 'Older']} />
+          )
+        }
         label="Active revocations"
         wraps
         columns={columns}
         rowKey={(row) => String(row.id)}
         initialSorting={{ key: 'id', descending: true }}
-        empty="No active revocations."
+        empty={search ? 'No matches.' : 'No active revocations.'}
         onOpen={(row) => setOpened(row)}
       />
       {opened && (

@@ -1,5 +1,6 @@
 import { undo } from '../../../../shared/access-tasks.ts'
 import { showId } from '../../../../shared/id.ts'
+import type { RespValue } from '../../../../shared/resp/types.ts'
 import { effectOf, type Phrase } from '../../model/access/effect.ts'
 import {
   parseRevocation,
@@ -7,7 +8,7 @@ import {
   type RevocationRow,
 } from '../../model/access/revocations.ts'
 import { announceOutcome, confirm } from '../../model/messages.ts'
-import { listOf } from '../../model/reply.ts'
+import { listOf, textOf } from '../../model/reply.ts'
 import { useResource, type Resource } from '../../model/resource.ts'
 import { linkTo } from '../../model/route.ts'
 import { useServerTimeMs } from '../../model/server-time.ts'
@@ -19,24 +20,63 @@ import { Problem } from '../problem.tsx'
 
 const REFRESH_MS = 5_000
 const MAX_PANEL_ROWS = 50
+const NEWEST = ['TOKEN', 'REVOCATIONS', 'REV', 'COUNT', '200'] as const
 
-/** Polls the active revocations, newest first: all of them, those that match a channel, or those that may apply to a user. */
+interface RevocationPage {
+  readonly rows: readonly RevocationRow[]
+  /** The cursor of the next page; undefined on the last. */
+  readonly next: string | undefined
+}
+
+function pageOf(reply: RespValue): RevocationPage {
+  const [cursor, entries] = listOf(reply)
+  return { rows: listOf(entries).map(parseRevocation), next: textOf(cursor) || undefined }
+}
+
+/** Polls one page of the active revocations that match a search, newest first. */
+export function useRevocationPage(search: string, cursor = ''): Resource<RevocationPage> {
+  const session = useSession()
+  const words = [...(search ? ['SEARCH', search] : []), ...(cursor ? ['CURSOR', cursor] : [])]
+  return useResource(
+    async (source) => pageOf(await session.send([...NEWEST, ...words], source)),
+    `${cursor} ${search}`,
+    REFRESH_MS,
+  )
+}
+
+/** Polls the newest revocations that match a channel, or that may apply to a user. */
 export function useRevocations({
   channel,
-  user,
+  user = '',
   isOn = true,
 }: {
   readonly channel?: Uint8Array
   readonly user?: string
   readonly isOn?: boolean
-} = {}): Resource<readonly RevocationRow[]> {
+}): Resource<readonly RevocationRow[]> {
   const session = useSession()
-  const filter = [...(channel ? ['CHANNEL', channel] : []), ...(user ? ['USER', user] : [])]
+  // Each filter has its own page, so that routine revocations cannot hide a ban, a mute or a closure.
+  const filters = channel
+    ? [
+        // The empty user leaves those that name no subject.
+        ['CHANNEL', channel, 'USER', ''],
+        ['CHANNEL', channel, 'SEARCH', 'muted'],
+        ['CHANNEL', channel],
+      ]
+    : [
+        ['SUB', user, 'SEARCH', 'banned'],
+        ['SUB', user],
+        ['USER', user, 'KIND', 'group,role,kid,key,issuer,all'],
+        ['USER', user, 'KIND', 'channel'],
+        ['USER', user, 'KIND', 'jti'],
+      ]
   return useResource(
-    async (source) =>
-      listOf(isOn ? await session.send(['TOKEN', 'REVOCATIONS', ...filter], source) : [])
-        .map(parseRevocation)
-        .reverse(),
+    async (source) => {
+      if (!isOn) return []
+      const asked = filters.map((filter) => session.send([...NEWEST, ...filter], source))
+      const rows = (await Promise.all(asked)).flatMap((reply) => pageOf(reply).rows)
+      return [...new Map(rows.map((row) => [row.id, row])).values()]
+    },
     '',
     REFRESH_MS,
   )
@@ -121,7 +161,8 @@ export function RevocationPanel(props: {
               <div>
                 <EffectSentence restriction={row} />
                 <p class="quiet small">
-                  ID {showId(row.id)}, by {row.by}
+                  ID {showId(row.id)}
+                  {row.by && `, by ${row.by}`}
                   {row.reason && `: ${row.reason}`}
                 </p>
               </div>
@@ -132,9 +173,7 @@ export function RevocationPanel(props: {
       ) : (
         error === undefined && <p class="quiet">{value ? props.empty : 'Loading ...'}</p>
       )}
-      {rows.length > MAX_PANEL_ROWS && (
-        <a href={linkTo('revocations')}>{rows.length - MAX_PANEL_ROWS} more in the full list</a>
-      )}
+      {rows.length > MAX_PANEL_ROWS && <a href={linkTo('revocations')}>More in the full list</a>}
     </Panel>
   )
 }

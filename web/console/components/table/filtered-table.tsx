@@ -10,8 +10,8 @@ import { Problem } from '../problem.tsx'
 interface FilteredTableProps<Row> extends Omit<TableProps<Row>, 'rows'> {
   readonly resource: Resource<readonly Row[]>
   readonly filterLabel: string
-  /** The texts of a row that the filter searches. Must be a stable or pure function. */
-  readonly textsOf: (row: Row) => readonly string[]
+  /** The texts of a row that the filter searches. Must be a stable or pure function. Left out if the server filters. */
+  readonly textsOf?: (row: Row) => readonly string[]
   /** A further condition on rows. Must be a stable function. */
   readonly where?: (row: Row) => boolean
   readonly onFilter?: (filter: string) => void
@@ -43,7 +43,9 @@ export function FilteredTable<Row>(props: FilteredTableProps<Row>) {
   const [filter, setFilter] = useState('')
   const rows = useMemo(
     () =>
-      (value ?? []).filter((row) => (where?.(row) ?? true) && matchesFilter(filter, textsOf(row))),
+      (value ?? []).filter(
+        (row) => (where?.(row) ?? true) && (!textsOf || matchesFilter(filter, textsOf(row))),
+      ),
     [value, filter, where],
   )
   // A list that could not be loaded is not known to be empty.

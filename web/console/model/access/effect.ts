@@ -1,7 +1,6 @@
 import { userOf } from '../../../../shared/subject.ts'
 import { showDate } from '../format.ts'
-import { idForms } from '../names.ts'
-import type { Holder, Restriction, RevocationRow } from './revocations.ts'
+import type { Holder, Restriction } from './revocations.ts'
 
 /** Plain text, or a name that has a page. */
 export type Phrase = string | { readonly link: 'user' | 'role' | 'glob'; readonly name: string }
@@ -67,13 +66,6 @@ export function effectOf(restriction: Restriction, nowMs: number): Effect {
 /** The sentences of an effect, without links. */
 export function effectText({ phrases }: Effect): string {
   return phrases.map((phrase) => (typeof phrase === 'string' ? phrase : phrase.name)).join('')
-}
-
-/** The texts by which a filter finds a revocation. */
-export function searchTextsOf(row: RevocationRow, nowMs: number): readonly string[] {
-  const effect = effectOf(row, nowMs)
-  const role = row.holder.kind === 'ROLE' ? `role:${row.holder.name}` : ''
-  return [effect.label, effectText(effect), role, row.by, row.reason, ...idForms(row.id)]
 }
 
 function who({ kind, name, issuer }: Holder): Phrase[] {

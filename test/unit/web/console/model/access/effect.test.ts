@@ -1,9 +1,5 @@
 import { expect, test } from 'vitest'
-import {
-  effectOf,
-  effectText,
-  searchTextsOf,
-} from '../../../../../../web/console/model/access/effect.ts'
+import { effectOf, effectText } from '../../../../../../web/console/model/access/effect.ts'
 import {
   EMPTY_FORM,
   parseRevocation,
@@ -11,7 +7,6 @@ import {
 } from '../../../../../../web/console/model/access/revocations.ts'
 import { showDate } from '../../../../../../web/console/model/format.ts'
 import { listOf } from '../../../../../../web/console/model/reply.ts'
-import { matchesFilter } from '../../../../../../web/console/model/table.ts'
 import { replyOf } from '../../../../../support/core-replies.ts'
 import { TestCore } from '../../../../../support/test-core.ts'
 
@@ -53,14 +48,4 @@ test.each([
 ] as const)('the general form with %o says what it would do', (fields, sentence) => {
   const restriction = restrictionOf({ ...EMPTY_FORM, target: 'jwt:42', ...fields }, NOW_MS)
   expect(effectText(effectOf(restriction, NOW_MS))).toContain(sentence)
-})
-
-test.each([
-  ['SUB 42', 'jwt:42'],
-  ['ROLE member', 'role:member'],
-  ['ALL', '#1:319908117017'],
-  ['ALL', '1419419744793'],
-])('%s is found by %s', async (words, filter) => {
-  const row = { ...(await listed(words)), id: 1_419_419_744_793 }
-  expect(matchesFilter(filter, searchTextsOf(row, NOW_MS))).toBe(true)
 })
