@@ -22,6 +22,9 @@ import { ResultJson, type SpillQueue } from './result-json.ts'
 /** Shorter than an id, because a batch appends each message's index. */
 const KEY = /^[ -~]{1,250}$/
 
+/** Room for 1,000 channels and their positions. Unlike a batch, a `read` cannot be split without losing its order. */
+const READ_BYTES = 524_288
+
 const NO_SUCH_OPERATION: Failure = {
   status: 404,
   code: 'NOTFOUND',
@@ -58,6 +61,7 @@ function routeOf({ core }: ApiEntrance, name: OperationName, url: string): Clien
     kind: 'operation',
     url,
     operation: describeOperation(name),
+    allowedBytes: name === 'read' ? READ_BYTES : 0,
     parse: readBody,
     serve: async ({ json }, { caller, request }) => {
       const result = new ResultJson(core.scheduler, spills)

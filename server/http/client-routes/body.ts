@@ -7,7 +7,10 @@ const PLAIN_TYPE = /^[\w.+-]+\/[\w.+-]+(; ?charset=[\w-]+)?$/
 /**
  * Makes `request.body` the bytes of the body in a scope, whatever the content type; null if there are more than `mostBytes()`.
  */
-export function readBodiesAsBytes(scope: FastifyInstance, mostBytes: () => number): void {
+export function readBodiesAsBytes(
+  scope: FastifyInstance,
+  mostBytes: (request: FastifyRequest) => number,
+): void {
   // Fastify answers a malformed type with 415 before it looks for a parser, so the type is hidden from that check alone.
   const hiddenTypes = new WeakMap<FastifyRequest, string>()
   const hideType = (request: FastifyRequest): void => {
@@ -24,7 +27,7 @@ export function readBodiesAsBytes(scope: FastifyInstance, mostBytes: () => numbe
   scope.addContentTypeParser('*', (request, payload, done) => {
     const type = hiddenTypes.get(request)
     if (type !== undefined) setType(request, type)
-    const most = mostBytes()
+    const most = mostBytes(request)
     if (Number(request.headers['content-length'] ?? 0) > most) done(null, null)
     else collectBody(payload, most, done)
   })

@@ -26,7 +26,13 @@ import { UnsentResponses } from './unsent.ts'
 declare module 'fastify' {
   interface FastifyRequest {
     /** Set by the hook of routes that run commands. `input` is undefined while the body is unread. */
-    respcastEntry: { readonly caller: Caller; readonly input: object | undefined } | undefined
+    respcastEntry:
+      | {
+          readonly caller: Caller
+          readonly input: object | undefined
+          readonly maxBodyBytes: number
+        }
+      | undefined
   }
 }
 
@@ -67,7 +73,10 @@ export class ClientRoutes {
     // The scope keeps the body parser away from an embedding application.
     await app.register(async (scope) => {
       scope.decorateRequest('respcastEntry', undefined)
-      readBodiesAsBytes(scope, () => this.#core.config.memory('http-max-payload'))
+      readBodiesAsBytes(
+        scope,
+        (request) => request.respcastEntry?.maxBodyBytes ?? this.#maxBodyBytes(),
+      )
       for (const route of routes) {
         const { kind, url, operation } = route
         const method = isPost(route) ? 'POST' : 'GET'
@@ -109,7 +118,7 @@ export class ClientRoutes {
     if (input && isFailure(input)) return this.#reject(route, request, reply, input)
     const entered = (caller: Caller | Failure): void => {
       if (isFailure(caller)) return this.#reject(route, request, reply, caller)
-      request.respcastEntry = { caller, input }
+      request.respcastEntry = { caller, input, maxBodyBytes: this.#maxBodyBytes(route) }
       done()
     }
     const known = kind === 'stream' ? undefined : this.#logins.known(request, ip, kind)
@@ -118,6 +127,10 @@ export class ClientRoutes {
       .login(request, reply, ip, kind)
       .then(entered)
       .catch((error: unknown) => reply.send(error))
+  }
+
+  #maxBodyBytes(route?: ClientRoute): number {
+    return Math.max(this.#core.config.memory('http-max-payload'), route?.allowedBytes ?? 0)
   }
 
   #rejection(
@@ -147,7 +160,7 @@ export class ClientRoutes {
     const { body, respcastEntry: entry } = request
     if (entry === undefined) throw new Error('the request has not passed the hook')
     if (body === null) {
-      const message = `the request body exceeds ${this.#core.config.memory('http-max-payload')} bytes`
+      const message = `the request body exceeds ${entry.maxBodyBytes} bytes`
       return this.#reject(route, request, reply, { status: 413, code: 'TOOLARGE', message })
     }
     const { caller } = entry

@@ -18,6 +18,8 @@ export interface ClientRoute<Input extends object = object> {
   readonly kind: 'write' | 'read' | 'stream' | 'operation'
   readonly url: string
   readonly operation: FastifySchema
+  /** A body of this size is accepted even if `http-max-payload` is lower. */
+  readonly allowedBytes?: number
   /** @param body Empty for a GET. */
   parse(request: FastifyRequest, body: Buffer): Input | Failure
   /** What the request counts against the user's rate; 1 by default. */

@@ -229,3 +229,11 @@ test("the plugin's consume ends with the application", async () => {
   await app.close()
   expect(await loop).toEqual([])
 })
+
+test('consume reads 1,000 channels whose names exceed http-max-payload', async () => {
+  const { consume, publish, position } = (await library()).backend
+  const channels = Array.from({ length: 1000 }, (_, at) => `room:${at}`.padEnd(256, '-'))
+  const from = await position('room:7')
+  await publish(channels[999], 'x')
+  expect(await take(consume(channels, { from }), 1)).toEqual(['x'])
+})
