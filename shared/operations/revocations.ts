@@ -121,8 +121,8 @@ export async function listRevocations(
     }
     const page = pageOf(reply)
     found.push(...page.revocations)
-    await spill?.(found)
     next = page.cursor
+    if (next !== null) await spill?.(found)
   } while (next !== null)
   return found
 }
