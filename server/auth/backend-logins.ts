@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto'
+import { hashPassword } from '../acl/password.ts'
 import { networkOf } from '../base/addresses.ts'
 import type { Clock } from '../base/clock.ts'
 import { AddressRates } from '../client/peer-rates.ts'
@@ -50,7 +50,7 @@ export class BackendLogins {
     const perSecond = config.integer('http-connection-rate-per-ip')
     if (perSecond === 0 || ip === '') return { end() {} }
     const network = networkOf(ip)
-    const login = createHash('sha256').update(`${network} ${user}:${password}`).digest('base64')
+    const login = hashPassword(`${network} ${user}:${password}`)
     const isCounted = !this.#isKnown(login)
     if (isCounted && !this.#failures.admits(ip, perSecond, clock.monotonicMs())) return undefined
     const end = (isLoggedIn: boolean): void => {

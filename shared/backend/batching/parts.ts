@@ -79,7 +79,7 @@ function failureOf(
   counts: readonly (number | null)[],
   failures: readonly BackendError[],
 ): BackendError {
-  const cause = failures.find(({ code }) => code === 'UNKNOWN') ?? (failures[0] as BackendError)
+  const cause = failures.reduce((first, each) => (each.code === 'UNKNOWN' ? each : first))
   const { code, retry } = cause
   const message = `messages[${counts.indexOf(null)}]: ${cause.message.replace(/messages\[\d+]: /, '')}`
   const receivers = messages.map((_, at) => counts[at] ?? null)

@@ -19,13 +19,12 @@ async function connect() {
 
 const publish = await connect()
 process.on('disconnect', () => process.exit())
-process.on('message', async (seconds) => {
+process.on('message', (seconds) => {
   const state = { isOver: false, count: 0 }
   setTimeout(() => (state.isOver = true), seconds * 1000)
   const call = async (_, at) => {
     for (; !state.isOver; state.count++) await publish(`news:${at}`)
   }
-  await Promise.all(Array.from({ length: callers }, call))
-  process.send(state.count)
+  void Promise.all(Array.from({ length: callers }, call)).then(() => process.send(state.count))
 })
 process.send('ready')

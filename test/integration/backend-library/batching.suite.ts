@@ -78,7 +78,7 @@ export function batchingSuite(dist?: string) {
     for (const channel of ['room:1', 'room:2']) {
       statuses.length = 0
       await Promise.all(payloads.map((payload) => backend.publish(channel, payload)))
-      expect((await kept(channel)).toSorted()).toEqual(payloads.toSorted())
+      expect((await kept(channel)).toSorted((a, b) => parseInt(a) - parseInt(b))).toEqual(payloads)
     }
     // The second round knows the limit.
     expect(new Set(statuses)).toEqual(new Set([200]))

@@ -4,14 +4,16 @@ import { streamAnswers } from '../../support/deployed/answers.ts'
 import { deploy } from '../../support/deployed/deployment.ts'
 import { opener } from '../../support/opened.ts'
 
-const { onEnd } = opener()
+const open = opener()
 
+/** With a timeout that a busy machine meets. The tests count rejected requests, so a retry hides none. */
+const start = () => deploy((stop) => open.onEnd(stop), [], 60_000)
 const all = (length, call) => Promise.all(Array.from({ length }, (_, at) => call(at)))
 const failuresIn = (responses) => responses.filter(({ status }) => status !== 200)
 
 /** `npm run bench -- answers` has 300. */
 test('40 answers stream to their pages while ten users are banned', async () => {
-  const { whole, bans, errors, responses } = await streamAnswers(await deploy(onEnd), 40, 3)
+  const { whole, bans, errors, responses } = await streamAnswers(await start(), 40, 3)
   expect({ whole, errors, failures: failuresIn(responses) }).toEqual({
     whole: 40,
     errors: [],
@@ -24,7 +26,7 @@ test.each([
   ['batched', {}, 20],
   ['one by one', { autoBatch: false }, Infinity],
 ])('1,000 publishes reach a page, %s', async (_, more, most) => {
-  const { options, openPage, responses } = await deploy(onEnd)
+  const { options, openPage, responses } = await start()
   const { publish } = createBackend({ ...options, ...more })
   const received = []
   const page = await openPage('42', { channels: ['room:7'] })
@@ -38,7 +40,7 @@ test.each([
 })
 
 test('a backend is served while wrong passwords from its address are throttled', async () => {
-  const { backend, options, responses } = await deploy(onEnd)
+  const { backend, options, responses } = await start()
   await backend.position('room:7')
   const init = { method: 'POST', headers: { authorization: `Basic ${btoa('backend:wrong')}` } }
   const guesses = all(600, () =>

@@ -19,7 +19,8 @@ export async function streamAnswers(
       yield { type: 'text-start', id: 't' }
       // A token is the time at which it is due, so a stall counts for each one that it delays.
       for (let dueMs = Math.ceil(performance.now()); !state.isOver; dueMs += TOKEN_MS) {
-        if (dueMs > performance.now()) await sleep(dueMs - performance.now())
+        const earlyMs = dueMs - performance.now()
+        if (earlyMs > 0) await sleep(earlyMs)
         yield { type: 'text-delta', id: 't', delta: `${dueMs} ` }
       }
     },
@@ -61,6 +62,8 @@ export async function streamAnswers(
     responses.length = delays.length = 0
     for (const user of users.slice(answers)) {
       await sleep((seconds * 1000) / BANS)
+      // Otherwise the page logs its denial.
+      pages[user].on('error', () => {})
       const banMs = performance.now()
       bans.push({ ...(await backend.ban(user)), ms: performance.now() - banMs })
     }

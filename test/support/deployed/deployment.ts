@@ -17,7 +17,7 @@ import { nginx, snippetsOf } from '../proxies.ts'
 import { waitUntil } from '../topologies/ask-node.ts'
 
 /** The server of the Next.js guide behind the nginx of the proxy guide, with the public limits on. */
-export async function deploy(onEnd, directives: string[] = []) {
+export async function deploy(onEnd, directives: string[] = [], timeoutMs?: number) {
   const cwd = folderWith({}, onEnd)
   const [command] = /(?<=npx respcast )(.*\\\n)*.*/.exec(namedBlock('docs/nextjs.md', 'configure'))
   const words = command.match(/'.*?'|[^\s\\]+/g).map((word) => word.replaceAll("'", ''))
@@ -60,6 +60,7 @@ export async function deploy(onEnd, directives: string[] = []) {
   const options = {
     env: parseEnv(readFileSync(join(cwd, 'realtime/backend.env'), 'utf8')),
     url: `https://${host}`,
+    timeoutMs,
     async fetch(url, init) {
       const response = await fetch(url, { ...init, dispatcher })
       if (init.method === 'POST')
