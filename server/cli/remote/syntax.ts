@@ -87,6 +87,8 @@ const TAIL: Entry = {
 /** One command for each operation, `tail`, `bench` and `doctor`. */
 export const REMOTE_COMMANDS: readonly Syntax[] = [
   ...OPERATION_NAMES.map((name) => {
+    // `--user` names the login.
+    if (name === 'audit') return syntaxOf(name, { ...operationOf(name), positional: ['user'] })
     const syntax = syntaxOf(name, operationOf(name))
     return name === 'publish' ? forOneMessage(syntax) : syntax
   }),

@@ -58,6 +58,8 @@ test.each([
   ['publish news -- -', { channel: 'news', payload: '-' }, {}],
   ['publish -- -news --port', { channel: '-news', payload: '--port' }, {}],
   ['ban 42 --user u --password-file=p', { user: '42' }, { user: 'u', passwordFile: 'p' }],
+  ['audit 42 --user u --password-file=p', { user: '42' }, { user: 'u', passwordFile: 'p' }],
+  ['audit --user u --password-file=p', {}, { user: 'u', passwordFile: 'p' }],
   ['ban --dry-run 007 --for 90', { user: '007', dryRun: true, seconds: 90 }, {}],
   ['ban file --for=10m', { user: 'file', seconds: 600 }, {}],
   ['ban - --for 7d --reason=--a=b', { user: '-', seconds: 604_800, reason: '--a=b' }, {}],
