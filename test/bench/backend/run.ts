@@ -71,7 +71,7 @@ async function measure(setup: string, kind: string, root = ROOT): Promise<string
         samples.push([(count * 1000) / (performance.now() - startMs), own, served, own + served])
     }
   } finally {
-    if (backend.connected) backend.disconnect()
+    if (backend.kill()) await once(backend, 'exit')
     await server.stop()
   }
   const client =
