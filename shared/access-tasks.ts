@@ -1,7 +1,8 @@
 // Each function returns the command for one of an operator's tasks. `user` is a subject (`42`) of any issuer, or the name that
-// Respcast shows (`jwt:42`). `channel` is a literal name, never a glob.
+// Respcast shows (`jwt:42`). `channel` is a literal name, unless `pattern` is set.
 
 import { escapeGlob } from './glob.ts'
+import { REVOCATION_TEXTS } from './revocation-texts.ts'
 import { subjectOf } from './subject.ts'
 
 /** The longest TTL of a revocation, a hundred years. */
@@ -13,8 +14,14 @@ export const MAX_REVOCATION_PAGE = 1_000
 /** A command, with its name first. */
 export type TaskCommand = readonly [name: string, ...args: string[]]
 
+/** Options of a task with a channel. */
+export interface TargetOptions {
+  /** The channel is a glob. */
+  readonly pattern?: boolean | undefined
+}
+
 /** Options of every task that removes access. */
-export interface TaskOptions {
+export interface TaskOptions extends TargetOptions {
   /** A note for the audit log. */
   readonly reason?: string | undefined
   /** Text for the affected clients. */
@@ -39,6 +46,12 @@ export function signOut(user: string, options: Partial<CutoffOptions> = {}): Tas
   return revoke([...subject(user), ...cutoff(options)], options)
 }
 
+/** A {@link signOut} whose message tells clients to return with a new token, and to show no error. */
+export function recheck(user: string, options: CutoffOptions): TaskCommand {
+  const reason = options.reason ?? 'recheck'
+  return signOut(user, { ...options, reason, message: REVOCATION_TEXTS.permissions })
+}
+
 /** Rejects all of a user's tokens. When a timed ban ends, those from before it stay revoked. */
 export function ban(user: string, options: TimedOptions = {}): TaskCommand {
   return revoke([...subject(user), 'HARD', ...duration(options)], options)
@@ -46,17 +59,20 @@ export function ban(user: string, options: TimedOptions = {}): TaskCommand {
 
 /** Takes a channel from a user's current tokens. A later token can grant it again. */
 export function removeMember(channel: string, user: string, options: CutoffOptions): TaskCommand {
-  return revoke([...member(channel, user), ...cutoff(options)], options)
+  return revoke([...member(channel, user, options), ...cutoff(options)], options)
 }
 
 /** Lets a user read a channel, but not publish to it. */
 export function mute(channel: string, user: string, options: TimedOptions = {}): TaskCommand {
-  return revoke([...member(channel, user), 'ONLY', 'PUBLISH', ...duration(options)], options)
+  return revoke(
+    [...member(channel, user, options), 'ONLY', 'PUBLISH', ...duration(options)],
+    options,
+  )
 }
 
 /** Denies a channel to all token sessions. */
 export function closeChannel(channel: string, options: TimedOptions = {}): TaskCommand {
-  return revoke(['CHANNEL', escapeGlob(channel), ...duration(options)], options)
+  return revoke([...target(channel, options), ...duration(options)], options)
 }
 
 /** Lifts every {@link ban} of a user. */
@@ -65,13 +81,13 @@ export function unban(user: string): TaskCommand {
 }
 
 /** Lifts every {@link mute} of a user in a channel. */
-export function unmute(channel: string, user: string): TaskCommand {
-  return ['TOKEN', 'LIFT', ...member(channel, user), 'ONLY', 'PUBLISH']
+export function unmute(channel: string, user: string, options: TargetOptions = {}): TaskCommand {
+  return ['TOKEN', 'LIFT', ...member(channel, user, options), 'ONLY', 'PUBLISH']
 }
 
 /** Lifts every {@link closeChannel} of a channel. */
-export function openChannel(channel: string): TaskCommand {
-  return ['TOKEN', 'LIFT', 'CHANNEL', escapeGlob(channel)]
+export function openChannel(channel: string, options: TargetOptions = {}): TaskCommand {
+  return ['TOKEN', 'LIFT', ...target(channel, options)]
 }
 
 /** Lifts the revocation that a task made. */
@@ -97,8 +113,12 @@ function subject(user: string): string[] {
   return ['SUB', subjectOf(named.sub) ? user : named.sub, 'FROM', named.issuer]
 }
 
-function member(channel: string, user: string): string[] {
-  return ['CHANNEL', escapeGlob(channel), 'FOR', ...subject(user)]
+function target(channel: string, { pattern }: TargetOptions): string[] {
+  return ['CHANNEL', pattern ? channel : escapeGlob(channel)]
+}
+
+function member(channel: string, user: string, options: TargetOptions): string[] {
+  return [...target(channel, options), 'FOR', ...subject(user)]
 }
 
 function cutoff({ beforeMs }: Partial<CutoffOptions>): string[] {

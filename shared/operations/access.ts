@@ -2,8 +2,9 @@ import * as task from '../access-tasks.ts'
 import { CONFIRM_MS } from '../fleet.ts'
 import { textOf } from '../resp/shape.ts'
 import type { RespValue } from '../resp/types.ts'
+import { PATTERN, patternWarning, rejectEvidentPattern, TARGET } from './channel-target.ts'
 import { confirmed, futureCutoffWarning, previewed, requireAll, WARNING } from './confirmed.ts'
-import { CHANNEL, counted, DRY_RUN, MAX_NAME_BYTES, NAMES, namesOf, USER } from './fields.ts'
+import { counted, DRY_RUN, MAX_NAME_BYTES, NAMES, namesOf, USER } from './fields.ts'
 import { operation, type Display, type Link } from './operation.ts'
 import { warningOf } from './revocations.ts'
 import { integer, object, text } from './schema.ts'
@@ -46,7 +47,11 @@ const OF_USER = {
   result: object({ ...NAMES, ...SESSIONS }),
   waitMs,
 }
-const OF_MEMBER = { ...OF_USER, commands: ['token|revoke|channel'] }
+const OF_MEMBER = {
+  commands: ['token|revoke|channel'],
+  result: object({ ...NAMES, ...SESSIONS }, WARNING),
+  waitMs,
+}
 const LIFTING = {
   commands: ['token|lift'],
   result: object({ ...NAMES, ...LIFTED }, WARNING),
@@ -66,6 +71,25 @@ export const signOut = operation({
     return { ...namesOf(user), ...(await revoke(link, command, options)) }
   },
   show: (result, input) => removal(result.user, 'signed out', result, input),
+})
+
+export const recheck = operation({
+  ...OF_USER,
+  summary:
+    "Ends a user's current tokens, so that their pages keep only what your token route still grants.",
+  input: object(
+    { user: USER },
+    { reason: CUTOFF.reason, dryRun: CUTOFF.dryRun, beforeMs: CUTOFF.beforeMs },
+  ),
+  result: signOut.result,
+  positional: ['user'],
+  example: { user: '42' },
+  async run(link, { user, ...options }) {
+    const beforeMs = options.beforeMs ?? (await cutoffOf(link, task.signOut(user, UP_TO_NOW)))
+    const command = task.recheck(user, { ...options, beforeMs })
+    return { ...namesOf(user), ...(await revoke(link, command, options)) }
+  },
+  show: (result, input) => removal(result.user, 'rechecked', result, input),
 })
 
 export const ban = operation({
@@ -95,15 +119,17 @@ export const unban = operation({
 export const removeMember = operation({
   ...OF_MEMBER,
   summary: "Takes a channel from a user's current tokens. A later token can grant it again.",
-  input: object({ channel: CHANNEL, user: USER }, CUTOFF),
-  result: object({ ...NAMES, ...SESSIONS }, WARNING),
+  input: object({ channel: TARGET, user: USER }, { ...PATTERN, ...CUTOFF }),
   positional: ['channel', 'user'],
   example: { channel: 'room:7', user: '42', message: 'A moderator removed you' },
-  async run(link, { channel, user, ...options }) {
+  async run(link, input) {
+    const { channel, user, ...options } = input
+    await rejectEvidentPattern(link, input)
     const beforeMs =
       options.beforeMs ?? (await cutoffOf(link, task.removeMember(channel, user, UP_TO_NOW)))
     const command = task.removeMember(channel, user, { ...options, beforeMs })
-    return { ...namesOf(user), ...(await revoke(link, command, options)) }
+    const result = await revoke(link, command, options)
+    return { ...namesOf(user), ...patternWarning(input, result.sessions), ...result }
   },
   show: (result, input) => removal(result.user, `removed from ${input.channel}`, result, input),
 })
@@ -111,14 +137,17 @@ export const removeMember = operation({
 export const mute = operation({
   ...OF_MEMBER,
   summary: 'Lets a user read a channel, but not publish to it.',
-  input: object({ channel: CHANNEL, user: USER }, TIMED),
+  input: object({ channel: TARGET, user: USER }, { ...PATTERN, ...TIMED }),
   positional: ['channel', 'user'],
   example: { channel: 'room:7', user: '42', seconds: 600 },
-  async run(link, { channel, user, ...options }) {
+  async run(link, input) {
+    const { channel, user, ...options } = input
+    await rejectEvidentPattern(link, input)
     await revoke(link, task.mute(channel, user, options), options)
     // A mute ends no subscription, so its own count is 0. These are the user's sessions in the channel.
-    const present = await previewed(link, task.removeMember(channel, user, UP_TO_NOW))
-    return { ...namesOf(user), sessions: Number(present.get('sessions')) }
+    const dryRun = task.removeMember(channel, user, { ...UP_TO_NOW, pattern: options.pattern })
+    const sessions = Number((await previewed(link, dryRun)).get('sessions'))
+    return { ...namesOf(user), sessions, ...patternWarning(input, sessions) }
   },
   show: (result, input) =>
     removal(result.user, `muted in ${input.channel} ${span(input)}`, result, input),
@@ -127,11 +156,12 @@ export const mute = operation({
 export const unmute = operation({
   ...LIFTING,
   summary: "Lifts a user's mutes in a channel.",
-  input: object({ channel: CHANNEL, user: USER }),
+  input: object({ channel: TARGET, user: USER }, PATTERN),
   positional: ['channel', 'user'],
   example: { channel: 'room:7', user: '42' },
-  async run(link, { channel, user }) {
-    return { ...namesOf(user), ...(await lift(link, task.unmute(channel, user))) }
+  async run(link, input) {
+    const command = task.unmute(input.channel, input.user, input)
+    return { ...namesOf(input.user), ...(await lift(link, command)) }
   },
   show: (result, { channel }) => lifting(result.user, `muted in ${channel}`, result),
 })
@@ -139,12 +169,14 @@ export const unmute = operation({
 export const closeChannel = operation({
   ...OF_MEMBER,
   summary: 'Denies a channel to all token sessions.',
-  input: object({ channel: CHANNEL }, TIMED),
+  input: object({ channel: TARGET }, { ...PATTERN, ...TIMED }),
   positional: ['channel'],
-  result: object(SESSIONS),
+  result: object(SESSIONS, WARNING),
   example: { channel: 'room:7', seconds: 3600 },
-  async run(link, { channel, ...options }) {
-    return revoke(link, task.closeChannel(channel, options), options)
+  async run(link, input) {
+    await rejectEvidentPattern(link, input)
+    const result = await revoke(link, task.closeChannel(input.channel, input), input)
+    return { ...patternWarning(input, result.sessions), ...result }
   },
   show: (result, input) => removal(input.channel, `closed ${span(input)}`, result, input),
 })
@@ -152,12 +184,12 @@ export const closeChannel = operation({
 export const openChannel = operation({
   ...LIFTING,
   summary: 'Opens a closed channel.',
-  input: object({ channel: CHANNEL }),
+  input: object({ channel: TARGET }, PATTERN),
   positional: ['channel'],
   result: object(LIFTED, WARNING),
   example: { channel: 'room:7' },
-  async run(link, { channel }) {
-    return lift(link, task.openChannel(channel))
+  async run(link, input) {
+    return lift(link, task.openChannel(input.channel, input))
   },
   show: (result, { channel }) => lifting(channel, 'closed', result),
 })
@@ -193,11 +225,12 @@ function removal(
   name: string,
   state: string,
   result: Warned<{ sessions: number }>,
-  { dryRun, channel }: task.TaskOptions & { readonly channel?: string },
+  { dryRun, channel, pattern }: task.TaskOptions & { readonly channel?: string },
 ): Display {
-  const note = channel?.includes('*')
-    ? ' The * is part of the name, and matches no other channel.'
-    : ''
+  const note =
+    channel?.includes('*') && !pattern
+      ? ' The * is part of the name, and matches no other channel.'
+      : ''
   const start = dryRun ? `Dry run: ${name} would be` : `${name} is`
   return {
     text: `${start} ${state} (${counted(result.sessions, 'session')} affected).${note}${warningOf([result])}`,

@@ -38,7 +38,7 @@ export function requireAll(reply: Reply, problem: string): Reply {
 
 export const WARNING = {
   warning: string(
-    'Present if a cutoff is in the future, and so covers new tokens too. Says how to undo it.',
+    'Present if the call probably did not do what you meant, as with a cutoff in the future. Says what to do.',
   ),
 }
 

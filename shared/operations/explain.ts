@@ -37,6 +37,7 @@ const VERDICT = object(
     fixAdmits: orNull(string('The other users whom that change admits.')),
   },
   {
+    hook: string('The publish hook that checks such a message, if there is one.'),
     subscribed: boolean(
       'The session subscribes to the channel, follows it, or has a pattern that matches it. Absent for a token, or if the caller may not run RESPCAST SUBSCRIPTIONS.',
     ),
@@ -127,10 +128,20 @@ export const explain = operation({
       sessions && allowed && action === 'subscribe' ? subscriptionClause(verdicts, sessions) : ''
     return {
       rows: verdicts.map(
-        ({ client, allowed: isAllowed, fix, fixAdmits, subscribed, subscriptions, ...causes }) => ({
+        ({
+          client,
+          allowed: isAllowed,
+          fix,
+          fixAdmits,
+          subscribed,
+          subscriptions,
+          hook,
+          ...causes
+        }) => ({
           client: client === null ? null : showId(client),
           allowed: yesOrNo(isAllowed),
           ...causes,
+          ...(hook && { hook }),
           fix: fixAdmits ? `${fix} (admits ${fixAdmits})` : fix,
           subscribed: subscribed === undefined ? null : yesOrNo(subscribed),
           subscriptions: subscriptions ? shownSubscriptions(subscriptions) : null,
@@ -223,5 +234,6 @@ function verdictOf(reply: RespValue, client: number | null): Verdict {
     revocation: field('revocation') || null,
     fix: field('fix') || null,
     fixAdmits: field('fix-admits') || null,
+    ...(field('hook') && { hook: field('hook') }),
   }
 }

@@ -1,3 +1,4 @@
+import { REVOCATION_TEXTS } from '../../../shared/revocation-texts.ts'
 import type { Client } from '../../client/client.ts'
 import { CLOSES, closeWith, type CodedCause } from '../../client/close.ts'
 import {
@@ -408,9 +409,12 @@ export class Enforcement {
   #cutter(record: Revocation): (client: Client, grant: CompiledGrant) => void {
     const cause = closeWith(CLOSES.sessionRevoked, { text: messageOf(record) })
     const push = tokenPushes.revoked('', cause.text)
+    // A recheck is routine, so its pages do not wait for the next whole second. A token that comes too early gets that hint.
+    const isRecheck = record.message === REVOCATION_TEXTS.permissions
     return (client, grant) => {
       if (client.closed || !isNamed(record, grant)) return
-      client.cut(this.#withReturn(client, cause, this.#table.retryAfterMs(record)), push)
+      const retryMs = isRecheck ? undefined : this.#table.retryAfterMs(record)
+      client.cut(this.#withReturn(client, cause, retryMs), push)
     }
   }
 

@@ -144,6 +144,74 @@ export function testOperations(setUp: () => Promise<Directives[]>): void {
     },
   )
 
+  describe.each(REMOVALS.filter(({ takes }) => takes.includes('channel')))(
+    '$name with a glob',
+    ({ name, takes, old, lift }) => {
+      test.each(['SUBSCRIBE orders', 'PSUBSCRIBE *'])(
+        'fails after %s, unless pattern is set',
+        async (words) => {
+          const { user, channel } = fresh()
+          const [input, token] = [pick(takes, { user, channel: `${channel}*` }), await mint(user)]
+          const [command, end] = words.split(' ')
+          const client = await session(
+            await minter.mint({
+              sub: user,
+              channels: [`${channel}*`],
+              issuedAtMs: Date.now() - 2_000,
+            }),
+          )
+          await ask(client, command, channel + end)
+          expect(await backend(name, input)).toMatchObject({
+            code: 'BADREQUEST',
+            argument: 'channel',
+            message: expect.stringContaining('looks like a pattern'),
+          })
+          expect(await admin('revocations', pick(takes.slice(0, 1), input))).toEqual({
+            revocations: [],
+          })
+          expect(await backend(name, { ...input, pattern: true })).toMatchObject({ sessions: 1 })
+          expect(await access(token, `${channel}orders`)).toBe(old)
+          expect(await access(token, `${channel.slice(0, -1)}x`)).toBe('read write')
+          if (!lift) return
+          expect(await backend(lift, input)).toMatchObject({ code: 'STILLREVOKED' })
+          expect(await backend(lift, { ...input, pattern: true })).toMatchObject({ lifted: 1 })
+        },
+      )
+
+      test('stays literal with a warning if no session matches, and without one if a session has that name', async () => {
+        const { user, channel } = fresh()
+        const input = { ...pick(takes, { user, channel: `${channel}*` }), dryRun: true }
+        expect(await backend(name, input)).toMatchObject({
+          sessions: 0,
+          warning: expect.stringContaining('literally'),
+        })
+        await join(user, `${channel}orders`)
+        expect(await backend(name, { ...input, pattern: false })).toMatchObject({ sessions: 0 })
+        await join(user, `${channel}*`)
+        expect(await backend(name, input)).toEqual({
+          sessions: 1,
+          ...(input.user && { user: `jwt:${user}`, subject: user }),
+        })
+      })
+    },
+  )
+
+  test("recheck ends a user's tokens, and later ones work", async () => {
+    const { user, channel } = fresh()
+    const token = await mint(user)
+    await join(user, channel)
+    expect(await backend('recheck', { user })).toEqual({
+      user: `jwt:${user}`,
+      subject: user,
+      sessions: 1,
+    })
+    expect(await access(token, channel)).toBe('no login')
+    expect(await access(await mint(user, Date.now() + 500), channel)).toBe('read write')
+    expect((await admin('revocations', { user })).revocations).toMatchObject([
+      { reason: 'recheck' },
+    ])
+  })
+
   describe.each(REMOVALS.filter(({ lift }) => lift))('$name', ({ name, takes, old, lift }) => {
     test("a backend cannot lift an administrator's, and is told so", async () => {
       const { user, channel } = fresh()
