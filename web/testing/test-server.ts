@@ -62,7 +62,7 @@ export class TestServer {
   readonly WebSocket: WebSocketConstructor
   readonly #options: TestServerOptions
   readonly #sessions = new Set<TestSession>()
-  readonly #denied = new Map<string, Glob>()
+  readonly #denied = new Map<string, { readonly glob: Glob; readonly message: string }>()
   readonly #history: TestHistory
   readonly #presence: TestPresence
   readonly #hooks = new TestHooks((user) => this.#options.info?.(user))
@@ -162,7 +162,8 @@ export class TestServer {
 
   /** As {@link deny}, with the `MESSAGE` of `TOKEN REVOKE CHANNEL`, which becomes the `reason` of the denials. */
   revokeChannel(pattern: string, message: string): void {
-    this.#denied.set(pattern, compileGlob(byteString(bytesOf(pattern, 'pattern'))))
+    const glob = compileGlob(byteString(bytesOf(pattern, 'pattern')))
+    this.#denied.set(pattern, { glob, message })
     for (const session of this.#sessions) {
       if (!session.holdsDenied()) continue
       if (message) session.push('token', 'revoked', '', message)
@@ -217,7 +218,8 @@ export class TestServer {
       ids: this.#ids,
       losesReply: () => this.#repliesToLose > 0 && this.#repliesToLose-- > 0,
       changed: () => this.#updateWatchers(),
-      isDenied: (name) => [...this.#denied.values()].some((glob) => glob.matches(name)),
+      denialOf: (name) =>
+        [...this.#denied.values()].find(({ glob }) => glob.matches(name))?.message,
       published: (kind, channel, payload, sender) => {
         this.published.push({
           channel: utf8Text(channel),

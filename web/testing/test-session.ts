@@ -29,7 +29,8 @@ interface SessionHost {
   losesReply(): boolean
   /** A command has run, which may have changed the members of a room. */
   changed(): void
-  isDenied(name: string): boolean
+  /** The message with which a name was denied, which may be empty. */
+  denialOf(name: string): string | undefined
   /** @returns The number of subscriptions that got it. */
   published(
     kind: SubscriptionKind,
@@ -155,7 +156,7 @@ export class TestSession {
   /** Reports whether a subscription is no longer allowed. */
   holdsDenied(): boolean {
     return Object.values(this.#names).some((names) =>
-      [...names.keys()].some((name) => this.#host.isDenied(name)),
+      [...names.keys()].some((name) => this.#isDenied(name)),
     )
   }
 
@@ -227,7 +228,7 @@ export class TestSession {
   #publish(command: Command<'publish'>): void {
     const user = this.#tokenUser
     const isTrusted = user === undefined
-    const isDenied = this.#host.isDenied(command.channel)
+    const isDenied = this.#isDenied(command.channel)
     const asked = isTrusted || isDenied ? undefined : this.#host.hooks.ask(command, user)
     if (asked) void this.#waitForHook(command, asked)
     else this.#finishPublish(command, command.name === 'XCHECK' ? 0 : command.payload)
@@ -252,7 +253,7 @@ export class TestSession {
       if (command.name !== 'XCHECK') return host.ids.once(command, this.user, publish)
       return typeof verdict === 'object' ? 1 : verdict
     }
-    const reply = host.isDenied(channel) ? NO_CHANNEL : run()
+    const reply = this.#isDenied(channel) ? NO_CHANNEL : run()
     if (host.losesReply()) this.close(1006, '')
     else if (typeof reply === 'string') this.#refuse(reply)
     else this.#write(reply)
@@ -274,7 +275,7 @@ export class TestSession {
     const [, , ...args] = words.map((word) => byteString(word))
     if (name === 'TOKEN') {
       const [, channel] = args
-      this.#write(channel !== undefined && this.#host.isDenied(channel) ? 'channel' : 'ok')
+      this.#write(channel !== undefined && this.#isDenied(channel) ? 'channel' : 'ok')
     } else if (name === 'PRESENCE COUNT') {
       if (args.every((key) => this.#hasPresence(key)))
         this.#write(args.map((key) => this.#host.presence.members(key).length))
@@ -296,9 +297,18 @@ export class TestSession {
     else this.#write(presence.setState(command, user, () => this.#host.changed()) ? 'OK' : null)
   }
 
+  #isDenied(key: string): boolean {
+    return this.#host.denialOf(key) !== undefined
+  }
+
+  #refuseName(key: string): void {
+    const message = this.#host.denialOf(key)
+    this.#refuse(message ? `${NO_CHANNEL}: ${message}` : NO_CHANNEL)
+  }
+
   /** Reports whether the presence of a channel can be used, and replies with the error if not. */
   #hasPresence(key: string): boolean {
-    if (this.#host.isDenied(key)) this.#refuse(NO_CHANNEL)
+    if (this.#isDenied(key)) this.#refuseName(key)
     else if (this.#host.presence.hasRule(key)) return true
     else this.#refuse(`NOPRESENCE no presence rule matches '${utf8Text(bytesOfString(key))}'`)
     return false
@@ -306,7 +316,8 @@ export class TestSession {
 
   /** All of them, or none: as with Redis' own check. */
   #subscribe({ name, space, names }: Command<'subscribe'>): void {
-    if (names.some((key) => this.#host.isDenied(key))) return this.#refuse(NO_CHANNEL)
+    const denied = names.find((key) => this.#isDenied(key))
+    if (denied !== undefined) return this.#refuseName(denied)
     for (const key of names) {
       if (space === 'pattern') this.#names.pattern.set(key, compileGlob(key))
       else this.#names[space].add(key)
@@ -343,7 +354,7 @@ export class TestSession {
 
   /** Reports whether the history of a channel can be read, and replies with the error if not. */
   #mayRead(key: string): boolean {
-    if (this.#host.isDenied(key)) this.#refuse(NO_CHANNEL)
+    if (this.#isDenied(key)) this.#refuseName(key)
     else if (this.#host.history.ruleOf(key)) return true
     else this.#refuse(`NOHISTORY no history rule matches '${utf8Text(bytesOfString(key))}'`)
     return false

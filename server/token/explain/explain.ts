@@ -11,12 +11,13 @@ import { describeUser } from '../../acl/describe.ts'
 import type { Selector, User } from '../../acl/user.ts'
 import { fromByteString, toByteString } from '../../base/byte-string.ts'
 import type { Client } from '../../client/client.ts'
+import { ArgumentList } from '../../resp/request.ts'
 import { isDenied, type CompiledGrant } from '../grant/grants.ts'
 import { describeOmission } from '../grant/omissions.ts'
 import { describeRoleProblem } from '../grant/role-problems.ts'
 import { CHANNEL_COMMANDS } from '../grant/token-commands.ts'
 import { TokenOverlay, type RevokedChannels } from '../revoke/channels.ts'
-import { issuerLabel, type Revocation } from '../revoke/revocation.ts'
+import { issuerLabel, messageOf, type Revocation } from '../revoke/revocation.ts'
 import type { TokenAuthenticator } from '../session/authenticator.ts'
 import { bareToken, decodeCompact } from '../verify/compact.ts'
 import type { TokenRefusal } from '../verify/refusal.ts'
@@ -296,8 +297,8 @@ export class TokenExplainer {
   }
 
   /**
-   * What a session's error reply adds about a denial, as a byte string: a missing or misspelt role, or the MESSAGE of a mute. Other
-   * revocations send theirs in a push.
+   * What a session's error reply adds about a denial, as a byte string: a missing or misspelt role, the MESSAGE of a mute, or for a
+   * page that arrives after a channel was revoked, the text that the open pages got in a push.
    */
   denialCause(
     client: Client,
@@ -309,6 +310,20 @@ export class TokenExplainer {
       const { only, message } =
         this.#parts.revocations.channels.find(grant, object, 'publish') ?? {}
       return only && message ? toByteString(message) : undefined
+    }
+    if (grant && by === 'deny' && client.isWeb && channels?.kind === 'subscribe') {
+      const record = this.#parts.revocations.channels.find(grant, object, 'subscribe')
+      const isNews = record && (record.message !== '' || record.beforeMs === undefined)
+      // The text is for the channel's members.
+      const isMember =
+        isNews &&
+        !authorize(
+          client.identity,
+          undefined,
+          this.#parts.catalog.get('subscribe'),
+          ArgumentList.of('subscribe', object),
+        )
+      return isMember ? toByteString(messageOf(record)) : undefined
     }
     if (grant === undefined || by !== 'user' || !CHANNEL_COMMANDS.includes(name)) return undefined
     const problem = describeRoleProblem(grant, this.#parts.findUser)

@@ -12,13 +12,14 @@ const KEEPS = { 'ws-revocation': 'unsubscribe' }
 
 const GRANTED = '>2\r\n$5\r\ntoken\r\n$7\r\ngranted\r\n'
 
+const CLOSED = NO_CHANNEL.replace('\r', ': channel revoked\r')
+
 describe('TOKEN REVOKE CHANNEL', () => {
   test('denies SUBSCRIBE, SSUBSCRIBE, PUBLISH and SPUBLISH on the channels that match', async () => {
     const { session, token } = revocable()
     const client = await session(ALL)
     expect(await token('REVOKE CHANNEL room:* TTL 60')).toBe(':0\r\n')
-    for (const word of ['SUBSCRIBE', 'SSUBSCRIBE'])
-      expect(client.send(word, 'room:7')).toBe(NO_CHANNEL)
+    for (const word of ['SUBSCRIBE', 'SSUBSCRIBE']) expect(client.send(word, 'room:7')).toBe(CLOSED)
     for (const word of ['PUBLISH', 'SPUBLISH']) {
       expect(client.send(word, 'room:7', 'x')).toBe(NO_CHANNEL)
       expect(client.send(word, 'hall', 'x')).toBe(':0\r\n')
@@ -96,7 +97,7 @@ describe('TOKEN REVOKE CHANNEL', () => {
     const { session, token } = revocable()
     await token('REVOKE CHANNEL * PERSIST')
     const client = await session(ALL)
-    expect(client.send('SUBSCRIBE', '')).toBe(NO_CHANNEL)
+    expect(client.send('SUBSCRIBE', '')).toBe(CLOSED)
     expect(client.send('PUBLISH', 'x', 'y')).toBe(NO_CHANNEL)
   })
 
@@ -129,7 +130,7 @@ describe('TOKEN REVOKE CHANNEL', () => {
     const { session, token } = revocable()
     const client = await session(ALL)
     await token('REVOKE CHANNEL room:* ONLY SUBSCRIBE TTL 60')
-    expect(client.send('SUBSCRIBE', 'room:7')).toBe(NO_CHANNEL)
+    expect(client.send('SUBSCRIBE', 'room:7')).toBe(CLOSED)
     expect(client.send('PUBLISH', 'room:7', 'x')).toBe(':0\r\n')
   })
 
