@@ -17,7 +17,7 @@ const APP = `
   import * as hooks from '${DIST}react/react.js'
   import * as composables from '${DIST}vue/vue.js'
 
-  const app = (globalThis.app = { renders: [], sockets: [], clients: new Set(), drafts: 0 })
+  const app = (globalThis.app = { renders: [], sockets: [], clients: new Set(), drafts: 0, toasts: [] })
   globalThis.WebSocket = class extends WebSocket {
     constructor(...args) {
       super(...args)
@@ -45,6 +45,7 @@ const APP = `
   function ReactRoom({ user, from, initial, isSuspended, ...rest }) {
     const [draft] = React.useState(() => ++app.drafts)
     hooks.usePresence('room')
+    hooks.useSubscription('room', { onMessage: ({ data }) => app.toasts.push(user + ':' + data) })
     const room = hooks.useChannel('room', { ...structuredClone({ from, initial }), ...reaction(rest) })
     const parts = { draft, client: hooks.useRespcast(), ...hooks.usePublish('room') }
     if (isSuspended) React.use(never)
@@ -55,6 +56,7 @@ const APP = `
       const draft = ++app.drafts
       const client = composables.useRespcast()
       composables.usePresence('room')
+      composables.useSubscription('room', { onMessage: ({ data }) => app.toasts.push(props.value.user + ':' + data) })
       const room = composables.useChannel('room', {
         from: () => props.value.from, initial: Vue.computed(() => props.value.initial), ...reaction(props.value),
       })
@@ -190,6 +192,35 @@ describeInChromium('a provider that owns its client', (browser) => {
         1,
         1,
       ])
+    })
+
+    test('a user who is undefined for a while keeps the state of the children', async () => {
+      await enter()
+      const draft = await page.evaluate('app.draft')
+      await page.evaluate('show({ user: undefined })')
+      await inPage(page, 'app.open()').toBe(0)
+      await bed.publish('room', 'a')
+      await show({ user: 'ann' })
+      await expectText('room a')
+      expect(await page.evaluate('[app.draft, app.clients.size]')).toEqual([draft, 1])
+    })
+
+    test('five messages in a row give five callbacks', async () => {
+      await enter()
+      await page.evaluate(
+        `Promise.all([...'12345'].map((text) => app.client.publish('room', text)))`,
+      )
+      await inPage(page, 'app.toasts.join()').toBe('ann:1,ann:2,ann:3,ann:4,ann:5')
+    })
+
+    test('the snapshot of another page replaces the rows, also at the same position', async () => {
+      const from = await position()
+      await signIn('ann', { framework, from, initial: ['first'] })
+      await expectText('room first')
+      await show({ from, initial: ['second'] })
+      await expectText('room second')
+      await bed.publish('room', 'a')
+      await expectText('room second,a')
     })
 
     test('hiding, remounting as in a hot reload, and unmounting leave no socket', async () => {

@@ -1,3 +1,4 @@
+import type { Declared, Globbed, KeyOf, NameIn } from '../../shared/channel-types.ts'
 import type { Binary, Bytes } from './types.ts'
 
 /**
@@ -12,20 +13,17 @@ import type { Binary, Bytes } from './types.ts'
  */
 export type ChannelMap = object
 
-/** The names that a key of a {@link ChannelMap} stands for. */
-export type Globbed<Key extends string> = Key extends `${infer Head}*${infer Tail}`
-  ? `${Head}${string}${Globbed<Tail>}`
-  : Key
-
-/** Every name that a {@link ChannelMap} allows. */
-export type NameIn<Channels> = { [Key in keyof Channels & string]: Globbed<Key> }[keyof Channels &
-  string]
+export type { Globbed, NameIn }
 
 /** The data of a channel: by its own key, else by the keys with a `*` that match it. */
 export type DataIn<Channels, Name extends string> = Name extends keyof Channels
   ? Channels[Name]
   : {
-      [Key in keyof Channels & string]: Name extends Globbed<Key> ? Channels[Key] : never
+      [Key in keyof Channels & string]: Name extends Globbed<Key>
+        ? Channels extends Declared
+          ? Channels[Key & KeyOf<Channels, Name>]
+          : Channels[Key]
+        : never
     }[keyof Channels & string]
 
 /** The data of a pattern: by its own key, else that of any channel. */

@@ -29,9 +29,10 @@ import { areHandled } from './registry/handle.ts'
 import type { RegistryParts } from './registry/registry.ts'
 import { Renewals } from './registry/renewals.ts'
 import { checkCall } from './reserved-commands.ts'
-import type { Schema } from './schema.ts'
+import type { Schema } from '../../shared/standard-schema.ts'
 import type { From } from './subscription/cursor.ts'
 import { startPulse } from './connection/pulse.ts'
+import { routeErrorPrinter } from './connection/token-route.ts'
 import type { TokenReason } from './connection/token-source.ts'
 import { readBack, readPage } from './subscription/history.ts'
 import type { HistoryOptions } from './subscription/history.ts'
@@ -102,7 +103,11 @@ type FollowArguments<Data, More = unknown> =
 export class RespcastClient<Channels extends object = Record<string, Uint8Array>> {
   readonly #environment: Environment
   readonly #settings: Settings
-  readonly #events = new Emitter((error) => this.#settings.owner?.handles(error))
+  readonly #printRouteError = routeErrorPrinter()
+  readonly #events = new Emitter(
+    (error) => this.#settings.owner?.handles(error) ?? this.#printRouteError(error),
+  )
+  readonly #renewals: Renewals | undefined
   readonly #connection: Connection
   readonly #refresh: Refresh
   readonly #subscriptions: Subscriptions
@@ -124,6 +129,13 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     bindMembers(this)
     this.#environment = environment
     this.#settings = settings
+    if (settings.askWhenDenied && typeof settings.token === 'function') {
+      this.#renewals = new Renewals(environment, this.#events, {
+        isOnline: () => this.#connection.online !== undefined,
+        tokens: () => this.#connection.tokens,
+        renew: () => this.#renew('denied'),
+      })
+    }
     const parts: RegistryParts = {
       environment,
       events: this.#events,
@@ -131,24 +143,25 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
         this.#use()
         this.#serve()
       },
-      renewals:
-        settings.askWhenDenied && typeof settings.token === 'function'
-          ? new Renewals(environment.clock, this.#events, {
-              isOnline: () => this.#connection.online !== undefined,
-              wasAskedFor: (channel) => this.#connection.tokens.wasAskedFor(channel),
-              renew: () => this.#renew('denied'),
-            })
-          : undefined,
+      renewals: this.#renewals,
+      authorizes: settings.authorize !== undefined,
+      isShared: settings.share !== undefined,
     }
     this.#subscriptions = new Subscriptions(parts, settings, (key) => this.#rooms.subscribed(key))
     this.#rooms = new Rooms(parts, (key) => this.#subscriptions.isJoining(key))
     this.#registries = [this.#subscriptions, this.#rooms]
-    this.#outbox = new Outbox(environment, settings, () => this.#connection.online)
+    this.#outbox = new Outbox(
+      environment,
+      settings,
+      () => this.#connection.online,
+      (channel) => this.#preparePublish(channel),
+    )
     this.#connection = new Connection(url, settings, environment, this.#events, {
       state: (state) => this.#enter(state),
       online: () => this.#online(),
       offline: (cause) => {
         this.#refresh.stop()
+        this.#renewals?.stop()
         for (const registry of this.#registries) registry.offline(cause)
       },
       channels: () => [
@@ -156,6 +169,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
           ...this.#subscriptions.channels,
           ...this.#rooms.channels,
           ...this.#sharedChannels,
+          ...(this.#renewals?.published ?? []),
         ]),
       ],
       switched: () => this.#outbox.drop(),
@@ -457,7 +471,24 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
   ): Promise<number> {
     const name = argumentOf(channel, 'A channel')
     const payload = payloadOf(data, codecOf(this.#settings.codec))
+    const token = this.#preparePublish(name)
+    const obstacle =
+      token &&
+      (await inTime(
+        token,
+        this.#environment.clock,
+        options?.signal,
+        options?.timeoutMs ?? this.#settings.replyTimeoutMs,
+      ))
+    if (obstacle) throw obstacle
     return Number(await this.#send([command, name, payload], options))
+  }
+
+  /** With `authorize`, a page can also publish to a channel that it does not subscribe to. */
+  #preparePublish(channel: Bytes): Promise<ReplyError | undefined> | undefined {
+    return this.#settings.authorize
+      ? this.#renewals?.preparePublish(bytesOf(channel, 'A channel'))
+      : undefined
   }
 
   async #enqueue(channel: Bytes, data: unknown, options?: CallOptions): Promise<number> {

@@ -1,5 +1,5 @@
 import { isTemporaryError } from '../../shared/temporary-error.ts'
-import type { SchemaIssue } from './schema.ts'
+import type { SchemaIssue } from '../../shared/standard-schema.ts'
 
 /**
  * - `ERR_NOT_ONLINE`: nothing was sent, since there is no connection; only a publish with `retry` waits for a later one.
@@ -66,6 +66,11 @@ export class ReplyError extends RespcastError {
 /** Reports whether an error may mean that an older server lacks a command or an option. */
 export function mayBeUnsupported(error: unknown): boolean {
   return error instanceof ReplyError && error.prefix === 'ERR' && !error.isTemporary
+}
+
+/** The text of a revocation in an error reply. It follows the colon, where a hint about the token's roles may stand instead. */
+export function reasonIn(message: string): string | undefined {
+  return /^NOPERM No permissions [^:]*: (?!the token has )(.+)$/s.exec(message)?.[1]
 }
 
 /** A subscription, or the client as a whole, was refused (`ERR_DENIED`). */

@@ -1,6 +1,8 @@
 import { RespcastClient } from './client.ts'
 import type { AnyCodec } from './codec.ts'
 import { environmentOf } from './browser-environment.ts'
+import { socketUrl } from './connection/socket-url.ts'
+import type { TokenProvider } from './connection/token-source.ts'
 import type { Environment } from './environment.ts'
 import { loadDebug } from './debug/load-debug.ts'
 import { loadFallback } from './fallback/load-fallback.ts'
@@ -22,6 +24,11 @@ import type { ConnectOptions } from './options.ts'
  * await client.connect()
  * await client.publish('news', 'hello')
  */
+export function connect(
+  url: string,
+  options: ConnectOptions & { readonly authorize: string | TokenProvider; readonly codec?: 'json' },
+  environment?: Environment,
+): RespcastClient<Record<string, unknown>>
 export function connect(
   url: string,
   options?: ConnectOptions & { readonly codec?: 'bytes' },
@@ -53,9 +60,10 @@ export function connect(
   },
 ): unknown {
   const settings = settingsOf(options)
+  const address = settings.authorize ? socketUrl(url, true) : url
   // A lazy client may be created on a server, which has neither a WebSocket nor a page for a relative address.
-  if (!settings.lazy) environment.checkAddress?.(url)
-  return new RespcastClient(url, settings, environment)
+  if (!settings.lazy) environment.checkAddress?.(address)
+  return new RespcastClient(address, settings, environment)
 }
 
 export type { CallOptions } from './call-options.ts'
@@ -86,7 +94,7 @@ export type { RespcastErrorCode } from './errors.ts'
 export { comparePositions } from './positions.ts'
 export type * from './presence/types.ts'
 export type { PublishOptions } from './publishing/message.ts'
-export type { Schema, SchemaIssue, SchemaResult } from './schema.ts'
+export type { Schema, SchemaIssue, SchemaResult } from '../../shared/standard-schema.ts'
 export type { From } from './subscription/cursor.ts'
 export type { HistoryOptions } from './subscription/history.ts'
 export type { BufferOptions, OverflowPolicy } from './subscription/message-buffer.ts'
@@ -101,6 +109,6 @@ export type {
   WebSocketLike,
 } from './options.ts'
 export type { SubscribeOptions, SubscriptionListeners } from './subscription/subscriber.ts'
-export type { TokenProvider, TokenReason } from './connection/token-source.ts'
+export type { TokenHeaders, TokenProvider, TokenReason } from './connection/token-source.ts'
 export type * from './types.ts'
 export type * from '../../shared/resp/types.ts'

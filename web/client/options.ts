@@ -1,6 +1,7 @@
 import { boundTo, checkNumbers } from '../../shared/options.ts'
 import type { AnyCodec, CodecName } from './codec.ts'
-import type { TokenProvider } from './connection/token-source.ts'
+import { isJwt, routeProvider } from './connection/token-route.ts'
+import type { TokenHeaders, TokenProvider } from './connection/token-source.ts'
 import { OWNER } from './owner.ts'
 import type { Owner, OwnerOptions } from './owner.ts'
 import type { Cause } from './types.ts'
@@ -122,6 +123,13 @@ export interface CommonOptions {
 export interface ConnectOptions extends CommonOptions {
   /** See {@link TokenOptions.token}. */
   readonly token?: string | TokenProvider | undefined
+  /**
+   * Instead of `token`: the route of `tokenRoute`, or a function that posts `{ channels }` to it. The client asks it for the channels
+   * that the page wants. The codec is then JSON and `resume` is on by default, and the URL may be a base such as `/respcast`.
+   */
+  readonly authorize?: string | TokenProvider | undefined
+  /** Headers for the token route, such as a CSRF token. */
+  readonly tokenHeaders?: TokenHeaders | undefined
   /** See {@link TokenOptions.tokenInBand}. */
   readonly tokenInBand?: boolean | undefined
   /** See {@link TokenOptions.share}. */
@@ -152,18 +160,21 @@ export type Settings = ConnectOptions & { readonly owner?: Owner | undefined } &
 export function settingsOf(options: ConnectOptions & OwnerOptions): Settings {
   if (options.login) checkLogin(options.login, options)
   checkNumbers(options.reconnect, 'baseMs', 'maxMs', 'resetAfterMs', 'maxAttempts')
+  const authorize = authorizerOf(options)
   // Each is read by name, because a spread skips inherited options, such as the getters of a class.
   return {
-    token: boundTo(options, options.token),
+    token: authorize ?? boundTo(options, options.token),
+    authorize,
+    tokenHeaders: undefined,
     debug: boundTo(options, options.debug),
     tokenInBand: options.tokenInBand,
     share: options.share,
     tabsWorker: options.tabsWorker,
     login: options.login,
-    codec: options.codec,
-    resume: options.resume,
+    codec: options.codec ?? (authorize && 'json'),
+    resume: options.resume ?? (authorize && true),
     retry: options.retry,
-    askWhenDenied: options.askWhenDenied,
+    askWhenDenied: authorize ? true : options.askWhenDenied,
     lazy: options.lazy,
     owner: options[OWNER],
     signal: options.signal,
@@ -175,6 +186,27 @@ export function settingsOf(options: ConnectOptions & OwnerOptions): Settings {
     probeTimeoutMs: timeOf(options, 'probeTimeoutMs'),
     replyTimeoutMs: timeOf(options, 'replyTimeoutMs'),
   } satisfies Record<keyof Settings, unknown> as Settings
+}
+
+/** @throws {TypeError} */
+export function checkAuthorize({
+  authorize,
+  token,
+  login,
+}: Pick<ConnectOptions, 'authorize' | 'token' | 'login'>): void {
+  if (authorize === undefined) return
+  if (token !== undefined || login)
+    throw new TypeError('authorize takes the place of token and login')
+  if (
+    typeof authorize === 'string' ? !authorize || isJwt(authorize) : typeof authorize !== 'function'
+  )
+    throw new TypeError('authorize must be a route such as /api/token, or a function')
+}
+
+function authorizerOf(options: ConnectOptions): TokenProvider | undefined {
+  checkAuthorize(options)
+  const authorize = boundTo(options, options.authorize)
+  return typeof authorize === 'string' ? routeProvider(authorize, options.tokenHeaders) : authorize
 }
 
 /** Reads a time. JavaScript callers may pass a numeric string, or the NaN of an unset variable, which turns the heartbeat off. */

@@ -1,10 +1,23 @@
-import { useCallback, useContext, useEffect, useMemo, useSyncExternalStore } from 'react'
+import {
+  useCallback,
+  useContext,
+  useEffect,
+  useInsertionEffect,
+  useMemo,
+  useSyncExternalStore,
+} from 'react'
 import type { DataIn, NameIn, Publishable } from '../client/channels.ts'
 import type { RespcastClient } from '../client/client.ts'
 import type { AnyCodec, CodecName, DataOf } from '../client/codec.ts'
-import type { Schema } from '../client/schema.ts'
+import type { Schema } from '../../shared/standard-schema.ts'
 import type { Binary, Bytes, ConnectionState, Message, RecordedMessage } from '../client/types.ts'
-import { ChannelStore, keyOf, PresenceStore, publishStore } from '../store/index.ts'
+import {
+  ChannelStore,
+  keyOf,
+  PresenceStore,
+  publishStore,
+  SubscriptionStore,
+} from '../store/index.ts'
 import type {
   AnyClient,
   ChannelOptions,
@@ -13,32 +26,20 @@ import type {
 } from '../store/channel-store.ts'
 import type { PresenceResult, PresenceStoreOptions } from '../store/presence-store.ts'
 import type { PublishSnapshot } from '../store/publish-store.ts'
+import type {
+  ChannelData,
+  ChannelName,
+  NameArgument,
+  RegisteredChannels,
+  RoomName,
+} from '../store/register.ts'
+import type { SubscriptionOptions, SubscriptionSnapshot } from '../store/subscription-store.ts'
 import { ClientContext } from './provider.ts'
-
-/**
- * Types that an application declares once, instead of at each hook.
- *
- * @example
- * declare module 'respcast/react' {
- *   interface Register {
- *     channels: Channels // or `client: typeof client`
- *   }
- * }
- */
-// oxlint-disable-next-line typescript/no-empty-object-type -- Applications add to it.
-export interface Register {}
-
-/** The channels of the registered client. Without one their data may be anything. */
-type RegisteredChannels = Register extends { client: RespcastClient<infer Channels> }
-  ? Channels
-  : Register extends { channels: infer Channels extends object }
-    ? Channels
-    : Record<string, unknown>
 
 /**
  * The client of the nearest {@link RespcastProvider}: to publish, for example.
  *
- * @typeParam Channels What the client was connected with; by default what {@link Register} says.
+ * @typeParam Channels What the client was connected with; by default what `Register` says.
  * @throws {Error} Outside of a provider.
  */
 export function useRespcast<
@@ -94,7 +95,7 @@ export function useChannel<
  * component is gone, so that mounting again (StrictMode, navigation) neither misses messages nor causes traffic. A change of the
  * name starts over with the initial value.
  *
- * Of two `codec` objects the one of the last rendering counts. The data has the type of the `codec` here, else that of the channel in {@link Register}.
+ * Of two `codec` objects the one of the last rendering counts. The data has the type of the `codec` here, else that of the channel in `Register`.
  *
  * @param name Undefined or null: not known yet. Nothing is subscribed, and the status is `pending`.
  * @example
@@ -112,14 +113,14 @@ export function useChannel<
   Name extends NameIn<RegisteredChannels>,
   Value = RecordedMessage<DataIn<RegisteredChannels, Name>> | undefined,
 >(
-  name: Name | Binary | null | undefined,
+  name: NameArgument<Name>,
   options: NoSchema<FollowOptions<DataIn<RegisteredChannels, Name>, Value>>,
 ): ChannelSnapshot<Value>
 export function useChannel<
   Name extends NameIn<RegisteredChannels>,
   Value = Message<DataIn<RegisteredChannels, Name>> | undefined,
 >(
-  name: Name | Binary | null | undefined,
+  name: NameArgument<Name>,
   options?: NoSchema<ChannelOptions<DataIn<RegisteredChannels, Name>, Value>>,
 ): ChannelSnapshot<Value>
 /** `useChannel<Data>(name)`: you state the type of the data. */
@@ -157,24 +158,46 @@ export function useChannel(
 }
 
 /**
- * Watches who is in a channel as long as the component is mounted, and a second longer. To be a member, also call {@link useChannel}.
+ * Calls `onMessage` for each message while the component is mounted. It keeps no data, and a message causes no rendering.
+ *
+ * @param name Undefined or null: not known yet. Nothing is subscribed, and the status is `pending`.
+ * @example
+ * useSubscription(`org:${org}:orders`, { onMessage: ({ data }) => apply(data), onStale: reload })
+ */
+export function useSubscription<Name extends ChannelName>(
+  name: NameArgument<Name>,
+  options: SubscriptionOptions<NoInfer<ChannelData<Name>>> = {},
+): SubscriptionSnapshot {
+  const client = useAnyClient()
+  const wanted = options.enabled === false ? undefined : name
+  // `name` counts by its bytes.
+  const store = useMemo(
+    () => new SubscriptionStore(client, wanted, options),
+    [client, keyOf(wanted)],
+  )
+  useInsertionEffect(() => void (store.options = options))
+  return useSyncExternalStore(store.subscribe, store.snapshot, store.snapshot)
+}
+
+/**
+ * Watches who is in a channel as long as the component is mounted, and a second longer. To be a member, set `join`.
  *
  * @typeParam Info Type of the `respcast.info` claim. It is not checked.
  * @param name Undefined or null: not known yet. Nothing is watched, and the status is `pending`.
  * @example
  * const { members, count, setState } = usePresence<{ name: string }>('room:7')
  */
-export function usePresence<Info = unknown>(
-  name: Bytes | null | undefined,
-  { enabled = true, countOnly = false }: PresenceStoreOptions = {},
+export function usePresence<Info = unknown, Name extends ChannelName = ChannelName>(
+  name: RoomName<Name>,
+  { enabled = true, countOnly = false, join = false }: PresenceStoreOptions = {},
 ): PresenceResult<Info> {
   const client = useAnyClient()
   const wanted = enabled ? name : undefined
   const key = keyOf(wanted)
   const store = useMemo(
-    () => new PresenceStore<Info>(client, wanted, { countOnly }),
+    () => new PresenceStore<Info>(client, wanted, { countOnly, join }),
     // `name` counts by its bytes.
-    [client, key, countOnly],
+    [client, key, countOnly, join],
   )
   return useSyncExternalStore(store.subscribe, store.snapshot, store.snapshot)
 }
@@ -190,7 +213,7 @@ export function usePublish<
   Data = never,
   Name extends NameIn<RegisteredChannels> = NameIn<RegisteredChannels>,
 >(
-  name: Name | Binary | null | undefined,
+  name: NameArgument<Name>,
 ): PublishSnapshot<[Data] extends [never] ? Publishable<DataIn<RegisteredChannels, Name>> : Data> {
   const client = useAnyClient()
   const store = useMemo(() => publishStore(client, name), [client, keyOf(name)])

@@ -15,7 +15,15 @@ export type {
 } from '../store/presence-store.ts'
 export type { PublishSnapshot } from '../store/publish-store.ts'
 export type { SessionOptions, UserId } from '../store/session-options.ts'
-export { useChannel, useConnection, usePresence, usePublish, useRespcast } from './hooks.ts'
-export type { Register } from './hooks.ts'
+export {
+  useChannel,
+  useConnection,
+  usePresence,
+  usePublish,
+  useRespcast,
+  useSubscription,
+} from './hooks.ts'
+export type { Register } from '../store/register.ts'
+export type { SubscriptionOptions, SubscriptionSnapshot } from '../store/subscription-store.ts'
 export { RespcastProvider, useRespcastUser } from './provider.ts'
 export type { ProviderProps, SessionProviderProps } from './provider.ts'

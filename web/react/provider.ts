@@ -39,7 +39,7 @@ export type SessionProviderProps = SessionOptions & {
  * Gives the components within a client for the signed-in user. When that user leaves, it closes the client and remounts them.
  *
  * @example
- * <RespcastProvider url={process.env.RESPCAST_URL} token="/api/token" user={user?.id ?? null} codec="json">
+ * <RespcastProvider url={process.env.RESPCAST_URL} authorize="/api/token" user={user?.id ?? null}>
  */
 export function RespcastProvider(props: ProviderProps | SessionProviderProps): ReactNode {
   return props.client || ('client' in props && !('url' in props))
@@ -59,7 +59,7 @@ function SessionProvider({ children, ...options }: SessionProviderProps): ReactN
     ClientContext.Provider,
     { value: session.client, key },
     createElement(Lifetime, { session, options }),
-    withUser(userIn(options) ?? (options.anonymous ? undefined : null), children),
+    withUser(userIn(options) ?? (options.anonymous ? undefined : (session.user ?? null)), children),
   )
 }
 

@@ -4,7 +4,7 @@ import { codecOf } from '../client/codec.ts'
 import type { AnyCodec, CodecName } from '../client/codec.ts'
 import { elapsedMs } from '../client/elapsed.ts'
 import type { BindingOptions } from '../client/registry/handle.ts'
-import type { Schema } from '../client/schema.ts'
+import type { Schema } from '../../shared/standard-schema.ts'
 import type { From } from '../client/subscription/cursor.ts'
 import type {
   SubscribeOptions,
@@ -22,9 +22,10 @@ import type {
   SubscriptionKind,
   SubscriptionStatus,
 } from '../client/types.ts'
-import { GapRecovery, hasPast } from './gap-recovery.ts'
+import { GapRecovery, hasPast, isPosition } from './gap-recovery.ts'
 import type { Attempt, Start } from './gap-recovery.ts'
 import { LingeringStore, retryWhenAllowed } from './lingering-store.ts'
+import { SnapshotChanges } from './snapshot-changes.ts'
 
 /** A client, whatever its channels bring. */
 export type AnyClient = Pick<RespcastClient, 'state' | 'on'>
@@ -95,7 +96,7 @@ export interface ChannelOptions<Data, Value> extends ChannelReaction<Data, Value
   readonly from?: From | undefined
   /** Lets the server skip to the newest message, as in `client.subscribe`. */
   readonly latest?: boolean | undefined
-  /** The value before the first message. Taken when the channel begins, and after a gap. */
+  /** The value before the first message. Taken when the channel begins, after a gap, and when a snapshot has other rows. */
   readonly initial?: Value
 }
 
@@ -149,7 +150,8 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
   schema: Schema | undefined
   readonly #client: AnyClient
   readonly #source: ChannelSource
-  readonly #recovery: GapRecovery<Value>
+  readonly #snapshots: SnapshotChanges
+  #recovery: GapRecovery<Value>
   #subscription: Subscriber | undefined
   /** Reads the history after a gap, and takes over once it has caught up. Until then, the old value stays live. */
   #successor: Subscriber | undefined
@@ -172,14 +174,37 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
     this.#client = client
     this.#source = source
     this.#recovery = new GapRecovery({ from: source.from, initial })
+    this.#snapshots = new SnapshotChanges({ from: source.from, initial })
     this.codec = source.codec
     this.schema = source.schema
   }
 
-  /** Takes the current `from` and `initial`, which replace a value that has a gap. */
+  /** Takes the current `from` and `initial`, which replace a value that has a gap, or whose snapshot had other rows. */
   offer(start: Start<Value>): void {
-    this.#recovery.offered = start
-    this.#recover()
+    const { reaction } = this
+    // Without these, a changing `from` may be a bookmark that has nothing to do with `initial`.
+    const recovers = reaction.onGap !== undefined || reaction.reloadOnGap === true
+    const isSnapshot = (recovers || reaction.itemKey !== undefined) && isPosition(start.from)
+    const isNew = isSnapshot && this.#snapshots.isNew(start, this.state.value)
+    this.#recovery.offer(start, isNew)
+    if (isNew && !(recovers && this.#recovery.hasHole)) this.#startOver(start)
+    else this.#recover()
+  }
+
+  /** Shows another snapshot at once, such as the next page of a table, and continues from its position. */
+  #startOver(start: Start<Value>): void {
+    const old = this.#subscription
+    this.#dropSuccessor()
+    this.#recovery = new GapRecovery(start)
+    this.#position = start.from as string
+    this.#stoppedMs = undefined
+    this.#snapshots.shown()
+    this.change({ value: start.initial, position: this.#position })
+    if (!old) return
+    this.#subscription = this.#subscribe(start.from, this.#listeners)
+    // Later than the new one, so that the server keeps the channel.
+    void old.unsubscribe()
+    if (this.state.status !== 'denied') this.#status(this.#subscription.status)
   }
 
   protected start(): void {
@@ -195,7 +220,7 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
   readonly #listeners: Listeners<Data> = {
     message: (message) => this.#take(message),
     status: (status) => this.#status(status),
-    denied: (denial) => this.change({ denial, loading: false }),
+    denied: (denial) => this.denied(denial),
     caughtUp: () => {
       this.change({ loading: false, position: this.#subscription?.position })
       this.#recover()
@@ -237,7 +262,6 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
     if (this.#successor?.status === 'ended') this.#dropSuccessor()
     if (this.#successor || this.#subscription?.status !== 'live') return
     const { reaction } = this
-    // Without either, a changing `from` may be a bookmark that has nothing to do with `initial`.
     if (!reaction.onGap && !reaction.reloadOnGap) return
     const attempt = this.#recovery.next(reaction.reloadOnGap === true)
     if (attempt) this.#rebuild(attempt)
@@ -347,15 +371,11 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
   }
 
   #status(status: SubscriptionStatus): void {
-    if (status !== 'pending' && this.state.paused) this.change({ paused: undefined })
-    if (status === 'live') {
-      this.change({ status, denial: undefined })
-      // A component that is shown again still has its old value, followed by a gap.
-      if (this.#stoppedMs !== undefined)
-        this.#gap({ spanMs: Math.ceil(elapsedMs(systemClock) - this.#stoppedMs) })
-      this.#stoppedMs = undefined
-    } else if (status !== 'ended' || this.state.status !== 'denied') this.change({ status })
-    // The client was closed or denied, so nothing is on its way.
-    if (status === 'ended' && this.#subscription) this.change({ loading: false })
+    this.changeStatus(status, this.#subscription !== undefined)
+    if (status !== 'live') return
+    // A component that is shown again still has its old value, followed by a gap.
+    if (this.#stoppedMs !== undefined)
+      this.#gap({ spanMs: Math.ceil(elapsedMs(systemClock) - this.#stoppedMs) })
+    this.#stoppedMs = undefined
   }
 }

@@ -1,5 +1,5 @@
 import { REVOCATION_TEXTS } from '../../shared/revocation-texts.ts'
-import type { RespcastError } from '../client/errors.ts'
+import { reasonIn, type RespcastError } from '../client/errors.ts'
 import type { ConnectionState, Denial } from '../client/types.ts'
 
 /** The sentences that the bindings show if no moderator or publish hook gave a reason. */
@@ -46,11 +46,7 @@ export function loginText(state: ConnectionState): string | undefined {
 export function publishText(error: unknown, state: ConnectionState): string {
   const { code, prefix, message = '', mayBePublished } = Object(error) as Partial<RespcastError>
   if (prefix === 'REJECTED') return message.slice(prefix.length).trim() || TEXTS.rejected
-  if (prefix === 'NOPERM') {
-    // A mute's message follows the colon, and so does a hint about the token's roles.
-    const [, reason] = /^NOPERM No permissions [^:]*: (?!the token has )(.+)$/s.exec(message) ?? []
-    return moderatorsText(reason) ?? TEXTS.readOnly
-  }
+  if (prefix === 'NOPERM') return moderatorsText(reasonIn(message)) ?? TEXTS.readOnly
   if (code === 'ERR_LIMIT') return TEXTS.tooLong
   if (code === undefined) return TEXTS.failed
   const login = loginText(state)

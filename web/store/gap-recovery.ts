@@ -22,7 +22,7 @@ export interface Attempt<Value> extends Start<Value> {
 export class GapRecovery<Value> {
   /** The newest `from` and `initial` of the application. */
   offered: Start<Value>
-  /** The last snapshot that was used. Snapshots count by position, because `initial` may be a new object at each rendering. */
+  /** The position of the last snapshot that was used, unless one with other rows was offered since. */
   #used: From | undefined
   /** The last message before the hole. An older snapshot would lose messages that are shown. */
   #floor: Position | undefined
@@ -39,6 +39,16 @@ export class GapRecovery<Value> {
     this.offered = start
     this.#used = start.from
     this.#floor = positionOf(start.from)
+  }
+
+  get hasHole(): boolean {
+    return this.#hole !== undefined
+  }
+
+  /** @param hasOtherRows Two queries can share a position. */
+  offer(start: Start<Value>, hasOtherRows: boolean): void {
+    this.offered = start
+    if (hasOtherRows) this.#used = undefined
   }
 
   delivered(position: string | undefined): void {
@@ -98,6 +108,11 @@ export class GapRecovery<Value> {
 /** Reports whether a subscription from there starts with kept messages. */
 export function hasPast(from: From | undefined): boolean {
   return !!from && (typeof from === 'object' ? from.last !== 0 : from !== 'now')
+}
+
+/** Reports whether a start is the position of a snapshot. */
+export function isPosition(from: From | undefined): boolean {
+  return positionOf(from) !== undefined
 }
 
 function positionOf(from: From | undefined): Position | undefined {

@@ -1,9 +1,10 @@
 import type { RespcastClient } from '../client/client.ts'
 import type { BindingOptions, Handle } from '../client/registry/handle.ts'
-import type { Bytes, Denial, SubscriptionStatus } from '../client/types.ts'
+import type { Bytes, Denial, Pause, SubscriptionStatus } from '../client/types.ts'
 import { denialText } from './error-text.ts'
 import { watchLoginError } from './login-error.ts'
 import { keyOf } from './name-key.ts'
+import { warnOfSetup } from './setup-warning.ts'
 import type { Store } from './store.ts'
 
 /**
@@ -19,8 +20,13 @@ const DENIAL_FIELDS = ['status', 'denial', 'error'] as const
 /** The part of a store's state that reports a denial. */
 export interface DenialState {
   readonly status: SubscriptionStatus
+  /** The last denial, until the name is live again. */
   readonly denial: Denial | undefined
+  /** The temporary error that keeps the name `pending`. */
+  readonly paused?: Pause | undefined
+  /** True until the name is first live or denied. */
   readonly loading: boolean
+  /** Why the name or the whole login is denied, as text for people. */
   readonly error?: string | undefined
 }
 
@@ -41,6 +47,7 @@ export abstract class LingeringStore<State extends DenialState> implements Store
   /** The state as components get it; undefined until one asks for it. */
   #snapshot: State | undefined
   #showsDenial = false
+  #wasLive = false
   #linger: ReturnType<typeof setTimeout> | undefined
   #isScheduled = false
   #loginError: string | undefined
@@ -74,10 +81,7 @@ export abstract class LingeringStore<State extends DenialState> implements Store
       this.#showsDenial || this.#namesakes.some((store) => store.#showsDenial && store.#error),
     rendered: async () => {
       // The server answers for a channel and for its presence separately.
-      for (const store of this.#namesakes) {
-        while (this.#running.has(store) && store.#state.status === 'pending' && !store.#error)
-          await new Promise<void>((resolve) => store.#waiters.push(resolve))
-      }
+      for (const store of this.#namesakes) await store.decided()
       // A component may read `error` only once `loading` is over. Listeners run in one microtask, and frameworks render in the next.
       await Promise.resolve()
       await Promise.resolve()
@@ -87,6 +91,16 @@ export abstract class LingeringStore<State extends DenialState> implements Store
   /** The state for the store's own use: reading it does not count for {@link binding}. */
   protected get state(): State {
     return this.#state
+  }
+
+  /** Resolves when the store is no longer `pending`. */
+  protected async decided(): Promise<void> {
+    while (this.#running.has(this) && this.#state.status === 'pending' && !this.#error)
+      await new Promise<void>((resolve) => this.#waiters.push(resolve))
+  }
+
+  protected get hasListeners(): boolean {
+    return this.#listeners.size > 0
   }
 
   /** Called for each new listener, so also while the store is running. */
@@ -105,10 +119,30 @@ export abstract class LingeringStore<State extends DenialState> implements Store
     })
   }
 
+  /** Takes the status of the store's handle. @param isHeld False if the store has given the handle up. */
+  protected changeStatus(status: SubscriptionStatus, isHeld: boolean): void {
+    const change = (fields: Partial<DenialState>): void => this.change(fields as Partial<State>)
+    this.#wasLive ||= status === 'live'
+    if (status !== 'pending' && this.#state.paused) change({ paused: undefined })
+    if (status === 'live') change({ status, denial: undefined })
+    else if (status !== 'ended' || this.#state.status !== 'denied') change({ status })
+    // The client was closed or denied, so nothing is on its way.
+    if (status === 'ended' && isHeld) change({ loading: false })
+  }
+
+  /** Takes a denial. If a component shows it, the client prints nothing, and the text for people would hide a setup mistake. */
+  protected denied(denial: Denial): void {
+    this.change({ denial, loading: false } as Partial<State>)
+    if (this.#wasLive && denial.code === 'NOPERM') return
+    void this.binding.rendered?.().then(() => {
+      if (this.binding.showsDenial?.()) return warnOfSetup(this.#client as RespcastClient, denial)
+    })
+  }
+
   /** Asks again for whatever was denied: the login, or the name. */
-  protected retry(handle: Handle | undefined): void {
+  protected retry(...handles: (Handle | undefined)[]): void {
     if (this.#loginError) (this.#client as RespcastClient).retry()
-    void handle?.retry()
+    for (const handle of handles) void handle?.retry()
   }
 
   get #error(): string | undefined {
@@ -157,11 +191,11 @@ export abstract class LingeringStore<State extends DenialState> implements Store
  */
 export function retryWhenAllowed(
   client: Pick<RespcastClient, 'on'>,
-  current: () => Handle | undefined,
+  ...handles: (() => Handle | undefined)[]
 ): () => void {
   const retry = (): void => {
-    const subscriber = current()
-    if (subscriber?.status === 'ended') void subscriber.retry(false)
+    for (const subscriber of handles.map((current) => current()))
+      if (subscriber?.status === 'ended') void subscriber.retry(false)
   }
   const ends = [client.on('accepted', retry), client.on('granted', retry)]
   return () => {

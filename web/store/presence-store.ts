@@ -1,7 +1,7 @@
 import type { RespcastClient } from '../client/client.ts'
 import type { Room } from '../client/presence/room.ts'
 import type { PresenceMember, PresenceOptions, StateOptions } from '../client/presence/types.ts'
-import type { BindingOptions } from '../client/registry/handle.ts'
+import type { BindingOptions, Handle } from '../client/registry/handle.ts'
 import type { Bytes, Denial, Pause, SubscriptionStatus } from '../client/types.ts'
 import type { AnyClient } from './channel-store.ts'
 import { LingeringStore, retryWhenAllowed } from './lingering-store.ts'
@@ -43,6 +43,8 @@ export interface PresenceStoreOptions {
   readonly enabled?: boolean
   /** Receives only the number of members. */
   readonly countOnly?: boolean | undefined
+  /** Also subscribes to the channel, which makes the user a member. */
+  readonly join?: boolean | undefined
 }
 
 /** The members of one channel as a store, for the bindings of React, Vue and Svelte. */
@@ -50,7 +52,9 @@ export class PresenceStore<Info> extends LingeringStore<PresenceResult<Info>> {
   readonly #client: AnyClient
   readonly #name: Bytes | null | undefined
   readonly #countOnly: boolean
+  readonly #joins: boolean
   #room: Room | undefined
+  #membership: Handle | undefined
   /** A state that was set before the room was watched. */
   #early: string | undefined
   #endRetries: () => void = () => undefined
@@ -59,7 +63,7 @@ export class PresenceStore<Info> extends LingeringStore<PresenceResult<Info>> {
   constructor(
     client: AnyClient,
     name: Bytes | null | undefined,
-    { enabled = true, countOnly = false }: PresenceStoreOptions,
+    { enabled = true, countOnly = false, join = false }: PresenceStoreOptions,
   ) {
     super(client, enabled ? name : undefined, {
       status: 'pending',
@@ -70,16 +74,23 @@ export class PresenceStore<Info> extends LingeringStore<PresenceResult<Info>> {
       paused: undefined,
       loading: true,
       setState: (state, options) => this.#setState(state, options),
-      retry: () => this.retry(this.#room),
+      retry: () => this.retry(this.#membership, this.#room),
     })
     this.#client = client
     this.#name = enabled ? name : undefined
     this.#countOnly = countOnly
+    this.#joins = join
   }
 
   protected start(): void {
     if (this.#room || this.#name === null || this.#name === undefined) return
-    this.#endRetries = retryWhenAllowed(this.#client, () => this.#room)
+    this.#endRetries = retryWhenAllowed(
+      this.#client,
+      () => this.#membership,
+      () => this.#room,
+    )
+    // Before the watch, so that the first list has the user.
+    if (this.#joins) this.#membership = this.#join(this.#name)
     const options: PresenceOptions<Info> & BindingOptions = {
       countOnly: this.#countOnly,
       ...this.binding,
@@ -92,7 +103,7 @@ export class PresenceStore<Info> extends LingeringStore<PresenceResult<Info>> {
           this.change({ members, subjects, count, loading: false })
         },
         status: (status) => this.#status(status),
-        denied: (denial) => this.change({ denial, loading: false }),
+        denied: (denial) => this.denied(denial),
         paused: (paused) => this.change({ paused }),
       },
     }
@@ -104,6 +115,17 @@ export class PresenceStore<Info> extends LingeringStore<PresenceResult<Info>> {
     this.#early = undefined
     // Its caller has had its answer.
     if (early !== undefined) this.#setState(early).catch((error: unknown) => console.error(error))
+  }
+
+  #join(name: Bytes): Handle {
+    // A denial of the channel usually comes with one of the room. Otherwise the client prints it.
+    const options: { codec: 'bytes' } & BindingOptions = {
+      codec: 'bytes',
+      showsDenial: () => this.state.denial !== undefined,
+      rendered: () => this.decided(),
+    }
+    const subscription = (this.#client as RespcastClient).subscribe(name, () => undefined, options)
+    return subscription as unknown as Handle
   }
 
   async #setState(state: string, options?: StateOptions): Promise<void> {
@@ -121,12 +143,11 @@ export class PresenceStore<Info> extends LingeringStore<PresenceResult<Info>> {
     const room = this.#room
     this.#room = undefined
     void room?.close()
+    void this.#membership?.unsubscribe()
+    this.#membership = undefined
   }
 
   #status(status: SubscriptionStatus): void {
-    if (status !== 'pending') this.change({ paused: undefined })
-    if (status === 'live') this.change({ status, denial: undefined })
-    else if (status !== 'ended' || this.state.status !== 'denied') this.change({ status })
-    if (status === 'ended' && this.#room) this.change({ loading: false })
+    this.changeStatus(status, this.#room !== undefined)
   }
 }

@@ -1,12 +1,12 @@
+import { isJwt } from '../client/connection/token-route.ts'
 import type { TokenProvider } from '../client/connection/token-source.ts'
-import type { ConnectOptions } from '../client/options.ts'
-import { isJwt } from './token-route.ts'
+import { checkAuthorize, type ConnectOptions } from '../client/options.ts'
 
 /** The subject of a user's tokens. Null: signed out. Undefined: not known yet. */
 export type UserId = string | number | bigint | null | undefined
 
 interface ServerOptions extends Omit<ConnectOptions, 'token' | 'login' | 'signal'> {
-  /** The server's HTTP base URL, as in `RESPCAST_URL`, or a WebSocket URL, which may be relative. */
+  /** The server's HTTP base URL, as in `RESPCAST_URL`, or a WebSocket URL, which may be relative. With `authorize`, a relative one is a base. */
   readonly url: string | undefined
   /** The route that returns a token for a POST, or a function as in `connect`. Undefined: a cookie logs in. */
   readonly token?: string | TokenProvider | undefined
@@ -21,6 +21,7 @@ export type SessionOptions<User = UserId> = ServerOptions &
 /** Rejects the mistakes that would otherwise show only at a change of user, or when a token expires. @throws {TypeError} */
 export function checkOptions(options: SessionOptions): void {
   const { user, token, anonymous } = options
+  checkAuthorize(options)
   if (!('user' in options) && !anonymous)
     throw new TypeError(
       "Respcast needs user: the signed-in user's id, or null. For pages without a login, set anonymous",
@@ -43,9 +44,18 @@ export function userIn({ user }: SessionOptions): string | undefined {
 }
 
 /** The options whose change needs another client. Objects and functions may be new at each rendering, so they do not count. */
-export function configurationOf({ user: _user, token, ...options }: SessionOptions): string {
+export function configurationOf({
+  user: _user,
+  token,
+  authorize,
+  ...options
+}: SessionOptions): string {
   const plain = Object.entries(options).filter(([, value]) =>
     ['string', 'number', 'boolean'].includes(typeof value),
   )
-  return JSON.stringify([token === undefined, plain.map((entry) => JSON.stringify(entry)).sort()])
+  return JSON.stringify([
+    token === undefined,
+    authorize === undefined,
+    plain.map((entry) => JSON.stringify(entry)).sort(),
+  ])
 }

@@ -1,4 +1,6 @@
 import { subjectOf } from '../../shared/subject.ts'
+import { pathAdvice, socketUrl } from '../client/connection/socket-url.ts'
+import { bodyOf, fetchToken, TokenRouteError } from '../client/connection/token-route.ts'
 import { subjectOf as subjectOfToken } from '../client/connection/token-source.ts'
 import { connect, SignedOutError } from '../client/index.ts'
 import type { Cause, ConnectOptions, RespcastClient, TokenProvider } from '../client/index.ts'
@@ -6,8 +8,6 @@ import { OWNER } from '../client/owner.ts'
 import type { OwnerOptions } from '../client/owner.ts'
 import { checkOptions, configurationOf, userIn } from './session-options.ts'
 import type { SessionOptions } from './session-options.ts'
-import { pathAdvice, socketUrl } from './socket-url.ts'
-import { fetchToken, TokenRouteError } from './token-route.ts'
 
 /** Components that mount because the client has stopped must not restart it in a loop. */
 export const RECHECK_MS = 1000
@@ -25,6 +25,10 @@ const NO_URL = 'Respcast needs url: the address of the server, as in RESPCAST_UR
 export class Session {
   readonly client: RespcastClient<Record<string, unknown>>
   #options: SessionOptions
+  /** The last user that was known. */
+  #user: string | undefined
+  /** Whether the user was known when the options were last applied. */
+  #hadUser: boolean
   #isActive = false
   /** The cause with which this session last stopped the client. A stop by the application is left alone. */
   #cause: Cause | undefined
@@ -38,11 +42,15 @@ export class Session {
   constructor(options: SessionOptions) {
     checkOptions(options)
     this.#options = options
-    const hasToken = options.token !== undefined
+    this.#user = userIn(options)
+    this.#hadUser = this.#user !== undefined
+    const hasToken = (options.token ?? options.authorize) !== undefined
+    const provider: TokenProvider = (request) => this.#token(request)
     const settings: ConnectOptions & OwnerOptions = {
       ...options,
       lazy: true,
-      token: hasToken ? (request) => this.#token(request) : undefined,
+      token: options.token === undefined ? undefined : provider,
+      authorize: options.authorize === undefined ? undefined : provider,
       // Only a token tells the worker whose connection a tab may join.
       share: hasToken ? options.share : undefined,
       [OWNER]: {
@@ -52,18 +60,23 @@ export class Session {
         handles: (error) => this.#handles(error),
       },
     }
-    const url = socketUrl(options.url ?? '')
+    const url = socketUrl(options.url ?? '', options.authorize !== undefined)
     this.client = connect<Record<string, unknown>>(url, settings)
     this.#adviseOnFailure(pathAdvice(url))
+  }
+
+  /** The user whose state the components hold, also while the provider's `user` is undefined. */
+  get user(): string | undefined {
+    return this.#user
   }
 
   /** Reports whether it can continue with these options. If not, close it and create another. @throws {TypeError} */
   fits(options: SessionOptions): boolean {
     checkOptions(options)
-    const user = userIn(this.#options)
+    const user = this.#user
     const isVacant = user === undefined && !options.anonymous
     return (
-      (isVacant || user === userIn(options)) &&
+      (isVacant || options.user === undefined || user === userIn(options)) &&
       configurationOf(options) === configurationOf(this.#options)
     )
   }
@@ -71,6 +84,7 @@ export class Session {
   /** Takes options that fit. This and {@link activate} notify no listener; {@link resume} applies them. */
   update(options: SessionOptions): void {
     this.#options = options
+    this.#user ??= userIn(options)
   }
 
   /** Allows the client to connect. */
@@ -82,6 +96,7 @@ export class Session {
   resume(): void {
     this.activate()
     this.#listen('addEventListener')
+    this.#followUser()
     const { state } = this.client
     if (!this.#options.url) this.#print('error', NO_URL)
     if (state.status !== 'idle') return
@@ -105,6 +120,16 @@ export class Session {
   close(): void {
     this.#listen('removeEventListener')
     this.client.close()
+  }
+
+  /** An undefined `user` may be a refetch or a sign-out. The components keep their state, but the user's token is not used meanwhile. */
+  #followUser(): void {
+    const hasUser = userIn(this.#options) !== undefined
+    const hasChanged = hasUser !== this.#hadUser && (!hasUser || this.#options.anonymous)
+    this.#hadUser = hasUser
+    if (!hasChanged || this.client.state.status === 'idle') return
+    this.client.disconnect()
+    if (this.#options.anonymous) this.client.retry()
   }
 
   /** Browsers hide the status of a failed upgrade, so a wrong path looks like an outage. */
@@ -142,7 +167,7 @@ export class Session {
     const token = await this.#fetch(request).catch((error: unknown) => {
       if (signal.aborted) throw error
       if (error instanceof SignedOutError) this.#reject('signed-out', String(error))
-      if (error instanceof TokenRouteError && ['signed-out', 'forbidden'].includes(error.outcome))
+      if (error instanceof TokenRouteError && error.isFinal)
         this.#reject(error.outcome, error.message)
       throw error
     })
@@ -158,10 +183,11 @@ export class Session {
   }
 
   async #fetch(request: Parameters<TokenProvider>[0]): Promise<string> {
-    const { token = '', askWhenDenied } = this.#options
+    const { authorize, token = authorize ?? '', askWhenDenied, tokenHeaders } = this.#options
     if (typeof token === 'function') return token(request)
     const { signal, channels } = request
-    return fetchToken(token, signal, askWhenDenied ? { channels } : undefined)
+    const body = authorize ? bodyOf(channels) : askWhenDenied ? { channels } : undefined
+    return fetchToken(token, signal, body, tokenHeaders)
   }
 
   #admits(accepted: string): boolean {

@@ -1,5 +1,11 @@
 import type { Bytes, ConnectionState, Message, RecordedMessage } from '../client/types.ts'
-import { channelStore, PresenceStore, publishStore } from '../store/index.ts'
+import {
+  channelStore,
+  LINGER_MS,
+  PresenceStore,
+  publishStore,
+  SubscriptionStore,
+} from '../store/index.ts'
 import type {
   AnyClient,
   ChannelOptions,
@@ -8,17 +14,35 @@ import type {
 } from '../store/channel-store.ts'
 import type { PresenceResult, PresenceStoreOptions } from '../store/presence-store.ts'
 import type { PublishSnapshot } from '../store/publish-store.ts'
+import type {
+  ChannelData,
+  ChannelName,
+  IfDeclared,
+  NameArgument,
+  RoomName,
+  UndeclaredName,
+} from '../store/register.ts'
 import type { Store } from '../store/store.ts'
+import type { SubscriptionOptions, SubscriptionSnapshot } from '../store/subscription-store.ts'
 import { isOnServer, valueOf, watch } from './stores.ts'
 import type { MaybeStore, ReadableStore } from './stores.ts'
 
 /** Undefined or null: not known yet. */
 type Name = MaybeStore<Bytes | null | undefined>
 
+const UNREAD =
+  'Respcast: a subscription() is inactive until its store is read. Use it in the markup, as in {$orders.error}'
+
+/** A declared channel has its own data type. */
+export function channel<Of extends ChannelName, Value = Message<ChannelData<Of>> | undefined>(
+  client: MaybeStore<AnyClient>,
+  name: IfDeclared<MaybeStore<NameArgument<Of>>, never>,
+  options?: MaybeStore<ChannelOptions<NoInfer<ChannelData<Of>>, Value>>,
+): ReadableStore<ChannelSnapshot<Value>>
 /** With `from` or `latest`, each message has a position. */
 export function channel<Data = unknown, Value = RecordedMessage<Data> | undefined>(
   client: MaybeStore<AnyClient>,
-  name: Name,
+  name: MaybeStore<UndeclaredName>,
   options: MaybeStore<FollowOptions<Data, Value>>,
 ): ReadableStore<ChannelSnapshot<Value>>
 /**
@@ -36,7 +60,7 @@ export function channel<Data = unknown, Value = RecordedMessage<Data> | undefine
  */
 export function channel<Data = unknown, Value = Message<Data> | undefined>(
   client: MaybeStore<AnyClient>,
-  name: Name,
+  name: MaybeStore<UndeclaredName>,
   options?: MaybeStore<ChannelOptions<Data, Value>>,
 ): ReadableStore<ChannelSnapshot<Value>>
 export function channel(
@@ -54,22 +78,54 @@ export function channel(
 }
 
 /**
- * The members of a channel as a store: watched while the store has subscribers, and a second longer. To be a member, also use
- * {@link channel}.
+ * Calls `onMessage` for each message while the store has subscribers, so read it in your markup. It keeps no data.
+ *
+ * @example
+ * const orders = subscription(client, 'org:12:orders', { onMessage: apply, onStale: reload })
+ * // in the markup: {$orders.error}
+ */
+export function subscription<Of extends ChannelName>(
+  client: MaybeStore<AnyClient>,
+  name: MaybeStore<NameArgument<Of>>,
+  options: MaybeStore<SubscriptionOptions<NoInfer<ChannelData<Of>>>> = {},
+): ReadableStore<SubscriptionSnapshot> {
+  const source = readable(
+    client,
+    name,
+    options,
+    (...args) => new SubscriptionStore<ChannelData<Of>>(...args),
+    (store, next) => (store.options = next),
+  )
+  const reminder = isOnServer() ? undefined : setTimeout(() => console.warn(UNREAD), LINGER_MS)
+  return {
+    subscribe: (run) => {
+      clearTimeout(reminder)
+      return source.subscribe(run)
+    },
+  }
+}
+
+/**
+ * The members of a channel as a store: watched while the store has subscribers, and a second longer. To be a member, set `join`.
  *
  * @typeParam Info Type of the `respcast.info` claim. It is not checked.
  * @example
  * const room = presence(client, 'room:7')
  * // in the markup: {$room.count} online
  */
-export function presence<Info = unknown>(
+export function presence<Info = unknown, Of extends ChannelName = ChannelName>(
   client: MaybeStore<AnyClient>,
-  name: Name,
+  name: MaybeStore<RoomName<Of>>,
   options: MaybeStore<PresenceStoreOptions> = {},
 ): ReadableStore<PresenceResult<Info>> {
   return readable(client, name, options, (...args) => new PresenceStore<Info>(...args))
 }
 
+/** A declared channel has its own data type. */
+export function publisher<Of extends ChannelName>(
+  client: MaybeStore<AnyClient>,
+  name: IfDeclared<MaybeStore<NameArgument<Of>>, never>,
+): ReadableStore<PublishSnapshot<ChannelData<Of>>>
 /**
  * Publishes to a channel, and keeps the outcome for the component to show.
  *
@@ -78,6 +134,10 @@ export function presence<Info = unknown>(
  * // in the markup: <button onclick={() => $sender.publish(text)}>Send</button> {$sender.error}
  */
 export function publisher<Data = unknown>(
+  client: MaybeStore<AnyClient>,
+  name: MaybeStore<UndeclaredName>,
+): ReadableStore<PublishSnapshot<Data>>
+export function publisher<Data>(
   client: MaybeStore<AnyClient>,
   name: Name,
 ): ReadableStore<PublishSnapshot<Data>> {
@@ -172,6 +232,8 @@ export { respcast } from './provider.ts'
 export type { Snapshot } from '../../shared/snapshot.ts'
 export type { ReadableStore } from './stores.ts'
 export type { PublishSnapshot } from '../store/publish-store.ts'
+export type { Register } from '../store/register.ts'
+export type { SubscriptionOptions, SubscriptionSnapshot } from '../store/subscription-store.ts'
 export type { SessionOptions, UserId } from '../store/session-options.ts'
 export type {
   AnyClient,

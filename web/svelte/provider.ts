@@ -1,5 +1,6 @@
 import type { RespcastClient } from '../client/client.ts'
 import { LINGER_MS, Session } from '../store/index.ts'
+import type { DeclaredChannels } from '../store/register.ts'
 import type { SessionOptions, UserId } from '../store/session-options.ts'
 import { isOnServer, watch } from './stores.ts'
 import type { ReadableStore } from './stores.ts'
@@ -10,9 +11,9 @@ import type { ReadableStore } from './stores.ts'
  *
  * @param options `user` is a store, because a plain value could not report a change of user.
  * @example
- * const client = respcast({ url: '/ws', token: '/api/token', user: userId, codec: 'json' })
+ * const client = respcast({ url: '/respcast', authorize: '/api/token', user: userId })
  */
-export function respcast<Channels extends object = Record<string, unknown>>(
+export function respcast<Channels extends object = DeclaredChannels>(
   options: SessionOptions<ReadableStore<UserId>>,
 ): ReadableStore<RespcastClient<Channels>> {
   if (typeof options.user?.subscribe !== 'function' && (options.user || !options.anonymous))

@@ -12,7 +12,7 @@ import type { MaybeRefOrGetter, Plugin, Ref, ShallowRef } from 'vue'
 import type { RespcastClient } from '../client/client.ts'
 import type { From } from '../client/subscription/cursor.ts'
 import type { Bytes, ConnectionState, Message, RecordedMessage } from '../client/types.ts'
-import { channelStore, PresenceStore, publishStore } from '../store/index.ts'
+import { channelStore, PresenceStore, publishStore, SubscriptionStore } from '../store/index.ts'
 import type {
   AnyClient,
   ChannelOptions,
@@ -21,7 +21,17 @@ import type {
 } from '../store/channel-store.ts'
 import type { PresenceResult, PresenceStoreOptions } from '../store/presence-store.ts'
 import type { PublishSnapshot } from '../store/publish-store.ts'
+import type {
+  ChannelData,
+  ChannelName,
+  DeclaredChannels,
+  IfDeclared,
+  NameArgument,
+  RoomName,
+  UndeclaredName,
+} from '../store/register.ts'
 import type { Store } from '../store/store.ts'
+import type { SubscriptionOptions, SubscriptionSnapshot } from '../store/subscription-store.ts'
 import { CLIENT } from './provider.ts'
 
 /**
@@ -36,7 +46,7 @@ export function respcast(client: AnyClient): Plugin {
 
 /** The client of the provider or the plugin: to publish, for example. @throws {Error} There is neither. */
 export function useRespcast<
-  Channels extends object = Record<string, unknown>,
+  Channels extends object = DeclaredChannels,
 >(): RespcastClient<Channels> {
   return anyClient() as RespcastClient<Channels>
 }
@@ -67,9 +77,17 @@ export interface VueChannelOptions<Data, Value> extends Omit<
   readonly initial?: Value | Readonly<Ref<Value>>
 }
 
+/** A declared channel has its own data type. */
+export function useChannel<
+  Name extends ChannelName,
+  Value = Message<ChannelData<Name>> | undefined,
+>(
+  name: IfDeclared<MaybeRefOrGetter<NameArgument<Name>>, never>,
+  options?: VueChannelOptions<NoInfer<ChannelData<Name>>, Value>,
+): Readonly<ShallowRef<ChannelSnapshot<Value>>>
 /** With `from` or `latest`, each message has a position. */
 export function useChannel<Data = unknown, Value = RecordedMessage<Data> | undefined>(
-  name: MaybeRefOrGetter<Bytes | null | undefined>,
+  name: MaybeRefOrGetter<UndeclaredName>,
   options: Omit<VueChannelOptions<Data, Value>, 'reduce'> & {
     reduce?(value: Value, message: RecordedMessage<Data>): Value
   } & ({ readonly from: MaybeRefOrGetter<From> } | { readonly latest: true }),
@@ -83,7 +101,7 @@ export function useChannel<Data = unknown, Value = RecordedMessage<Data> | undef
  * // in the template: {{ news.status }} {{ news.value?.data }}
  */
 export function useChannel<Data = unknown, Value = Message<Data> | undefined>(
-  name: MaybeRefOrGetter<Bytes | null | undefined>,
+  name: MaybeRefOrGetter<UndeclaredName>,
   options?: VueChannelOptions<Data, Value>,
 ): Readonly<ShallowRef<ChannelSnapshot<Value>>>
 export function useChannel(
@@ -124,26 +142,71 @@ export function useChannel(
   return state
 }
 
+/** {@link SubscriptionOptions} whose `enabled` may be a ref or a getter. */
+export interface VueSubscriptionOptions<Data = unknown> extends Omit<
+  SubscriptionOptions<Data>,
+  'enabled'
+> {
+  readonly enabled?: MaybeRefOrGetter<boolean>
+}
+
+/** A {@link SubscriptionSnapshot} with a ref for each value, so that it can be destructured. */
+export type VueSubscription = Pick<SubscriptionSnapshot, 'retry'> & {
+  readonly [Field in Exclude<keyof SubscriptionSnapshot, 'retry'>]-?: Readonly<
+    Ref<SubscriptionSnapshot[Field]>
+  >
+}
+
+/**
+ * Calls `onMessage` for each message as long as the component, or the scope, lives. It keeps no data.
+ *
+ * @param name May be a ref or a getter. Undefined or null: not known yet.
+ * @example
+ * const { status, error } = useSubscription(() => `org:${props.org}:orders`, { onMessage: apply, onStale: reload })
+ */
+export function useSubscription<Name extends ChannelName>(
+  name: MaybeRefOrGetter<NameArgument<Name>>,
+  options: VueSubscriptionOptions<NoInfer<ChannelData<Name>>> = {},
+): VueSubscription {
+  const client = anyClient()
+  const state = useStore(
+    name,
+    options.enabled ?? true,
+    (of) => new SubscriptionStore(client, of, options),
+  )
+  return {
+    status: computed(() => state.value.status),
+    loading: computed(() => state.value.loading),
+    error: computed(() => state.value.error),
+    denial: computed(() => state.value.denial),
+    paused: computed(() => state.value.paused),
+    retry: () => state.value.retry(),
+  }
+}
+
 /** {@link PresenceStoreOptions} whose `enabled` may be a ref or a getter. */
 export interface VuePresenceOptions extends Omit<PresenceStoreOptions, 'enabled'> {
   readonly enabled?: MaybeRefOrGetter<boolean>
 }
 
 /**
- * Watches who is in a channel as long as the component, or the scope, lives, and a second longer. To be a member, also call
- * {@link useChannel}.
+ * Watches who is in a channel as long as the component, or the scope, lives, and a second longer. To be a member, set `join`.
  *
  * @typeParam Info Type of the `respcast.info` claim. It is not checked.
  * @param name May be a ref or a getter. Undefined or null: not known yet.
  */
-export function usePresence<Info = unknown>(
-  name: MaybeRefOrGetter<Bytes | null | undefined>,
-  { enabled = true, countOnly }: VuePresenceOptions = {},
+export function usePresence<Info = unknown, Name extends ChannelName = ChannelName>(
+  name: MaybeRefOrGetter<RoomName<Name>>,
+  { enabled = true, countOnly, join }: VuePresenceOptions = {},
 ): Readonly<ShallowRef<PresenceResult<Info>>> {
   const client = anyClient()
-  return useStore(name, enabled, (of) => new PresenceStore<Info>(client, of, { countOnly }))
+  return useStore(name, enabled, (of) => new PresenceStore<Info>(client, of, { countOnly, join }))
 }
 
+/** A declared channel has its own data type. */
+export function usePublish<Name extends ChannelName>(
+  name: IfDeclared<MaybeRefOrGetter<NameArgument<Name>>, never>,
+): VuePublisher<ChannelData<Name>>
 /**
  * Publishes to a channel, and keeps the outcome for the component to show.
  *
@@ -152,6 +215,9 @@ export function usePresence<Info = unknown>(
  * const { publish, error, pending } = usePublish('room:7')
  */
 export function usePublish<Data = unknown>(
+  name: MaybeRefOrGetter<UndeclaredName>,
+): VuePublisher<Data>
+export function usePublish<Data>(
   name: MaybeRefOrGetter<Bytes | null | undefined>,
 ): VuePublisher<Data> {
   const client = anyClient()
@@ -212,6 +278,8 @@ export function useConnection(): Readonly<ShallowRef<ConnectionState>> {
 export { RespcastProvider } from './provider.ts'
 export type { Snapshot } from '../../shared/snapshot.ts'
 export type { PublishSnapshot } from '../store/publish-store.ts'
+export type { Register } from '../store/register.ts'
+export type { SubscriptionOptions, SubscriptionSnapshot } from '../store/subscription-store.ts'
 export type { SessionOptions, UserId } from '../store/session-options.ts'
 export type {
   AnyClient,

@@ -45,7 +45,7 @@ const Scope = /* @__PURE__ */ defineComponent(
  * Gives the components within a client for the signed-in user. When that user leaves, it closes the client and remounts them.
  *
  * @example
- * <RespcastProvider url="/ws" token="/api/token" :user="user?.id ?? null" codec="json">
+ * <RespcastProvider url="/respcast" authorize="/api/token" :user="user?.id ?? null">
  */
 export const RespcastProvider: new () => { $props: SessionOptions } =
   /* @__PURE__ */ defineComponent({
@@ -68,7 +68,7 @@ export const RespcastProvider: new () => { $props: SessionOptions } =
 /** Attributes, because declared props would repeat the options of `connect`, and hide that `user` is missing. */
 function optionsOf(attrs: Record<string, unknown>): SessionOptions {
   const entries = Object.entries(attrs).map(([name, value]) => {
-    const isFlag = value === '' && !['url', 'token', 'user'].includes(name)
+    const isFlag = value === '' && !['url', 'token', 'authorize', 'user'].includes(name)
     return [camelize(name), isFlag || value]
   })
   return Object.fromEntries(entries) as SessionOptions

@@ -1,6 +1,7 @@
 import { fullJitter, narrowJitter } from '../../../shared/backoff.ts'
 import { classifyClose, parseCloseReason } from '../../../shared/close-codes.ts'
 import type { RespValue } from '../../../shared/resp/types.ts'
+import { REVOCATION_TEXTS } from '../../../shared/revocation-texts.ts'
 import { fitsSubprotocol, offerSubprotocols } from '../../../shared/subprotocol.ts'
 import type { ClientTimer, Environment, OpenSocket, Trace } from '../environment.ts'
 import type { Emitter } from '../emitter.ts'
@@ -308,14 +309,16 @@ export class Connection {
     this.#lost(cause)
 
     let mayRetry = close.action === 'reconnect'
+    // A token that a recheck has overtaken says nothing against the next one.
+    const isRecheck = close.name === 'revoked' && text === REVOCATION_TEXTS.permissions
     if (close.action === 'new-token') {
-      if (!wasOnline) this.#refusedTokens++
+      if (!wasOnline && !isRecheck) this.#refusedTokens++
       const why: TokenReason =
         close.name === 'revoked' ? 'revoked' : wasOnline ? 'expired' : 'refused'
       mayRetry = this.tokens.refuse(token, why) && this.#refusedTokens < MAX_REFUSED_TOKENS
     }
     // The rest of its permissions is intact: it returns as fast as for the first time.
-    if (close.name === 'permissions-changed') this.#attempt = 0
+    if (close.name === 'permissions-changed' || (isRecheck && wasOnline)) this.#attempt = 0
     if (wasOnline && close.name === 'draining' && (parsed?.retryMs ?? Infinity) < SMALL_HINT_MS)
       this.#restartWaits = this.#waitedMs = 0
     // An operator can end any rejection of a token, by correcting a secret or lifting a ban.

@@ -1,5 +1,5 @@
-import { bytesOfString } from '../../../shared/bytes.ts'
 import type { ClientClock } from '../environment.ts'
+import { answered, claimsOf, type TokenRequest } from './token-request.ts'
 
 /** Time limit of a provider. Milliseconds. */
 const PROVIDER_TIMEOUT_MS = 30_000
@@ -37,6 +37,13 @@ export type TokenProvider = (request: {
   readonly signal: AbortSignal
 }) => string | Promise<string>
 
+type HeaderValues = Readonly<Record<string, string | null | undefined>>
+
+/** Headers for the token route. A function is called for each request. */
+export type TokenHeaders = HeaderValues | (() => HeaderValues | PromiseLike<HeaderValues>)
+
+const NO_REQUEST: TokenRequest = { number: 0, channels: new Map() }
+
 /** Holds the token in use, and fetches new ones. */
 export class TokenSource {
   readonly #provider: TokenProvider | undefined
@@ -50,7 +57,10 @@ export class TokenSource {
   #pending: Promise<string> | undefined
   #abort: ((error: Error) => void) | undefined
   #reason: TokenReason = 'initial'
-  #asked: ReadonlySet<string> = new Set()
+  #requests = 0
+  #answer: TokenRequest = NO_REQUEST
+  /** The request of the pending call. */
+  #asking = NO_REQUEST
 
   /**
    * @param token A fixed token, a provider, or undefined where a cookie or a password logs in.
@@ -74,9 +84,26 @@ export class TokenSource {
     return this.#provider !== undefined
   }
 
-  /** Reports whether the last request to the provider named a channel. */
+  /** The number of calls of the provider so far. */
+  get requests(): number {
+    return this.#requests
+  }
+
+  /** The request of the token in use. */
+  get answer(): TokenRequest {
+    return this.#answer
+  }
+
+  /** Reports whether the pending request named a channel, or without one, that of the token in use. */
   wasAskedFor(channel: string): boolean {
-    return this.#asked.has(channel)
+    return (this.#pending ? this.#asking : this.#answer).channels.has(channel)
+  }
+
+  /** The channels of the next request. Those of the last one come first, so that new ones do not displace them at a limit. */
+  wanted(): string[] {
+    const { channels } = this.#answer
+    const place = (name: string): number => channels.get(name) ?? channels.size
+    return this.#channels().sort((a, b) => place(a) - place(b))
   }
 
   /** The token to connect with: the one in use while it is valid, else a fresh one. */
@@ -92,7 +119,7 @@ export class TokenSource {
     // `close` disowns a call: its outcome must not touch the next one.
     const pending: Promise<string> = this.#fetch(reason)
       .then((token) => {
-        if (this.#pending === pending) this.use(token)
+        if (this.#pending === pending) this.use(token, this.#asking)
         return token
       })
       .finally(() => {
@@ -106,6 +133,7 @@ export class TokenSource {
     while (this.#pending) await this.#pending.catch(() => undefined)
     const old = this.#token
     const expiresAtMs = this.#expiresAtMs
+    const answer = this.#answer
     const token = await this.fresh(reason)
     try {
       await logIn(token)
@@ -113,6 +141,7 @@ export class TokenSource {
       if (this.#token === token) {
         this.#token = old
         this.#expiresAtMs = expiresAtMs
+        this.#answer = answer
       }
       throw error
     }
@@ -124,8 +153,9 @@ export class TokenSource {
   }
 
   /** Replaces the token by one that the application provides. */
-  use(token: string): void {
+  use(token: string, request = this.#answer): void {
     this.#token = token
+    this.#answer = answered(request, token)
     this.#expiresAtMs = Infinity
     const before = this.#subject
     this.#subject = subjectOf(token)
@@ -166,8 +196,10 @@ export class TokenSource {
           reject(error)
           controller.abort(error)
         }
-        const request = { reason, signal: controller.signal, channels: this.#channels() }
-        this.#asked = new Set(request.channels)
+        const channels = this.wanted()
+        const request = { reason, signal: controller.signal, channels }
+        const number = ++this.#requests
+        this.#asking = { number, channels: new Map(channels.map((name, at) => [name, at])) }
         Promise.resolve(this.#provider?.(request)).then(resolve, reject)
       })
       if (typeof token !== 'string' || token === '')
@@ -186,16 +218,6 @@ export class TokenSource {
  * @see RFC 7519 section 4.1.2
  */
 export function subjectOf(token: string | undefined): string {
-  try {
-    const payload = token?.split('.')[1] ?? ''
-    const text = atob(payload.replaceAll('-', '+').replaceAll('_', '/'))
-    const bytes = bytesOfString(text)
-    const { iss, sub } = JSON.parse(new TextDecoder().decode(bytes)) as Record<
-      'iss' | 'sub',
-      unknown
-    >
-    return JSON.stringify([iss, sub])
-  } catch {
-    return ''
-  }
+  const claims = claimsOf(token)
+  return claims ? JSON.stringify([claims['iss'], claims['sub']]) : ''
 }

@@ -122,8 +122,7 @@ export class Rooms extends Registry<Room, Watched> {
       state: 'idle',
       askedMs: 0,
     }
-    this.entries.set(key, entry)
-    entry.handles.add(room)
+    this.hold(entry, room)
     this.#adjust(entry)
     void this.askAll([entry])
     room.enter('pending')

@@ -34,7 +34,10 @@ const FAILURES_PER_DOUBLING = 3
 /** Timers stand still while the device sleeps, so deadlines are checked at least this often. */
 const CHECK_MS = 5000
 
-/** The command that waits for its reply: a message, an `XCHECK` or a `PING`. */
+/** Gets a token for a channel. Undefined if there is no need. Resolves to the error that prevents it, if any. */
+type Prepare = (channel: Uint8Array) => Promise<ReplyError | undefined> | undefined
+
+/** The command that waits for its reply: a message, an `XCHECK`, a `PING` or a token request. */
 interface Flight {
   readonly message: Outgoing | undefined
   readonly hasId: boolean
@@ -51,6 +54,7 @@ export class Outbox {
   readonly #environment: Environment
   readonly #settings: Settings
   readonly #online: () => Link | undefined
+  readonly #prepare: Prepare | undefined
   readonly #messages = new Set<Outgoing>()
   #bytes = 0
   /** The user whose messages these are. Undefined: the next one that logs in. */
@@ -68,7 +72,13 @@ export class Outbox {
   #wasSkipped = false
   #timer: ClientTimer | undefined
 
-  constructor(environment: Environment, settings: Settings, online: () => Link | undefined) {
+  constructor(
+    environment: Environment,
+    settings: Settings,
+    online: () => Link | undefined,
+    prepare?: Prepare,
+  ) {
+    this.#prepare = prepare
     this.#environment = environment
     this.#settings = settings
     this.#online = online
@@ -192,6 +202,8 @@ export class Outbox {
     // The reply follows that of AUTH, and so the name of the user.
     if (link.isLoggingIn) return this.#send(link, ['PING'])
     const { id, channel, payload } = message
+    const token = this.#prepare?.(channel)
+    if (token) return void this.#awaitToken(token, message)
     const nowMs = this.#nowMs
     const endMs = (message.firstSentMs ?? nowMs) + link.retryWindowMs * USABLE_WINDOW
     if (endMs > nowMs) {
@@ -204,6 +216,20 @@ export class Outbox {
     } else {
       this.#send(link, ['PUBLISH', channel, payload], message)
     }
+  }
+
+  async #awaitToken(token: Promise<ReplyError | undefined>, message: Outgoing): Promise<void> {
+    const flight = { message: undefined, hasId: false, checked: undefined, deadlineMs: Infinity }
+    this.#flight = flight
+    const error = await token
+    if (error?.isTemporary) {
+      message.failure = error
+      this.#failed(flight, error)
+    } else {
+      this.#flight = undefined
+      if (error) message.settle(error)
+    }
+    this.advance()
   }
 
   #send(

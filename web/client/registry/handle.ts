@@ -69,7 +69,7 @@ export class Handle extends Target {
   /** A denial may cost a token request: none has been made for it since it was started or live. */
   mayAsk = true
   /** The application has taken a promise or an iterator, which throws a denial that comes before the first confirmation. */
-  protected isAwaited = false
+  isAwaited = false
   /** The events that `addEventListener` was called for. */
   protected readonly listened = new Set<string>()
   /** The error that ended it. */
@@ -77,6 +77,7 @@ export class Handle extends Target {
   readonly #parts: HandleParts
   readonly #abort = (): void => void this.unsubscribe()
   #ready = deferred()
+  #isRejected = false
   #status: SubscriptionStatus = 'pending'
 
   constructor(parts: HandleParts) {
@@ -135,6 +136,7 @@ export class Handle extends Target {
   /** Starts again, with a new `ready`. */
   restart(): void {
     this.#ready = deferred()
+    this.#isRejected = false
     this.start()
   }
 
@@ -164,6 +166,9 @@ export class Handle extends Target {
     this.#status = status
     if (status !== 'pending') this.isPaused = false
     if (status === 'live') {
+      // A first denial may have rejected `ready` without ending it.
+      if (this.#isRejected) this.#ready = deferred()
+      this.#isRejected = false
       this.wasReady = this.mayAsk = true
       this.#ready.resolve()
     }
@@ -172,6 +177,7 @@ export class Handle extends Target {
 
   /** Rejects `ready`, if it is pending. */
   reject(error: RespcastError): void {
+    this.#isRejected = !this.wasReady
     this.#ready.reject(error)
   }
 

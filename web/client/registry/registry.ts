@@ -4,18 +4,28 @@ import type { Link } from '../connection/link.ts'
 import { elapsedMs } from '../elapsed.ts'
 import type { Emitter } from '../emitter.ts'
 import type { ClientTimer, Environment } from '../environment.ts'
-import { ClosedError, ConnectionError, DeniedError, ReplyError, RespcastError } from '../errors.ts'
+import {
+  ClosedError,
+  ConnectionError,
+  DeniedError,
+  reasonIn,
+  ReplyError,
+  RespcastError,
+} from '../errors.ts'
 import { COMMANDS } from '../subscription/pushes.ts'
 import type { Cause, Denial, SubscriptionKind } from '../types.ts'
 import { areHandled } from './handle.ts'
 import type { Handle } from './handle.ts'
-import type { Renewals } from './renewals.ts'
+import { TOO_MANY, type Renewals } from './renewals.ts'
 
 /** Waits before the retry of a command that got a temporary error. */
 export const RETRY = { baseMs: 500, maxMs: 5000 }
 
 /** The longest wait for the `revoked` notice that follows an unsubscribe. None comes if the cause is not a revocation. */
 const NOTICE_WAIT_MS = 250
+
+/** A name that does not fit into the token is denied after this time. A page that was just left keeps its channels for a second. */
+const ROOM_WAIT_MS = 2500
 
 /** One name with all its handles. */
 export interface Entry<Held extends Handle> {
@@ -34,6 +44,8 @@ export interface Entry<Held extends Handle> {
   askedMs: number
   /** The text of the revocation that took the name away, until it is live again. */
   reason?: string | undefined
+  /** The number of token requests when it was last wanted anew, or live. A later token's answer is final. */
+  requests?: number | undefined
 }
 
 export interface RegistryParts {
@@ -41,6 +53,10 @@ export interface RegistryParts {
   readonly events: Emitter
   /** Undefined if denials are final. */
   readonly renewals: Renewals | undefined
+  /** The client has `authorize`. */
+  readonly authorizes: boolean
+  /** The connection may have the token of another tab. */
+  readonly isShared: boolean
   /** A handle was added or retried. */
   joined(): void
 }
@@ -61,6 +77,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
   /** Handles that a denied login ended, with the ids of their entries. */
   readonly #stranded = new Map<Held, string>()
   #noticeWait: ClientTimer | undefined
+  #roomWait: ClientTimer | undefined
   /** The last `revoked` notice of this link, in case a close follows it. */
   #notice: { readonly key: string; readonly text: string } | undefined
   #retry: ClientTimer | undefined
@@ -104,7 +121,8 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
     this.#notice = undefined
     this.#denyLost()
     this.#retry?.cancel()
-    this.#retry = undefined
+    this.#roomWait?.cancel()
+    this.#retry = this.#roomWait = undefined
     for (const entry of this.all()) {
       entry.isOnServer = false
       this.release(entry, 'idle')
@@ -177,8 +195,9 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
     if (!this.#retry) this.#attempt = 0
   }
 
-  protected async ask(entries: readonly Name[]): Promise<void> {
+  protected async ask(names: readonly Name[]): Promise<void> {
     const { link } = this
+    const entries = names.filter((entry) => link && !this.#isWithheld(entry))
     const [first] = entries
     if (!link || !first) return
     for (const entry of entries) {
@@ -198,10 +217,14 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
             if (link === this.link && isAwaited(entry)) await this.ask([entry])
         } else if (link === this.link) this.retryLater(wanted)
       } else if (entries.length > 1) {
-        // An error names no channel: the names of a batch are retried one by one.
-        await Promise.all(wanted.map((entry) => this.ask([entry])))
+        await Promise.all(this.split(wanted, error).map((batch) => this.ask(batch)))
       } else if (wanted.length > 0) await this.rejected(first, error)
     }
+  }
+
+  /** Divides a batch that was rejected. An error names no channel, so the names are retried one by one. */
+  protected split(batch: readonly Name[], _error: RespcastError): Name[][] {
+    return batch.map((entry) => [entry])
   }
 
   protected confirmed(entry: Name): void {
@@ -214,18 +237,29 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
   /** Handles a permanent error for one name: asks for a token, or denies the name. */
   protected async rejected(entry: Name, error: RespcastError): Promise<void> {
     const { link } = this
-    if (this.mayRenew(entry, error)) {
-      const isRenewed = await this.parts.renewals?.request(entry.bytes)
-      if (link !== this.link || !isAwaited(entry)) return
-      for (const handle of entry.handles) handle.mayAsk = false
-      this.release(entry, 'idle')
-      if (isRenewed) return this.ask([entry])
-    }
-    this.deny(entry, error)
+    // The token may have changed since the name was sent.
+    if (error.prefix === 'NOPERM' && this.#isWithheld(entry)) return
+    if (!this.mayRenew(entry, error)) return this.deny(entry, error)
+    const obstacle = await this.parts.renewals?.request(entry.bytes)
+    if (link !== this.link || !isAwaited(entry)) return
+    if (obstacle) return this.#withhold(entry, obstacle)
+    for (const handle of entry.handles) handle.mayAsk = false
+    this.release(entry, 'idle')
+    return this.ask([entry])
   }
 
   protected mayRenew(entry: Name, { prefix }: RespcastError): boolean {
-    return prefix === 'NOPERM' && this.#renewalsFor(entry) !== undefined
+    const { authorizes, isShared } = this.parts
+    const renewals = this.#renewalsFor(entry)
+    if (prefix !== 'NOPERM' || !renewals) return false
+    return !authorizes || isShared || !renewals.isAnswered(entry.bytes, entry.requests)
+  }
+
+  /** Adds a handle to its entry. */
+  protected hold(entry: Name, handle: Held): void {
+    this.entries.set(entry.id, entry)
+    entry.handles.add(handle)
+    if (handle.mayAsk) entry.requests = this.parts.renewals?.requests
   }
 
   /** Notifies each handle once of a temporary error. */
@@ -266,7 +300,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
   }
 
   /**
-   * Reports a denial. Handles that were never ready end; the others are retried later.
+   * Reports a denial. Handles that were never ready end, unless the denial can pass; the others are retried later.
    *
    * @param only Handles that end while the others keep the name.
    */
@@ -276,8 +310,17 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
     only?: readonly Held[],
   ): void {
     if (!only) this.release(entry, 'denied')
-    const reason = prefix === 'NOPERM' || prefix === 'LOST' ? entry.reason : undefined
-    const detail = prefix === 'NOHISTORY' ? 'add a history directive on the server' : reason
+    const revocation = reasonIn(text)
+    const reason = revocation ?? (/^(NOPERM|LOST)$/.test(prefix) ? entry.reason : undefined)
+    const detail =
+      prefix === 'NOHISTORY' ? 'add a history directive on the server' : !revocation && reason
+    const { renewals, authorizes } = this.parts
+    // Each token is requested for the names that stay, so a later one can grant them.
+    const isUndecided =
+      (prefix === 'NOPERM' || prefix === TOO_MANY) && renewals?.isAnswered(entry.bytes) === true
+    const stays = ({ wasReady, isAwaited: throws, isBinding }: Held): boolean =>
+      wasReady ||
+      (!throws && (revocation !== undefined || (isUndecided && (authorizes || isBinding))))
     const message = detail ? `${text}: ${detail}` : text
     const denial = { ...this.denialOf(entry, prefix, message), ...(reason && { reason }) }
     const error = new DeniedError('ERR_DENIED', `${denial.name}: ${message}`, prefix)
@@ -287,12 +330,13 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
       handle.reject(error)
       handle.enter('denied')
       handle.emit('denied', denial)
-      if ((only || !handle.wasReady) && handle.status === 'denied') this.drop(entry, handle, error)
+      if ((only || !stays(handle)) && handle.status === 'denied') this.drop(entry, handle, error)
     }
     if (this.parts.events.emit('denied', denial)) return
     void areHandled(handles).then((isHandled) => {
-      if (isHandled || this.#printed.has(entry.id)) return
-      this.#printed.add(entry.id)
+      const id = prefix === TOO_MANY ? prefix : entry.id
+      if (isHandled || this.#printed.has(id)) return
+      this.#printed.add(id)
       console.error(error)
     })
   }
@@ -303,6 +347,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
 
   /** Records that the name is not live. */
   protected release(entry: Name, state: 'idle' | 'denied'): void {
+    if (entry.state === 'live') entry.requests = this.parts.renewals?.requests
     entry.state = state
   }
 
@@ -328,7 +373,10 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
   }
 
   protected drop(entry: Name, handle: Held, error: RespcastError): void {
-    if (entry.handles.delete(handle) && entry.handles.size === 0) this.entries.delete(entry.id)
+    if (entry.handles.delete(handle) && entry.handles.size === 0) {
+      this.entries.delete(entry.id)
+      this.parts.renewals?.released()
+    }
     handle.end(error)
   }
 
@@ -349,10 +397,51 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
   #denyLost(): void {
     this.#noticeWait?.cancel()
     this.#noticeWait = undefined
+    // Without a revocation, another token has ended it, and only the route can say why.
+    const { authorizes, renewals } = this.parts
+    const unexplained = [...this.#lost].filter(
+      ({ reason, bytes }) => !reason && (authorizes || renewals?.obstacleOf(bytes)),
+    )
+    if (unexplained.length > 0) void this.askAll(unexplained)
     for (const entry of this.#lost) {
       this.#lost.delete(entry)
       if (entry.handles.size > 0)
         this.deny(entry, { prefix: 'LOST', message: 'the server ended the subscription' })
+    }
+  }
+
+  /** Pauses or denies a name if the token gives a reason for lacking it. */
+  #isWithheld(entry: Name): boolean {
+    const obstacle = this.#obstacleOf(entry)
+    if (obstacle) this.#withhold(entry, obstacle)
+    return obstacle !== undefined
+  }
+
+  #obstacleOf({ kind, bytes }: Name): ReplyError | undefined {
+    return kind === 'pattern' ? undefined : this.parts.renewals?.obstacleOf(bytes)
+  }
+
+  /** Handles a name for which there is no token. */
+  #withhold(entry: Name, obstacle: ReplyError): void {
+    const { environment, renewals } = this.parts
+    if (obstacle.isTemporary) {
+      this.release(entry, 'idle')
+      entry.askedMs ||= this.nowMs
+      renewals?.retryWhile(entry, () => entry.handles.size > 0 && entry.state === 'idle')
+      this.pause(entry, obstacle)
+    } else if (obstacle.prefix !== TOO_MANY) {
+      this.deny(entry, obstacle)
+    } else if (![...entry.handles].every(({ status }) => status === 'denied')) {
+      this.release(entry, 'idle')
+      this.#roomWait ??= environment.clock.after(ROOM_WAIT_MS, () => this.#denyOverLimit())
+    } else this.release(entry, 'denied')
+  }
+
+  #denyOverLimit(): void {
+    this.#roomWait = undefined
+    for (const entry of this.all()) {
+      const obstacle = entry.state === 'idle' ? this.#obstacleOf(entry) : undefined
+      if (obstacle?.prefix === TOO_MANY) this.deny(entry, obstacle)
     }
   }
 
@@ -375,6 +464,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
         const command = COMMANDS[entry.kind].subscribe
         const wasAsked = await this.parts.renewals?.prepare(link, command, entry.bytes)
         if (link !== this.link) return
+        if (wasAsked instanceof ReplyError) return this.#withhold(entry, wasAsked)
         if (wasAsked) for (const handle of entry.handles) handle.mayAsk = false
         // Names that get ready together share commands, and none waits for the token of another.
         if (ready.push(entry) > 1) return

@@ -3,7 +3,7 @@ import type { RespValue } from '../../../shared/resp/types.ts'
 import { subjectOf } from '../../../shared/subject.ts'
 import type { CallOptions } from '../call-options.ts'
 import { mayBeUnsupported } from '../errors.ts'
-import type { Schema } from '../schema.ts'
+import type { Schema } from '../../../shared/standard-schema.ts'
 import type { RecordedMessage } from '../types.ts'
 import { messageOf, textOf } from './pushes.ts'
 

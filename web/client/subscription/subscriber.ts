@@ -5,7 +5,7 @@ import { ClosedError, OverflowError } from '../errors.ts'
 import type { RespcastError } from '../errors.ts'
 import { deferred, Handle } from '../registry/handle.ts'
 import type { BindingOptions, HandleParts } from '../registry/handle.ts'
-import type { Schema } from '../schema.ts'
+import type { Schema } from '../../../shared/standard-schema.ts'
 import { isAfter, justBefore } from './cursor.ts'
 import type { Cursor, From } from './cursor.ts'
 import type { Decoder } from './decoder.ts'
@@ -20,6 +20,7 @@ import type {
   Subscription,
   SubscriptionEvents,
   SubscriptionKind,
+  SubscriptionStatus,
 } from '../types.ts'
 
 /** Listeners to the events of a subscription other than its messages. */
@@ -39,6 +40,11 @@ export interface SubscribeOptions {
   readonly from?: From | undefined
   /** Lets the server skip to the newest message when the client is behind, or the rule has `conflate`. */
   readonly latest?: boolean | undefined
+  /**
+   * Load the channel's state here. It is called when the subscription is first live, and after each gap. With it, a channel that has
+   * a history rule resumes after a reconnect.
+   */
+  readonly onStale?: (() => unknown) | undefined
   /** Limits of the buffer for `for await`. */
   readonly buffer?: BufferOptions
   /** Ends the subscription when it is aborted. */
@@ -80,6 +86,7 @@ export class Subscriber extends Handle implements Untyped {
   /** Messages are buffered for an iterator: no handler or listener takes them. */
   #keeps: boolean
   #dropped = 0
+  #isStale = false
   /** The position of the last message, or of the start. */
   #delivered: Position | undefined
   /** The last gap for dropped messages covers those up to here. */
@@ -164,6 +171,11 @@ export class Subscriber extends Handle implements Untyped {
     super.start()
   }
 
+  override enter(status: SubscriptionStatus): void {
+    if (status === 'live' && !this.wasReady) this.#stale()
+    super.enter(status)
+  }
+
   /** Delivers a message once it is decoded: to the handler, the listeners, then the buffer. */
   deliver(raw: Message): void {
     const { cursor, decode, events, handler } = this.#parts
@@ -182,7 +194,10 @@ export class Subscriber extends Handle implements Untyped {
   gap(spanMs: number): void {
     const { position } = this.#parts.cursor
     const gap: Gap = position ? { spanMs, position: formatPosition(position) } : { spanMs }
-    this.#inOrder(this.#delivered, () => this.emit('gap', gap))
+    this.#inOrder(this.#delivered, () => {
+      this.#stale()
+      this.emit('gap', gap)
+    })
   }
 
   /** Iterators end too. After a denial or an overflow they throw the error. */
@@ -211,6 +226,17 @@ export class Subscriber extends Handle implements Untyped {
     const { overflow, messages } = options.buffer ?? {}
     const isShared = handler !== undefined || this.listened.has('message')
     return !isShared && !cursor.isLatest && overflow === undefined && messages !== 1
+  }
+
+  /** Deferred, so that causes that come together make one call, and none comes from within `subscribe`. */
+  #stale(): void {
+    const { events, options } = this.#parts
+    if (!options.onStale || this.#isStale) return
+    this.#isStale = true
+    queueMicrotask(() => {
+      this.#isStale = false
+      if (!this.error) events.guard(() => options.onStale?.())
+    })
   }
 
   #newBuffer(): MessageBuffer {

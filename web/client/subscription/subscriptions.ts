@@ -4,7 +4,7 @@ import { bytesOf, warnIfPattern } from '../arguments.ts'
 import type { Link } from '../connection/link.ts'
 import type { ReplyError, RespcastError } from '../errors.ts'
 import type { Settings } from '../options.ts'
-import { isAwaited, Registry } from '../registry/registry.ts'
+import { isAwaited, isHeld, Registry } from '../registry/registry.ts'
 import type { Entry, RegistryParts } from '../registry/registry.ts'
 import { cursorOf, optionsOf } from './cursor.ts'
 import type { Cursor } from './cursor.ts'
@@ -82,7 +82,8 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
     if (needsHistory && kind !== 'channel')
       throw new TypeError('from and latest need subscribe(): only channels have a history')
     if (needsHistory) warnIfPattern(bytes)
-    const id = (needsHistory ? this.#followKind : kind) + key
+    const follows = needsHistory || (kind === 'channel' && options.onStale !== undefined)
+    const id = (follows ? this.#followKind : kind) + key
     subscriber.start()
     return subscriber
   }
@@ -117,15 +118,22 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
       else if (word === 'xunsubscribe' && entry?.feed) this.lose(entry)
     } else if (word === 'gap') this.#gapPushed(items, key)
     for (const kind of KINDS) {
-      const entry = this.entries.get(kind + key)
-      if (entry?.state !== 'live' || entry.feed) continue
-      if (word === COMMANDS[kind].message) {
-        const message = messageOf(kind, items)
+      const isMessage = word === COMMANDS[kind].message
+      if (!isMessage && word !== COMMANDS[kind].unsubscribe.toLowerCase()) continue
+      for (const entry of this.#entriesOf(kind, key)) {
+        if (entry.state !== 'live' || entry.feed) continue
+        const message = isMessage && messageOf(kind, items)
         if (message) for (const subscriber of entry.handles) subscriber.deliver(message)
-        return
+        else if (!isMessage) this.lose(entry)
       }
-      if (word === COMMANDS[kind].unsubscribe.toLowerCase()) this.lose(entry)
+      return
     }
+  }
+
+  /** An entry that follows a channel shares the plain subscription if it had to fall back. */
+  #entriesOf(kind: SubscriptionKind, key: string): Subscribed[] {
+    const ids = kind === 'channel' ? [kind, 'follow'] : [kind]
+    return ids.flatMap((id) => this.entries.get(id + key) ?? [])
   }
 
   /** Once all names are answered, emits the longest gap that subscriptions were notified of. */
@@ -175,9 +183,32 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
     )
   }
 
-  protected withdraw(link: Link, entry: Subscribed): Promise<unknown> {
+  protected async withdraw(link: Link, entry: Subscribed): Promise<unknown> {
+    const isShared = this.#entriesOf(entry.kind, entry.key).some(
+      (other) => other !== entry && isHeld(other) && !isFollowed(other),
+    )
+    if (isShared && !isFollowed(entry)) return undefined
     const { unsubscribe } = isFollowed(entry) ? FOLLOW : COMMANDS[entry.kind]
     return link.call([unsubscribe, entry.bytes], new Set([entry.key]))
+  }
+
+  /** Channels that are declared without history fall back together: two commands for each would exceed the server's rate. */
+  protected override split(batch: readonly Subscribed[], error: RespcastError): Subscribed[][] {
+    const plain = batch.filter(
+      (entry) =>
+        error.prefix === 'NOHISTORY' &&
+        isFollowed(entry) &&
+        this.parts.renewals?.isPlain(entry.bytes) &&
+        ![...entry.handles].some(({ needsHistory }) => needsHistory),
+    )
+    for (const entry of plain) entry.fallback = error
+    return [
+      plain,
+      ...super.split(
+        batch.filter((entry) => !plain.includes(entry)),
+        error,
+      ),
+    ]
   }
 
   /** Falls back to `SUBSCRIBE` for the subscribers that can do without history. */
@@ -225,8 +256,7 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
       state: 'idle',
       askedMs: 0,
     }
-    this.entries.set(entry.id, entry)
-    entry.handles.add(subscriber)
+    this.hold(entry, subscriber)
     if (entry.state !== 'live') void this.askAll([entry])
     if (entry.state === 'live' && !entry.feed && !subscriber.needsHistory) {
       subscriber.enter('live')

@@ -12,6 +12,8 @@ type Options = ChannelOptions<string, string[]>
  * Plays steps on a room that keeps three messages, whose page starts with a snapshot of "a". Any other word publishes its letters.
  *
  * - load, offer: the backend takes a snapshot; the page gets the oldest one that is on its way.
+ * - turn: the page's query changes to one whose only row is "x".
+ * - inline: a rendering with a new position, and the first rows in a new array.
  * - stage: "z" is stored, and not published yet.
  */
 async function play(script: string, options: object = {}) {
@@ -42,6 +44,8 @@ async function play(script: string, options: object = {}) {
     load: () => loaded.push(load()),
     offer: () => store.offer(loaded.shift() ?? load()),
     stage: () => rows.add('z'),
+    turn: () => (rows.clear(), rows.add('x')),
+    inline: () => store.offer({ from: server.position, initial: ['a'] }),
     deny: () => server.deny('room'),
     allow: () => server.allow('room'),
   }
@@ -62,7 +66,7 @@ const CASES: [name: string, script: string, value: string, gaps: number][] = [
   ['a new snapshot', 'off bcde on f offer g', 'abcdefg', 1],
   ['messages while it loads', 'off bcde on load fg offer+h i', 'abcdefghi', 1],
   ['a snapshot that is ahead of the socket', 'off bcde on f+offer g', 'abcdefg', 1],
-  ['a snapshot before the gap is seen', 'off bcde offer on f', 'abcdef', 1],
+  ['a snapshot before the gap is seen', 'off bcde offer on f', 'abcdef', 0],
   ['an older snapshot that the history continues', 'off bc load de on offer f', 'abcdef', 1],
   ['a snapshot that is too old', 'off b load cdef on g offer', 'abg', 2],
   ['a good snapshot after that', 'off b load cdef on g offer offer', 'abcdefg', 2],
@@ -84,8 +88,14 @@ const CASES: [name: string, script: string, value: string, gaps: number][] = [
   ],
   ['an outage during the rebuild', 'off bcde on offer+off f on g', 'abcdefg', 1],
   ['a denial during the rebuild', 'off bcde on offer+off deny on f allow g', 'abcdefg', 1],
-  ['a new snapshot without a gap', 'b stage offer c', 'abc', 0],
-  ['a further snapshot after the recovery', 'off bcde on offer f stage offer', 'abcdef', 1],
+  ['a new snapshot without a gap', 'b stage offer c', 'abzc', 0],
+  ['a further snapshot after the recovery', 'off bcde on offer f stage offer', 'abcdefz', 1],
+  ['another query at the same position', 'turn offer', 'x', 0],
+  ['another query, and messages while it loads', 'b turn load c offer d', 'xcd', 0],
+  ['another query during an outage', 'off turn offer on', 'x', 0],
+  ['another query that the history cannot continue', 'turn load bcde offer f', 'xf', 1],
+  ['two queries at one position after a gap', 'off bcde on offer turn offer f', 'xf', 1],
+  ['an inline initial value at a later position', 'b inline c inline d', 'abcd', 0],
 ]
 
 test.each(CASES)('%s: "%s" shows %s', async (_name, script, value, gaps) => {
@@ -121,4 +131,16 @@ test.each<[Options, string]>([
 
 test.each([undefined, 'now'])('reloadOnGap with from %s is rejected', async (from) => {
   await expect(play('', { from, reloadOnGap: true })).rejects.toThrow('reloadOnGap needs from')
+})
+
+test('an initial value that differs at each rendering causes no loop', async () => {
+  const server = new TestServer({ history: { room: {} } })
+  const client = memoryClient(server.WebSocket)
+  onTestFinished(() => client.close())
+  let renderings = 0
+  const from = server.position
+  const store = channelStore(client, 'room', { from, initial: [0], onGap: () => undefined })
+  store.subscribe(() => ++renderings < 100 && store.offer({ from, initial: [renderings] }))
+  await settled()
+  expect(renderings).toBeLessThan(20)
 })

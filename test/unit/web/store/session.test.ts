@@ -26,6 +26,8 @@ test.each<[object, string]>([
   [{}, 'needs user'],
   [{ user: { id: 1 } }, 'user.id'],
   [{ user: true }, 'user.id'],
+  [{ user: 'ann', authorize: tokenOf('ann') }, 'must be a route'],
+  [{ user: 'ann', authorize: '/a', token: '/b' }, 'takes the place of token'],
   [{ user: 'ann', token: tokenOf('ann') }, 'must be a route'],
   [{ user: 'ann', token: Promise.resolve('') }, 'must be a route'],
 ])('rejects the options %j', (options, text) => {
@@ -39,7 +41,7 @@ test.each<[object, object, boolean]>([
   [{}, { token: () => '', reconnect: {} }, true],
   [{}, { user: 'bob' }, false],
   [{}, { user: null }, false],
-  [{}, { user: undefined }, false],
+  [{}, { user: undefined }, true],
   [{ user: 0 }, { user: 1 }, false],
   [{ user: null, anonymous: true }, { user: 'ann' }, false],
   [{}, { url: '/other' }, false],
@@ -221,4 +223,40 @@ test('a custom path that has answered gets no advice in an outage', async () => 
   server.stop()
   await expect.poll(() => client.state.cause?.code).toBe(1006)
   expect(printed).toEqual([])
+})
+
+test.each([false, true])(
+  'an undefined user keeps the session, but not its token (anonymous: %s)',
+  async (anonymous) => {
+    const { session, options, server, cookie, show } = mount({ anonymous })
+    const room = show()
+    await settled()
+    for (const [user, subject, users] of [
+      [undefined, 'visitor', anonymous ? ['jwt:visitor'] : []],
+      ['ann', 'ann', ['jwt:ann']],
+    ]) {
+      expect([
+        session.fits({ ...options, user }),
+        session.fits({ ...options, user: 'bob' }),
+      ]).toEqual([true, false])
+      cookie.user = subject
+      session.update({ ...options, user })
+      session.resume()
+      await settled()
+      expect([server.users, room().error]).toEqual([users, undefined])
+    }
+    expect(room()).toMatchObject(LIVE)
+  },
+)
+
+test.each([
+  [{ token: '/api/token' }, undefined],
+  [{ token: undefined, authorize: '/api/token' }, '{"channels":["room"]}'],
+])('with %j, the route gets tokenHeaders', async (route, body) => {
+  const fetch = vi.fn<() => Promise<Response>>(async () => new Response(tokenOf('ann')))
+  const { show } = mount({ ...route, tokenHeaders: () => ({ 'x-csrf': 'a', absent: undefined }) })
+  vi.stubGlobal('fetch', fetch)
+  await expect.poll(show()).toMatchObject(LIVE)
+  const [[, init]] = fetch.mock.calls
+  expect([init.headers['x-csrf'], 'absent' in init.headers, init.body]).toEqual(['a', false, body])
 })

@@ -151,20 +151,44 @@ describe('askWhenDenied', () => {
     expect([server.socket.commands(), requests]).toEqual([[['SUBSCRIBE', 'b']], []])
   })
 
-  test('denies the name and stays online if the request fails', async () => {
+  test('keeps the name pending if the request fails, and repeats it with backoff', async () => {
     const failure = new Error('backend down')
-    const { server, client } = await asking(() => {
-      throw failure
+    let failures = 2
+    const { server, client, requests } = await asking(() => {
+      if (failures-- > 0) throw failure
+      return 'new'
     })
+    server.randomValue = 0.5
     const errors: unknown[] = []
     client.on('error', (error) => errors.push(error))
+    const room = client.subscribe('a')
+    server.socket.receive('+channel\r\n')
+    await settle()
+    for (const [count, waitMs] of [0, 250, 500].entries()) {
+      await server.pass(waitMs)
+      expect([requests.length, room.status]).toEqual([count, 'pending'])
+      await server.pass(20)
+    }
+    server.socket.receive('+OK\r\n')
+    await settle()
+    server.socket.receive('+ok\r\n')
+    await settle()
+    expect(server.socket.commands().at(-1)).toEqual(['SUBSCRIBE', 'a'])
+    server.socket.confirm('subscribe', 'a')
+    await room.ready
+    expect([errors, client.state.status]).toEqual([[failure, failure], 'online'])
+  })
+
+  test('denies only the new name, with the cause, if the server rejects its token', async () => {
+    const { server, client } = await asking()
+    client.on('error', () => undefined)
     const { ready } = client.subscribe('a')
     server.socket.receive('+channel\r\n')
     await settle()
     await server.pass(20)
-    server.socket.receive(NOPERM)
-    await expect(ready).rejects.toMatchObject({ prefix: 'NOPERM' })
-    expect([errors, client.state.status]).toEqual([[failure], 'online'])
+    server.socket.receive('-WRONGPASS the token is too large\r\n')
+    await expect(ready).rejects.toThrow('the token is too large')
+    expect(client.state.status).toBe('online')
   })
 
   test('reconnects with the old token if the server rejects that of refreshToken()', async () => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { socketUrl } from '../../../../web/store/socket-url.ts'
+import { socketUrl } from '../../../../../web/client/connection/socket-url.ts'
 
 test.each([
   ['http://127.0.0.1:8080', 'ws://127.0.0.1:8080/ws'],

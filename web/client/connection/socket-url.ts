@@ -1,8 +1,13 @@
-/** The WebSocket URL for a provider's `url`. An HTTP URL is the server's base, as in `RESPCAST_URL`; of a list, the first counts. */
-export function socketUrl(url: string): string {
+/**
+ * The WebSocket URL for a provider's `url`. An HTTP URL is the server's base, as in `RESPCAST_URL`; of a list, the first counts.
+ *
+ * @param isPathBase A relative URL, such as `/respcast`, is a base too.
+ */
+export function socketUrl(url: string, isPathBase = false): string {
   // Not `URL`: that of React Native is incomplete.
   const [first = ''] = url.trim().split(/\s*,\s*(?=(?:http|ws)s?:\/\/)/i)
-  return /^(https?:\/\/|wss?:\/\/[^/]+$|\/$)/i.test(first) ? withDefaultPath(first) : first
+  const isBase = /^(https?:\/\/|wss?:\/\/[^/]+$|\/$)/i.test(first)
+  return isBase || (isPathBase && first.startsWith('/')) ? withDefaultPath(first) : first
 }
 
 /** Advice for a WebSocket URL that has never answered, unless it has the default path. Any path can be right, so none is rewritten. */

@@ -1,0 +1,115 @@
+import { MAX_REQUESTED_NAMES } from '../../../shared/token/status.ts'
+import { SignedOutError } from '../errors.ts'
+import type { TokenHeaders, TokenProvider } from './token-source.ts'
+
+/** Django answers a missing one with 403, Laravel with 419, and Rails with 422. */
+const CSRF_HINT = 'If it needs a CSRF header, set tokenHeaders'
+
+/** `temporary`: the same request may succeed later. `setup`: the route needs a fix. */
+type Outcome = 'signed-out' | 'forbidden' | 'temporary' | 'setup'
+
+/** The token route gave no token. Its message never quotes the body, which may hold a credential. */
+export class TokenRouteError extends Error {
+  override readonly name = 'TokenRouteError'
+  readonly outcome: Outcome
+
+  constructor(route: string, outcome: Outcome, detail: string) {
+    super(`The token route (POST ${route}) ${detail}`)
+    this.outcome = outcome
+  }
+
+  /** The route has rejected this user. */
+  get isFinal(): boolean {
+    return this.outcome === 'signed-out' || this.outcome === 'forbidden'
+  }
+}
+
+export function isJwt(text: string): boolean {
+  return /^e[\w-]{9,}\.[\w-]+\.[\w-]*$/.test(text)
+}
+
+/** The token function for the option `authorize`. */
+export function routeProvider(route: string, headers: TokenHeaders | undefined): TokenProvider {
+  return ({ signal, channels }) =>
+    fetchToken(route, signal, bodyOf(channels), headers).catch((error: unknown) => {
+      const isFinal = error instanceof TokenRouteError && error.isFinal
+      throw isFinal ? new SignedOutError(error.message) : error
+    })
+}
+
+/** The request of `authorize`. The route has no room for the names that are left out. */
+export function bodyOf(channels: readonly string[]): object {
+  return { channels: channels.slice(0, MAX_REQUESTED_NAMES) }
+}
+
+/** Returns a function that prints a route's failure once, however often the client retries. It returns false for other errors. */
+export function routeErrorPrinter(): (error: unknown) => boolean {
+  let printed: string | undefined
+  return (error) => {
+    if (!(error instanceof TokenRouteError)) return false
+    if (error.message !== printed)
+      console[error.outcome === 'setup' ? 'error' : 'warn'](error.message)
+    printed = error.message
+    return true
+  }
+}
+
+/**
+ * Fetches a token from a route of the application, with the user's cookies.
+ *
+ * @param body Sent as JSON.
+ * @throws {TokenRouteError}
+ */
+export async function fetchToken(
+  route: string,
+  signal: AbortSignal,
+  body?: object,
+  headers?: TokenHeaders,
+): Promise<string> {
+  const own = typeof headers === 'function' ? await headers() : headers
+  // A spread would lose the entries of a `Headers` object.
+  const entries = [...(own instanceof Headers ? own : Object.entries(own ?? {}))].filter(
+    (entry): entry is [string, string] =>
+      typeof entry[1] === 'string' && !(body && /^content-type$/i.test(entry[0])),
+  )
+  if (body) entries.push(['content-type', 'application/json'])
+  let response: Response
+  let text: string
+  try {
+    response = await fetch(route, {
+      method: 'POST',
+      credentials: 'include',
+      cache: 'no-store',
+      signal,
+      ...(entries.length > 0 && { headers: Object.fromEntries(entries) }),
+      ...(body && { body: JSON.stringify(body) }),
+    })
+    text = (await response.text()).trim()
+  } catch (error) {
+    throw new TokenRouteError(route, 'temporary', `is unreachable: ${String(error)}`)
+  }
+  const token = response.ok ? tokenIn(text) : undefined
+  if (typeof token === 'string' && isJwt(token)) return token
+  throw new TokenRouteError(route, ...failureOf(response, text))
+}
+
+function tokenIn(text: string): unknown {
+  try {
+    const json = JSON.parse(text) as string | { readonly token?: unknown } | null
+    return typeof json === 'string' ? json : json?.token
+  } catch {
+    return text
+  }
+}
+
+function failureOf({ ok, status, redirected, url }: Response, text: string): [Outcome, string] {
+  const answered = `answered ${status}`
+  if (status === 401) return ['signed-out', answered]
+  if (status === 403) return ['forbidden', `${answered}. ${CSRF_HINT}`]
+  if (status >= 500 || status === 408 || status === 429) return ['temporary', answered]
+  if (redirected) return ['signed-out', `redirected to ${url.split('?')[0]}, which gave no token`]
+  if (status === 413) return ['setup', `${answered}: the page wants more channels than it accepts`]
+  if (!ok) return ['setup', `${answered}: check its path, and that it accepts POST. ${CSRF_HINT}`]
+  const found = text.startsWith('<') ? 'an HTML page' : 'no token'
+  return ['setup', `returned ${found}: expected a JWT as text, or JSON { token }`]
+}
