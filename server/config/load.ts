@@ -65,6 +65,8 @@ export interface Sources extends Omit<LoadInput, 'argv'> {
   readonly fileWhere?: string
   /** They override the file and the environment. */
   readonly statements: readonly Statement[]
+  /** Adds statements for what the other sources leave open. */
+  readonly defaults?: typeof platformStatements | undefined
 }
 
 /** Reads the configuration as {@link loadConfig} does. */
@@ -99,6 +101,7 @@ export function loadSources(input: Sources, onMistake: OnMistake = raise): Loade
     ? platformStatements(before, input.env, onMistake)
     : []
   defaults.forEach(apply)
+  input.defaults?.(before, input.env, onMistake).forEach(apply)
   // The login of an overridden URL must not go to another server.
   const upstream = [...statements, ...defaults].findLast(
     ({ name }) => name.toLowerCase() === 'upstream',

@@ -9,6 +9,9 @@ export interface OriginRule {
 /** The entry that allows every origin. */
 export const ANY_ORIGIN = '*'
 
+/** The entry that allows the pages of the host that a request names. */
+export const SAME_ORIGIN = 'self'
+
 /**
  * Reads the entries of `ws-allowed-origins`. What is plainly meant is put as browsers write it: other case, the scheme's own
  * port, a slash at the end, commas.
@@ -34,6 +37,7 @@ export function originProblem(entries: readonly string[]): string | undefined {
 
 /** Reports whether an entry allows an origin, which is as the browser sent it. */
 export function allowsOrigin({ origin: rule, suffix }: OriginRule, origin: string): boolean {
+  if (rule === SAME_ORIGIN) return false
   if (rule === ANY_ORIGIN || rule === origin) return true
   if (suffix === undefined || !URL.canParse(origin)) return false
   const { hostname, origin: plain } = new URL(origin)
@@ -50,7 +54,7 @@ function readOrigin(entry: string): OriginRule {
   const fail = (problem: string): never => {
     throw new Error(`argument '${entry}' ${problem}`)
   }
-  if (entry === ANY_ORIGIN) return { origin: ANY_ORIGIN, suffix: undefined }
+  if (entry === ANY_ORIGIN || entry === SAME_ORIGIN) return { origin: entry, suffix: undefined }
   if (entry === 'null') {
     return fail('is not allowed, because every local file and sandboxed page has this origin')
   }

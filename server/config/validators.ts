@@ -1,5 +1,5 @@
 import { compileGlob } from '../../shared/glob.ts'
-import { ANY_ORIGIN, originRules } from './origins.ts'
+import { ANY_ORIGIN, originRules, SAME_ORIGIN } from './origins.ts'
 import { shown } from '../base/log.ts'
 import { MAX_HISTORY_RULES } from './history-rules.ts'
 import { issuersOf } from './issuers.ts'
@@ -45,10 +45,14 @@ export function addValidators(config: Config): void {
     if (settings.text('ws-token-cookie') === '') return undefined
     const origins = settings.list('ws-allowed-origins')
     const rules = originRules(origins)
-    if (rules.length > 0 && rules.every(({ origin }) => origin !== ANY_ORIGIN)) return undefined
+    if (
+      rules.length > 0 &&
+      rules.every(({ origin }) => origin !== ANY_ORIGIN && origin !== SAME_ORIGIN)
+    )
+      return undefined
     return (
       'browsers send cookies with cross-site WebSocket requests, so ws-token-cookie requires ws-allowed-origins ' +
-      'with the exact origins of your pages, and without *'
+      'with the exact origins of your pages, and without * or self'
     )
   })
   config.addValidator(['history', 'upstream', 'upstream-control'], (settings) => {

@@ -1,4 +1,4 @@
-import { allowsOrigin, originRules } from '../config/origins.ts'
+import { allowsOrigin, originRules, SAME_ORIGIN } from '../config/origins.ts'
 
 /** Headers that decide whether a page may open a WebSocket here. */
 interface OriginRequest {
@@ -18,7 +18,7 @@ const LONGEST_ORIGIN = 300
  * Reports whether a WebSocket may be opened from an origin: browsers send cookies and reach private networks with any page's
  * requests, so the page's origin has to be trusted (RFC 6455 section 10.2).
  *
- * Without a list only the own origin may: its host and port equal those asked for, with any scheme, since TLS may end at a
+ * Without a list, or with `self`, the own origin may: its host and port equal those asked for, with any scheme, since TLS may end at a
  * proxy. With a list, an entry has to allow it.
  *
  * @param allowed `ws-allowed-origins`.
@@ -27,7 +27,9 @@ export function isOriginAllowed(request: OriginRequest, allowed: readonly string
   const { origin, host } = request
   if (origin === undefined) return true
   if (origin.length > LONGEST_ORIGIN) return false
-  if (allowed.length > 0) return originRules(allowed).some((rule) => allowsOrigin(rule, origin))
+  const rules = originRules(allowed)
+  if (rules.some((rule) => allowsOrigin(rule, origin))) return true
+  if (allowed.length > 0 && !rules.some((rule) => rule.origin === SAME_ORIGIN)) return false
   let url: URL
   try {
     url = new URL(origin)

@@ -307,7 +307,7 @@ function checkKeys(object: JsonObject, known: readonly string[], place: string):
   }
 }
 
-/** Counts the patterns in a token's own lists. */
+/** Counts the patterns in a token's own lists. Presence on a pattern that may be subscribed to is free. */
 export function countPatterns({
   channels,
   subscribe,
@@ -315,7 +315,9 @@ export function countPatterns({
   presence,
   deny,
 }: ClaimedGrant): number {
-  return [channels, subscribe, publish, presence, deny].reduce(
+  const readable = presence && new Set([...(channels ?? []), ...(subscribe ?? [])])
+  const presenceOnly = presence?.filter((pattern) => !readable?.has(pattern))
+  return [channels, subscribe, publish, presenceOnly, deny].reduce(
     (sum, list) => sum + (list?.length ?? 0),
     0,
   )

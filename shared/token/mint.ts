@@ -49,6 +49,17 @@ export interface Signer {
 /** An invalid setting or request. Each entry point converts it to its own error class. */
 export class MintFault extends Error {}
 
+/** The token exceeds `maxTokenBytes`. */
+export class TokenSizeFault extends MintFault {}
+
+/** Reports whether a token with fewer channels could be minted. */
+export function isOversized(error: unknown): boolean {
+  return (
+    error instanceof TokenSizeFault ||
+    (error instanceof TokenFault && error.code === 'too-many-names')
+  )
+}
+
 /** Reports whether an error says why a token cannot be minted. */
 export function isMintFault(error: unknown): error is Error {
   return error instanceof MintFault || error instanceof TokenFault
@@ -101,7 +112,7 @@ export function createMint(
     }
     const token = await signer.sign(header, json)
     if (token.length > maxTokenBytes) {
-      throw new MintFault(
+      throw new TokenSizeFault(
         `the token is ${token.length} bytes, the maximum is ${maxTokenBytes}: use a role instead of listing many channels`,
       )
     }

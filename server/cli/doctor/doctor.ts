@@ -1,5 +1,5 @@
 import { badArgument } from '../../../shared/operations/error.ts'
-import { ANY_ORIGIN, originProblem, originRules } from '../../config/origins.ts'
+import { ANY_ORIGIN, originProblem, originRules, SAME_ORIGIN } from '../../config/origins.ts'
 import type { Invocation } from '../remote/arguments.ts'
 import { loginOf } from '../remote/credentials.ts'
 import { validInput } from '../remote/perform.ts'
@@ -45,9 +45,11 @@ function originsOf(flag: string | undefined): string[] {
   const entries = (flag ?? variable('RESPCAST_ORIGINS') ?? '').split(/\s+/)
   const problem = originProblem(entries)
   if (problem !== undefined) throw badArgument(flag ? '--origin' : 'RESPCAST_ORIGINS', problem)
-  return originRules(entries).map(({ origin }) =>
-    origin === ANY_ORIGIN ? 'https://doctor.example' : origin.replace('*', 'doctor'),
-  )
+  return originRules(entries)
+    .filter(({ origin }) => origin !== SAME_ORIGIN)
+    .map(({ origin }) =>
+      origin === ANY_ORIGIN ? 'https://doctor.example' : origin.replace('*', 'doctor'),
+    )
 }
 
 function findingText(name: string, { status, detail, remedy }: Finding): string {

@@ -1,0 +1,62 @@
+import { toByteString } from '../../base/byte-string.ts'
+import { findTextMistake, unwrap } from '../../base/text-mistakes.ts'
+import type { Environment, OnMistake } from '../environment.ts'
+import { ConfigError } from '../parse.ts'
+import { listItems, readChannels } from './users.ts'
+
+const GENERATE = 'Generate one with: respcast init --env'
+
+/** Reads variables as byte strings. One with a mistake is reported, and read as empty. */
+export class Variables {
+  readonly #env: Environment
+  readonly #onMistake: OnMistake
+
+  constructor(env: Environment, onMistake: OnMistake) {
+    this.#env = env
+    this.#onMistake = onMistake
+  }
+
+  text(variable: string): string {
+    return toByteString(unwrap(this.#env[variable] ?? ''))
+  }
+
+  origins(): string {
+    const remedy = 'List the origins of your pages, such as https://app.example.com.'
+    return (
+      listItems(this.text('RESPCAST_ORIGINS')).join(' ') ||
+      this.#report('RESPCAST_ORIGINS', 'ws-allowed-origins', 'it is not set', remedy)
+    )
+  }
+
+  channels(): string[] {
+    const channels = readChannels(this.text('RESPCAST_CHANNELS'))
+    if (typeof channels !== 'string') return channels
+    this.#report(
+      'RESPCAST_CHANNELS',
+      '',
+      channels,
+      'List patterns with commas, such as room:*,user:*.',
+    )
+    return []
+  }
+
+  /** Drops line ends and rejects quotes, as `respcast/backend` does with the same variable. */
+  secret(variable: string, directive: string, minBytes: number): string {
+    const bytes = Buffer.from(this.#env[variable]?.replace(/[\r\n]+$/, '') ?? '')
+    const mistake = findTextMistake(bytes)
+    if (mistake)
+      return this.#report(variable, directive, `it ${mistake}`, 'Set only the secret itself.')
+    if (bytes.length >= minBytes) return bytes.toString('latin1')
+    return this.#report(
+      variable,
+      directive,
+      bytes.length === 0 ? 'it is not set' : `it is shorter than ${minBytes} bytes`,
+      GENERATE,
+    )
+  }
+
+  #report(variable: string, directive: string, reason: string, remedy: string): '' {
+    this.#onMistake(new ConfigError(`environment ${variable}`, '', directive, reason, remedy))
+    return ''
+  }
+}
