@@ -59,7 +59,7 @@ const CPU_BOUND = alone(1, availableParallelism())
 
 /** Too costly for `npm test`: they start servers, or run large cross products or long simulations. */
 const SLOW = [
-  'test/property/{answers,client-model,history,hook-failures,revocation-checker}.test.ts',
+  'test/property/{answers,channel-access,client-model,history,hook-failures,revocation-checker}.test.ts',
   'test/unit/{config/sources,embed,history/growth}.test.ts',
 ]
 

@@ -6,7 +6,12 @@ import type { EmbedOptions } from './embedding/options.ts'
 
 export type { PublishHook, PublishHookAnswer, PublishHookMessage } from '../shared/publish-hook.ts'
 export { BackendError } from '../shared/operations/error.ts'
-export type { RespcastDecorator, RespcastHandle, RespcastMethods } from './embedding/handle.ts'
+export type {
+  Register,
+  RespcastDecorator,
+  RespcastHandle,
+  RespcastMethods,
+} from './embedding/handle.ts'
 export type { RespcastRoute } from './http/route-names.ts'
 export { attach, type AttachedRespcast } from './embedding/attach.ts'
 export type { AttachOptions, EmbedOptions } from './embedding/options.ts'

@@ -1,11 +1,14 @@
 import { withParts } from '../../shared/backend/batching/parts.ts'
+import type { Family } from '../../shared/backend/channels/family.ts'
 import { badSetting } from '../../shared/backend/checks.ts'
 import { consumeMethod } from '../../shared/backend/consume.ts'
 import { hookMethod } from '../../shared/backend/hook.ts'
 import type { Backend } from '../../shared/backend/index.ts'
 import { IssueClock } from '../../shared/backend/issue-clock.ts'
 import { snapshotMethod } from '../../shared/backend/snapshot.ts'
-import { tokenMethods, type SigningSettings } from '../../shared/backend/token.ts'
+import { tokenIssuer } from '../../shared/backend/token-issuer.ts'
+import { tokenRouteMethod } from '../../shared/backend/token-route/route.ts'
+import type { SigningSettings } from '../../shared/backend/token.ts'
 import { methodsOf } from '../../shared/operations/methods.ts'
 import type { SecretAlgorithm } from '../../shared/token/mint-types.ts'
 import { DEFAULT_LIFETIME_SECONDS } from '../../shared/token/mint.ts'
@@ -27,14 +30,20 @@ export interface MethodsHost extends InProcessHost {
 }
 
 /** The methods of `respcast/backend` for an embedding application, with the server's own secrets. */
-export function backendOf(host: MethodsHost, log: LineLog): Backend {
+export function backendOf(host: MethodsHost, log: LineLog, families?: readonly Family[]): Backend {
   const clock = new IssueClock(() => host.clock.wallMs())
   const operations = methodsOf(withParts(invokeInProcess(host)), () => clock.cutoffMs())
   const warn = (text: string) => (error: unknown) =>
     log.warn({ cause: shown(String(error), host.config.boolean('hide-user-data-from-log')) }, text)
+  const issuer = tokenIssuer(() => signingOf(host), clock)
   return {
     ...operations,
-    ...tokenMethods(() => signingOf(host), clock),
+    token: issuer.token,
+    tokenRoute: tokenRouteMethod({
+      issuer,
+      families,
+      warn: (text, cause) => (cause === undefined ? log.warn({}, text) : warn(text)(cause)),
+    }),
     snapshot: snapshotMethod(operations.position, warn('a snapshot has no position')),
     hook: hookMethod(() => keysOf(host), warn('publish hook failed')),
     consume: consumeMethod({

@@ -1,5 +1,6 @@
 import { Server } from 'node:http'
 import { Server as HttpsServer } from 'node:https'
+import type { AnyChannels, WithChannels } from '../../shared/backend/channels/types.ts'
 import { sleep } from '../base/clock.ts'
 import { RespcastError } from '../base/errors.ts'
 import type { Shutdown } from '../shutdown.ts'
@@ -19,6 +20,7 @@ import type { AttachOptions } from './options.ts'
 const DEFAULT_PREFIX = '/respcast'
 
 const OPTION_NAMES = Object.keys({
+  channels: 1,
   directives: 1,
   file: 1,
   prefix: 1,
@@ -38,6 +40,11 @@ export interface AttachedRespcast extends RespcastMethods {
   close(): Promise<void>
 }
 
+/** With `channels`, publishing is typed and validated, and `tokenRoute` runs their callbacks. */
+export function attach<Of extends AnyChannels>(
+  server: Server | HttpsServer,
+  options: AttachOptions & { readonly channels: Of },
+): Promise<WithChannels<RespcastMethods, Of> & Pick<AttachedRespcast, 'close'>>
 /**
  * Runs Respcast on a `node:http` or `node:https` server, before or after it listens. Browsers connect to `/respcast/ws`.
  *
@@ -50,8 +57,9 @@ export interface AttachedRespcast extends RespcastMethods {
  */
 export function attach(
   server: Server | HttpsServer,
-  options: AttachOptions = {},
-): Promise<AttachedRespcast> {
+  options?: AttachOptions,
+): Promise<AttachedRespcast>
+export function attach(server: Server, options: AttachOptions = {}): Promise<object> {
   return attachTo(server, options).catch(failStart)
 }
 

@@ -9,6 +9,7 @@ import { defaultSettings } from '../config/settings.ts'
 import { Config } from '../config/store.ts'
 import { asksForWorkers } from '../config/workers.ts'
 import { ROUTE_NAMES } from '../http/route-names.ts'
+import { channelDefaults } from './channels.ts'
 import type { EmbedOptions } from './options.ts'
 
 /** What the option `testing` overrides, besides the upstream. */
@@ -69,6 +70,7 @@ export function configOf(
     statements: [...optionStatements(options.directives ?? {}), ...ofListener],
     env: process.env,
     cwd: process.cwd(),
+    defaults: channelDefaults(options),
   })
   const standalone = options.testing
     ? [...defaultSettings()].filter(([name]) => name.startsWith('upstream'))

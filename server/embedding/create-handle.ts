@@ -1,3 +1,5 @@
+import type { Family } from '../../shared/backend/channels/family.ts'
+import { validating, withChannels } from '../../shared/backend/channels/payloads.ts'
 import { backendOf } from '../api/methods.ts'
 import { toByteString } from '../base/byte-string.ts'
 import { PeerLog, type LineLog } from '../base/log.ts'
@@ -13,10 +15,11 @@ export function handleOf(
   core: HttpHost,
   tracing: Tracing | undefined,
   log: LineLog,
+  families: readonly Family[] | undefined,
 ): RespcastMethods {
   const checkPattern = hookPatternCheck(core.config)
-  const operations = backendOf(core, log)
-  return {
+  const operations = backendOf(core, log, families)
+  const methods: RespcastMethods = {
     ...operations,
     ...publishMethods(core, operations, tracing, new PeerLog(log, core.clock)),
     position: positionMethod(core, operations),
@@ -28,7 +31,17 @@ export function handleOf(
       }
       const warning = checkPattern(pattern)
       if (warning !== undefined) log.warn({ hook: pattern }, warning)
-      core.hooks.add(toByteString(pattern), IN_APPLICATION, hook)
+      core.hooks.add(
+        toByteString(pattern),
+        IN_APPLICATION,
+        families ? validating(families, hook) : hook,
+      )
     },
   }
+  if (!families) return methods
+  const validate = validating(families, () => undefined)
+  for (const { glob, schema } of families)
+    if (schema) core.hooks.addFallback(toByteString(glob), IN_APPLICATION, validate)
+  // The application states the type: see `Register`.
+  return withChannels(methods, families) as RespcastMethods
 }

@@ -1,3 +1,4 @@
+import type { AnyChannels, WithChannels } from '../../shared/backend/channels/types.ts'
 import type { Backend } from '../../shared/backend/index.ts'
 import type { PublishOptions } from '../../shared/operations/methods.ts'
 import type { PublishHook } from '../../shared/publish-hook.ts'
@@ -83,8 +84,21 @@ type DeclaredDouble<Others = Partial<Omit<RespcastMethods, keyof RespcastHandle>
     [Name in keyof Others]: NonNullable<Others[Name]> | (NonNullable<Others[Name]> & void)
   }
 
+/**
+ * Types `app.respcast` by the plugin's option `channels`.
+ *
+ * @example
+ * declare module 'respcast' {
+ *   interface Register { channels: typeof channels }
+ * }
+ */
+// oxlint-disable-next-line typescript/no-empty-object-type -- Applications add to it.
+export interface Register {}
+
 declare module 'fastify' {
   interface FastifyInstance {
-    readonly respcast: RespcastMethods | TestDouble | DeclaredDouble
+    readonly respcast: Register extends { channels: infer Of extends AnyChannels }
+      ? WithChannels<RespcastMethods, Of>
+      : RespcastMethods | TestDouble | DeclaredDouble
   }
 }

@@ -15,6 +15,7 @@ import { respcastPlugin } from './plugin.ts'
 import { ROUTE_NAMES } from '../http/route-names.ts'
 import type { Logger } from '../base/log.ts'
 import type { StateFiles } from '../storage/directory-locks.ts'
+import { declaredIn } from './channels.ts'
 import { checkedConfigOf, configOf } from './config.ts'
 import type { EmbedOptions } from './options.ts'
 import { claimStateFiles, noStateFiles } from './state.ts'
@@ -87,6 +88,7 @@ async function start(
       core,
       keepAlive,
       tracing,
+      families: declaredIn(options),
       warningLog: options.log ?? visibleLogOf(app),
       routes: mountableRoutes(config, routes),
       ...(prefix && { prefix }),

@@ -1,9 +1,12 @@
+import type { AnyChannels } from '../../shared/backend/channels/types.ts'
 import type { Logger } from '../base/log.ts'
 import type { DirectiveValue } from '../config/options.ts'
 import type { RespcastRoute } from '../http/route-names.ts'
 
 /** Options of an application that embeds the server. */
 export interface EmbedOptions {
+  /** The result of `defineChannels`. One process needs no other option. */
+  readonly channels?: AnyChannels | undefined
   /** A configuration file, as on the command line. */
   readonly file?: string
   /**

@@ -1,4 +1,5 @@
 import { fastifyPlugin } from 'fastify-plugin'
+import type { Family } from '../../shared/backend/channels/family.ts'
 import type { LineLog } from '../base/log.ts'
 import type { KeepAlive } from '../transport/keep-alive.ts'
 import { ClientRoutes } from '../http/client-routes/client-routes.ts'
@@ -16,6 +17,7 @@ interface RespcastPluginOptions {
   readonly tracing?: Tracing | undefined
   /** Takes warnings about the application's calls. Default: the core's log. */
   readonly warningLog?: LineLog
+  readonly families?: readonly Family[] | undefined
   readonly prefix?: string | undefined
   readonly routes?: readonly RespcastRoute[] | undefined
 }
@@ -28,7 +30,7 @@ export const respcastPlugin = fastifyPlugin<RespcastPluginOptions>(async (app, o
   const entrance = { core, keepAlive, listener: 'public', tracing } as const
   const clientRoutes = new ClientRoutes(entrance)
 
-  app.decorate('respcast', handleOf(core, tracing, options.warningLog ?? log))
+  app.decorate('respcast', handleOf(core, tracing, options.warningLog ?? log, options.families))
   if (routes.includes('websocket')) {
     const path = config.text('ws-path')
     await app.register(async (scope) => openHostWebSocketRoute(scope, entrance, path), { prefix })

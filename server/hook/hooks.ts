@@ -27,6 +27,8 @@ export class PublishHooks {
   readonly #parts: HookParts
   /** The {@link registration} is over, and the application may still be starting. */
   #isOverdue = false
+  /** The number of hooks at the end of the list that apply only if no other matches. */
+  #fallbacks = 0
 
   /** @throws RespcastError `ERR_CONFIG` if the secret is missing or invalid. */
   constructor({ clock, config, peerLog }: HooksParts) {
@@ -53,9 +55,16 @@ export class PublishHooks {
 
   /** @param pattern A glob, as a byte string. */
   add(pattern: string, target: string, handler: HookHandler): void {
-    this.#all.push(new Hook(this.#parts, pattern, target, handler))
+    const hook = new Hook(this.#parts, pattern, target, handler)
+    this.#all.splice(this.#all.length - this.#fallbacks, 0, hook)
     if (this.#isOverdue)
       this.#parts.peerLog.write('hookLate', () => ({ hook: fromByteString(pattern) }))
+  }
+
+  /** Adds a hook that also comes after those that are added later. */
+  addFallback(pattern: string, target: string, handler: HookHandler): void {
+    this.#all.push(new Hook(this.#parts, pattern, target, handler))
+    this.#fallbacks++
   }
 
   /** The first hook that matches a channel (byte string). */

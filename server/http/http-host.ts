@@ -17,7 +17,7 @@ import type { ReceptionHost } from '../transport/reception.ts'
 export interface HttpHost extends ReceptionHost, EventStreamHost {
   readonly broker: Pick<Broker, 'sharesIds'>
   readonly history: Pick<HistoryStore, 'head' | 'rules' | 'want'>
-  readonly hooks: Pick<PublishHooks, 'add' | 'keys'>
+  readonly hooks: Pick<PublishHooks, 'add' | 'addFallback' | 'keys'>
   readonly authenticator: MethodsHost['authenticator']
   readonly presence: Pick<Presence, 'hasRule'>
   readonly flusher: ReceptionHost['flusher']

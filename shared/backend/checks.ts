@@ -23,6 +23,7 @@ const KINDS = {
   'a function': (value: unknown) => typeof value === 'function',
   'an object': (value: unknown) => typeof value === 'object' && value !== null,
   'a positive number': (value: unknown) => typeof value === 'number' && value > 0,
+  'a whole number': (value: unknown) => Number.isSafeInteger(value) && (value as number) >= 0,
   'an AbortSignal': (value: unknown) => 'throwIfAborted' in Object(value),
   'checked at use': () => true,
 }
@@ -34,7 +35,7 @@ export type OptionKinds<Options> = Readonly<Record<keyof Options, keyof typeof K
 export function checkOptions<Options extends object>(
   options: Options,
   kinds: OptionKinds<Options>,
-  fail = badArgument,
+  fail: (name: string, problem: string) => Error = badArgument,
 ): void {
   if (!isRecord(options)) throw fail('options', 'must be an object')
   for (const name of optionNames(options)) {

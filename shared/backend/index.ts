@@ -2,10 +2,15 @@
 
 import { methodsOf, type OperationMethods } from '../operations/methods.ts'
 import { withParts } from './batching/parts.ts'
+import { familiesOf } from './channels/family.ts'
+import { withChannels } from './channels/payloads.ts'
+import { checkSetupOnce } from './channels/setup-check.ts'
+import type { AnyChannels, WithChannels } from './channels/types.ts'
 import { wallMs } from './clock.ts'
 import { consumeMethod, type ConsumeMethod } from './consume.ts'
 import { hookMethod, type HookMethod } from './hook.ts'
 import { IssueClock } from './issue-clock.ts'
+import { largerLimitOf } from './large-tokens.ts'
 import {
   checkSettings,
   connectionOf,
@@ -14,7 +19,9 @@ import {
   type BackendOptions,
 } from './settings.ts'
 import { snapshotMethod, type SnapshotMethod } from './snapshot.ts'
-import { tokenMethods, type TokenMethod, type TokenRouteMethod } from './token.ts'
+import { tokenIssuer } from './token-issuer.ts'
+import { tokenRouteMethod } from './token-route/route.ts'
+import type { TokenMethod, TokenRouteMethod } from './token.ts'
 import { Transport } from './transport.ts'
 
 export { BackendError } from '../operations/error.ts'
@@ -23,6 +30,16 @@ export type { BatchMessage, CallOptions, PublishOptions } from '../operations/me
 export type { KeptMessage } from '../operations/reading.ts'
 export type { InputOf, OperationName, ResultOf } from '../operations/table.ts'
 export type { PublishHookAnswer } from '../publish-hook.ts'
+export { defineChannels, payload } from './channels/define.ts'
+export type {
+  AnyChannels,
+  ChannelCheck,
+  ChannelDefinition,
+  ChannelRoute,
+  ChannelRouteOptions,
+  Channels,
+  WithChannels,
+} from './channels/types.ts'
 export type { ConsumeOptions, Gap } from './consume.ts'
 export type { HookFunction, HookMessage } from './hook-call.ts'
 export type { HookHandler, HookOptions, HookRoute } from './hook.ts'
@@ -47,21 +64,42 @@ export interface Backend extends OperationMethods {
 /** Shared, because serverless code makes a backend for each request. */
 const issueClock = new IssueClock(wallMs)
 
+/** With `channels`, publishing is typed and validated, and `tokenRoute` runs their callbacks. */
+export function createBackend<Of extends AnyChannels>(
+  options: BackendOptions & { readonly channels: Of },
+): WithChannels<Backend, Of>
 /**
  * Makes a client of the backend API. It sends nothing, and reads no environment variable, until you use it.
  *
  * @throws {BackendError} `CONFIG` for an unknown option, or one of the wrong type.
  */
-export function createBackend(options: BackendOptions = {}): Backend {
+export function createBackend(options?: BackendOptions): Backend
+export function createBackend(options: BackendOptions & { channels?: unknown } = {}): object {
   checkSettings(options)
+  const families = options.channels === undefined ? undefined : familiesOf(options.channels)
+  const warn = (text: string, detail?: unknown): void =>
+    console.warn(...(detail === undefined ? [`respcast: ${text}`] : [`respcast: ${text}:`, detail]))
+  const used = (): void => families && checkSetupOnce(families, backend, warn)
   let transport: Transport | undefined
   const methods = methodsOf(
-    withParts((...call) => (transport ??= new Transport(connectionOf(options))).invoke(...call)),
+    withParts((...call) => {
+      used()
+      return (transport ??= new Transport(connectionOf(options))).invoke(...call)
+    }),
     () => issueClock.cutoffMs(),
   )
-  return {
+  const issuer = tokenIssuer(
+    () => {
+      used()
+      return signingOf(options)
+    },
+    issueClock,
+    largerLimitOf(methods.explain),
+  )
+  const backend: Backend = {
     ...methods,
-    ...tokenMethods(() => signingOf(options), issueClock),
+    token: issuer.token,
+    tokenRoute: tokenRouteMethod({ issuer, warn, families }),
     snapshot: snapshotMethod(methods.position, ({ code, message }) =>
       console.warn(`respcast: a snapshot has no position after ${code} ${message}`),
     ),
@@ -75,4 +113,5 @@ export function createBackend(options: BackendOptions = {}): Backend {
         console.warn(`respcast: consume will retry after ${code} ${message}`),
     }),
   }
+  return families ? withChannels(backend, families) : backend
 }

@@ -37,7 +37,7 @@ export interface BackendOptions {
   readonly fetch?: ((url: string, init: RequestInit) => Promise<Response>) | undefined
 }
 
-const OPTIONS: OptionKinds<BackendOptions> = {
+const OPTIONS: OptionKinds<BackendOptions & { channels: unknown }> = {
   url: 'checked at use',
   username: 'a string',
   password: 'a string',
@@ -48,6 +48,7 @@ const OPTIONS: OptionKinds<BackendOptions> = {
   hookSecret: 'a string',
   env: 'an object',
   fetch: 'a function',
+  channels: 'checked at use',
 }
 
 const JWT_OPTIONS: OptionKinds<JwtOptions> = {

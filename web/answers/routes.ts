@@ -1,3 +1,4 @@
+import { rawOf } from '../../shared/raw-backend.ts'
 import type { UIMessage } from 'ai'
 import { checkOptions } from '../../shared/backend/checks.ts'
 import { USER_HEADER } from '../../shared/expected-user.ts'
@@ -31,6 +32,9 @@ export interface ServerResponse {
   end(body: Uint8Array): unknown
 }
 
+/** The type of `app.respcast` allows for test doubles without the other methods. */
+type Publisher = Pick<AnswerBackend, 'publish'> & Partial<Record<keyof AnswerBackend, unknown>>
+
 /** If a further argument has a `waitUntil` method, as on workerd and Netlify, it keeps the answer running. */
 type Handler = (request: Request, ...context: unknown[]) => Promise<Response>
 
@@ -55,11 +59,10 @@ export interface AnswerRoutes {
  * export const { POST, GET, DELETE } = answerRoutes(respcast, { user, answer, load, save })
  */
 export function answerRoutes<Message extends UIMessage = UIMessage, Incoming = Request>(
-  // The type of `app.respcast` allows for test doubles without these methods.
-  respcast: Pick<AnswerBackend, 'publish'> & Partial<Record<keyof AnswerBackend, unknown>>,
+  respcast: Publisher | { readonly raw: Publisher },
   given: AnswerRoutesOptions<Message, Incoming>,
 ): AnswerRoutes {
-  const backend = respcast as AnswerBackend
+  const backend = rawOf(respcast) as AnswerBackend
   const options = checked(backend, given)
   const running = new Set<Promise<void>>()
 

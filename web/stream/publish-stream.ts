@@ -1,3 +1,4 @@
+import { rawOf } from '../../shared/raw-backend.ts'
 import { wellFormed } from '../../shared/bytes.ts'
 import { boundTo } from '../../shared/options.ts'
 import { Batcher } from './batcher.ts'
@@ -43,11 +44,12 @@ export interface PublishedStream extends StreamHandle {
  * response.json(await publishStream(redis, `answer:${user}:${randomUUID()}`, chunks))
  */
 export async function publishStream(
-  target: StreamTarget,
+  given: StreamTarget | { readonly raw: StreamTarget },
   channel: string,
   chunks: StreamSource,
   options: PublishStreamOptions = {},
 ): Promise<PublishedStream> {
+  const target = rawOf(given)
   const { signal, gateway = target } = options
   const errorMessage = boundTo(options, options.errorMessage)
   if (typeof target?.publish !== 'function') throw new TypeError(UNKNOWN_TARGET)

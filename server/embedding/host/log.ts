@@ -1,9 +1,11 @@
 import type { FastifyInstance } from 'fastify'
 import type { FaultCode } from '../../../shared/token/fault.ts'
+import { DEFAULT_LIFETIME_SECONDS } from '../../../shared/token/mint.ts'
 import { systemClock } from '../../base/clock.ts'
 import { logTo, type LineLog, type Logger, type PlainLog } from '../../base/log.ts'
 import { findDirective } from '../../config/directives.ts'
 import type { Settings } from '../../config/settings.ts'
+import { FROM_CHANNELS } from '../channels.ts'
 
 /** A problem that returns, such as an outage of the upstream, is reported again after this time. */
 const REPEAT_MS = 3_600_000
@@ -40,10 +42,14 @@ export function visibleLogOf(app: FastifyInstance): PlainLog & LineLog {
 
 /** A log for the server that passes each problem on to the application once, with the options that it names. */
 export function problemLogOf(app: FastifyInstance, config: Settings): Logger {
+  // Open pages return with tokens that the last process signed with its own generated secret.
+  const isGenerated = config.source('jwt-secret').where === FROM_CHANNELS
+  const quietUntilMs = isGenerated ? systemClock.monotonicMs() + DEFAULT_LIFETIME_SECONDS * 1000 : 0
   const visible = visibleLogOf(app)
   const reported = new Map<string, Set<string>>()
   const write = (json: string): void => {
     const { level, msg, time: _time, ...fields } = JSON.parse(json) as Line
+    if (fields.fault === 'signature' && systemClock.monotonicMs() < quietUntilMs) return
     const isBadToken = fields.fault !== undefined && fields.fault !== 'expired'
     // `leftOut` counts repeats.
     if (!(level === 'warn' || level === 'error' || isBadToken) || 'leftOut' in fields) return

@@ -1,0 +1,62 @@
+// The configuration that the option `channels` stands for.
+
+import { randomBytes } from 'node:crypto'
+import { familiesOf, type Family } from '../../shared/backend/channels/family.ts'
+import { historyRules } from '../../shared/backend/channels/rules.ts'
+import { toByteString } from '../base/byte-string.ts'
+import { RespcastError } from '../base/errors.ts'
+import type { Sources } from '../config/load.ts'
+import { SAME_ORIGIN } from '../config/origins.ts'
+import { Defaults, TOKEN_DEFAULTS } from '../config/starter/defaults.ts'
+import { isCovered } from '../config/warnings/glob-coverage.ts'
+import type { EmbedOptions } from './options.ts'
+
+/** The source of the settings that come from here, and so of a generated secret. */
+export const FROM_CHANNELS = 'option channels'
+
+/** @throws RespcastError `ERR_CONFIG` */
+export function declaredIn({ channels }: EmbedOptions): readonly Family[] | undefined {
+  try {
+    return channels === undefined ? undefined : familiesOf(channels)
+  } catch (error) {
+    throw new RespcastError('ERR_CONFIG', (error as Error).message)
+  }
+}
+
+/** The directives for one process on a public interface, where the application's own leave them open. */
+export function channelDefaults(options: EmbedOptions): Sources['defaults'] {
+  const families = declaredIn(options)
+  if (!families) return undefined
+  // It stays in memory, where neither a static file server nor an image picks it up. Pages get a new token after a restart.
+  const secret = randomBytes(32).toString('base64url')
+  return (given, env, onMistake) => {
+    const defaults = new Defaults(given, env, onMistake, 'option', FROM_CHANNELS)
+    defaults.set({ ...TOKEN_DEFAULTS, port: '0', 'ws-allowed-origins': SAME_ORIGIN })
+    defaults.readIssuer()
+    if (defaults.lacksKey) {
+      if (env['RESPCAST_JWT_SECRET']) defaults.readSecret()
+      else if (given.text('upstream') === '' || options.testing)
+        defaults.add('jwt-secret', [secret])
+      else {
+        throw new RespcastError(
+          'ERR_CONFIG',
+          'RESPCAST_JWT_SECRET is not set. With an upstream, all processes need the same secret of at least 32 bytes. ' +
+            `Generate one with: node -p "crypto.randomBytes(32).toString('hex')"`,
+        )
+      }
+    }
+    const presence = families.flatMap((each) => (each.presence ? [[each.glob]] : []))
+    for (const [name, rules] of [
+      ['history', [...historyRules(families).values()]],
+      ['presence', presence],
+    ] as const) {
+      const earlier = given.lines(name).map(([glob = '']) => glob)
+      for (const words of rules.map((rule) => rule.map(toByteString))) {
+        const [glob = ''] = words
+        if (!isCovered(glob, earlier)) defaults.add(name, words)
+        earlier.push(glob)
+      }
+    }
+    return defaults.statements
+  }
+}

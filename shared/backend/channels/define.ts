@@ -1,0 +1,100 @@
+import { EVENT_PREFIX } from '../../event-channels.ts'
+import type { Schema } from '../../standard-schema.ts'
+import { badSetting, checkOptions, isRecord, type OptionKinds } from '../checks.ts'
+import { FAMILIES, isParameter, matchChannel, sampleOf, type Family } from './family.ts'
+import type { ChannelDefinition, Channels, HistoryOptions } from './types.ts'
+
+const SEGMENT = /^(\{[A-Za-z_$][\w$]*\}|[^{}*?[\]\\]+)$/
+
+const DEFINITION: OptionKinds<ChannelDefinition> = {
+  schema: 'checked at use',
+  history: 'checked at use',
+  presence: 'a boolean',
+  subscribe: 'a function',
+  publish: 'a function',
+}
+
+const HISTORY: OptionKinds<HistoryOptions> = {
+  count: 'a whole number',
+  age: 'a whole number',
+  bytes: 'a whole number',
+  sender: 'a boolean',
+  conflate: 'a whole number',
+}
+
+/**
+ * Declares an application's channels, for `attach`, the plugin or `createBackend`.
+ *
+ * @throws {BackendError} `CONFIG` for an invalid definition, or for two templates that can match the same name.
+ * @example
+ * const channels = defineChannels({
+ *   'inbox:{id}': { schema: Notice, history: true, subscribe: (user, { id }) => user === id },
+ * })
+ */
+export function defineChannels<Template extends string, Schemas>(
+  definitions: { readonly [Key in Template]: ChannelDefinition<Key> } & {
+    readonly [Key in keyof Schemas]: { readonly schema?: Schemas[Key] }
+  },
+): Channels<{ [Key in Template]: Key extends keyof Schemas ? Schemas[Key] : unknown }>
+export function defineChannels(definitions: Readonly<Record<string, ChannelDefinition>>): object {
+  if (!isRecord(definitions))
+    throw badSetting('defineChannels()', "needs an object, as in { 'inbox:{id}': { subscribe } }")
+  const families = Object.entries(definitions).map((entry) => familyOf(...entry))
+  for (const [at, family] of families.entries()) {
+    const other = families.slice(0, at).find((each) => overlap(each, family))
+    if (other)
+      throw badSetting(
+        `'${other.template}' and '${family.template}'`,
+        'can match the same name. Give them different literal segments',
+      )
+  }
+  return Object.freeze({ [Symbol.toStringTag]: 'RespcastChannels', [FAMILIES]: families })
+}
+
+/** A schema that gives a channel a type, and accepts any JSON value. */
+export function payload<Data>(): Schema<Data> & {
+  readonly '~standard': { readonly types?: { readonly input: Data } | undefined }
+} {
+  return { '~standard': { version: 1, validate: (value) => ({ value: value as Data }) } }
+}
+
+function familyOf(template: string, definition: ChannelDefinition): Family {
+  const fail = (name: string, problem: string): Error =>
+    badSetting(`${JSON.stringify(template)}: ${name}`, problem)
+  checkOptions(definition, DEFINITION, fail)
+  const { schema, history, presence, subscribe, publish } = definition
+  if (schema !== undefined && typeof schema?.['~standard']?.validate !== 'function')
+    throw fail('schema', 'must be a Standard Schema, as of Zod or Valibot, or payload<Type>()')
+  if (typeof (history ?? false) !== 'boolean') {
+    if (!isRecord(history))
+      throw fail('history', 'must be true, or an object such as { count: 500 }')
+    checkOptions<HistoryOptions>(history, HISTORY, (name, problem) =>
+      fail(`history.${name}`, problem),
+    )
+  }
+
+  const segments = template.split(':')
+  if (!segments.every((each) => SEGMENT.test(each)))
+    throw fail(
+      'each segment',
+      'between colons must be a parameter such as {id}, or text without braces or glob characters',
+    )
+  const parameters = segments.filter(isParameter)
+  if (new Set(parameters).size < parameters.length) throw fail('a parameter', 'occurs twice')
+  if (template.startsWith(EVENT_PREFIX)) throw fail(EVENT_PREFIX, 'is reserved for events')
+  const glob = segments.map((each) => (isParameter(each) ? '*' : each)).join(':')
+  const family = { template, segments, glob, schema, history, presence, subscribe, publish }
+  if (!matchChannel([family], sampleOf(family)))
+    throw fail('the template', 'is too long, or has white space or a control character')
+  return family
+}
+
+function overlap({ segments }: Family, { segments: others }: Family): boolean {
+  return (
+    segments.length === others.length &&
+    others.every((other, at) => {
+      const own = segments[at] as string
+      return own === other || isParameter(own) || isParameter(other)
+    })
+  )
+}

@@ -1,0 +1,66 @@
+import { escapeGlob } from '../../glob.ts'
+import type { Schema } from '../../standard-schema.ts'
+import { MAX_PATTERN_BYTES } from '../../token/claims.ts'
+import { plainName } from '../../token/text.ts'
+import { badSetting } from '../checks.ts'
+import type { HistoryOptions } from './types.ts'
+
+/** A callback of a definition, which plain JavaScript may have written. */
+export type Check = (user: string, parameters: Readonly<Record<string, string>>) => unknown
+
+/** The channels of one template. */
+export interface Family {
+  readonly template: string
+  /** Between the colons: literal text, or `{name}`. */
+  readonly segments: readonly string[]
+  /** With `*` for each parameter. It also matches names with more segments. */
+  readonly glob: string
+  readonly schema?: Schema | undefined
+  readonly history?: boolean | HistoryOptions | undefined
+  readonly presence?: boolean | undefined
+  readonly subscribe?: Check | undefined
+  readonly publish?: Check | undefined
+}
+
+/** Registered, because a process can load the package twice. */
+export const FAMILIES = Symbol.for('respcast.channels')
+
+/** Reads the option `channels`. @throws {BackendError} */
+export function familiesOf(channels: unknown): readonly Family[] {
+  const families = (channels as { [FAMILIES]?: readonly Family[] } | null)?.[FAMILIES]
+  if (families) return families
+  throw badSetting('channels', 'must be the result of defineChannels() from respcast/backend')
+}
+
+export function isParameter(segment: string): boolean {
+  return segment.startsWith('{')
+}
+
+/** Finds the family of a name. A name that a token could not hold has none. */
+export function matchChannel(
+  families: readonly Family[],
+  name: string,
+): { family: Family; parameters: Record<string, string> } | undefined {
+  const values = name.split(':')
+  const family = families.find(
+    ({ segments }) =>
+      segments.length === values.length &&
+      segments.every((each, at) => (isParameter(each) ? values[at] !== '' : values[at] === each)),
+  )
+  if (!family || plainName(escapeGlob(name), MAX_PATTERN_BYTES) === undefined) return undefined
+  const parameters = family.segments.flatMap((each, at) =>
+    isParameter(each) ? [[each.slice(1, -1), values[at] as string] as const] : [],
+  )
+  return { family, parameters: Object.fromEntries(parameters) }
+}
+
+/** A name of a family. */
+export function sampleOf({ glob }: Family): string {
+  return glob.replaceAll('*', 'sample')
+}
+
+/** Says why a name has no family. */
+export function noFamilyText(families: readonly Family[]): string {
+  const templates = families.map(({ template }) => template).join(', ')
+  return `matches no declared channel (${templates}). A parameter has no colon or white space, and a name at most ${MAX_PATTERN_BYTES} bytes`
+}

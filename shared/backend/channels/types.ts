@@ -1,0 +1,133 @@
+import type { Declared, ExactName, Globbed, KeyOf, NameIn } from '../../channel-types.ts'
+import type { CallOptions, PublishOptions } from '../../operations/methods.ts'
+import type { Schema } from '../../standard-schema.ts'
+import type { HookFunction } from '../hook-call.ts'
+import type { HookHandler, HookOptions } from '../hook.ts'
+import type { Grants } from '../token.ts'
+
+type Awaitable<Value> = Value | PromiseLike<Value>
+
+type ParameterNames<Template> = Template extends `${string}{${infer Name}}${infer Rest}`
+  ? Name | ParameterNames<Rest>
+  : never
+
+/** Decides whether a user may use a channel. Only `true` grants it. If it throws, the page asks again. */
+export type ChannelCheck<Template = string> = (
+  user: string,
+  parameters: { readonly [Name in ParameterNames<Template>]: string },
+) => Awaitable<boolean>
+
+/** The options of a `history` rule. */
+export interface HistoryOptions {
+  /** Messages for each channel. Default: 100. */
+  readonly count?: number | undefined
+  /** Seconds. Default: 300. */
+  readonly age?: number | undefined
+  /** Payload bytes for each channel. Default: 1 MB. */
+  readonly bytes?: number | undefined
+  /** Keeps the verified user of a browser's message. */
+  readonly sender?: boolean | undefined
+  /** Milliseconds between messages to a subscriber with `latest`. */
+  readonly conflate?: number | undefined
+}
+
+/** The declaration of the channels that match a template, such as `org:{org}:orders`. */
+export interface ChannelDefinition<Template = string> {
+  /** A Standard Schema, or `payload<Type>()`. */
+  readonly schema?: Schema | undefined
+  /** Keeps recent messages, so that pages resume after a reconnect. */
+  readonly history?: boolean | HistoryOptions | undefined
+  /** Lets subscribers see who else is subscribed. */
+  readonly presence?: boolean | undefined
+  /** Without it, no page may subscribe. */
+  readonly subscribe?: ChannelCheck<Template> | undefined
+  /** Without it, no page may publish. */
+  readonly publish?: ChannelCheck<Template> | undefined
+}
+
+type GlobOf<Template> = Template extends `${infer Head}{${string}}${infer Tail}`
+  ? `${Head}*${GlobOf<Tail>}`
+  : Template
+
+type TypesOf<Of> = Of extends { readonly '~standard': { readonly types?: infer Types } }
+  ? NonNullable<Types>
+  : unknown
+
+/** A value after `JSON.stringify` and `JSON.parse`, which turn a date into a string. */
+type AsJson<Value> = Value extends { toJSON(): infer Json }
+  ? Json
+  : Value extends object
+    ? { [Key in keyof Value]: AsJson<Value[Key]> }
+    : Value
+
+type OutputOf<Of> = TypesOf<Of> extends { readonly output: infer Data } ? AsJson<Data> : unknown
+type InputOf<Of> = TypesOf<Of> extends { readonly input: infer Data } ? Data : unknown
+
+declare const INPUTS: unique symbol
+
+/** Any result of `defineChannels`. */
+export interface AnyChannels extends Declared {
+  readonly [INPUTS]: object
+}
+
+/** The result of `defineChannels`. Its keys exist only in the type, which a page uses as its channel map. */
+export type Channels<Schemas> = Declared & {
+  readonly [Template in keyof Schemas as GlobOf<Template>]: OutputOf<Schemas[Template]>
+} & {
+  readonly [INPUTS]: { [Template in keyof Schemas as GlobOf<Template>]: InputOf<Schemas[Template]> }
+}
+
+/** Options of `tokenRoute` with declared channels. */
+export interface ChannelRouteOptions<Incoming> {
+  /** Returns the signed-in user's id. The callbacks get it as a string. Null gives status 401. */
+  user(request: Incoming): Awaitable<string | number | bigint | null | undefined>
+  /** Adds to what the callbacks grant, such as `info` for presence. */
+  grants?(user: string, request: Incoming): Awaitable<Grants>
+}
+
+/** A handler for Express, `node:http`, Fastify, or a server with `Request` and `Response`. */
+export interface ChannelRoute<Incoming> {
+  (request: Incoming): Promise<Response>
+  /** The same as the options of a Fastify route. */
+  readonly fastify: { readonly handler: (request: unknown) => Promise<Response> }
+}
+
+/** The methods that declared channels change. */
+export interface ChannelMethods<Of extends AnyChannels, Inputs = Of[typeof INPUTS]> {
+  /** Validates a value, publishes it as JSON, and returns the receiver count. */
+  publish<Name extends NameIn<Inputs>>(
+    this: void,
+    channel: ExactName<Of, Name>,
+    data: NoInfer<Inputs[KeyOf<Inputs, Name>]>,
+    options?: PublishOptions,
+  ): Promise<number>
+  /** Publishes values in order. If one is invalid, none is published. */
+  publishBatch(
+    this: void,
+    messages: readonly {
+      [Key in keyof Inputs & string]: {
+        readonly channel: Globbed<Key>
+        readonly payload: Inputs[Key]
+        readonly id?: string | undefined
+      }
+    }[keyof Inputs & string][],
+    options?: CallOptions,
+  ): Promise<number[]>
+  /** Makes the route that runs the callbacks for the channels that a page wants. */
+  tokenRoute<Incoming = Request>(
+    this: void,
+    options: ChannelRouteOptions<Incoming>,
+  ): ChannelRoute<Incoming>
+  /** Makes the handler of a publish hook that validates browsers' messages, and passes the valid ones to `decide`. */
+  hook(this: void, decide?: HookFunction, options?: HookOptions): HookHandler
+}
+
+/** A backend's methods with declared channels. */
+export type WithChannels<Methods, Of extends AnyChannels> = Omit<
+  Methods,
+  keyof ChannelMethods<Of>
+> &
+  ChannelMethods<Of> & {
+    /** The methods that publish text or bytes as they are, to any channel. */
+    readonly raw: Methods
+  }

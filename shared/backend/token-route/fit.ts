@@ -1,0 +1,65 @@
+import { escapeGlob } from '../../glob.ts'
+import { BackendError } from '../../operations/error.ts'
+import { isOversized } from '../../token/mint.ts'
+import { STATUS_CLAIM, type TokenStatus } from '../../token/status.ts'
+import type { Grants } from '../token.ts'
+
+/** The lists of a token in which requested names stand. */
+export const LISTS = ['channels', 'subscribe', 'publish', 'presence'] as const
+
+/** The answer to a page's request, before it is signed. */
+export interface Draft {
+  readonly grants: Grants
+  readonly names: readonly string[]
+  /** Those of the names whose check failed. */
+  readonly failed: readonly string[]
+  /** See {@link TokenStatus.plain}. */
+  readonly plain?: string
+}
+
+/** The grants for the first `count` names, with the claim that tells the client about the others. */
+export function grantsFor({ grants, names, failed, plain }: Draft, count: number): Grants {
+  const dropped = new Set(names.slice(count).flatMap((name) => [name, escapeGlob(name)]))
+  const kept = (list: readonly string[]): string[] => list.filter((name) => !dropped.has(name))
+  const retry = kept(failed).join(' ')
+  const status: TokenStatus = {
+    ...(retry && { retry }),
+    ...(plain && { plain }),
+    ...(dropped.size > 0 && { limit: count }),
+  }
+  if (Object.keys(status).length === 0) return grants
+  const lists = LISTS.flatMap((name) => {
+    const list = grants[name]
+    return Array.isArray(list) ? [[name, kept(list)] as const] : []
+  })
+  return {
+    ...grants,
+    ...Object.fromEntries(lists),
+    claims: { ...grants.claims, [STATUS_CLAIM]: status },
+  }
+}
+
+/** Reports whether minting failed only because of the number or the size of the channels. */
+export function isTooLarge(error: unknown): boolean {
+  return error instanceof BackendError && isOversized(error.cause)
+}
+
+/** Finds the token for the most names, fewer than `count`, that can be minted. Undefined if none can. */
+export async function largestToken(
+  draft: Draft,
+  count: number,
+  mint: (grants: Grants) => Promise<string>,
+): Promise<string | undefined> {
+  let token: string | undefined
+  for (let [low, high] = [0, count - 1]; low <= high;) {
+    const middle = (low + high) >> 1
+    try {
+      token = await mint(grantsFor(draft, middle))
+      low = middle + 1
+    } catch (error) {
+      if (!isTooLarge(error)) throw error
+      high = middle - 1
+    }
+  }
+  return token
+}

@@ -1,0 +1,77 @@
+import { utf8Text } from '../../bytes.ts'
+import { MAX_PATTERN_BYTES } from '../../token/claims.ts'
+import { MAX_REQUESTED_NAMES } from '../../token/status.ts'
+import { parseJsonObject } from '../../token/text.ts'
+import { readBody } from '../body.ts'
+import { badSetting } from '../checks.ts'
+
+/** The longest names, with room for the JSON around them. */
+const MAX_BODY_BYTES = 2 * MAX_REQUESTED_NAMES * MAX_PATTERN_BYTES
+
+/** A request whose body is not `{ channels }`. */
+export interface BadBody {
+  readonly status: 400 | 413
+  readonly text: string
+}
+
+const MALFORMED: BadBody = {
+  status: 400,
+  text: 'the body must be JSON such as {"channels":["inbox:42"]}',
+}
+
+const TOO_LARGE: BadBody = {
+  status: 413,
+  text: `a request can have ${MAX_REQUESTED_NAMES} channels and ${MAX_BODY_BYTES} bytes`,
+}
+
+/** The places where frameworks keep the body. */
+interface AnyRequest {
+  readonly body?: unknown
+  readonly readableDidRead?: boolean
+  /** SvelteKit, Astro and React Router. */
+  readonly request?: unknown
+  /** Hono. */
+  readonly req?: { readonly raw?: unknown }
+}
+
+/** Returns a function that reads the distinct names of a request. Call this before the application's code can consume the body. */
+export function namesReader(incoming: unknown): () => Promise<string[] | BadBody> {
+  const any = Object(incoming) as AnyRequest
+  const request = [any, any.request, any.req?.raw].find(
+    (each): each is Request => 'bodyUsed' in Object(each),
+  )
+  const copy = request && !request.bodyUsed && !request.body?.locked ? request.clone() : undefined
+  return async () => {
+    // Cancelling one branch of a cloned body would wait for the other.
+    if (copy) return fromStream(copy.body ? chunksOf(copy.body.getReader()) : [])
+    if (!request && any.readableDidRead === false)
+      return fromStream(incoming as AsyncIterable<Uint8Array>)
+    if (!request && 'body' in any) return fromParsed(any.body)
+    throw badSetting(
+      'tokenRoute',
+      'cannot read the body. Pass it an unread Request, or the request of Express, Fastify or node:http',
+    )
+  }
+}
+
+async function* chunksOf(reader: {
+  read(): Promise<{ readonly value?: Uint8Array | undefined }>
+}): AsyncIterable<Uint8Array> {
+  for (let chunk; (chunk = (await reader.read()).value);) yield chunk
+}
+
+async function fromStream(body: Parameters<typeof readBody>[0]): Promise<string[] | BadBody> {
+  const bytes = await readBody(body, MAX_BODY_BYTES)
+  if (bytes instanceof Uint8Array) return fromParsed(bytes)
+  return bytes === 'too large' ? TOO_LARGE : MALFORMED
+}
+
+function fromParsed(given: unknown): string[] | BadBody {
+  const body = given instanceof Uint8Array ? utf8Text(given) : given
+  if (body === undefined || body === '') return []
+  const fields = typeof body === 'string' ? parseJsonObject(body) : body
+  const { channels } = Object(fields) as { readonly channels?: unknown }
+  if (!Array.isArray(channels)) return MALFORMED
+  if (channels.length > MAX_REQUESTED_NAMES) return TOO_LARGE
+  return channels.every((name) => typeof name === 'string') ? [...new Set(channels)] : MALFORMED
+}

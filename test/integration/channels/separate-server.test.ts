@@ -1,0 +1,84 @@
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { parseEnv } from 'node:util'
+import { expect, test } from 'vitest'
+import { z } from 'zod'
+import { createBackend, defineChannels } from '../../../shared/backend/index.ts'
+import { listening } from '../../support/backend-library.ts'
+import { grantsOf, openPage, printedLines, tokenRequest } from '../../support/declared.ts'
+import { folderWith } from '../../support/folder.ts'
+import { freePort } from '../../support/free-port.ts'
+import { opener } from '../../support/opened.ts'
+import { respcast } from '../../support/process.ts'
+import { argvOf } from '../../support/settings.ts'
+
+const open = opener()
+const yes = () => true
+const declare = () =>
+  defineChannels({
+    'org:{org}:orders': { history: { count: 500 }, subscribe: yes },
+    'user:{id}': { presence: true, subscribe: yes },
+    'room:{id}': { schema: z.object({ text: z.string() }), subscribe: yes, publish: yes },
+  })
+
+/** Starts a server on the files of `respcast init`. */
+async function start(flags, edit = () => {}) {
+  const cwd = folderWith()
+  await respcast(open, ['init', ...flags], { cwd }).ended
+  edit((name) => join(cwd, name))
+  const port = String(await freePort())
+  const ports = argvOf({ port: '0', 'admin-port': '0', 'http-port': port })
+  await respcast(open, ['respcast.conf', ...ports], { cwd }).says('ready to accept connections')
+  const url = `http://127.0.0.1:${port}`
+  const env = { ...parseEnv(readFileSync(join(cwd, 'backend.env'), 'utf8')), RESPCAST_URL: url }
+  const backend = createBackend({ env, channels: declare(), timeoutMs: 60_000 })
+  return { backend, url, route: backend.tokenRoute({ user: () => 'ann' }) }
+}
+
+test('the library reports once what the server lacks, and its lines are enough', async () => {
+  const printed = printedLines()
+  const first = await start([])
+  await first.backend.publish('room:1', { text: 'a' })
+  await expect.poll(() => printed).toHaveLength(1)
+  await first.route(tokenRequest([]))
+  const [rules, ...lines] = printed[0].match(/(?<=^ {2}).*/gm)
+  expect([rules, ...lines]).toEqual([
+    '&org:*:orders',
+    'history org:*:orders count 500',
+    'presence user:*',
+    'publish-hook room:* <the URL of respcast.hook()>',
+  ])
+
+  const hookUrl = await listening((...args) => backend.hook()(...args))
+  const { backend, url, route } = await start(['--hook', 'room:*', hookUrl], (path) => {
+    appendFileSync(path('respcast.conf'), lines.slice(0, 2).join('\n'))
+    const users = readFileSync(path('users.acl'), 'utf8')
+    writeFileSync(path('users.acl'), users.replaceAll('&bench:*', `&bench:* ${rules}`))
+  })
+  const { client } = openPage(url, route)
+  const seen = []
+  await client.subscribe('org:1:orders', ({ data }) => seen.push(data), { from: 'now' }).ready
+  await client.presence('user:1').ready
+  await expect(client.publish('room:1', { text: 1 })).rejects.toMatchObject({ prefix: 'REJECTED' })
+  await client.publish('room:1', { text: 'a' })
+  await backend.recheck('ann')
+  await backend.publish('org:1:orders', { id: 7 })
+  await expect.poll(() => seen).toEqual([{ id: 7 }])
+  expect(printed).toHaveLength(1)
+})
+
+test.each([
+  ['has the limit of init', (text) => text, 200],
+  ['has the default limit', (text) => text.replace('jwt-max-token-size 32kb', ''), 66],
+])('tokens fit a server that %s', async (_name, edit, count) => {
+  printedLines()
+  const { route, url } = await start(['--presence', 'user:*'], (path) =>
+    writeFileSync(path('respcast.conf'), edit(readFileSync(path('respcast.conf'), 'utf8'))),
+  )
+  const names = Array.from({ length: 200 }, () => `user:${crypto.randomUUID()}`)
+  expect(grantsOf(await (await route(tokenRequest(names))).text()).presence).toHaveLength(count)
+  const { client } = openPage(url, route)
+  const ready = names.flatMap((name) => [client.subscribe(name).ready, client.presence(name).ready])
+  const outcomes = await Promise.allSettled(ready)
+  expect(outcomes.filter(({ status }) => status === 'fulfilled')).toHaveLength(2 * count)
+})
