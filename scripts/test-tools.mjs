@@ -138,7 +138,7 @@ const TOOLS = {
   fleet: [upstream, oracle],
   'fleet:access': [upstream],
   'fleet:gateways': [upstream],
-  browser: [chromium],
+  browser: [chromium, program('python3')],
   release: [...engines, ...others],
   'release:docs': others,
   'release:tools': others,
@@ -150,7 +150,7 @@ const TOOLS = {
   'release:properties': [],
   'release:redis': [redis],
   'release:soak': [jemalloc, program('taskset', 'util-linux')],
-  'release:browser': [chromium, upstream],
+  'release:browser': [chromium, upstream, program('python3')],
   'release:engines': engines,
 }
 

@@ -1,6 +1,9 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { existsSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import type { Browser, Page } from 'playwright-core'
 import { expect, onTestFinished } from 'vitest'
 import { freePort } from '../support/free-port.ts'
@@ -9,6 +12,7 @@ import { complaintsOf } from './chromium.ts'
 
 /** The folder of the examples. */
 export const EXAMPLES = join(ROOT, 'web/examples')
+const TSX = pathToFileURL(createRequire(import.meta.url).resolve('tsx')).href
 /** The longest wait for an example, on a busy machine. */
 export const PATIENCE = { timeout: 40_000 }
 
@@ -17,9 +21,13 @@ export async function startExample(
   name: string,
   variables: Record<string, string> = {},
   folder = EXAMPLES,
+  cwd?: string,
 ) {
   const [port, respPort] = [Number(variables['PORT'] ?? (await freePort())), await freePort()]
-  const child = spawn(process.execPath, [join(folder, name, 'server.js')], {
+  const script = join(folder, name, 'server.js')
+  const args = existsSync(script) ? [script] : ['--import', TSX, script.replace(/js$/, 'ts')]
+  const child = spawn(process.execPath, args, {
+    cwd,
     env: { PORT: String(port), RESP_PORT: String(respPort), ...variables },
   })
   const closed = once(child, 'close')
@@ -34,12 +42,12 @@ export async function startExample(
 }
 
 /** Opens an example's page until the test ends. */
-export async function openPage(browser: Browser, port: number) {
+export async function openPage(browser: Browser, port: number, path = '') {
   const page = await browser.newPage()
   onTestFinished(() => page.close())
   page.setDefaultTimeout(PATIENCE.timeout)
   const complaints = complaintsOf(page)
-  await page.goto(`http://127.0.0.1:${port}`)
+  await page.goto(`http://127.0.0.1:${port}${path}`)
   return { page, complaints }
 }
 

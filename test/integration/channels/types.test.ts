@@ -1,0 +1,140 @@
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { compile, createApplication, runCompiler } from '../../compatibility/support/application.ts'
+import { folderWith } from '../../support/folder.ts'
+import { ROOT } from '../../support/process.ts'
+
+/** A line that ends in `// no` must not compile. */
+const marked = (program: string) => program.replaceAll(/^.*\/\/ no$/gm, '// @ts-expect-error\n$&')
+
+const CHANNELS = `
+  import { defineChannels, payload } from 'respcast/backend'
+  import * as v from 'valibot'
+
+  export const channels = defineChannels({
+    'inbox:{id}': { schema: v.object({ text: v.string(), at: v.optional(v.date()) }), subscribe: (user, { id }) => user === id },
+    'org:{org}:orders': { schema: payload<{ id: number }>(), history: { count: 5 }, subscribe: async (user, { org }) => org.startsWith(user) },
+    'org:{org}': { schema: v.pipe(v.string(), v.transform(Number)) },
+    'order:{id}': { presence: true, subscribe: (user, { id }) => id.length > user.length },
+  })
+  export const untyped = defineChannels({ 'a:{x}': { subscribe: (user, { x }) => user === x } })
+  defineChannels({ 'a:{x}': { subscribe: (user, { y }) => user === y } }) // no
+  defineChannels({ a: { subscribe: () => 'yes' } }) // no
+  defineChannels({ a: { schema: 5 } }) // no
+`
+
+const SERVER = `
+  import { createServer, type IncomingMessage } from 'node:http'
+  import express from 'express'
+  import fastify, { type FastifyRequest } from 'fastify'
+  import plugin, { attach } from 'respcast'
+  import { createBackend } from 'respcast/backend'
+  import { publishStream } from 'respcast/stream'
+  import { channels, untyped } from './channels.js'
+
+  declare module 'respcast' { interface Register { channels: typeof channels } }
+  declare const org: string, id: number, maybe: number | undefined
+  const app = fastify()
+  await app.register(plugin, { channels })
+  const backend = createBackend({ channels })
+  const attached = await attach(createServer(), { channels })
+  ${['attached', 'backend', 'app.respcast']
+    .map(
+      (respcast) => `
+    await ${respcast}.publish(\`org:\${org}:orders\`, { id })
+    await ${respcast}.publish(\`inbox:\${id}\`, { text: '', at: new Date() }, { id: 'a' })
+    await ${respcast}.publish('org:1', '5')
+    await ${respcast}.publish('order:1', [null])
+    await ${respcast}.publishBatch([org].map((each) => ({ channel: \`inbox:\${each}\`, payload: { text: '' } })))
+    await ${respcast}.recheck('42')
+    await publishStream(${respcast}, 'answer:1', [1])
+    await ${respcast}.publish('inbx:1', { text: '' }) // no
+    await ${respcast}.publish('org:1:order', '5') // no
+    await ${respcast}.publish('inbox:', { text: '' }) // no
+    await ${respcast}.publish(\`inbox:\${maybe}\`, { text: '' }) // no
+    await ${respcast}.publish(org, { text: '' }) // no
+    await ${respcast}.publish('inbox:1', { text: 1 }) // no
+    await ${respcast}.publish('org:1:orders', '5') // no
+    await ${respcast}.publish('org:1', 5) // no
+    await ${respcast}.publishBatch([{ channel: 'inbox:1', payload: { id } }]) // no
+  `,
+    )
+    .join('')}
+  await createBackend({ channels: untyped }).publish('a:1', 1)
+  await attached.close()
+  express().post('/', attached.tokenRoute({ user: (request: express.Request) => request.get('user') }))
+  createServer(attached.tokenRoute({ user: (request: IncomingMessage) => request.headers.from }))
+  app.post('/', app.respcast.tokenRoute({ user: (request: FastifyRequest) => request.ip }))
+  export const POST: (request: Request) => Promise<Response> = backend.tokenRoute({ user: () => 42 })
+`
+
+const PAGE = `
+  import { connect } from 'respcast/client'
+  import * as react from 'respcast/react'
+  import * as svelte from 'respcast/svelte'
+  import * as vue from 'respcast/vue'
+  import type { channels } from './channels.js'
+
+  declare module 'respcast/MODULE' { interface Register { channels: typeof channels } }
+  declare const org: string, user: svelte.ReadableStore<string>, refetch: (options?: { force: boolean }) => Promise<void>
+  const client = connect<typeof channels>('/respcast', { authorize: '/api/token' })
+  client.subscribe(\`org:\${org}:orders\`, ({ data }) => data.id.toFixed(), { onStale: refetch })
+  client.subscribe('inbx:1') // no
+  client.subscribe('inbox:1', ({ data }) => data.id) // no
+  client.publish('inbox:1', { text: 1 }) // no
+  const store = svelte.respcast({ url: '/respcast', authorize: '/api/token', user })
+  ${['react.useSubscription(', 'vue.useSubscription(() => ', 'svelte.subscription(store, ']
+    .map(
+      (use) => `
+    ${use}\`org:\${org}:orders\`, { onMessage: ({ data }) => data.id.toFixed(), onStale: refetch })
+    ${use}org ? \`inbox:\${org}\` : null, { onMessage: ({ data }) => data.at?.startsWith('2') })
+    ${use}'org:1', { onMessage: ({ data }) => data.toFixed() })
+    ${use}'inbox:1', { onMessage: ({ data }) => data.id }) // no
+  `,
+    )
+    .join('')}
+  ${[
+    ...['useSubscription', 'usePresence', 'usePublish', 'useChannel'].flatMap((name) => [
+      `react.${name}(`,
+      `vue.${name}(`,
+    ]),
+    ...['subscription', 'presence', 'publisher', 'channel'].map((name) => `svelte.${name}(store, `),
+  ]
+    .map(
+      (use) => `
+    ${use}\`order:\${org}\`)
+    ${use}'ordr:1') // no
+    ${use}org) // no
+    ${use === 'react.useChannel(' ? '' : `${use}'org:1:order') // no`}
+  `,
+    )
+    .join('')}
+  react.usePresence<{ name: string }>('order:1', { join: true }).members?.get('')?.info?.name
+  react.usePresence<{ name: string }>('ordr:1') // no
+  react.useChannel('org:1:orders').value?.data.id.toFixed()
+  vue.useChannel('org:1:orders').value.value?.data.id.toFixed()
+  svelte.channel(store, 'org:1:orders').subscribe(({ value }) => value?.data.id.toFixed())
+  svelte.channel(store, 'org:1:orders').subscribe(({ value }) => value?.data.text) // no
+  svelte.channel(store, 'org:1', { initial: 0, reduce: (sum, { data }) => sum + data })
+  svelte.publisher(store, 'inbox:1').subscribe(({ publish }) => publish({ id: 1 })) // no
+  vue.usePublish('inbox:1').publish({ id: 1 }) // no
+  react.usePublish('inbox:1').publish({ id: 1 }) // no
+  const { status, error } = vue.useSubscription('inbox:1')
+  export const text: string | undefined = status.value === 'denied' ? error.value : ''
+`
+
+test.each([
+  ['the server', SERVER],
+  ...['react', 'vue', 'svelte'].map((name) => [
+    `a page that registers in ${name}`,
+    PAGE.replace('MODULE', name),
+  ]),
+])('a wrong name, parameter or payload does not compile in %s', async (_name, program) => {
+  const folder = folderWith({ 'channels.ts': marked(CHANNELS), 'usage.ts': marked(program) })
+  createApplication(folder)
+  await expect(compile(folder, ['usage.ts'])).resolves.toBeUndefined()
+})
+
+test('the orders example compiles', async () => {
+  await expect(runCompiler(join(ROOT, 'web/examples/orders'), ['-p', '.'])).resolves.toBeUndefined()
+})

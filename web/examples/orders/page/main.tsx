@@ -1,0 +1,70 @@
+import { QueryClientProvider } from '@tanstack/react-query'
+import { StrictMode, useState } from 'react'
+import { createRoot } from 'react-dom/client'
+import { RespcastProvider, useSubscription } from 'respcast/react'
+import type { channels } from '../channels.ts'
+import { queries } from './api.ts'
+import { Orders } from './orders.tsx'
+
+declare module 'respcast/react' {
+  interface Register {
+    channels: typeof channels
+  }
+}
+
+// A stand-in for your sign-in.
+const user = new URLSearchParams(location.search).get('user') ?? 'ann'
+document.cookie = `user=${user}`
+
+function App() {
+  const [org, setOrg] = useState('acme')
+  return (
+    <>
+      <header>
+        <h1>Orders</h1>
+        <select
+          aria-label="Organization"
+          value={org}
+          onChange={({ target }) => setOrg(target.value)}
+        >
+          <option>acme</option>
+          <option>globex</option>
+        </select>
+        <span>
+          Signed in as <b>{user}</b>
+        </span>
+      </header>
+      <Orders key={org} org={org} user={user} />
+      <Inbox />
+    </>
+  )
+}
+
+function Inbox() {
+  const [notices, setNotices] = useState<string[]>([])
+  useSubscription(`inbox:${user}`, {
+    onMessage: ({ data }) => setNotices((all) => [data.text, ...all].slice(0, 10)),
+  })
+  return (
+    <aside>
+      <h2>Notifications</h2>
+      <ul aria-label="Notifications">
+        {notices.map((text, at) => (
+          <li key={at}>{text}</li>
+        ))}
+      </ul>
+    </aside>
+  )
+}
+
+const url = import.meta.env.VITE_RESPCAST_URL ?? '/respcast'
+
+createRoot(document.getElementById('root')!).render(
+  <StrictMode>
+    <QueryClientProvider client={queries}>
+      <RespcastProvider url={url} authorize="/api/token" user={user}>
+        <App />
+      </RespcastProvider>
+    </QueryClientProvider>
+  </StrictMode>,
+)
