@@ -129,6 +129,12 @@ export const PROGRAMS = {
       steps: ['server', 'bindings'],
     },
     {
+      name: 'channels',
+      summary: 'opening declared channels, and a recheck',
+      file: 'test/bench/measure/channels.ts',
+      steps: ['server', 'client'],
+    },
+    {
       name: 'control',
       summary: 'shared users and revocations',
       file: 'test/bench/measure/control.ts',
