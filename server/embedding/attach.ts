@@ -40,6 +40,11 @@ export interface AttachedRespcast extends RespcastMethods {
   close(): Promise<void>
 }
 
+/** Runs Respcast on a server. This overload comes first for options of the type `any`. */
+export function attach(
+  server: Server | HttpsServer,
+  options?: AttachOptions & { readonly channels?: undefined },
+): Promise<AttachedRespcast>
 /** With `channels`, publishing is typed and validated, and `tokenRoute` runs their callbacks. */
 export function attach<Of extends AnyChannels>(
   server: Server | HttpsServer,

@@ -64,6 +64,8 @@ export interface Backend extends OperationMethods {
 /** Shared, because serverless code makes a backend for each request. */
 const issueClock = new IssueClock(wallMs)
 
+/** Makes a client of the backend API. This overload comes first for options of the type `any`. */
+export function createBackend(options?: BackendOptions & { readonly channels?: undefined }): Backend
 /** With `channels`, publishing is typed and validated, and `tokenRoute` runs their callbacks. */
 export function createBackend<Of extends AnyChannels>(
   options: BackendOptions & { readonly channels: Of },

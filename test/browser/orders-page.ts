@@ -14,6 +14,7 @@ export async function startOrders(folder?: string, variables = {}) {
     PATH: process.env['PATH'],
     PORT: `${await freePort()}`,
     ORDERS_FILE: file,
+    TMPDIR: cwd,
     ...variables,
   }
   let running = await startExample('orders', env, folder, cwd)
@@ -34,8 +35,8 @@ export async function startOrders(folder?: string, variables = {}) {
         .toReversed()
         .slice(number * 5 - 5, number * 5)
         .map(({ id, status }) => `${id} ${status}`),
-    async restart() {
-      running.child.kill()
+    async restart(signal) {
+      running.child.kill(signal)
       await once(running.child, 'close')
       running = await startExample('orders', env, folder, cwd)
     },
@@ -110,15 +111,21 @@ export async function playOrders(browser, orders, name, restartGateways = async 
   await restartGateways()
   await orders.post('orders/5/payment')
   await expectTable(bob, orders, 2)
-  // A message that an embedded server has forgotten by the time that the page returns.
+  await expect.poll(() => bob.getByRole('listitem').first().innerText()).toBe('Order 5 was paid')
+  await outage(async () => {
+    await orders.restart('SIGTERM')
+    await orders.post('orders/4/payment')
+  })
+  await bob.getByText('Order 4 was paid').waitFor()
+  expect(orders.output()).toBe(`Open http://127.0.0.1:${orders.port}\n`)
+  // An embedded server has forgotten this message by the time that the page returns.
   await outage(async () => {
     await orders.post('orders')
-    await orders.restart()
+    await orders.restart('SIGKILL')
   })
   await expectTable(bob, orders, 2)
   await orders.post('orders')
   await expectTable(ann, orders, 1)
   await expectTable(bob, orders, 2)
   await screenshot(bob, `${name}-restarted`)
-  expect(orders.output()).toBe(`Open http://127.0.0.1:${orders.port}\n`)
 }

@@ -210,6 +210,7 @@ describeInChromium('a provider that owns its client', (browser) => {
       await page.evaluate(
         `Promise.all([...'12345'].map((text) => app.client.publish('room', text)))`,
       )
+      await expectText('room ann:1,ann:2,ann:3,ann:4,ann:5')
       await inPage(page, 'app.toasts.join()').toBe('ann:1,ann:2,ann:3,ann:4,ann:5')
     })
 
@@ -217,8 +218,10 @@ describeInChromium('a provider that owns its client', (browser) => {
       const from = await position()
       await signIn('ann', { framework, from, initial: ['first'] })
       await expectText('room first')
-      await show({ from, initial: ['second'] })
-      await expectText('room second')
+      for (const rows of ['third', 'first', 'fourth', 'third', 'second']) {
+        await show({ from, initial: [rows] })
+        await expectText(`room ${rows}`)
+      }
       await bed.publish('room', 'a')
       await expectText('room second,a')
     })

@@ -147,7 +147,7 @@ describe('the manual', () => {
       reason: expect.stringMatching(/^permissions-changed\|/) as string,
     })
     const back = await openPage()
-    expect(await back.takeUntil('access a channel\r\n')).toContain('-NOPERM ')
+    expect(await back.takeUntil('access a channel: channel revoked\r\n')).toContain('-NOPERM ')
     expect(await type(unheard)).toBe('0\n')
 
     expect(await type(restore)).toBe('news is no longer closed.\n')

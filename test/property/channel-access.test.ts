@@ -49,7 +49,7 @@ async function play(seed, isLate = false) {
   async function subscribe(user, { org }) {
     // Names with globs are granted, so only their being literal keeps them harmless.
     const answer = !ORGS.includes(org) || members.has(`${user} ${org}`)
-    await faults.lookups
+    await Promise.resolve(faults.lookups)
     if (faults.callbacks && org === '2') throw new Error('no database')
     return answer
   }
@@ -124,7 +124,10 @@ async function play(seed, isLate = false) {
       const key = `${user} ${dice.pick(ORGS)}`
       changed.add(key)
       const isRemoved = members.delete(key)
-      if (!isRemoved) (members.add(key), ended.delete(key))
+      if (!isRemoved) {
+        members.add(key)
+        ended.delete(key)
+      }
       await respcast.recheck(user)
       if (isRemoved) ended.set(key, ++step)
     },
@@ -139,7 +142,7 @@ async function play(seed, isLate = false) {
   ]
   for (const page of pages) navigate(page, dice.pick(CHANNELS))
   for (let count = 0; count < 80; count++) {
-    await dice.pick(steps)()
+    await Promise.resolve(dice.pick(steps)())
     await sleep(dice.pick([1, 1, 5, 30]))
     await publishAll()
   }

@@ -26,6 +26,11 @@ import type { ConnectOptions } from './options.ts'
  */
 export function connect(
   url: string,
+  options?: ConnectOptions & { readonly codec?: 'bytes'; readonly authorize?: undefined },
+  environment?: Environment,
+): RespcastClient
+export function connect(
+  url: string,
   options: ConnectOptions & { readonly authorize: string | TokenProvider; readonly codec?: 'json' },
   environment?: Environment,
 ): RespcastClient<Record<string, unknown>>

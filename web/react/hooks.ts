@@ -4,6 +4,7 @@ import {
   useEffect,
   useInsertionEffect,
   useMemo,
+  useRef,
   useSyncExternalStore,
 } from 'react'
 import type { DataIn, NameIn, Publishable } from '../client/channels.ts'
@@ -29,6 +30,7 @@ import type { PublishSnapshot } from '../store/publish-store.ts'
 import type {
   ChannelData,
   ChannelName,
+  IfDeclared,
   NameArgument,
   RegisteredChannels,
   RoomName,
@@ -125,7 +127,11 @@ export function useChannel<
 ): ChannelSnapshot<Value>
 /** `useChannel<Data>(name)`: you state the type of the data. */
 export function useChannel<Data, Value = Message<Data> | undefined>(
-  name: NameIn<RegisteredChannels> | Binary | null | undefined,
+  name:
+    | IfDeclared<unknown extends Data ? never : ChannelName, ChannelName>
+    | Binary
+    | null
+    | undefined,
   options?: NoSchema<ChannelOptions<NoInfer<Data>, Value>>,
 ): ChannelSnapshot<Value>
 export function useChannel(
@@ -152,9 +158,14 @@ export function useChannel(
     store.reaction = options
     store.codec = codec
     store.schema = schema
-    store.offer({ from, initial })
   })
-  return useSyncExternalStore(store.subscribe, store.snapshot, store.snapshot)
+  const state = useSyncExternalStore(store.subscribe, store.snapshot, store.snapshot)
+  const rendered = useRef(state)
+  useEffect(() => {
+    store.offer({ from, initial }, rendered.current !== state)
+    rendered.current = state
+  })
+  return state
 }
 
 /**

@@ -174,18 +174,18 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
     this.#client = client
     this.#source = source
     this.#recovery = new GapRecovery({ from: source.from, initial })
-    this.#snapshots = new SnapshotChanges({ from: source.from, initial })
+    this.#snapshots = new SnapshotChanges(initial)
     this.codec = source.codec
     this.schema = source.schema
   }
 
   /** Takes the current `from` and `initial`, which replace a value that has a gap, or whose snapshot had other rows. */
-  offer(start: Start<Value>): void {
+  offer(start: Start<Value>, isEcho = false): void {
     const { reaction } = this
     // Without these, a changing `from` may be a bookmark that has nothing to do with `initial`.
     const recovers = reaction.onGap !== undefined || reaction.reloadOnGap === true
     const isSnapshot = (recovers || reaction.itemKey !== undefined) && isPosition(start.from)
-    const isNew = isSnapshot && this.#snapshots.isNew(start, this.state.value)
+    const isNew = isSnapshot && this.#snapshots.isNew(start.initial, this.state.value, isEcho)
     this.#recovery.offer(start, isNew)
     if (isNew && !(recovers && this.#recovery.hasHole)) this.#startOver(start)
     else this.#recover()
@@ -198,7 +198,6 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
     this.#recovery = new GapRecovery(start)
     this.#position = start.from as string
     this.#stoppedMs = undefined
-    this.#snapshots.shown()
     this.change({ value: start.initial, position: this.#position })
     if (!old) return
     this.#subscription = this.#subscribe(start.from, this.#listeners)

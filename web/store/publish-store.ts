@@ -1,8 +1,12 @@
+import { utf8Text } from '../../shared/bytes.ts'
+import { bytesOf } from '../client/arguments.ts'
 import type { RespcastClient } from '../client/client.ts'
+import { reasonIn, type RespcastError } from '../client/errors.ts'
 import type { PublishOptions } from '../client/publishing/message.ts'
 import type { Bytes } from '../client/types.ts'
 import type { AnyClient } from './channel-store.ts'
 import { publishText } from './error-text.ts'
+import { warnOfSetup } from './setup-warning.ts'
 import type { Store } from './store.ts'
 
 /** Long enough for a reconnect, and short enough for a person who waits at a form. */
@@ -48,6 +52,7 @@ export function publishStore<Data>(
       if (options?.signal?.aborted) return false
       // A bug, such as data that the codec cannot encode, which the text for people would hide.
       if (!('code' in Object(cause))) console.error(cause)
+      if (name) warnOfDenial(client, name, cause)
       outcome = { error: publishText(cause, client.state), cause }
       return false
     } finally {
@@ -63,4 +68,12 @@ export function publishStore<Data>(
       return () => void listeners.delete(listener)
     },
   }
+}
+
+function warnOfDenial(client: AnyClient, name: Bytes, cause: unknown): void {
+  const { prefix: code, message = '' } = Object(cause) as Partial<RespcastError>
+  if (code !== 'NOPERM' || reasonIn(message)) return
+  const nameBytes = bytesOf(name, 'A channel')
+  const denial = { kind: 'channel', name: utf8Text(nameBytes), nameBytes, code, message } as const
+  void warnOfSetup(client as RespcastClient, { ...denial, publish: true })
 }

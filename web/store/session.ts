@@ -1,5 +1,5 @@
 import { subjectOf } from '../../shared/subject.ts'
-import { pathAdvice, socketUrl } from '../client/connection/socket-url.ts'
+import { pathAdvice, proxyAdvice, socketUrl } from '../client/connection/socket-url.ts'
 import { bodyOf, fetchToken, TokenRouteError } from '../client/connection/token-route.ts'
 import { subjectOf as subjectOfToken } from '../client/connection/token-source.ts'
 import { connect, SignedOutError } from '../client/index.ts'
@@ -16,6 +16,9 @@ export const RECHECK_MS = 1000
 const RETURN_EVENTS = ['focus', 'visibilitychange']
 
 const NO_URL = 'Respcast needs url: the address of the server, as in RESPCAST_URL'
+
+const NO_LOGIN =
+  'Respcast got no login: the provider has neither authorize nor token, and no cookie was accepted'
 
 /**
  * The client of one user, for the providers of React, Vue and Svelte. A session without a user takes the first that signs in.
@@ -62,7 +65,7 @@ export class Session {
     }
     const url = socketUrl(options.url ?? '', options.authorize !== undefined)
     this.client = connect<Record<string, unknown>>(url, settings)
-    this.#adviseOnFailure(pathAdvice(url))
+    this.#adviseOnFailure(url)
   }
 
   /** The user whose state the components hold, also while the provider's `user` is undefined. */
@@ -125,21 +128,28 @@ export class Session {
   /** An undefined `user` may be a refetch or a sign-out. The components keep their state, but the user's token is not used meanwhile. */
   #followUser(): void {
     const hasUser = userIn(this.#options) !== undefined
-    const hasChanged = hasUser !== this.#hadUser && (!hasUser || this.#options.anonymous)
+    const { anonymous } = this.#options
+    if (hasUser === this.#hadUser) return
     this.#hadUser = hasUser
-    if (!hasChanged || this.client.state.status === 'idle') return
+    // A user who returns may have signed in again.
+    this.#rejectedMs = undefined
+    if ((hasUser && !anonymous) || this.client.state.status === 'idle') return
     this.client.disconnect()
-    if (this.#options.anonymous) this.client.retry()
+    if (anonymous) this.client.retry()
   }
 
-  /** Browsers hide the status of a failed upgrade, so a wrong path looks like an outage. */
-  #adviseOnFailure(advice: string | undefined): void {
-    if (advice === undefined) return
+  /** Browsers hide the status of a failed upgrade, so a wrong path or a missing login looks like an outage. */
+  #adviseOnFailure(url: string): void {
+    const { token, authorize } = this.#options
+    const ofLogin = (token ?? authorize) === undefined ? NO_LOGIN : undefined
+    let ofPath = pathAdvice(url) ?? (authorize === undefined ? undefined : proxyAdvice(url))
     const stop = this.client.on('state', (state) => {
-      const hasFailed =
-        'cause' in state && (state.cause.code === 1006 || state.cause.name === 'timeout')
-      if (hasFailed) this.#print('error', advice)
-      if (hasFailed || state.status === 'authenticating') stop()
+      const { code, name } = 'cause' in state ? state.cause : causeOf('')
+      if (ofPath && (code === 1006 || name === 'timeout')) this.#print('error', ofPath)
+      if (code === 1006 || name === 'timeout' || state.status === 'authenticating')
+        ofPath = undefined
+      if (ofLogin && name === 'auth-timeout') this.#print('error', ofLogin)
+      if (state.status === 'online') stop()
     })
   }
 

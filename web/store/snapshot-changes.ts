@@ -1,32 +1,29 @@
-import type { Start } from './gap-recovery.ts'
+/** Rows that have differed this often in a row in the store's own renderings differ in every one, as with a time in them. */
+const MAX_ECHOES = 3
 
 /** Recognizes a new snapshot by its rows. Two queries can share a position, and an inline `initial` is a new object at each rendering. */
 export class SnapshotChanges {
-  #last: Start<unknown>
+  #last: unknown
   #text: string | undefined
-  /** The rendering that a new snapshot causes may still come. */
-  #isEcho = false
+  #echoes = 0
 
-  constructor(first: Start<unknown>) {
+  constructor(first: unknown) {
     this.#last = first
   }
 
-  /** @param value A snapshot with these rows adds nothing. */
-  isNew(start: Start<unknown>, value: unknown): boolean {
+  /**
+   * @param value A snapshot with these rows adds nothing.
+   * @param isEcho The store has caused this rendering. Since a new snapshot causes another, it could loop.
+   */
+  isNew(rows: unknown, value: unknown, isEcho: boolean): boolean {
     const last = this.#last
-    if (start.initial === undefined || start.initial === last.initial) return false
-    const before = this.#text ?? textOf(last.initial)
-    const text = (this.#text = textOf(start.initial))
-    this.#last = start
-    // An `initial` that differs at each rendering, as with a time in it, must not cause renderings in a loop.
-    if (this.#isEcho && start.from === last.from) return false
-    return text !== before && text !== textOf(value)
-  }
-
-  /** The store shows a new snapshot. */
-  shown(): void {
-    this.#isEcho = true
-    setTimeout(() => (this.#isEcho = false))
+    if (rows === undefined || rows === last || this.#echoes >= MAX_ECHOES) return false
+    const before = this.#text ?? textOf(last)
+    const text = (this.#text = textOf(rows))
+    this.#last = rows
+    if (text === before || text === textOf(value)) return false
+    this.#echoes = isEcho ? this.#echoes + 1 : 0
+    return true
   }
 }
 

@@ -1,5 +1,6 @@
 import { compileGlob } from '../../glob.ts'
 import type { Family } from './family.ts'
+import type { HistoryOptions } from './types.ts'
 
 /**
  * The words of the `history` lines of declared channels. The first matching rule applies, and a `*` also matches colons. So templates
@@ -16,7 +17,9 @@ export function historyRules(families: readonly Family[]): Map<Family, string[]>
         compileGlob(other.glob).mayOverlap(compileGlob(glob)),
     )
     if (!history && !isShadowed) continue
-    const options = Object.entries(history === true ? {} : history || { count: 0 })
+    const given: HistoryOptions = history === true ? {} : history || { count: 0 }
+    // Receivers cannot trust a name in a page's payload.
+    const options = Object.entries({ ...given, sender: given.sender ?? (family.publish && true) })
     const words = options.flatMap(([name, value]: [string, number | boolean | undefined]) =>
       value === undefined ? [] : [name, typeof value === 'number' ? `${value}` : yesOrNo(value)],
     )

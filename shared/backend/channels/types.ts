@@ -25,7 +25,7 @@ export interface HistoryOptions {
   readonly age?: number | undefined
   /** Payload bytes for each channel. Default: 1 MB. */
   readonly bytes?: number | undefined
-  /** Keeps the verified user of a browser's message. */
+  /** Keeps the verified user of a page's message. Default: true if pages can publish. */
   readonly sender?: boolean | undefined
   /** Milliseconds between messages to a subscriber with `latest`. */
   readonly conflate?: number | undefined

@@ -7,7 +7,10 @@ import { TSC } from '../../support/tsc.ts'
 /** Packages that the programs import, besides `respcast`. */
 const PACKAGES = [
   '@ai-sdk',
-  '@types',
+  '@types/node',
+  '@types/react',
+  '@types/react-dom',
+  '@types/ws',
   'ai',
   'express',
   'fastify',
@@ -29,13 +32,13 @@ const PG = `exports.Pool = class {
 }`
 
 /** Turns an empty folder into an application that has the current build of `respcast` installed. */
-export function createApplication(folder: string): void {
+export function createApplication(folder: string, others: readonly string[] = []): void {
   const link = (name: string, target: string): void =>
     symlinkSync(target, join(folder, 'node_modules', name), 'junction')
-  mkdirSync(join(folder, 'node_modules'))
+  mkdirSync(join(folder, 'node_modules/@types'), { recursive: true })
   link('respcast', ROOT)
   link('redis', join(ROOT, 'node_modules/@redis/client'))
-  for (const name of PACKAGES) link(name, join(ROOT, 'node_modules', name))
+  for (const name of [...PACKAGES, ...others]) link(name, join(ROOT, 'node_modules', name))
   mkdirSync(join(folder, 'node_modules/pg'))
   writeFileSync(join(folder, 'node_modules/pg/index.js'), PG)
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }')

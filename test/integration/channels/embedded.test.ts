@@ -88,6 +88,20 @@ test.each([false, true])(
   },
 )
 
+test.each([true, { count: 0 }])(
+  'with history %j, receivers get the verified sender',
+  async (history) => {
+    const { page } = await startApplication(
+      defineChannels({ a: { history, subscribe: yes, publish: yes } }),
+    )
+    const [{ client: ann }, { client: bob }] = [page(), page('bob')]
+    const seen = []
+    await ann.subscribe('a', ({ subject, data }) => seen.push([subject, data])).ready
+    await bob.publish('a', 1, { retry: true })
+    await expect.poll(() => seen).toEqual([['bob', 1]])
+  },
+)
+
 test('directives override the declaration', async () => {
   const directives = { history: 'room:* count 1', 'jwt-issuer': 'mine' }
   const { respcast, warnings } = await startApplication(channels, { directives })

@@ -1,7 +1,12 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { defineChannels } from '../../../shared/backend/index.ts'
 import { Link } from '../../../web/client/connection/link.ts'
-import { channelStore, PresenceStore, SubscriptionStore } from '../../../web/store/index.ts'
+import {
+  channelStore,
+  PresenceStore,
+  publishStore,
+  SubscriptionStore,
+} from '../../../web/store/index.ts'
 import { listening } from '../../support/backend-library.ts'
 import { connectBrowser } from '../../support/browser-client.ts'
 import { printedLines, shown, startApplication } from '../../support/declared.ts'
@@ -136,14 +141,16 @@ test('a shown error also tells the developer its cause, once', async () => {
     channelStore(client, 'typo:1', {}),
   ].map(shown)
   await expectStatus(views, 'denied')
+  for (const _ of [1, 2]) await publishStore(client, 'org:1').snapshot().publish(1)
   await client.refreshToken()
   await client.why('org:1')
   await expect
-    .poll(() => printed.toSorted())
+    .poll(() => printed.map(String).toSorted())
     .toEqual([
       expect.stringMatching(/"plain:1".*add a history directive/),
       expect.stringMatching(/"typo:1".*the token does not grant it/),
       expect.stringMatching(/presence of "org:1".*presence: true/),
+      expect.stringMatching(/publishing to "org:1".*publish callback/),
     ])
 })
 
@@ -239,7 +246,7 @@ test('the route gets tokenHeaders, and a failure of it is printed once', async (
   let csrf
   let rejected = 0
   const authorize = await listening((request, response) => {
-    if (request.headers['x-csrf-token'] === 'right') return route(request, response)
+    if (request.headers['x-csrf-token'] === 'right') return void route(request, response)
     if (++rejected === 2) csrf = 'right'
     response.writeHead(419).end()
   })

@@ -2,6 +2,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { compile, createApplication, runCompiler } from '../../compatibility/support/application.ts'
 import { folderWith } from '../../support/folder.ts'
+import { namedBlocks } from '../../support/named-blocks.ts'
 import { ROOT } from '../../support/process.ts'
 
 /** A line that ends in `// no` must not compile. */
@@ -62,6 +63,8 @@ const SERVER = `
     .join('')}
   await createBackend({ channels: untyped }).publish('a:1', 1)
   await attached.close()
+  await createBackend(JSON.parse('')).publish(org, '')
+  await (await attach(createServer(), JSON.parse(''))).publish(org, '')
   express().post('/', attached.tokenRoute({ user: (request: express.Request) => request.get('user') }))
   createServer(attached.tokenRoute({ user: (request: IncomingMessage) => request.headers.from }))
   app.post('/', app.respcast.tokenRoute({ user: (request: FastifyRequest) => request.ip }))
@@ -79,6 +82,7 @@ const PAGE = `
   declare const org: string, user: svelte.ReadableStore<string>, refetch: (options?: { force: boolean }) => Promise<void>
   const client = connect<typeof channels>('/respcast', { authorize: '/api/token' })
   client.subscribe(\`org:\${org}:orders\`, ({ data }) => data.id.toFixed(), { onStale: refetch })
+  connect('/ws', JSON.parse('')).subscribe(org, ({ data }) => data.byteLength)
   client.subscribe('inbx:1') // no
   client.subscribe('inbox:1', ({ data }) => data.id) // no
   client.publish('inbox:1', { text: 1 }) // no
@@ -105,7 +109,7 @@ const PAGE = `
     ${use}\`order:\${org}\`)
     ${use}'ordr:1') // no
     ${use}org) // no
-    ${use === 'react.useChannel(' ? '' : `${use}'org:1:order') // no`}
+    ${use}'org:1:order') // no
   `,
     )
     .join('')}
@@ -131,10 +135,36 @@ test.each([
   ]),
 ])('a wrong name, parameter or payload does not compile in %s', async (_name, program) => {
   const folder = folderWith({ 'channels.ts': marked(CHANNELS), 'usage.ts': marked(program) })
-  createApplication(folder)
+  createApplication(folder, ['@types/express'])
   await expect(compile(folder, ['usage.ts'])).resolves.toBeUndefined()
 })
 
 test('the orders example compiles', async () => {
   await expect(runCompiler(join(ROOT, 'web/examples/orders'), ['-p', '.'])).resolves.toBeUndefined()
+})
+
+test("the guide's files compile", async () => {
+  const files = {
+    'db.ts': `export declare const db: Record<'isMember' | 'mayRead' | 'ownsJob' | 'setMember', (...args: unknown[]) => Promise<boolean>>`,
+    'session.ts': `export declare function userIdOf(request: import('express').Request): string | undefined`,
+    'orders.tsx': `export declare function loadOrders(org: string, page: number): Promise<number[]>
+      export declare function Table(props: { rows?: number[] }): null`,
+    'globals.ts': `declare global {
+      const org: string, id: string, userId: string, order: { id: number }, db: typeof import('./db.ts').db
+      const toast: (text: string) => void
+      const { useChannel, usePresence, usePublish }: typeof import('respcast/react')
+    }`,
+  }
+  for (const { file, text } of namedBlocks('docs/channels.md').filter(({ language }) =>
+    language.startsWith('ts'),
+  ))
+    // A later block continues its file, and may replace a declaration.
+    files[file] = file in files ? `${files[file]}{\n${text}}\n` : text
+  const folder = folderWith(files)
+  createApplication(folder, ['@types/express', '@tanstack', 'zod'])
+  const options =
+    '--noEmit --strict --skipLibCheck --allowImportingTsExtensions --module nodenext --moduleDetection force --jsx react-jsx --types node'
+  await expect(
+    runCompiler(folder, [...options.split(' '), ...Object.keys(files)]),
+  ).resolves.toBeUndefined()
 })

@@ -101,7 +101,10 @@ describe('TOKEN REVOKE CHANNEL', () => {
     await backend.takeExactly(push(3, 'pmessage', 'room:*', 'room:8', 'm'))
     await other.takeExactly(push(3, 'message', 'room:8', 'm'))
     for (const client of [backend, other]) {
-      await client.assertReply(['SUBSCRIBE', 'room:7'], NO_CHANNEL)
+      await client.assertReply(
+        ['SUBSCRIBE', 'room:7'],
+        client === other ? NO_CHANNEL.replace('\r', ': closed\r') : NO_CHANNEL,
+      )
       await client.assertReply(['PUBLISH', 'room:7', 'm'], NO_CHANNEL)
       await client.assertPong()
     }

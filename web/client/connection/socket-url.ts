@@ -19,6 +19,14 @@ export function pathAdvice(url: string): string | undefined {
   return `Respcast cannot connect to ${given}. Unless ws-path or your proxy uses that path, set url to ${usual}`
 }
 
+/** Advice for a WebSocket URL that has never answered, although the application has given a token. */
+export function proxyAdvice(url: string): string {
+  return (
+    `The token route works, but Respcast cannot connect to ${url.split(/[?#]/)[0]}. Check url, that your proxy forwards WebSockets ` +
+    "(in Vite: ws: true, without changeOrigin), and that the server allows this page's origin"
+  )
+}
+
 function withDefaultPath(url: string): string {
   const [, origin = '', path = '', query = ''] =
     /^(\w+:\/\/[^/?#]*)?([^?#]*)([^#]*)/.exec(url) ?? []

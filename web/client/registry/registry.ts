@@ -313,7 +313,9 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
     const revocation = reasonIn(text)
     const reason = revocation ?? (/^(NOPERM|LOST)$/.test(prefix) ? entry.reason : undefined)
     const detail =
-      prefix === 'NOHISTORY' ? 'add a history directive on the server' : !revocation && reason
+      prefix === 'NOHISTORY'
+        ? `${this.parts.authorizes ? 'declare it with history: true, or ' : ''}add a history directive on the server`
+        : !revocation && reason
     const { renewals, authorizes } = this.parts
     // Each token is requested for the names that stay, so a later one can grant them.
     const isUndecided =
@@ -427,7 +429,11 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
     if (obstacle.isTemporary) {
       this.release(entry, 'idle')
       entry.askedMs ||= this.nowMs
-      renewals?.retryWhile(entry, () => entry.handles.size > 0 && entry.state === 'idle')
+      // `preparing` follows each new token, and must not reset the backoff.
+      renewals?.retryWhile(
+        entry,
+        () => entry.handles.size > 0 && /idle|preparing/.test(entry.state),
+      )
       this.pause(entry, obstacle)
     } else if (obstacle.prefix !== TOO_MANY) {
       this.deny(entry, obstacle)

@@ -140,7 +140,7 @@ test('an initial value that differs at each rendering causes no loop', async () 
   let renderings = 0
   const from = server.position
   const store = channelStore(client, 'room', { from, initial: [0], onGap: () => undefined })
-  store.subscribe(() => ++renderings < 100 && store.offer({ from, initial: [renderings] }))
+  store.subscribe(() => ++renderings < 100 && store.offer({ from, initial: [renderings] }, true))
   await settled()
   expect(renderings).toBeLessThan(20)
 })

@@ -260,3 +260,35 @@ test.each([
   const [[, init]] = fetch.mock.calls
   expect([init.headers['x-csrf'], 'absent' in init.headers, init.body]).toEqual(['a', false, body])
 })
+
+test('with authorize, a server that has never answered gets advice once', async () => {
+  const { server, show, printed, client } = mount({
+    token: undefined,
+    authorize: () => tokenOf('ann'),
+  })
+  server.stop()
+  show()
+  let failures = 0
+  client.on('state', ({ status }) => status === 'waiting' && failures++)
+  await expect.poll(() => failures).toBeGreaterThan(1)
+  expect(printed).toEqual([expect.stringContaining('ws: true')])
+})
+
+test('a provider without a login is told so', async () => {
+  const sockets = []
+  class WebSocket extends EventTarget {
+    close() {}
+    constructor() {
+      super()
+      sockets.push(this)
+    }
+  }
+  const { show, printed } = mount({ token: undefined, WebSocket })
+  show()
+  await expect.poll(() => sockets).toHaveLength(1)
+  sockets[0].dispatchEvent(new Event('open'))
+  sockets[0].dispatchEvent(
+    Object.assign(new Event('close'), { code: 4408, reason: 'auth-timeout||' }),
+  )
+  expect(printed).toEqual([expect.stringContaining('neither authorize nor token')])
+})

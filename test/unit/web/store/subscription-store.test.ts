@@ -68,7 +68,10 @@ test.each([
     new SubscriptionStore(client, name, callbacks).subscribe(() => undefined)
     await settled()
     if (isLost) loseMessages(server, 'a')
-    else (server.closeAll(), server.publish(name, 'a'))
+    else {
+      server.closeAll()
+      server.publish(name, 'a')
+    }
     await expect.poll(() => events.join()).toBe(expected)
   },
 )

@@ -179,6 +179,20 @@ describe('askWhenDenied', () => {
     expect([errors, client.state.status]).toEqual([[failure, failure], 'online'])
   })
 
+  test('backs off while tokens say that the check of a name has failed', async () => {
+    const claims = Buffer.from('{"respcast_status":{"retry":"a"}}').toString('base64url')
+    const { server, client, requests } = await asking(() => `x.${claims}.x`)
+    server.randomValue = 0.99
+    const room = client.subscribe('a')
+    for (let ms = 0; ms < 8000; ms += 20) {
+      for (const [name] of server.socket.commands())
+        server.socket.receive(name === 'AUTH' ? '+OK\r\n' : '+channel\r\n')
+      await settle()
+      await server.pass(20)
+    }
+    expect([requests.length, room.status]).toEqual([5, 'pending'])
+  })
+
   test('denies only the new name, with the cause, if the server rejects its token', async () => {
     const { server, client } = await asking()
     client.on('error', () => undefined)
