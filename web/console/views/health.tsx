@@ -1,7 +1,7 @@
 import { FleetBar, useFleetResource } from '../components/fleet-bar.tsx'
 import { HooksCard } from '../components/hooks.tsx'
 import { Problem } from '../components/problem.tsx'
-import { UpstreamCard } from '../components/upstream.tsx'
+import { UpstreamCard } from '../components/upstream-card.tsx'
 import { RefreshButton, ViewHeader } from '../components/view-header.tsx'
 import type { CommandSource } from '../model/command-log.ts'
 import { showSeconds } from '../model/format.ts'
