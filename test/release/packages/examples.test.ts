@@ -45,7 +45,8 @@ describe('on the packed packages', () => {
 
   test('the orders example compiles, and runs embedded', async () => {
     await run(folder, process.execPath, [TSC, '-p', 'orders'])
-    await playOrders(browser, await startOrders(folder), 'packed')
+    const installed = join(folder, 'node_modules/respcast/web/examples')
+    await playOrders(browser, await startOrders(installed), 'packed')
   })
 
   test('with one line changed, it runs against two gateways on a platform', async () => {
