@@ -185,7 +185,7 @@ export const WEBSOCKET = {
   ),
   'ws-token-cookie': string(
     '',
-    'Name of a cookie to read the token from. Requires `ws-allowed-origins` without `*`.',
+    'Name of a cookie to read the token from. Requires `ws-allowed-origins` without `*` or `self`.',
   ),
   'ws-token-query': boolean('no', 'Accept a token in the query string. Proxies may log it.'),
   'auth-timeout': seconds(

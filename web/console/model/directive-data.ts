@@ -56,7 +56,7 @@ export const EFFECTIVE: readonly Row[] = [
   ["ws-path","text","/ws","start","Path of the WebSocket endpoint on both HTTP listeners."],
   ["ws-allowed-origins","list","\"\"","live","Allowed origins, such as https://app.example.com, https://*.example.com, self for the same origin, or *. Empty means self, and only works on loopback."],
   ["ws-password-auth","yes, no","no","live","Allow ACL users to log in with a password on the public listener."],
-  ["ws-token-cookie","text","\"\"","live","Name of a cookie to read the token from. Requires ws-allowed-origins without *."],
+  ["ws-token-cookie","text","\"\"","live","Name of a cookie to read the token from. Requires ws-allowed-origins without * or self."],
   ["ws-token-query","yes, no","no","live","Accept a token in the query string. Proxies may log it."],
   ["auth-timeout","seconds, 1..2^31-1","5","live","Login timeout for WebSockets, after which they are closed with 4408."],
   ["ws-revocation","close, unsubscribe","close","live","Whether a WebSocket that loses a channel permission is closed or only unsubscribed."],
