@@ -1,3 +1,11 @@
+/** The used part of Node.js' `ServerResponse`. */
+export interface NodeResponse {
+  readonly headersSent: boolean
+  once(event: 'close', listener: () => void): unknown
+  writeHead(status: number, headers: Record<string, string>): unknown
+  end(body: string): unknown
+}
+
 /** Reads the body of a request, and stops at a limit. */
 export async function readBody(
   body: AsyncIterable<Uint8Array> | readonly Uint8Array[],
@@ -22,4 +30,18 @@ export async function readBody(
     return 'incomplete'
   }
   return buffer.subarray(0, bytes)
+}
+
+/** Answers a request whose body went to {@link readBody}. */
+export function respond(
+  response: NodeResponse,
+  status: number,
+  headers: Record<string, string>,
+  body: string,
+): void {
+  // A timeout of the application may have answered.
+  if (response.headersSent) return
+  // After 413, the unread rest of the body would block the next request.
+  response.writeHead(status, { ...headers, ...(status === 413 && { connection: 'close' }) })
+  response.end(body)
 }

@@ -1,4 +1,5 @@
 import { badArgument } from '../operations/error.ts'
+import { respond, type NodeResponse } from './body.ts'
 import { badSetting, checkOptions } from './checks.ts'
 import { answerCall, type HookCall, type HookFunction, type HookParts } from './hook-call.ts'
 
@@ -20,14 +21,6 @@ export interface NodeRequest extends AsyncIterable<Uint8Array> {
   readonly readableDidRead: boolean
   readonly body?: unknown
   readonly rawBody?: unknown
-}
-
-/** The used part of Node.js' `ServerResponse`. */
-export interface NodeResponse {
-  readonly headersSent: boolean
-  once(event: 'close', listener: () => void): unknown
-  writeHead(status: number, headers: Record<string, string>): unknown
-  end(body: string): unknown
 }
 
 /** The options of a Fastify route. */
@@ -118,14 +111,7 @@ async function answerNode(
     { method, signal: abort.signal, body, header: (name) => headers[name] },
     parts,
   )
-  // A timeout of the application may have answered.
-  if (response.headersSent) return
-  // After 413, the unread rest of the body would block the next request.
-  response.writeHead(status, {
-    ...headersOf(status),
-    ...(status === 413 && { connection: 'close' }),
-  })
-  response.end(JSON.stringify(json))
+  respond(response, status, headersOf(status), JSON.stringify(json))
 }
 
 function headersOf(status: number): Record<string, string> {

@@ -3,7 +3,14 @@ import { CONFIRM_MS } from '../fleet.ts'
 import { textOf } from '../resp/shape.ts'
 import type { RespValue } from '../resp/types.ts'
 import { PATTERN, patternWarning, rejectEvidentPattern, TARGET } from './channel-target.ts'
-import { confirmed, futureCutoffWarning, previewed, requireAll, WARNING } from './confirmed.ts'
+import {
+  confirmed,
+  countSessions,
+  futureCutoffWarning,
+  previewed,
+  requireAll,
+  WARNING,
+} from './confirmed.ts'
 import { counted, DRY_RUN, MAX_NAME_BYTES, NAMES, namesOf, USER } from './fields.ts'
 import { operation, type Display, type Link } from './operation.ts'
 import { warningOf } from './revocations.ts'
@@ -65,11 +72,7 @@ export const signOut = operation({
   result: object({ ...NAMES, ...SESSIONS }, WARNING),
   positional: ['user'],
   example: { user: '42' },
-  async run(link, { user, ...options }) {
-    const beforeMs = options.beforeMs ?? (await cutoffOf(link, task.signOut(user, UP_TO_NOW)))
-    const command = task.signOut(user, { ...options, beforeMs })
-    return { ...namesOf(user), ...(await revoke(link, command, options)) }
-  },
+  run: (link, input) => endTokens(link, task.signOut, input),
   show: (result, input) => removal(result.user, 'signed out', result, input),
 })
 
@@ -84,11 +87,7 @@ export const recheck = operation({
   result: signOut.result,
   positional: ['user'],
   example: { user: '42' },
-  async run(link, { user, ...options }) {
-    const beforeMs = options.beforeMs ?? (await cutoffOf(link, task.signOut(user, UP_TO_NOW)))
-    const command = task.recheck(user, { ...options, beforeMs })
-    return { ...namesOf(user), ...(await revoke(link, command, options)) }
-  },
+  run: (link, input) => endTokens(link, task.recheck, input),
   show: (result, input) => removal(result.user, 'rechecked', result, input),
 })
 
@@ -146,7 +145,7 @@ export const mute = operation({
     await revoke(link, task.mute(channel, user, options), options)
     // A mute ends no subscription, so its own count is 0. These are the user's sessions in the channel.
     const dryRun = task.removeMember(channel, user, { ...UP_TO_NOW, pattern: options.pattern })
-    const sessions = Number((await previewed(link, dryRun)).get('sessions'))
+    const sessions = await countSessions(link, dryRun)
     return { ...namesOf(user), sessions, ...patternWarning(input, sessions) }
   },
   show: (result, input) =>
@@ -195,6 +194,16 @@ export const openChannel = operation({
 })
 
 type Warned<Result> = Result & { warning?: string | undefined }
+
+async function endTokens(
+  link: Link,
+  commandOf: typeof task.recheck,
+  { user, ...options }: task.TaskOptions & { user: string; beforeMs?: number | undefined },
+): Promise<Warned<ReturnType<typeof namesOf> & { sessions: number }>> {
+  const beforeMs = options.beforeMs ?? (await cutoffOf(link, task.signOut(user, UP_TO_NOW)))
+  const command = commandOf(user, { ...options, beforeMs })
+  return { ...namesOf(user), ...(await revoke(link, command, options)) }
+}
 
 async function revoke(
   link: Link,

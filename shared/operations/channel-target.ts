@@ -1,7 +1,7 @@
 // The channel of a task is a literal name by default. These checks catch a pattern that was passed as one.
 
 import * as task from '../access-tasks.ts'
-import { previewed } from './confirmed.ts'
+import { countSessions } from './confirmed.ts'
 import { badArgument } from './error.ts'
 import { CHANNEL } from './fields.ts'
 import type { Link } from './operation.ts'
@@ -24,13 +24,13 @@ interface Target extends task.TargetOptions {
 export async function rejectEvidentPattern(link: Link, target: Target): Promise<void> {
   const { channel, user } = target
   if (target.pattern !== undefined || !/[*?[]/.test(channel)) return
-  const count = async (name: string, pattern: boolean): Promise<number> => {
+  const count = (name: string, pattern: boolean): Promise<number> => {
     const options = { pattern, dryRun: true }
     const dryRun =
       user === undefined
         ? task.closeChannel(name, options)
         : task.removeMember(name, user, { ...options, beforeMs: 'now' })
-    return Number((await previewed(link, dryRun)).get('sessions'))
+    return countSessions(link, dryRun)
   }
   if ((await count(channel, true)) === 0) return
   // Pattern subscribers count for any name that they match, so an unused one is the baseline.

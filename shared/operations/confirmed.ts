@@ -25,6 +25,11 @@ export async function previewed(link: Link, dryRun: TaskCommand): Promise<Reply>
   return recordOf(await call(link, ...dryRun, 'FLEET'))
 }
 
+/** The sessions that a dry run would affect, on the gateways that answer. */
+export async function countSessions(link: Link, dryRun: TaskCommand): Promise<number> {
+  return Number((await previewed(link, dryRun)).get('sessions'))
+}
+
 /** @param problem Precedes the names of the gateways. @throws {BackendError} If a reply names missing ones. */
 export function requireAll(reply: Reply, problem: string): Reply {
   const missing = listOf(reply.get('missing')).map(textOf)

@@ -4,7 +4,7 @@ import { fieldsOf, listOf, numberOf, recordOf, tableOf, textOf } from '../resp/s
 import { isError, type RespValue } from '../resp/types.ts'
 import { isSubscribed } from '../subscriptions.ts'
 import { BackendError, badArgument } from './error.ts'
-import { CHANNEL, counted, NAMES, namesOf, USER } from './fields.ts'
+import { CHANNEL, counted, NAMES, namesOf, USER, yesOrNo } from './fields.ts'
 import { call, operation, type Link } from './operation.ts'
 import { listRevocations, REVOCATION, rowOf, warningOf } from './revocations.ts'
 import {
@@ -217,10 +217,6 @@ function subscriptionClause(verdicts: readonly Verdict[], sessions: number): str
     return ', but its subscriptions could not be read (that needs +respcast|subscriptions)'
   const scope = known < sessions ? ` in the ${counted(known, 'session')} checked` : ''
   return `, but is not subscribed to it${scope}`
-}
-
-function yesOrNo(value: boolean): string {
-  return value ? 'yes' : 'no'
 }
 
 function verdictOf(reply: RespValue, client: number | null): Verdict {

@@ -63,3 +63,7 @@ export function counted(count: number, noun: string): string {
 export function shownTime(ms: number): string {
   return new Date(ms).toJSON()?.replace(/\.\d+/, '') ?? String(ms)
 }
+
+export function yesOrNo(value: boolean): string {
+  return value ? 'yes' : 'no'
+}

@@ -1,5 +1,5 @@
 import { EVENT_FEED } from '../../../shared/event-channels.ts'
-import { LARGE_PAGES } from '../../../shared/token/status.ts'
+import { largePageLines } from '../../../shared/token/status.ts'
 import { CEILING } from '../../config/starter/users.ts'
 import type { InitOptions } from './options.ts'
 import { BACKEND_ENV } from './variables.ts'
@@ -49,9 +49,7 @@ jwt-ceiling ${CEILING}
 tcp-token-limits yes
 
 # Let a page use 256 channels, each with presence.
-${Object.entries(LARGE_PAGES)
-  .map((line) => line.join(' '))
-  .join('\n')}
+${largePageLines().join('\n')}
 
 # Keep repeated sign-outs and removals of a user from accumulating.
 token-merge-revocations yes

@@ -1,4 +1,5 @@
 import { compileGlob } from '../../glob.ts'
+import { yesOrNo } from '../../operations/fields.ts'
 import type { Family } from './family.ts'
 import type { HistoryOptions } from './types.ts'
 
@@ -26,8 +27,4 @@ export function historyRules(families: readonly Family[]): Map<Family, string[]>
     rules.set(family, [glob, ...words])
   }
   return rules
-}
-
-function yesOrNo(value: boolean): string {
-  return value ? 'yes' : 'no'
 }

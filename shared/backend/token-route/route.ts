@@ -1,13 +1,13 @@
 import { badArgument } from '../../operations/error.ts'
 import { MAX_PATTERNS } from '../../token/claims.ts'
 import { quoteList } from '../../token/fault.ts'
-import { LARGE_PAGES } from '../../token/status.ts'
+import { largePageLines } from '../../token/status.ts'
+import { respond, type NodeResponse } from '../body.ts'
 import { decide, type Decision, type Warn } from '../channels/decide.ts'
 import { noFamilyText, type Family } from '../channels/family.ts'
 import type { ChannelRouteOptions } from '../channels/types.ts'
 import { checkOptions } from '../checks.ts'
 import { monotonicMs } from '../clock.ts'
-import type { NodeResponse } from '../hook.ts'
 import { checkedGrants, checkedUser, type TokenIssuer } from '../token-issuer.ts'
 import type { Grants, TokenRouteMethod } from '../token.ts'
 import { grantsFor, isTooLarge, largestToken, LISTS, type Draft } from './fit.ts'
@@ -18,9 +18,7 @@ const REPEAT_MS = 60_000
 
 const LIMITED =
   `a page wants more channels than its token can hold, so the extra ones fail. The limit is ${MAX_PATTERNS} channels, if the server has ` +
-  Object.entries(LARGE_PAGES)
-    .map((line) => line.join(' '))
-    .join(' and ')
+  largePageLines().join(' and ')
 
 type Options = ChannelRouteOptions<unknown>
 type Reply = readonly [status: number, text: string]
@@ -66,15 +64,7 @@ export function tokenRouteMethod({ issuer, warn, families }: Parts): TokenRouteM
 const HEADERS = { 'cache-control': 'no-store' }
 
 function send(response: NodeResponse, [status, text]: Reply): void {
-  // A timeout of the application may have answered.
-  if (response.headersSent) return
-  response.writeHead(status, {
-    ...HEADERS,
-    'content-type': 'text/plain; charset=utf-8',
-    // The unread rest of the body would block the next request.
-    ...(status === 413 && { connection: 'close' }),
-  })
-  response.end(text)
+  respond(response, status, { ...HEADERS, 'content-type': 'text/plain; charset=utf-8' }, text)
 }
 
 async function answer(
