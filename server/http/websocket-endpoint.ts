@@ -119,7 +119,7 @@ export class WebSocketEndpoint {
     const ip = peerAddress(request)
     waiting?.release(socket)
     const maxPayload = core.config.memory('ws-max-payload')
-    const sink = new WebSocketSink(webSocket, socket, maxPayload, isOwnListener(this.#entrance))
+    const sink = new WebSocketSink(webSocket, socket, maxPayload)
     // Before the login pauses it: a stream that is paused goes on reading.
     // ws inflates asynchronously, so with compression a direct message could overtake an earlier one.
     if (!sink.compresses)

@@ -57,7 +57,7 @@ export function routeWebSocket(
     },
     handler: (_request, reply) => refuse(reply, NOT_AN_UPGRADE),
     wsHandler: (webSocket, request) => {
-      // The plugin's error listener and the unsent response would keep the request alive: 6 kB per WebSocket. `accept` adds a listener.
+      // The plugin's error listener and the unsent response would keep the request alive. `accept` adds a listener.
       webSocket.removeAllListeners('error')
       detachResponse(request.raw.socket)
       endpoint.accept(webSocket, request)

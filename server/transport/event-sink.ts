@@ -6,7 +6,7 @@ import { jsonField } from '../delivery/event.ts'
 import type { WebSocketClose } from '../delivery/sink.ts'
 import { textOf } from '../upstream/replies.ts'
 import type { CallerSink } from './caller.ts'
-import { SocketSink } from './raw-socket.ts'
+import { SocketSink } from './socket-sink.ts'
 
 /** RFC 6455 section 7.4.1: a close without a code of its own. */
 const NORMAL_CLOSURE = 1000
@@ -49,12 +49,9 @@ export class EventSink extends SocketSink implements CallerSink {
   /** Gets error replies, and the end of a client whose stream was never opened. */
   listener: CallerSink['listener']
 
-  /**
-   * @param socket Carries the response, which has no end but the connection's.
-   * @param isRaw False: write through the socket's stream.
-   */
-  constructor(socket: Socket, isRaw = true) {
-    super(socket, undefined, isRaw)
+  /** @param socket Carries the response, which has no end but the connection's. */
+  constructor(socket: Socket) {
+    super(socket)
     this.#socket = socket
   }
 

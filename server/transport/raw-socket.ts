@@ -1,21 +1,20 @@
 /**
- * Socket I/O that bypasses Node.js streams. This is the only file that uses private APIs of Node.js or ws.
+ * Socket input that bypasses Node.js streams. This is the only file that uses private APIs of Node.js or ws.
  *
- * Each use has a capability check and a fallback with the same behaviour. Gains were measured on Node.js 20.20.
+ * Each use has a capability check and a fallback with the same behaviour, and stays only while it gains 20 % or more. Gains were
+ * measured on Node.js 24.16, against a build that always takes the fallback.
  *
  * - {@link SharedReadBuffer} uses `_handle.useUserBuffer` and the fields behind the `onread` option.
- *   Gain: 33 µs of CPU instead of 44 µs to read and answer 1 kB. Check: {@link CAN_READ_RAW}, then each handle.
+ *   Gain: 25 % more publishes per CPU second over TCP, in pipelines of 16. Check: {@link CAN_READ_RAW}, then each handle.
  *   Fallback: {@link readAsStream}.
- * - {@link SocketSink} calls `_write` and `_writev`.
- *   Gain: 1.5 µs of the 12 µs that a 100-byte write takes. Check: {@link canWriteRaw}. Fallback: `socket.write`.
  * - {@link ignoreRequests} replaces a callback of the socket's HTTP parser.
- *   Gain: 10 ms instead of 160 ms to discard 2,000 pipelined requests. Check: the callback exists.
+ *   Gain: 7 ms of CPU instead of 101 ms to discard 2,000 pipelined requests. Check: the callback exists.
  *   Fallback: Node.js parses the requests and the caller drops them.
  * - {@link hasSoundParser} reads `_receiver` of a WebSocket, so that the frame reader can bypass ws.
- *   Gain: without it, pipelined publishing reaches 0.30 of the throughput. Check: the field exists. Fallback: ws reads every frame.
+ *   Gain: 66 % more publishes per CPU second, in pipelines of 16. Check: the field exists. Fallback: ws reads every frame.
  * - {@link responseOn} and {@link detachResponse} read `_httpMessage`; the latter calls `detachSocket`.
- *   Gain: 6 kB per WebSocket. Check: the field exists. Fallback: the response stays in memory, and {@link attachResponse} finds out
- *   that the socket is in use.
+ *   Gain: 10.6 kB per WebSocket instead of 13.6. Check: the field exists. Fallback: the response stays in memory, and
+ *   {@link attachResponse} finds out that the socket is in use.
  *
  * Two uses are not optimizations and have no documented alternative: {@link attachResponse} calls `assignSocket`, as
  * @fastify/websocket does, and {@link changeServerOptions} writes `options` of a ws server. Both are in the published types.
@@ -29,8 +28,6 @@ import { Socket } from 'node:net'
 import type { Writable } from 'node:stream'
 import { Server as TlsServer, TLSSocket } from 'node:tls'
 import type { ServerOptions, WebSocket, WebSocketServer } from 'ws'
-import type { Sink, WebSocketClose, Writer } from '../delivery/sink.ts'
-import type { Scheduler } from '../base/scheduler.ts'
 
 /** A socket with the property that the declarations of Node.js leave out: the handle that it reads from. */
 interface Handled {
@@ -50,10 +47,6 @@ type OnRead = (this: RawSocket, bytes: number) => boolean
 
 const READ_BUFFER_BYTES = 65_536
 
-const NOTHING = Buffer.alloc(0)
-
-const ENCODING = 'buffer' as BufferEncoding
-
 /** The fields behind the option `onread`: the buffer, and the function. */
 const ON_READ = onReadFields()
 
@@ -68,16 +61,6 @@ function fieldOf(name: string): symbol | undefined {
 
 /** True if sockets have the fields behind the `onread` option. */
 const CAN_READ_RAW = ON_READ !== undefined
-
-/** Reports whether a socket can be written without its stream. TLS accepts only one write at a time, so it needs the stream's queue. */
-function canWriteRaw(socket: Socket & Handled): boolean {
-  return (
-    !(socket instanceof TLSSocket) &&
-    Boolean(socket._handle) &&
-    typeof socket._write === 'function' &&
-    typeof socket._writev === 'function'
-  )
-}
 
 /** The runtime's parser of requests: a function for each kind of event, by number. */
 interface HttpParser {
@@ -94,7 +77,7 @@ interface HttpSocket {
 
 /**
  * Makes nothing of the requests that were read from a socket of an HTTP server together with the one that is being handled: the socket
- * was destroyed, but its parser would go on. 2,000 of them took 160 ms, and take 10.
+ * was destroyed, but its parser would go on.
  */
 export function ignoreRequests(socket: Socket & HttpSocket): void {
   const { parser } = socket
@@ -245,8 +228,7 @@ export class SharedReadBuffer {
   /**
    * Reads an accepted socket that has not been read from (`pauseOnConnect`) without a stream; where that cannot be, as a stream.
    *
-   * An ordinary socket allocates 64 kB for each read and passes it through a stream: 44 µs of CPU for a read of 1 kB and the
-   * answer to it, against 33 µs this way (medians of 60,000 with Node 20.20).
+   * An ordinary socket allocates 64 kB for each read and passes it through a stream.
    *
    * @param isRaw False: read it as a stream in any case.
    */
@@ -346,127 +328,4 @@ export function readHead(socket: Socket): ReadableHead {
     },
     giveBack: (rest) => giveBack(rest),
   }
-}
-
-/**
- * Hands a client's bytes to a TCP, TLS or Unix socket, each write in one system call. One write at a time is under way; the
- * next is given to it once the kernel has taken the last.
- *
- * A plain socket bypasses its stream, which would add a queue and a tick to each write. Writes that other code makes through
- * the stream stay whole, before or after ours.
- */
-export class SocketSink implements Sink {
-  readonly framed: boolean = false
-  writer: Writer | undefined
-  readonly #socket: Socket
-  readonly #scheduler: Scheduler | undefined
-  readonly #isRaw: boolean
-  #pendingBytes = 0
-
-  /**
-   * @param scheduler Defers the teardown in {@link terminate}, which is most of the cost of ending a session. Without it the
-   *   socket is destroyed within the call.
-   * @param isRaw False: write it as a stream in any case.
-   */
-  constructor(socket: Socket, scheduler?: Scheduler, isRaw = true) {
-    this.#socket = socket
-    this.#scheduler = scheduler
-    this.#isRaw = isRaw && canWriteRaw(socket)
-  }
-
-  /** Bytes of the write that is under way. */
-  get pendingBytes(): number {
-    return this.#pendingBytes
-  }
-
-  write(buffers: readonly Buffer[]): boolean {
-    return this.#isRaw ? this.#writeRaw(buffers) : this.#writeStream(buffers)
-  }
-
-  end(_close: WebSocketClose | undefined): void {
-    this.#socket.end()
-  }
-
-  terminate(): void {
-    if (this.#scheduler === undefined) this.#socket.destroy()
-    else this.#scheduler.enqueue('socket teardown', () => this.#socket.destroy())
-  }
-
-  pause(): void {
-    this.#socket.pause()
-  }
-
-  resume(): void {
-    this.#socket.resume()
-  }
-
-  /** Calls the functions that the stream would call. */
-  #writeRaw(buffers: readonly Buffer[]): boolean {
-    const socket = this.#socket
-    if (socket.destroyed) return true
-    outcome.isTaken = false
-    outcome.error = undefined
-    if (buffers.length === 1) socket._write(buffers[0], ENCODING, noteOutcome)
-    else socket._writev?.(buffers.map(asChunk), noteOutcome)
-    if (outcome.isTaken) {
-      if (outcome.error) socket.destroy(outcome.error)
-      return true
-    }
-    this.#pendingBytes = lengthOf(buffers)
-    // Follows the rest: its callback reports that all is gone.
-    let isOver = false
-    let isLater = false
-    socket._write(NOTHING, ENCODING, (error) => {
-      isOver = true
-      if (error) socket.destroy(error)
-      else if (isLater) this.#taken()
-    })
-    isLater = true
-    if (isOver as boolean) this.#pendingBytes = 0
-    return isOver
-  }
-
-  #writeStream(buffers: readonly Buffer[]): boolean {
-    const socket = this.#socket
-    if (socket.destroyed) return true
-    const last = buffers.length - 1
-    let isWaiting = false
-    if (last > 0) socket.cork()
-    for (let i = 0; i < last; i++) socket.write(buffers[i] as Buffer)
-    // TLS never completes a write within the call, and a separate empty write for the callback would cost almost as much again.
-    socket.write(buffers[last] ?? NOTHING, () => {
-      if (isWaiting) this.#taken()
-    })
-    if (last > 0) socket.uncork()
-    isWaiting = socket.writableLength > 0
-    if (isWaiting) this.#pendingBytes = lengthOf(buffers)
-    return !isWaiting
-  }
-
-  #taken(): void {
-    this.#pendingBytes = 0
-    // An unfinished write of a destroyed socket is reported as finished.
-    if (!this.#socket.destroyed) this.writer?.onWritable()
-  }
-}
-
-/**
- * Outcome of the raw write that is being made. Its callback runs within the call, or much later and to no end. All sockets share
- * it, so that a write of a fan-out allocates no callback.
- */
-const outcome: { isTaken: boolean; error: Error | undefined } = { isTaken: false, error: undefined }
-
-function noteOutcome(error?: Error | null): void {
-  outcome.isTaken = true
-  outcome.error = error ?? undefined
-}
-
-function asChunk(chunk: Buffer): { chunk: Buffer; encoding: BufferEncoding } {
-  return { chunk, encoding: ENCODING }
-}
-
-function lengthOf(buffers: readonly Buffer[]): number {
-  let length = 0
-  for (const buffer of buffers) length += buffer.length
-  return length
 }

@@ -14,9 +14,9 @@ import {
   readAsStream,
   readHead,
   SharedReadBuffer,
-  SocketSink,
   type ReadableSocket,
 } from './raw-socket.ts'
+import { SocketSink } from './socket-sink.ts'
 import { connectTcp, type ReceptionHost } from './reception.ts'
 import { changeTls, isPeerAllowed, type ServerTls } from './tls.ts'
 import { keepTicketKeys } from './tls-tickets.ts'

@@ -7,7 +7,8 @@ import type { WebSocketClose } from '../delivery/sink.ts'
 import type { Connection } from './connection.ts'
 import { FrameReader, type FrameReceiver } from './frame-reader.ts'
 import type { KeepAlive, Pingable } from './keep-alive.ts'
-import { hasSoundParser, SocketSink } from './raw-socket.ts'
+import { hasSoundParser } from './raw-socket.ts'
+import { SocketSink } from './socket-sink.ts'
 
 /** RFC 6455 section 7.4.1. */
 const NORMAL_CLOSURE = 1000
@@ -37,12 +38,9 @@ export class WebSocketSink extends SocketSink {
   readonly maxPayload: number
   readonly #webSocket: WebSocket
 
-  /**
-   * @param socket The socket that was upgraded.
-   * @param isRaw False: write through the socket's stream.
-   */
-  constructor(webSocket: WebSocket, socket: Socket, maxPayload: number, isRaw = true) {
-    super(socket, undefined, isRaw)
+  /** @param socket The socket that was upgraded. */
+  constructor(webSocket: WebSocket, socket: Socket, maxPayload: number) {
+    super(socket)
     this.compresses = webSocket.extensions === 'permessage-deflate'
     this.maxPayload = maxPayload
     this.#webSocket = webSocket
@@ -113,7 +111,7 @@ export function serveWebSocket(
 
 /**
  * Reads the socket of a WebSocket without compression, and takes plain binary messages of a client that has logged in past ws. Its
- * streams allocate for each read and each message: twice the CPU time for a pipeline of 256 PUBLISH (Node 20.20).
+ * streams allocate for each read and each message.
  */
 export class DirectInput implements FrameReceiver {
   readonly #webSocket: ServedWebSocket

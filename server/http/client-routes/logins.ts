@@ -12,7 +12,6 @@ import { NO_PASSWORD, TOO_MANY_FAILURES } from '../api/access.ts'
 import { authenticate, NO_AUTH } from '../authenticate.ts'
 import { basicOf } from '../credentials.ts'
 import {
-  isOwnListener,
   refusalOfRate,
   rejectionRefusal,
   tokenOf,
@@ -141,7 +140,7 @@ export class Logins {
     } as const
     if (isBackend) return connectBackend(core, peer)
     if (!isStream) return connectCaller(core, peer)
-    const caller = connectCaller(core, peer, new EventSink(socket, isOwnListener(this.#entrance)))
+    const caller = connectCaller(core, peer, new EventSink(socket))
     core.admission.joined(caller.client, ip)
     return caller
   }

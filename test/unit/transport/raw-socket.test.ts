@@ -8,9 +8,9 @@ import {
   readAsStream,
   readHead,
   SharedReadBuffer,
-  SocketSink,
   type ByteReader,
 } from '../../../server/transport/raw-socket.ts'
+import { SocketSink } from '../../../server/transport/socket-sink.ts'
 
 const opened: (Server | Socket)[] = []
 
@@ -75,7 +75,7 @@ async function pair(isRaw: boolean) {
   socket.on('error', () => socket.destroy())
   const reader = new Recorder()
   let writable = 0
-  const sink = new SocketSink(socket, undefined, isRaw)
+  const sink = new SocketSink(socket)
   sink.writer = { onWritable: () => writable++ }
   start(reader)
   return { socket, peer, reader, sink, start, writable: () => writable }
@@ -100,7 +100,7 @@ const LARGE = Buffer.alloc(16_777_216, 'x')
 describe.each([
   ['raw', true],
   ['as a stream', false],
-])('A socket that is read and written %s', (_name, isRaw) => {
+])('A socket that is read %s', (_name, isRaw) => {
   test('hands over what arrives, cut anywhere, in order', async () => {
     const { peer, reader } = await pair(isRaw)
     let expected = ''
@@ -283,13 +283,6 @@ describe('An accepted socket', () => {
     reads.readInto(socket).start(reader)
     await reader.until(() => reader.ended)
     expect([reader.bytes, reader.lent]).toEqual(['bytes', 0])
-  })
-
-  test('is written as a stream if it has no _writev', async () => {
-    const { socket, peer } = await pair(true)
-    Object.defineProperty(socket, '_writev', { value: undefined })
-    new SocketSink(socket).write([Buffer.from('one'), Buffer.from('two')])
-    expect((await read(peer, 6)).toString()).toBe('onetwo')
   })
 })
 
