@@ -1,4 +1,5 @@
 import { MAX_INFO_BYTES } from '../../shared/token/claims.ts'
+import { withoutUnits } from '../config/durations.ts'
 import type { TokenRequest } from '../token/mint.ts'
 
 /** Defaults for absent flags of `respcast token mint`. */
@@ -18,7 +19,7 @@ const LISTS: ReadonlyMap<string, ListName> = new Map([
 /** One line per flag, for `respcast token mint --help`. */
 export const MINT_FLAGS: readonly (readonly [flag: string, text: string])[] = [
   ['--sub <text>', 'subject; required'],
-  ['--ttl <seconds>', 'token lifetime, 3600 by default'],
+  ['--ttl <seconds>', 'token lifetime, also as 15m or 1h; 3600 by default'],
   ['--role <name>', 'role name, such as member; may be repeated'],
   ['--channel <pattern>', 'allow subscribing and publishing; may be repeated'],
   ['--subscribe <pattern>', 'allow subscribing only; may be repeated'],
@@ -63,9 +64,9 @@ export function readMintFlags(
 
   const sub = single.get('--sub')
   if (sub === undefined || sub === '') return '--sub is required'
-  const ttl = single.get('--ttl') ?? '3600'
+  const ttl = withoutUnits('seconds', single.get('--ttl') ?? '3600')
   if (!/^[1-9]\d{0,9}$/.test(ttl))
-    return `--ttl must be a positive whole number of seconds, got '${ttl}'`
+    return `--ttl must be a positive whole number of seconds, or a duration such as 15m, got '${ttl}'`
   const info = readInfo(single.get('--info'))
   if (typeof info === 'string') return info
   const group = single.get('--group')

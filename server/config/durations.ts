@@ -20,9 +20,30 @@ function microsecondsOf(unit = ''): number | undefined {
 }
 
 /**
- * Explains a duration that was written with a unit, such as `5s`.
+ * Converts a duration that was written with units, such as `500ms` or `1h30m`.
  *
  * @param text A byte string.
+ * @returns Its length in `unit`, which may be a fraction; undefined if `text` or `unit` is not about time.
+ */
+export function durationIn(unit: string | undefined, text: string): number | undefined {
+  const parts = [...text.matchAll(PART)]
+  if (text === '' || parts.map(([part]) => part).join('') !== text) return undefined
+  let microseconds = 0
+  for (const [, amount, written] of parts)
+    microseconds += Number(amount) * (microsecondsOf(written) ?? NaN)
+  const exact = Math.round(microseconds) / (microsecondsOf(unit) ?? NaN)
+  return Number.isNaN(exact) ? undefined : exact
+}
+
+/** Rewrites a duration as a plain number of `unit`. Any other text stays as it is, and so does a duration that would need rounding. */
+export function withoutUnits(unit: string | undefined, text: string): string {
+  const exact = durationIn(unit, text)
+  return Number.isSafeInteger(exact) ? String(exact) : text
+}
+
+/**
+ * Explains why a duration is not valid.
+ *
  * @returns A clause with the expected unit and the number to write; undefined if `text` or `unit` is not about time.
  */
 export function unitHint(
@@ -30,13 +51,8 @@ export function unitHint(
   unit: string | undefined,
   [min, max]: readonly [Bound, Bound],
 ): string | undefined {
-  const parts = [...text.matchAll(PART)]
-  if (text === '' || parts.map(([part]) => part).join('') !== text) return undefined
-  let microseconds = 0
-  for (const [, amount, written] of parts)
-    microseconds += Number(amount) * (microsecondsOf(written) ?? NaN)
-  const exact = Math.round(microseconds) / (microsecondsOf(unit) ?? NaN)
-  if (Number.isNaN(exact)) return undefined
+  const exact = durationIn(unit, text)
+  if (exact === undefined) return undefined
   // Rounded up, because 0 often turns a limit off.
   const valid = exact > max ? max : Math.max(Math.ceil(exact), Number(min))
   return `the unit is ${unit}, so write ${valid}${valid === exact ? '' : ' (the closest valid value)'}`

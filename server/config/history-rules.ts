@@ -1,5 +1,5 @@
 import { shown } from '../base/log.ts'
-import { unitHint } from './durations.ts'
+import { unitHint, withoutUnits } from './durations.ts'
 import { parseMemory } from './values.ts'
 
 /** One `history` line. Its limits apply to each channel that matches. */
@@ -51,6 +51,14 @@ export function readHistoryRule(words: readonly string[]): HistoryRule | string 
   }
 }
 
+/** Writes a rule's durations as plain numbers, because gateways compare rules as text, and earlier releases read no units. */
+export function canonicalRule(words: readonly string[]): readonly string[] {
+  return words.map((word, at) => {
+    const name = at > 0 && at % 2 === 0 ? (words[at - 1] ?? '').toLowerCase() : ''
+    return isNumeric(name) ? withoutUnits(NUMBERS[name].unit, word) : word
+  })
+}
+
 function readOption(name: string, text: string | undefined): number | string {
   if (name !== 'sender' && !isNumeric(name)) {
     return `unknown option '${shown(name)}', expected count, age, bytes, sender or conflate`
@@ -61,7 +69,7 @@ function readOption(name: string, text: string | undefined): number | string {
     return value < 0 ? `sender is '${shown(text)}', expected yes or no` : value
   }
   const { min, max, unit } = NUMBERS[name]
-  const value = Number(name === 'bytes' ? parseMemory(text) : /^\d+$/.exec(text)?.[0])
+  const value = Number(name === 'bytes' ? parseMemory(text) : /^\d+$/.exec(withoutUnits(unit, text))?.[0])
   if (value >= min && value <= max) return value
   const hint = unitHint(text, unit, [min, max])
   return `${name} is '${shown(text)}', expected ${min} to ${max} ${unit}${hint ? `: ${hint}` : ''}`

@@ -21,6 +21,8 @@ export interface Setting {
   /** The text by which CONFIG GET shows it; a byte string. */
   readonly text: string
   readonly source: Source
+  /** A duration that was written with its unit. */
+  readonly hasUnit?: true
   /** Of a directive whose lines add up: the source of each line. Absent after CONFIG SET. */
   readonly lineSources?: readonly Source[]
   /** Of a list: an earlier line of the same file, variable or command line whose items it has dropped. */
@@ -185,6 +187,11 @@ export class Settings {
   /** The origin of the value. */
   source(name: DirectiveName): Source {
     return this.#setting(name).source
+  }
+
+  /** See {@link Setting.hasUnit}. */
+  hasUnit(name: DirectiveName): boolean {
+    return this.#setting(name).hasUnit === true
   }
 
   /** The origin of one of {@link lines}. */

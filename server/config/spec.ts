@@ -47,7 +47,7 @@ export interface FileTraits {
 export interface Traits {
   /** Other names, accepted everywhere and reported by CONFIG GET where asked for. */
   readonly aliases?: readonly string[]
-  /** Unit of a number, for the manual. */
+  /** Unit of a number. With a unit of time, the value may also be a duration such as `5m`. */
   readonly unit?: string
   /** CONFIG SET may change it. Default: unless `effect` is `start`. */
   readonly mutable?: boolean
@@ -89,6 +89,8 @@ export interface Traits {
   readonly clamp?: readonly [number, number]
   /** The form in which CONFIG GET shows a string, or a word of a list. */
   readonly canonical?: (text: string) => string
+  /** The form in which one of several lines is kept, shown and shared. */
+  readonly canonicalLine?: (words: readonly string[]) => readonly string[]
 }
 
 /** One directive of the table; its name is the key it stands under. */

@@ -1,5 +1,5 @@
 import { isCount } from './checks.ts'
-import { unitHint } from './durations.ts'
+import { unitHint, withoutUnits } from './durations.ts'
 import { INT_MAX, ULONG_MAX, type Bound, type DirectiveType, type Spec } from './spec.ts'
 import { quoteWord } from '../../shared/words.ts'
 
@@ -56,6 +56,8 @@ export interface Parsed {
   readonly value: Value
   /** Byte string. */
   readonly text: string
+  /** A duration that was written with its unit, and so cannot have been meant in another. */
+  readonly hasUnit?: true
 }
 
 /** The reason why words are no value, in Redis' words, to follow `CONFIG SET failed (...) - `. */
@@ -138,7 +140,7 @@ function parseByType(
     case 'buffer-limits':
       return parseBufferLimits(words, (previous as BufferLimits | undefined) ?? NO_LIMITS)
     case 'lines': {
-      const lines = [...((previous as Lines | undefined) ?? []), words]
+      const lines = [...((previous as Lines | undefined) ?? []), spec.canonicalLine?.(words) ?? words]
       return { value: lines, text: lines.map((line) => line.map(quoteWord).join(' ')).join('\n') }
     }
     default: {
@@ -157,10 +159,13 @@ function parseWord(spec: Spec, word: string): Parsed | Refusal {
         : { reason: "argument must be 'yes' or 'no'" }
     }
     case 'integer':
-    case 'seconds':
-      return /^(0|-?[1-9]\d*)$/.test(word) && fitsLongLong(BigInt(word))
-        ? within(spec, BigInt(word), 10)
-        : { reason: "argument couldn't be parsed into an integer" }
+    case 'seconds': {
+      const digits = withoutUnits(spec.unit, word)
+      if (!/^(0|-?[1-9]\d*)$/.test(digits) || !fitsLongLong(BigInt(digits)))
+        return { reason: "argument couldn't be parsed into an integer" }
+      const parsed = within(spec, BigInt(digits), 10)
+      return digits === word || 'reason' in parsed ? parsed : { ...parsed, hasUnit: true }
+    }
     case 'octal':
       return /^[0-7]{1,21}$/.test(word)
         ? within(spec, BigInt(`0o${word}`), 8)
@@ -207,7 +212,7 @@ function parseBufferLimits(words: readonly string[], previous: BufferLimits): Pa
     return { reason: 'Wrong number of arguments in buffer limit configuration.' }
   const limits: Record<BufferClass, StatedLimit> = { ...previous }
   for (let at = 0; at < given.length; at += 4) {
-    const [name, hard, soft, softSeconds] = given.slice(at, at + 4) as [
+    const [name, hard, soft, duration] = given.slice(at, at + 4) as [
       string,
       string,
       string,
@@ -216,12 +221,13 @@ function parseBufferLimits(words: readonly string[], previous: BufferLimits): Pa
     const bufferClass = bufferClassOf(name)
     if (!bufferClass)
       return { reason: 'Invalid client class specified in buffer limit configuration.' }
+    const softSeconds = withoutUnits('seconds', duration)
     const hardBytes = parseMemory(hard)
     const softBytes = parseMemory(soft)
     if (hardBytes === undefined || softBytes === undefined || !isCount(softSeconds)) {
       return withHint(
         'Error in hard, soft or soft_seconds setting in buffer limit configuration.',
-        unitHint(softSeconds, 'seconds', [0, INT_MAX]),
+        unitHint(duration, 'seconds', [0, INT_MAX]),
       )
     }
     limits[bufferClass] = statedLimit(hardBytes, softBytes, Number(softSeconds))

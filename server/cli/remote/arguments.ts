@@ -1,6 +1,7 @@
 import { parseArgs } from 'node:util'
 import { BackendError, badArgument } from '../../../shared/operations/error.ts'
 import { findDirective } from '../../config/directives.ts'
+import { withoutUnits } from '../../config/durations.ts'
 import {
   CONNECTION_DIRECTIVES,
   DURATION,
@@ -31,7 +32,7 @@ interface Word {
   readonly isLiteral?: boolean
 }
 
-const UNIT_SECONDS: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3_600, d: 86_400 }
+
 
 /**
  * Reads `<operand ...> [file]`, with flags anywhere before `--`.
@@ -159,6 +160,12 @@ function assignOperands({ operands }: Syntax, words: readonly Word[]): [Paramete
     .map((operand, at) => [operand, words.slice(at, takesPairs(operand) ? undefined : at + 1)])
 }
 
+/** The arguments that are durations, beside those of `DURATION`. */
+const FLAG_UNITS = new Map([
+  ['seconds', 'seconds'],
+  ['waitMs', 'milliseconds'],
+])
+
 function valueOf(parameter: Parameter, words: readonly Word[]): unknown {
   if (takesPairs(parameter)) return Object.fromEntries(words.map(pairOf))
   const { name, value, schema } = parameter
@@ -166,7 +173,8 @@ function valueOf(parameter: Parameter, words: readonly Word[]): unknown {
   if (value === DURATION) return secondsOf(name, text)
   if (schema.type === 'boolean') return true
   // The schema rejects any other text, and names the range.
-  return schema.type?.includes('integer') && /^\d+$/.test(text) ? Number(text) : text
+  const digits = withoutUnits(FLAG_UNITS.get(parameter.key), text)
+  return schema.type?.includes('integer') && /^\d+$/.test(digits) ? Number(digits) : text
 }
 
 function pairOf({ text }: Word): [channel: string, position: string] {
@@ -176,9 +184,9 @@ function pairOf({ text }: Word): [channel: string, position: string] {
 }
 
 function secondsOf(flag: string, text: string): number {
-  const [, count, unit = ''] = /^([1-9]\d*)([smhd]?)$/.exec(text) ?? []
-  if (count === undefined) throw badArgument(flag, 'must be a duration, such as 90s, 10m, 1h or 7d')
-  return Number(count) * (UNIT_SECONDS[unit] ?? 1)
+  const seconds = withoutUnits('seconds', text)
+  if (/^[1-9]\d*$/.test(seconds)) return Number(seconds)
+  throw badArgument(flag, 'must be a duration in whole seconds, such as 90s, 10m, 1h or 7d')
 }
 
 function misuse(message: string): BackendError {

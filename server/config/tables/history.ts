@@ -1,4 +1,4 @@
-import { readHistoryRule } from '../history-rules.ts'
+import { canonicalRule, readHistoryRule } from '../history-rules.ts'
 import { AT_START, LONG_MAX, boolean, lines, memory } from '../spec.ts'
 
 export const HISTORY = {
@@ -6,6 +6,7 @@ export const HISTORY = {
     'Keeps recent messages of the channels that match a glob: `<glob> [count <n>] [age <seconds>] [bytes <size>] [sender yes|no] [conflate <ms>]`. The first matching rule applies.',
     {
       ...AT_START,
+      canonicalLine: canonicalRule,
       check: (words) => {
         const rule = readHistoryRule(words)
         return typeof rule === 'string' ? rule : undefined

@@ -12,7 +12,7 @@ const LARGER_UNITS = new Map([
 /** Lists the durations that were probably written in another unit than their directive's. */
 export function durationWarnings(settings: Settings): ValueWarning[] {
   return [
-    ...DIRECTIVES.filter(({ unit }) => unit).flatMap(({ name }) =>
+    ...DIRECTIVES.filter(({ name, unit }) => unit && !settings.hasUnit(name)).flatMap(({ name }) =>
       warningsOfDuration(name, Number(settings.value(name))),
     ),
     ...settings
