@@ -5,7 +5,9 @@ const UNITS: readonly (readonly [RegExp, number])[] = [
   [/^((u|\xc2\xb5|\xce\xbc)s(ecs?)?|micros(econds?)?)$/i, 1],
   [/^(ms(ecs?)?|millis(econds?)?)$/i, 1e3],
   [/^(s|sec(ond)?s?)$/i, 1e6],
-  [/^(m|min(ute)?s?)$/i, 60e6],
+  // `M` could mean months.
+  [/^m$/, 60e6],
+  [/^min(ute)?s?$/i, 60e6],
   [/^(h|hrs?|hours?)$/i, 3_600e6],
   [/^(d|days?)$/i, 86_400e6],
   [/^(w|weeks?)$/i, 604_800e6],

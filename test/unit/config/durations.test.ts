@@ -7,7 +7,7 @@ import { configOf, configOfFile, failureOf } from './support.ts'
 const SUFFIXES = { microseconds: 'us', milliseconds: 'ms', seconds: 's', minutes: 'm' }
 
 test('every duration takes a unit, in every source', () => {
-  const durations = DIRECTIVES.filter(({ unit = '' }) => unit in SUFFIXES)
+  const durations = DIRECTIVES.filter(({ unit = '', closes }) => unit in SUFFIXES && !closes)
   expect(durations.length).toBeGreaterThan(40)
   for (const { name, unit, mutable, default: usual } of durations) {
     const value = Math.max(Number(usual), 0) + 1
@@ -69,6 +69,7 @@ test.each([
   ['publish-hook-timeout 2min', 'write 60000 (the closest valid value).'],
   ['publish-hook-timeout 0.5', 'an integer. Use an integer from 1 to 60000 milliseconds.'],
   ['timeout 200ms', 'write 1 (the closest valid value).'],
+  ['timeout 1M', 'an integer. Use'],
   ['timeout 5kb', 'an integer. Use'],
   ['timeout -5s', 'an integer. Use'],
   ['timeout 99999999999999999999999d', 'write 2147483647 (the closest valid value).'],

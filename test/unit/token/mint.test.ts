@@ -87,13 +87,25 @@ describe('respcast token mint', () => {
     [[], '--sub is required'],
     [['--sub', ''], '--sub is required'],
     [['--sub'], '--sub requires a value'],
-    [['--sub', '1', '--ttl', '0'], "--ttl must be a positive whole number of seconds, got '0'"],
-    [['--sub', '1', '--ttl', '1h'], "--ttl must be a positive whole number of seconds, got '1h'"],
+    [
+      ['--sub', '1', '--ttl', '0'],
+      "--ttl must be a positive whole number of seconds, or a duration such as 15m, got '0'",
+    ],
+    [
+      ['--sub', '1', '--ttl', '500ms'],
+      "--ttl must be a positive whole number of seconds, or a duration such as 15m, got '500ms'",
+    ],
     [['--sub', '1', '--claim', 'x'], "--claim must be <name>=<json>, got 'x'"],
     [['--sub', '1', '--claim', 'x=y'], "--claim must be <name>=<json>, got 'x=y'"],
     [['--sub', '1', '--roles', 'x'], "unknown flag '--roles'"],
   ])('%j: %s', (flags, problem) => {
     expect(readMintFlags(flags, defaults)).toBe(problem)
+  })
+
+  test('--ttl takes a unit', () => {
+    expect(readMintFlags(['--sub', '1', '--ttl', '15m'], defaults)).toMatchObject({
+      lifetimeSeconds: 900,
+    })
   })
 
   test('explains every flag it knows', () => {

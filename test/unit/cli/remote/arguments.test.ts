@@ -62,6 +62,8 @@ test.each([
   ['audit --user u --password-file=p', {}, { user: 'u', passwordFile: 'p' }],
   ['ban --dry-run 007 --for 90', { user: '007', dryRun: true, seconds: 90 }, {}],
   ['ban file --for=10m', { user: 'file', seconds: 600 }, {}],
+  ['ban 42 --seconds 1h30m', { user: '42', seconds: 5_400 }, {}],
+  ['read news=0 --wait-ms 5s', { channels: { news: '0' }, waitMs: 5_000 }, {}],
   ['ban - --for 7d --reason=--a=b', { user: '-', seconds: 604_800, reason: '--a=b' }, {}],
   ['removeMember a 1', { channel: 'a', user: '1' }, {}],
   ['channels file', {}, { argv: ['file'] }],
