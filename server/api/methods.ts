@@ -85,7 +85,7 @@ async function signingOf({ authenticator, config }: MethodsHost): Promise<Signin
   }
   throw badSetting(
     'token()',
-    'needs an issuer with a secret: set jwt-issuer, jwt-audience and jwt-secret-file. To sign with a private key, use respcast/token',
+    'needs an issuer with a secret: set jwt-issuer, jwt-audience and jwt-secret-file. To sign with a private key, pass jwt.privateKey to createBackend() of respcast/backend',
   )
 }
 

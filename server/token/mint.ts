@@ -1,4 +1,4 @@
-import { SignJWT } from 'jose/jwt/sign'
+import { signerOf } from '../../shared/token/signer.ts'
 import type { Clock } from '../base/clock.ts'
 
 /** The content of a development token. An absent list differs from an empty one. */
@@ -48,5 +48,6 @@ export async function mintToken(
     exp: nowSeconds + request.lifetimeSeconds,
     ...(request.jti === undefined ? {} : { jti: request.jti }),
   }
-  return new SignJWT(payload).setProtectedHeader({ alg: 'HS256', typ: 'JWT' }).sign(secret)
+  const header = { alg: 'HS256', typ: 'JWT' }
+  return signerOf(header.alg, secret).sign(header, payload)
 }

@@ -1,19 +1,14 @@
 import { createPrivateKey, createPublicKey, KeyObject } from 'node:crypto'
-import { SignJWT } from 'jose/jwt/sign'
-import {
-  createMint,
-  isMintFault,
-  MintFault,
-  readSecret,
-  type Signer,
-} from '../../shared/token/mint.ts'
+import { createMint, isMintFault, MintFault, readSecret } from '../../shared/token/mint.ts'
 import type {
+  KeyPairAlgorithm,
   MintRequest,
   SecretAlgorithm,
   SecretKeyOptions,
   TokenGrants,
   TokenSettings,
 } from '../../shared/token/mint-types.ts'
+import { signerOf } from '../../shared/token/signer.ts'
 import type { JsonObject } from '../../shared/token/text.ts'
 import { systemClock, type Clock } from '../base/clock.ts'
 import { RespcastError } from '../base/errors.ts'
@@ -21,21 +16,7 @@ import { normalizePem } from '../base/pem.ts'
 import { algorithmsOf } from './verify/keys.ts'
 
 export { RespcastError } from '../base/errors.ts'
-export type { MintRequest, SecretAlgorithm, SecretKeyOptions, TokenGrants }
-
-/** Signature algorithms with a key pair. */
-export type KeyPairAlgorithm =
-  | 'RS256'
-  | 'RS384'
-  | 'RS512'
-  | 'PS256'
-  | 'PS384'
-  | 'PS512'
-  | 'ES256'
-  | 'ES384'
-  | 'ES512'
-  | 'EdDSA'
-  | 'Ed25519'
+export type { KeyPairAlgorithm, MintRequest, SecretAlgorithm, SecretKeyOptions, TokenGrants }
 
 /** A key whose public half the server has, as a PEM file or in a JWK set. */
 export interface PrivateKeyOptions {
@@ -68,6 +49,7 @@ export interface TokenMinter<Claims extends object = JsonObject> {
  * named, ceilings, revocations. `respcast token explain` tells of that.
  *
  * @throws RespcastError `ERR_MINT`: no token made like this would log in.
+ * @deprecated Use `token` or `tokenRoute` of `createBackend({ jwt })` from `respcast/backend`, which takes the same options.
  */
 export function tokenMinter<Claims extends object = JsonObject>(
   options: MinterOptions,
@@ -75,9 +57,7 @@ export function tokenMinter<Claims extends object = JsonObject>(
 ): TokenMinter<Claims> {
   try {
     const { algorithm, material } = signingKey(options)
-    const sign: Signer['sign'] = (header, payload) =>
-      new SignJWT(payload).setProtectedHeader(header).sign(material)
-    const mint = createMint(options, { algorithm, kid: options.kid, sign }, clock)
+    const mint = createMint(options, signerOf(algorithm, material, options.kid), clock)
     return { mint: (request) => mint(request).catch(rethrow) }
   } catch (error) {
     return rethrow(error)
@@ -95,7 +75,7 @@ function rethrow(error: unknown): never {
 
 interface SigningKey {
   readonly algorithm: SecretAlgorithm | KeyPairAlgorithm
-  readonly material: Uint8Array | KeyObject
+  readonly material: Uint8Array
 }
 
 function signingKey(options: MinterOptions): SigningKey {
@@ -113,7 +93,7 @@ function signingKey(options: MinterOptions): SigningKey {
   if (!fitting.includes(algorithm)) {
     throw new MintFault(`privateKey cannot be used with ${algorithm}: use ${fitting.join(', ')}`)
   }
-  return { algorithm, material }
+  return { algorithm, material: material.export({ type: 'pkcs8', format: 'der' }) }
 }
 
 function readPrivateKey(key: string | KeyObject): KeyObject {

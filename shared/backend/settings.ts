@@ -8,7 +8,7 @@ import type { SigningSettings } from './token.ts'
 const DEFAULT_CONCURRENCY = 32
 const DEFAULT_TIMEOUT_MS = 5_000
 
-/** The options of `respcast/token` for a shared secret. */
+/** The issuer, key and limits of `token` and `tokenRoute`. */
 export type JwtOptions = {
   readonly [Name in keyof SigningSettings]?: SigningSettings[Name] | undefined
 }
@@ -53,6 +53,7 @@ const OPTIONS: OptionKinds<BackendOptions & { channels: unknown }> = {
 
 const JWT_OPTIONS: OptionKinds<JwtOptions> = {
   secret: 'checked at use',
+  privateKey: 'checked at use',
   issuer: 'a string',
   audience: 'checked at use',
   algorithm: 'a string',
@@ -114,7 +115,9 @@ export function signingOf(options: BackendOptions): SigningSettings {
   const { jwt = {} } = options
   return {
     ...Object.fromEntries(optionNames(jwt).map((name) => [name, jwt[name as keyof JwtOptions]])),
-    secret: jwt.secret ?? required(options, 'jwt.secret', 'RESPCAST_JWT_SECRET'),
+    ...(jwt.privateKey === undefined && {
+      secret: jwt.secret ?? required(options, 'jwt.secret', 'RESPCAST_JWT_SECRET'),
+    }),
     issuer: jwt.issuer ?? variable(options, 'RESPCAST_JWT_ISSUER') ?? 'respcast',
     audience: jwt.audience ?? variable(options, 'RESPCAST_JWT_AUDIENCE') ?? 'respcast',
   }

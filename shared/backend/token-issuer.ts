@@ -1,9 +1,17 @@
-import { byteString, utf8Bytes } from '../bytes.ts'
 import { BackendError, badArgument } from '../operations/error.ts'
 import { fieldsOf, idAsText } from '../operations/normalize.ts'
 import { subjectOf } from '../subject.ts'
-import type { MintRequest } from '../token/mint-types.ts'
-import { createMint, isMintFault, readSecret, TokenSizeFault, type Signer } from '../token/mint.ts'
+import type { MintRequest, SecretKeyOptions } from '../token/mint-types.ts'
+import {
+  createMint,
+  isMintFault,
+  MintFault,
+  readSecret,
+  TokenSizeFault,
+  type Signer,
+} from '../token/mint.ts'
+import { pkcs8Of } from '../token/private-key.ts'
+import { KeyFault, keyPairAlgorithm, signerOf } from '../token/signer.ts'
 import { LARGE_TOKEN_BYTES } from '../token/status.ts'
 import { isRecord } from './checks.ts'
 import type { IssueClock } from './issue-clock.ts'
@@ -26,9 +34,19 @@ export function tokenIssuer(
   clock: IssueClock,
   largerLimit?: LargerLimit,
 ): TokenIssuer {
+  /** Importing a private key costs more than signing with it, and only a secret can change. */
+  let keyPairSigner: Signer | undefined
+
+  function signerFor(settings: SigningSettings): Signer {
+    if (settings.privateKey !== undefined)
+      return (keyPairSigner ??= privateKeySigner(settings.privateKey, settings))
+    const { algorithm, material } = readSecret(settings as SecretKeyOptions)
+    return signerOf(algorithm, material, settings.kid)
+  }
+
   async function sign(settings: SigningSettings, request: MintRequest<object>): Promise<string> {
     const mint = await failingAs('CONFIG', async () =>
-      createMint(settings, signerOf(settings), clock),
+      createMint(settings, signerFor(settings), clock),
     )
     return failingAs('BADREQUEST', () => mint(request))
   }
@@ -85,30 +103,16 @@ export function checkedGrants(grants: unknown): Grants {
   return fieldsOf(grants)
 }
 
-function signerOf(settings: SigningSettings): Signer {
-  const { algorithm, material } = readSecret(settings)
-  const hmac = { name: 'HMAC', hash: algorithm.replace('HS', 'SHA-') }
-  return {
-    algorithm,
-    kid: settings.kid,
-    async sign(...parts) {
-      const signed = parts.map((part) => base64url(utf8Bytes(JSON.stringify(part)))).join('.')
-      const key = await crypto.subtle.importKey('raw', new Uint8Array(material), hmac, false, [
-        'sign',
-      ])
-      const signature = await crypto.subtle.sign('HMAC', key, new Uint8Array(utf8Bytes(signed)))
-      return `${signed}.${base64url(new Uint8Array(signature))}`
-    },
-  }
+function privateKeySigner(pem: string | Uint8Array, settings: SigningSettings): Signer {
+  if (settings.secret !== undefined) throw new MintFault('set secret or privateKey, not both')
+  const algorithm = keyPairAlgorithm(settings.algorithm)
+  return signerOf(algorithm, pkcs8Of(pem, algorithm), settings.kid)
 }
 
-function base64url(bytes: Uint8Array): string {
-  return btoa(byteString(bytes)).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '')
-}
-
-function failingAs<Result>(code: string, run: () => Promise<Result>): Promise<Result> {
+function failingAs<Result>(usualCode: string, run: () => Promise<Result>): Promise<Result> {
   return run().catch((error: unknown) => {
     if (!isMintFault(error)) throw error
+    const code = error instanceof KeyFault ? 'CONFIG' : usualCode
     const message = `cannot mint token: ${error.message}`
     throw new BackendError({ code, message, retry: false }, { cause: error })
   })

@@ -1,4 +1,10 @@
-import type { MintRequest, SecretKeyOptions, TokenSettings } from '../token/mint-types.ts'
+import type {
+  KeyPairAlgorithm,
+  MintRequest,
+  SecretAlgorithm,
+  SecretKeyOptions,
+  TokenSettings,
+} from '../token/mint-types.ts'
 
 /** The permissions, lifetime and further claims of a token. */
 export type Grants = Omit<MintRequest<object>, 'sub' | 'issuedAtMs'>
@@ -25,5 +31,10 @@ export type TokenRouteMethod = <Incoming = Request>(
   options: TokenRouteOptions<Incoming>,
 ) => (request: Incoming) => Promise<Response>
 
-/** The issuer and its secret. */
-export type SigningSettings = TokenSettings & Omit<SecretKeyOptions, 'privateKey'>
+/** The issuer, and its secret or private key. */
+export type SigningSettings = TokenSettings &
+  Partial<Pick<SecretKeyOptions, 'secret' | 'kid'>> & {
+    /** In place of `secret`: an unencrypted PEM key, whose public half the server has. It needs `algorithm`. */
+    readonly privateKey?: string | Uint8Array | undefined
+    readonly algorithm?: SecretAlgorithm | KeyPairAlgorithm | undefined
+  }

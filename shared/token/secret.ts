@@ -8,3 +8,6 @@ export function withoutLineEnd(bytes: Uint8Array): Uint8Array {
   if (bytes[end - 1] === 0x0d && end < bytes.length) end--
   return bytes.subarray(0, end)
 }
+
+/** The shortest RSA key that may sign (RFC 7518 section 3.3). */
+export const MIN_RSA_BITS = 2_048

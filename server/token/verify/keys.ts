@@ -1,5 +1,6 @@
 import { createHash, createPublicKey, createSecretKey, scryptSync } from 'node:crypto'
 import type { KeyObject } from 'node:crypto'
+import { MIN_RSA_BITS } from '../../../shared/token/secret.ts'
 import { isJsonObject } from '../../../shared/token/text.ts'
 import type { JsonObject } from '../../../shared/token/text.ts'
 import { toByteString } from '../../base/byte-string.ts'
@@ -30,9 +31,6 @@ const CURVES = new Map([
   ['secp384r1', ['ES384']],
   ['secp521r1', ['ES512']],
 ])
-
-/** The shortest RSA modulus accepted, in bits (RFC 7518 section 3.3). */
-const MIN_RSA_BITS = 2048
 
 /** Longest key set accepted, in bytes. */
 export const MAX_JWKS_BYTES = 262_144

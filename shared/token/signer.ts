@@ -1,0 +1,74 @@
+// Signs every JWT of this project. It uses only Web Crypto, so that the backend library runs anywhere.
+
+import { byteString, utf8Bytes } from '../bytes.ts'
+import { MintFault, type Signer } from './mint.ts'
+import { MIN_RSA_BITS } from './secret.ts'
+
+type Key = Awaited<ReturnType<typeof crypto.subtle.importKey>>
+
+const KEY_PAIR_ALGORITHM = /^([RPE]S(256|384|512)|EdDSA|Ed25519)$/
+
+/**
+ * @param algorithm A JWS algorithm (RFC 7518).
+ * @param material The secret of an HS algorithm, or a private key as PKCS #8. `sign` rejects if it does not fit the algorithm.
+ */
+export function signerOf(algorithm: string, material: Uint8Array, kid?: string): Signer {
+  const parameters = parametersOf(algorithm)
+  let key: Promise<Key> | undefined
+  return {
+    algorithm,
+    kid,
+    async sign(...parts) {
+      const signed = parts.map((part) => base64url(utf8Bytes(JSON.stringify(part)))).join('.')
+      key ??= importKey(algorithm, material)
+      const content = new Uint8Array(utf8Bytes(signed))
+      const signature = await crypto.subtle.sign(parameters, await key, content)
+      return `${signed}.${base64url(new Uint8Array(signature))}`
+    },
+  }
+}
+
+/** @throws {MintFault} The algorithm is not one for a private key. */
+export function keyPairAlgorithm(algorithm: string | undefined): string {
+  if (algorithm !== undefined && KEY_PAIR_ALGORITHM.test(algorithm)) return algorithm
+  throw new MintFault(
+    "privateKey needs an algorithm from the server's jwt-algorithms, such as ES256, RS256 or EdDSA",
+  )
+}
+
+/** Serves both the import and the signature, each of which ignores the members that it does not need. */
+function parametersOf(algorithm: string): { name: string } & Record<string, string | number> {
+  const bits = Number(algorithm.slice(2))
+  const hash = `SHA-${bits}`
+  switch (algorithm.slice(0, 2)) {
+    case 'HS':
+      return { name: 'HMAC', hash }
+    case 'RS':
+      return { name: 'RSASSA-PKCS1-v1_5', hash }
+    case 'PS':
+      return { name: 'RSA-PSS', hash, saltLength: bits / 8 }
+    case 'ES':
+      return { name: 'ECDSA', hash, namedCurve: `P-${bits === 512 ? 521 : bits}` }
+    default:
+      return { name: 'Ed25519' }
+  }
+}
+
+async function importKey(algorithm: string, material: Uint8Array): Promise<Key> {
+  const format = algorithm.startsWith('HS') ? 'raw' : 'pkcs8'
+  const key = await crypto.subtle
+    .importKey(format, new Uint8Array(material), parametersOf(algorithm), false, ['sign'])
+    .catch((cause: unknown) => {
+      throw new KeyFault(`the key cannot be used with ${algorithm}`, { cause })
+    })
+  const { modulusLength = Infinity } = key.algorithm as { modulusLength?: number }
+  if (modulusLength >= MIN_RSA_BITS) return key
+  throw new KeyFault(`an RSA key needs at least ${MIN_RSA_BITS} bits, got ${modulusLength}`)
+}
+
+/** The key is unusable, which shows only at the first signature. */
+export class KeyFault extends MintFault {}
+
+function base64url(bytes: Uint8Array): string {
+  return btoa(byteString(bytes)).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '')
+}
