@@ -6,6 +6,7 @@ import type { EmbedOptions } from './embedding/options.ts'
 
 export type { PublishHook, PublishHookAnswer, PublishHookMessage } from '../shared/publish-hook.ts'
 export { BackendError } from '../shared/operations/error.ts'
+export { RespcastError } from './base/errors.ts'
 export type {
   Register,
   RespcastDecorator,

@@ -1,3 +1,4 @@
+import { causeOfReply } from '../../shared/error-cause.ts'
 import { RespcastError } from '../base/errors.ts'
 import type { PublishAnswer } from '../broker/broker.ts'
 import { payloadOf } from '../delivery/segment.ts'
@@ -26,7 +27,9 @@ export function localPublisher(host: Environment & Routing & Channels): LocalPub
       space === 'channel' &&
       history.rules.match(channel.toString('latin1'))
     ) {
-      return Promise.reject(new RespcastError('ERR_NOT_PUBLISHED', 'the server has stopped'))
+      return Promise.reject(
+        new RespcastError('ERR_NOT_PUBLISHED', 'the server has stopped', { causeCode: 'STOPPED' }),
+      )
     }
     if (startup.pending) return startup.pending.then(() => publish(space, channel, payload))
     if (broker.isFull) {
@@ -34,7 +37,8 @@ export function localPublisher(host: Environment & Routing & Channels): LocalPub
       return room.then(() => publish(space, channel, payload))
     }
     const count = (answer: PublishAnswer): number => {
-      if (typeof answer === 'string') throw new RespcastError('ERR_NOT_PUBLISHED', answer)
+      if (typeof answer === 'string')
+        throw new RespcastError('ERR_NOT_PUBLISHED', answer, causeOfReply(answer))
       counters.messagesPublished++
       return answer
     }

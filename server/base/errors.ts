@@ -1,3 +1,5 @@
+import type { ErrorCause } from '../../shared/error-cause.ts'
+
 /**
  * Every error that this server throws, by code. docs/errors.md lists each with its remedy, and a test compares the two.
  * A Redis client never reads one of these: handlers answer with an error reply.
@@ -22,13 +24,30 @@ export const ERROR_CODES = {
 /** A code of {@link ERROR_CODES}. */
 type ErrorCode = keyof typeof ERROR_CODES
 
-/** An error of ours: `code` is stable, `message` is for people. */
-export class RespcastError extends Error {
-  readonly code: ErrorCode
+/** The cause of an error that no reply explains. Any other is `FAILED`. */
+const CAUSES: Partial<Record<ErrorCode, string>> = {
+  ERR_CONFIG: 'CONFIG',
+  ERR_ACL_FILE: 'CONFIG',
+  ERR_LISTEN: 'CONFIG',
+  ERR_DATA_DIR: 'CONFIG',
+  ERR_DIR_IN_USE: 'CONFIG',
+  ERR_MINT: 'BADREQUEST',
+  ERR_NOT_AWAITED: 'BADREQUEST',
+}
 
-  constructor(code: ErrorCode, message: string, options?: ErrorOptions) {
+/** An error of ours: `code` is stable, `message` is for people. */
+export class RespcastError extends Error implements ErrorCause {
+  readonly code: ErrorCode
+  /** The cause, with the same code in the client and the backend library, such as `CONFIG` or `NOHISTORY`. */
+  readonly causeCode: string
+  /** The same call is safe to repeat, and may succeed later. */
+  readonly retry: boolean
+
+  constructor(code: ErrorCode, message: string, options?: ErrorOptions & Partial<ErrorCause>) {
     super(message, options)
     this.name = 'RespcastError'
     this.code = code
+    this.causeCode = options?.causeCode ?? CAUSES[code] ?? 'FAILED'
+    this.retry = options?.retry ?? false
   }
 }

@@ -2,6 +2,7 @@
 // the `ERR_` codes. Such calls go directly to the core, and all others to the operation.
 
 import { bytesIn, hasLoneSurrogate, LONE_SURROGATE, wellFormed } from '../../shared/bytes.ts'
+import { causeOfReply } from '../../shared/error-cause.ts'
 import { BackendError, badArgument } from '../../shared/operations/error.ts'
 import type { OperationMethods } from '../../shared/operations/methods.ts'
 import { isFields } from '../../shared/operations/normalize.ts'
@@ -79,7 +80,12 @@ export function positionMethod(core: HttpHost, operations: OperationMethods): Me
 function asNoPosition(error: unknown): never {
   if (!(error instanceof BackendError) || ['BADREQUEST', 'STOPPED'].includes(error.code))
     throw error
-  throw new RespcastError('ERR_NO_POSITION', `${error.code} ${error.message}`, { cause: error })
+  const { causeCode, message, retry } = error
+  throw new RespcastError('ERR_NO_POSITION', `${causeCode} ${message}`, {
+    cause: error,
+    causeCode,
+    retry,
+  })
 }
 
 async function positionOf({ history, startup }: HttpHost, key: string): Promise<string> {
@@ -87,7 +93,7 @@ async function positionOf({ history, startup }: HttpHost, key: string): Promise<
   return new Promise((resolve, reject) => {
     const settle = (failure: string | undefined): void => {
       if (failure === undefined) resolve(formatPosition(history.head))
-      else reject(new RespcastError('ERR_NO_POSITION', failure))
+      else reject(new RespcastError('ERR_NO_POSITION', failure, causeOfReply(failure)))
     }
     const answer = history.rules.match(key)
       ? history.want({ channels: [], upTo: NEWEST }, settle)

@@ -1,3 +1,4 @@
+import type { ErrorCause } from '../error-cause.ts'
 import { errorPrefix } from '../error-prefix.ts'
 import { isTemporaryError } from '../temporary-error.ts'
 import { boolean, integer, list, object, orNull, string, type ValueOf } from './schema.ts'
@@ -24,11 +25,13 @@ export const ERROR = object(CAUSE, {
 export type ErrorFields = ValueOf<typeof ERROR>
 
 /** A failed operation. Decide by `code`, never by the message. */
-export class BackendError extends Error {
+export class BackendError extends Error implements ErrorCause {
   override readonly name = 'BackendError'
   /** A stable code, such as `BADREQUEST` or `NOPERM`. */
   readonly code: string
-  /** The same call may succeed later. */
+  /** The same as `code`, under the name that the errors of the client and the plugin share. */
+  readonly causeCode: string
+  /** The same call is safe to repeat, and may succeed later. */
   readonly retry: boolean
   /** The argument that is wrong, missing or unknown. */
   declare readonly argument?: string
@@ -43,7 +46,7 @@ export class BackendError extends Error {
   constructor(fields: ErrorFields, options?: { readonly cause?: unknown }) {
     const { code, message, retry, ...details } = fields
     super(message, options)
-    this.code = code
+    this.code = this.causeCode = code
     this.retry = retry
     this.#fields = fields
     Object.assign(this, details)

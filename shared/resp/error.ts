@@ -22,6 +22,8 @@ type RespErrorCode =
 export class RespProtocolError extends Error {
   override readonly name = 'RespProtocolError'
   readonly code: RespErrorCode
+  readonly causeCode: string = 'BADRESPONSE'
+  readonly retry: boolean = false
 
   constructor(code: RespErrorCode, message: string) {
     super(message)

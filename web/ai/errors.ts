@@ -8,8 +8,8 @@ export function cancellation(): Error {
 
 /** `ERR_STREAM_OFFLINE` in the form after which the SDK resumes: a `TypeError` that mentions the network. */
 export function disconnection(reason: string): Error {
-  const fields = { name: 'StreamError', code: 'ERR_STREAM_OFFLINE' }
-  return Object.assign(new TypeError(`${reason} (network error)`), fields)
+  const { name, code, causeCode, retry } = new StreamError('ERR_STREAM_OFFLINE', reason)
+  return Object.assign(new TypeError(`${reason} (network error)`), { name, code, causeCode, retry })
 }
 
 /** Reports whether an error is a `StreamError` with one of some codes. */

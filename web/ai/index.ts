@@ -1,2 +1,3 @@
+export { StreamError } from '../stream/index.ts'
 export { RespcastChatTransport } from './transport.ts'
 export type { RespcastChatTransportOptions } from './transport.ts'

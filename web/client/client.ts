@@ -1,3 +1,4 @@
+import { UNKNOWN_OUTCOME } from '../../shared/error-cause.ts'
 import { byteString } from '../../shared/bytes.ts'
 import { checkNumbers } from '../../shared/options.ts'
 import type { RespValue } from '../../shared/resp/types.ts'
@@ -316,7 +317,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     const options = isCallOptions(last) ? last : undefined
     const values = options ? args.slice(0, -1) : args
     checkCall(command, values)
-    return this.#send([command, ...(values as readonly Bytes[])], options)
+    return this.#send([command, ...(values as readonly Bytes[])], options, true)
   }
 
   /**
@@ -481,7 +482,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
         options?.timeoutMs ?? this.#settings.replyTimeoutMs,
       ))
     if (obstacle) throw obstacle
-    return Number(await this.#send([command, name, payload], options))
+    return Number(await this.#send([command, name, payload], options, true))
   }
 
   /** With `authorize`, a page can also publish to a channel that it does not subscribe to. */
@@ -507,7 +508,12 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     else this.#outbox.advance()
   }
 
-  async #send(args: readonly Bytes[], options: CallOptions = {}): Promise<RespValue> {
+  /** @param isWrite Without a reply, the command is not safe to repeat. */
+  async #send(
+    args: readonly Bytes[],
+    options: CallOptions = {},
+    isWrite = false,
+  ): Promise<RespValue> {
     checkTimeout(options)
     const { signal, timeoutMs } = options
     // React Native has no `throwIfAborted`.
@@ -521,7 +527,12 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     const link = this.#connection.online
     if (!link) throw notOnline(this.state)
     const reply = link.call(args.map((arg) => argumentOf(arg, 'A command argument')))
-    return inTime(reply, clock, signal, timeoutMs ?? replyTimeoutMs)
+    try {
+      return await inTime(reply, clock, signal, timeoutMs ?? replyTimeoutMs)
+    } catch (error) {
+      if (isWrite && error instanceof ConnectionError) Object.assign(error, UNKNOWN_OUTCOME)
+      throw error
+    }
   }
 
   #enter(state: ConnectionState): void {

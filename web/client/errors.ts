@@ -1,3 +1,4 @@
+import { causeOfReply, type ErrorCause } from '../../shared/error-cause.ts'
 import { isTemporaryError } from '../../shared/temporary-error.ts'
 import type { SchemaIssue } from '../../shared/standard-schema.ts'
 
@@ -27,10 +28,29 @@ export type RespcastErrorCode =
   | 'ERR_LIMIT'
   | 'ERR_OVERFLOW'
 
+/** The cause of an error that no reply explains. A command that may not be repeated changes it to `UNKNOWN`. */
+const CAUSES: Readonly<Record<RespcastErrorCode, string>> = {
+  ERR_NOT_ONLINE: 'UNREACHABLE',
+  ERR_LOST: 'UNREACHABLE',
+  ERR_REPLY: 'ERR',
+  ERR_DENIED: 'NOAUTH',
+  ERR_CLOSED: 'STOPPED',
+  ERR_COMMAND: 'BADREQUEST',
+  ERR_TIMEOUT: 'TIMEOUT',
+  ERR_SETUP: 'CONFIG',
+  ERR_DECODE: 'BADRESPONSE',
+  ERR_LIMIT: 'TOOLARGE',
+  ERR_OVERFLOW: 'NOROOM',
+}
+
 /** An error of the client library: `code` is stable, `message` is for people. Each kind has a class of its own. */
-export class RespcastError extends Error {
+export class RespcastError extends Error implements ErrorCause {
   override readonly name: string = 'RespcastError'
   readonly code: RespcastErrorCode
+  /** The cause, with the same code in the backend library and the plugin, such as `NOPERM` or `NOHISTORY`. */
+  readonly causeCode: string
+  /** The same call is safe to repeat, and may succeed later. */
+  readonly retry: boolean
   /** The code of the server's error reply (`NOPERM`, `ERR`), where there was one. */
   readonly prefix: string | undefined
   /** Set if a publish with `retry` fails. False: the message was certainly not published. */
@@ -40,6 +60,9 @@ export class RespcastError extends Error {
     super(message)
     this.code = code
     this.prefix = prefix
+    const reply = code === 'ERR_REPLY' ? causeOfReply(message) : undefined
+    this.causeCode = reply?.causeCode ?? (prefix === 'LOST' ? 'NOPERM' : (prefix ?? CAUSES[code]))
+    this.retry = reply?.retry ?? /^(UNREACHABLE|TIMEOUT|NOROOM)$/.test(this.causeCode)
   }
 }
 
@@ -57,7 +80,11 @@ export class SetupError extends RespcastError {
 export class ReplyError extends RespcastError {
   override readonly name = 'ReplyError'
 
-  /** True for an error such as `TRYAGAIN`: the same command may succeed later. */
+  /**
+   * True for an error such as `TRYAGAIN`: the same command may succeed later.
+   *
+   * @deprecated Use `retry`, which every error has, and which is false if a repeat could publish twice.
+   */
   get isTemporary(): boolean {
     return isTemporaryError(this.message)
   }

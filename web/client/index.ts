@@ -95,6 +95,8 @@ export {
   SetupError,
   SignedOutError,
 } from './errors.ts'
+export { TokenRouteError } from './connection/token-route.ts'
+export { RespProtocolError } from '../../shared/resp/error.ts'
 export type { RespcastErrorCode } from './errors.ts'
 export { comparePositions } from './positions.ts'
 export type * from './presence/types.ts'

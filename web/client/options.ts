@@ -90,7 +90,11 @@ export interface CommonOptions {
   readonly resume?: boolean
   /** Every `publish` is queued while offline and resent after a failure, and is delivered once. Default false. */
   readonly retry?: boolean
-  /** Calls the `token` function when a channel is denied, and retries the channel with the new token. Default false. */
+  /**
+   * Calls the `token` function when a channel is denied, and retries the channel with the new token. Default false.
+   *
+   * @deprecated Use `authorize`, with a `tokenRoute` for declared channels. It also takes a function.
+   */
   readonly askWhenDenied?: boolean
   /** Stays `idle` until the first subscription or `client.connect()`. Safe to create while a server renders. */
   readonly lazy?: boolean

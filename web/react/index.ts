@@ -1,4 +1,17 @@
 export type { Snapshot } from '../../shared/snapshot.ts'
+export {
+  ClosedError,
+  ConnectionError,
+  DecodeError,
+  DeniedError,
+  LimitError,
+  OverflowError,
+  ReplyError,
+  RespcastError,
+  SetupError,
+  SignedOutError,
+  TokenRouteError,
+} from '../client/index.ts'
 export type {
   AnyClient,
   ChannelOptions,

@@ -1,3 +1,5 @@
+import type { ErrorCause } from '../../shared/error-cause.ts'
+
 /**
  * - `ERR_STREAM_ABORTED`: the producer's signal was aborted.
  * - `ERR_STREAM_CLOSED`: the reader's client was closed.
@@ -28,14 +30,40 @@ export type StreamErrorCode =
   | 'ERR_STREAM_REQUEST'
   | 'ERR_STREAM_TIMEOUT'
 
+const CAUSES: Readonly<Record<StreamErrorCode, string>> = {
+  ERR_STREAM_ABORTED: 'STOPPED',
+  ERR_STREAM_CLOSED: 'STOPPED',
+  ERR_STREAM_DENIED: 'NOPERM',
+  ERR_STREAM_EXPIRED: 'GAP',
+  ERR_STREAM_FAILED: 'FAILED',
+  ERR_STREAM_FRAME: 'BADRESPONSE',
+  ERR_STREAM_GAP: 'GAP',
+  ERR_STREAM_HANDLE: 'BADREQUEST',
+  ERR_STREAM_NO_HISTORY: 'NOHISTORY',
+  ERR_STREAM_OFFLINE: 'UNREACHABLE',
+  ERR_STREAM_PUBLISH: 'FAILED',
+  ERR_STREAM_REQUEST: 'REJECTED',
+  ERR_STREAM_TIMEOUT: 'TIMEOUT',
+}
+
 /** The failure of a stream. `code` is stable, and `message` is for people. */
-export class StreamError extends Error {
+export class StreamError extends Error implements ErrorCause {
   override readonly name = 'StreamError'
   readonly code: StreamErrorCode
+  /** The cause, with the same code in the client, the backend library and the plugin, such as `NOPERM` or `NOHISTORY`. */
+  readonly causeCode: string
+  /** Reading the same stream again may succeed. A producer never repeats a stream, because its source is used up. */
+  readonly retry: boolean
 
-  constructor(code: StreamErrorCode, message: string, options?: { readonly cause?: unknown }) {
+  constructor(
+    code: StreamErrorCode,
+    message: string,
+    options?: { readonly cause?: unknown; readonly causeCode?: string | undefined },
+  ) {
     super(message, options)
     this.code = code
+    this.causeCode = options?.causeCode ?? CAUSES[code]
+    this.retry = code === 'ERR_STREAM_OFFLINE'
   }
 
   /** By name too, because the chat transport reports an outage as the `TypeError` that the AI SDK expects. */

@@ -204,5 +204,8 @@ function failureOf(channel: string, message: string, cause: unknown): StreamErro
     ? 'the server has no XPOSITION. To publish at the upstream, set the gateway option to a connection to Respcast'
     : message
   const text = `Cannot publish a stream on ${JSON.stringify(channel)}: ${reason}`
-  return new StreamError('ERR_STREAM_PUBLISH', text, { cause })
+  return new StreamError('ERR_STREAM_PUBLISH', text, {
+    cause,
+    causeCode: /^[A-Z]+(?= )/.exec(message)?.[0],
+  })
 }

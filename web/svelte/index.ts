@@ -230,6 +230,19 @@ export function connection(client: MaybeStore<AnyClient>): ReadableStore<Connect
 
 export { respcast } from './provider.ts'
 export type { Snapshot } from '../../shared/snapshot.ts'
+export {
+  ClosedError,
+  ConnectionError,
+  DecodeError,
+  DeniedError,
+  LimitError,
+  OverflowError,
+  ReplyError,
+  RespcastError,
+  SetupError,
+  SignedOutError,
+  TokenRouteError,
+} from '../client/index.ts'
 export type { ReadableStore } from './stores.ts'
 export type { PublishSnapshot } from '../store/publish-store.ts'
 export type { Register } from '../store/register.ts'

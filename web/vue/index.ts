@@ -277,6 +277,19 @@ export function useConnection(): Readonly<ShallowRef<ConnectionState>> {
 
 export { RespcastProvider } from './provider.ts'
 export type { Snapshot } from '../../shared/snapshot.ts'
+export {
+  ClosedError,
+  ConnectionError,
+  DecodeError,
+  DeniedError,
+  LimitError,
+  OverflowError,
+  ReplyError,
+  RespcastError,
+  SetupError,
+  SignedOutError,
+  TokenRouteError,
+} from '../client/index.ts'
 export type { PublishSnapshot } from '../store/publish-store.ts'
 export type { Register } from '../store/register.ts'
 export type { SubscriptionOptions, SubscriptionSnapshot } from '../store/subscription-store.ts'

@@ -1,3 +1,4 @@
+import type { ErrorCause } from '../../../shared/error-cause.ts'
 import { MAX_REQUESTED_NAMES } from '../../../shared/token/status.ts'
 import { SignedOutError } from '../errors.ts'
 import type { TokenHeaders, TokenProvider } from './token-source.ts'
@@ -9,13 +10,17 @@ const CSRF_HINT = 'If it needs a CSRF header, set tokenHeaders'
 type Outcome = 'signed-out' | 'forbidden' | 'temporary' | 'setup'
 
 /** The token route gave no token. Its message never quotes the body, which may hold a credential. */
-export class TokenRouteError extends Error {
+export class TokenRouteError extends Error implements ErrorCause {
   override readonly name = 'TokenRouteError'
   readonly outcome: Outcome
+  readonly causeCode: string
+  readonly retry: boolean
 
   constructor(route: string, outcome: Outcome, detail: string) {
     super(`The token route (POST ${route}) ${detail}`)
     this.outcome = outcome
+    this.retry = outcome === 'temporary'
+    this.causeCode = this.isFinal ? 'NOAUTH' : this.retry ? 'UNREACHABLE' : 'CONFIG'
   }
 
   /** The route has rejected this user. */

@@ -35,12 +35,3 @@ export function randomId(random: () => number): string {
   ;(globalThis as Partial<typeof globalThis>).crypto?.getRandomValues(bytes)
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')
 }
-
-/**
- * Reports whether a message may have been published despite an error reply.
- *
- * @param line `HTTP <status>` stands for the response of a proxy, which has not passed the request on only if it blames the request.
- */
-export function isUnknownOutcome(line: string): boolean {
-  return /^(TRYAGAIN|ERR) (unknown whether|internal|HTTP [^4])/.test(line)
-}

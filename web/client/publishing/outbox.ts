@@ -1,3 +1,4 @@
+import { isUnknownOutcome, UNKNOWN_OUTCOME } from '../../../shared/error-cause.ts'
 import { fullJitter } from '../../../shared/backoff.ts'
 import type { CommandArgument } from '../../../shared/resp/command.ts'
 import { RETRY_PING } from '../../../shared/retry-window.ts'
@@ -14,7 +15,7 @@ import {
 } from '../errors.ts'
 import type { Settings } from '../options.ts'
 import { checksAfter } from './checks.ts'
-import { isUnknownOutcome, randomId } from './message.ts'
+import { randomId } from './message.ts'
 import type { Outgoing } from './message.ts'
 
 const MAX_MESSAGES = 1000
@@ -114,7 +115,7 @@ export class Outbox {
           signal?.removeEventListener('abort', abort)
           if (typeof result === 'number') return resolve(result)
           const mayBePublished = message.mayBePublished || this.#flight?.message === message
-          reject(Object.assign(result, { mayBePublished }))
+          reject(Object.assign(result, { mayBePublished }, mayBePublished && UNKNOWN_OUTCOME))
         },
       }
       this.#messages.add(message)
