@@ -71,8 +71,8 @@ function inspect(config: Config, createsDir: boolean): Promise<Checked> {
  */
 export async function check(args: readonly string[]): Promise<number> {
   let warnings = 0
-  const warn = ({ directive, text }: Opening<string> | ValueWarning): void => {
-    warnings++
+  const warn = ({ directive, text, isDeprecation }: ValueWarning): void => {
+    if (!isDeprecation) warnings++
     process.stderr.write(`warning: ${directive}: ${text}\n`)
   }
   const { openings, upstream, isWithoutBrowsers } = await checkConfiguration(

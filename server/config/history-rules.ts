@@ -69,7 +69,9 @@ function readOption(name: string, text: string | undefined): number | string {
     return value < 0 ? `sender is '${shown(text)}', expected yes or no` : value
   }
   const { min, max, unit } = NUMBERS[name]
-  const value = Number(name === 'bytes' ? parseMemory(text) : /^\d+$/.exec(withoutUnits(unit, text))?.[0])
+  const value = Number(
+    name === 'bytes' ? parseMemory(text) : /^\d+$/.exec(withoutUnits(unit, text))?.[0],
+  )
   if (value >= min && value <= max) return value
   const hint = unitHint(text, unit, [min, max])
   return `${name} is '${shown(text)}', expected ${min} to ${max} ${unit}${hint ? `: ${hint}` : ''}`

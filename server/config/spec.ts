@@ -47,6 +47,8 @@ export interface FileTraits {
 export interface Traits {
   /** Other names, accepted everywhere and reported by CONFIG GET where asked for. */
   readonly aliases?: readonly string[]
+  /** Makes a start and `--check` warn if it is set. A sentence that names its successor, or says what to do. */
+  readonly deprecated?: string
   /** Unit of a number. With a unit of time, the value may also be a duration such as `5m`. */
   readonly unit?: string
   /** CONFIG SET may change it. Default: unless `effect` is `start`. */

@@ -140,7 +140,10 @@ function parseByType(
     case 'buffer-limits':
       return parseBufferLimits(words, (previous as BufferLimits | undefined) ?? NO_LIMITS)
     case 'lines': {
-      const lines = [...((previous as Lines | undefined) ?? []), spec.canonicalLine?.(words) ?? words]
+      const lines = [
+        ...((previous as Lines | undefined) ?? []),
+        spec.canonicalLine?.(words) ?? words,
+      ]
       return { value: lines, text: lines.map((line) => line.map(quoteWord).join(' ')).join('\n') }
     }
     default: {
@@ -212,12 +215,7 @@ function parseBufferLimits(words: readonly string[], previous: BufferLimits): Pa
     return { reason: 'Wrong number of arguments in buffer limit configuration.' }
   const limits: Record<BufferClass, StatedLimit> = { ...previous }
   for (let at = 0; at < given.length; at += 4) {
-    const [name, hard, soft, duration] = given.slice(at, at + 4) as [
-      string,
-      string,
-      string,
-      string,
-    ]
+    const [name, hard, soft, duration] = given.slice(at, at + 4) as [string, string, string, string]
     const bufferClass = bufferClassOf(name)
     if (!bufferClass)
       return { reason: 'Invalid client class specified in buffer limit configuration.' }

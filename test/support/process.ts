@@ -54,7 +54,7 @@ export function respcast(
   const child = spawn(program, words, {
     cwd: options.cwd ?? folderWith(),
     // A second of each start, which no test waits for but that of it.
-    env: { PATH: process.env['PATH'], RESPCAST_CONF_WARM_UP: 'no', ...options.env },
+    env: { PATH: process.env['PATH'], ...options.env },
   })
   child.stdin.end(options.input ?? '')
   let [output, errors] = ['', '']

@@ -92,7 +92,10 @@ export const PROCESS = {
     AT_START,
   ),
   // Not in the table of Redis directives without effect: those cause a warning, which fails `--check --strict`.
-  'warm-up': boolean('yes', 'Has no effect. Accepted for existing configurations.', AT_START),
+  'warm-up': boolean('yes', 'Has no effect. Deprecated.', {
+    ...AT_START,
+    deprecated: 'It has no effect, so remove it.',
+  }),
   'drain-grace-seconds': seconds(
     5,
     'How long a draining server still accepts connections, so that the load balancer notices the 503 from `/readyz`.',

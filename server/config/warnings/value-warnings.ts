@@ -50,6 +50,7 @@ export function valueWarnings(
 ): ValueWarning[] {
   return [
     ...wordWarnings(writtenWords(settings)),
+    ...deprecations(settings),
     ...replacedLists(settings),
     ...unusedGroupRoles(settings),
     ...durationWarnings(settings),
@@ -163,6 +164,18 @@ function wordMistake({ directive, word, kind }: WrittenWord): string | undefined
   }
   const bare = directive === 'ws-allowed-origins' ? word.replace(/,$/, '') : word
   return findTextMistake(bytes) ?? findWordMistake(fromByteString(bare), kind)
+}
+
+function deprecations(settings: Settings): ValueWarning[] {
+  return DIRECTIVES.flatMap(({ name, deprecated }) =>
+    deprecated === undefined || settings.source(name).kind === 'default'
+      ? []
+      : {
+          directive: name,
+          text: `the directive is deprecated. ${deprecated}`,
+          isDeprecation: true,
+        },
+  )
 }
 
 function replacedLists(settings: Settings): ValueWarning[] {

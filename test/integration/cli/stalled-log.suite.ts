@@ -48,7 +48,7 @@ export async function start(cwd: string, script: string, more: readonly string[]
     --aclfile ${ACL_FILE} --acl-autosave no --drain-grace-seconds 0 --drain-seconds 0`.split(/\s+/)
   const child = spawn('/bin/sh', ['-c', script, 'sh', ...SERVER, ...args, ...more], {
     cwd,
-    env: { PATH: process.env['PATH'], RESPCAST_CONF_WARM_UP: 'no' },
+    env: { PATH: process.env['PATH'] },
   })
   const exited = once(child, 'exit').then(([code]) => code as number | null)
   onTestFinished(async () => {

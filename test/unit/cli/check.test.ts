@@ -71,13 +71,16 @@ test('names rules that match nothing useful or never apply', async () => {
   expect(errors).toMatch(/^warning: presence: .* the channel named 'yes'/m)
 })
 
-test.each(['yes', 'no'])('--strict accepts warm-up %s without a warning', async (value) => {
-  const cwd = configured(`${CLOSED}warm-up ${value}\n`)
-  expect(await runHere(cwd, () => check(['--strict', 'a.conf']))).toMatchObject({
-    code: 0,
-    errors: '',
-  })
-})
+test.each(['yes', 'no'])(
+  '--strict warns of the deprecated warm-up %s, and accepts it',
+  async (value) => {
+    const cwd = configured(`${CLOSED}warm-up ${value}\n`)
+    expect(await runHere(cwd, () => check(['--strict', 'a.conf']))).toMatchObject({
+      code: 0,
+      errors: 'warning: warm-up: the directive is deprecated. It has no effect, so remove it.\n',
+    })
+  },
+)
 
 test('with --strict a configuration that leaves nothing open is good', async () => {
   const outcome = await runHere(configured(CLOSED), () => check(['--strict', 'a.conf']))

@@ -214,7 +214,7 @@ export const EFFECTIVE: readonly Row[] = [
   ["loglevel","debug, verbose, notice, warning, nothing","notice","live","Log verbosity."],
   ["hide-user-data-from-log","yes, no","no","live","Keep channel names, user names and arguments out of the log."],
   ["databases","1..2^31-1","16","start","Number of databases that SELECT accepts. None of them stores keys."],
-  ["warm-up","yes, no","yes","start","Has no effect. Accepted for existing configurations."],
+  ["warm-up","yes, no","yes","start","Has no effect. Deprecated."],
   ["drain-grace-seconds","seconds, 0..2^31-1","5","live","How long a draining server still accepts connections, so that the load balancer notices the 503 from /readyz."],
   ["drain-seconds","seconds, 0..2^31-1","30","live","Period after drain-grace-seconds over which clients are gradually disconnected, so that they move to other servers. 0 disconnects all at once. With no other gateway to move to, a signal drains only if you set one of the two."],
   ["stop-timeout","0..86400 seconds","0","live","How long the process waits for slow clients, hooks and the upstream after the drain, before it exits. 0 is unlimited."],
