@@ -46,6 +46,9 @@ const CHANNEL_PARAMETER = objectOf({
   },
 })
 
+/** The server takes any type as bytes. A generated client would send JSON for a wildcard, and so add quotes. */
+const RAW_BODY = ['text/plain', 'application/octet-stream']
+
 const POSITION_TEXT = { type: 'string', pattern: '^\\d+-\\d+$' }
 
 /** It accepts any value, because a URL may have a `time` parameter to defeat caches. */
@@ -136,6 +139,7 @@ async function describe(routes: readonly RouteOptions[]): Promise<object> {
         description: 'Pub/Sub over HTTP: publish messages, and subscribe with server-sent events.',
         license: { name: 'Apache-2.0', identifier: 'Apache-2.0' },
       },
+      servers: [{ url: '/' }],
       security: [{ token: [] }, { password: [] }],
       components: {
         securitySchemes: {
@@ -148,6 +152,7 @@ async function describe(routes: readonly RouteOptions[]): Promise<object> {
         },
       },
     },
+    stripBasePath: false,
     refResolver: { buildLocalReference: ({ $id }) => $id as string },
     transform: ({ url, route }) => ({
       url: documentedUrl(url),
@@ -170,8 +175,8 @@ export const PUBLISH_ONE: FastifySchema = {
   summary: 'Publishes one message.',
   params: CHANNEL_PARAMETER,
   headers: PUBLISH_HEADERS,
-  consumes: ['*/*'],
-  body: { description: 'The message payload (binary-safe).' },
+  consumes: RAW_BODY,
+  body: { description: 'The message payload (binary-safe).', type: 'string' },
   response: {
     200: {
       ...jsonOf('Published, or dropped by the publish hook with 0 receivers.', RECEIVERS),
@@ -203,7 +208,6 @@ export const PUBLISH_LIST: FastifySchema = {
           type: 'object',
           required: ['results'],
           properties: { results: { type: 'array', items: { oneOf: [RECEIVERS, ERROR] } } },
-          additionalProperties: false,
         },
       ),
       headers: PUBLISHED_HEADERS,
@@ -295,14 +299,16 @@ export const SET_STATE: FastifySchema = {
       maxLength: 0,
     },
   }),
-  consumes: ['*/*'],
-  body: { description: `The state (binary-safe), at most ${MAX_STATE_BYTES} bytes.` },
+  consumes: RAW_BODY,
+  body: {
+    description: `The state (binary-safe), at most ${MAX_STATE_BYTES} bytes.`,
+    type: 'string',
+  },
   response: {
     200: jsonOf('With ttlMs or nx. set is false if nx found a state.', {
       type: 'object',
       required: ['set'],
       properties: { set: { type: 'boolean' } },
-      additionalProperties: false,
     }),
     204: { description: 'Without ttlMs and nx. The state is set.', type: 'null' },
     ...failuresOf({
@@ -349,7 +355,6 @@ export const HISTORY: FastifySchema = {
         strict: { description: 'Confirms the strict parameter.', type: 'boolean', enum: [true] },
         messages: { type: 'array', items: { $ref: 'MessageEvent#' } },
       },
-      additionalProperties: false,
     }),
     ...failuresOf(HISTORY_FAILURES),
   },
@@ -364,7 +369,6 @@ export const POSITION: FastifySchema = {
       type: 'object',
       required: ['position'],
       properties: { position: POSITION_TEXT },
-      additionalProperties: false,
     }),
     ...failuresOf(FAILURES),
   },
@@ -382,10 +386,8 @@ const SCHEMAS = {
           code: { type: 'string', pattern: '^[A-Z]+$' },
           message: { type: 'string' },
         },
-        additionalProperties: false,
       },
     },
-    additionalProperties: false,
   },
   Receivers: {
     type: 'object',
@@ -397,7 +399,6 @@ const SCHEMAS = {
         description: 'Receiver count, as returned by PUBLISH.',
       },
     },
-    additionalProperties: false,
   },
   Message: {
     type: 'object',
@@ -421,7 +422,6 @@ const SCHEMAS = {
       },
     },
     oneOf: eitherOf('channel', 'payload'),
-    additionalProperties: false,
   },
   PresenceEvent: {
     type: 'object',
@@ -443,7 +443,6 @@ const SCHEMAS = {
         },
       },
     },
-    additionalProperties: false,
   },
 } satisfies Record<string, Json>
 

@@ -1,6 +1,6 @@
 import type { FastifySchema } from 'fastify'
 import { ERROR } from '../../../shared/operations/error.ts'
-import { object } from '../../../shared/operations/schema.ts'
+import { object, type JsonSchema } from '../../../shared/operations/schema.ts'
 import { operationOf, type OperationName } from '../../../shared/operations/table.ts'
 
 /** Describes the route of an operation with the schemas that validate it. */
@@ -14,8 +14,17 @@ export function describeOperation(name: OperationName): FastifySchema {
     security: [{ password: [] }],
     body: input,
     response: {
-      200: { description: 'The result.', ...result },
-      default: { description: 'The operation failed.', ...object({ error: ERROR }) },
+      200: { description: 'The result.', ...extensible(result) },
+      default: { description: 'The operation failed.', ...extensible(object({ error: ERROR })) },
     },
   }
+}
+
+/** Allows unknown fields at every level, because releases may add some to a response. */
+function extensible(schema: JsonSchema): JsonSchema {
+  return JSON.parse(
+    JSON.stringify(schema, (key, value: unknown) =>
+      key === 'additionalProperties' && value === false ? undefined : value,
+    ),
+  ) as JsonSchema
 }

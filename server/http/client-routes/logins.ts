@@ -11,12 +11,7 @@ import { connectBackend, connectCaller, type ReceptionHost } from '../../transpo
 import { NO_PASSWORD, TOO_MANY_FAILURES } from '../api/access.ts'
 import { authenticate, NO_AUTH } from '../authenticate.ts'
 import { basicOf } from '../credentials.ts'
-import {
-  refusalOfRate,
-  rejectionRefusal,
-  tokenOf,
-  type Entrance,
-} from '../entrance.ts'
+import { refusalOfRate, rejectionRefusal, tokenOf, type Entrance } from '../entrance.ts'
 import { DISCONNECTED, failureOf, failureOfLine, type Failure, isFailure } from '../failure.ts'
 import type { HttpHost } from '../http-host.ts'
 import type { ClientRoute } from './route.ts'

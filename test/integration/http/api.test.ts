@@ -90,7 +90,9 @@ test('OpenAPI has the schemas of the table', async () => {
       const { requestBody, responses } = paths[`/api/${name}`].post
       expect(requestBody.content['application/json'].schema).toEqual(operationOf(name).input)
       expect(responses[200].content['application/json'].schema).toMatchObject(
-        operationOf(name).result,
+        JSON.parse(
+          JSON.stringify(operationOf(name).result).replaceAll(',"additionalProperties":false', ''),
+        ),
       )
     }
   }

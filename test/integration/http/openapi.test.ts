@@ -42,7 +42,10 @@ async function validatorOf({
     JSON.parse(
       JSON.stringify(schema).replaceAll('#/components/schemas/', 'schema:'),
       (_key, value: unknown) => {
-        if (typeof value !== 'object' || value === null || !('$ref' in value)) return value
+        if (typeof value !== 'object' || value === null) return value
+        // The document allows the fields of later releases. This server must send only those that it names.
+        if ('properties' in value) return { additionalProperties: false, ...value }
+        if (!('$ref' in value)) return value
         return { $ref: `${String(value.$ref)}#` }
       },
     ) as object
@@ -81,6 +84,24 @@ describe('The OpenAPI document', () => {
       directives: { 'http-publish-path': '/api/pub', 'http-events-path': '' },
     })
     expect(Object.keys((await documentOf(moved)).paths)).toEqual(['/api/pub/{channel}', '/api/pub'])
+  })
+
+  test('suits a generated client: a server, raw bodies, and responses that may gain fields', async () => {
+    const server = await open.server({
+      directives: { presence: 'a', history: 'a', 'http-api': 'yes' },
+    })
+    const { servers, paths, components } = await documentOf(server)
+    expect(servers).toEqual([{ url: '/' }])
+    for (const path of ['/publish/{channel}', '/presence/{channel}']) {
+      const { content } = paths[path].post.requestBody
+      expect(Object.keys(content)).toEqual(['text/plain', 'application/octet-stream'])
+      expect(content['text/plain'].schema.type).toBe('string')
+    }
+    const responses = Object.values(paths).flatMap((methods) =>
+      Object.values(methods).map((each) => each.responses),
+    )
+    expect(responses.length).toBeGreaterThan(20)
+    expect(JSON.stringify([responses, components])).not.toContain('"additionalProperties":false')
   })
 
   test('has each answer of requests that publish: its status, and what its JSON is', async () => {
