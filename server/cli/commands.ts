@@ -53,6 +53,10 @@ async function loadCommand(name: string): Promise<Command | undefined> {
       const { USAGE, healthcheck } = await import('./healthcheck.ts')
       return { usage: USAGE, run: healthcheck }
     }
+    case 'upstream-user': {
+      const { USAGE, upstreamUser } = await import('./upstream-user.ts')
+      return { usage: USAGE, run: upstreamUser }
+    }
     default: {
       const syntax = (await import('./remote/syntax.ts')).findSyntax(name)
       if (syntax === undefined) return undefined

@@ -7,6 +7,7 @@ export const COMMANDS: readonly (readonly [name: string, text: string])[] = [
   ['init', 'create a starter configuration, signing secret and users'],
   ['token', 'mint, verify and explain tokens'],
   ['healthcheck', 'check whether a running server is ready'],
+  ['upstream-user', "print the ACL command for the gateways' user in Redis or Valkey"],
   ['completion', 'print a shell completion script'],
   ['man', 'print the manual page'],
   ['help', 'print the usage, or that of a command'],
@@ -49,6 +50,7 @@ Usage: respcast [file] [--directive value ...]   start the server (the developme
        respcast --check [--strict] [file] [...]  validate a configuration and print security warnings
        respcast token mint|verify|explain ...    create, verify or explain a token (see respcast token --help)
        respcast healthcheck [file] [...]         check whether a running server is ready
+       respcast upstream-user [file] [...]       print the ACL command for the gateways' user in Redis or Valkey
        respcast completion bash|zsh|fish         print a shell completion script
        respcast man                              print the manual page: respcast man | man -l -
        respcast version | help [command]

@@ -5,8 +5,15 @@ export type Requirement = readonly [command: string, channel?: string]
 
 const HASHES = 'hget hset hdel hlen hgetall'
 
-/** The commands that each feature needs, by the last segment of its key. Each list starts as in docs/scaling.md. */
-const COMMANDS: Readonly<Record<string, string>> = {
+/** The commands of every gateway. */
+export const PUBSUB_COMMANDS =
+  'info role publish spublish subscribe unsubscribe psubscribe punsubscribe ssubscribe sunsubscribe multi exec pubsub'
+
+/** The commands of `upstream-control`. */
+export const CONTROL_COMMANDS = `eval evalsha time hmget hscan xadd xrange xrevrange ${HASHES}`
+
+/** The commands that each feature needs, by the last segment of its key. */
+export const COMMANDS: Readonly<Record<string, string>> = {
   history: `hincrby rpush lpop llen lindex lrange zadd zrem zrange unlink hmget ${HASHES}`,
   presence: `sadd srem srandmember zadd zrem zrange zscore hscan ${HASHES}`,
 }

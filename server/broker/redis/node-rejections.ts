@@ -37,7 +37,7 @@ export class NodeRejections {
 
   add(what: Rejectable, line: string): void {
     const problem = isDenied(line)
-      ? `upstream-user: ${this.address} denied access (${shown(line)}): grant this user the commands and channels listed in docs/scaling.md`
+      ? `upstream-user: ${this.address} denied access (${shown(line)}): grant this user the commands and channels that respcast upstream-user prints`
       : withRemedy(`upstream: ${this.address} replied with ${shown(line)}`, line)
     if (this.#problems.get(what) !== problem) this.#log.warn({ what }, problem)
     this.#problems.set(what, problem)

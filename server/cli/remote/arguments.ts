@@ -32,8 +32,6 @@ interface Word {
   readonly isLiteral?: boolean
 }
 
-
-
 /**
  * Reads `<operand ...> [file]`, with flags anywhere before `--`.
  *

@@ -72,7 +72,7 @@ ${hasHook ? '' : CREATE_SECRET}# Your backend needs the same secret, as RESPCAST
 ${lines('publish-hook', 'room:* http://127.0.0.1:3000/respcast/publish')}
 ${hasHook ? '' : '# '}publish-hook-secret-file ${HOOK_SECRET}
 
-# Optional: keep joins, leaves, connects and disconnects on one channel, which a worker reads with XREAD.
+# Optional: keep joins, leaves, connects and disconnects on one channel, which your backend can consume.
 # notify-events members sessions feed
 # history ${EVENT_FEED}
 `

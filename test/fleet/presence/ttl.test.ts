@@ -1,12 +1,10 @@
-import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { BATCH_CHANGES } from '../../../server/presence/upstream/scripts.ts'
 import { LineConnection } from '../../support/line-connection.ts'
-import { ROOT } from '../../support/process.ts'
 import { eventually, RealFleet, tokenOf } from '../../support/real-fleet.ts'
 import { textOf } from '../../support/topologies/ask-node.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'
+import { gatewayRules } from '../../support/upstream-user.ts'
 
 const KEY = '{respcast:default:data}:presence'
 const DAY = '86400000'
@@ -21,10 +19,8 @@ async function member(port: number, ...rooms: string[]) {
 /** Ann and a watcher are at a gateway whose upstream user has only the documented permissions. */
 async function room() {
   const fleet = await RealFleet.start()
-  const page = readFileSync(join(ROOT, 'docs/scaling.md'), 'utf8')
-  const [, user = ''] = /^(ACL SETUSER gateways .*)$/m.exec(page) ?? []
-  const [, more = ''] = /^- For \[presence\].* add `(.*?)`/m.exec(page) ?? []
-  await fleet.upstream.ask(...`${user} ${more}`.split(' '))
+  const rules = gatewayRules('--presence', 'room:*')
+  await fleet.upstream.ask('ACL', 'SETUSER', 'gateways', 'on', '>long-and-random', ...rules)
   const { port } = await fleet.add('a', {
     directives: { presence: 'room:*', 'upstream-user': 'gateways' },
     env: { RESPCAST_CONF_UPSTREAM_PASSWORD: 'long-and-random' },

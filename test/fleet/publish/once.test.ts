@@ -2,7 +2,6 @@
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { PUBLISH_DENIED } from '../../../server/broker/broker.ts'
 import { keySlot } from '../../../shared/key-slot.ts'
-import { blockUnder } from '../../support/doc-block.ts'
 import { callerAt, gatewayOn, type Caller } from '../../support/gateway-on.ts'
 import { HttpClient } from '../../support/http-client.ts'
 import { LineConnection } from '../../support/line-connection.ts'
@@ -15,6 +14,7 @@ import type { Node } from '../../support/topologies/node.ts'
 import { startStableTrio } from '../../support/topologies/sentinel.ts'
 import { startStandalone } from '../../support/topologies/standalone.ts'
 import type { Topology } from '../../support/topologies/topology.ts'
+import { gatewayRules } from '../../support/upstream-user.ts'
 
 const IDS = '{respcast:default:data}:ids'
 const HISTORY = { history: 'room:* sender yes' }
@@ -286,7 +286,7 @@ describe('the upstream', () => {
   test('needs only the documented user, and a denial uses up no id', async () => {
     const fleet = await RealFleet.start()
     const { upstream } = fleet
-    const rule = blockUnder('docs/scaling.md', 'An ACL user for the gateways').trim().split(' ')
+    const rule = ['ACL', 'SETUSER', 'gateways', 'on', '>long-and-random', ...gatewayRules()]
     await upstream.ask(...rule)
     const gateway = await fleet.add('a', {
       directives: { 'upstream-user': 'gateways', 'publish-max-ids': '2' },

@@ -12,14 +12,11 @@ import type { Directives } from '../../support/settings.ts'
 import { textOf, waitUntil } from '../../support/topologies/ask-node.ts'
 import { Node } from '../../support/topologies/node.ts'
 import { startStableTrio } from '../../support/topologies/sentinel.ts'
+import { gatewayRules } from '../../support/upstream-user.ts'
 
 const open = opener()
 
-/** A user with the rules that docs/scaling.md gives to gateways. */
-const [, RULES = ''] =
-  /^ACL SETUSER gateways on >\S+ (.*)$/m.exec(
-    readFileSync(join(import.meta.dirname, '../../../docs/scaling.md'), 'utf8'),
-  ) ?? []
+const RULES = gatewayRules().join(' ')
 
 async function startNode(directives: readonly string[] = []): Promise<Node> {
   const node = await Node.start({ directives })
@@ -139,7 +136,7 @@ describe('a link', () => {
       }
     }
 
-    test('presents its certificate, and logs in as a user with the commands of docs/scaling.md', async () => {
+    test('presents its certificate, and logs in as a user with the commands of respcast upstream-user', async () => {
       const gateway = await startGateway(`rediss://127.0.0.1:${tlsPort}`, directives())
       await expectToWork(gateway)
       const denied = await node.ask('ACL', 'LOG')

@@ -1,11 +1,12 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { upstreamUser } from '../../../server/cli/upstream-user.ts'
 import { keySlot } from '../../../shared/key-slot.ts'
 import type { RespValue } from '../../../shared/resp/types.ts'
 import { folderWith } from '../../support/folder.ts'
 import { LineConnection } from '../../support/line-connection.ts'
-import { ROOT } from '../../support/process.ts'
+import { ROOT, runHere } from '../../support/process.ts'
 import { setInfoRule } from '../../support/programs.ts'
 import { eventually } from '../../support/real-fleet.ts'
 import { connectRaw, type RawClient } from '../../support/resp-client.ts'
@@ -14,25 +15,21 @@ import { GatewayProcess } from '../../support/topologies/gateway.ts'
 import { startStableCluster, type Cluster } from '../../support/topologies/cluster.ts'
 import { Node } from '../../support/topologies/node.ts'
 import { startStableTrio } from '../../support/topologies/sentinel.ts'
+import { addedRules, gatewayRules } from '../../support/upstream-user.ts'
 
 const PAGE = readFileSync(join(ROOT, 'docs/scaling.md'), 'utf8')
-const [, PASSWORD = '', RULES = ''] = /^ACL SETUSER gateways on >(\S+) (.*)$/m.exec(PAGE) ?? []
+const PASSWORD = 'long-and-random'
+const RULES = gatewayRules()
 
 /** What the page adds: for advice, and for servers that know CLIENT SETINFO. */
 const MORE = ['+config|get', ...setInfoRule()]
 
-/** The rules that the page gives for a Cluster. */
-const CLUSTER_RULES = [
-  ...RULES.split(' '),
-  ...MORE,
-  ...(/^- In a Cluster add (.*), on every node/m.exec(PAGE)?.[1]?.match(/\+[a-z|]+/g) ?? []),
-]
+const CLUSTER_RULES = [...gatewayRules('--upstream', 'redis+cluster://node:7000'), ...MORE]
+const PRESENCE_RULES = addedRules('--presence', 'room:*')
 
-/** The rules that the page adds for history. */
-const HISTORY_RULES = /^- For \[history\]\S+ add `(.*)`/m.exec(PAGE)?.[1]?.split(' ') ?? []
-
-/** The rules that the page adds for presence. */
-const PRESENCE_RULES = /^- For \[presence\]\S+ add `(.*)`/m.exec(PAGE)?.[1]?.split(' ') ?? []
+/** A gateway works without these, so it does not name them. */
+const IN_PLACE = ['+lset', '+lrem']
+const HISTORY_RULES = addedRules('--history', 'room:*').filter((rule) => !IN_PLACE.includes(rule))
 
 /** Moves the keys of a namespace to another master, and leaves the migration of their slot unfinished. @returns That master. */
 async function migrateHalfway(cluster: Cluster, namespace: string): Promise<Node> {
@@ -123,11 +120,11 @@ async function useAll(gateway: GatewayProcess): Promise<void> {
 /** Granted for what seldom happens: a retry of a commit whose answer was lost, a link that comes back, and a gateway that leaves. */
 const SELDOM = new Set(['xrevrange', 'xrange', 'hdel'])
 
-describe('The ACL user that docs/scaling.md gives to gateways', () => {
+describe('The ACL user that respcast upstream-user prints', () => {
   test('may do what gateways do, and nothing more', async () => {
     const node = await Node.start()
     onTestFinished(() => node.stop())
-    const rules = [...RULES.split(' '), ...MORE]
+    const rules = [...RULES, ...MORE]
     // Names are left at once.
     const directives = [...(await userOn([node], rules)), '--upstream-linger', '0']
     const upstream = `redis://127.0.0.1:${node.port}`
@@ -156,10 +153,34 @@ describe('The ACL user that docs/scaling.md gives to gateways', () => {
     expect(refusals(await node.ask('ACL', 'LOG'))).toEqual([])
   })
 
+  test('is accepted as printed, and suffices for a database, history, presence and XDEL', async () => {
+    const node = await Node.start()
+    onTestFinished(() => node.stop())
+    const upstream = `redis://127.0.0.1:${node.port}/2`
+    const flags = ['--upstream-user', 'push', '--history', 'room:*', '--presence', 'room:*']
+    const { output } = await runHere('/', async () =>
+      upstreamUser([...flags, '--upstream', upstream]),
+    )
+    const words = output.trim().split(' ')
+    await node.ask(...words, ...MORE)
+    const file = join(folderWith({ password: words[4].slice(1) }), 'password')
+    const gateway = await GatewayProcess.start({
+      upstream,
+      directives: [...flags, '--upstream-password-file', file],
+    })
+    onTestFinished(() => gateway.stop())
+    const follower = await LineConnection.follow(gateway.port, 'room:0')
+    for (const text of ['one', 'two']) await node.ask('PUBLISH', 'room:0', text)
+    await eventually(() => follower.pushes('xmessage').length).toBe(2)
+    expect(await follower.ask('XDEL', 'room:0', follower.position)).toEqual(['1'])
+    expect(textOf(await node.ask('INFO', 'commandstats'))).toContain('cmdstat_lset:')
+    expect(refusals(await node.ask('ACL', 'LOG'))).toEqual([])
+  })
+
   test('may keep history, and denied commands are named', async () => {
     const node = await Node.start()
     onTestFinished(() => node.stop())
-    const base = [...RULES.split(' '), ...MORE]
+    const base = [...RULES, ...MORE]
     const directives = [
       ...(await userOn([node], base)),
       ...['--history', 'room:*', 'count', '1', 'sender', 'yes', '--history-max-memory', '2048'],
@@ -199,7 +220,7 @@ describe('The ACL user that docs/scaling.md gives to gateways', () => {
     const node = await Node.start()
     onTestFinished(() => node.stop())
     const directives = [
-      ...(await userOn([node], [...RULES.split(' '), ...MORE])),
+      ...(await userOn([node], [...RULES, ...MORE])),
       ...['--presence', 'room:*', '--notify-events', 'members', 'occupancy'],
     ]
     const upstream = `redis://127.0.0.1:${node.port}`
@@ -306,7 +327,7 @@ describe('The ACL user that docs/scaling.md gives to gateways', () => {
       /needs `(\+info \+subscribe [^`]*)` and the channel\s+`([^`]+)`/.exec(PAGE) ?? []
     const rules = ['resetchannels', channel, '-@all', ...words.split(' '), ...setInfoRule()]
     const directives = [
-      ...(await userOn(trio.nodes, [...RULES.split(' '), ...MORE])),
+      ...(await userOn(trio.nodes, [...RULES, ...MORE])),
       ...(await userOn(trio.sentinels, rules, '--upstream-sentinel')),
     ]
     const gateway = await GatewayProcess.start({ upstream: trio.url, directives })

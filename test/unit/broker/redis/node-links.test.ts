@@ -170,7 +170,7 @@ describe('A node', () => {
       ['ROLE', 'HELLO', 'INFO'].includes(word) ? 'NOPERM no role' : undefined
     gateway.pass(1_000)
     expect(upstream.problems).toEqual([
-      'upstream-user: 127.0.0.1:6379 denied access (NOPERM no role): grant this user the commands and channels listed in docs/scaling.md',
+      'upstream-user: 127.0.0.1:6379 denied access (NOPERM no role): grant this user the commands and channels that respcast upstream-user prints',
     ])
     node.refuse = () => undefined
     gateway.pass(1_000)

@@ -16,7 +16,7 @@ describe('An upstream whose user may not publish', () => {
     gateway.node.refuse = ([word]) => (word === 'PUBLISH' ? 'NOPERM no' : undefined)
     gateway.pass(20_000)
     const problem =
-      'upstream-user: 127.0.0.1:6379 denied access (NOPERM no): grant this user the commands and channels listed in docs/scaling.md'
+      'upstream-user: 127.0.0.1:6379 denied access (NOPERM no): grant this user the commands and channels that respcast upstream-user prints'
     expect(gateway.upstream.problems).toContain(problem)
     expect(lines.filter(({ msg }) => msg === problem)).toHaveLength(1)
     gateway.node.refuse = () => undefined

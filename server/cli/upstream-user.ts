@@ -1,0 +1,52 @@
+import { randomBytes } from 'node:crypto'
+import { RespcastError } from '../base/errors.ts'
+import { loadConfig } from '../config/load.ts'
+import type { Settings } from '../config/settings.ts'
+import { Config } from '../config/store.ts'
+import { quoteWord } from '../../shared/words.ts'
+import { parseUpstream } from '../upstream/address.ts'
+import { COMMANDS, CONTROL_COMMANDS, PUBSUB_COMMANDS } from '../upstream/requirements.ts'
+
+/** The text of `--help`. */
+export const USAGE = `Usage: respcast upstream-user [file] [--directive value ...]
+
+Prints the ACL SETUSER command for the gateways' user in Redis or Valkey, with exactly the commands that the configuration needs.
+The password is new and random. Nothing is changed or contacted.
+`
+
+const CLUSTER_COMMANDS = 'cluster|slots cluster|info cluster|links asking'
+
+/** They let XDEL delete in place. Without them it rewrites the channel's list, which blocks the upstream for longer. */
+const DELETE_COMMANDS = 'lset lrem'
+
+/** The ACL rules that gateways with these settings need at their upstream. @throws RespcastError `ERR_CONFIG` */
+export function upstreamRules(settings: Settings): string[] {
+  const address = parseUpstream(settings.text('upstream') || 'redis://127.0.0.1')
+  if (typeof address === 'string') throw new RespcastError('ERR_CONFIG', `upstream: ${address}`)
+  const hasControl = settings.boolean('upstream-control')
+  const durability = settings.text('upstream-durability')
+  const commands = [
+    PUBSUB_COMMANDS,
+    hasControl && CONTROL_COMMANDS,
+    settings.lines('history').length > 0 && `${COMMANDS['history']} ${DELETE_COMMANDS}`,
+    settings.lines('presence').length > 0 && COMMANDS['presence'],
+    address.database !== undefined && 'select',
+    durability !== '' && 'wait',
+    durability === 'aof' && 'waitaof',
+    address.kind === 'cluster' && CLUSTER_COMMANDS,
+  ].flatMap((list) => (list ? list.split(' ') : []))
+  return [
+    ...['resetkeys', ...(hasControl ? ['~{respcast:*'] : []), 'resetchannels', 'allchannels'],
+    ...['-@all', ...[...new Set(commands)].map((command) => `+${command}`)],
+  ]
+}
+
+/** `respcast upstream-user [file] [--directive value ...]`. @returns The exit code. */
+export function upstreamUser(argv: readonly string[]): number {
+  const config = new Config(loadConfig({ argv, env: process.env, cwd: process.cwd() }))
+  const user = quoteWord(config.text('upstream-user') || 'gateways')
+  const password = randomBytes(24).toString('base64url')
+  const line = ['ACL SETUSER', user, 'on', `>${password}`, ...upstreamRules(config)].join(' ')
+  process.stdout.write(`${line}\n`, 'latin1')
+  return 0
+}
