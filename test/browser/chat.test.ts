@@ -36,14 +36,16 @@ describeInChromium('the chat in Chromium', (browser) => {
     await cleo.expectMessages(...numbers.slice(11).map((n) => `System: ${n}`), `${CLEO}: Hello`)
     await cleo.expectOnline(CLEO)
 
-    const as = (id: string, method: string, path: string, body?: string[]) =>
+    const as = (id: string, method: string, path: string, body?: object) =>
       fetch(`http://127.0.0.1:${port}${path}`, {
         method,
         headers: { 'X-Demo-User': id, ...(body && { 'Content-Type': 'application/json' }) },
         body: body ? JSON.stringify(body) : null,
       })
     const token = await (
-      await as('cleo', 'POST', '/token', ['*', 'chat:design', 'chat:launch'])
+      await as('cleo', 'POST', '/token', {
+        channels: ['*', 'chat:design', 'chat:launch', 'here:launch'],
+      })
     ).text()
     const claims: unknown = JSON.parse(
       Buffer.from(token.split('.')[1] ?? '', 'base64url').toString(),
@@ -52,7 +54,7 @@ describeInChromium('the chat in Chromium', (browser) => {
     expect((await as('cleo', 'PUT', '/rooms/design/members/cleo')).status).toBe(403)
 
     // A client that ignores its inbox and keeps its token loses the room too.
-    const client = connectBrowser(`ws://127.0.0.1:${port}/ws`, { token })
+    const client = connectBrowser(`ws://127.0.0.1:${port}/respcast/ws`, { token })
     onTestFinished(() => client.close())
     const launch = [client.subscribe('chat:launch'), client.subscribe('here:launch')]
     await Promise.all(launch.map(({ ready }) => ready))

@@ -25,6 +25,8 @@ async function startDeployment() {
     directives: {
       include: [[join(EXAMPLES, 'history.conf')]],
       'ws-allowed-origins': '*',
+      'http-api': 'yes',
+      user: 'backend on >secret &answer:* +publish +xposition +xrevrange +xread',
       'ws-command-rate': '100',
       'ws-subscription-rate': '200',
     },
@@ -33,6 +35,7 @@ async function startDeployment() {
   const respPort = server.port
   const variables = {
     RESPCAST_URL: server.url,
+    RESPCAST_PASSWORD: 'secret',
     REDIS_URL: `redis://127.0.0.1:${respPort}`,
     RESPCAST_JWT_SECRET: TEST_SECRET.toString(),
     RESPCAST_JWT_ISSUER: TEST_ISSUER,
@@ -103,7 +106,11 @@ describeInChromium('the streamed answer in Chromium', (browser) => {
     await proxy.stop()
     await page.locator('#status:not([data-status=online])').waitFor()
     await page.clock.runFor(18_000)
-    await page.getByRole('alert').filter({ hasText: 'cannot be reached' }).waitFor()
+    // The hook tries to resume at once, and the backend is behind the same proxy.
+    await page
+      .getByRole('alert')
+      .filter({ hasText: /cannot be reached|Failed to fetch/ })
+      .waitFor()
     await proxy.accept()
     await page.locator('[aria-busy=true]').waitFor()
     streamRest()
@@ -119,24 +126,6 @@ describeInChromium('the streamed answer in Chromium', (browser) => {
     await expectToCancel(browser(), await startAnswer())
   })
 
-  test('has a backend that shares a continuation, and does not replay it', async () => {
-    const api = `http://127.0.0.1:${(await startAnswer()).port}/api/chat`
-    const messages = ['user', 'assistant'].map((role) => ({
-      id: role,
-      role,
-      parts: [{ type: 'text', text: 'a' }],
-    }))
-    const request = {
-      method: 'POST',
-      headers: { 'content-type': 'application/json' },
-      body: JSON.stringify({ id: '7', messages }),
-    }
-    const handle = await (await fetch(api, request)).json()
-    expect(handle).toHaveProperty('position')
-    expect(await (await fetch(api, request)).json()).toEqual(handle)
-    expect((await fetch(`${api}/7/stream`)).status).toBe(204)
-  })
-
   test('reports a killed producer, and keeps the text so far', async () => {
     const { port, kill } = await startAnswer((await startDeployment()).variables)
     const { page } = await openPage(browser(), port)
@@ -148,9 +137,9 @@ describeInChromium('the streamed answer in Chromium', (browser) => {
     await screenshot(page, 'answer-killed')
   })
 
-  test('reports an error instead of showing an answer with a hole', async () => {
+  test('waits for the stored answer instead of showing one with a hole', async () => {
     const { respPort, variables } = await startDeployment()
-    const { port, streamUntil } = await startAnswer(variables)
+    const { port, streamUntil, streamRest } = await startAnswer(variables)
     const { page } = await openPage(browser(), port)
     const channel = await ask(page)
 
@@ -159,9 +148,10 @@ describeInChromium('the streamed answer in Chromium', (browser) => {
     await published(respPort, channel, 'twice')
     await page.reload()
 
-    await page.getByRole('alert').filter({ hasText: 'expired' }).waitFor()
-    expect(await page.locator('.assistant').count()).toBe(0)
-    expect(await page.getByRole('button', { name: 'Ask' }).isEnabled()).toBe(true)
+    await page.locator('[aria-busy=true] .user').waitFor()
+    expect(await page.locator('.assistant', { hasText: 'twice' }).count()).toBe(0)
+    streamRest()
+    await expectWholeAnswer(page)
   })
 })
 

@@ -63,7 +63,6 @@ async function late(server: GatewayProcess, redis: Redis) {
     env: {
       PORT: '0',
       RESPCAST_URL: server.wsUrl.replace(/\/ws$/, ''),
-      REDIS_URL: `redis://127.0.0.1:${server.port}`,
       RESPCAST_JWT_SECRET: TEST_SECRET.toString(),
       RESPCAST_JWT_ISSUER: TEST_ISSUER,
       RESPCAST_JWT_AUDIENCE: TEST_AUDIENCE,

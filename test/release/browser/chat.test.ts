@@ -7,7 +7,6 @@ import { connectBrowser } from '../../support/browser-client.ts'
 import { startCompose } from './compose.ts'
 
 const MARKUP = '<img src=x onerror=alert(1)>'
-const BACKEND = 'backend on >secret &* +hello +client|setinfo +publish +token|revoke|channel'
 
 /** Joins `general` without the page, which would send nothing malformed. */
 async function joinWithoutPage(variables: Awaited<ReturnType<typeof startCompose>>['variables']) {
@@ -22,7 +21,9 @@ async function joinWithoutPage(variables: Awaited<ReturnType<typeof startCompose
     subscribe: ['here:general'],
     presence: ['here:general'],
   })
-  const client = connectBrowser(`${variables.RESPCAST_URL.replace('http', 'ws')}/ws`, { token })
+  const client = connectBrowser(`${variables.RESPCAST_PUBLIC_URL.replace('http', 'ws')}/ws`, {
+    token,
+  })
   onTestFinished(() => client.close())
   await client.subscribe('here:general').ready
   return client
@@ -33,12 +34,8 @@ describeInChromium('the chat on the Compose deployment', (browser) => {
     const { balancer, first, variables } = await startCompose([
       // A dead gateway's members stay for the sum. A stall of the lease less 2 s fences a live one.
       ...['--upstream-lease', '5', '--presence-grace', '0'],
-      ...['--user', ...BACKEND.split(' ')],
     ])
-    const { port } = await startExample('chat', {
-      ...variables,
-      RESPCAST_REDIS_URL: variables.RESPCAST_REDIS_URL.replace(/default:.*@/, 'backend:secret@'),
-    })
+    const { port } = await startExample('chat', variables)
     const ann = await openChat(browser(), port, 'ann')
     const bob = await openChat(browser(), port, 'bob')
     const cleo = await openChat(browser(), port, 'cleo')

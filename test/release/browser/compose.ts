@@ -9,8 +9,9 @@ import { waitUntil } from '../../support/topologies/ask-node.ts'
 import { startStandalone } from '../../support/topologies/standalone.ts'
 
 const PASSWORD = 'the-password-of-this-test'
+const BACKEND = `backend on >${PASSWORD} &* +publish +xposition +xrevrange +xread +token|revoke|channel +token|explain`
 
-/** Starts a gateway from deploy/compose's configuration. Only addresses and paths differ, and it includes the examples' rules. */
+/** Starts a gateway from deploy/compose's configuration. Only addresses and paths differ, and it has the examples' rules and backend. */
 async function startGateway(upstream: string, origin: string, flags: readonly string[]) {
   const [respPort, port, adminPort] = [await freePort(), await freePort(), await freePort()]
   const dir = folderWith({ 'jwt-secret': TEST_SECRET.toString() })
@@ -22,6 +23,7 @@ async function startGateway(upstream: string, origin: string, flags: readonly st
       ...['--dir', dir, '--jwt-secret-file', join(dir, 'jwt-secret'), '--upstream', upstream],
       ...['--bind', '127.0.0.1', '--http-bind', '127.0.0.1'],
       ...['--port', `${respPort}`, '--http-port', `${port}`, '--admin-port', `${adminPort}`],
+      ...['--http-api', 'yes', '--user', ...BACKEND.split(' ')],
       ...flags,
     ],
     { env: { RESPCAST_CONF_REQUIREPASS: PASSWORD } },
@@ -58,9 +60,10 @@ export async function startCompose(flags: readonly string[] = []) {
     /** The environment of an example. */
     variables: {
       PORT: `${pagePort}`,
-      RESPCAST_URL: `http://127.0.0.1:${balancer.port}`,
+      RESPCAST_URL: `http://127.0.0.1:${second.port}`,
+      RESPCAST_PUBLIC_URL: `http://127.0.0.1:${balancer.port}`,
+      RESPCAST_PASSWORD: PASSWORD,
       REDIS_URL: upstream.url,
-      RESPCAST_REDIS_URL: `redis://default:${PASSWORD}@127.0.0.1:${second.respPort}`,
       RESPCAST_JWT_SECRET: TEST_SECRET.toString(),
       RESPCAST_JWT_ISSUER: 'https://accounts.example.com',
       RESPCAST_JWT_AUDIENCE: 'chat',

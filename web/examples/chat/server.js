@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto'
+import { defineChannels } from 'respcast/backend'
 import * as v from 'valibot'
-import { connectRedis, createBackend, listen } from '../common/backend.js'
+import { createApp, listen } from '../common/backend.js'
 import { buildPage } from '../common/build-page.js'
 import {
   addMember,
@@ -14,14 +15,18 @@ import {
 } from './database.js'
 import { MAX_LENGTH, schema } from './page/messages.js'
 
-const site = await buildPage(import.meta.dirname)
-const { app, minter, redisUrl, gatewayUrl } = await createBackend(site)
-const redis = await connectRedis(redisUrl)
-// TOKEN REVOKE is a command of Respcast, so it goes to a gateway even if you publish to Redis.
-const gateway = await connectRedis(gatewayUrl)
+const isMember = (user, { room }) => roomsOf(user).some(({ id }) => id === room)
+
+const channels = defineChannels({
+  'chat:{room}': { history: { count: 50, age: 86_400 }, subscribe: isMember, publish: isMember },
+  // Presence has its own channel, so that counting unread messages does not make a user online.
+  'here:{room}': { presence: true, subscribe: isMember },
+  'inbox:{id}': { subscribe: (user, { id }) => user === id },
+})
+
+const { app, respcast } = await createApp(await buildPage(import.meta.dirname), channels)
 
 const channelOf = (room) => `chat:${room.id}`
-// Presence has its own channel, so that counting unread messages does not make a user online.
 const hereOf = (room) => `here:${room.id}`
 const inboxOf = (personId) => `inbox:${personId}`
 
@@ -51,24 +56,13 @@ app.get('/rooms/:room/messages', (request) => {
   return messagesOf(channelOf(room ?? fail(404, 'No such room')))
 })
 
-const wantedChannels = { body: { type: 'array', items: { type: 'string' } } }
-
-app.post('/token', { schema: wantedChannels }, (request, reply) => {
-  const { id, name } = signedIn(request)
-  // Take the time before the query, so that a removal in between also revokes this token.
-  const issuedAtMs = Date.now()
-  // The page chooses the names, so grant only those that are in the database.
-  const rooms = roomsOf(id).filter((room) => request.body.includes(channelOf(room)))
-  reply.header('Cache-Control', 'no-store')
-  return minter.mint({
-    sub: id,
-    info: { name },
-    subscribe: [inboxOf(id), ...rooms.map(hereOf)],
-    channels: rooms.map(channelOf),
-    presence: rooms.map(hereOf),
-    issuedAtMs,
-  })
-})
+app.post(
+  '/token',
+  respcast.tokenRoute({
+    user: (request) => findPerson(request.headers['x-demo-user'])?.id,
+    grants: (user) => ({ info: { name: findPerson(user).name } }),
+  }),
+)
 
 app.put('/rooms/:room/members/:person', async (request, reply) => {
   const { room, person } = membershipToEdit(request)
@@ -80,7 +74,10 @@ app.put('/rooms/:room/members/:person', async (request, reply) => {
 app.delete('/rooms/:room/members/:person', async (request, reply) => {
   const { room, person } = membershipToEdit(request)
   removeMember(room, person.id)
-  await Promise.all([channelOf(room), hereOf(room)].map((channel) => revoke(channel, person.id)))
+  // Only tokens issued until now lose the room, so a later invitation works at once.
+  await Promise.all(
+    [channelOf(room), hereOf(room)].map((channel) => respcast.removeMember(channel, person.id)),
+  )
   await notify([...room.members, person.id])
   return reply.code(204).send()
 })
@@ -109,20 +106,9 @@ function membershipToEdit(request) {
   return { room, person }
 }
 
-/** Only tokens issued until now lose the channel, so a later invitation works at once. */
-async function revoke(channel, personId) {
-  const tokens = ['FOR', 'SUB', personId, 'BEFORE', String(Date.now())]
-  try {
-    await gateway.sendCommand(['TOKEN', 'REVOKE', 'CHANNEL', channel, ...tokens])
-  } catch (error) {
-    // The revocation holds, although another gateway is down or late.
-    if (!error.message.startsWith('NOREPLICAS durable,')) throw error
-  }
-}
-
 /** Tells the pages of these people to load their rooms again. */
 function notify(personIds) {
-  return Promise.all(personIds.map((id) => redis.publish(inboxOf(id), 'rooms changed')))
+  return Promise.all(personIds.map((id) => respcast.publish(inboxOf(id), 'rooms changed')))
 }
 
 function fail(statusCode, message) {

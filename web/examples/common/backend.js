@@ -7,42 +7,31 @@ import { fileURLToPath } from 'node:url'
 import fastifyStatic from '@fastify/static'
 import { createClient } from '@redis/client'
 import fastify from 'fastify'
-import { respcast } from 'respcast'
-import { tokenMinter } from 'respcast/token'
+import plugin from 'respcast'
+import { createBackend } from 'respcast/backend'
 
 const { env } = process
-const issuer = env.RESPCAST_JWT_ISSUER ?? 'examples'
-const audience = env.RESPCAST_JWT_AUDIENCE ?? 'examples'
-// All that the backends need. They have no administrator rights.
-const BACKEND_RULES = [
-  '&*',
-  '+hello',
-  '+client|setinfo',
-  '+publish',
-  '+xposition',
-  '+xrevrange',
-  '+token|revoke|channel',
-]
 
 /**
  * Serves the page in `folder`/public, and starts Respcast unless RESPCAST_URL names a deployment.
- * Returns the web server, a token minter, and the Redis URLs of the publishing target and of a gateway.
+ * Returns the web server, the backend API, and a URL for Redis clients.
  */
-export async function createBackend(folder) {
+export async function createApp(folder, channels) {
   const app = fastify({ logger: { level: 'warn' } })
-  const { url, secret, redisUrl, gatewayUrl } = env.RESPCAST_URL
-    ? existingDeployment()
-    : await startRespcast(app)
+  const { url, ...backend } = env.RESPCAST_URL
+    ? existingDeployment(channels)
+    : await startRespcast(app, channels)
   const library = fileURLToPath(new URL('.', import.meta.resolve('respcast/client')))
   await app.register(fastifyStatic, {
     root: [join(folder, 'public'), join(import.meta.dirname, 'public'), library],
   })
   app.get('/config.json', () => ({ url }))
-  return { app, minter: tokenMinter({ issuer, audience, secret }), redisUrl, gatewayUrl }
+  return { app, ...backend }
 }
 
 /** Connects a stock Redis client, which reconnects by itself. */
 export function connectRedis(url) {
+  if (!url) throw new Error('REDIS_URL is required when RESPCAST_URL is set')
   return createClient({ url })
     .on('error', (error) => console.error(`Redis: ${error.message}`))
     .connect()
@@ -53,37 +42,31 @@ export async function listen(app) {
   console.log(`Open ${await app.listen({ host: '127.0.0.1', port: Number(env.PORT ?? 3000) })}`)
 }
 
-function existingDeployment() {
-  for (const name of ['REDIS_URL', 'RESPCAST_JWT_SECRET']) {
-    if (!env[name]) throw new Error(`${name} is required when RESPCAST_URL is set`)
-  }
+function existingDeployment(channels) {
   return {
-    url: `${env.RESPCAST_URL.replace(/^http/, 'ws').replace(/\/$/, '')}/ws`,
-    secret: env.RESPCAST_JWT_SECRET,
+    url: (env.RESPCAST_PUBLIC_URL ?? env.RESPCAST_URL).replace(/\/$/, ''),
+    respcast: createBackend({ channels }),
     redisUrl: env.REDIS_URL,
-    gatewayUrl: env.RESPCAST_REDIS_URL ?? env.REDIS_URL,
   }
 }
 
-async function startRespcast(app) {
+async function startRespcast(app, channels) {
   const port = env.RESP_PORT ?? '6390'
-  const secret = randomBytes(32).toString('base64url')
-  const password = randomBytes(32).toString('base64url')
-  // Respcast reads secrets only from files and the environment.
-  env.RESPCAST_CONF_JWT_SECRET = secret
-  await app.register(respcast, {
+  await app.register(plugin, {
+    channels,
     file: join(import.meta.dirname, '../history.conf'),
+    prefix: '/respcast',
     routes: ['websocket'],
     directives: {
       port,
       dir: [[temporaryFolder()]],
-      'jwt-issuer': issuer,
-      'jwt-audience': audience,
-      user: [['backend', 'on', `>${password}`, ...BACKEND_RULES]],
+      'history-save': false,
+      'jwt-issuer': 'respcast',
+      'jwt-audience': 'respcast',
+      'jwt-secret': randomBytes(32).toString('base64url'),
     },
   })
-  const redisUrl = `redis://backend:${password}@127.0.0.1:${port}`
-  return { url: '/ws', secret, redisUrl, gatewayUrl: redisUrl }
+  return { url: '/respcast', respcast: app.respcast, redisUrl: `redis://127.0.0.1:${port}` }
 }
 
 /** Makes a folder that is removed when the process ends. */

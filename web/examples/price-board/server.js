@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { connectRedis, createBackend, listen } from '../common/backend.js'
+import { connectRedis, createApp, listen } from '../common/backend.js'
 
 const TICK_MS = 200
 const STEMS = 'AL BR CO DY EN FI GE HA IN JU KI LU ME NO OR PA QU RO SY TE'.split(' ')
@@ -14,10 +14,10 @@ const stocks = STEMS.flatMap((stem) =>
   }),
 )
 
-const { app, minter, redisUrl } = await createBackend(import.meta.dirname)
+const { app, respcast, redisUrl } = await createApp(import.meta.dirname)
 const redis = await connectRedis(redisUrl)
 
-app.post('/token', () => minter.mint({ sub: `guest-${randomUUID()}`, subscribe: ['price:*'] }))
+app.post('/token', () => respcast.token(`guest-${randomUUID()}`, { subscribe: ['price:*'] }))
 app.get('/symbols', () => stocks.map(({ symbol }) => symbol))
 
 /** Moves a price at random and publishes it. Each symbol has its own channel, which is the unit of conflation. */

@@ -4,11 +4,12 @@ export const myId = new URLSearchParams(location.search).get('as')
 /** The key in `localStorage` of the position up to which you have read a room. */
 export const readKey = (room) => `read:${myId}:${room.id}`
 
+/** Stands in for your session cookie. */
+export const userHeader = { 'X-Demo-User': encodeURIComponent(myId) }
+
 /** Calls the backend. Throws an error with the backend's message if the request fails. */
-export async function api(method, path, { body, signal } = {}) {
-  const headers = { 'X-Demo-User': encodeURIComponent(myId) }
-  if (body) headers['Content-Type'] = 'application/json'
-  const response = await fetch(path, { method, headers, body: JSON.stringify(body), signal })
+export async function api(method, path, { signal } = {}) {
+  const response = await fetch(path, { method, headers: userHeader, signal })
   if (!response.ok) throw new Error((await response.json()).message)
   return response
 }

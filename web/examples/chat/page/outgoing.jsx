@@ -14,7 +14,7 @@ export function useOutgoing() {
     setMessages((all) => [...all, { key, channel, text }])
     try {
       // Waits through an outage, and is delivered once even if it has to be sent again.
-      await client.publish(channel, JSON.stringify({ text }), { retry: true })
+      await client.publish(channel, { text }, { retry: true })
       remove(key)
     } catch (error) {
       const problem = describe(error)

@@ -5,7 +5,7 @@ const LABELS = { online: 'Live', waiting: 'Reconnecting', offline: 'Offline', de
 const { url } = await (await fetch('/config.json')).json()
 
 /** The page's connection. With `resume`, subscriptions continue where they were after a reconnect. */
-export const client = connect(url, {
+export const client = connect(`${url.replace(/^http/, 'ws')}/ws`, {
   resume: true,
   codec: 'json',
   token: async ({ signal }) => {

@@ -1,8 +1,7 @@
-import { useChat } from '@ai-sdk/react'
 import { generateId } from 'ai'
-import { useEffect, useState } from 'react'
 import { createRoot } from 'react-dom/client'
-import { RespcastChatTransport } from 'respcast/ai'
+import { useRespcastChat } from 'respcast/ai/react'
+import { RespcastProvider } from 'respcast/react'
 import { client } from '../../common/public/connect.js'
 
 const QUESTION = 'What if my connection drops in mid-answer?'
@@ -11,34 +10,13 @@ const QUESTION = 'What if my connection drops in mid-answer?'
 const id = new URLSearchParams(location.search).get('chat') || generateId()
 history.replaceState(null, '', `?chat=${encodeURIComponent(id)}`)
 
-// The backend may contain the server, so its crash looks like an outage. Report one early.
-const transport = new RespcastChatTransport({ client, offlineMs: 2000 })
-
-async function loadMessages() {
-  const response = await fetch(`/api/chat/${encodeURIComponent(id)}`)
-  if (!response.ok) throw new Error(`This chat cannot be loaded (${response.status}).`)
-  return response.json()
-}
-
-function Chat({ saved }) {
-  const { messages, setMessages, sendMessage, resumeStream, status, error } = useChat({
-    id,
-    messages: saved,
-    transport,
-    resume: true,
-  })
-  const [requestError, setRequestError] = useState()
+function Chat() {
+  // The backend may contain the server, so its crash looks like an outage. Report one early.
+  const { messages, sendMessage, stop, status, error } = useRespcastChat({ id, offlineMs: 2000 })
   const isBusy = status === 'submitted' || status === 'streaming'
-
-  // After a long outage, the answer is either stored or still running.
-  useEffect(() => {
-    if (error?.code !== 'ERR_STREAM_OFFLINE') return
-    client.connect().then(loadMessages).then(setMessages).then(resumeStream).catch(setRequestError)
-  }, [error, setMessages, resumeStream])
 
   function ask(event) {
     event.preventDefault()
-    setRequestError(undefined)
     const { question } = event.target.elements
     void sendMessage({ text: question.value })
     // The log keeps the question even if the request fails, so Enter must not add it again.
@@ -55,16 +33,12 @@ function Chat({ saved }) {
         ))}
       </div>
       <p id="problem" role="alert">
-        {(requestError ?? error)?.message}
+        {error?.message}
       </p>
       <form onSubmit={ask}>
         <input name="question" aria-label="Question" defaultValue={QUESTION} required />
         <button disabled={isBusy}>Ask</button>
-        <button
-          type="button"
-          disabled={!isBusy}
-          onClick={() => void transport.cancel(id).catch(setRequestError)}
-        >
+        <button type="button" disabled={!isBusy} onClick={() => void stop()}>
           Stop
         </button>
       </form>
@@ -72,8 +46,8 @@ function Chat({ saved }) {
   )
 }
 
-const root = createRoot(document.querySelector('main'))
-loadMessages().then(
-  (saved) => root.render(<Chat saved={saved} />),
-  (error) => root.render(<p role="alert">{error.message}</p>),
+createRoot(document.querySelector('main')).render(
+  <RespcastProvider client={client}>
+    <Chat />
+  </RespcastProvider>,
 )
