@@ -10,12 +10,7 @@ import { mostHandshakes } from '../config/open-files.ts'
 import { FULL, TOO_FAST, type Admission } from './admission.ts'
 import { ProxyHeaders } from './proxy-headers.ts'
 import type { ProxiedClient } from './proxy-protocol.ts'
-import {
-  readAsStream,
-  readHead,
-  SharedReadBuffer,
-  type ReadableSocket,
-} from './raw-socket.ts'
+import { readAsStream, readHead, SharedReadBuffer, type ReadableSocket } from './raw-socket.ts'
 import { SocketSink } from './socket-sink.ts'
 import { connectTcp, type ReceptionHost } from './reception.ts'
 import { changeTls, isPeerAllowed, type ServerTls } from './tls.ts'

@@ -2,8 +2,8 @@
  * Two gateways in front of Valkey under an open-loop load, with and without history, beside Socket.IO with its Redis Streams adapter. The
  * setups alternate, each run starts them anew, and the tables show the median and range of the runs.
  *
- * `npm run bench -- fleet [--only LOADS --servers NAMES --runs N --seconds S --against DIR]`. Separate names with `|`. `--against` adds the
- * build in another directory.
+ * `npm run bench -- fleet [--only LOADS --servers NAMES --runs N --seconds S --rate N --against DIR]`. Separate names with `|`. `--rate` replaces
+ * each load's messages per second, and `--against` adds the build in another directory.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -42,6 +42,8 @@ const COLUMNS: Readonly<Record<string, (result: Result) => number | undefined>> 
   'p99, ms': ({ steady }) => steady.p99Ms,
   'Saturated: messages per CPU second of Valkey': ({ bursts }) =>
     median(bursts.map(({ published, cpu, seconds }) => published / cpu / seconds)),
+  'Saturated: total, µs': ({ bursts }) =>
+    median(bursts.map(({ microseconds }) => microseconds.reduce((sum, one) => sum + one))),
   'Server, kB per client': ({ kilobytes }) => kilobytes[1],
   'Valkey, kB per client': ({ kilobytes }) => kilobytes[0],
 }
@@ -52,6 +54,7 @@ const { values: options } = parseArgs({
     servers: { type: 'string', default: '' },
     runs: { type: 'string', default: '3' },
     seconds: { type: 'string', default: '8' },
+    rate: { type: 'string', default: '' },
     against: { type: 'string', default: '' },
   },
 })
@@ -72,7 +75,8 @@ const folder = mkdtempSync(join(tmpdir(), 'openload-'))
 try {
   const binary = buildGenerator(folder)
   process.stdout.write(`Node.js ${process.version}. CPU time is per published message.\n\n`)
-  for (const load of select(LOADS, options.only)) {
+  for (const usual of select(LOADS, options.only)) {
+    const load = { ...usual, rate: Number(options.rate) || usual.rate }
     const entrants = select(setups(options.against), options.servers).map((setup) => {
       return { setup, results: [] as Result[] }
     })
