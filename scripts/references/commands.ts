@@ -23,8 +23,8 @@ const DETAILS: Readonly<Record<string, string>> = {
   presence: 'protocol.md#presence',
   token: 'revocation.md#list-and-lift-revocations',
   'token|revoke': 'revocation.md#syntax',
-  'token|explain': 'permissions.md#debug-permissions',
-  'token|why': 'permissions.md#debug-permissions',
+  'token|explain': 'diagnostics.md#explain-a-command',
+  'token|why': 'diagnostics.md#explain-a-command',
   respcast: 'diagnostics.md#respcast-subcommands',
   'respcast|audit': 'revocation.md#audit-log',
   'respcast|drain': 'operations.md#draining',
@@ -55,7 +55,7 @@ const CHANGES: Readonly<Record<string, string>> = {
     'Adds the filters `JWT-SUB`, `JWT-JTI`, `JWT-ISS` and `TRANSPORT`, and reaches [all gateways](scaling-reference.md#killing-clients).',
   'client|list client|info info': 'Have [more fields](diagnostics.md#info).',
   'acl|setuser acl|deluser acl|load':
-    'Also edit [roles and ceilings](permissions.md#change-permissions-of-live-sessions), on [all gateways](scaling-reference.md#editing-users).',
+    'Also edit [roles and ceilings](revocation.md#remove-permissions-from-live-sessions), on [all gateways](scaling-reference.md#editing-users).',
   config: "Covers Respcast's [directives](directives.md), on one gateway.",
   shutdown: 'Stops [all workers](workers.md#signals-and-commands).',
 }

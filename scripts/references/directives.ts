@@ -32,6 +32,8 @@ const SYNTAX = `
 ## Value syntax
 
 - **Memory** is a number of bytes, optionally with \`k\`, \`m\`, \`g\` (powers of 1000) or \`kb\`, \`mb\`, \`gb\` (powers of 1024).
+- **Durations** take \`us\`, \`ms\`, \`s\`, \`m\`, \`h\`, \`d\` or \`w\`, as in \`500ms\` or \`1h30m\`, also within a line such as \`history room:* age 1h\`.
+  A plain number has the directive's own unit, and so has the reply of \`CONFIG GET\`. Nothing is rounded.
 - **Lists** are separated by spaces, not commas. \`""\` is an empty value. A second line of a list replaces the first.
 - **Several words** can be separate arguments or one: \`--history 'room:*' count 5\` and \`--history 'room:* count 5'\` are the same rule.
 - **Comments** must be on their own line: \`jwt-audience chat # production\` is rejected. In a file or environment variable,

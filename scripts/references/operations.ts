@@ -22,37 +22,85 @@ The TypeScript and OpenAPI types describe only the plain forms.
 | An omitted argument | \`null\`, except for \`sender\`, whose omission erases the messages of all users |
 `
 
+/** A field, or a field of a field, as a row of a table. */
+interface Row {
+  readonly name: string
+  /** The cells after the name. */
+  readonly cells: string
+  readonly isRequired: boolean
+  readonly parent: string
+}
+
+const KINDS = { input: 'Argument', result: 'Result' } as const
+type Kind = keyof typeof KINDS
+
 /** The text of docs/backend-api.md. */
 export function operationsManual(): string {
-  return [HEAD, ...OPERATION_NAMES.map(sectionOf)].join('\n')
+  const common = { input: commonRows('input'), result: commonRows('result') }
+  const fields = `## Common fields
+
+Several operations have these fields, and only name them. A \`?\` marks an optional one.
+
+${tableOf('input', common.input)}
+${tableOf('result', common.result)}`
+  return [HEAD, fields, ...OPERATION_NAMES.map((name) => sectionOf(name, common))].join('\n')
 }
 
-function sectionOf(name: OperationName): string {
-  const { summary, positional, commands, example, input, result } = operationOf(name)
-  return `## ${name}
-
-${summary}
-
-- Method: \`${name}(${[...positional, 'options?'].join(', ')})\`
-- Example body: \`${JSON.stringify(example)}\`
-- ACL rules: \`${commands.map((command) => `+${command}`).join(' ')}\`
-
-${tableOf('Argument', input)}
-${tableOf('Result', result)}`
+/** For each name, its most frequent meaning, if that occurs more than once. */
+function commonRows(kind: Kind): Row[] {
+  const all = OPERATION_NAMES.flatMap((name) => rowsOf(operationOf(name)[kind]))
+  const countOf = (row: Row): number => all.filter((other) => isSame(row, other)).length
+  const byName = new Map<string, Row>()
+  for (const row of all) {
+    const known = byName.get(row.name)
+    if (countOf(row) > (known ? countOf(known) : 1))
+      byName.set(row.name, { ...row, parent: '', isRequired: true })
+  }
+  return [...byName.values()].toSorted((a, b) => (a.name < b.name ? -1 : 1))
 }
 
-function tableOf(title: string, schema: JsonSchema): string {
-  return `| ${title} | Type | Meaning |\n|---|---|---|\n${rowsOf(schema, '').join('\n')}\n`
+function isSame(one: Row, other: Row): boolean {
+  return one.name === other.name && one.cells === other.cells
 }
 
-function rowsOf({ properties = {}, required = [] }: JsonSchema, prefix: string): string[] {
+function sectionOf(name: OperationName, common: Readonly<Record<Kind, readonly Row[]>>): string {
+  const operation = operationOf(name)
+  const { summary, positional, commands, example } = operation
+  const lines = [
+    `- Method: \`${name}(${[...positional, 'options?'].join(', ')})\``,
+    `- Example body: \`${JSON.stringify(example)}\``,
+    `- ACL rules: \`${commands.map((command) => `+${command}`).join(' ')}\``,
+  ]
+  const tables: string[] = []
+  for (const kind of ['input', 'result'] as const) {
+    const rows = rowsOf(operation[kind])
+    const shared = rows.filter((row) => common[kind].some((other) => isSame(row, other)))
+    const own = rows.filter((row) => !shared.includes(row))
+    if (shared.length > 0)
+      lines.push(
+        `- [Common](#common-fields) ${KINDS[kind].toLowerCase()}s: ${shared.map(shown).join(', ')}`,
+      )
+    if (own.length > 0) tables.push(tableOf(kind, own))
+  }
+  return [`## ${name}\n`, `${summary}\n`, `${lines.join('\n')}\n`, ...tables].join('\n')
+}
+
+function shown({ parent, name, isRequired }: Row): string {
+  return `\`${parent}${name}${isRequired ? '' : '?'}\``
+}
+
+function tableOf(kind: Kind, rows: readonly Row[]): string {
+  const lines = rows.map((row) => `| ${shown(row)} | ${row.cells} |\n`)
+  return `| ${KINDS[kind]} | Type | Meaning |\n|---|---|---|\n${lines.join('')}`
+}
+
+function rowsOf({ properties = {}, required = [] }: JsonSchema, parent = ''): Row[] {
   return Object.entries(properties).flatMap(([name, field]) => {
-    const shown = `${prefix}${name}${required.includes(name) ? '' : '?'}`
-    const meaning = field.description?.replaceAll('*', '\\*')
+    const cells = `${typeOf(field)} | ${field.description?.replaceAll('*', '\\*')}`
     return [
-      `| \`${shown}\` | ${typeOf(field)} | ${meaning} |`,
+      { name, cells, parent, isRequired: required.includes(name) },
       ...rowsOf(field.items ?? {}, `${name}[].`),
-      ...rowsOf(field, `${prefix}${name}.`),
+      ...rowsOf(field, `${parent}${name}.`),
     ]
   })
 }

@@ -141,7 +141,7 @@ export function testPrograms(language: Language): void {
     const { backend } = project
     let position = ''
     async function expectWork(backlog: string): Promise<void> {
-      const worker = language.start(project, 'Run a worker', { position })
+      const worker = language.start(project, 'Consume messages', { position })
       const work = () => worker.output().replaceAll(/ \d+-\d+/g, '')
       await eventually(work).toBe(backlog)
       await backend.publish('room:7', 'live')

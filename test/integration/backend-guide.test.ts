@@ -53,7 +53,11 @@ describe(`${PAGE} in TypeScript`, () => {
     const { cwd, server } = await startProject()
     server.child.kill()
     await server.ended
-    const program = `${blockUnder(PAGE, 'In the Fastify plugin')}
+    const program = `import fastify from 'fastify'
+      import { respcast } from 'respcast'
+      const app = await fastify().register(respcast, { file: 'respcast.conf' })
+      app.post('/token', (request) => app.respcast.token(request.user, { roles: ['member'] }))
+      app.post('/logout', (request) => app.respcast.signOut(request.user))
       const url = await app.decorateRequest('user', '42').listen({ host: '127.0.0.1', port: 0 })
       const post = (path, options) => fetch(url + path, { method: 'POST', ...options })
       const headers = { authorization: 'Bearer ' + (await (await post('/token')).text()) }

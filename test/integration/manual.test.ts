@@ -158,14 +158,6 @@ describe('the manual', () => {
     back.destroy()
   })
 
-  test('has a README whose backend publishes', async () => {
-    server = await startServer({ issuer: false })
-    const text = block('README.md', 'js', "from 'redis'")
-      .replace("'redis'", "'@redis/client'")
-      .replace('6380', String(server.port))
-    expect(await runModule('backend.mjs', text)).toBe('0 subscribers')
-  })
-
   test('has configurations that the server accepts', async () => {
     const configurations = blocks('docs/tokens.md', 'conf')
     expect(configurations.length).toBe(4)

@@ -47,11 +47,11 @@ async function compiled(folder: string, file: string): Promise<string> {
 describe('docs/minting.md', () => {
   test('has no program that no test runs', () => {
     const tested = [
+      'express.mjs',
+      'app/token/route.ts',
       'mint.ts',
       'mint-es256.ts',
-      'express.mjs',
-      'fastify.mjs',
-      'app/token/route.ts',
+      'token_route.py',
       'views.py',
       'app/models/respcast_token.rb',
       'app/controllers/tokens_controller.rb',
@@ -64,7 +64,7 @@ describe('docs/minting.md', () => {
     expect(files).toEqual(tested)
   })
 
-  test('has a program with respcast/token that compiles under strict, and logs in with further claims', async () => {
+  test('has a program that compiles under strict, and logs in with further claims', async () => {
     const token = await compiled(nodeFolder(['mint.ts']), 'mint.ts')
     await expectMember(token)
     const payload = Buffer.from(token.split('.')[1] ?? '', 'base64url').toString()
@@ -86,10 +86,11 @@ describe('docs/minting.md', () => {
 
   test('has an endpoint of Fastify', async () => {
     const folder = nodeFolder([], {
-      'users.mjs':
-        'export const userOf = ({ headers }) => headers.user && { id: Number(headers.user) }',
+      'users.mjs': 'export const userIdOf = ({ headers }) => headers.user',
       'fastify.mjs':
-        namedBlock(PAGE, 'fastify.mjs') +
+        namedBlock(PAGE, 'express.mjs')
+          .replace("from 'express'", "from 'fastify'")
+          .replace(/^app.listen.*/m, '') +
         `const ask = (headers) => app.inject({ method: 'POST', url: '/token', headers })
         const { body, headers } = await ask({ user: '42' })
         if ((await ask({})).statusCode !== 401) throw new Error('strangers get one')

@@ -3,7 +3,6 @@ import { readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { runInNewContext } from 'node:vm'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { connectBrowser } from '../support/browser-client.ts'
 import { blockUnder } from '../support/doc-block.ts'
@@ -15,7 +14,7 @@ import { ROOT } from '../support/process.ts'
 import { eventually } from '../support/real-fleet.ts'
 import { endProgram } from '../support/run-program.ts'
 import { TEST_AUDIENCE, TEST_ISSUER, TEST_SECRET } from '../support/server.ts'
-import { assertEndpoint, blocks, newSecret, PAGE, start } from './publishing-guide.suite.ts'
+import { assertEndpoint, newSecret, PAGE, start } from './publishing-guide.suite.ts'
 
 const open = opener()
 
@@ -42,6 +41,28 @@ export default { Pool }
 
 const LIBRARY = pathToFileURL(join(ROOT, 'dist/server/backend.js')).href
 
+/** The guide's consumer, with a file in place of its database. */
+const CONSUMER = `import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { createBackend } from '${LIBRARY}'
+
+const channel = process.argv[2]
+const file = \`\${encodeURIComponent(channel)}.position\`
+const from = existsSync(file) ? readFileSync(file, 'utf8') : '0' // 0 is all that is kept
+function save(position) {
+  writeFileSync(\`\${file}.new\`, position)
+  renameSync(\`\${file}.new\`, file)
+}
+function onGap({ position }) {
+  console.log('messages were lost') // catch up from your database here
+  save(position)
+}
+
+for await (const message of createBackend().consume(channel, { from, onGap })) {
+  console.log(message.sender ?? '-', message.payload) // do the work here
+  save(message.position)
+}
+`
+
 const programOf = (file: string) => namedBlock(PAGE, file).replace('respcast/backend', LIBRARY)
 
 /** A folder in which programs find their packages. */
@@ -53,7 +74,9 @@ function project(files: Readonly<Record<string, string>>): string {
 
 /** A server with the guide's rules for workers, and a folder with the worker. */
 async function startWorkers() {
-  const lines = blocks('conf').join('').split('\n')
+  const lines = `${blockUnder('docs/backend.md', 'Consume events')}history room:* sender yes`.split(
+    '\n',
+  )
   const valuesOf = (name: string): string[][] =>
     lines.filter((line) => line.startsWith(`${name} `)).map((line) => line.split(' ').slice(1))
   const server = await open.server({
@@ -66,7 +89,7 @@ async function startWorkers() {
     },
   })
   const admin = await open.tcp(server)
-  const folder = project({ 'worker.mjs': programOf('worker.mjs') })
+  const folder = project({ 'worker.mjs': CONSUMER })
 
   function startWorker(channel: string, port = server.httpPort) {
     const env = { RESPCAST_URL: `http://127.0.0.1:${port}`, RESPCAST_PASSWORD: 'secret' }
@@ -88,9 +111,12 @@ describe(PAGE, () => {
   test('has a plugin that replaces and rejects messages', async () => {
     const server = await open.server()
     const port = await freePort()
-    const program = blockUnder(PAGE, 'Check a message in the plugin')
-      .replace("'respcast'", `'${pathToFileURL(join(ROOT, 'dist/server/embed.js')).href}'`)
-      .replace('port: 8080', `port: ${port}, host: '127.0.0.1'`)
+    const program = `import fastify from 'fastify'
+      import respcast from '${pathToFileURL(join(ROOT, 'dist/server/embed.js')).href}'
+      const app = await fastify().register(respcast, { file: 'respcast.conf' })
+      ${blockUnder('docs/embedding.md', 'Checking messages from browsers')}
+      await app.listen({ port: ${port}, host: '127.0.0.1' })
+      `
     const cwd = project({
       'app.mjs': `${program}console.log('started')`,
       'jwt-secret': TEST_SECRET.toString(),
@@ -104,9 +130,11 @@ describe(PAGE, () => {
     const received: string[] = []
     await client.subscribe('room:7', (message) => void received.push(message.text())).ready
 
-    await expect(client.publish('room:7', ' ')).rejects.toMatchObject({ prefix: 'REJECTED' })
+    await expect(client.publish('room:7', 'x'.repeat(501))).rejects.toMatchObject({
+      prefix: 'REJECTED',
+    })
     await client.publish('room:7', ' hello ')
-    await eventually(() => received).toEqual(['{"author":"42","text":"hello"}'])
+    await eventually(() => received).toEqual(['hello'])
   })
 
   test('has an endpoint for Node.js that rejects forged calls and stores a repeat once', async () => {
@@ -120,24 +148,6 @@ describe(PAGE, () => {
       },
       rows: (): unknown => JSON.parse(readFileSync(join(cwd, 'rows.json'), 'utf8')),
     })
-  })
-
-  test.each([
-    ['room:7', []],
-    ['room:8', [expect.stringMatching(/^Not sent: .*NOPERM/)]],
-  ])('has a page that publishes with retry, for a token with %s', async (channel, expected) => {
-    const server = await open.server()
-    const token = await server.mint('42', { channels: [channel] })
-    const client = connectBrowser(server.wsUrl, { token })
-    onTestFinished(() => client.close())
-    await client.connect()
-    const shown: string[] = []
-    await runInNewContext(`(async () => {${blockUnder(PAGE, 'Publish once')}})()`, {
-      client,
-      show: (text: string) => shown.push(text),
-    })
-    expect(shown).toEqual(expected)
-    expect(server.core.counters.messagesPublished).toBe(1 - expected.length)
   })
 
   test('has a worker that resumes after its restart and after a gap', async () => {

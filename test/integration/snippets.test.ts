@@ -101,7 +101,9 @@ const CONFIG = {
 function programOf(language: string, text: string): string | undefined {
   if (['js', 'ts', 'jsx', 'tsx'].includes(language)) return text
   if (language !== 'html') return undefined
-  return /<script type="module">([^]*?)<\/script>/.exec(text)?.[1]
+  return /<script type="module">([^]*?)<\/script>/
+    .exec(text)?.[1]
+    ?.replace(/from 'https:\/\/[^/]+/, "from '")
 }
 
 /** The programs of a page, each with the line it begins at. */

@@ -21,7 +21,7 @@ async function start(block, variables) {
   const app = hostApplication().decorateRequest('user', '42')
   const history = blockUnder(PAGE, 'Set up the server').replace('history ', '').trim()
   await embedIn(app, { directives: { history } })
-  const scope = { app, redis: app.respcast, publishStream, ...variables }
+  const scope = { app, respcast: app.respcast, redis: app.respcast, publishStream, ...variables }
   compileFunction(block.replaceAll(/^import .*/gm, ''), Object.keys(scope))(...Object.values(scope))
   const { port } = await serve(app)
   const client = connectBrowser(`ws://127.0.0.1:${port}/ws`, { token: TOKEN })

@@ -18,7 +18,7 @@ export const runbook = (name: string): string => namedBlock('docs/runbooks.md', 
 /** Each server's configuration file, and its RESP, HTTP and admin ports as the manual has them. */
 const SERVERS = {
   standalone: { 'respcast.conf': [6380, 8080, 8081] },
-  gateways: { '1.conf': [6381, 8081, 9081], '2.conf': [6382, 8082, 9082] },
+  gateways: { '1.conf': [6381, 8091, 9081], '2.conf': [6382, 8092, 9082] },
 }
 
 const INSTALL = {

@@ -43,7 +43,7 @@ async function scriptFor(machine: string, httpsPort: number, valkeyPort: number)
     [443, httpsPort],
     [6379, valkeyPort],
   ])
-  for (const port of [6381, 6382, 8081, 8082, 9081, 9082]) ports.set(port, await freePort())
+  for (const port of [6381, 6382, 8091, 8092, 9081, 9082]) ports.set(port, await freePort())
   const script = namedBlocks(PAGE)
     .filter(({ language }) => language === 'sh')
     .map(({ text }) => text)
@@ -72,7 +72,6 @@ echo finished`
       MACHINE: machine,
       TMPDIR: machine,
       CHECKOUT: ROOT,
-      RESPCAST_CONF_WARM_UP: 'no',
       RESPCAST_CONF_DRAIN_GRACE_SECONDS: '0',
     },
   })

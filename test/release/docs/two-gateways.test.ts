@@ -9,7 +9,7 @@ import { namedBlocks } from '../../support/named-blocks.ts'
 import { ROOT } from '../../support/process.ts'
 
 const PAGE = 'docs/scaling.md'
-const PORTS = ['6390', '6381', '6382', '8081', '8082', '9081', '9082']
+const PORTS = ['6390', '6381', '6382', '8091', '8092', '9081', '9082']
 
 /** The page's loops wait forever, so the shell is killed after this long to report how far it got. */
 const DEADLINE_MS = 100_000

@@ -58,7 +58,7 @@ describe(`${PAGE} with curl`, () => {
     await new Promise<void>((resolve) => hook.listen(project.hookPort, '127.0.0.1', resolve))
     await project.send(await project.tokenOf('42'))
 
-    expect(JSON.parse(await outputOf(curl.start(project, 'Run a worker')))).toMatchObject({
+    expect(JSON.parse(await outputOf(curl.start(project, 'Consume messages')))).toMatchObject({
       messages: [{ payload: 'checked', subject: '42' }],
     })
     await expect(outputOf(shell(project.cwd, 'api ban {}'))).rejects.toThrow('"BADREQUEST"')

@@ -8,7 +8,7 @@ test("the guide's Python route grants literal names, and follows a recheck", asy
   vi.stubEnv('RESPCAST_JWT_SECRET', 'x'.repeat(32))
   onTestFinished(() => void vi.unstubAllEnvs())
   const { respcast, origin } = await startApplication(defineChannels({ 'org:{id}': {} }))
-  const program = `${namedBlock('docs/channels.md', 'token_route.py')}
+  const program = `${namedBlock('docs/minting.md', 'token_route.py')}
 import json, sys
 print(token_for("ann", json.loads(sys.argv[1])["channels"], lambda user, name: name != sys.argv[2]), end="")`
   let forbidden = ''

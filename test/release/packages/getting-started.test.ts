@@ -107,10 +107,30 @@ test.each(['fresh clone', 'tarball', 'git URL'])(
   },
 )
 
-/** Follows "Your first application" until both servers run. `extend` changes the project before they start, and `restart` replaces the backend's command. */
-async function startFirstApplication(extend = async (_project: string) => {}, restart?: string) {
+test.each(['tarball', 'git URL'])(
+  "the README's private channel works from a %s",
+  async (source) => {
+    const spec = source === 'tarball' ? inject('tarballs').server : `git+file://${clone}`
+    const files = namedBlocks('README.md').map(({ file, text }) => [file, localize(text)])
+    const folder = folderWith({ 'package.json': '{}', ...Object.fromEntries(files) })
+    const onlyNode = join(ROOT, '.ci/only-node')
+    await type(folder, `npm install ${spec} && ${onlyNode} npm install express`)
+    const url = await leaveRunning(folder, `${onlyNode} node server.mjs`, /http:\S+(?=\s)/)
+    const { page } = await openPage(url)
+    await expect
+      .poll(() => type(folder, `curl -sX POST ${url}/ship`), { timeout: 20_000 })
+      .toBe('1')
+    await page.getByText('Shipped').waitFor()
+    const denial = await page.evaluate(`import('/client/client.js').then(({ connect }) =>
+    connect('/respcast', { authorize: '/token' }).subscribe('user:bob').ready.catch((error) => error.causeCode))`)
+    expect(denial).toBe('NOPERM')
+  },
+)
+
+/** Follows "Your first application" until both servers run. `extend` changes the project before they start. */
+async function startFirstApplication(extend = async (_project: string) => {}) {
   const guide = 'docs/first-application.md'
-  const [create, init, serve = '', backend = '', publish, ...rest] = shellBlocks(guide)
+  const [create, init, serve = '', backend = '', remove, ban = '', ...rest] = shellBlocks(guide)
   expect(rest).toEqual([])
   const home = folderWith()
   const project = join(home, 'my-app')
@@ -120,35 +140,21 @@ async function startFirstApplication(extend = async (_project: string) => {}, re
   for (const { file, text } of namedBlocks(guide))
     writeFileSync(join(project, file), localize(text))
   await extend(project)
-  const envFile = join(project, 'backend.env')
-  writeFileSync(envFile, readFileSync(envFile, 'utf8').replace(/^RESPCAST_URL=.*/m, localize))
-  await leaveRunning(project, `${serve.trim()} ${portFlags()}`, /ready to accept connections/)
-  return {
-    project,
-    publish,
-    url: await leaveRunning(project, restart ?? backend, /http:\S+(?=\s)/),
+  for (const [name, line] of [
+    ['backend.env', /^RESPCAST_URL=.*/m],
+    ['respcast.conf', /^(http-|admin-)?port .*/gm],
+  ]) {
+    const file = join(project, name)
+    writeFileSync(file, readFileSync(file, 'utf8').replace(line, localize))
   }
+  await leaveRunning(project, serve, /ready to accept connections/)
+  return { project, remove, ban, url: await leaveRunning(project, backend, /http:\S+(?=\s)/) }
 }
 
-test('"Your first application" ends with a headline on the page', async () => {
-  const { project, publish, url } = await startFirstApplication()
-  const { page, complaints } = await openPage(url)
-  await page.getByText('online').waitFor()
-  await expect.poll(() => type(project, publish), { timeout: 10_000 }).toBe('{"receivers":1}')
-  await page.getByRole('listitem').filter({ hasText: 'Hello, browser' }).waitFor()
-  expect(complaints).toEqual([])
-})
-
-test('"A moderated chat" rejects a word, keeps messages and removes a member', async () => {
-  const guide = 'docs/moderated-chat.md'
-  const [configure, restart, remove] = shellBlocks(guide)
-  const { project, url } = await startFirstApplication(async (folder) => {
-    await type(folder, configure)
-    appendFileSync(join(folder, 'server.mjs'), namedBlock(guide, 'server.mjs'))
-    writeFileSync(join(folder, 'index.html'), localize(namedBlock(guide, 'index.html')))
-  }, restart)
-  const { page: ann, complaints } = await openPage(`${url}/?ann`)
-  const { page: bob } = await openPage(`${url}/?bob`)
+test('"Your first application" rejects a word, keeps messages, removes a member and bans another', async () => {
+  const { project, remove, ban, url } = await startFirstApplication()
+  const { page: ann, complaints } = await openPage(url)
+  const { page: bob } = await openPage(url.replace('ann', 'bob'))
   await ann.getByText('2 online').waitFor()
   for (const [text, result] of [
     ['Turnip!', /^That word is banned$/],
@@ -163,10 +169,15 @@ test('"A moderated chat" rejects a word, keeps messages and removes a member', a
 
   await type(project, remove)
   await ann.getByText('1 online: ann').waitFor()
+  await ann.getByText('System: bob was removed').waitFor()
   await bob.getByText('not a member').waitFor()
+  expect(await bob.getByText('was removed').count()).toBe(0)
   await bob.reload()
   await bob.getByText('not a member').waitFor()
   expect(complaints).toEqual([])
+
+  await type(project, ban)
+  await ann.getByText('denied').waitFor()
 })
 
 test('the page of "Streamed answers" needs no bundler, and continues after a reload', async () => {
@@ -177,14 +188,19 @@ test('the page of "Streamed answers" needs no bundler, and continues after a rel
     .replace('respcast/stream', localize('http://127.0.0.1:8080/client/stream.js'))
     .replace('console.log', 'document.body.append')
   const { url } = await startFirstApplication(async (folder) => {
-    appendFileSync(join(folder, 'respcast.conf'), 'history news:*\n')
+    appendFileSync(join(folder, 'respcast.conf'), 'history answer:*\n')
+    const server = join(folder, 'server.mjs')
+    const route = namedBlock('docs/streams.md', 'token.js')
+    writeFileSync(server, readFileSync(server, 'utf8').replace(/^app.post\('\/token'.*/m, route))
     appendFileSync(
       join(folder, 'server.mjs'),
-      `import { publishStream } from 'respcast/stream'
+      `import { answerChannels } from 'respcast/answers'
+      import { publishStream } from 'respcast/stream'
+      function userIdOf(request) { return request.query.user }
       const finished = new Promise((resolve) => app.post('/finish', (request, response) => resolve(response.end())))
       let count = 0
       async function* words() { yield 'Answer ' + ++count; await finished; yield ' ends' }
-      app.post('/answers', async (request, response) => response.json(await publishStream(redis, 'news:' + count, words())))`,
+      app.post('/answers', async (request, response) => response.json(await publishStream(respcast, 'answer:ann:' + count, words())))`,
     )
     const file = join(folder, 'index.html')
     writeFileSync(file, readFileSync(file, 'utf8').replace('</script>', `${script}</script>`))
@@ -192,6 +208,6 @@ test('the page of "Streamed answers" needs no bundler, and continues after a rel
   const { page } = await openPage(url)
   await page.getByText('Answer 1').waitFor()
   await page.reload()
-  await fetch(`${url}/finish`, { method: 'POST' })
+  await fetch(new URL('/finish', url), { method: 'POST' })
   await expect.poll(() => page.innerText('body')).toContain('Answer 1 ends')
 })

@@ -63,10 +63,7 @@ async function start(...args: string[]): Promise<{ port: number; child: ChildPro
 describe('docs/minting.md', () => {
   test('has an endpoint of Express', async () => {
     const server = await startMintingServer()
-    write(
-      'users.mjs',
-      'export const userOf = ({ headers }) => headers.user && { id: Number(headers.user) }',
-    )
+    write('users.mjs', 'export const userIdOf = ({ headers }) => headers.user')
     write('express.mjs', namedBlock('docs/minting.md', 'express.mjs'))
     const { port, child } = await start('express.mjs')
     await assertLogsIn(server, await askFor(port, child))
@@ -76,10 +73,7 @@ describe('docs/minting.md', () => {
     const server = await startMintingServer()
     write(
       'app/users.ts',
-      `export async function userOf(request: Request): Promise<{ id: number } | undefined> {
-        const id = request.headers.get('user')
-        return id === null ? undefined : { id: Number(id) }
-      }`,
+      "export const userIdOf = (request: Request) => request.headers.get('user')",
     )
     write(
       'app/layout.tsx',

@@ -61,8 +61,8 @@ test('the navigation leads to the index, and the index to a guide', async () => 
   const page = await newPage({})
   await page.goto(url, { waitUntil: 'networkidle' })
   await page.getByRole('link', { name: 'Index', exact: true }).click()
-  await page.getByRole('main').getByRole('link', { name: 'From Pusher' }).click()
-  await expect.poll(() => page.url()).toBe(`${url}docs/coming-from/pusher.html`)
+  await page.getByRole('main').getByRole('link', { name: 'Pusher' }).click()
+  await expect.poll(() => page.url()).toBe(`${url}docs/coming-from.html`)
 })
 
 test('llms.txt links to the Markdown of every page', async () => {

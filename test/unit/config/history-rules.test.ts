@@ -42,7 +42,10 @@ describe('a history rule', () => {
     ['a count -1', "count is '-1', expected 0 to 100000 messages"],
     ['a count 1.5', "count is '1.5', expected 0 to 100000 messages"],
     ['a age 0', "age is '0', expected 1 to 31536000 seconds"],
-    ['a age 2000d', "age is '2000d', expected 1 to 31536000 seconds: the unit is seconds, so write 31536000 (the closest valid value)"],
+    [
+      'a age 2000d',
+      "age is '2000d', expected 1 to 31536000 seconds: the unit is seconds, so write 31536000 (the closest valid value)",
+    ],
     ['a bytes 17mb', "bytes is '17mb', expected 1 to 16777216 bytes"],
     ['a bytes many', "bytes is 'many', expected 1 to 16777216 bytes"],
     ['a conflate 60001', "conflate is '60001', expected 0 to 60000 milliseconds"],

@@ -7,7 +7,7 @@ import { TcpProxy } from '../support/topologies/tcp-proxy.ts'
 import { describeInChromium } from './chromium.ts'
 import { openPage, PATIENCE, screenshot } from './example.ts'
 
-describeInChromium('the page of "A moderated chat"', (browser) => {
+describeInChromium('the page of "Your first application"', (browser) => {
   test('sends once in an outage, and keeps the draft and a rejected text', async () => {
     const server = await startServer({
       directives: { history: 'room:* sender yes', presence: 'room:*', 'ws-allowed-origins': '*' },
@@ -19,13 +19,13 @@ describeInChromium('the page of "A moderated chat"', (browser) => {
     const proxy = await TcpProxy.start(server.httpPort)
     onTestFinished(() => proxy.stop())
     const token = await server.mint('ann', { channels: ['room:7'], presence: ['room:7'] })
-    const html = namedBlock('docs/moderated-chat.md', 'index.html').replaceAll(
-      '8080',
-      `${proxy.port}`,
+    const html = namedBlock('docs/first-application.md', 'index.html').replaceAll(
+      'RESPCAST_URL',
+      `http://127.0.0.1:${proxy.port}`,
     )
     const backend = fastify({ forceCloseConnections: true })
       .get('/', (_request, reply) => reply.type('text/html').send(html))
-      .post('/token/', () => token)
+      .post('/token', () => token)
     onTestFinished(() => backend.close())
     await backend.listen({ host: '127.0.0.1', port: 0 })
     const { page } = await openPage(browser(), backend.addresses()[0].port)
@@ -50,6 +50,6 @@ describeInChromium('the page of "A moderated chat"', (browser) => {
       1,
       'a draft',
     ])
-    await screenshot(page, 'moderated-chat')
+    await screenshot(page, 'first-application')
   })
 })
