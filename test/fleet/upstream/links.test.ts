@@ -215,7 +215,9 @@ describe('a link', () => {
     })
     const verb = name === 'INFO' ? 'rejected INFO' : 'denied access'
     const problem = await expectProblem(gateway, `upstream-user: 127.0.0.1:${node.port} ${verb}`)
-    expect(problem).toMatch(/: grant this user (the commands and channels listed in docs\/|\+info)/)
+    expect(problem).toMatch(
+      /: grant this user (the commands and channels that respcast upstream-user prints|\+info)/,
+    )
     await node.ask('ACL', 'SETUSER', 'gateways', ...more)
     await expectToWork(gateway)
   })
