@@ -70,7 +70,7 @@ test('without a reply, a read may be repeated, and a publish may not', async () 
     [() => client.publish('news', 'x', { ...soon, retry: true }), unknown],
     [() => client.call('PUBLISH', 'news', 'x', soon), unknown],
   ])
-    expect(await failureOf(call())).toMatchObject({ code: 'ERR_TIMEOUT', ...expected })
+    expect(await failureOf(call())).toMatchObject(Object.assign({ code: 'ERR_TIMEOUT' }, expected))
 
   const lost = [client.history('kept'), client.publish('news', 'x')].map(failureOf)
   await proxy.stop()
