@@ -194,8 +194,7 @@ test('the page of "Streamed answers" needs no bundler, and continues after a rel
     writeFileSync(server, readFileSync(server, 'utf8').replace(/^app.post\('\/token'.*/m, route))
     appendFileSync(
       join(folder, 'server.mjs'),
-      `import { answerChannels } from 'respcast/answers'
-      import { publishStream } from 'respcast/stream'
+      `import { publishStream } from 'respcast/stream'
       function userIdOf(request) { return request.query.user }
       const finished = new Promise((resolve) => app.post('/finish', (request, response) => resolve(response.end())))
       let count = 0
