@@ -35,10 +35,9 @@ export function upstreamRules(settings: Settings): string[] {
     durability === 'aof' && 'waitaof',
     address.kind === 'cluster' && CLUSTER_COMMANDS,
   ].flatMap((list) => (list ? list.split(' ') : []))
-  return [
-    ...['resetkeys', ...(hasControl ? ['~{respcast:*'] : []), 'resetchannels', 'allchannels'],
-    ...['-@all', ...[...new Set(commands)].map((command) => `+${command}`)],
-  ]
+  const keys = hasControl ? ['~{respcast:*'] : []
+  const grants = [...new Set(commands)].map((command) => `+${command}`)
+  return ['resetkeys', ...keys, 'resetchannels', 'allchannels', '-@all', ...grants]
 }
 
 /** `respcast upstream-user [file] [--directive value ...]`. @returns The exit code. */

@@ -27,7 +27,7 @@ function microsecondsOf(unit = ''): number | undefined {
  * @param text A byte string.
  * @returns Its length in `unit`, which may be a fraction; undefined if `text` or `unit` is not about time.
  */
-export function durationIn(unit: string | undefined, text: string): number | undefined {
+function durationIn(unit: string | undefined, text: string): number | undefined {
   const parts = [...text.matchAll(PART)]
   if (text === '' || parts.map(([part]) => part).join('') !== text) return undefined
   let microseconds = 0

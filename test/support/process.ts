@@ -53,7 +53,6 @@ export function respcast(
   ]
   const child = spawn(program, words, {
     cwd: options.cwd ?? folderWith(),
-    // A second of each start, which no test waits for but that of it.
     env: { PATH: process.env['PATH'], ...options.env },
   })
   child.stdin.end(options.input ?? '')
