@@ -36,10 +36,17 @@ export default defineConfig({
     emptyOutDir: true,
     assetsInlineLimit: 0,
     modulePreload: { polyfill: false },
-    // The first view is one script: each further request costs a slow link a round trip.
+    // The first view is one script, and so is what the other views share: each further request costs a slow link a round trip.
     rolldownOptions: {
       checks,
-      output: { codeSplitting: { groups: [{ name: 'first', tags: ['$initial'] }] } },
+      output: {
+        codeSplitting: {
+          groups: [
+            { name: 'first', tags: ['$initial'] },
+            { name: 'shared', minShareCount: 2 },
+          ],
+        },
+      },
     },
   },
 })
