@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto'
+import { hashPassword } from '../acl/password.ts'
 import { RespcastError } from '../base/errors.ts'
 import { loadConfig } from '../config/load.ts'
 import type { Settings } from '../config/settings.ts'
@@ -6,12 +7,14 @@ import { Config } from '../config/store.ts'
 import { quoteWord } from '../../shared/words.ts'
 import { parseUpstream } from '../upstream/address.ts'
 import { COMMANDS, CONTROL_COMMANDS, PUBSUB_COMMANDS } from '../upstream/requirements.ts'
+import { upstreamCredentials } from '../upstream/settings.ts'
 
 /** The text of `--help`. */
 export const USAGE = `Usage: respcast upstream-user [file] [--directive value ...]
 
 Prints the ACL SETUSER command for the gateways' user in Redis or Valkey, with exactly the commands that the configuration needs.
-The password is new and random. Nothing is changed or contacted.
+If the configuration has upstream-user and its password, the command has that password's hash, and is safe to repeat.
+Otherwise it has a new random password. Nothing is changed or contacted.
 `
 
 const CLUSTER_COMMANDS = 'cluster|slots cluster|info cluster|links asking'
@@ -40,12 +43,19 @@ export function upstreamRules(settings: Settings): string[] {
   return ['resetkeys', ...keys, 'resetchannels', 'allchannels', '-@all', ...grants]
 }
 
+/** `ACL SETUSER` adds to a user's passwords, so a repeat must name the one in use. The password of `default` is not the gateways' own. */
+function passwordRule(settings: Settings): string {
+  const login = upstreamCredentials(settings)
+  return login && settings.text('upstream-user') !== ''
+    ? `#${hashPassword(login.password)}`
+    : `>${randomBytes(24).toString('base64url')}`
+}
+
 /** `respcast upstream-user [file] [--directive value ...]`. @returns The exit code. */
 export function upstreamUser(argv: readonly string[]): number {
   const config = new Config(loadConfig({ argv, env: process.env, cwd: process.cwd() }))
   const user = quoteWord(config.text('upstream-user') || 'gateways')
-  const password = randomBytes(24).toString('base64url')
-  const line = ['ACL SETUSER', user, 'on', `>${password}`, ...upstreamRules(config)].join(' ')
+  const line = ['ACL SETUSER', user, 'on', passwordRule(config), ...upstreamRules(config)].join(' ')
   process.stdout.write(`${line}\n`, 'latin1')
   return 0
 }

@@ -177,6 +177,24 @@ describe('The ACL user that respcast upstream-user prints', () => {
     expect(refusals(await node.ask('ACL', 'LOG'))).toEqual([])
   })
 
+  test('keeps its one password when the command is repeated with the login', async () => {
+    const node = await Node.start()
+    onTestFinished(() => node.stop())
+    const apply = async (...flags) => {
+      const { output } = await runHere('/', async () => upstreamUser(flags))
+      await node.ask(...output.trim().split(' '))
+      return output
+    }
+    const [password] = /(?<= >)\S+/.exec(await apply())
+    const file = ['--upstream-password-file', join(folderWith({ password }), 'password')]
+    const repeat = await apply('--upstream-user', 'gateways', ...file, '--history', 'room:*')
+    expect(repeat).not.toContain(password)
+    const users = (await node.ask('ACL', 'LIST')).map(textOf)
+    expect(users.find((line) => line.startsWith('user gateways ')).match(/ #/g)).toHaveLength(1)
+    // Without a user, the password is that of `default`.
+    expect(await apply(...file)).toMatch(/ on >\S{32} /)
+  })
+
   test('may keep history, and denied commands are named', async () => {
     const node = await Node.start()
     onTestFinished(() => node.stop())
