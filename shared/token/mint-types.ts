@@ -1,21 +1,7 @@
+import type { KeyPairAlgorithm, SecretAlgorithm } from './algorithms.ts'
 import type { JsonObject } from './text.ts'
 
-/** Signature algorithms with a shared secret. */
-export type SecretAlgorithm = 'HS256' | 'HS384' | 'HS512'
-
-/** Signature algorithms with a key pair. */
-export type KeyPairAlgorithm =
-  | 'RS256'
-  | 'RS384'
-  | 'RS512'
-  | 'PS256'
-  | 'PS384'
-  | 'PS512'
-  | 'ES256'
-  | 'ES384'
-  | 'ES512'
-  | 'EdDSA'
-  | 'Ed25519'
+export type { KeyPairAlgorithm, SecretAlgorithm }
 
 /** A key that is shared with the server: its `jwt-secret-file`. */
 export interface SecretKeyOptions {

@@ -1,12 +1,11 @@
 // Signs every JWT of this project. It uses only Web Crypto, so that the backend library runs anywhere.
 
 import { byteString, utf8Bytes } from '../bytes.ts'
+import { KEY_PAIR_ALGORITHMS } from './algorithms.ts'
 import { MintFault, type Signer } from './mint.ts'
 import { MIN_RSA_BITS } from './secret.ts'
 
 type Key = Awaited<ReturnType<typeof crypto.subtle.importKey>>
-
-const KEY_PAIR_ALGORITHM = /^([RPE]S(256|384|512)|EdDSA|Ed25519)$/
 
 /**
  * @param algorithm A JWS algorithm (RFC 7518).
@@ -30,7 +29,7 @@ export function signerOf(algorithm: string, material: Uint8Array, kid?: string):
 
 /** @throws {MintFault} The algorithm is not one for a private key. */
 export function keyPairAlgorithm(algorithm: string | undefined): string {
-  if (algorithm !== undefined && KEY_PAIR_ALGORITHM.test(algorithm)) return algorithm
+  if (algorithm !== undefined && KEY_PAIR_ALGORITHMS.includes(algorithm)) return algorithm
   throw new MintFault(
     "privateKey needs an algorithm from the server's jwt-algorithms, such as ES256, RS256 or EdDSA",
   )

@@ -1,3 +1,4 @@
+import { KEY_PAIR_ALGORITHMS, SECRET_ALGORITHMS } from '../../../shared/token/algorithms.ts'
 import {
   AT_START,
   SECRET_FILE,
@@ -15,8 +16,7 @@ import {
 import type { Spec, Traits } from '../spec.ts'
 import { parseValue } from '../values.ts'
 
-const ALGORITHMS =
-  'HS256 HS384 HS512 RS256 RS384 RS512 PS256 PS384 PS512 ES256 ES384 ES512 EdDSA Ed25519'.split(' ')
+const ALGORITHMS = [...SECRET_ALGORITHMS, ...KEY_PAIR_ALGORITHMS]
 
 const SECRET: Traits = { secret: true, sensitive: true }
 const STATE_FILE: Traits = { ...AT_START, file: { kind: 'state', content: 'secret' } }

@@ -1,3 +1,4 @@
+import { KEY_PAIR_ALGORITHMS } from '../../../shared/token/algorithms.ts'
 import type { ClaimsFormat } from '../../../shared/token/rules.ts'
 import { compileGlob } from '../../../shared/glob.ts'
 import { fromByteString } from '../../base/byte-string.ts'
@@ -6,7 +7,6 @@ import type { Settings } from '../../config/settings.ts'
 import { RespcastError } from '../../base/errors.ts'
 import type { Issuer, KeySource, PreviousSecret } from './issuer.ts'
 import { discoveryUrl } from './discovery.ts'
-import { KEY_PAIR_ALGORITHMS } from './keys.ts'
 
 /**
  * The configured issuers, in the form in which verification takes them.

@@ -1,10 +1,10 @@
 import type { Glob } from '../../../shared/glob.ts'
+import { KEY_PAIR_ALGORITHMS, SECRET_ALGORITHMS } from '../../../shared/token/algorithms.ts'
 import type { PayloadRules } from '../../../shared/token/rules.ts'
 import { MIN_SECRET_BYTES } from '../../../shared/token/secret.ts'
 import { toByteString } from '../../base/byte-string.ts'
 import type { LineStart } from '../../config/directives.ts'
 import { keyUrlProblem } from './discovery.ts'
-import { KEY_PAIR_ALGORITHMS, SECRET_ALGORITHMS } from './keys.ts'
 
 /** A secret, or the file that holds it, which still verifies while its successor is rolled out. */
 export type PreviousSecret = ({ readonly secret: Uint8Array } | { readonly path: string }) & {

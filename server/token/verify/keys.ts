@@ -1,29 +1,12 @@
 import { createHash, createPublicKey, createSecretKey, scryptSync } from 'node:crypto'
 import type { KeyObject } from 'node:crypto'
+import { KEY_PAIR_ALGORITHMS, SECRET_ALGORITHMS } from '../../../shared/token/algorithms.ts'
 import { MIN_RSA_BITS } from '../../../shared/token/secret.ts'
 import { isJsonObject } from '../../../shared/token/text.ts'
 import type { JsonObject } from '../../../shared/token/text.ts'
 import { toByteString } from '../../base/byte-string.ts'
 import { findTextMistake } from '../../base/text-mistakes.ts'
 import { ProvenTokens } from './proven.ts'
-
-/** Algorithms with a shared secret (RFC 7518 section 3.2). */
-export const SECRET_ALGORITHMS: readonly string[] = ['HS256', 'HS384', 'HS512']
-
-/** Algorithms with a key pair (RFC 7518 sections 3.3 to 3.5, RFC 8037, RFC 9864). */
-export const KEY_PAIR_ALGORITHMS: readonly string[] = [
-  'RS256',
-  'RS384',
-  'RS512',
-  'PS256',
-  'PS384',
-  'PS512',
-  'ES256',
-  'ES384',
-  'ES512',
-  'EdDSA',
-  'Ed25519',
-]
 
 const RSA = KEY_PAIR_ALGORITHMS.slice(0, 6)
 const CURVES = new Map([

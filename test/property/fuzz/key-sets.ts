@@ -1,6 +1,7 @@
 import { ok } from 'node:assert/strict'
 import { generateKeyPairSync } from 'node:crypto'
-import { KEY_PAIR_ALGORITHMS, parseJwks } from '../../../server/token/verify/keys.ts'
+import { parseJwks } from '../../../server/token/verify/keys.ts'
+import { KEY_PAIR_ALGORITHMS } from '../../../shared/token/algorithms.ts'
 import { makeKey } from '../../support/tokens.ts'
 import type { Dice } from '../../support/dice.ts'
 import type { FuzzTarget } from './targets.ts'
