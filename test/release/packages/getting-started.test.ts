@@ -121,6 +121,8 @@ test.each(['tarball', 'git URL'])(
       .poll(() => type(folder, `curl -sX POST ${url}/ship`), { timeout: 20_000 })
       .toBe('1')
     await page.getByText('Shipped').waitFor()
+    await page.reload()
+    await page.getByText('Shipped').waitFor()
     const denial = await page.evaluate(`import('/client/client.js').then(({ connect }) =>
     connect('/respcast', { authorize: '/token' }).subscribe('user:bob').ready.catch((error) => error.causeCode))`)
     expect(denial).toBe('NOPERM')
