@@ -8,7 +8,7 @@ const NOTHING = Buffer.alloc(0)
  * Hands a client's bytes to a TCP, TLS or Unix socket, each write in one system call. One write is in flight at a time; the next
  * follows once the kernel has taken it.
  *
- * Bypassing the stream with `_write` would save only 2 to 7 % of the CPU time (Node.js 24.16).
+ * Bypassing the stream with `_write` would save only 2 to 7 % of the CPU time, and 8 % at saturation (Node.js 24.16).
  */
 export class SocketSink implements Sink {
   readonly framed: boolean = false
