@@ -75,9 +75,7 @@ describe('an open-loop load', () => {
     const capacity = flood.deliveries / flood.seconds
     await askNode(server, 'CONFIG', 'SET', 'upstream-max-lag', '500')
 
-    let overload = await run(capacity * 3, 5)
-    // A busy machine underestimates the capacity.
-    if (overload.deliveries === overload.published) overload = await run(capacity * 12, 5)
+    const overload = await run(capacity * 3, 5)
     expect(overload.deliveries).toBeGreaterThan(0)
     expect(overload.deliveries).toBeLessThan(overload.published)
     expect(overload.unnotified).toBe(0)

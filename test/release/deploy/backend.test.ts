@@ -46,9 +46,7 @@ test('a backend is served while wrong passwords from its address are throttled',
   const guesses = all(600, () =>
     options.fetch(`${options.url}/api/ban`, init).then((response) => response.text()),
   )
-  await expect
-    .poll(() => responses.some(({ status }) => status === 429), { timeout: 60_000 })
-    .toBe(true)
+  await expect.poll(() => responses.some(({ status }) => status === 429)).toBe(true)
   await all(200, (at) => backend.signOut(at))
   await guesses
   expect(failuresIn(responses).filter(({ name }) => name !== 'ban')).toEqual([])
