@@ -46,7 +46,7 @@ export function upstreamRules(settings: Settings): string[] {
 /** `ACL SETUSER` adds to a user's passwords, so a repeat must name the one in use. The password of `default` is not the gateways' own. */
 function passwordRule(settings: Settings): string {
   const login = upstreamCredentials(settings)
-  return login && settings.text('upstream-user') !== ''
+  return login?.user !== undefined
     ? `#${hashPassword(login.password)}`
     : `>${randomBytes(24).toString('base64url')}`
 }
