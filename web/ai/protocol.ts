@@ -30,6 +30,9 @@ export type ChatState = (Running | Outcome | { readonly state: 'idle' }) & {
 /** Marks these responses, because a hand-written route may add any field to its handle. */
 export const MARK = { answerRoutes: 1 } as const
 
+/** The field that marks a request whose `messages` leave out what the backend has stored. */
+export const PARTIAL = 'respcastPartial'
+
 /** Reports whether a response is from `respcast/answers`. */
 export function isMarked(value: unknown): boolean {
   return (value as Partial<typeof MARK> | null)?.answerRoutes === MARK.answerRoutes

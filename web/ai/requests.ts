@@ -8,6 +8,7 @@ import type {
 import { boundTo } from '../../shared/options.ts'
 import { StreamError } from '../stream/index.ts'
 import { errorTextOf } from './error-text.ts'
+import { PARTIAL } from './protocol.ts'
 
 /** A value, or a function that returns it for each request. */
 type Resolvable<Value> = Value | (() => Value | PromiseLike<Value>)
@@ -58,8 +59,15 @@ export class Requests<Message extends UIMessage> {
     const draft = await this.#draft(id, options, true)
     const prepared = await this.#options.prepareSendMessagesRequest?.({ ...draft, ...fields })
     const isMoved = (prepared?.api ?? draft.api) !== draft.api
+    const sent = isMoved || prepared?.body ? messages : await toSend()
+    const isPartial = messages.some((message, at) => message !== sent[at])
     const body = JSON.stringify(
-      prepared?.body ?? { ...draft.body, ...fields, messages: isMoved ? messages : await toSend() },
+      prepared?.body ?? {
+        ...draft.body,
+        ...fields,
+        messages: sent,
+        [PARTIAL]: isPartial || undefined,
+      },
     )
     return jsonIn(await this.#send(draft, prepared, { method: 'POST', body }))
   }

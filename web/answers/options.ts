@@ -20,7 +20,7 @@ export interface AnswerRequest<
   readonly messages: Message[]
   /** Pass it to the model call. It is aborted at a cancel, but not when the page leaves. */
   readonly abortSignal: AbortSignal
-  /** The JSON that the page posted. */
+  /** The JSON that the page posted, with the stored messages that its transport left out. */
   readonly body: Readonly<Record<string, unknown>>
   readonly request: Incoming
 }

@@ -2,6 +2,7 @@ import type { UIMessage, UIMessageChunk } from 'ai'
 import { sleep } from '../../shared/backend/clock.ts'
 import { chunkOf, identifier } from '../ai/chunks.ts'
 import { cancellation } from '../ai/errors.ts'
+import { PARTIAL } from '../ai/protocol.ts'
 import type { Outcome } from '../ai/protocol.ts'
 import { systemClock } from '../client/browser-environment.ts'
 import { inTime } from '../client/call-options.ts'
@@ -91,7 +92,9 @@ async function generate(
   chunks: UIMessageChunk[],
   abortSignal: AbortSignal,
 ): Promise<Outcome> {
-  const { body, continued } = question
+  const { continued } = question
+  const { [PARTIAL]: isPartial, ...posted } = question.body
+  const body = isPartial ? { ...posted, messages: asJson(messages) } : question.body
   const withId = identifier(crypto.randomUUID())
   if (continued) withId({ type: 'start', messageId: continued.id })
   abortSignal.throwIfAborted()

@@ -1,6 +1,6 @@
 import { Chat } from '@ai-sdk/react'
 import express from 'express'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { RespcastChatTransport } from '../../../web/ai/index.ts'
 import { answerChannels, answerRoutes } from '../../../web/answers/index.ts'
 import { listening } from '../../support/backend-library.ts'
@@ -32,14 +32,17 @@ async function open(initial, { limit = '100kb', ...options } = {}) {
   const client = connectBrowser(`ws://127.0.0.1:${(await serve(app)).port}/ws`, { token })
   onTestFinished(() => client.close())
   let stored = initial
+  const bodies = []
   const routes = answerRoutes(app.respcast, {
     user: () => '42',
-    answer: () =>
-      ReadableStream.from([
+    answer({ body }) {
+      bodies.push(body)
+      return ReadableStream.from([
         { type: 'text-start', id: 't' },
         delta(TEXT),
         { type: 'text-end', id: 't' },
-      ]),
+      ])
+    },
     load: () => stored,
     save: ({ messages }) => (stored = messages),
   })
@@ -55,7 +58,7 @@ async function open(initial, { limit = '100kb', ...options } = {}) {
     ...options,
   })
   const chat = new Chat({ id: '1', transport, messages: structuredClone(initial) })
-  return { chat, sizes, stored: () => stored }
+  return { chat, transport, bodies, sizes, stored: () => stored }
 }
 
 const ask = (chat) => chat.sendMessage({ text: 'q' })
@@ -107,13 +110,28 @@ test.each([
   ],
 ])('%s in a long chat is a small request, also after a reload', async (_, last, act) => {
   for (const resumes of [false, true]) {
-    const { chat, sizes, stored } = await open([...TURNS, ...last])
+    const { chat, transport, bodies, sizes, stored } = await open([...TURNS, ...last])
+    const [wholeBodies, send] = [[], transport.sendMessages.bind(transport)]
+    vi.spyOn(transport, 'sendMessages').mockImplementation((options) => {
+      const { chatId: id, messages, trigger, messageId } = options
+      wholeBodies.push(structuredClone({ id, messages, trigger, messageId }))
+      return send(options)
+    })
     if (resumes) await chat.resumeStream()
     await act(chat)
     expect(chat.error).toBeUndefined()
     expect(stored()).toEqual(chat.messages)
     expect(Math.max(...sizes)).toBeLessThan(10_000)
+    // A backend of 0.3.0 may read the chat from the body.
+    expect(bodies).toEqual(wholeBodies)
   }
+})
+
+test('a body that the application prepares reaches answer unchanged', async () => {
+  const body = { id: '1', messages: [question('new')] }
+  const { chat, bodies } = await open(TURNS, { prepareSendMessagesRequest: () => ({ body }) })
+  await ask(chat)
+  expect(bodies).toEqual([body])
 })
 
 test('a page may post a whole chat with 3,000 tool calls, as those of 0.3.0 do', async () => {
