@@ -3,8 +3,11 @@ import type { CommandSpec } from '../../server/command/context.ts'
 
 const INTRODUCTION = `# Commands
 
-These are the commands that Respcast adds to Redis or changes. Send them with any Redis client, such as \`redis-cli -p 6380\`. Each entry names
-the ACL rule that allows the command, and its categories. \`COMMAND DOCS\` describes them at run time.
+These are the commands that Respcast adds to Redis or changes. Send them with any Redis client, such as \`redis-cli -p 6380\`. \`COMMAND DOCS\`
+describes them at run time.
+
+A command's ACL rule is its name, as in \`+xdel\` or \`+token|lift\`, unless its entry names another. Its categories are \`@admin\`, \`@slow\` and
+\`@dangerous\`, unless its entry lists others.
 `
 
 /** The pages that explain the commands with an entry. A subcommand defaults to the page of its container. */
@@ -103,13 +106,14 @@ function entryOf({ name, syntax = '', summary, categories, authorizedAs }: Comma
     // Markdown would take a placeholder for an HTML tag.
     return block + help.join(' ').replaceAll(/<.+?>/g, '`$&`')
   })
+  const isAdmin = categories.join(' ') === 'admin slow dangerous'
+  const listed = categories.map((category) => `\`@${category}\``).join(', ')
+  const acl = authorizedAs ? `\`+${authorizedAs}\` (${listed})` : listed
   return `
 ### ${titleOf(name)}
 
 ${usage.join('\n\n')} [Details](${details}).
-
-ACL: \`+${authorizedAs ?? name}\` (${categories.map((category) => `\`@${category}\``).join(', ')})
-`
+${isAdmin && !authorizedAs ? '' : `\nACL: ${acl}\n`}`
 }
 
 function rootOf(name: string): string {

@@ -74,15 +74,29 @@ function sectionOf(name: OperationName, common: Readonly<Record<Kind, readonly R
   const tables: string[] = []
   for (const kind of ['input', 'result'] as const) {
     const rows = rowsOf(operation[kind])
-    const shared = rows.filter((row) => common[kind].some((other) => isSame(row, other)))
-    const own = rows.filter((row) => !shared.includes(row))
-    if (shared.length > 0)
+    const sourceOf = (row: Row): string | undefined =>
+      common[kind].some((other) => isSame(row, other))
+        ? `[Common](#common-fields) ${KINDS[kind].toLowerCase()}s`
+        : earlierSource(name, kind, row)
+    for (const source of new Set(rows.flatMap((row) => sourceOf(row) ?? [])))
       lines.push(
-        `- [Common](#common-fields) ${KINDS[kind].toLowerCase()}s: ${shared.map(shown).join(', ')}`,
+        `- ${source}: ${rows
+          .filter((row) => sourceOf(row) === source)
+          .map(shown)
+          .join(', ')}`,
       )
+    const own = rows.filter((row) => sourceOf(row) === undefined)
     if (own.length > 0) tables.push(tableOf(kind, own))
   }
   return [`## ${name}\n`, `${summary}\n`, `${lines.join('\n')}\n`, ...tables].join('\n')
+}
+
+/** Links to an earlier operation that describes the same field. */
+function earlierSource(name: OperationName, kind: Kind, row: Row): string | undefined {
+  const first = OPERATION_NAMES.slice(0, OPERATION_NAMES.indexOf(name)).find((earlier) =>
+    rowsOf(operationOf(earlier)[kind]).some((other) => isSame(row, other)),
+  )
+  return first && `${KINDS[kind]}s as in [${first}](#${first.toLowerCase()})`
 }
 
 function shown({ parent, name, isRequired }: Row): string {
