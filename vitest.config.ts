@@ -57,6 +57,9 @@ const ISOLATED = ['test/unit/web/stream/*.test.ts', 'test/property/stream.test.t
 /** Each further worker would only load and optimize the same modules again. */
 const CPU_BOUND = alone(1, availableParallelism())
 
+/** Builds nothing: `dist/` may be stale or missing. Vitest runs the setup of a project only if one of its files is selected. */
+const FROM_SOURCES = { ...CPU_BOUND, globalSetup: [] }
+
 /** Too costly for `npm test`: they start servers, or run large cross products or long simulations. */
 const SLOW = [
   'test/property/{answers,channel-access,client-model,history,hook-failures,revocation-checker}.test.ts',
@@ -92,14 +95,20 @@ export default defineConfig({
       reporter: ['text-summary', 'html'],
     },
     projects: [
-      project('quick', ['unit', 'property', 'e2e'], {
+      project('quick', ['unit', 'property'], {
         exclude: [...defaultExclude, ...ISOLATED, ...SLOW],
-        ...CPU_BOUND,
+        ...FROM_SOURCES,
       }),
-      project('quick:isolated', [], { include: ISOLATED, isolate: true, ...CPU_BOUND }),
+      project('quick:isolated', [], { include: ISOLATED, isolate: true, ...FROM_SOURCES }),
+      project('quick:e2e', ['e2e'], CPU_BOUND),
 
       project('integration', [], {
-        include: ['test/{integration,compatibility}/**/*.test.ts', ...SLOW],
+        include: [
+          'test/{integration,compatibility}/**/*.test.ts',
+          ...SLOW,
+          // Also in `quick`, where it may miss the routes that serve `dist/`.
+          'test/property/fuzz.test.ts',
+        ],
       }),
       project('integration:built', [], {
         ...BUILT_CLIENT,
