@@ -136,7 +136,7 @@ function hashFiles(root, files, seed) {
  * @param {readonly string[]} paths
  * @returns {string[]}
  */
-function filesIn(root, paths) {
+export function filesIn(root, paths) {
   return paths.flatMap((path) => {
     const stats = statSync(join(root, path), { throwIfNoEntry: false })
     if (!stats?.isDirectory()) return stats ? [path] : []

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
+import { sourcesOf } from './sources.mjs'
 
 /** The root of the repository. */
 export const ROOT = join(import.meta.dirname, '../..')
@@ -28,11 +29,18 @@ const vite = (folder) => [
   '--logLevel=warn',
 ]
 
-/** @param {string[]} folders */
-const prune = (...folders) => ['scripts/build/prune-declarations.mjs', ...folders]
+const PRUNE = 'scripts/build/prune-declarations.mjs'
 
-const COMMON = ['package.json', 'package-lock.json', 'tsconfig.json', 'scripts/build', 'shared']
-const WEB = [...COMMON, 'web/tsconfig.json', 'web/client']
+/** @param {string[]} folders */
+const prune = (...folders) => [PRUNE, ...folders]
+
+/**
+ * Returns the inputs of a step: its own folders and scripts, and all that they import.
+ *
+ * @param {string[]} paths
+ */
+const sources = (...paths) =>
+  sourcesOf(ROOT, ['package-lock.json', 'scripts/build/steps.mjs', ...paths])
 
 /** The entry points that are built on the client library. */
 export const BINDINGS = ['store', 'react', 'vue', 'svelte', 'stream', 'ai', 'ai-react', 'testing']
@@ -53,7 +61,13 @@ export const CLIENT_PAGES = ['client', 'client-reference', 'client-connections',
 export const STEPS = [
   {
     name: 'server',
-    inputs: [...COMMON, 'tsconfig.build.json', 'server'],
+    // tsc compiles both folders whole.
+    inputs: [
+      'server',
+      'shared',
+      'tsconfig.build.json',
+      ...sources(PRUNE, 'scripts/build/bundle-server.mjs'),
+    ],
     outputs: ['dist/server', 'dist/shared'],
     commands: [
       tsc('tsconfig.build.json'),
@@ -64,13 +78,13 @@ export const STEPS = [
   {
     name: 'man',
     after: ['server'],
-    inputs: [],
+    inputs: sources('scripts/build/man.mjs'),
     outputs: ['dist/man'],
     commands: [['scripts/build/man.mjs']],
   },
   {
     name: 'client',
-    inputs: [...WEB, 'web/package/report-sizes.ts'],
+    inputs: sources('web/client', PRUNE),
     outputs: ['dist/client'],
     commands: [vite('web/client'), tsc('web/client/tsconfig.json'), prune('dist/client')],
   },
@@ -78,7 +92,7 @@ export const STEPS = [
     name: 'bindings',
     // Their types are in the client's output folder.
     after: ['client'],
-    inputs: ['web/package', ...LIBRARIES.map((name) => `web/${name}`)],
+    inputs: sources('web/package/vite.config.ts', ...LIBRARIES.map((name) => `web/${name}`)),
     outputs: [
       ...LIBRARIES.map((name) => `dist/${name}`),
       ...LIBRARIES.map((name) => `dist/client/types/web/${name}`),
@@ -87,27 +101,32 @@ export const STEPS = [
   },
   {
     name: 'page',
-    inputs: [...WEB, 'web/playground', 'web/style', 'web/console/style', 'web/console/favicon.svg'],
+    inputs: sources('web/playground'),
     outputs: ['dist/page'],
     commands: [vite('web/playground')],
   },
   {
     name: 'console',
-    inputs: [...WEB, 'web/console', 'web/style'],
+    inputs: sources('web/console'),
     outputs: ['dist/console'],
     commands: [vite('web/console')],
   },
   {
     name: 'commonjs',
     after: ['server', 'bindings'],
-    inputs: [],
+    inputs: sources('scripts/build/commonjs.mjs'),
     outputs: ['dist/cjs'],
     commands: [['scripts/build/commonjs.mjs']],
   },
   {
     name: 'package',
     after: ['commonjs'],
-    inputs: [...CLIENT_PAGES, 'LICENSE'],
+    inputs: sources(
+      'scripts/build/client-package.mjs',
+      'web/package/README.md',
+      'LICENSE',
+      ...CLIENT_PAGES,
+    ),
     outputs: ['dist/package'],
     commands: [['scripts/build/client-package.mjs']],
   },
