@@ -1,4 +1,5 @@
 import { utf8ByteString } from '../bytes.ts'
+import { escapeGlob } from '../glob.ts'
 import { isJsonObject, lookUp, plainName } from './text.ts'
 import type { JsonObject } from './text.ts'
 import type { PayloadRules } from './rules.ts'
@@ -77,8 +78,10 @@ export function withDefaultRoles(
   return { ...grant, roles: grant.roles ? [...new Set([...grant.roles, ...roles])] : roles }
 }
 
-const LISTS = ['channels', 'subscribe', 'publish', 'presence', 'deny'] as const
-const CLAIM_KEYS: readonly string[] = ['roles', 'group', 'info', ...LISTS]
+/** The lists of the grants claim that allow channels. */
+export const GRANT_LISTS = ['channels', 'subscribe', 'publish', 'presence'] as const
+
+const CLAIM_KEYS: readonly string[] = ['roles', 'group', 'info', 'literal', 'deny', ...GRANT_LISTS]
 
 /**
  * Reads the claim object of the server's own format, strictly: a grant that is understood only in part is no grant.
@@ -95,12 +98,15 @@ function readClaim(payload: JsonObject, path: string): ClaimedGrant {
   }
   const claim = found.value
   checkKeys(claim, CLAIM_KEYS, 'the grants claim')
-  const channels = readList(claim, 'channels', MAX_PATTERN_BYTES)
-  const subscribe = readList(claim, 'subscribe', MAX_PATTERN_BYTES)
-  const publish = readList(claim, 'publish', MAX_PATTERN_BYTES)
+  const isLiteral = Object.hasOwn(claim, 'literal') && claim['literal']
+  if (typeof isLiteral !== 'boolean')
+    throw malformed('literal in the grants claim must be true or false')
+  const [channels, subscribe, publish, presence] = GRANT_LISTS.map((key) => {
+    const list = readList(claim, key, MAX_PATTERN_BYTES)
+    return isLiteral ? list?.map(escapeGlob) : list
+  })
   const deny = readList(claim, 'deny', MAX_PATTERN_BYTES) ?? NO_CLAIMS.deny
   const roles = readList(claim, 'roles', MAX_NAME_BYTES)
-  const presence = readList(claim, 'presence', MAX_PATTERN_BYTES)
   const [group, info] = [readGroup(claim), readInfo(claim)]
   return checkCounts({ roles, channels, subscribe, publish, presence, deny, group, info })
 }

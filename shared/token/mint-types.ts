@@ -45,6 +45,8 @@ export interface TokenGrants {
   readonly publish?: readonly string[] | undefined
   /** Channel patterns on which the `PRESENCE` commands are allowed. */
   readonly presence?: readonly string[] | undefined
+  /** The four lists above hold plain names instead of patterns. Set it if a page chose the names. */
+  readonly literal?: boolean | undefined
   /** Channel patterns that are denied, whatever else is granted. */
   readonly deny?: readonly string[] | undefined
   /** A name by which many tokens are revoked at once. */

@@ -15,6 +15,7 @@ const GRANTS = [
   'subscribe',
   'publish',
   'presence',
+  'literal',
   'deny',
   'group',
   'info',
@@ -45,6 +46,17 @@ export interface Signer {
   /** Returns the token in compact form. */
   sign(header: { alg: string }, payload: JsonObject): Promise<string>
 }
+
+/** The header of a signer's tokens. */
+export function headerOf({ algorithm, kid }: Pick<Signer, 'algorithm' | 'kid'>): {
+  alg: string
+  typ: string
+} {
+  return { alg: algorithm, typ: 'JWT', ...(kid === undefined ? {} : { kid }) }
+}
+
+/** The default of `jwt-claim`. */
+export const DEFAULT_CLAIM = 'respcast'
 
 /** An invalid setting or request. Each entry point converts it to its own error class. */
 export class MintFault extends Error {}
@@ -91,7 +103,6 @@ export function createMint(
   signer: Signer,
   clock: WallClock,
 ): (request: MintRequest<object>) => Promise<string> {
-  const { kid } = signer
   const { lifetimeSeconds: usualSeconds = DEFAULT_LIFETIME_SECONDS } = options
   const { maxTokenBytes = MAX_TOKEN_BYTES } = options
   if (!Number.isSafeInteger(maxTokenBytes) || maxTokenBytes < 1) {
@@ -100,7 +111,7 @@ export function createMint(
     )
   }
   const issuer = judge(options)
-  const header = { alg: signer.algorithm, typ: 'JWT', ...(kid === undefined ? {} : { kid }) }
+  const header = headerOf(signer)
   readHeader(header)
   return async (request) => {
     const seconds = request.lifetimeSeconds ?? usualSeconds
@@ -204,7 +215,7 @@ function checkArrays(path: string, value: unknown, claimed: ClaimedGrant): void 
 function judge({
   issuer,
   audience,
-  claim = 'respcast',
+  claim = DEFAULT_CLAIM,
   maxLifetimeSeconds = DEFAULT_MAX_LIFETIME_SECONDS,
 }: TokenSettings): PayloadRules {
   const audiences = typeof audience === 'string' ? [audience] : audience
