@@ -1,18 +1,24 @@
 // The configuration that the option `channels` stands for.
 
-import { randomBytes } from 'node:crypto'
 import { familiesOf, type Family } from '../../shared/backend/channels/family.ts'
 import { historyRules } from '../../shared/backend/channels/rules.ts'
 import { toByteString } from '../base/byte-string.ts'
 import { RespcastError } from '../base/errors.ts'
 import type { Sources } from '../config/load.ts'
 import { SAME_ORIGIN } from '../config/origins.ts'
+import type { Settings } from '../config/settings.ts'
 import { Defaults, TOKEN_DEFAULTS } from '../config/starter/defaults.ts'
 import { isCovered } from '../config/warnings/glob-coverage.ts'
+import { newSecret } from './generated-secret.ts'
 import type { EmbedOptions } from './options.ts'
 
 /** The source of the settings that come from here, and so of a generated secret. */
-export const FROM_CHANNELS = 'option channels'
+const FROM_CHANNELS = 'option channels'
+
+/** The JWT secret, if the server has generated it. */
+export function generatedSecretOf(config: Settings): string | undefined {
+  return config.source('jwt-secret').where === FROM_CHANNELS ? config.text('jwt-secret') : undefined
+}
 
 /** @throws RespcastError `ERR_CONFIG` */
 export function declaredIn({ channels }: EmbedOptions): readonly Family[] | undefined {
@@ -24,11 +30,9 @@ export function declaredIn({ channels }: EmbedOptions): readonly Family[] | unde
 }
 
 /** The directives for one process on a public interface, where the application's own leave them open. */
-export function channelDefaults(options: EmbedOptions): Sources['defaults'] {
+export function channelDefaults(options: EmbedOptions, secret = newSecret()): Sources['defaults'] {
   const families = declaredIn(options)
   if (!families) return undefined
-  // It stays in memory, where neither a static file server nor an image picks it up. Pages get a new token after a restart.
-  const secret = randomBytes(32).toString('base64url')
   return (given, env, onMistake) => {
     const defaults = new Defaults(given, env, onMistake, 'option', FROM_CHANNELS)
     defaults.set({ ...TOKEN_DEFAULTS, port: '0', 'ws-allowed-origins': SAME_ORIGIN })

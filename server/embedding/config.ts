@@ -53,10 +53,14 @@ function checkRouteNames(routes: unknown): void {
   )
 }
 
-/** @param implied Directives that describe the application's listener. They override the options. */
+/**
+ * @param implied Directives that describe the application's listener. They override the options.
+ * @param secret The JWT secret for declared channels, if none is configured. Default: a new one.
+ */
 export function configOf(
   options: EmbedOptions,
   implied: Readonly<Record<string, string>> = {},
+  secret?: string,
 ): Config {
   // The plugin has no admin listener.
   const ofListener = optionStatements({
@@ -70,7 +74,7 @@ export function configOf(
     statements: [...optionStatements(options.directives ?? {}), ...ofListener],
     env: process.env,
     cwd: process.cwd(),
-    defaults: channelDefaults(options),
+    defaults: channelDefaults(options, secret),
   })
   const standalone = options.testing
     ? [...defaultSettings()].filter(([name]) => name.startsWith('upstream'))
@@ -78,7 +82,7 @@ export function configOf(
   const config = new Config({ ...loaded, settings: new Map([...loaded.settings, ...standalone]) })
   if (config.integer('http-port') !== 0) return config
   // `http-port 0` turns off the checks for public listeners, but not the application's listener.
-  return configOf(options, { ...implied, 'http-port': '8080' })
+  return configOf(options, { ...implied, 'http-port': '8080' }, secret)
 }
 
 /** Rejects TLS settings that the application's listener does not fulfill. */

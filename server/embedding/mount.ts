@@ -15,8 +15,9 @@ import { respcastPlugin } from './plugin.ts'
 import { ROUTE_NAMES } from '../http/route-names.ts'
 import type { Logger } from '../base/log.ts'
 import type { StateFiles } from '../storage/directory-locks.ts'
-import { declaredIn } from './channels.ts'
+import { declaredIn, generatedSecretOf } from './channels.ts'
 import { checkedConfigOf, configOf } from './config.ts'
+import { storedSecret, storeSecret } from './generated-secret.ts'
 import type { EmbedOptions } from './options.ts'
 import { claimStateFiles, noStateFiles } from './state.ts'
 
@@ -48,7 +49,13 @@ export async function mount(
   let state: StateFiles | undefined
   try {
     state = options.testing ? noStateFiles(log) : await claimStateFiles(config, log)
-    return await start(app, options, { config, log, state }, slowClose)
+    const tokenLog = state.statePath(config.path('token-log-file'))
+    const generated = tokenLog && generatedSecretOf(config)
+    const stored = generated && storedSecret(tokenLog, log)
+    const parts = { config: stored ? configOf(options, {}, stored) : config, log, state }
+    const mounted = await start(app, options, parts, slowClose)
+    if (generated && !stored) storeSecret(tokenLog, generated, log)
+    return mounted
   } catch (error) {
     state?.locks.release()
     if (!(error instanceof RespcastError && error.code === 'ERR_DIR_IN_USE')) throw error
@@ -166,7 +173,10 @@ function gatewayFor(
   const parts = { log, state, anyPort, withoutHttp: true }
   if (config.source('http-bind').kind !== 'default') return new Gateway({ ...parts, config })
   try {
-    return new Gateway({ ...parts, config: configOf(options, { 'http-bind': '*' }) })
+    return new Gateway({
+      ...parts,
+      config: configOf(options, { 'http-bind': '*' }, generatedSecretOf(config)),
+    })
   } catch (unsafe) {
     if (!(unsafe instanceof RespcastError)) throw unsafe
     // This throws too if the error does not depend on the address.

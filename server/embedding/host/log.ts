@@ -5,7 +5,7 @@ import { systemClock } from '../../base/clock.ts'
 import { logTo, type LineLog, type Logger, type PlainLog } from '../../base/log.ts'
 import { findDirective } from '../../config/directives.ts'
 import type { Settings } from '../../config/settings.ts'
-import { FROM_CHANNELS } from '../channels.ts'
+import { generatedSecretOf } from '../channels.ts'
 
 /** A problem that returns, such as an outage of the upstream, is reported again after this time. */
 const REPEAT_MS = 3_600_000
@@ -42,8 +42,8 @@ export function visibleLogOf(app: FastifyInstance): PlainLog & LineLog {
 
 /** A log for the server that passes each problem on to the application once, with the options that it names. */
 export function problemLogOf(app: FastifyInstance, config: Settings): Logger {
-  // Open pages return with tokens that the last process signed with its own generated secret.
-  const isGenerated = config.source('jwt-secret').where === FROM_CHANNELS
+  // Without a disk, open pages return with tokens that the last process signed with its own generated secret.
+  const isGenerated = generatedSecretOf(config) !== undefined
   const quietUntilMs = isGenerated ? systemClock.monotonicMs() + DEFAULT_LIFETIME_SECONDS * 1000 : 0
   const visible = visibleLogOf(app)
   const reported = new Map<string, Set<string>>()
