@@ -39,6 +39,8 @@ export interface TimedOptions extends TaskOptions {
 export interface CutoffOptions extends TaskOptions {
   /** `now` is the server's time, or the issue time of a matching session's token if that is later. */
   readonly beforeMs: number | 'now'
+  /** Raises the cutoff to the issue time of the newest matching session's token. */
+  readonly live?: boolean | undefined
 }
 
 /** Ends a user's current tokens. Without a cutoff, the server adds `jwt-leeway` to its own time. */
@@ -46,10 +48,19 @@ export function signOut(user: string, options: Partial<CutoffOptions> = {}): Tas
   return revoke([...subject(user), ...cutoff(options)], options)
 }
 
-/** A {@link signOut} whose message tells clients to return with a new token, and to show no error. */
+/** A {@link signOut} that tells clients to return with a new token, and to show no error. */
 export function recheck(user: string, options: CutoffOptions): TaskCommand {
-  const reason = options.reason ?? 'recheck'
-  return signOut(user, { ...options, reason, message: REVOCATION_TEXTS.permissions })
+  return recheckOf(subject(user), options)
+}
+
+/** Takes a channel from all current tokens, and tells their clients to get a new one. */
+export function recheckChannel(channel: string, options: CutoffOptions): TaskCommand {
+  return recheckOf(target(channel, options), options)
+}
+
+/** A {@link recheck} for servers up to 0.4.0, which lack PURPOSE. */
+export function recheckByMessage(user: string, options: CutoffOptions): TaskCommand {
+  return signOut(user, recheckTexts(options))
 }
 
 /** Rejects all of a user's tokens. When a timed ban ends, those from before it stay revoked. */
@@ -95,6 +106,15 @@ export function undo(id: number): TaskCommand {
   return ['TOKEN', 'UNREVOKE', String(id)]
 }
 
+function recheckOf(words: readonly string[], options: CutoffOptions): TaskCommand {
+  return revoke([...words, ...cutoff(options), 'PURPOSE', 'RECHECK'], recheckTexts(options))
+}
+
+/** Clients and gateways up to 0.4.0 recognize a recheck by this message. */
+function recheckTexts(options: CutoffOptions): CutoffOptions {
+  return { ...options, reason: options.reason ?? 'recheck', message: REVOCATION_TEXTS.permissions }
+}
+
 function revoke(words: readonly string[], { reason, message, dryRun }: TaskOptions): TaskCommand {
   return [
     'TOKEN',
@@ -121,9 +141,13 @@ function member(channel: string, user: string, options: TargetOptions): string[]
   return [...target(channel, options), 'FOR', ...subject(user)]
 }
 
-function cutoff({ beforeMs }: Partial<CutoffOptions>): string[] {
+function cutoff({ beforeMs, live }: Partial<CutoffOptions>): string[] {
   if (beforeMs === undefined) return []
-  return ['BEFORE', beforeMs === 'now' ? 'NOW' : String(Math.ceil(beforeMs))]
+  return [
+    'BEFORE',
+    beforeMs === 'now' ? 'NOW' : String(Math.ceil(beforeMs)),
+    ...(live ? ['LIVE'] : []),
+  ]
 }
 
 function duration({ seconds }: TimedOptions): string[] {

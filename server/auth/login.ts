@@ -1,4 +1,4 @@
-import { messageOf } from '../token/revoke/revocation.ts'
+import { messageOf, purposeOf, type Purpose } from '../token/revoke/revocation.ts'
 import type { Identity } from '../acl/authorize.ts'
 import type { CommandCatalog } from '../acl/catalog.ts'
 import type { AclLogEvent, AclLog } from '../acl/log.ts'
@@ -16,6 +16,7 @@ import type { Startup } from '../base/startup.ts'
 import type { CompiledGrant } from '../token/grant/grants.ts'
 import { hasNoGrants, unknownRoles } from '../token/grant/role-problems.ts'
 import type { Authentication, TokenAuthenticator } from '../token/session/authenticator.ts'
+import { tokenPushes } from '../token/session/pushes.ts'
 import type { TokenSessions } from '../token/session/sessions.ts'
 import type { TokenRefusal } from '../token/verify/refusal.ts'
 import { comesByHttp, type Client } from '../client/client.ts'
@@ -45,6 +46,7 @@ interface LoginRefusal {
   readonly reason: LoginFailure | undefined
   /** The time until a new token can log in, in ms. */
   readonly retryMs?: number | undefined
+  readonly purpose?: Purpose | undefined
 }
 
 /** A failed login by password: its answer, when it is due, and the end of a WebSocket that fails too often. */
@@ -483,12 +485,13 @@ export class Login {
   #refusalOfRevoked(client: Client, grant: CompiledGrant): LoginRefusal | undefined {
     const { revocation, revocations } = this.#parts.tokens
     const record = revocation.refusing(grant)
-    if (!record) return undefined
+    if (!record) return revocations.expiredBy(grant) && REFUSALS.expired
     this.#logRevoked(client, grant, record.id)
     const retryMs = revocations.retryAfterMs(record)
     return {
       ...REFUSALS.revoked,
       retryMs,
+      purpose: purposeOf(record),
       cause: closeWith(CLOSES.tokenRevoked, { retryMs, text: messageOf(record) }),
     }
   }
@@ -521,11 +524,12 @@ export class Login {
   /** Refuses a token, and closes a WebSocket that is nobody. */
   #refuse(
     client: Client,
-    { reply, cause, reason, retryMs }: LoginRefusal,
+    { reply, cause, reason, retryMs, purpose }: LoginRefusal,
     object: string,
   ): RejectedToken {
     if (reason) this.#logFailure(client, reason, 'jwt', object, 'toplevel')
-    if (cause && client.isWeb && !client.authenticated) client.close(cause)
+    if (cause && client.isWeb && !client.authenticated)
+      client.close(cause, purpose && client.isWebSocket ? tokenPushes[purpose]() : undefined)
     return { error: reply, retryMs }
   }
 

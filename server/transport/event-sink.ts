@@ -31,6 +31,8 @@ const TOKEN_FIELDS: Readonly<Record<string, readonly string[]>> = {
   expiring: ['leftMs'],
   expired: ['graceMs'],
   revoked: ['channel', 'message'],
+  recheck: [],
+  outdated: [],
   granted: [],
 }
 

@@ -11,10 +11,12 @@ import {
   requireAll,
   WARNING,
 } from './confirmed.ts'
+import { cutoffOf, type CutoffInput } from './cutoff.ts'
+import { BackendError } from './error.ts'
 import { counted, DRY_RUN, MAX_NAME_BYTES, NAMES, namesOf, USER } from './fields.ts'
 import { operation, type Display, type Link } from './operation.ts'
 import { warningOf } from './revocations.ts'
-import { integer, object, text } from './schema.ts'
+import { boolean, integer, object, text } from './schema.ts'
 
 const REMOVAL = {
   reason: text('A note for the audit log.', MAX_NAME_BYTES, { minLength: 0 }),
@@ -40,7 +42,12 @@ const CUTOFF = {
       'x-expected': 'a Unix time in whole milliseconds',
     },
   ),
+  live: boolean(
+    'Also affects live sessions whose tokens are later than beforeMs, as from a host whose clock is ahead.',
+  ),
 }
+
+const { message: _message, ...RECHECK } = CUTOFF
 
 const SESSIONS = { sessions: integer('The number of affected sessions, on all gateways.') }
 const LIFTED = { lifted: integer('The number of lifted revocations; 0 if there was none.') }
@@ -80,15 +87,36 @@ export const recheck = operation({
   ...OF_USER,
   summary:
     "Ends a user's current tokens, so that their pages keep only what your token route still grants.",
-  input: object(
-    { user: USER },
-    { reason: CUTOFF.reason, dryRun: CUTOFF.dryRun, beforeMs: CUTOFF.beforeMs },
-  ),
+  input: object({ user: USER }, RECHECK),
   result: signOut.result,
   positional: ['user'],
   example: { user: '42' },
-  run: (link, input) => endTokens(link, task.recheck, input),
+  run: (link, input) =>
+    endTokens(link, task.recheck, input).catch((error: unknown) => {
+      // The command line may be newer than the server. After ERR, nothing has changed.
+      if (!(error instanceof BackendError && error.code === 'ERR')) throw error
+      return endTokens(link, task.recheckByMessage, input)
+    }),
   show: (result, input) => removal(result.user, 'rechecked', result, input),
+})
+
+export const recheckChannel = operation({
+  ...OF_MEMBER,
+  summary:
+    'Takes a channel from all current tokens, so that pages keep it only if your token route still grants it.',
+  input: object({ channel: TARGET }, { ...PATTERN, ...RECHECK }),
+  positional: ['channel'],
+  result: object(SESSIONS, WARNING),
+  example: { channel: 'room:7' },
+  async run(link, input) {
+    await rejectEvidentPattern(link, input)
+    const live = input.live ?? input.beforeMs === undefined
+    const result = await revokeUpTo(link, { ...input, live }, (options) =>
+      task.recheckChannel(input.channel, options),
+    )
+    return { ...patternWarning(input, result.sessions), ...result }
+  },
+  show: (result, input) => removal(input.channel, 'rechecked', result, input),
 })
 
 export const ban = operation({
@@ -122,12 +150,11 @@ export const removeMember = operation({
   positional: ['channel', 'user'],
   example: { channel: 'room:7', user: '42', message: 'A moderator removed you' },
   async run(link, input) {
-    const { channel, user, ...options } = input
+    const { channel, user } = input
     await rejectEvidentPattern(link, input)
-    const beforeMs =
-      options.beforeMs ?? (await cutoffOf(link, task.removeMember(channel, user, UP_TO_NOW)))
-    const command = task.removeMember(channel, user, { ...options, beforeMs })
-    const result = await revoke(link, command, options)
+    const result = await revokeUpTo(link, input, (options) =>
+      task.removeMember(channel, user, options),
+    )
     return { ...namesOf(user), ...patternWarning(input, result.sessions), ...result }
   },
   show: (result, input) => removal(result.user, `removed from ${input.channel}`, result, input),
@@ -198,11 +225,24 @@ type Warned<Result> = Result & { warning?: string | undefined }
 async function endTokens(
   link: Link,
   commandOf: typeof task.recheck,
-  { user, ...options }: task.TaskOptions & { user: string; beforeMs?: number | undefined },
+  { user, ...input }: CutoffInput & { user: string },
 ): Promise<Warned<ReturnType<typeof namesOf> & { sessions: number }>> {
-  const beforeMs = options.beforeMs ?? (await cutoffOf(link, task.signOut(user, UP_TO_NOW)))
-  const command = commandOf(user, { ...options, beforeMs })
-  return { ...namesOf(user), ...(await revoke(link, command, options)) }
+  return {
+    ...namesOf(user),
+    ...(await revokeUpTo(link, input, (options) => commandOf(user, options))),
+  }
+}
+
+async function revokeUpTo(
+  link: Link,
+  input: CutoffInput,
+  commandOf: (options: task.CutoffOptions) => task.TaskCommand,
+): Promise<Warned<{ sessions: number }>> {
+  const { beforeMs, ...warning } = await cutoffOf(link, input, commandOf)
+  return {
+    ...warning,
+    ...(await revoke(link, commandOf({ ...input, beforeMs, live: false }), input)),
+  }
 }
 
 async function revoke(
@@ -214,11 +254,6 @@ async function revoke(
     ? requireAll(await previewed(link, command), 'the sessions could not be counted at')
     : await confirmed(link, command)
   return { sessions: Number(reply.get('sessions')), ...warningIn(reply) }
-}
-
-/** The server's time, or the issue time of the user's newest live token on any gateway if the issuer's clock is ahead. */
-async function cutoffOf(link: Link, dryRun: task.TaskCommand): Promise<number> {
-  return Number((await previewed(link, dryRun)).get('before'))
 }
 
 async function lift(link: Link, command: task.TaskCommand): Promise<Warned<{ lifted: number }>> {

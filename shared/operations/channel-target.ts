@@ -1,7 +1,7 @@
 // The channel of a task is a literal name by default. These checks catch a pattern that was passed as one.
 
 import * as task from '../access-tasks.ts'
-import { countSessions } from './confirmed.ts'
+import { previewed } from './confirmed.ts'
 import { badArgument } from './error.ts'
 import { CHANNEL } from './fields.ts'
 import type { Link } from './operation.ts'
@@ -20,22 +20,27 @@ interface Target extends task.TargetOptions {
   readonly user?: string
 }
 
-/** @throws {BackendError} If sessions use channels that the name matches as a pattern, and none uses the name itself. */
+/** @throws {BackendError} If sessions use channels that the name matches as a pattern, and none uses or is granted the name itself. */
 export async function rejectEvidentPattern(link: Link, target: Target): Promise<void> {
   const { channel, user } = target
   if (target.pattern !== undefined || !/[*?[]/.test(channel)) return
-  const count = (name: string, pattern: boolean): Promise<number> => {
+  const count = async (
+    name: string,
+    pattern: boolean,
+  ): Promise<{ sessions: number; isGranted: boolean }> => {
     const options = { pattern, dryRun: true }
     const dryRun =
       user === undefined
         ? task.closeChannel(name, options)
         : task.removeMember(name, user, { ...options, beforeMs: 'now' })
-    return countSessions(link, dryRun)
+    const reply = await previewed(link, dryRun)
+    return { sessions: Number(reply.get('sessions')), isGranted: reply.has('literal-holders') }
   }
-  if ((await count(channel, true)) === 0) return
+  if ((await count(channel, true)).sessions === 0) return
+  const literal = await count(channel, false)
   // Pattern subscribers count for any name that they match, so an unused one is the baseline.
   const unused = channel.replaceAll(/[*?[]/g, '\x7f')
-  if ((await count(channel, false)) > (await count(unused, false))) return
+  if (literal.isGranted || literal.sessions > (await count(unused, false)).sessions) return
   throw badArgument(
     'channel',
     `${JSON.stringify(channel)} looks like a pattern: sessions use channels that match it, and none uses this name. ${REMEDY}, or to false for the literal name`,

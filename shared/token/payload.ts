@@ -8,6 +8,7 @@ import {
 import { mismatch, TokenFault } from './fault.ts'
 import { checkRequiredClaim } from './required-claim.ts'
 import type { PayloadRules } from './rules.ts'
+import { SETTLE_CLAIM } from './status.ts'
 import { lookUp, plainName, type JsonObject } from './text.ts'
 
 /** A source of the Unix time in milliseconds. */
@@ -17,6 +18,13 @@ export interface WallClock {
 
 /** The last second that a `Date` can hold. */
 const LAST_SECOND = 8_640_000_000_000
+
+/** Reads {@link SETTLE_CLAIM}. @throws TokenFault */
+export function readSettles(payload: JsonObject): boolean {
+  const value = Object.hasOwn(payload, SETTLE_CLAIM) && payload[SETTLE_CLAIM]
+  if (typeof value === 'boolean') return value
+  throw new TokenFault('claim', `'${SETTLE_CLAIM}' claim must be true or false`)
+}
 
 /** Reads the id of a token, as a byte string. @throws TokenFault */
 export function readJti(payload: JsonObject): string | undefined {
@@ -38,6 +46,7 @@ export function checkPayload(
   clock: WallClock,
 ): ClaimedGrant {
   readJti(payload)
+  readSettles(payload)
   return readPayload(rules, payload, clock).claimed
 }
 

@@ -1,7 +1,7 @@
 import { LEASE_EXPIRED } from '../../../shared/fleet.ts'
 import { RespReader } from '../../../shared/resp/reader.ts'
 import { recordOf } from '../../../shared/resp/shape.ts'
-import { isError } from '../../../shared/resp/types.ts'
+import { isError, type RespValue } from '../../../shared/resp/types.ts'
 import { toByteString } from '../../base/byte-string.ts'
 import { describeClient } from '../../client/describe.ts'
 import type { Request } from '../../resp/request.ts'
@@ -16,6 +16,8 @@ import { writeBulks, writeField } from '../replies.ts'
 const SAMPLE_SIZE = 10
 
 const CUTOFF = 'revocation-cutoff'
+
+const HOLDERS = 'literal-holders'
 
 /** TOKEN REVOKE ... DRYRUN. */
 export function dryRun(context: ReadContext, request: Request): void {
@@ -32,12 +34,21 @@ export function writeDryRun(
   const targets = orders.flatMap((order) => server.tokens.revocation.targets(order))
   const sample = targets.slice(0, SAMPLE_SIZE)
   const nowMs = server.clock.monotonicMs()
-  reply.map(2)
+  const holders = holdersOf(server, orders)
+  reply.map(2 + Number(holders > 0))
   reply.bulk('sessions')
   reply.integer(targets.length)
   reply.bulk('sample')
   reply.array(sample.length)
   for (const client of sample) reply.utf8(describeClient(client, nowMs))
+  if (holders > 0) writeField(reply, HOLDERS, holders)
+}
+
+function holdersOf(
+  { tokens }: Pick<Services, 'tokens'>,
+  orders: readonly RevocationOrder[],
+): number {
+  return orders.reduce((total, order) => total + tokens.revocation.literalHolders(order), 0)
 }
 
 /** TOKEN REVOKE ... DRYRUN FLEET: the sessions on all gateways, the names of those that gave no count, and the cutoff. */
@@ -46,11 +57,14 @@ export async function fleetDryRun(
   given: readonly string[],
   read: ParsedOrder,
 ): Promise<Completion> {
+  const calledMs = Math.floor(server.sharedClock.wallMs())
   // A gateway may have joined since the last heartbeat. If this fails, the known ones are reported as missing.
   await server.control.sync()
   let { beforeMs } = read.order
   // Each gateway knows only the tokens of its own sessions.
-  for (const each of (read.now && (await server.control.calls?.call(CUTOFF, given))) || []) {
+  for (const each of ((read.now ?? read.live) &&
+    (await server.control.calls?.call(CUTOFF, given))) ||
+    []) {
     if ('body' in each) beforeMs = Math.max(beforeMs ?? 0, Number(each.body) || 0)
   }
   const typed = { ...read.order, beforeMs }
@@ -60,21 +74,25 @@ export async function fleetDryRun(
   const options = optionWords({ ...typed, expiresAtMs: undefined, atMs: 0 })
   const words = ['TOKEN', 'REVOKE', typed.kind, ...target, ...options, 'DRYRUN']
   let sessions = orders.flatMap((order) => server.tokens.revocation.targets(order)).length
+  let holders = holdersOf(server, orders)
   const missing: string[] = []
   for (const each of await readAtOthers(server, 'token|revoke', words)) {
     if ('failure' in each && each.failure === LEASE_EXPIRED) continue
-    const count = 'body' in each ? sessionsIn(each.body) : undefined
-    if (count === undefined) missing.push(toByteString(each.node.name))
-    else sessions += count
+    const counts = 'body' in each ? countsIn(each.body) : undefined
+    if (counts === undefined) missing.push(toByteString(each.node.name))
+    sessions += Number(counts?.get('sessions') ?? 0)
+    holders += Number(counts?.get(HOLDERS) ?? 0)
   }
   return ({ reply }) => {
     const isAhead = server.tokens.revocations.isAhead(typed)
-    reply.map(3 + Number(isAhead))
+    reply.map(3 + [isAhead, holders, read.live].filter(Boolean).length)
     writeField(reply, 'sessions', sessions)
     writeField(reply, 'before', beforeMs)
     reply.bulk('missing')
     writeBulks(reply, missing)
     if (isAhead) writeField(reply, 'future-cutoff', beforeMs)
+    if (holders > 0) writeField(reply, HOLDERS, holders)
+    if (read.live) writeField(reply, 'time', calledMs)
   }
 }
 
@@ -86,9 +104,9 @@ export function serveCutoffs({ control, tokens }: Pick<Services, 'control' | 'to
   })
 }
 
-function sessionsIn(encodedReply: string): number | undefined {
+function countsIn(encodedReply: string): ReadonlyMap<string, RespValue> | undefined {
   const reader = new RespReader()
   reader.push(Buffer.from(encodedReply, 'latin1'))
   const reply = reader.next()
-  return reply === undefined || isError(reply) ? undefined : Number(recordOf(reply).get('sessions'))
+  return reply === undefined || isError(reply) ? undefined : recordOf(reply)
 }

@@ -2,7 +2,7 @@ import { userOf } from '../../../shared/subject.ts'
 import { toByteString } from '../../base/byte-string.ts'
 import type { ReplyWriter } from '../../resp/reply-writer.ts'
 import type { Request } from '../../resp/request.ts'
-import { issuerLabel, type Revocation } from '../../token/revoke/revocation.ts'
+import { issuerLabel, purposeOf, type Revocation } from '../../token/revoke/revocation.ts'
 import type { RevocationTable } from '../../token/revoke/table.ts'
 import { pairOf, subjectNameOf } from '../../token/revoke/user-pair.ts'
 import { textsFrom } from '../arguments.ts'
@@ -100,6 +100,7 @@ function writeRecord(
   if (keys && keys.length > 0) fields.push(['keys', keys.join(' ')])
   if (scope) fields.push(['for', `${scope.kind} ${scope.name}`])
   if (only) fields.push(['only', only])
+  if (purposeOf(record)) fields.push(['purpose', purposeOf(record)])
   if (message !== '') fields.push(['message', toByteString(message)])
   if (user)
     fields.push([

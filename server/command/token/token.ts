@@ -90,7 +90,7 @@ export const token: CommandData = {
         [
           'CHANNEL <pattern> [FOR SUB <sub> | FOR ROLE <name> | FOR GROUP <group>] [FROM <issuer alias>] [ONLY SUBSCRIBE | ONLY PUBLISH] [<option> ...]',
           'Revokes channel access from token sessions, overriding all grants. With BEFORE, a later token can grant it again.',
-          'Options: BEFORE <unix-ms|NOW>, HARD, TTL <seconds> or PERSIST, REASON <text>, MESSAGE <text>, WAIT <n|ALL> <ms>, DRYRUN [FLEET].',
+          'Options: BEFORE <unix-ms|NOW> [LIVE] [PURPOSE RECHECK], HARD, TTL <seconds> or PERSIST, REASON <text>, MESSAGE <text>, WAIT <n|ALL> <ms>, DRYRUN [FLEET].',
         ],
       ],
       arguments: [
@@ -119,6 +119,8 @@ export const token: CommandData = {
         ]),
         arg.string('issuer-alias', { token: 'FROM', optional: true }),
         arg.integer('unix-time-milliseconds', { token: 'BEFORE', optional: true }),
+        arg.word('LIVE', { optional: true }),
+        arg.oneOf('purpose', arg.words('RECHECK'), { token: 'PURPOSE', optional: true }),
         arg.word('HARD', { optional: true }),
         arg.oneOf('lifetime', [arg.integer('seconds', { token: 'TTL' }), arg.word('PERSIST')], {
           optional: true,

@@ -223,6 +223,8 @@ function revocationOf(revocation: Revocation | undefined): Partial<Explanation> 
 interface RevocationView {
   /** The revocation that refuses a token as a whole. */
   refusing(grant: CompiledGrant): Revocation | undefined
+  /** The revocation that has ended a provisional token. */
+  expiredBy(grant: CompiledGrant): Revocation | undefined
   /** Finds the revocation that takes a channel (byte string) away from a token. */
   readonly channels: RevokedChannels
 }
@@ -341,7 +343,7 @@ export class TokenExplainer {
       omissions: grants.omissionsOf(token),
       identity: client?.identity ?? grants.identityOf(grant),
       overlay: client ? client.overlay : new TokenOverlay(grant, revocations.channels),
-      revocation: revocations.refusing(grant),
+      revocation: revocations.refusing(grant) ?? revocations.expiredBy(grant),
       channelRevocation: (channel, kind) => revocations.channels.find(grant, channel, kind),
       isLive: client !== undefined,
       findUser,

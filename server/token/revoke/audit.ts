@@ -110,10 +110,13 @@ function termsOf({ kind, target, options }: AuditEntry) {
   return { subject: kind === 'sub' ? target : member, issuer, hasCutoff: cutoff !== undefined }
 }
 
-/** Reports whether an entry is anything but a user's sign-out or removal, or the revocation of a single token. */
+/** Reports whether an entry is anything but a recheck, a user's sign-out or removal, or the revocation of a single token. */
 export function isModeration(entry: AuditEntry): boolean {
   const { subject, hasCutoff } = termsOf(entry)
-  const isRoutine = entry.kind === 'jti' || (subject !== undefined && hasCutoff)
+  const isRoutine =
+    entry.kind === 'jti' ||
+    entry.options.endsWith(' PURPOSE RECHECK') ||
+    (subject !== undefined && hasCutoff)
   return entry.action === 'unrevoke' || !isRoutine
 }
 

@@ -1,4 +1,5 @@
-import { REVOCATION_TEXTS } from '../../../shared/revocation-texts.ts'
+import { compileGlob } from '../../../shared/glob.ts'
+import type { ChannelRule } from '../../acl/user.ts'
 import type { Client } from '../../client/client.ts'
 import { CLOSES, closeWith, type CodedCause } from '../../client/close.ts'
 import {
@@ -19,16 +20,28 @@ import { reachOf } from './channels.ts'
 import { isSameOrder, withDerivedId } from './collision.ts'
 import { isSummary, type Summary } from './merge.ts'
 import { readOrder, type ReadOrder } from './order.ts'
-import { isFrom, isInScope, isNamed, isOfKey, messageOf, namesKey, quotaOf } from './revocation.ts'
+import {
+  isFrom,
+  isInScope,
+  isNamed,
+  isOfKey,
+  messageOf,
+  namesKey,
+  purposeOf,
+  quotaOf,
+} from './revocation.ts'
 import type { Quota, Revocation, RevocationOrder } from './revocation.ts'
+import { concernOf, settles } from './settling.ts'
 import type { RevocationTable } from './table.ts'
 import {
   blockedTargets,
   findTargets,
   newestTokenMs,
+  reachedOf,
   sessionsOfScope,
   type LiveSessions,
 } from './targets.ts'
+import { subjectNameOf } from './user-pair.ts'
 
 /** A revocation that was just ordered, and is in force here. */
 export interface BegunRevocation {
@@ -114,12 +127,18 @@ export class Enforcement {
 
   /** Parses the words after `TOKEN REVOKE`. */
   read(words: readonly string[]): ReadOrder {
-    const { clock, config } = this.#parts
+    const { clock, config, registry } = this.#parts
+    const sessions = this.#sessions
     const read = readOrder(words, {
       nowMs: clock.wallMs(),
       issuers: issuersOf(config),
       graceSeconds: config.seconds('token-expiry-grace'),
-      newestTokenMs: (sub) => newestTokenMs(sub, this.#sessions),
+      newestTokenMs: (sub) => newestTokenMs(sessions.index.find('sub', sub), sessions),
+      newestSubscriberMs: (pattern) =>
+        newestTokenMs(
+          reachedOf(registry, pattern, () => true),
+          sessions,
+        ),
     })
     if ('error' in read || !isOfKey(read.order.kind)) return read
     return { ...read, order: { ...read.order, keys: this.#keysOf(read.order) } }
@@ -156,6 +175,18 @@ export class Enforcement {
     return readers.length === 0 ? targets : [...new Set([...targets, ...readers])]
   }
 
+  /** Counts the sessions in the scope of a channel revocation whose tokens grant its very name, if that name has glob characters. */
+  literalHolders(order: RevocationOrder): number {
+    if (order.kind !== 'channel' || !order.target.includes('\\')) return 0
+    const { isLiteral, literalHead } = compileGlob(order.target)
+    const isName = ({ glob }: ChannelRule): boolean =>
+      glob.isLiteral && glob.literalHead === literalHead
+    return sessionsOfScope(order, this.#sessions).filter(
+      ({ identity }) =>
+        isLiteral && identity.user.selectors.some(({ channels }) => channels.some(isName)),
+    ).length
+  }
+
   /**
    * Carries an order out. From the call on, no token that it names logs in, and no session subscribes to or publishes on a
    * channel that it takes away. After the promise has settled, no session that it hits receives another message.
@@ -172,6 +203,7 @@ export class Enforcement {
     const record = this.#table.add(order, actor.user, targets.length, atMs)
     this.#warnIfNearLimit(quotaOf(record))
     const enforced = this.#enforce(record, targets).then(() => targets.length)
+    this.#settle(record)
     const written = this.#table.commit({ op: 'revoke', record })
     const finish = async (): Promise<RevocationOutcome> => {
       const [sessions, durable] = await Promise.all([enforced, written])
@@ -249,6 +281,7 @@ export class Enforcement {
       if (targets.length > 0) cuts.push(this.#enforce(record, targets))
       this.#noteShared('revoke', record, change, targets.length)
     }
+    for (const record of adopted) this.#settle(record)
     await Promise.all(cuts)
     return hit.size
   }
@@ -268,6 +301,7 @@ export class Enforcement {
     )
     this.#table.adopt(moved, false)
     void this.#enforce(moved, this.targets(moved))
+    this.#settle(moved)
     this.onUncommitted(moved)
   }
 
@@ -405,12 +439,24 @@ export class Enforcement {
     if (this.#cutting.get(id) === cut) this.#cutting.delete(id)
   }
 
+  /** Reaches the sessions that a record does not hit: those with a later token, and those that only publish. */
+  #settle(record: Revocation): void {
+    if (!settles(record)) return
+    const sessions = this.#sessions
+    const subject = subjectNameOf(record)
+    const clients = subject === undefined ? sessions.clients() : sessions.index.find('sub', subject)
+    this.#sweep([...clients], (client, grant) => {
+      if (concernOf(grant)(record)) sessions.settle(client)
+    })
+  }
+
   /** The function that cuts a session which a record names. */
   #cutter(record: Revocation): (client: Client, grant: CompiledGrant) => void {
     const cause = closeWith(CLOSES.sessionRevoked, { text: messageOf(record) })
-    const push = tokenPushes.revoked('', cause.text)
     // A recheck is routine, so its pages do not wait for the next whole second. A token that comes too early gets that hint.
-    const isRecheck = record.message === REVOCATION_TEXTS.permissions
+    const isRecheck = purposeOf(record) === 'recheck'
+    const revoked = tokenPushes.revoked('', cause.text)
+    const push = isRecheck ? Buffer.concat([revoked, tokenPushes.recheck()]) : revoked
     return (client, grant) => {
       if (client.closed || !isNamed(record, grant)) return
       const retryMs = isRecheck ? undefined : this.#table.retryAfterMs(record)
@@ -440,6 +486,8 @@ export class Enforcement {
     const text = messageOf(record)
     // The session may have logged in with a later token since it was found.
     if (!overlay || client.closed || !isInScope(record, grant)) return
+    // First, so that the client does not take the loss for a denial.
+    if (purposeOf(record)) this.#sessions.settle(client)
     client.blocked?.wake()
     const hasLost = this.dropLost(client, text)
     if (client.closed) return

@@ -60,7 +60,7 @@ export function summaryOf(subject: string, records: readonly Revocation[]): Summ
   }
   if (records.every((record) => isRepeat(record, last) && !isWidened(record))) return summary
   const signOut = { kind: 'sub', target: subject, scope: undefined, only: undefined } as const
-  return { ...summary, ...signOut, reason: WIDENED, message: '' }
+  return { ...summary, ...signOut, issuedByMs: undefined, reason: WIDENED, message: '' }
 }
 
 function isWidened({ kind, by, reason }: Revocation): boolean {

@@ -1,7 +1,13 @@
 import { MAX_TTL_SECONDS } from '../../../shared/access-tasks.ts'
 import { fromByteString } from '../../base/byte-string.ts'
-import { isOfKey, issuerLabel, REVOCATION_KINDS } from './revocation.ts'
-import type { Revocation, RevocationKind, RevocationOrder, RevocationScope } from './revocation.ts'
+import { isOfKey, issuerLabel, PURPOSE_CODES, purposeOf, REVOCATION_KINDS } from './revocation.ts'
+import type {
+  Purpose,
+  Revocation,
+  RevocationKind,
+  RevocationOrder,
+  RevocationScope,
+} from './revocation.ts'
 import type { ErrorLine } from '../../resp/reply-writer.ts'
 import { userOrderOf, readShownName, subjectNameOf } from './user-pair.ts'
 import { BAD_WAIT, readWait, type Wait } from './wait.ts'
@@ -23,8 +29,10 @@ interface OrderTerms {
   readonly issuers: readonly IssuerTerms[]
   /** `token-expiry-grace`: the time for which a session outlives its token. */
   readonly graceSeconds?: number
-  /** For BEFORE NOW: the latest issue time among a subject's live sessions. */
+  /** For BEFORE NOW and LIVE: the latest issue time among a subject's live sessions. */
   readonly newestTokenMs?: (sub: string) => number
+  /** The same among the subscribers of channels. */
+  readonly newestSubscriberMs?: (pattern: string) => number
 }
 
 /** An order, or the error reply to the command. */
@@ -38,6 +46,8 @@ export type ReadOrder =
       readonly fleet?: true | undefined
       /** The cutoff was given as NOW. */
       readonly now?: true | undefined
+      /** LIVE: the cutoff also covers the tokens of live sessions. */
+      readonly live?: true | undefined
       /** WAIT: see {@link readWait}. */
       readonly wait: Wait | undefined
     }
@@ -87,6 +97,8 @@ interface Options {
   dryrun?: true
   fleet?: true
   now?: true
+  live?: true
+  purpose?: Purpose
   wait?: Wait
 }
 
@@ -99,10 +111,13 @@ interface Options {
 export function readOrder(words: readonly string[], terms: OrderTerms): ReadOrder {
   return readWith(words, terms, (kind, target, options) => {
     const sub = subjectNameOf({ kind, target, scope: options.scope })
-    if (!options.now || sub === undefined) return options
+    if (!(options.now ?? options.live) || options.before === undefined) return options
     // The issuer's clock may be ahead, and a token that is in use was certainly issued before now.
-    const issued = [sub, readShownName(sub).sub].map((name) => terms.newestTokenMs?.(name) ?? 0)
-    return { ...options, before: Math.ceil(Math.max(options.before ?? 0, ...issued)) }
+    const issued =
+      sub === undefined
+        ? [(options.live && kind === 'channel' && terms.newestSubscriberMs?.(target)) || 0]
+        : [sub, readShownName(sub).sub].map((name) => terms.newestTokenMs?.(name) ?? 0)
+    return { ...options, before: Math.ceil(Math.max(options.before, ...issued)) }
   })
 }
 
@@ -146,6 +161,7 @@ function readWith(
       dryRun: options.dryrun === true,
       fleet: options.fleet,
       now: options.now,
+      live: options.live,
       wait: options.wait,
     }
   } catch (error) {
@@ -231,6 +247,14 @@ function readOptions(words: readonly string[], nowMs: number): Options {
         set('before', name, options.now ? Math.floor(nowMs) : readBefore(time))
         break
       }
+      case 'LIVE':
+        set('live', name, true)
+        break
+      case 'PURPOSE':
+        if (value(name).toUpperCase() !== 'RECHECK')
+          throw new OrderFault('PURPOSE must be followed by RECHECK')
+        set('purpose', name, 'recheck')
+        break
       case 'FLEET':
         set('fleet', name, true)
         break
@@ -311,6 +335,13 @@ function checkOptions(kind: RevocationKind, options: Options): void {
   const ignoresIssueTime = !looksAtIssueTime(kind)
   refuse(options.before !== undefined && ignoresIssueTime && kind !== 'channel', 'BEFORE')
   refuse(options.hard === true && ignoresIssueTime, 'HARD')
+  for (const name of ['live', 'purpose'] as const) {
+    if (!options[name]) continue
+    refuse(kind !== 'sub' && kind !== 'channel', name.toUpperCase())
+    if (options.before === undefined) throw new OrderFault(`${name.toUpperCase()} requires BEFORE`)
+  }
+  if (options.purpose && (options.scope ?? options.only))
+    throw new OrderFault('PURPOSE cannot be combined with FOR or ONLY')
   if (options.hard && options.before !== undefined) {
     throw new OrderFault('HARD and BEFORE are mutually exclusive')
   }
@@ -357,7 +388,9 @@ function build(
     beforeMs,
     hard: options.hard === true,
     issuedByMs:
-      beforeMs === undefined && kind !== 'channel' ? Math.floor(nowMs) + leewayMs : undefined,
+      beforeMs === undefined && kind !== 'channel'
+        ? Math.floor(nowMs) + leewayMs
+        : options.purpose && PURPOSE_CODES[options.purpose],
     expiresAtMs: expiryOf(kind, options, nowMs, leastMs),
     reason: options.reason ?? '',
     message: options.message ?? '',
@@ -407,10 +440,11 @@ function shorten(word: string): string {
 
 /** The options of a record in the words of TOKEN REVOKE. */
 export function optionsOf(record: Revocation): string {
-  return optionWords(record).join(' ')
+  const purpose = record.kind === 'channel' && purposeOf(record) ? ['PURPOSE', 'RECHECK'] : []
+  return [...optionWords(record), ...purpose].join(' ')
 }
 
-/** The same, word by word. */
+/** The same, word by word, and only those that every release accepts. */
 export function optionWords(record: RevocationOrder & Pick<Revocation, 'atMs'>): string[] {
   const { issuer, scope, only, beforeMs, hard, expiresAtMs } = record
   const words: string[] = []

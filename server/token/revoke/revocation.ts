@@ -48,7 +48,7 @@ export interface RevocationOrder {
   readonly hard: boolean
   /** Undefined for PERSIST. The record may hold for longer, see {@link RevocationTable.endOf}. */
   readonly expiresAtMs: number | undefined
-  /** The tokens that exist were issued by then, where BEFORE does not say so. */
+  /** The tokens that exist were issued by then, where BEFORE does not say so. With BEFORE, see {@link PURPOSE_CODES}. */
   readonly issuedByMs?: number | undefined
   /** For the audit log. */
   readonly reason: string
@@ -67,6 +67,20 @@ export interface Revocation extends RevocationOrder {
   readonly hit: number
   /** It stands for several that have ended, see {@link EndedRevocations}. */
   readonly isMerged?: boolean | undefined
+}
+
+/**
+ * The stored form of PURPOSE. Gateways up to 0.4.0 fence themselves at a record with an unknown field, so the code is stored in
+ * `issuedByMs`, which no release reads in a record with a cutoff.
+ */
+export const PURPOSE_CODES = { recheck: 1 } as const
+
+/** `recheck`: clients are expected back at once, with a new token. */
+export type Purpose = keyof typeof PURPOSE_CODES
+
+/** Reads the PURPOSE of a revocation. */
+export function purposeOf({ beforeMs, issuedByMs }: RevocationOrder): Purpose | undefined {
+  return beforeMs !== undefined && issuedByMs === PURPOSE_CODES.recheck ? 'recheck' : undefined
 }
 
 /** The properties of a session that revocations look at. */
@@ -100,7 +114,7 @@ export type Quota = (typeof QUOTAS)[number]
 
 export function quotaOf(order: RevocationOrder): Quota {
   const { kind } = order
-  if (kind === 'jti' || isSubjectCutoff(order)) return 'routine'
+  if (kind === 'jti' || isSubjectCutoff(order) || purposeOf(order)) return 'routine'
   if (kind === 'channel') return 'channels'
   return kind === 'sub' || kind === 'group' || kind === 'role' ? 'bans' : 'keys'
 }

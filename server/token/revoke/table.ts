@@ -27,6 +27,7 @@ import {
   quotaOf,
 } from './revocation.ts'
 import type { ListPosition, Quota, Revocation, RevocationOrder } from './revocation.ts'
+import { Settling } from './settling.ts'
 import { StoredRevocations } from './stored.ts'
 import { SubjectIndex } from './subjects.ts'
 
@@ -59,6 +60,7 @@ export class RevocationTable {
   readonly subjects = new SubjectIndex()
   /** Revocations of channels, for the overlays of sessions. */
   readonly channels = new RevokedChannels(this.subjects)
+  readonly settling = new Settling(this.subjects)
   /** Called for each record that a summary has replaced. */
   onAbsorbed: (id: number) => void = () => {}
   /** Called once for each record that has ended, when it is no longer in force. */
@@ -212,6 +214,13 @@ export class RevocationTable {
     return this.#ended.refusing(grant)
   }
 
+  /** The revocation that made a token provisional, if that token's time is over. */
+  expiredBy(grant: CompiledGrant): Revocation | undefined {
+    const provisional = this.settling.provisional(grant)
+    const isOver = provisional && provisional.expiresAtMs <= this.#clock.wallMs()
+    return isOver ? provisional.record : undefined
+  }
+
   /** Reports whether a record covers the issue time of a token. Past its own end only tokens of before the order are left. */
   #covers(record: Revocation, { issuedAtMs }: CompiledGrant): boolean {
     if (!coversIssueTime(record, issuedAtMs)) return false
@@ -301,7 +310,7 @@ export class RevocationTable {
       // An ended channel revocation is not remembered, so a fast clock would lose it for good.
       if ((endsAtMs ?? Infinity) > nowMs || (record.kind === 'channel' && !isClockSet)) {
         this.#insert(record, !this.#journal.knows(record.id), endsAtMs)
-      } else this.#ended.add(record)
+      } else this.#remember(record)
     }
     if (!mustBeWritable) return
     if (tookOver && entries > 0) {
@@ -350,7 +359,7 @@ export class RevocationTable {
     const endsAtMs = this.endOf(record)
     if ((endsAtMs ?? Infinity) > this.#clock.wallMs()) this.#insert(record, false, endsAtMs)
     else {
-      this.#ended.add(record)
+      this.#remember(record)
       this.onAdded(record)
     }
   }
@@ -393,6 +402,7 @@ export class RevocationTable {
     this.#ofKeys.delete(id)
     this.#counts[quotaOf(record)]--
     this.subjects.delete(record)
+    this.settling.delete(record)
     if (record.kind === 'channel') this.channels.delete(record)
     if (record.kind !== 'sub') for (const key of nameKeys(record)) this.#byName.delete(key, record)
     return record
@@ -438,6 +448,11 @@ export class RevocationTable {
     await this.#log?.close()
   }
 
+  #remember(ended: Revocation): void {
+    this.#ended.add(ended)
+    this.settling.ended(ended, this.endOf(ended) ?? 0, this.#clock.wallMs())
+  }
+
   #takeId(): number {
     const base = idBase(this.#nodeNumber(), this.#idOffset)
     let id = base + this.#nextId++
@@ -470,6 +485,7 @@ export class RevocationTable {
     if (record.kind === 'channel') this.channels.add(record)
     if (record.kind !== 'sub') for (const key of nameKeys(record)) this.#byName.add(key, record)
     this.subjects.add(record)
+    this.settling.add(record)
     this.#byAge.add(record)
     this.#counts[quotaOf(record)]++
     if (kept.endsAtMs === Infinity) return
@@ -490,7 +506,7 @@ export class RevocationTable {
       if (!kept || kept.untilMs > this.#clock.monotonicMs() || kept.endsAtMs > this.#clock.wallMs())
         return
       this.lift(id)
-      this.#ended.add(kept.record)
+      this.#remember(kept.record)
       this.onExpired(kept.record)
     })
     if (!this.#ends.first) this.#expiry.cancel()

@@ -94,6 +94,8 @@ export interface LiveSessions {
   readonly index: SessionIndex
   clients(): Iterable<Client>
   grantOf(client: Client): CompiledGrant | undefined
+  /** Applies a new revocation that leaves a session open, but may call for another token. */
+  settle(client: Client): void
 }
 
 /**
@@ -151,10 +153,10 @@ export function sessionsOfScope(order: RevocationOrder, sessions: LiveSessions):
   })
 }
 
-/** The latest issue time among the tokens of a subject's live sessions; 0 without any. */
-export function newestTokenMs(sub: string, sessions: LiveSessions): number {
+/** The latest issue time among the tokens of some clients; 0 without any. */
+export function newestTokenMs(clients: Iterable<Client>, sessions: LiveSessions): number {
   let newestMs = 0
-  for (const client of sessions.index.find('sub', sub)) {
+  for (const client of clients) {
     newestMs = Math.max(newestMs, sessions.grantOf(client)?.issuedAtMs ?? 0)
   }
   return newestMs
@@ -193,7 +195,7 @@ function some(names: Iterable<string>, test: (name: string) => boolean): boolean
 }
 
 /** All clients that hold such a subscription and count, each once. */
-function reachedOf(
+export function reachedOf(
   registry: Registry,
   target: string,
   counts: (client: Client) => boolean,

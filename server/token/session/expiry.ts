@@ -3,7 +3,7 @@ import type { Progress, Scheduler } from '../../base/scheduler.ts'
 
 /** Receives the stages of the end of a token. None of the calls may throw. */
 export interface ExpiryListener {
-  /** The token is going to expire. Called once, at 60 to 85 % of the life that it had left. */
+  /** The token is going to expire. Called once, by default at 60 to 85 % of the life that it had left. */
   expiring(remainingMs: number): void
   /** The token has expired; the session lives on for `graceMs`. */
   expired(graceMs: number): void
@@ -13,14 +13,18 @@ export interface ExpiryListener {
 
 /** A session as its owner holds it. */
 export interface ExpiryEntry {
+  /** The time of `expiring`; undefined once that has passed. */
+  readonly refreshAtMs: number | undefined
   /** Removes the session. May be called at any time, also by a listener, and twice. */
   remove(): void
 }
 
 /** The life of one token, in ms of the wall clock. */
-interface TokenLife {
+export interface TokenLife {
   readonly expiresAtMs: number
   readonly graceMs: number
+  /** The latest time for `expiring`. */
+  readonly refreshByMs?: number
 }
 
 /** The longest delay of a call, and the number of slots. */
@@ -46,6 +50,10 @@ class Entry implements ExpiryEntry {
     this.endsAtMs = life.expiresAtMs + life.graceMs
     this.listener = listener
     this.dueMs = dueMs
+  }
+
+  get refreshAtMs(): number | undefined {
+    return this.stage === 'expiring' ? this.dueMs : undefined
   }
 
   remove(): void {
@@ -84,7 +92,11 @@ export class ExpiryWheel {
   add(life: TokenLife, listener: ExpiryListener, random: number): ExpiryEntry {
     const nowMs = this.#clock.wallMs()
     const leftMs = Math.max(life.expiresAtMs - nowMs, 0)
-    const dueMs = Math.min(nowMs + leftMs * (0.6 + 0.25 * random), life.expiresAtMs)
+    const dueMs = Math.min(
+      nowMs + leftMs * (0.6 + 0.25 * random),
+      life.expiresAtMs,
+      life.refreshByMs ?? Infinity,
+    )
     const entry = new Entry(this, life, listener, dueMs)
     if (this.#size === 0) {
       this.#tick = tickBefore(nowMs)

@@ -24,7 +24,7 @@ const TOKEN = 'token'
  * RESP3 pushes that tell a session about its token. Times are whole milliseconds.
  *
  * `accepted <user> <ms left>`, `expiring <ms left>`, `expired <grace ms>`, `revoked <channel or empty> <message>`,
- * `granted`, `limits <bytes> <arguments>`.
+ * `recheck`, `outdated`, `granted`, `limits <bytes> <arguments>`.
  */
 export const tokenPushes = {
   /** @param user Byte string. */
@@ -37,6 +37,10 @@ export const tokenPushes = {
   /** @param channel The channel or pattern that was lost (byte string), empty where it is more than one. */
   revoked: (channel: string, message: string): Buffer =>
     encodePush(3, [TOKEN, 'revoked', channel, toByteString(message)]),
+  /** The close that follows is for a recheck. */
+  recheck: (): Buffer => encodePush(3, [TOKEN, 'recheck']),
+  /** A recheck has taken a channel from the token, and a new one may have it. */
+  outdated: (): Buffer => encodePush(3, [TOKEN, 'outdated']),
   /** The session may do more than before: what was denied may be tried again. */
   granted: (): Buffer => encodePush(3, [TOKEN, 'granted']),
 }

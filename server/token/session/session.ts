@@ -8,6 +8,8 @@ import { tell, tokenPushes } from './pushes.ts'
 export class Session implements ExpiryListener {
   grant: CompiledGrant
   expiry: ExpiryEntry | undefined
+  /** It has got the push `outdated`. */
+  isOutdated = false
   /** Number of the last review that it has had, or that was begun before it. */
   reviewed: number
   readonly #client: Client

@@ -8,13 +8,17 @@ import type { CompiledGrant } from '../grant/grants.ts'
 import type { Eventually } from '../../base/eventually.ts'
 import { TokenOverlay } from '../revoke/channels.ts'
 import { Enforcement } from '../revoke/enforcement.ts'
+import { PROVISIONAL_GRACE_MS } from '../revoke/settling.ts'
 import type { RevocationTable } from '../revoke/table.ts'
 import { SessionIndex } from '../revoke/targets.ts'
-import { ExpiryWheel } from './expiry.ts'
+import { ExpiryWheel, type TokenLife } from './expiry.ts'
 import { tell, tokenPushes, unsubscribePush } from './pushes.ts'
 import { Reviews } from './reviews.ts'
 import type { SessionHost } from './host.ts'
 import { Session } from './session.ts'
+
+/** The refreshes of provisional tokens are spread over this range of waits. */
+const [MIN_WAIT_MS, SPREAD_MS] = [500, 2_000]
 
 /** A session that has begun, has another token, or has ended. */
 export interface SessionChange {
@@ -49,6 +53,7 @@ export class TokenSessions {
       index: this.#index,
       clients: () => this.#index.all(),
       grantOf: (client) => this.grantOf(client),
+      settle: (client) => this.#settle(client),
     })
     parts.clients.onClosed((client) => this.end(client))
     parts.users.onChange((changes) => this.#usersChanged(changes))
@@ -84,10 +89,10 @@ export class TokenSessions {
       return []
     }
     const before = this.grantOf(client)
+    const life = this.#lifeOf(grant, this.#sessions.get(client))
     this.#forget(client)
     const session = new Session(client, grant, this.reviews.begun)
-    const graceMs = config.seconds('token-expiry-grace') * 1000
-    session.expiry = this.#wheel.add({ expiresAtMs: grant.expiresAtMs, graceMs }, session, random())
+    session.expiry = this.#wheel.add(life, session, random())
     this.#sessions.set(client, session)
     this.#index.add(client, grant)
     clients.setIdentity(client, authenticator.grants.identityOf(grant))
@@ -105,9 +110,47 @@ export class TokenSessions {
       )
       // First, so that what is subscribed at once keeps to them.
       tell(client, tokenPushes.limits(maxPayload, config.integer('ws-max-arguments')))
-      tell(client, tokenPushes.accepted(grant.userName, grant.expiresAtMs - clock.wallMs()))
+      tell(client, tokenPushes.accepted(grant.userName, life.expiresAtMs - clock.wallMs()))
     }
+    this.#notifyIfOutdated(client, session)
     return pushes
+  }
+
+  /** @param current The connection's session so far. */
+  #lifeOf(grant: CompiledGrant, current: Session | undefined): TokenLife {
+    const { clock, config, random } = this.#parts
+    const { issuedAtMs, expiresAtMs } = grant
+    const graceMs = config.seconds('token-expiry-grace') * 1000
+    // Otherwise a page that keeps extending its token would put off the refresh until the token expires.
+    const isExtended =
+      current?.grant.issuedAtMs === issuedAtMs && current.grant.expiresAtMs === expiresAtMs
+    const refreshByMs = (isExtended && current.expiry?.refreshAtMs) || Infinity
+    const provisional = this.revocations.settling.provisional(grant)
+    if (!provisional) return { expiresAtMs, graceMs, refreshByMs }
+    // A refresh can bring another provisional token, so further ones back off.
+    const lateMs = Math.max(clock.wallMs() - provisional.settledAtMs, 0)
+    const dueMs = provisional.settledAtMs + 1.5 * lateMs + MIN_WAIT_MS + SPREAD_MS * random()
+    return {
+      expiresAtMs: Math.min(expiresAtMs, provisional.expiresAtMs),
+      graceMs: Math.min(graceMs, PROVISIONAL_GRACE_MS),
+      refreshByMs: Math.min(refreshByMs, dueMs),
+    }
+  }
+
+  #settle(client: Client): void {
+    const session = this.#sessions.get(client)
+    if (!session || client.closed) return
+    this.#notifyIfOutdated(client, session)
+    if (!this.revocations.settling.provisional(session.grant)) return
+    const life = this.#lifeOf(session.grant, session)
+    session.expiry?.remove()
+    session.expiry = this.#wheel.add(life, session, this.#parts.random())
+  }
+
+  #notifyIfOutdated(client: Client, session: Session): void {
+    if (session.isOutdated || !this.revocations.settling.isOutdated(session.grant)) return
+    session.isOutdated = true
+    tell(client, tokenPushes.outdated())
   }
 
   /** Ends a session. The client keeps its permissions until another identity is set. */

@@ -14,7 +14,7 @@ import type { KeySet } from './key-set-types.ts'
 import { refuse } from './refusal.ts'
 import type { TokenNames, TokenRefusal } from './refusal.ts'
 import { isSignedBy } from './signature.ts'
-import { readJti, readPayload } from '../../../shared/token/payload.ts'
+import { readJti, readPayload, readSettles } from '../../../shared/token/payload.ts'
 
 /** An issuer and its keys. */
 export interface TrustedIssuer {
@@ -39,6 +39,8 @@ export interface VerifiedToken {
   readonly issuedAtMs: number
   /** `exp` in ms since 1970. */
   readonly expiresAtMs: number
+  /** It has the claim `respcast_settle`. */
+  readonly settles: boolean
   readonly claimed: ClaimedGrant
   /** The payload as JSON text: placeholders in roles read it, also when a role is edited later. */
   readonly payload: string
@@ -138,6 +140,7 @@ function accept(
         key: key.names,
         issuedAtMs: read.issuedAtMs,
         expiresAtMs: read.expiresAtMs,
+        settles: readSettles(payload),
         claimed: read.claimed,
         payload: json,
       },

@@ -14,7 +14,7 @@ test.each([
   ['ban', ['42', { seconds: 1, reason: undefined, timeoutMs: 9 }], { user: '42', seconds: 1 }],
   ['ban', [{ user: '42' }], { user: '42' }],
   ['ban', ['42', Object.create({ dryRun: true })], { user: '42', dryRun: true }],
-  ['signOut', ['42'], { user: '42', beforeMs: 5 }],
+  ['signOut', ['42'], { user: '42', beforeMs: 5, live: true }],
   ['removeMember', ['a', '42', { beforeMs: 6 }], { channel: 'a', user: '42', beforeMs: 6 }],
   ['channels', [], {}],
   ['read', [{ channels: '0' }], { channels: { channels: '0' } }],

@@ -1,0 +1,138 @@
+// An application may revoke before its change is visible: inside a transaction, or ahead of a replica. The next token is then decided on
+// old data, so it is provisional. This follows from the stored records alone, and so holds on every gateway and after a restart.
+
+import { compileGlob, type Glob } from '../../../shared/glob.ts'
+import { SortedList } from '../../base/sorted-list.ts'
+import type { CompiledGrant } from '../grant/grants.ts'
+import { isPattern } from './channels.ts'
+import { isFrom, isSubjectCutoff, purposeOf, type Revocation } from './revocation.ts'
+import { SubjectIndex } from './subjects.ts'
+
+/** The time that a change has to become visible. */
+const VISIBLE_MS = 10_000
+
+/** The minting clock may be this far ahead of the server's. */
+const SKEW_MS = 5_000
+
+/** The time that a client has to replace a provisional token. */
+const REFRESH_MS = 30_000
+
+/** Bounds `token-expiry-grace` for a provisional token, so that it ends within a minute of the revocation. */
+export const PROVISIONAL_GRACE_MS = 10_000
+
+/** No later token is provisional, so that a backend whose clock is far behind can mint a lasting one in time. */
+const MAX_AFTER_CUTOFF_MS = 35_000
+
+/** The shorter life of a provisional token, by the server's clock. */
+export interface Provisional {
+  readonly record: Revocation
+  /** A token that is requested from then on has its full lifetime. */
+  readonly settledAtMs: number
+  readonly expiresAtMs: number
+}
+
+type Cutoff = Revocation & { readonly beforeMs: number }
+
+/** Reports whether a record is of `recheck`, `recheckChannel`, `signOut` or `removeMember`. */
+export function settles(record: Revocation): record is Cutoff {
+  return isSubjectCutoff(record) || purposeOf(record) === 'recheck'
+}
+
+/** The latest issue time of a token that a record makes provisional. */
+function lastProvisionalMs(record: Cutoff): number {
+  return Math.min(settledAtMs(record), record.beforeMs + MAX_AFTER_CUTOFF_MS)
+}
+
+function settledAtMs({ atMs, beforeMs }: Cutoff): number {
+  return Math.max(atMs + SKEW_MS, beforeMs) + VISIBLE_MS
+}
+
+/** Finds the revocations that call for a new token, although they do not reject the current one. */
+export class Settling {
+  readonly #subjects: SubjectIndex
+  readonly #channelRechecks = new SortedList<Cutoff>(
+    (one, other) => one.beforeMs - other.beforeMs || one.id - other.id,
+  )
+  /** A provisional token is younger than the cutoff, so it can outlive the record. */
+  readonly #ended = new SubjectIndex()
+  /** When each of those can be dropped, roughly in that order. */
+  readonly #dropAtMs = new Map<Revocation, number>()
+
+  /** @param subjects The caller maintains it. */
+  constructor(subjects: SubjectIndex) {
+    this.#subjects = subjects
+  }
+
+  add(record: Revocation): void {
+    if (settles(record) && !isSubjectCutoff(record)) this.#channelRechecks.add(record)
+  }
+
+  delete(record: Revocation): void {
+    if (settles(record)) this.#channelRechecks.delete(record)
+  }
+
+  /** Keeps a record that has ended for as long as its provisional tokens can be valid. */
+  ended(record: Revocation, endedAtMs: number, nowMs: number): void {
+    for (const [other, atMs] of this.#dropAtMs) {
+      if (atMs > nowMs) break
+      this.#dropAtMs.delete(other)
+      this.#ended.delete(other)
+    }
+    if (!settles(record) || endedAtMs + MAX_AFTER_CUTOFF_MS <= nowMs) return
+    this.#dropAtMs.set(record, endedAtMs + MAX_AFTER_CUTOFF_MS)
+    this.#ended.add(record)
+  }
+
+  /** Undefined for a token that keeps its lifetime. */
+  provisional(grant: CompiledGrant): Provisional | undefined {
+    if (!grant.token.settles) return undefined
+    const { sub, issuedAtMs } = grant
+    const concerns = concernOf(grant)
+    let first: Cutoff | undefined
+    const records = [
+      ...this.#subjects.of(sub),
+      ...this.#rechecksBefore(issuedAtMs),
+      ...this.#ended.of(sub),
+      ...this.#ended.general,
+    ]
+    for (const record of records) {
+      if (!settles(record) || (first && settledAtMs(first) <= settledAtMs(record))) continue
+      const isEarly = record.beforeMs < issuedAtMs && issuedAtMs <= lastProvisionalMs(record)
+      if (isEarly && concerns(record)) first = record
+    }
+    if (!first) return undefined
+    const atMs = settledAtMs(first)
+    return { record: first, settledAtMs: atMs, expiresAtMs: atMs + REFRESH_MS }
+  }
+
+  /** Reports whether a recheck has taken a channel from a token. */
+  isOutdated(grant: CompiledGrant): boolean {
+    const concerns = concernOf(grant)
+    for (const record of this.#channelRechecks.from(({ beforeMs }) => beforeMs >= grant.issuedAtMs))
+      if (concerns(record)) return true
+    return false
+  }
+
+  *#rechecksBefore(issuedAtMs: number): Iterable<Cutoff> {
+    const fromMs = issuedAtMs - MAX_AFTER_CUTOFF_MS
+    for (const record of this.#channelRechecks.from(({ beforeMs }) => beforeMs >= fromMs)) {
+      if (record.beforeMs >= issuedAtMs) return
+      yield record
+    }
+  }
+}
+
+/** Returns a test of whether a record is of a token's issuer and, if it names channels, whether the token grants one of them. */
+export function concernOf(grant: CompiledGrant): (record: Revocation) => boolean {
+  const { selectors } = grant.user
+  let globs: Glob[] | undefined
+  return (record) => {
+    const { kind, target } = record
+    if (!isFrom(record, grant)) return false
+    if (kind !== 'channel' || selectors.some(({ allChannels }) => allChannels)) return true
+    globs ??= selectors.flatMap(({ channels }) => channels.map(({ glob }) => glob))
+    if (!isPattern(target)) return globs.some((glob) => glob.matches(target))
+    const [revoked, meter] = [compileGlob(target), { steps: 0 }]
+    return globs.some((glob) => glob.mayOverlap(revoked, meter))
+  }
+}
