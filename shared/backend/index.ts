@@ -34,10 +34,12 @@ export { defineChannels, payload } from './channels/define.ts'
 export type {
   AnyChannels,
   ChannelCheck,
+  ChannelDeclaration,
   ChannelDefinition,
   ChannelRoute,
   ChannelRouteOptions,
   Channels,
+  CheckContext,
   WithChannels,
 } from './channels/types.ts'
 export type { ConsumeOptions, Gap } from './consume.ts'

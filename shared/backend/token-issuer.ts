@@ -1,17 +1,18 @@
 import { BackendError, badArgument } from '../operations/error.ts'
 import { fieldsOf, idAsText } from '../operations/normalize.ts'
 import { subjectOf } from '../subject.ts'
-import type { MintRequest, SecretKeyOptions } from '../token/mint-types.ts'
+import { claimsOf } from '../token/decode.ts'
+import type { MintRequest, SecretKeyOptions, TokenGrants } from '../token/mint-types.ts'
 import {
   createMint,
+  DEFAULT_CLAIM,
   isMintFault,
   MintFault,
   readSecret,
   TokenSizeFault,
-  type Signer,
 } from '../token/mint.ts'
 import { pkcs8Of } from '../token/private-key.ts'
-import { KeyFault, keyPairAlgorithm, signerOf } from '../token/signer.ts'
+import { KeyFault, keyPairAlgorithm, signerOf, type VerifyingSigner } from '../token/signer.ts'
 import { LARGE_TOKEN_BYTES } from '../token/status.ts'
 import { isRecord } from './checks.ts'
 import type { IssueClock } from './issue-clock.ts'
@@ -21,9 +22,27 @@ import type { Grants, SigningSettings, TokenMethod } from './token.ts'
 /** Mints the tokens of `token` and `tokenRoute`. */
 export interface TokenIssuer {
   readonly token: TokenMethod
-  /** Takes the issue time now, for tokens that are minted later. */
-  begin(): TokenMethod
+  /** Takes the issue time now, for tokens that are minted later. @param ageMs Dates them back by this much. */
+  begin(ageMs?: number): TokenMethod
+  /** Undefined unless the token has the current key, issuer and audience. It may have expired. */
+  read(token: string): Promise<OwnToken | undefined>
 }
+
+type Payload = Readonly<
+  Record<string, unknown> & { sub: string; jti: string; iat: number; exp: number }
+>
+
+/** A token that this issuer has signed. */
+export interface OwnToken {
+  readonly payload: Payload
+  readonly grants: TokenGrants
+  leftMs(): number
+  /** Mints other grants under this token's key, subject, id and times. */
+  readonly extend: (grants: Grants) => Promise<string>
+}
+
+/** Rounding must not date a request before a cutoff that preceded it. */
+const ROUNDING_MS = 3
 
 /**
  * @param settingsOf Called for each token, since a secret can be rotated.
@@ -35,9 +54,9 @@ export function tokenIssuer(
   largerLimit?: LargerLimit,
 ): TokenIssuer {
   /** Importing a private key costs more than signing with it, and only a secret can change. */
-  let keyPairSigner: Signer | undefined
+  let keyPairSigner: VerifyingSigner | undefined
 
-  function signerFor(settings: SigningSettings): Signer {
+  function signerFor(settings: SigningSettings): VerifyingSigner {
     if (settings.privateKey !== undefined)
       return (keyPairSigner ??= privateKeySigner(settings.privateKey, settings))
     const { algorithm, material } = readSecret(settings as SecretKeyOptions)
@@ -57,8 +76,13 @@ export function tokenIssuer(
   ): Promise<string> {
     const sub = checkedUser(id)
     const fields = checkedGrants(typeof grants === 'function' ? await grants() : grants)
-    const settings = await settingsOf()
-    const request = { ...fields, sub, issuedAtMs }
+    return signAnySize(await settingsOf(), { ...fields, sub, issuedAtMs })
+  }
+
+  async function signAnySize(
+    settings: SigningSettings,
+    request: MintRequest<object>,
+  ): Promise<string> {
     try {
       return await sign(settings, request)
     } catch (error) {
@@ -71,11 +95,33 @@ export function tokenIssuer(
     }
   }
 
-  function begin(): TokenMethod {
-    const issuedAtMs = clock.issueMs()
+  async function read(token: string): Promise<OwnToken | undefined> {
+    // The extension is signed with these settings too: a rotation meanwhile must not move old grants to the new key.
+    const settings = await settingsOf()
+    if (!(await failingAs('CONFIG', async () => signerFor(settings).hasSigned(token))))
+      return undefined
+    const payload = Object(claimsOf(token)) as Payload
+    const { iss, aud, sub, jti, iat, exp } = payload
+    if (iss !== settings.issuer || String(aud) !== String(settings.audience)) return undefined
+    const kept = {
+      sub,
+      jti,
+      issuedAtMs: Math.round(iat * 1000),
+      lifetimeSeconds: exp - Math.floor(iat),
+    }
+    return {
+      payload,
+      grants: Object(payload[settings.claim ?? DEFAULT_CLAIM]) as TokenGrants,
+      leftMs: () => exp * 1000 - clock.wallMs(),
+      extend: (grants) => signAnySize(settings, { ...grants, ...kept }),
+    }
+  }
+
+  function begin(ageMs = 0): TokenMethod {
+    const issuedAtMs = clock.issueMs() - Math.max(Math.floor(ageMs) - ROUNDING_MS, 0)
     return (user, grants) => issue(issuedAtMs, user, grants)
   }
-  return { begin, token: (user, grants) => begin()(user, grants) }
+  return { begin, read, token: (user, grants) => begin()(user, grants) }
 }
 
 /** The subject for a user's id. @throws {BackendError} */
@@ -103,7 +149,7 @@ export function checkedGrants(grants: unknown): Grants {
   return fieldsOf(grants)
 }
 
-function privateKeySigner(pem: string | Uint8Array, settings: SigningSettings): Signer {
+function privateKeySigner(pem: string | Uint8Array, settings: SigningSettings): VerifyingSigner {
   if (settings.secret !== undefined) throw new MintFault('set secret or privateKey, not both')
   const algorithm = keyPairAlgorithm(settings.algorithm)
   return signerOf(algorithm, pkcs8Of(pem, algorithm), settings.kid)

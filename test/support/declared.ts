@@ -2,18 +2,18 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { onTestFinished, vi } from 'vitest'
 import { attach } from '../../server/embed.ts'
-import { claimsOf } from '../../web/client/connection/token-request.ts'
+import { claimsOf } from '../../shared/token/decode.ts'
 import { connectBrowser } from './browser-client.ts'
 
 /** The grants of a token. */
 export const grantsOf = (token) => claimsOf(token).respcast
 
 /** The request of a page for a token. */
-export const tokenRequest = (channels, user = 'ann') =>
+export const tokenRequest = (channels, user = 'ann', more = {}) =>
   new Request('http://test/api/token', {
     method: 'POST',
     headers: { user },
-    body: JSON.stringify({ channels }),
+    body: JSON.stringify({ channels, ...more }),
   })
 
 /** Collects what the console prints until the test ends. */

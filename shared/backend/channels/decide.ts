@@ -1,106 +1,106 @@
-import { escapeGlob } from '../../glob.ts'
-import { monotonicMs, sleep } from '../clock.ts'
-import { matchChannel, type Check, type Family } from './family.ts'
-
-/** For each request. */
-const MAX_RUNNING_CALLBACKS = 16
-
-/** A slow callback must not hold up the other channels of its page. */
-const CALLBACK_MS = 5_000
+import { RIGHTS } from '../../token/status.ts'
+import { monotonicMs } from '../clock.ts'
+import {
+  CALLBACK_MS,
+  runIn,
+  waitFor,
+  type CallbackBudget,
+  type Claimant,
+  type Release,
+} from './callback-budget.ts'
+import type { Family, Match } from './family.ts'
 
 /** No callback starts later, so that the answer precedes the client's timeout of 30 s. */
-const REQUEST_MS = 20_000
+const REQUEST_MS = 18_000
 
 /** Reports a problem to the developer. @param detail An error, or text from a page. */
 export type Warn = (text: string, detail?: unknown) => void
 
-/** The lists of a token for some names. */
-export interface Decision {
-  readonly channels: string[]
-  readonly subscribe: string[]
-  readonly publish: string[]
-  readonly presence: string[]
-  /** The names whose callbacks failed, or did not get to run. */
-  readonly failed: string[]
-  readonly undeclared: string[]
-  /** The globs of the families without history that have a subscribable name. */
-  readonly plain: Set<string>
+/** The request that callbacks decide for. */
+export interface Question {
+  /** Null for a guest. */
+  readonly user: string | null
+  readonly request: unknown
+  readonly budget: CallbackBudget
+  readonly claimant: Claimant
+  readonly warn: Warn
 }
 
-/** Runs the callbacks for the names that a page wants. A grant is always the literal name. */
+/** The answers for some names. */
+export interface Decision {
+  /** The sum of {@link RIGHTS} for each name. It lacks those whose callbacks failed, or did not get to run. */
+  readonly rights: Map<string, number>
+  /** The budget had no room for some. */
+  isShed: boolean
+}
+
+/** Runs the callbacks for declared names. Families run side by side, so that a slow one starves no other. */
 export async function decide(
-  families: readonly Family[],
-  user: string,
-  names: readonly string[],
-  warn: Warn,
+  matches: Iterable<readonly [name: string, Match]>,
+  question: Question,
 ): Promise<Decision> {
-  const matches = names.map((name) => matchChannel(families, name))
-  const outcomes: { subscribe: boolean; publish: boolean }[] = []
-  const queue = matches.entries()
-  const endMs = monotonicMs() + REQUEST_MS
+  const { user, budget, claimant, warn } = question
+  const decision: Decision = { rights: new Map(), isShed: false }
+  const byFamily = new Map<Family, Map<string, Match>>()
+  for (const [name, match] of matches) {
+    const { family } = match
+    if (user === null && !family.guests) decision.rights.set(name, 0)
+    else byFamily.set(family, (byFamily.get(family) ?? new Map<string, Match>()).set(name, match))
+  }
 
-  async function work(): Promise<void> {
-    for (const [at, match] of queue) {
-      if (!match) continue
-      const { family, parameters } = match
-      const allows = (action: 'subscribe' | 'publish'): Promise<boolean> =>
-        run(family[action], user, parameters, (type) =>
-          warn(`${action} of '${family.template}' returned ${type}. Only true grants a channel`),
-        )
-      try {
-        outcomes[at] = { subscribe: await allows('subscribe'), publish: await allows('publish') }
-      } catch (error) {
-        warn(`a callback of '${family.template}' failed, so the page will ask again`, error)
-        // It is still running, and keeps its slot.
-        if (error instanceof CallbackTimeout) return
-      }
-      if (monotonicMs() > endMs) return
+  const running: Promise<unknown>[] = []
+  async function start([{ template }, names]: [Family, Map<string, Match>]): Promise<void> {
+    const failed = (error: unknown): void => {
+      if (!claimant.signal.aborted)
+        warn(`a callback of '${template}' failed, so the page will ask again`, error)
+    }
+    for (const [name, match] of names) {
+      const isInTime = monotonicMs() - claimant.sinceMs < REQUEST_MS
+      const release = isInTime && (await budget.take(template, claimant))
+      if (!release) return void (decision.isShed = true)
+      running.push(
+        check(match, question, release).then((rights) => decision.rights.set(name, rights), failed),
+      )
     }
   }
-  await Promise.all(Array.from({ length: MAX_RUNNING_CALLBACKS }, work))
-
-  const decision: Decision = {
-    channels: [],
-    subscribe: [],
-    publish: [],
-    presence: [],
-    failed: [],
-    undeclared: [],
-    plain: new Set(),
-  }
-  for (const [at, name] of names.entries()) {
-    const [match, outcome] = [matches[at], outcomes[at]]
-    if (!match || !outcome) {
-      decision[match ? 'failed' : 'undeclared'].push(name)
-      continue
-    }
-    const { subscribe, publish } = outcome
-    const grant = escapeGlob(name)
-    if (subscribe) decision[publish ? 'channels' : 'subscribe'].push(grant)
-    else if (publish) decision.publish.push(grant)
-    if (subscribe && !match.family.history) decision.plain.add(match.family.glob)
-    if (subscribe && match.family.presence) decision.presence.push(grant)
-  }
+  await Promise.all([...byFamily].map(start))
+  await Promise.all(running)
   return decision
 }
 
-class CallbackTimeout extends Error {}
-
-/** @param mistaken Gets the type of a result that was probably meant to grant. */
-async function run(
-  check: Check | undefined,
-  user: string,
-  parameters: Record<string, string>,
-  mistaken: (type: string) => void,
-): Promise<boolean> {
-  let result = check?.(user, { ...parameters })
-  if (typeof result === 'object' && result !== null) {
-    const done = new AbortController()
-    const timeout = sleep(CALLBACK_MS, done.signal).then(() => {
-      if (!done.signal.aborted) throw new CallbackTimeout(`no answer within ${CALLBACK_MS} ms`)
-    })
-    result = await Promise.race([Promise.resolve(result), timeout]).finally(() => done.abort())
-  }
-  if (result && result !== true) mistaken(`a value of type ${typeof result}`)
-  return result === true
+/** Runs both callbacks of a name. One that times out keeps the slot. */
+function check(
+  { family, parameters }: Match,
+  { user, request, claimant, warn }: Question,
+  release: Release,
+): Promise<number> {
+  const unneeded = new AbortController()
+  const { signal } = unneeded
+  return new Promise((resolve, reject) => {
+    const giveUp = (error: unknown): void => {
+      reject(error)
+      unneeded.abort(error)
+    }
+    async function allows(action: keyof typeof RIGHTS): Promise<number> {
+      for (const each of [signal, claimant.signal]) each.throwIfAborted()
+      let result = family[action]?.call(undefined, user, { ...parameters }, { request, signal })
+      if (typeof result === 'object' && result !== null) {
+        const done = new AbortController()
+        void waitFor(done, claimant).then(() => {
+          if (claimant.signal.aborted) giveUp(claimant.signal.reason)
+          else if (!done.signal.aborted) giveUp(new Error(`no answer within ${CALLBACK_MS} ms`))
+        })
+        result = await Promise.resolve(result).finally(() => done.abort(null))
+      }
+      if (result && result !== true)
+        warn(
+          `${action} of '${family.template}' returned a value of type ${typeof result}. Only true grants a channel`,
+        )
+      return result === true ? RIGHTS[action] : 0
+    }
+    runIn(release, async () => (await allows('subscribe')) + (await allows('publish'))).then(
+      resolve,
+      reject,
+    )
+  })
 }

@@ -2,14 +2,17 @@ import { EVENT_PREFIX } from '../../event-channels.ts'
 import type { Schema } from '../../standard-schema.ts'
 import { badSetting, checkOptions, isRecord, type OptionKinds } from '../checks.ts'
 import { FAMILIES, isParameter, matchChannel, sampleOf, type Family } from './family.ts'
-import type { ChannelDefinition, Channels, HistoryOptions } from './types.ts'
+import type { ChannelDeclaration, Channels, HistoryOptions } from './types.ts'
 
 const SEGMENT = /^(\{[A-Za-z_$][\w$]*\}|[^{}*?[\]\\]+)$/
 
-const DEFINITION: OptionKinds<ChannelDefinition> = {
+type Definition = Pick<Family, keyof ChannelDeclaration>
+
+const DEFINITION: OptionKinds<Definition> = {
   schema: 'checked at use',
   history: 'checked at use',
   presence: 'a boolean',
+  guests: 'a boolean',
   subscribe: 'a function',
   publish: 'a function',
 }
@@ -31,15 +34,17 @@ const HISTORY: OptionKinds<HistoryOptions> = {
  *   'inbox:{id}': { schema: Notice, history: true, subscribe: (user, { id }) => user === id },
  * })
  */
-export function defineChannels<Template extends string, Schemas>(
-  definitions: { readonly [Key in Template]: ChannelDefinition<Key> } & {
+export function defineChannels<Template extends string, Schemas, Incoming = Request>(
+  definitions: { readonly [Key in Template]: ChannelDeclaration<Key, Incoming> } & {
     readonly [Key in keyof Schemas]: { readonly schema?: Schemas[Key] }
   },
 ): Channels<{ [Key in Template]: Key extends keyof Schemas ? Schemas[Key] : unknown }>
-export function defineChannels(definitions: Readonly<Record<string, ChannelDefinition>>): object {
+export function defineChannels(definitions: object): object {
   if (!isRecord(definitions))
     throw badSetting('defineChannels()', "needs an object, as in { 'inbox:{id}': { subscribe } }")
-  const families = Object.entries(definitions).map((entry) => familyOf(...entry))
+  const families = Object.entries(definitions).map(([template, each]) =>
+    familyOf(template, each as Definition),
+  )
   for (const [at, family] of families.entries()) {
     const other = families.slice(0, at).find((each) => overlap(each, family))
     if (other)
@@ -58,11 +63,11 @@ export function payload<Data>(): Schema<Data> & {
   return { '~standard': { version: 1, validate: (value) => ({ value: value as Data }) } }
 }
 
-function familyOf(template: string, definition: ChannelDefinition): Family {
+function familyOf(template: string, definition: Definition): Family {
   const fail = (name: string, problem: string): Error =>
     badSetting(`${JSON.stringify(template)}: ${name}`, problem)
   checkOptions(definition, DEFINITION, fail)
-  const { schema, history, presence, subscribe, publish } = definition
+  const { schema, history, presence, guests, subscribe, publish } = definition
   if (schema !== undefined && typeof schema?.['~standard']?.validate !== 'function')
     throw fail('schema', 'must be a Standard Schema, as of Zod or Valibot, or payload<Type>()')
   if (typeof (history ?? false) !== 'boolean') {
@@ -83,7 +88,7 @@ function familyOf(template: string, definition: ChannelDefinition): Family {
   if (new Set(parameters).size < parameters.length) throw fail('a parameter', 'occurs twice')
   if (template.startsWith(EVENT_PREFIX)) throw fail(EVENT_PREFIX, 'is reserved for events')
   const glob = segments.map((each) => (isParameter(each) ? '*' : each)).join(':')
-  const family = { template, segments, glob, schema, history, presence, subscribe, publish }
+  const family = { template, segments, glob, schema, history, presence, guests, subscribe, publish }
   if (!matchChannel([family], sampleOf(family)))
     throw fail('the template', 'is too long, or has white space or a control character')
   return family

@@ -3,10 +3,14 @@ import type { Schema } from '../../standard-schema.ts'
 import { MAX_PATTERN_BYTES } from '../../token/claims.ts'
 import { plainName } from '../../token/text.ts'
 import { badSetting } from '../checks.ts'
-import type { HistoryOptions } from './types.ts'
+import type { CheckContext, HistoryOptions } from './types.ts'
 
 /** A callback of a definition, which plain JavaScript may have written. */
-export type Check = (user: string, parameters: Readonly<Record<string, string>>) => unknown
+export type Check = (
+  user: string | null,
+  parameters: Readonly<Record<string, string>>,
+  context: CheckContext<unknown>,
+) => unknown
 
 /** The channels of one template. */
 export interface Family {
@@ -18,6 +22,7 @@ export interface Family {
   readonly schema?: Schema | undefined
   readonly history?: boolean | HistoryOptions | undefined
   readonly presence?: boolean | undefined
+  readonly guests?: boolean | undefined
   readonly subscribe?: Check | undefined
   readonly publish?: Check | undefined
 }
@@ -36,11 +41,14 @@ export function isParameter(segment: string): boolean {
   return segment.startsWith('{')
 }
 
+/** A declared name. */
+export interface Match {
+  readonly family: Family
+  readonly parameters: Record<string, string>
+}
+
 /** Finds the family of a name. A name that a token could not hold has none. */
-export function matchChannel(
-  families: readonly Family[],
-  name: string,
-): { family: Family; parameters: Record<string, string> } | undefined {
+export function matchChannel(families: readonly Family[], name: string): Match | undefined {
   const values = name.split(':')
   const family = families.find(
     ({ segments }) =>

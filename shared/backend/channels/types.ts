@@ -17,6 +17,14 @@ export type ChannelCheck<Template = string> = (
   parameters: { readonly [Name in ParameterNames<Template>]: string },
 ) => Awaitable<boolean>
 
+/** The third argument of a callback. For Express or Fastify, state the type of the request. */
+export interface CheckContext<Incoming = Request> {
+  /** The argument of the token route's handler. */
+  readonly request: Incoming
+  /** Aborted when the callback times out, or the page has gone. */
+  readonly signal: AbortSignal
+}
+
 /** The options of a `history` rule. */
 export interface HistoryOptions {
   /** Messages for each channel. Default: 100. */
@@ -44,6 +52,29 @@ export interface ChannelDefinition<Template = string> {
   /** Without it, no page may publish. */
   readonly publish?: ChannelCheck<Template> | undefined
 }
+
+type Checks<Template, User, Incoming> = {
+  readonly [Action in keyof Pick<ChannelDefinition, 'subscribe' | 'publish'>]:
+    | ((
+        user: User,
+        parameters: Parameters<ChannelCheck<Template>>[1],
+        context: CheckContext<Incoming>,
+      ) => Awaitable<boolean>)
+    | undefined
+}
+
+/** A {@link ChannelDefinition} whose callbacks may use the request, and may admit guests. */
+export type ChannelDeclaration<Template = string, Incoming = Request> = Omit<
+  ChannelDefinition,
+  'subscribe' | 'publish'
+> &
+  (
+    | (Checks<Template, string, Incoming> & { readonly guests?: false | undefined })
+    | (Checks<Template, string | null, Incoming> & {
+        /** The callbacks also run without a session, with the user `null`. */
+        readonly guests: true
+      })
+  )
 
 type GlobOf<Template> = Template extends `${infer Head}{${string}}${infer Tail}`
   ? `${Head}*${GlobOf<Tail>}`
@@ -79,10 +110,12 @@ export type Channels<Schemas> = Declared & {
 
 /** Options of `tokenRoute` with declared channels. */
 export interface ChannelRouteOptions<Incoming> {
-  /** Returns the signed-in user's id. The callbacks get it as a string. Null gives status 401. */
+  /** Returns the signed-in user's id. The callbacks get it as a string. Null gives status 401, unless a channel has `guests`. */
   user(request: Incoming): Awaitable<string | number | bigint | null | undefined>
-  /** Adds to what the callbacks grant, such as `info` for presence. */
+  /** Adds to what the callbacks grant, such as `info` for presence. It does not run for guests. */
   grants?(user: string, request: Incoming): Awaitable<Grants>
+  /** The callbacks that run at once in this process, `user` and `grants` included. One template gets half. Default: 32. */
+  readonly concurrency?: number | undefined
 }
 
 /** A handler for Express, `node:http`, Fastify, or a server with `Request` and `Response`. */

@@ -1,11 +1,10 @@
 import { escapeGlob } from '../../glob.ts'
 import { BackendError } from '../../operations/error.ts'
+import { GRANT_LISTS } from '../../token/claims.ts'
 import { isOversized } from '../../token/mint.ts'
-import { STATUS_CLAIM, type TokenStatus } from '../../token/status.ts'
+import { SETTLE_CLAIM, STATUS_CLAIM, type TokenStatus } from '../../token/status.ts'
+import type { OwnToken } from '../token-issuer.ts'
 import type { Grants } from '../token.ts'
-
-/** The lists of a token in which requested names stand. */
-export const LISTS = ['channels', 'subscribe', 'publish', 'presence'] as const
 
 /** The answer to a page's request, before it is signed. */
 export interface Draft {
@@ -13,29 +12,32 @@ export interface Draft {
   readonly names: readonly string[]
   /** Those of the names whose check failed. */
   readonly failed: readonly string[]
-  /** See {@link TokenStatus.plain}. */
-  readonly plain?: string
+  readonly status?: TokenStatus
+  /** The token that it extends. */
+  readonly base?: OwnToken | undefined
 }
 
 /** The grants for the first `count` names, with the claim that tells the client about the others. */
-export function grantsFor({ grants, names, failed, plain }: Draft, count: number): Grants {
+export function grantsFor({ grants, names, failed, status: given }: Draft, count: number): Grants {
   const dropped = new Set(names.slice(count).flatMap((name) => [name, escapeGlob(name)]))
   const kept = (list: readonly string[]): string[] => list.filter((name) => !dropped.has(name))
   const retry = kept(failed).join(' ')
   const status: TokenStatus = {
     ...(retry && { retry }),
-    ...(plain && { plain }),
+    ...given,
+    ...(given?.rights && { rights: given.rights.slice(0, count) }),
     ...(dropped.size > 0 && { limit: count }),
   }
-  if (Object.keys(status).length === 0) return grants
-  const lists = LISTS.flatMap((name) => {
+  const claims = { [SETTLE_CLAIM]: true, ...grants.claims }
+  if (Object.keys(status).length === 0) return { ...grants, claims }
+  const lists = GRANT_LISTS.flatMap((name) => {
     const list = grants[name]
     return Array.isArray(list) ? [[name, kept(list)] as const] : []
   })
   return {
     ...grants,
     ...Object.fromEntries(lists),
-    claims: { ...grants.claims, [STATUS_CLAIM]: status },
+    claims: { ...claims, [STATUS_CLAIM]: status },
   }
 }
 

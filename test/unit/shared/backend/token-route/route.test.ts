@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { createBackend, defineChannels } from '../../../../../shared/backend/index.ts'
-import { claimsOf } from '../../../../../web/client/connection/token-request.ts'
+import { claimsOf } from '../../../../../shared/token/decode.ts'
 import { grantsOf, printedLines, tokenRequest } from '../../../../support/declared.ts'
 
 const env = { RESPCAST_JWT_SECRET: 'x'.repeat(32) }
@@ -70,7 +70,7 @@ test('a callback that throws or hangs fails only its own channel, for now', asyn
   expect(printed.join()).toMatch(/'throws' failed.*no database.*'hangs' failed/)
 })
 
-test('runs at most 16 callbacks at once, for at most 256 names', async () => {
+test('runs at most 8 callbacks of a user at once, for at most 256 names', async () => {
   printedLines()
   const seen = { running: 0, most: 0, calls: 0 }
   const subscribe = async () => {
@@ -81,11 +81,7 @@ test('runs at most 16 callbacks at once, for at most 256 names', async () => {
     return false
   }
   const token = await ask(routeOf({ 'job:{id}': { subscribe } }), jobs(1000))
-  expect([seen.most, seen.calls, claimsOf(token).respcast_status]).toEqual([
-    16,
-    256,
-    { limit: 256 },
-  ])
+  expect([seen.most, seen.calls, claimsOf(token).respcast_status.limit]).toEqual([8, 256, 256])
 })
 
 test.each([

@@ -1,9 +1,10 @@
 import { utf8Text } from '../../bytes.ts'
 import { MAX_PATTERN_BYTES } from '../../token/claims.ts'
-import { MAX_REQUESTED_NAMES } from '../../token/status.ts'
+import { MAX_REQUESTED_NAMES, type TokenRequestBody } from '../../token/status.ts'
 import { parseJsonObject } from '../../token/text.ts'
 import { readBody } from '../body.ts'
 import { badSetting } from '../checks.ts'
+import { webRequestOf } from './incoming.ts'
 
 /** The longest names, with room for the JSON around them. */
 const MAX_BODY_BYTES = 2 * MAX_REQUESTED_NAMES * MAX_PATTERN_BYTES
@@ -28,18 +29,12 @@ const TOO_LARGE: BadBody = {
 interface AnyRequest {
   readonly body?: unknown
   readonly readableDidRead?: boolean
-  /** SvelteKit, Astro and React Router. */
-  readonly request?: unknown
-  /** Hono. */
-  readonly req?: { readonly raw?: unknown }
 }
 
-/** Returns a function that reads the distinct names of a request. Call this before the application's code can consume the body. */
-export function namesReader(incoming: unknown): () => Promise<string[] | BadBody> {
+/** Returns a function that reads a request, with distinct names. Call this before the application's code can consume the body. */
+export function bodyReader(incoming: unknown): () => Promise<TokenRequestBody | BadBody> {
   const any = Object(incoming) as AnyRequest
-  const request = [any, any.request, any.req?.raw].find(
-    (each): each is Request => 'bodyUsed' in Object(each),
-  )
+  const request = webRequestOf(incoming)
   const copy = request && !request.bodyUsed && !request.body?.locked ? request.clone() : undefined
   return async () => {
     // Cancelling one branch of a cloned body would wait for the other.
@@ -60,18 +55,34 @@ async function* chunksOf(reader: {
   for (let chunk; (chunk = (await reader.read()).value);) yield chunk
 }
 
-async function fromStream(body: Parameters<typeof readBody>[0]): Promise<string[] | BadBody> {
+async function fromStream(
+  body: Parameters<typeof readBody>[0],
+): Promise<TokenRequestBody | BadBody> {
   const bytes = await readBody(body, MAX_BODY_BYTES)
   if (bytes instanceof Uint8Array) return fromParsed(bytes)
   return bytes === 'too large' ? TOO_LARGE : MALFORMED
 }
 
-function fromParsed(given: unknown): string[] | BadBody {
+function fromParsed(given: unknown): TokenRequestBody | BadBody {
   const body = given instanceof Uint8Array ? utf8Text(given) : given
-  if (body === undefined || body === '') return []
+  if (body === undefined || body === '') return { channels: [] }
   const fields = typeof body === 'string' ? parseJsonObject(body) : body
-  const { channels } = Object(fields) as { readonly channels?: unknown }
-  if (!Array.isArray(channels)) return MALFORMED
-  if (channels.length > MAX_REQUESTED_NAMES) return TOO_LARGE
-  return channels.every((name) => typeof name === 'string') ? [...new Set(channels)] : MALFORMED
+  const { channels, token, check, guest } = Object(fields) as Record<
+    keyof TokenRequestBody,
+    unknown
+  >
+  if ([channels, check].some((list) => Array.isArray(list) && list.length > MAX_REQUESTED_NAMES))
+    return TOO_LARGE
+  if (!isNames(channels)) return MALFORMED
+  // An application may have fields of its own under these names.
+  return {
+    channels: [...new Set(channels)],
+    ...(typeof token === 'string' && { token }),
+    ...((check === true || isNames(check)) && { check }),
+    ...(typeof guest === 'string' && { guest }),
+  }
+}
+
+function isNames(list: unknown): list is string[] {
+  return Array.isArray(list) && list.every((name) => typeof name === 'string')
 }
