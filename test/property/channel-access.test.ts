@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { defineChannels } from '../../shared/backend/index.ts'
-import { claimsOf } from '../../web/client/connection/token-request.ts'
+import { claimsOf } from '../../shared/token/decode.ts'
 import { SubscriptionStore } from '../../web/store/index.ts'
 import { connectBrowser } from '../support/browser-client.ts'
 import {

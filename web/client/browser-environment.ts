@@ -45,6 +45,10 @@ export function environmentOf(WebSocketClass?: WebSocketConstructor): Environmen
     random: () => Math.random(),
     openSocket: isDelayed ? withOutageProbe(openSocket, systemClock) : openSocket,
     checkAddress: (url) => checkAddress(url, WebSocketClass),
+    tabValue: (key) => ({
+      get: () => inStorage((storage) => storage.getItem(key)) ?? undefined,
+      set: (value) => inStorage((storage) => storage.setItem(key, value)),
+    }),
     isOffline: () => surroundings.navigator?.onLine === false,
     onWake(callback) {
       const visible = (): void => {
@@ -62,6 +66,15 @@ export function environmentOf(WebSocketClass?: WebSocketConstructor): Environmen
       }
       return listen({ pagehide: hidden }, { freeze: callback })
     },
+  }
+}
+
+/** A browser may block the storage. That of Node.js would be shared by all clients. */
+function inStorage<Result>(use: (storage: Storage) => Result): Result | undefined {
+  try {
+    return surroundings.document && use(sessionStorage)
+  } catch {
+    return undefined
   }
 }
 

@@ -10,7 +10,6 @@ import type { AnyCodec, CodecName, DataOf } from './codec.ts'
 import { checkTimeout, inTime, isCallOptions } from './call-options.ts'
 import type { CallOptions } from './call-options.ts'
 import { Connection, ownCause } from './connection/connection.ts'
-import type { Link } from './connection/link.ts'
 import { Emitter } from './emitter.ts'
 import type { Environment } from './environment.ts'
 import {
@@ -34,7 +33,6 @@ import type { Schema } from '../../shared/standard-schema.ts'
 import type { From } from './subscription/cursor.ts'
 import { startPulse } from './connection/pulse.ts'
 import { routeErrorPrinter } from './connection/token-route.ts'
-import type { TokenReason } from './connection/token-source.ts'
 import { readBack, readPage } from './subscription/history.ts'
 import type { HistoryOptions } from './subscription/history.ts'
 import { textOf } from './subscription/pushes.ts'
@@ -131,11 +129,11 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     this.#environment = environment
     this.#settings = settings
     if (settings.askWhenDenied && typeof settings.token === 'function') {
-      this.#renewals = new Renewals(environment, this.#events, {
-        isOnline: () => this.#connection.online !== undefined,
-        tokens: () => this.#connection.tokens,
-        renew: () => this.#renew('denied'),
-      })
+      this.#renewals = new Renewals(
+        environment,
+        () => this.#connection,
+        settings.authorize !== undefined,
+      )
     }
     const parts: RegistryParts = {
       environment,
@@ -155,7 +153,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
       environment,
       settings,
       () => this.#connection.online,
-      (channel) => this.#preparePublish(channel),
+      (channel, wasDenied) => this.#preparePublish(channel, wasDenied),
     )
     this.#connection = new Connection(url, settings, environment, this.#events, {
       state: (state) => this.#enter(state),
@@ -182,7 +180,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
         else for (const registry of this.#registries) registry.pushed(kind, items, key)
       },
     })
-    this.#refresh = tokenRefresh(this.#connection, environment, this.#events)
+    this.#refresh = tokenRefresh(this.#connection, environment, parts.authorizes)
     settings.signal?.addEventListener('abort', this.#abort)
     if (settings.signal?.aborted) this.close()
     else if (!settings.lazy) this.#connection.start()
@@ -395,6 +393,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
 
   /** Connects now if the client waits, is idle or was denied. */
   retry(): void {
+    this.#connection.tokens.allowSwitch()
     this.#connection.start()
   }
 
@@ -407,10 +406,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
   async authenticate(token: string): Promise<void> {
     if (this.#settings.login)
       throw new RespcastError('ERR_COMMAND', 'login cannot be combined with token')
-    const link = this.#connection.online
-    await logIn(link, token)
-    this.#connection.tokens.use(token)
-    return this.#connection.swapped(link, token)
+    return this.#connection.authenticate(token)
   }
 
   /**
@@ -418,25 +414,16 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
    *
    * @throws What the function throws, or a `ReplyError`; the old token stays in use. `ERR_COMMAND` without a `token` function.
    */
-  refreshToken(): Promise<void> {
-    return this.#renew('requested')
+  async refreshToken(): Promise<void> {
+    if (!this.#connection.tokens.canRefresh)
+      throw new RespcastError('ERR_COMMAND', 'refreshToken needs a token function')
+    await this.#connection.renew('requested')
   }
 
   /** Closes the connection and ends all subscriptions. The client cannot be used again. */
   close(): void {
     this.#settings.signal?.removeEventListener('abort', this.#abort)
     this.#connection.stop({ status: 'closed', cause: ownCause('closed', '', 1000) })
-  }
-
-  async #renew(reason: TokenReason): Promise<void> {
-    const connection = this.#connection
-    if (!connection.tokens.canRefresh)
-      throw new RespcastError('ERR_COMMAND', 'refreshToken needs a token function')
-    await connection.tokens.replace(reason, async (token) => {
-      const link = connection.online
-      await logIn(link, token)
-      void connection.swapped(link, token)
-    })
   }
 
   #add(kind: SubscriptionKind, name: Bytes, args: AnyArguments): unknown {
@@ -472,23 +459,25 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
   ): Promise<number> {
     const name = argumentOf(channel, 'A channel')
     const payload = payloadOf(data, codecOf(this.#settings.codec))
-    const token = this.#preparePublish(name)
-    const obstacle =
-      token &&
-      (await inTime(
-        token,
-        this.#environment.clock,
-        options?.signal,
-        options?.timeoutMs ?? this.#settings.replyTimeoutMs,
-      ))
-    if (obstacle) throw obstacle
-    return Number(await this.#send([command, name, payload], options, true))
+    const timeoutMs = options?.timeoutMs ?? this.#settings.replyTimeoutMs
+    for (let token = this.#preparePublish(name); ;) {
+      const obstacle =
+        token && (await inTime(token, this.#environment.clock, options?.signal, timeoutMs))
+      if (obstacle) throw obstacle
+      try {
+        return Number(await this.#send([command, name, payload], options, true))
+      } catch (error) {
+        const isDenied = error instanceof ReplyError && error.prefix === 'NOPERM'
+        token = isDenied ? this.#preparePublish(name, true) : undefined
+        if (!token) throw error
+      }
+    }
   }
 
   /** With `authorize`, a page can also publish to a channel that it does not subscribe to. */
-  #preparePublish(channel: Bytes): Promise<ReplyError | undefined> | undefined {
+  #preparePublish(channel: Bytes, wasDenied = false): Promise<ReplyError | undefined> | undefined {
     return this.#settings.authorize
-      ? this.#renewals?.preparePublish(bytesOf(channel, 'A channel'))
+      ? this.#renewals?.preparePublish(bytesOf(channel, 'A channel'), wasDenied)
       : undefined
   }
 
@@ -540,6 +529,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     if (login && state.status === 'online')
       this.#identity = { user: login.user, expiresAtMs: Infinity }
     this.#isUnused = false
+    if (state.status === 'online') this.#refresh.connected()
     if (this.#connection.isStopped) {
       this.#stopPulse?.()
       this.#stopPulse = undefined
@@ -552,7 +542,8 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     const isHeard = this.#events.emit('state', state)
     // Any other denial is a mistake in the setup, which the text of a binding does not explain.
     const isAboutUser =
-      state.status === 'denied' && /^(revoked|forbidden|signed-out)$/.test(state.cause.name)
+      state.status === 'denied' &&
+      /^(revoked|forbidden|signed-out|other-user)$/.test(state.cause.name)
     const bindings = isAboutUser ? this.#registries.flatMap((registry) => registry.bindings) : []
     this.#serve()
     const { status } = this.state
@@ -584,7 +575,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
    * Takes a notice of the server about the token of this connection.
    *
    * @param name `accepted` (user, ms left), `granted`, `expiring` (ms left), `expired` (ms of grace), `revoked` (channel, message),
-   *   `channels` (names; from the worker of shared tabs); servers may have others.
+   *   `recheck`, `outdated`, `channels` (names; from the worker of shared tabs); servers may have others.
    */
   #noticed(name: string, first: RespValue, second: RespValue): void {
     if (name === 'accepted') {
@@ -595,6 +586,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
       this.#identity = { user: textOf(first), expiresAtMs }
       this.#rooms.signedIn(this.#identity.user)
       this.#connection.tokens.lasts(expiresAtMs)
+      this.#connection.tokens.isOutdated = false
       this.#connection.accepted()
       this.#serveOutbox()
       this.#events.emit(name, this.#identity)
@@ -610,20 +602,16 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     } else if (name === 'expired') {
       this.#events.emit(name, { graceMs: Number(first) })
       this.#refresh.start(name)
+    } else if (name === 'recheck') {
+      this.#connection.isRechecked = true
+    } else if (name === 'outdated') {
+      this.#connection.tokens.isOutdated = true
+      this.#refresh.start('revoked')
     } else if (name === 'revoked') {
       const key = first instanceof Uint8Array ? byteString(first) : ''
       for (const registry of this.#registries) registry.revoked(key, textOf(second))
       this.#events.emit(name, { channel: textOf(first) || undefined, message: textOf(second) })
     }
-  }
-}
-
-/** Logs in on a live link. If the link ends first, the next one uses the token. @throws {ReplyError} */
-async function logIn(link: Link | undefined, token: string): Promise<void> {
-  try {
-    await link?.call(['AUTH', 'jwt', token])
-  } catch (error) {
-    if (error instanceof ReplyError) throw error
   }
 }
 

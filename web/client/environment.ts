@@ -49,6 +49,12 @@ export interface ClientSocket {
   close(code?: number, reason?: string): void
 }
 
+/** A text that outlasts a reload of the tab. */
+export interface TabValue {
+  get(): string | undefined
+  set(value: string): void
+}
+
 /** Time, chance and sockets of the client. Tests bring their own. */
 export interface Environment {
   readonly clock: ClientClock
@@ -89,6 +95,7 @@ export interface Environment {
     events: Emitter,
     connection: { readonly state: ConnectionState },
   ): Promise<Trace | undefined>
+  tabValue?(key: string): TabValue
   /** The device reports no network. The report may be wrong. */
   isOffline(): boolean
   /**

@@ -1,7 +1,7 @@
 import { boundTo, checkNumbers } from '../../shared/options.ts'
 import type { AnyCodec, CodecName } from './codec.ts'
 import { isJwt, routeProvider } from './connection/token-route.ts'
-import type { TokenHeaders, TokenProvider } from './connection/token-source.ts'
+import type { TokenHeaders, TokenProvider } from './connection/token-provider.ts'
 import { OWNER } from './owner.ts'
 import type { Owner, OwnerOptions } from './owner.ts'
 import type { Cause } from './types.ts'

@@ -153,7 +153,7 @@ export interface Cause {
   /**
    * A name of shared/close-codes.ts (`permissions-changed`, `draining`, ...), or one of the client's own: `lost`, `timeout`,
    * `protocol-error`, `bad-address`, `token-failed`, `signed-out`, `wrong-password`, `login-refused`, `lazy`,
-   * `suspended`, `disconnected`, `closed`; under a provider also `user-unknown`, `other-user`, `unmounted`.
+   * `suspended`, `disconnected`, `closed`, `other-user`; under a provider also `user-unknown`, `unmounted`.
    */
   readonly name: string
   /** The code of the error reply that refused a login by password (`WRONGPASS`). */

@@ -1,5 +1,5 @@
 import { isJwt } from '../client/connection/token-route.ts'
-import type { TokenProvider } from '../client/connection/token-source.ts'
+import type { TokenProvider } from '../client/connection/token-provider.ts'
 import { checkAuthorize, type ConnectOptions } from '../client/options.ts'
 
 /** The subject of a user's tokens. Null: signed out. Undefined: not known yet. */

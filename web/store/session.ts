@@ -1,6 +1,7 @@
 import { subjectOf } from '../../shared/subject.ts'
 import { pathAdvice, proxyAdvice, socketUrl } from '../client/connection/socket-url.ts'
-import { bodyOf, fetchToken, TokenRouteError } from '../client/connection/token-route.ts'
+import { isGuestToken } from '../client/connection/token-answer.ts'
+import { authorizeAt, fetchToken, TokenRouteError } from '../client/connection/token-route.ts'
 import { subjectOf as subjectOfToken } from '../client/connection/token-source.ts'
 import { connect, SignedOutError } from '../client/index.ts'
 import type { Cause, ConnectOptions, RespcastClient, TokenProvider } from '../client/index.ts'
@@ -39,6 +40,8 @@ export class Session {
   #rejection: Cause | undefined
   #rejectedMs: number | undefined
   #tokenSubject: string | undefined
+  /** The last token was not a guest's, and the page has not learned of a sign-out since. */
+  #wasSignedIn = false
   #printed: string | undefined
 
   /** @throws {TypeError} For invalid options. */
@@ -131,6 +134,7 @@ export class Session {
     const { anonymous } = this.#options
     if (hasUser === this.#hadUser) return
     this.#hadUser = hasUser
+    this.#wasSignedIn = false
     // A user who returns may have signed in again.
     this.#rejectedMs = undefined
     if ((hasUser && !anonymous) || this.client.state.status === 'idle') return
@@ -182,6 +186,11 @@ export class Session {
       throw error
     })
     if (signal.aborted || !token) return token
+    if (!isGuestToken(token)) this.#wasSignedIn = true
+    else if (this.#wasSignedIn || this.#hadUser) {
+      this.#reject('signed-out', 'The session has ended: the token route answered for a guest')
+      return token
+    }
     const before = this.#tokenSubject
     this.#tokenSubject = subjectOfToken(token)
     // Commands can follow an AUTH before its reply names the user. A new connection sends nothing until `admits` has seen it.
@@ -196,8 +205,8 @@ export class Session {
     const { authorize, token = authorize ?? '', askWhenDenied, tokenHeaders } = this.#options
     if (typeof token === 'function') return token(request)
     const { signal, channels } = request
-    const body = authorize ? bodyOf(channels) : askWhenDenied ? { channels } : undefined
-    return fetchToken(token, signal, body, tokenHeaders)
+    if (authorize) return authorizeAt(token, request, tokenHeaders)
+    return fetchToken(token, signal, askWhenDenied ? { channels } : undefined, tokenHeaders)
   }
 
   #admits(accepted: string): boolean {

@@ -1,15 +1,16 @@
 import { fullJitter, narrowJitter } from '../../../shared/backoff.ts'
 import { classifyClose, parseCloseReason } from '../../../shared/close-codes.ts'
 import type { RespValue } from '../../../shared/resp/types.ts'
-import { REVOCATION_TEXTS } from '../../../shared/revocation-texts.ts'
 import { fitsSubprotocol, offerSubprotocols } from '../../../shared/subprotocol.ts'
 import type { ClientTimer, Environment, OpenSocket, Trace } from '../environment.ts'
 import type { Emitter } from '../emitter.ts'
 import { ReplyError, SignedOutError } from '../errors.ts'
 import { Link } from './link.ts'
 import type { Settings } from '../options.ts'
-import { subjectOf, TokenSource } from './token-source.ts'
-import type { TokenReason } from './token-source.ts'
+import { isGuestToken } from './token-answer.ts'
+import { SessionEndedError } from './token-pacing.ts'
+import type { TokenReason } from './token-provider.ts'
+import { OtherUserError, subjectOf, TokenSource, type Scope } from './token-source.ts'
 import type { Cause, ConnectionState } from '../types.ts'
 
 /** Upper limit of a server's retry hint, and of the application's own backoff: an hour. Timers overflow at 24.8 days. */
@@ -26,6 +27,9 @@ const MAX_REFUSED_TOKENS = 3
 
 /** Timers stand still in a frozen page, so this wait ends only in one that runs on without a wake-up event. Milliseconds. */
 const SUSPENDED_MS = 20_000
+
+/** The close code of a server that stops, or cannot serve. */
+const UNAVAILABLE = 4503
 
 /** The platform tells no reason. */
 const NO_CONNECTION = 'server unreachable or origin not allowed'
@@ -51,6 +55,10 @@ interface ConnectionListener {
  */
 export class Connection {
   readonly tokens: TokenSource
+  /** The server has said that its next close is for a recheck. */
+  isRechecked = false
+  /** The number of token requests when the service was last down, and so could not take a recheck. */
+  requestsAtOutage = -1
   readonly #url: string
   readonly #settings: Settings
   readonly #environment: Environment
@@ -85,14 +93,18 @@ export class Connection {
     this.#events = events
     if (settings.debug) this.#trace = environment.debug?.(settings.debug, events, this)
     this.#listener = listener
-    this.tokens = new TokenSource(
-      settings.token,
-      environment.clock,
-      () => listener.channels(),
-      () => {
+    const authorizes = settings.authorize !== undefined
+    this.tokens = new TokenSource({
+      token: settings.token,
+      clock: environment.clock,
+      authorizes,
+      keepsUser: authorizes && !settings.owner,
+      guest: environment.tabValue?.(`respcast guest ${url}`),
+      channels: () => listener.channels(),
+      switched: () => {
         if (!this.online) listener.switched()
       },
-    )
+    })
   }
 
   get state(): ConnectionState {
@@ -116,6 +128,7 @@ export class Connection {
       // A background attempt may have a token from before the application's call.
       this.#link?.drop(1000, '')
       this.#resetBackoff()
+      this.tokens.allowSwitch()
     }
     if (this.isStopped || this.#isWaiting) void this.#connect()
   }
@@ -137,28 +150,92 @@ export class Connection {
     if (!link || this.#state.status === 'online') return
     if (this.#isDenied) this.#resetBackoff()
     this.#restartWaits = undefined
+    this.#refusedTokens = 0
     this.#arm(this.#settings.reconnect?.resetAfterMs ?? 10_000, () => this.#resetBackoff())
     this.#enter({ status: 'online' })
     void this.#listener.online()
   }
 
-  /** Another token logged in on a link. Without a live link, connects unless it is idle. */
-  async swapped(link: Link | undefined, token: string): Promise<void> {
+  /** Logs in with a token of the application. @throws {ReplyError} */
+  async authenticate(token: string): Promise<void> {
+    const link = this.online
+    await this.#swap(link, token)
+    this.tokens.use(token)
+    return this.#swapped(link, token, true)
+  }
+
+  /**
+   * Logs in with a new token of the provider.
+   *
+   * @param only If this link ends first, the token is kept for the next connection.
+   * @throws What the provider throws, or a `ReplyError`.
+   */
+  async renew(reason: TokenReason, scopeOf: () => Scope = () => true, only?: Link): Promise<void> {
+    const logIn = async (token: string): Promise<void> => {
+      if (only && only !== this.online) return
+      // A guest who has signed in needs another connection.
+      const link = isGuestToken(this.#token) && this.#isOfOther(token) ? undefined : this.online
+      await this.#swap(link, token)
+      void this.#swapped(link, token, reason === 'requested')
+    }
+    try {
+      await this.tokens.replace(reason, logIn, scopeOf)
+    } catch (error) {
+      if (error instanceof OtherUserError && !this.isStopped) {
+        this.#link?.drop(1000, '')
+        this.#lost()
+        this.tokens.refuse(this.#token, 'initial')
+        this.#withoutToken(error)
+      }
+      throw error
+    }
+  }
+
+  /** Reports the failure of an automatic {@link renew}. With `authorize`, only an error of the application's own code is uncaught. */
+  renewFailed(error: unknown): void {
+    const isForeseen =
+      this.#settings.authorize && (error instanceof ReplyError || error instanceof SignedOutError)
+    if (isForeseen || error instanceof SessionEndedError) this.#events.report(error)
+    else this.#events.failed(error)
+  }
+
+  /** Logs in on a live link. If the link ends first, the next one uses the token. @throws {ReplyError} */
+  async #swap(link: Link | undefined, token: string): Promise<void> {
+    try {
+      await link?.call(['AUTH', 'jwt', token], undefined, () => this.#loggedIn(token))
+    } catch (error) {
+      if (error instanceof ReplyError) throw error
+    }
+  }
+
+  #loggedIn(token: string | undefined): void {
+    this.#token = token
+    this.tokens.loggedIn(token)
+  }
+
+  /** There is another token. @param mayStart Without a live link, connects unless it is idle. */
+  async #swapped(link: Link | undefined, token: string, mayStart: boolean): Promise<void> {
     if (link && link === this.online) {
-      this.#token = token
+      this.#loggedIn(token)
       await this.#listener.online()
-    } else if (this.#isLoginOfOther(token)) {
+    } else if (this.#isOvertaken(token)) {
       this.#link?.drop(1000, '')
       this.#lost()
       if (!this.isStopped) void this.#connect()
-    } else if (this.#state.status !== 'idle') {
+    } else if (mayStart && this.#state.status !== 'idle') {
       this.start()
     }
   }
 
-  /** An attempt has started with the token of another user. If it went on, messages would be sent as that user. */
-  #isLoginOfOther(token: string): boolean {
+  /** An attempt has started with a token that may lack channels, or that would send messages as another user. */
+  #isOvertaken(token: string): boolean {
     if (this.isStopped || this.#isWaiting || this.#token === undefined) return false
+    return (
+      this.#isOfOther(token) || (Boolean(this.#settings.askWhenDenied) && this.#token !== token)
+    )
+  }
+
+  #isOfOther(token: string): boolean {
     return subjectOf(this.#token) !== subjectOf(token)
   }
 
@@ -211,7 +288,7 @@ export class Connection {
     try {
       const { debug, share, tabsWorker, transports } = this.#settings
       token = await this.tokens.current()
-      if (epoch === this.#epoch) this.#token = token
+      if (epoch === this.#epoch) this.#loggedIn(token)
       const mayFallBack = transports?.includes('sse')
       if (share === 'tabs')
         openSocket = await environment.shareTabs?.(this.#url, token, tabsWorker, mayFallBack)
@@ -235,12 +312,16 @@ export class Connection {
 
   #withoutToken(error: unknown): void {
     const text = error instanceof Error ? error.message : String(error)
+    if (error instanceof SessionEndedError) {
+      this.#retryInBackground()
+      if (this.#isDenied) return
+    }
     if (error instanceof SignedOutError) {
-      this.#deny(ownCause('signed-out', text))
+      this.#deny(ownCause(error instanceof OtherUserError ? 'other-user' : 'signed-out', text))
       return
     }
     if (!this.#isDenied) this.#events.failed(error)
-    this.#wait(ownCause('token-failed', text))
+    this.#wait(ownCause('token-failed', text), this.tokens.pacing.waitMs || undefined)
   }
 
   #open(token: string | undefined, openSocket: OpenSocket): void {
@@ -306,11 +387,11 @@ export class Connection {
     const text = parsed?.text ?? (reason || (status === 'connecting' ? NO_CONNECTION : ''))
     const cause: Cause = { code, name: close.name, text }
     const token = this.#token
+    // A token that a recheck has overtaken says nothing against the next one.
+    const isRecheck = close.name === 'revoked' && this.isRechecked
     this.#lost(cause)
 
     let mayRetry = close.action === 'reconnect'
-    // A token that a recheck has overtaken says nothing against the next one.
-    const isRecheck = close.name === 'revoked' && text === REVOCATION_TEXTS.permissions
     if (close.action === 'new-token') {
       if (!wasOnline && !isRecheck) this.#refusedTokens++
       const why: TokenReason =
@@ -346,6 +427,8 @@ export class Connection {
     this.#epoch++
     this.#timer?.cancel()
     this.#link = undefined
+    this.isRechecked = false
+    this.tokens.pacing.disconnected()
     if (link) this.#listener.offline(cause)
   }
 
@@ -357,6 +440,8 @@ export class Connection {
    */
   #wait(cause: Cause, hintMs?: number): void {
     if (this.#isDenied) return this.#retryInBackground(hintMs)
+    if (cause.code === UNAVAILABLE || this.#state.status !== 'online')
+      this.requestsAtOutage = this.tokens.requests
     const {
       baseMs = 500,
       maxMs = MAX_BACKOFF_MS,

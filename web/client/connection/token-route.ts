@@ -1,10 +1,13 @@
 import type { ErrorCause } from '../../../shared/error-cause.ts'
 import { MAX_REQUESTED_NAMES } from '../../../shared/token/status.ts'
 import { SignedOutError } from '../errors.ts'
-import type { TokenHeaders, TokenProvider } from './token-source.ts'
+import type { TokenHeaders, TokenProvider } from './token-provider.ts'
 
 /** Django answers a missing one with 403, Laravel with 419, and Rails with 422. */
 const CSRF_HINT = 'If it needs a CSRF header, set tokenHeaders'
+
+/** Bounds `Retry-After`. */
+const MAX_WAIT_MS = 300_000
 
 /** `temporary`: the same request may succeed later. `setup`: the route needs a fix. */
 type Outcome = 'signed-out' | 'forbidden' | 'temporary' | 'setup'
@@ -15,9 +18,25 @@ export class TokenRouteError extends Error implements ErrorCause {
   readonly outcome: Outcome
   readonly causeCode: string
   readonly retry: boolean
+  /** The HTTP status; 0 without a response. */
+  readonly status: number
+  /** The wait that `Retry-After` asks for. */
+  readonly retryAfterMs: number
 
-  constructor(route: string, outcome: Outcome, detail: string) {
+  constructor(
+    route: string,
+    outcome: Outcome,
+    detail: string,
+    response?: { readonly status: number; readonly headers?: { get(name: string): string | null } },
+  ) {
     super(`The token route (POST ${route}) ${detail}`)
+    const header = (name: string): string => response?.headers?.get(name) ?? ''
+    const after = header('retry-after')
+    const waitMs = /^\d*$/.test(after)
+      ? Number(after) * 1000
+      : Date.parse(after) - Date.parse(header('date'))
+    this.status = response?.status ?? 0
+    this.retryAfterMs = waitMs > 0 ? Math.min(waitMs, MAX_WAIT_MS) : 0
     this.outcome = outcome
     this.retry = outcome === 'temporary'
     this.causeCode = this.isFinal ? 'NOAUTH' : this.retry ? 'UNREACHABLE' : 'CONFIG'
@@ -35,16 +54,29 @@ export function isJwt(text: string): boolean {
 
 /** The token function for the option `authorize`. */
 export function routeProvider(route: string, headers: TokenHeaders | undefined): TokenProvider {
-  return ({ signal, channels }) =>
-    fetchToken(route, signal, bodyOf(channels), headers).catch((error: unknown) => {
+  return (request) =>
+    authorizeAt(route, request, headers).catch((error: unknown) => {
       const isFinal = error instanceof TokenRouteError && error.isFinal
       throw isFinal ? new SignedOutError(error.message) : error
     })
 }
 
-/** The request of `authorize`. The route has no room for the names that are left out. */
-export function bodyOf(channels: readonly string[]): object {
-  return { channels: channels.slice(0, MAX_REQUESTED_NAMES) }
+/** Sends the request of `authorize`. The route has no room for the names that are left out. @throws {TokenRouteError} */
+export async function authorizeAt(
+  route: string,
+  { signal, channels: all, token, check, guest }: Parameters<TokenProvider>[0],
+  headers: TokenHeaders | undefined,
+): Promise<string> {
+  const channels = all.slice(0, MAX_REQUESTED_NAMES)
+  try {
+    const checked = check === true || check?.slice(0, MAX_REQUESTED_NAMES)
+    return await fetchToken(route, signal, { channels, token, check: checked, guest }, headers)
+  } catch (error) {
+    // The application's schema or size limit may allow no more than the names.
+    if (!(token && error instanceof TokenRouteError && [400, 413, 422].includes(error.status)))
+      throw error
+    return fetchToken(route, signal, { channels, guest }, headers)
+  }
 }
 
 /** Returns a function that prints a route's failure once, however often the client retries. It returns false for other errors. */
@@ -78,24 +110,38 @@ export async function fetchToken(
       typeof entry[1] === 'string' && !(body && /^content-type$/i.test(entry[0])),
   )
   if (body) entries.push(['content-type', 'application/json'])
+  const init: RequestInit = {
+    method: 'POST',
+    credentials: 'include',
+    cache: 'no-store',
+    signal,
+    ...(entries.length > 0 && { headers: Object.fromEntries(entries) }),
+    ...(body && { body: JSON.stringify(body) }),
+  }
   let response: Response
   let text: string
   try {
-    response = await fetch(route, {
-      method: 'POST',
-      credentials: 'include',
-      cache: 'no-store',
-      signal,
-      ...(entries.length > 0 && { headers: Object.fromEntries(entries) }),
-      ...(body && { body: JSON.stringify(body) }),
-    })
+    response = await fetch(route, init)
     text = (await response.text()).trim()
   } catch (error) {
+    if (await isRedirected(route, init))
+      throw new TokenRouteError(
+        route,
+        'setup',
+        'redirected to a page that cannot be read, such as a login on another site',
+      )
     throw new TokenRouteError(route, 'temporary', `is unreachable: ${String(error)}`)
   }
   const token = response.ok ? tokenIn(text) : undefined
   if (typeof token === 'string' && isJwt(token)) return token
-  throw new TokenRouteError(route, ...failureOf(response, text))
+  throw new TokenRouteError(route, ...failureOf(response, text), response)
+}
+
+/** To a page, a redirect to another origin looks like a network error. */
+async function isRedirected(route: string, init: RequestInit): Promise<boolean> {
+  if (!('document' in globalThis)) return false
+  const probe = { ...init, redirect: 'manual', body: init.body ? '{"channels":[]}' : null } as const
+  return (await fetch(route, probe).catch(() => undefined))?.type === 'opaqueredirect'
 }
 
 function tokenIn(text: string): unknown {

@@ -1,82 +1,78 @@
-import type { ClientClock } from '../environment.ts'
-import { answered, claimsOf, type TokenRequest } from './token-request.ts'
+import { claimsOf } from '../../../shared/token/decode.ts'
+import type { ClientClock, TabValue } from '../environment.ts'
+import { ReplyError, SignedOutError } from '../errors.ts'
+import { TokenAnswer, type TokenRequest } from './token-answer.ts'
+import { TokenPacing } from './token-pacing.ts'
+import type { TokenProvider, TokenReason } from './token-provider.ts'
 
 /** Time limit of a provider. Milliseconds. */
 const PROVIDER_TIMEOUT_MS = 30_000
 
-/**
- * Reason for a token request.
- *
- * - `initial`: there was none yet.
- * - `expiring`, `expired`: the one in use ends soon, or has ended.
- * - `refused`: the server did not accept the last one.
- * - `revoked`: the last one was revoked.
- * - `denied`: a channel was denied, and the client has `askWhenDenied`.
- * - `requested`: the application called `refreshToken()`.
- */
-export type TokenReason =
-  | 'initial'
-  | 'expiring'
-  | 'expired'
-  | 'refused'
-  | 'revoked'
-  | 'denied'
-  | 'requested'
+/** A token with less time left is replaced, even by one that lacks the channels whose checks fail. */
+const LAST_MS = 2_000
 
-/**
- * Fetches a token. Never called while an earlier call is pending, and not for a mere loss of network.
- *
- * Throw a `SignedOutError` to stop the client; anything else that is thrown is tried again later, and so is a call that takes
- * longer than 30 seconds.
- */
-export type TokenProvider = (request: {
-  readonly reason: TokenReason
-  /** All channels and shard channels that the client wants now, without patterns. The new token replaces the old one's grants. */
-  readonly channels: readonly string[]
-  /** Aborted when the answer is no longer needed: the time limit is over, or the client was closed or disconnected. */
-  readonly signal: AbortSignal
-}) => string | Promise<string>
+/** The channels to check besides those that the token has no answer for, or true for all. Undefined: no token is needed. */
+export type Scope = readonly string[] | true | undefined
 
-type HeaderValues = Readonly<Record<string, string | null | undefined>>
+/** The route has answered for another user than the page's. */
+export class OtherUserError extends SignedOutError {}
 
-/** Headers for the token route. A function is called for each request. */
-export type TokenHeaders = HeaderValues | (() => HeaderValues | PromiseLike<HeaderValues>)
+interface SourceParts {
+  /** A fixed token, a provider, or undefined where a cookie or a password logs in. */
+  readonly token: string | TokenProvider | undefined
+  readonly clock: ClientClock
+  /** The client has `authorize`. */
+  readonly authorizes: boolean
+  /** Only a call of the application may change the user. */
+  readonly keepsUser: boolean
+  /** Keeps the secret of a guest. */
+  readonly guest: TabValue | undefined
+  channels(): string[]
+  /** A token has another subject than the one before it. */
+  switched(): void
+}
 
-const NO_REQUEST: TokenRequest = { number: 0, channels: new Map() }
+/** The token for the next login. */
+interface Held {
+  /** Undefined once it was refused. The other fields stay. */
+  token: string | undefined
+  subject: string | undefined
+  expiresAtMs: number
+  readonly answer: TokenAnswer
+  /** The server has rejected an extension of it. */
+  isSpent?: true
+}
 
-/** Holds the token in use, and fetches new ones. */
+/** Fetches tokens, and knows which of them the connection has. */
 export class TokenSource {
+  readonly pacing: TokenPacing
+  /** The server has said that a recheck took a channel from the connection's token. */
+  isOutdated = false
+  readonly #parts: SourceParts
   readonly #provider: TokenProvider | undefined
-  readonly #clock: ClientClock
-  readonly #channels: () => string[]
-  readonly #switched: (() => void) | undefined
-  #token: string | undefined
-  /** The subject of the last token, also after that was refused. */
-  #subject: string | undefined
-  #expiresAtMs = Infinity
+  #answer = new TokenAnswer({ number: 0, channels: [] })
+  #held: Held = {
+    token: undefined,
+    subject: undefined,
+    expiresAtMs: Infinity,
+    answer: this.#answer,
+  }
   #pending: Promise<string> | undefined
+  /** A {@link replace}, with its login. */
+  #replacing: Promise<void> | undefined
   #abort: ((error: Error) => void) | undefined
   #reason: TokenReason = 'initial'
-  #requests = 0
-  #answer: TokenRequest = NO_REQUEST
-  /** The request of the pending call. */
-  #asking = NO_REQUEST
+  /** The newest call. */
+  #request: TokenRequest = { number: 0, channels: [] }
+  #guest: string | undefined
+  #maySwitch = false
 
-  /**
-   * @param token A fixed token, a provider, or undefined where a cookie or a password logs in.
-   * @param switched A token has another subject than the one before it.
-   */
-  constructor(
-    token: string | TokenProvider | undefined,
-    clock: ClientClock,
-    channels: () => string[],
-    switched?: () => void,
-  ) {
-    this.#channels = channels
+  constructor(parts: SourceParts) {
+    const { token } = parts
+    this.#parts = parts
+    this.pacing = new TokenPacing(parts.clock)
     this.#provider = typeof token === 'function' ? token : undefined
     if (typeof token === 'string') this.use(token)
-    this.#switched = switched
-    this.#clock = clock
   }
 
   /** Reports whether a refused token can be replaced. */
@@ -86,80 +82,100 @@ export class TokenSource {
 
   /** The number of calls of the provider so far. */
   get requests(): number {
-    return this.#requests
+    return this.#request.number
   }
 
-  /** The request of the token in use. */
-  get answer(): TokenRequest {
+  /** The answer of the token by which the server decides. A newer token counts only from its login. */
+  get answer(): TokenAnswer {
     return this.#answer
   }
 
-  /** Reports whether the pending request named a channel, or without one, that of the token in use. */
+  get isReplacing(): boolean {
+    return this.#replacing !== undefined
+  }
+
+  /** The time for which the token is worth keeping. */
+  get keepMs(): number {
+    const { token, expiresAtMs } = this.#held
+    return token === undefined ? 0 : expiresAtMs - LAST_MS - this.#parts.clock.wallMs()
+  }
+
+  /** Reports whether the request in flight named a channel, or without one, that of the connection's token. */
   wasAskedFor(channel: string): boolean {
-    return (this.#pending ? this.#asking : this.#answer).channels.has(channel)
+    return (this.#pending ?? this.#replacing)
+      ? this.#request.channels.includes(channel)
+      : this.#answer.channels.has(channel)
   }
 
   /** The channels of the next request. Those of the last one come first, so that new ones do not displace them at a limit. */
   wanted(): string[] {
-    const { channels } = this.#answer
-    const place = (name: string): number => channels.get(name) ?? channels.size
-    return this.#channels().sort((a, b) => place(a) - place(b))
+    const { channels } = this.#held.answer
+    const place = (name: string): number => channels.get(name)?.at ?? channels.size
+    return this.#parts.channels().sort((a, b) => place(a) - place(b))
   }
 
   /** The token to connect with: the one in use while it is valid, else a fresh one. */
   async current(): Promise<string | undefined> {
-    if (!this.#provider) return this.#token
-    if (this.#token !== undefined && this.#clock.wallMs() < this.#expiresAtMs) return this.#token
-    return this.fresh(this.#token === undefined ? this.#reason : 'expired')
+    const { token, expiresAtMs } = this.#held
+    if (!this.#provider || (token !== undefined && this.#parts.clock.wallMs() < expiresAtMs))
+      return token
+    return this.#pending ?? this.#fresh(token === undefined ? this.#reason : 'expired', true)
   }
 
-  /** Asks the provider. Concurrent callers share one call. */
-  fresh(reason: TokenReason): Promise<string> {
-    if (this.#pending) return this.#pending
-    // `close` disowns a call: its outcome must not touch the next one.
-    const pending: Promise<string> = this.#fetch(reason)
-      .then((token) => {
-        if (this.#pending === pending) this.use(token, this.#asking)
-        return token
-      })
-      .finally(() => {
-        if (this.#pending === pending) this.#pending = undefined
-      })
-    return (this.#pending = pending)
+  /** From now on, the server decides by this token. */
+  loggedIn(token: string | undefined): void {
+    if (token === this.#held.token) this.#answer = this.#held.answer
   }
 
-  /** Fetches a token that knows the current channels, and logs in with it. If either fails, the old token stays in use. */
-  async replace(reason: TokenReason, logIn: (token: string) => Promise<void>): Promise<void> {
-    while (this.#pending) await this.#pending.catch(() => undefined)
-    const old = this.#token
-    const expiresAtMs = this.#expiresAtMs
-    const answer = this.#answer
-    const token = await this.fresh(reason)
-    try {
-      await logIn(token)
-    } catch (error) {
-      if (this.#token === token) {
-        this.#token = old
-        this.#expiresAtMs = expiresAtMs
-        this.#answer = answer
+  /**
+   * Fetches a token that knows the current channels, and logs in with it. If either fails, the old token stays in use.
+   *
+   * @param scopeOf Called once earlier replacements have ended.
+   */
+  async replace(
+    reason: TokenReason,
+    logIn: (token: string) => Promise<void>,
+    scopeOf: () => Scope,
+  ): Promise<void> {
+    for (let busy; (busy = this.#replacing ?? this.#pending);) await busy.catch(() => undefined)
+    const scope = scopeOf()
+    if (!scope) return
+    const old = this.#held
+    const run = async (): Promise<void> => {
+      const token = await this.#fresh(reason, scope)
+      try {
+        await logIn(token)
+      } catch (error) {
+        const isRejected = error instanceof ReplyError && !error.isTemporary
+        // The server could not validate it, and the old one is about to end.
+        if (!isRejected && reason !== 'requested' && reason !== 'denied') throw error
+        if (this.#parts.authorizes && isRejected) {
+          this.pacing.loginFailed()
+          if (this.#held.answer.issued === old.answer.issued) old.isSpent = true
+        }
+        if (this.#held.token === token) this.#held = old
+        throw error
       }
-      throw error
     }
+    return (this.#replacing = run().finally(() => (this.#replacing = undefined)))
   }
 
   /** Sets the expiry of the token in use. */
   lasts(expiresAtMs: number): void {
-    this.#expiresAtMs = expiresAtMs
+    this.#held.expiresAtMs = expiresAtMs
   }
 
   /** Replaces the token by one that the application provides. */
-  use(token: string, request = this.#answer): void {
-    this.#token = token
-    this.#answer = answered(request, token)
-    this.#expiresAtMs = Infinity
-    const before = this.#subject
-    this.#subject = subjectOf(token)
-    if (before !== undefined && before !== this.#subject) this.#switched?.()
+  use(token: string): void {
+    const { number, channels } = this.#held.answer
+    this.#hold(token, new TokenAnswer({ number, channels: [...channels.keys()] }, token))
+    // It may have been requested for other channels.
+    this.#held.isSpent = true
+  }
+
+  /** The application has asked to connect, perhaps after a sign-in. */
+  allowSwitch(): void {
+    this.#maySwitch = this.#held.token === undefined
   }
 
   /**
@@ -168,10 +184,10 @@ export class TokenSource {
    * @returns True if there is another token, or a provider of one.
    */
   refuse(token: string | undefined, reason: TokenReason): boolean {
-    const isReplaced = this.#token !== token
+    const isReplaced = this.#held.token !== token
     if (!this.#provider) return isReplaced
     if (!isReplaced) {
-      this.#token = undefined
+      this.#held.token = undefined
       this.#reason = reason
     }
     return true
@@ -181,13 +197,72 @@ export class TokenSource {
   close(): void {
     if (this.#pending) this.#abort?.(new Error('The client was closed'))
     this.#pending = undefined
-    if (this.#provider) this.#subject = undefined
-    this.refuse(this.#token, 'initial')
+    if (this.#provider) this.#held.subject = undefined
+    this.refuse(this.#held.token, 'initial')
   }
 
-  async #fetch(reason: TokenReason): Promise<string> {
+  #hold(token: string, answer: TokenAnswer): void {
+    const [before, subject] = [this.#held.subject, subjectOf(token)]
+    const { guest } = answer.status
+    this.#held = { token, subject, expiresAtMs: Infinity, answer }
+    this.#maySwitch = false
+    if (guest) {
+      this.#guest = guest
+      this.#parts.guest?.set(guest)
+    }
+    if (before !== undefined && before !== subject) this.#parts.switched()
+  }
+
+  #fresh(reason: TokenReason, scope: NonNullable<Scope>): Promise<string> {
+    const base = this.#held
+    const request = (this.#request = this.#requestFor(scope))
+    const pending: Promise<string> = this.#fetch(reason, request)
+      .then((token) => {
+        // `close` disowns a call: its outcome must not touch the next one.
+        if (this.#pending !== pending) return token
+        const answer = new TokenAnswer(request, token, base.answer)
+        // An extension ends with its base.
+        if (answer.issued < answer.number && base.token === undefined)
+          return this.#fresh(this.#reason, true)
+        if (reason !== 'requested') this.#checkUser(token, answer)
+        if (this.#parts.authorizes && this.keepMs > 0 && answer.isWorseThan(base.answer))
+          throw new ReplyError(
+            'ERR_REPLY',
+            'TRYAGAIN the token route could not check the channels',
+            'TRYAGAIN',
+          )
+        this.#hold(token, answer)
+        return token
+      })
+      .finally(() => {
+        if (this.#pending === pending) this.#pending = undefined
+      })
+    return (this.#pending = pending)
+  }
+
+  #requestFor(scope: NonNullable<Scope>): TokenRequest {
+    const { token, answer, isSpent } = this.#held
+    const channels = this.wanted()
+    const request = { number: this.requests + 1, channels }
+    if (!this.#parts.authorizes) return request
+    const guest = (this.#guest ??= this.#parts.guest?.get())
+    const check =
+      scope === true || channels.filter((name) => scope.includes(name) || !answer.isDecided(name))
+    const mayExtend = answer.status.extend && !isSpent && this.keepMs > 0
+    return { ...request, ...(guest && { guest }), ...(mayExtend && token && { token, check }) }
+  }
+
+  #checkUser(token: string, { status }: TokenAnswer): void {
+    const { subject, answer } = this.#held
+    if (!this.#parts.keepsUser || this.#maySwitch || answer.status.guest || subject === undefined)
+      return
+    if (status.guest) throw new SignedOutError('the session has ended')
+    if (subject !== subjectOf(token)) throw new OtherUserError('another user has signed in')
+  }
+
+  async #fetch(reason: TokenReason, { number: _number, ...body }: TokenRequest): Promise<string> {
     const controller = new AbortController()
-    const deadline = this.#clock.after(PROVIDER_TIMEOUT_MS, () => {
+    const deadline = this.#parts.clock.after(PROVIDER_TIMEOUT_MS, () => {
       this.#abort?.(new Error('The token provider timed out'))
     })
     try {
@@ -196,15 +271,15 @@ export class TokenSource {
           reject(error)
           controller.abort(error)
         }
-        const channels = this.wanted()
-        const request = { reason, signal: controller.signal, channels }
-        const number = ++this.#requests
-        this.#asking = { number, channels: new Map(channels.map((name, at) => [name, at])) }
+        const request = { ...body, reason, signal: controller.signal, channels: [...body.channels] }
         Promise.resolve(this.#provider?.(request)).then(resolve, reject)
       })
       if (typeof token !== 'string' || token === '')
         throw new TypeError('The token provider returned no token')
+      this.pacing.answered()
       return token
+    } catch (error) {
+      throw this.pacing.failed(error)
     } finally {
       deadline.cancel()
     }

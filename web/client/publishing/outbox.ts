@@ -36,7 +36,10 @@ const FAILURES_PER_DOUBLING = 3
 const CHECK_MS = 5000
 
 /** Gets a token for a channel. Undefined if there is no need. Resolves to the error that prevents it, if any. */
-type Prepare = (channel: Uint8Array) => Promise<ReplyError | undefined> | undefined
+type Prepare = (
+  channel: Uint8Array,
+  wasDenied?: boolean,
+) => Promise<ReplyError | undefined> | undefined
 
 /** The command that waits for its reply: a message, an `XCHECK`, a `PING` or a token request. */
 interface Flight {
@@ -280,6 +283,8 @@ export class Outbox {
     const { message } = flight
     if (message) {
       message.failure = error
+      // The next attempt waits for that token.
+      if (error.prefix === 'NOPERM' && this.#prepare?.(message.channel, true)) return
       message.mayBePublished ||= isUnknown
       // Over HTTP, each response may come from another gateway and report another window.
       const isRemembered = flight.hasId && link?.retryWindowMs !== 0

@@ -204,6 +204,8 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
       entry.state = 'asked'
       entry.askedMs = this.nowMs
     }
+    const { authorizes, renewals } = this.parts
+    const login = renewals?.login
     try {
       await this.request(link, entries)
     } catch (error) {
@@ -216,6 +218,10 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
           for (const entry of wanted)
             if (link === this.link && isAwaited(entry)) await this.ask([entry])
         } else if (link === this.link) this.retryLater(wanted)
+      } else if (authorizes && error.prefix === 'NOPERM' && login !== renewals?.login) {
+        // The denial may be that of the earlier token.
+        for (const entry of wanted) this.release(entry, 'idle')
+        await this.#askInBatches(wanted)
       } else if (entries.length > 1) {
         await Promise.all(this.split(wanted, error).map((batch) => this.ask(batch)))
       } else if (wanted.length > 0) await this.rejected(first, error)
@@ -240,7 +246,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
     // The token may have changed since the name was sent.
     if (error.prefix === 'NOPERM' && this.#isWithheld(entry)) return
     if (!this.mayRenew(entry, error)) return this.deny(entry, error)
-    const obstacle = await this.parts.renewals?.request(entry.bytes)
+    const obstacle = await this.parts.renewals?.denied(entry.bytes)
     if (link !== this.link || !isAwaited(entry)) return
     if (obstacle) return this.#withhold(entry, obstacle)
     for (const handle of entry.handles) handle.mayAsk = false
@@ -249,10 +255,10 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
   }
 
   protected mayRenew(entry: Name, { prefix }: RespcastError): boolean {
-    const { authorizes, isShared } = this.parts
-    const renewals = this.#renewalsFor(entry)
-    if (prefix !== 'NOPERM' || !renewals) return false
-    return !authorizes || isShared || !renewals.isAnswered(entry.bytes, entry.requests)
+    const { authorizes, isShared, renewals } = this.parts
+    if (prefix !== 'NOPERM' || entry.kind === 'pattern') return false
+    if (authorizes && !renewals?.isFinal(entry.bytes, entry.requests)) return true
+    return (!authorizes || isShared) && this.#renewalsFor(entry) !== undefined
   }
 
   /** Adds a handle to its entry. */
@@ -319,7 +325,8 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
     const { renewals, authorizes } = this.parts
     // Each token is requested for the names that stay, so a later one can grant them.
     const isUndecided =
-      (prefix === 'NOPERM' || prefix === TOO_MANY) && renewals?.isAnswered(entry.bytes) === true
+      (prefix === 'NOPERM' || prefix === TOO_MANY) &&
+      ((authorizes && entry.kind !== 'pattern') || renewals?.isAnswered(entry.bytes) === true)
     const stays = ({ wasReady, isAwaited: throws, isBinding }: Held): boolean =>
       wasReady ||
       (!throws && (revocation !== undefined || (isUndecided && (authorizes || isBinding))))
@@ -399,10 +406,11 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
   #denyLost(): void {
     this.#noticeWait?.cancel()
     this.#noticeWait = undefined
-    // Without a revocation, another token has ended it, and only the route can say why.
+    // A recheck or another token has ended it, and only the route can say why.
     const { authorizes, renewals } = this.parts
     const unexplained = [...this.#lost].filter(
-      ({ reason, bytes }) => !reason && (authorizes || renewals?.obstacleOf(bytes)),
+      ({ reason, bytes }) =>
+        renewals?.isOutdated || (!reason && (authorizes || renewals?.obstacleOf(bytes))),
     )
     if (unexplained.length > 0) void this.askAll(unexplained)
     for (const entry of this.#lost) {
@@ -433,6 +441,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
       renewals?.retryWhile(
         entry,
         () => entry.handles.size > 0 && /idle|preparing/.test(entry.state),
+        (error) => this.deny(entry, error),
       )
       this.pause(entry, obstacle)
     } else if (obstacle.prefix !== TOO_MANY) {

@@ -1,8 +1,9 @@
 import { fullJitter } from '../../../shared/backoff.ts'
 import { utf8Text } from '../../../shared/bytes.ts'
+import { RIGHTS } from '../../../shared/token/status.ts'
+import type { Connection } from '../connection/connection.ts'
 import type { Link } from '../connection/link.ts'
-import type { TokenSource } from '../connection/token-source.ts'
-import type { Emitter } from '../emitter.ts'
+import type { Scope, TokenSource } from '../connection/token-source.ts'
 import type { ClientTimer, Environment } from '../environment.ts'
 import { ConnectionError, ReplyError, SignedOutError } from '../errors.ts'
 import { verdictOf } from '../verdict.ts'
@@ -25,18 +26,21 @@ export const TOO_MANY = 'TOOMANY'
 /** Why there is no token for a channel. Undefined: there is one, which may or may not grant it. */
 type Obstacle = ReplyError | undefined
 
-interface RenewalsHost {
-  isOnline(): boolean
-  tokens(): TokenSource
-  /** Logs in with a token for the current channels. */
-  renew(): Promise<void>
+type Failed = (obstacle: ReplyError) => void
+
+/** A denial by the server that another token may end. */
+interface Doubt {
+  /** The request of the token that was denied. */
+  readonly number: number
+  readonly right: number
 }
 
-/** The token requests of `askWhenDenied` and `authorize`. */
+/** Decides for `askWhenDenied` and `authorize` whether the connection's token answers for a channel, and gets one that does. */
 export class Renewals {
   readonly #environment: Environment
-  readonly #events: Emitter
-  readonly #host: RenewalsHost
+  readonly #connection: () => Connection
+  readonly #authorizes: boolean
+  readonly #doubts = new Map<string, Doubt>()
   /** The newest request, until it has ended. */
   #current: Promise<Obstacle> | undefined
   /** The provider has not been called for it yet. */
@@ -44,15 +48,33 @@ export class Renewals {
   /** `TOKEN WHY` commands in flight. */
   #checks = 0
   /** Each reports whether its owner still needs another request. */
-  readonly #waiting = new Map<object, () => boolean>()
+  readonly #waiting = new Map<
+    object,
+    { readonly isWaiting: () => boolean; readonly failed: Failed | undefined }
+  >()
   #retry: ClientTimer | undefined
   /** The channels that the page has published to, oldest first, with the request that such a message waits for. */
   readonly #published = new Map<string, Promise<Obstacle> | undefined>()
 
-  constructor(environment: Environment, events: Emitter, host: RenewalsHost) {
+  constructor(environment: Environment, connection: () => Connection, authorizes: boolean) {
+    this.#authorizes = authorizes
     this.#environment = environment
-    this.#events = events
-    this.#host = host
+    this.#connection = connection
+  }
+
+  /** Differs after each login with another token. */
+  get login(): object {
+    return this.#tokens.answer
+  }
+
+  /** A recheck has taken a channel from the connection's token. */
+  get isOutdated(): boolean {
+    return this.#tokens.isOutdated
+  }
+
+  /** The connection is about to get another token. */
+  get isChanging(): boolean {
+    return this.isOutdated || this.#tokens.isReplacing
   }
 
   get published(): string[] {
@@ -61,39 +83,51 @@ export class Renewals {
 
   /** The number of token requests so far. */
   get requests(): number {
-    return this.#host.tokens().requests
+    return this.#tokens.requests
   }
 
   /** Reports whether the connection's token may predate a channel. */
   isDoubtful(channel: Uint8Array): boolean {
-    return this.#current !== undefined || !this.#host.tokens().wasAskedFor(utf8Text(channel))
+    return this.#current !== undefined || !this.#tokens.wasAskedFor(utf8Text(channel))
   }
 
-  /** Reports whether the token in use was requested for a channel, and later than so many {@link requests}. */
-  isAnswered(channel: Uint8Array, after = 0): boolean {
-    const { number, channels } = this.#host.tokens().answer
-    return number > after && channels.has(utf8Text(channel))
+  /** Reports whether the connection's token was requested for a channel. */
+  isAnswered(channel: Uint8Array): boolean {
+    return this.#tokens.answer.channels.has(utf8Text(channel))
+  }
+
+  /**
+   * Reports whether a new token would not end the server's denial of a channel. If the route granted it, a revocation may cover the
+   * older issue time of an extended token.
+   *
+   * @param after A check counts only if it is later than so many {@link requests}.
+   */
+  isFinal(channel: Uint8Array, after = 0, right: number = RIGHTS.subscribe): boolean {
+    const name = utf8Text(channel)
+    const { answer, isOutdated } = this.#tokens
+    const checked = answer.checked(name)
+    return (
+      checked > after &&
+      (!answer.mayGrant(name, right) || (checked === answer.issued && !isOutdated))
+    )
   }
 
   /** Reports whether a channel is declared without history. */
   isPlain(channel: Uint8Array): boolean {
-    const segments = utf8Text(channel).split(':')
-    const matches = (family: readonly string[]): boolean =>
-      family.length === segments.length &&
-      family.every((part, at) => part === '*' || part === segments[at])
-    return this.#host.tokens().answer.plain?.some(matches) ?? false
+    return this.#tokens.answer.isPlain(utf8Text(channel))
   }
 
-  /** The reason that the token in use gives for lacking a channel. */
+  /** The reason why the connection's token has no answer for a channel. */
   obstacleOf(channel: Uint8Array): Obstacle {
     const name = utf8Text(channel)
-    const { retry, limit } = this.#host.tokens().answer
-    if (this.#isOverLimit(name))
+    const { answer } = this.#tokens
+    if (answer.isOverLimit(name))
       return replyError(
         TOO_MANY,
-        `the page wants more than the ${limit} channels that fit into its token`,
+        `the page wants more than the ${answer.limit} channels that fit into its token`,
       )
-    return retry?.has(name)
+    const wasTried = answer.isFull && answer.number > (this.#doubts.get(name)?.number ?? Infinity)
+    return answer.failed.has(name) || (wasTried && this.#needsNewToken(name))
       ? replyError('TRYAGAIN', 'the token route could not check this channel')
       : undefined
   }
@@ -113,50 +147,63 @@ export class Renewals {
     } finally {
       this.#checks--
     }
-    const obstacle = this.isDoubtful(channel) ? await this.request(channel) : undefined
+    const obstacle = this.isDoubtful(channel) ? await this.#request(channel) : undefined
     return obstacle ?? true
   }
 
-  /** Has the token requested for a channel that the page publishes to. @returns Undefined if the message need not wait. */
-  preparePublish(channel: Uint8Array): Promise<Obstacle> | undefined {
+  /** Has the token requested for a channel that the page publishes to. @returns Undefined if the message need not wait, or its denial is final. */
+  preparePublish(channel: Uint8Array, wasDenied: boolean): Promise<Obstacle> | undefined {
     const name = utf8Text(channel)
     const published = this.#published
     let request = published.get(name)
     published.delete(name)
     for (const [oldest, isWaiting] of published)
       if (published.size >= MAX_PUBLISHED && !isWaiting) published.delete(oldest)
-    const isKnown = this.isAnswered(channel) && !this.#host.tokens().answer.retry?.has(name)
-    if (!request && !isKnown && this.#host.isOnline()) {
-      request = this.request(channel).then((obstacle) => {
-        if (published.has(name)) published.set(name, undefined)
-        return obstacle ?? this.obstacleOf(channel)
-      })
+    const isKnown = wasDenied
+      ? this.isFinal(channel, 0, RIGHTS.publish)
+      : this.isAnswered(channel) && !this.#tokens.answer.failed.has(name)
+    if (!request && !isKnown && this.#isOnline) {
+      request = (wasDenied ? this.denied(channel, RIGHTS.publish) : this.#request(channel)).then(
+        (obstacle) => {
+          if (published.has(name)) published.set(name, undefined)
+          return obstacle ?? this.obstacleOf(channel)
+        },
+      )
     }
     published.set(name, request)
-    return request
+    // Denied messages are older, so they are sent first.
+    return wasDenied ? request : request?.then((obstacle) => obstacle)
+  }
+
+  /** Logs in with a token that may end the server's denial of a channel. */
+  denied(channel: Uint8Array, right: number = RIGHTS.subscribe): Promise<Obstacle> {
+    const name = utf8Text(channel)
+    if (!this.#needsNewToken(name))
+      this.#doubts.set(name, { number: this.#tokens.answer.number, right })
+    return this.#request(channel)
   }
 
   /** Logs in with a token that was requested for a channel. */
-  request(channel: Uint8Array): Promise<Obstacle> {
-    const isIncluded = this.#isCollecting || this.#host.tokens().wasAskedFor(utf8Text(channel))
+  #request(channel: Uint8Array): Promise<Obstacle> {
+    const isIncluded = this.#isCollecting || this.#tokens.wasAskedFor(utf8Text(channel))
     return (isIncluded && this.#current) || this.#start()
   }
 
-  /** Repeats the request with backoff while `isWaiting` holds, or until the connection ends. */
-  retryWhile(owner: object, isWaiting: () => boolean): void {
-    this.#waiting.set(owner, isWaiting)
+  /** Repeats the request with backoff while `isWaiting` holds, or until the connection ends. @param failed Gets a permanent error. */
+  retryWhile(owner: object, isWaiting: () => boolean, failed?: Failed): void {
+    this.#waiting.set(owner, { isWaiting, failed })
     if (!this.#retry) this.#retryLater(0)
   }
 
   /** A channel is no longer wanted, which may make room for one that did not fit. */
   released(): void {
-    const tokens = this.#host.tokens()
-    if (tokens.answer.limit === undefined || !this.#host.isOnline()) return
+    const tokens = this.#tokens
+    if (tokens.answer.limit === Infinity || !this.#isOnline) return
     this.retryWhile(this, () =>
       tokens
         .wanted()
         .slice(0, tokens.answer.limit)
-        .some((name) => this.#isOverLimit(name)),
+        .some((name) => tokens.answer.isOverLimit(name)),
     )
   }
 
@@ -165,23 +212,58 @@ export class Renewals {
     this.#retry?.cancel()
     this.#retry = undefined
     this.#waiting.clear()
+    this.#doubts.clear()
   }
 
-  #isOverLimit(name: string): boolean {
-    const { channels, limit = Infinity } = this.#host.tokens().answer
-    return (channels.get(name) ?? -1) >= limit
+  get #tokens(): TokenSource {
+    return this.#connection().tokens
+  }
+
+  get #isOnline(): boolean {
+    return this.#connection().online !== undefined
+  }
+
+  /** Reports whether the server denies what the token grants, which no extension changes. */
+  #needsNewToken(name: string): boolean {
+    const { answer, isOutdated } = this.#tokens
+    const doubt = this.#doubts.get(name)
+    return (
+      doubt !== undefined &&
+      answer.mayGrant(name, doubt.right) &&
+      (isOutdated || answer.issued <= doubt.number)
+    )
+  }
+
+  /** The channels that the next request must check. @param login The {@link login} when the request was wanted. */
+  #scopeOf(login: object): Scope {
+    if (!this.#isOnline) return undefined
+    const { answer } = this.#tokens
+    const wanted = this.#tokens.wanted()
+    for (const [name, { number }] of this.#doubts) {
+      if (!wanted.includes(name)) this.#doubts.delete(name)
+      else if (this.#needsNewToken(name)) return true
+      else if (answer.checked(name) > number) this.#doubts.delete(name)
+    }
+    const isServed =
+      answer !== login && this.#doubts.size === 0 && wanted.every((name) => answer.isDecided(name))
+    return isServed ? undefined : [...this.#doubts.keys()]
   }
 
   get #isNeeded(): boolean {
-    for (const [owner, isWaiting] of this.#waiting) if (!isWaiting()) this.#waiting.delete(owner)
+    for (const [owner, { isWaiting }] of this.#waiting)
+      if (!isWaiting()) this.#waiting.delete(owner)
     return this.#waiting.size > 0
   }
 
   #retryLater(attempt: number): void {
     const environment = this.#environment
-    const waitMs = fullJitter(attempt, RETRY, () => environment.random())
+    const waitMs =
+      this.#tokens.pacing.waitMs + fullJitter(attempt, RETRY, () => environment.random())
     const retry = async (): Promise<void> => {
-      if (this.#isNeeded) await (this.#current ?? this.#start())
+      const obstacle = this.#isNeeded ? await (this.#current ?? this.#start()) : undefined
+      if (obstacle && !obstacle.isTemporary && this.#retry === timer)
+        for (const { isWaiting, failed } of [...this.#waiting.values()])
+          if (isWaiting()) failed?.(obstacle)
       if (this.#retry !== timer) return
       this.#retry = undefined
       if (this.#isNeeded) this.#retryLater(attempt + 1)
@@ -199,20 +281,35 @@ export class Renewals {
 
   async #run(): Promise<Obstacle> {
     const before = this.#current
+    const { login } = this
     this.#isCollecting = true
     await new Promise<void>((resolve) => this.#environment.clock.after(WINDOW_MS, resolve))
     await before
     this.#isCollecting = false
+    const { pacing } = this.#tokens
+    let isHeldBack = false
     try {
-      if (this.#host.isOnline()) await this.#host.renew()
-      return undefined
+      await this.#connection().renew('denied', () => {
+        isHeldBack = pacing.waitMs > 0
+        return isHeldBack ? undefined : this.#scopeOf(login)
+      })
+      if (!isHeldBack) return undefined
     } catch (error) {
-      if (this.#host.isOnline()) this.#events.failed(error)
+      if (this.#isOnline) this.#connection().renewFailed(error)
+      // An operator can end the rejection of a token, as by deploying the application's new secret.
+      if (this.#authorizes && error instanceof ReplyError && error.prefix === 'WRONGPASS')
+        return replyError('TRYAGAIN', `the server rejected the new token: ${error.message}`)
       if (error instanceof ReplyError) return error
-      if (error instanceof SignedOutError) return replyError('NOPERM', 'the user is signed out')
-      return replyError('TRYAGAIN', 'the token request failed')
+      if (error instanceof SignedOutError && !pacing.hasSessionEnded) return signedOut()
     }
+    if (!pacing.hasSessionEnded) return replyError('TRYAGAIN', 'the token request failed')
+    if (this.#isOnline) this.retryWhile(pacing, () => pacing.hasSessionEnded)
+    return signedOut()
   }
+}
+
+function signedOut(): ReplyError {
+  return replyError('NOPERM', 'the user is signed out')
 }
 
 function replyError(code: string, text: string): ReplyError {

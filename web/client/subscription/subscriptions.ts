@@ -218,8 +218,8 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
       isFollowed(entry) &&
       CANNOT_FOLLOW.has(error.prefix) &&
       strict.length < entry.handles.size &&
-      // A new token may keep the others alive.
-      !(strict.length > 0 && this.mayRenew(entry, error))
+      // A new token may keep the others alive, and their positions.
+      !((strict.length > 0 || this.parts.renewals?.isChanging) && this.mayRenew(entry, error))
     if (!fallsBack) return super.rejected(entry, error)
     // The others end only if `SUBSCRIBE` works. Otherwise the channel is the cause, and all of them wait for a grant.
     entry.fallback = error

@@ -1,5 +1,5 @@
 import { describe, expect, test, vi } from 'vitest'
-import type { TokenReason } from '../../../../../web/client/connection/token-source.ts'
+import type { TokenReason } from '../../../../../web/client/connection/token-provider.ts'
 import { FakeServer, record, settle } from '../support/fake-server.ts'
 import { online } from '../support/scenes.ts'
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { SignedOutError } from '../../../../../web/client/errors.ts'
-import type { TokenReason } from '../../../../../web/client/connection/token-source.ts'
+import type { TokenReason } from '../../../../../web/client/connection/token-provider.ts'
 import { FakeServer, record, settle } from '../support/fake-server.ts'
 
 /** A provider whose answers are given by the test. */

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import type { TokenProvider } from '../../../../../web/client/connection/token-source.ts'
+import type { TokenProvider } from '../../../../../web/client/connection/token-provider.ts'
 import { FakeServer, record, settle } from '../support/fake-server.ts'
 import { hearing, JITTER, numbering, online, WAIT_MS } from '../support/scenes.ts'
 

@@ -1,5 +1,5 @@
 import type { RespcastClient } from '../../../../../web/client/client.ts'
-import type { TokenReason } from '../../../../../web/client/connection/token-source.ts'
+import type { TokenReason } from '../../../../../web/client/connection/token-provider.ts'
 import type { Message } from '../../../../../web/client/types.ts'
 import { FakeServer } from './fake-server.ts'
 

@@ -1,0 +1,91 @@
+import { claimsOf } from '../../../shared/token/decode.ts'
+import { RIGHTS, SETTLE_CLAIM, statusOf } from '../../../shared/token/status.ts'
+import type { TokenRequestBody, TokenStatus } from '../../../shared/token/status.ts'
+
+/** One call of the token function. */
+export interface TokenRequest extends TokenRequestBody {
+  /** Counts the calls, from 1. */
+  readonly number: number
+}
+
+/** What a token says about the channels that it was requested for. Its times are numbers of requests. */
+export class TokenAnswer {
+  readonly number: number
+  /** The request that gave the token its issue time. It is an earlier one for an extended token. */
+  readonly issued: number
+  /** The request asked for a decision of all channels. */
+  readonly isFull: boolean
+  /** It has the claim of a token route. */
+  readonly settles: boolean
+  readonly status: TokenStatus
+  /** Each with its index in the request, and the request that last checked it. */
+  readonly channels = new Map<string, { readonly at: number; readonly checked: number }>()
+  /** The channels that it lacks because their check failed. */
+  readonly failed: ReadonlySet<string>
+  readonly limit: number
+
+  /** @param base The answer of the token that the request had. */
+  constructor(request: TokenRequest, token?: string, base?: TokenAnswer) {
+    const { number, channels, check = true } = request
+    const [claims, sent] = [claimsOf(token), claimsOf(request.token)]
+    const extended =
+      sent && ['iat', 'jti'].every((name) => sent[name] === claims?.[name]) ? base : undefined
+    this.number = number
+    this.issued = extended?.issued ?? number
+    this.isFull = check === true || !extended
+    this.settles = claims?.[SETTLE_CLAIM] === true
+    this.status = statusOf(claims)
+    this.failed = new Set(wordsOf(this.status.retry))
+    this.limit = typeof this.status.limit === 'number' ? this.status.limit : Infinity
+    for (const [at, name] of channels.entries()) {
+      const isCopied = extended && check !== true && !check.includes(name)
+      this.channels.set(name, { at, checked: isCopied ? extended.checked(name) : number })
+    }
+  }
+
+  /** 0 for a channel that it was not requested for. */
+  checked(name: string): number {
+    return this.channels.get(name)?.checked ?? 0
+  }
+
+  isOverLimit(name: string): boolean {
+    return (this.channels.get(name)?.at ?? -1) >= this.limit
+  }
+
+  /** Reports whether the route has granted or denied a channel. */
+  isDecided(name: string): boolean {
+    return this.channels.has(name) && !this.failed.has(name) && !this.isOverLimit(name)
+  }
+
+  /** False if the token certainly lacks a right. */
+  mayGrant(name: string, right: number = RIGHTS.subscribe): boolean {
+    const digit = this.status.rights?.[this.channels.get(name)?.at ?? -1]
+    return this.isDecided(name) && (Number(digit ?? right) & right) !== 0
+  }
+
+  /** Reports whether a channel is declared without history. */
+  isPlain(name: string): boolean {
+    const segments = name.split(':')
+    const matches = (family: readonly string[]): boolean =>
+      family.length === segments.length &&
+      family.every((part, at) => part === '*' || part === segments[at])
+    return wordsOf(this.status.plain).some((glob) => matches(glob.split(':')))
+  }
+
+  /** Reports whether it loses a channel of an older token to a failed check, and decides no new one. */
+  isWorseThan(older: TokenAnswer): boolean {
+    return (
+      [...this.failed].some((name) => older.mayGrant(name)) &&
+      [...this.channels.keys()].every((name) => older.isDecided(name) || !this.isDecided(name))
+    )
+  }
+}
+
+function wordsOf(list: unknown): string[] {
+  return typeof list === 'string' ? list.split(' ') : []
+}
+
+/** Reports whether a token is a guest's. */
+export function isGuestToken(token: string | undefined): boolean {
+  return statusOf(claimsOf(token)).guest !== undefined
+}
