@@ -20,7 +20,7 @@ import type { Surface } from './support/surface.ts'
 type Ports = Pick<Server, 'port' | 'httpPort'>
 
 /** A file of the application that holds the programs of all releases. */
-interface Source extends Pick<Harness, 'output' | 'hasKeyPair'> {
+interface Source extends Omit<Harness, 'before' | 'after'> {
   readonly release: string
   readonly path: string
   readonly text: string
@@ -46,7 +46,9 @@ function withHarness(program: Omit<Source, 'output'>): Source {
   return {
     ...program,
     ...harness,
-    text: text.replaceAll("'/client/client.js'", "'respcast/client'"),
+    text: text
+      .replaceAll(/'[^']*\/client\/client\.js'/g, "'respcast/client'")
+      .replaceAll("'svelte/store'", "'./svelte-store.ts'"),
   }
 }
 
@@ -85,10 +87,11 @@ function loadsServer({ text }: Source): boolean {
 }
 
 /** Names the compiler run of a file. `declare module` changes the types of a whole run, so a release that uses it has its own. */
-function runOf({ release, path }: Source): string {
+function runOf({ release, path, project }: Source): string {
+  if (project) return `${release} ${project}`
   if (/\.jsx?$/.test(path)) return 'javascript'
   const augments = (other: Source): boolean =>
-    other.release === release && other.text.includes('declare module')
+    other.release === release && !other.project && other.text.includes('declare module')
   return sources.some(augments) ? release : 'typescript'
 }
 
@@ -96,10 +99,12 @@ const folder = folderWith(KEY_FILES, afterAll)
 const typeErrors: string[] = []
 
 beforeAll(async () => {
-  createApplication(folder)
-  for (const { path, text } of sources) {
+  createApplication(folder, ['@tanstack', '@types/express', 'zod'])
+  for (const { path, text, modules = {} } of sources) {
     mkdirSync(dirname(join(folder, path)), { recursive: true })
     writeFileSync(join(folder, path), text)
+    for (const [name, code] of Object.entries(modules))
+      writeFileSync(join(folder, dirname(path), name), code)
   }
   for (const name of new Set(sources.map(runOf))) {
     const files = sources.filter((source) => runOf(source) === name).map(({ path }) => path)
@@ -116,6 +121,7 @@ function addressedTo({ path }: Source, { port, httpPort }: Ports): string {
   const text = readFileSync(compiled, 'utf8')
     .replaceAll(/\b6380\b/g, String(port))
     .replaceAll(origins, `ws://127.0.0.1:${httpPort}`)
+    .replaceAll('https://push.example.com', `http://127.0.0.1:${httpPort}`)
     .replaceAll(/(port: |listen\()(3000|8080)/g, (_, before) => `${before}0`)
   const file = compiled.replace(/\.js$/, '.local.js')
   writeFileSync(file, text)
@@ -131,7 +137,7 @@ test('the programs and exports of every release compile against the current decl
 })
 
 test.each(runnable.filter((source) => !loadsServer(source)))('$path runs', async (source) => {
-  const server = await documentedServer(source.hasKeyPair)
+  const server = await documentedServer(source.text, source.hasKeyPair)
   const output = await outputOf([addressedTo(source, server)], server)
   if (source.output === 'token') await expectLogin(server, output)
   else expect(output).toBe(source.output)

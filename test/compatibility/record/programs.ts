@@ -5,7 +5,7 @@ import { writeText, type Recording } from './recording.ts'
 /** Programs by name: the page, and a text that identifies the first code block to take. */
 const PROGRAMS = {
   embed: ['docs/embedding.md', "from 'respcast'"],
-  browser: ['docs/client.md', '/client/client.js'],
+  browser: ['docs/client.md', "client.psubscribe('user:42:*'"],
   'mint-jose': ['docs/minting.md', 'SignJWT'],
   'mint-python': ['docs/minting.md', 'hmac'],
   'node-redis': ['docs/compatibility.md', "from 'redis'"],
@@ -39,7 +39,7 @@ const PROGRAMS = {
   'remove-member': ['docs/revocation.md', 'function removeMember'],
   'hook-library': ['docs/publishing.md', 'handler.fastify'],
   'consume-worker': ['docs/publishing.md', '.consume('],
-  'stream-publish': ['docs/streams.md', 'generateWords'],
+  'stream-publish': ['docs/streams.md', '=> publishStream(redis'],
   'stream-read': ['docs/streams.md', 'readStream'],
   'stream-python': ['docs/streams.md', 'def publish_stream'],
   'ai-routes': ['docs/streams.md', 'streamText'],
@@ -57,6 +57,21 @@ const PROGRAMS = {
   'react-provider': ['docs/frameworks.md', 'function Layout'],
   'react-snapshot': ['docs/frameworks.md', 'function Posts'],
   'vue-publish': ['docs/frameworks.md', 'usePublish(name)'],
+  'readme-attach': ['README.md', 'defineChannels('],
+  'browser-authorize': ['docs/client.md', "example.com', { authorize:"],
+  'first-application': ['docs/first-application.md', 'createBackend({ channels })'],
+  'mint-backend': ['docs/minting.md', 'createBackend().token('],
+  'mint-express': ['docs/minting.md', "app.post('/token', createBackend()"],
+  'backend-consume': ['docs/backend.md', 'await db.position()'],
+  'backend-error': ['docs/errors.md', 'instanceof BackendError'],
+  'stream-library': ['docs/streams.md', '=> publishStream(respcast'],
+  'testing-app': ['docs/application-tests.md', 'function createApp'],
+  'svelte-provider': ['docs/frameworks.md', 'toStore('],
+  channels: ['docs/channels.md', 'export const channels'],
+  'channels-server': ['docs/channels.md', 'userIdOf(request)'],
+  'channels-provider': ['docs/channels.md', 'function Live'],
+  'channels-table': ['docs/channels.md', 'function Orders'],
+  'channels-plugin': ['docs/embedding.md', 'interface Register'],
 } as const
 
 const EXTENSIONS: Readonly<Record<string, string>> = { python: 'py', html: 'js', svelte: 'ts' }

@@ -67,6 +67,7 @@ export async function compile(
     target: 'ES2023',
     module: 'NodeNext',
     moduleDetection: 'force',
+    rewriteRelativeImportExtensions: true,
     jsx: 'react-jsx',
     lib: ['ES2023', 'DOM', 'ESNext.Disposable'],
     types: ['node'],

@@ -33,13 +33,17 @@ export const KEY_FILES = {
   'respcast.conf': `${CONFIGURATION}port 0\njwt-secret-file jwt-secret\n`,
 }
 
+/** A program that signs without the library names its issuer: this default, or the one of the other examples. */
+const DEFAULT_ISSUER = /(setIssuer\(|'iss': )'respcast'/
+
 /** Starts the server that the documentation assumes. Each program has its own, because history and members outlast a program. */
-export function documentedServer(hasKeyPair = false): Promise<Server> {
+export function documentedServer(program: string, hasKeyPair = false): Promise<Server> {
+  const issuer = DEFAULT_ISSUER.test(program) ? 'jwt-issuer respcast\njwt-audience respcast\n' : ''
   const key = hasKeyPair
     ? 'jwt-public-key-file accounts.pem\njwt-algorithms ES256'
     : 'jwt-secret-file jwt-secret'
   const dir = folderWith({
-    'respcast.conf': `${CONFIGURATION}${key}\nhttp-api yes\n`,
+    'respcast.conf': `${CONFIGURATION}${issuer}${key}\nhttp-api yes\n`,
     'jwt-secret': SECRET,
     'accounts.pem': KEY_PAIR.publicKey,
   })

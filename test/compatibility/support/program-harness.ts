@@ -7,6 +7,10 @@ export interface Harness {
   readonly output: string | null
   /** The server must verify tokens with the public key of `accounts-private.pem`. */
   readonly hasKeyPair?: boolean
+  /** Files beside the program that it imports, by name. */
+  readonly modules?: Readonly<Record<string, string>>
+  /** The programs of one project have a compiler run of their own, because they register their channels' types. */
+  readonly project?: string
 }
 
 /** Node.js 20 has no global WebSocket, and a page has a relative `/token` endpoint. */
@@ -139,6 +143,47 @@ const WORKER: Harness = {
     }`,
   output: 'jwt:42 kept;jwt:42 live;',
 }
+
+const STREAM_ROUTE: Harness = {
+  before: `const realFetch = fetch${BACKEND}
+    const generateWords = () => ['Hello', 'world']`,
+  after: `
+    import { readStream } from 'respcast/stream'
+    const handle = await routes.get('POST')({ user: '42' })
+    for await (const chunk of readStream(client, handle)) console.log(chunk)
+    client.close()
+    await redis.close()`,
+  output: 'Hello\nworld',
+}
+
+/** Waits for `server`, and names its address `host`. */
+const LISTENING = `
+  if (!server.listening) await new Promise((resolve) => server.once('listening', resolve))
+  const host = '127.0.0.1:' + Object(server.address()).port`
+
+/** Keeps the server that `app.listen` creates in Express, and binds it to a free port on loopback. */
+const EXPRESS = `
+  import { createServer } from 'node:http'
+  const server = createServer()
+  express.application.listen = () => server.on('request', app).listen(0, '127.0.0.1')`
+
+/** A page that the token route of `server` authorizes. It prints the message that `publish` causes. */
+function authorizedPage(route: string, channel: string, publish: string): string {
+  return `${LISTENING}
+    import { connect } from 'respcast/client'
+    import { WebSocket } from 'ws'
+    const client = connect('http://' + host + '/respcast', { authorize: 'http://' + host + '${route}', WebSocket })
+    const inbox = client.subscribe('${channel}')
+    const next = inbox[Symbol.asyncIterator]().next()
+    await inbox.ready
+    await ${publish}
+    globalThis.console.log((await next).value.data)
+    client.close()
+    await new Promise((resolve) => server.close(resolve))`
+}
+
+/** A file of the guide to declared channels. */
+const DECLARED: Harness = { project: 'declared channels', output: null }
 
 /** By the name of the program. */
 export const HARNESSES: Readonly<Record<string, Harness>> = {
@@ -384,17 +429,7 @@ export const HARNESSES: Readonly<Record<string, Harness>> = {
       client.close()`,
     output: 'NOPERM',
   },
-  'stream-publish': {
-    before: `${BACKEND}
-      const generateWords = () => ['Hello', 'world']`,
-    after: `
-      import { readStream } from 'respcast/stream'
-      const handle = await routes.get('POST')({ user: '42' })
-      for await (const chunk of readStream(client, handle)) console.log(chunk)
-      client.close()
-      await redis.close()`,
-    output: 'Hello\nworld',
-  },
+  'stream-publish': STREAM_ROUTE,
   'stream-read': {
     before: `${BACKEND}
       import { publishStream } from 'respcast/stream'
@@ -473,7 +508,7 @@ export const HARNESSES: Readonly<Record<string, Harness>> = {
     after: `
       import { connect } from 'respcast/client'
       import { WebSocket } from 'ws'
-      const host = '127.0.0.1:' + server.address().port
+      ${LISTENING}
       const headers = { 'content-type': 'application/json', connection: 'close' }
       const post = async (path) => (await fetch('http://' + host + path, { method: 'POST', headers, body: '{"text":"hello"}' })).text()
       const client = connect('ws://' + host + '/respcast/ws', { token: () => post('/token'), WebSocket })
@@ -482,5 +517,116 @@ export const HARNESSES: Readonly<Record<string, Harness>> = {
       client.close()
       await new Promise((resolve) => server.close(resolve))`,
     output: '{"receivers":1}',
+  },
+  'readme-attach': {
+    before: 'const console = { log(_address) {} }',
+    after: authorizedPage(
+      '/token',
+      'user:ann',
+      `fetch('http://' + host + '/ship', { method: 'POST' })`,
+    ),
+    output: "{ text: 'Shipped' }",
+  },
+  'browser-authorize': {
+    before: PAGE,
+    after: `
+      await client.call('PING')
+      client.close()`,
+    output: "{ text: 'hello' }",
+  },
+  // It was not written for a type checker.
+  'first-application': {
+    before: `// @ts-nocheck${EXPRESS}
+      import { writeFileSync } from 'node:fs'
+      writeFileSync('index.html', '')
+      process.env.RESPCAST_HOOK_SECRET = 'whsec_' + btoa('compatibility-suite-test-secret-of-the-hook')`,
+    after: `${LISTENING}
+      import { connect } from 'respcast/client'
+      import { WebSocket } from 'ws'
+      const client = connect(process.env.RESPCAST_URL, { authorize: 'http://' + host + '/token?user=bob', WebSocket })
+      const denied = new Promise((resolve) => client.on('denied', resolve))
+      await client.subscribe('room:7', () => {}).ready
+      await fetch('http://' + host + '/members/bob', { method: 'DELETE' })
+      console.log((await denied).name, (await respcast.history('room:7')).messages[0].payload)
+      client.close()
+      server.close()`,
+    output: 'room:7 {"text":"bob was removed"}',
+  },
+  'mint-backend': { output: 'token' },
+  'mint-express': {
+    modules: { 'users.mjs': `export const userIdOf = (_request) => '42'` },
+    before: EXPRESS,
+    after: `${LISTENING}
+      console.log(await (await fetch('http://' + host + '/token', { method: 'POST' })).text())
+      server.close()`,
+    output: 'token',
+  },
+  'backend-consume': {
+    before: `${LIBRARY}
+      await respcast.publish('room:7', 'kept')
+      const db = {
+        position: async () => undefined,
+        save: async (payload: unknown, _position: string) => process.stdout.write(String(payload), () => process.exit()),
+      }`,
+    output: 'kept',
+  },
+  'backend-error': {
+    before: `
+      import { createBackend } from 'respcast/backend'
+      const respcast = createBackend({ env: {} })`,
+    output: 'CONFIG false',
+  },
+  'stream-library': {
+    ...STREAM_ROUTE,
+    before: `${STREAM_ROUTE.before}${LIBRARY}\nObject.assign(globalThis, { fetch: realFetch })`,
+  },
+  'testing-app': {
+    after: `
+      const { respcast } = await createApp({ secret: process.env.RESPCAST_JWT_SECRET, testing: true })
+      await respcast.publish('news', 'hello')
+      console.log((await respcast.history('news')).messages[0].payload)
+      await respcast.close()`,
+    output: 'hello',
+  },
+  'svelte-provider': {
+    modules: {
+      'svelte-store.ts':
+        'export declare function toStore<T>(get: () => T): { subscribe(run: (value: T) => void): () => void }',
+    },
+    before: 'declare function $props(): { data: { userId: string | null } }',
+    output: null,
+  },
+  channels: {
+    ...DECLARED,
+    modules: {
+      'db.ts': `
+        const allows = async (user: string, _id: string | number) => user === '42'
+        export const db = { isMember: allows, mayRead: allows, ownsJob: allows }`,
+    },
+  },
+  'channels-server': {
+    ...DECLARED,
+    modules: { 'session.ts': 'export const userIdOf = (_request: object) => 42' },
+    after: authorizedPage(
+      '/api/token',
+      'org:acme:orders',
+      `respcast.publish('org:acme:orders', { id: 7 })`,
+    ),
+    output: '{ id: 7 }',
+  },
+  'channels-provider': DECLARED,
+  'channels-table': {
+    ...DECLARED,
+    modules: {
+      'orders.tsx': `
+        export declare function loadOrders(org: string, page: number): Promise<object[]>
+        export declare function Table(props: { rows?: object[] }): null`,
+    },
+  },
+  'channels-plugin': {
+    ...DECLARED,
+    after: `
+      declare const app: import('fastify').FastifyInstance
+      await app.respcast.publish('job:1', { percent: 40 })`,
   },
 }

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { connect } from '../../../web/client/index.ts'
@@ -47,8 +48,8 @@ test.each(programs.filter(({ file }) => file.startsWith('stream-')))(
 test.each(programs.filter(({ file }) => !file.startsWith('stream-')))(
   'the documented program $file of $release mints a valid token',
   async ({ release, file }) => {
-    const server = await documentedServer()
     const path = join(RELEASES_DIR, release, 'programs', file)
+    const server = await documentedServer(readFileSync(path, 'utf8'))
     const { stdout } = await run(
       folderWith(KEY_FILES),
       'python3',
