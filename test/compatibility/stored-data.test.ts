@@ -9,7 +9,7 @@ import {
   expectState,
 } from './support/expectations.ts'
 import { listFixtures, readFixture, releases } from './support/releases.ts'
-import { stateOf, type Expected } from './support/state.ts'
+import { moderationOf, stateOf, type Expected } from './support/state.ts'
 import { recordedDirectory, serverForTest } from './support/test-servers.ts'
 
 describe.each(releases())('data written by $name', ({ name, hasGateways }) => {
@@ -44,6 +44,8 @@ describe.each(releases())('data written by $name', ({ name, hasGateways }) => {
       expect(lines.map((line): unknown => JSON.parse(line)).toReversed()).toMatchObject(
         audit.map(({ action, id }) => ({ action, id })),
       )
+      if (expected.moderation)
+        expect(await moderationOf(second)).toHaveLength(expected.moderation.length + 2)
     })
   })
 

@@ -9,7 +9,8 @@ function missing(recorded: readonly string[], current: readonly string[]): strin
 }
 
 // The exports need the compiler, so programs.test.ts checks them.
-describe.each(releases())('the current version keeps, of $name,', ({ name, hasHistory }) => {
+describe.each(releases())('the current version keeps, of $name,', (release) => {
+  const { name, hasHistory, hasRecheck: exposesAdmin } = release
   const surface = readFixture(name, 'surface.json') as Surface
 
   test('every directive', () => {
@@ -17,7 +18,7 @@ describe.each(releases())('the current version keeps, of $name,', ({ name, hasHi
   })
 
   test('every command and subcommand, route, and metric with its type', async () => {
-    const server = await serverForTest({ dir: newDirectory({ hasHistory }) })
+    const server = await serverForTest({ dir: newDirectory({ hasHistory, exposesAdmin }) })
     expect.soft(missing(surface.commands, await commandsOf(server))).toEqual([])
     expect.soft(await requestAll(server, surface.routes)).toEqual(surface.routes)
     expect.soft(missing(surface.metrics, await metricsOf(server))).toEqual([])

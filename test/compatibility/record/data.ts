@@ -6,7 +6,7 @@ import type { RecordedChannels } from '../support/channels.ts'
 import { createDataDirectory, type DirectoryOptions } from '../support/data-directory.ts'
 import { dumpKeys } from '../support/dump.ts'
 import { startProcess, type Server } from '../support/server.ts'
-import { runProbes, stateOf, type Expected } from '../support/state.ts'
+import { moderationOf, runProbes, stateOf, type Expected } from '../support/state.ts'
 import { playChannels } from './channels.ts'
 import { playPublishIds } from './publish-ids.ts'
 import { copyStoredFiles, newFolder, writeJson, type Recording } from './recording.ts'
@@ -27,9 +27,13 @@ async function recordStandalone(
   options: DirectoryOptions,
 ): Promise<void> {
   const dir = newFolder(recording)
-  createDataDirectory(dir, { ...options, hasHistory: recording.hasHistory })
+  createDataDirectory(dir, {
+    ...options,
+    hasHistory: recording.hasHistory,
+    merges: recording.hasRecheck,
+  })
   const server = await startProcess(recording.root, { dir, skipWarmUp: false })
-  await playScenario([server], recording.hasApi)
+  await playScenario([server], recording)
   await server.run('CONFIG', 'SET', ...Object.entries(SETTINGS).flat())
   await server.run('CONFIG', 'REWRITE')
   if (!options.userLines) await server.run('ACL', 'SAVE')
@@ -47,13 +51,17 @@ async function recordGateways(
     const dirs = [newFolder(recording), newFolder(recording)] as const
     const servers: Server[] = []
     for (const [at, dir] of dirs.entries()) {
-      createDataDirectory(dir, { ...options, hasHistory: recording.hasHistory })
+      createDataDirectory(dir, {
+        ...options,
+        hasHistory: recording.hasHistory,
+        merges: recording.hasRecheck,
+      })
       const { root } = recording
       servers.push(
         await startProcess(root, { dir, upstreamPort: upstream.port, name: `gw-${at + 1}` }),
       )
     }
-    await playScenario(servers, recording.hasApi)
+    await playScenario(servers, recording)
     const channels = recording.hasHistory
       ? await playChannels(servers, upstream, recording.hasApi)
       : undefined
@@ -75,7 +83,7 @@ async function recordGateways(
 
 /** Copies the files, then restarts the release on the originals and records its answers. */
 async function saveDirectory(
-  { root }: Recording,
+  { root, hasRecheck }: Recording,
   dir: string,
   target: string,
   upstreamPort?: number,
@@ -85,6 +93,7 @@ async function saveDirectory(
   const expected: Expected = {
     settings: (await server.run('CONFIG', 'GET', ...Object.keys(SETTINGS))) as PlainMap,
     ...(await stateOf(server)),
+    ...(hasRecheck && { moderation: await moderationOf(server) }),
     probes: await runProbes(server, PROBES),
   }
   await server.stop()

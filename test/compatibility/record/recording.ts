@@ -14,6 +14,7 @@ export interface Recording {
   readonly hasHistory: boolean
   readonly hasPublishIds: boolean
   readonly hasApi: boolean
+  readonly hasRecheck: boolean
 }
 
 /** Imports a module of a release. */

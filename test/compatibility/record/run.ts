@@ -7,6 +7,7 @@ import { ROOT } from '../../support/process.ts'
 import { extractCommit } from '../support/commits.ts'
 import { RELEASES_DIR, type Release } from '../support/releases.ts'
 import { recordData } from './data.ts'
+import { recordEmbedded } from './embedded.ts'
 import { recordPrograms } from './programs.ts'
 import { newFolder, writeJson } from './recording.ts'
 import { recordSnapshot } from './snapshot.ts'
@@ -35,9 +36,10 @@ try {
     hasPublishIds: existsSync(join(root, 'server/broker/once')),
     hasStreams: existsSync(join(root, 'web/stream')),
     hasApi: existsSync(join(root, 'shared/operations')),
+    hasRecheck: existsSync(join(root, 'shared/backend/channels')),
   }
   const recording = { root, scratch, ...features, target: join(RELEASES_DIR, name) }
-  for (const part of ['standalone', 'gateway', 'snapshot', 'programs']) {
+  for (const part of ['standalone', 'gateway', 'snapshot', 'embedded', 'programs']) {
     rmSync(join(recording.target, part), { recursive: true, force: true })
   }
   writeJson(join(recording.target, 'release.json'), {
@@ -50,6 +52,7 @@ try {
   await recordData(recording)
   if (features.hasStreams) await recordStreams(recording)
   if (features.hasApi) await recordSnapshot(recording)
+  if (features.hasRecheck) await recordEmbedded(recording)
   console.log(`recorded test/compatibility/releases/${name}`)
 } finally {
   rmSync(scratch, { recursive: true, force: true })

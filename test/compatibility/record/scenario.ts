@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { PlainMap } from '../../support/ask.ts'
 import type { Server } from '../support/server.ts'
 import { issuerSecret, stateOf, type Probe } from '../support/state.ts'
+import type { Recording } from './recording.ts'
 
 const msOf = (year: number): string => String(Date.UTC(year, 0))
 const secondsOf = (year: number): number => Date.UTC(year, 0) / 1000
@@ -66,10 +67,21 @@ const OPERATIONS = [
   ['closeChannel', { channel: 'room:literal-*', message: 'Closed' }],
 ] as const
 
+/** Each is called with three cutoffs. The latest is not the last, so only the merged record has it. */
+const REPEATED = [
+  ['recheck', { user: 'rechecked' }],
+  ['signOut', { user: 'often-signed-out' }],
+  ['removeMember', { user: 'often-removed', channel: 'room:team:1' }],
+  ['removeMember', { user: 'removed-by-pattern', channel: 'room:team:*', pattern: true }],
+] as const
+
 const KEY_DIGEST = createHash('sha256').update(issuerSecret('by-key')).digest('hex')
 
 /** Makes every kind of stored change, at each of the servers in turn. */
-export async function playScenario(servers: readonly Server[], hasApi: boolean): Promise<void> {
+export async function playScenario(
+  servers: readonly Server[],
+  { hasApi, hasRecheck }: Recording,
+): Promise<void> {
   let turn = 0
   const next = (): Server => servers[turn++ % servers.length] as Server
   for (const edit of USER_EDITS) await next().run('ACL', ...edit)
@@ -82,6 +94,10 @@ export async function playScenario(servers: readonly Server[], hasApi: boolean):
     await next().run('TOKEN', 'UNREVOKE', String(Number(id)))
   }
   if (hasApi) for (const [name, input] of OPERATIONS) await next().operate(name, input)
+  for (const [name, input] of hasRecheck ? REPEATED : []) {
+    for (const year of [2022, 2024, 2023])
+      await next().operate(name, { ...input, beforeMs: Date.UTC(year, 0) })
+  }
   // The revocations of one second expire.
   await sleep(1500)
 }
@@ -158,4 +174,13 @@ export const PROBES: readonly Probe[] = [
   command('PUBLISH room:api hello', 'api-muted', member),
   command('SUBSCRIBE room:literal-*', '42', member),
   command('SUBSCRIBE room:literal-1', '42', member),
+  ...REPEATED.flatMap(([, { user: sub }]) =>
+    [2022, 2023, 2024].map((year) =>
+      login(
+        `a token of ${sub} from ${year}`,
+        { sub, iat: secondsOf(year) + 60, respcast: member },
+        { command: ['SUBSCRIBE', 'room:team:1'] },
+      ),
+    ),
+  ),
 ]

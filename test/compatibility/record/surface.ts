@@ -17,13 +17,18 @@ const REQUESTS = [
   ),
   ...['POST', 'OPTIONS'].map((method) => ({ method, path: '/presence/chat:1' })),
   { method: 'GET', path: '/client/stream.js' },
+  ...['/', '/ws', '/readyz', '/metrics', '/console.json'].map((path) => ({
+    method: 'GET',
+    path: `/admin${path}`,
+  })),
+  { method: 'POST', path: '/admin/api/publish' },
 ]
 
 /** Records the public names of a release. */
 export async function recordSurface(recording: Recording): Promise<void> {
-  const { root, target, hasHistory } = recording
+  const { root, target, hasHistory, hasRecheck } = recording
   const dir = newFolder(recording)
-  createDataDirectory(dir, { hasHistory })
+  createDataDirectory(dir, { hasHistory, exposesAdmin: hasRecheck })
   const server = await startProcess(root, { dir, skipWarmUp: false })
   const { directiveNames } = (await load(root, 'server/config/directives.ts')) as {
     directiveNames: () => Iterable<[string, unknown]>

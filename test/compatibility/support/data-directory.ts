@@ -32,6 +32,10 @@ export interface DirectoryOptions {
   readonly signed?: boolean
   /** There are rules for history and presence. */
   readonly hasHistory?: boolean | undefined
+  /** Repeated sign-outs and removals are merged. */
+  readonly merges?: boolean
+  /** The public listener serves `/admin`, behind a proxy on loopback. */
+  readonly exposesAdmin?: boolean | undefined
 }
 
 /** Fills an empty folder with the files that an operator writes before the first start. */
@@ -54,6 +58,8 @@ export function createDataDirectory(dir: string, options: DirectoryOptions = {})
     ...(options.userLines ? USERS : ['aclfile users.acl']),
     ...(options.signed ? ['upstream-control-key-file control.key'] : []),
     ...(options.hasHistory ? HISTORY_AND_PRESENCE : []),
+    ...(options.merges ? ['token-merge-revocations yes'] : []),
+    ...(options.exposesAdmin ? [`http-admin-users ${ADMIN[0]}`, 'trusted-proxies 127.0.0.1'] : []),
   ])
   for (const alias of ['default', ...NAMED_ISSUERS]) write(`${alias}.key`, [issuerSecret(alias)])
   if (!options.userLines) write('users.acl', USERS)

@@ -1,6 +1,6 @@
 import { expect } from 'vitest'
 import type { Server } from './server.ts'
-import { outcomeOf, runProbes, stateOf, type Expected } from './state.ts'
+import { moderationOf, outcomeOf, runProbes, stateOf, type Expected } from './state.ts'
 
 const REVOKED = '-WRONGPASS token revoked'
 
@@ -14,6 +14,7 @@ export async function expectState(server: Server, expected: Expected): Promise<v
 /** Checks every audit record. */
 export async function expectAudit(server: Server, expected: Expected): Promise<void> {
   expect((await stateOf(server)).audit).toMatchObject(expected.audit)
+  if (expected.moderation) expect(await moderationOf(server)).toMatchObject(expected.moderation)
 }
 
 /** Checks that each token is accepted or rejected as it was by the release. */

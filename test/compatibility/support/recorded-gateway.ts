@@ -1,4 +1,4 @@
-import { rmSync, writeFileSync } from 'node:fs'
+import { readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { RunningServer } from '../../support/redis-servers.ts'
 import type { RecordedChannels } from './channels.ts'
@@ -13,6 +13,7 @@ import { upstreamForTest } from './upstream.ts'
 export interface RecordedGateway {
   readonly release: string
   readonly variant: string
+  readonly hasUserDigests: boolean
   readonly expected: Expected
   /** Undefined if the release has no history and presence. */
   readonly channels: RecordedChannels | undefined
@@ -23,7 +24,7 @@ export interface RecordedGateway {
 export function recordedGateways(): RecordedGateway[] {
   return releases()
     .filter(({ hasGateways }) => hasGateways)
-    .flatMap(({ name: release, hasHistory, hasPublishIds }) =>
+    .flatMap(({ name: release, hasHistory, hasPublishIds, hasRecheck = false }) =>
       listFixtures(release, 'gateway').map((variant) => {
         const read = (file: string): unknown => readFixture(release, 'gateway', variant, file)
         const channels = hasHistory ? (read('channels.json') as RecordedChannels) : undefined
@@ -31,6 +32,7 @@ export function recordedGateways(): RecordedGateway[] {
         return {
           release,
           variant,
+          hasUserDigests: hasRecheck,
           expected: read('expected.json') as Expected,
           channels,
           publishes,
@@ -47,7 +49,7 @@ export function oldDisk({ release, variant }: RecordedGateway): string {
 /** Makes a disk with its configuration and key files, but no users and no logs. */
 export function emptyDisk(recorded: RecordedGateway): string {
   const dir = oldDisk(recorded)
-  for (const file of ['token.log', 'token-audit.log']) rmSync(join(dir, file))
+  for (const file of readdirSync(dir)) if (file.endsWith('.log')) rmSync(join(dir, file))
   writeFileSync(join(dir, 'users.acl'), '')
   return dir
 }

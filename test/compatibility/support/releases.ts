@@ -19,6 +19,8 @@ export interface Release {
   readonly hasStreams?: boolean
   /** It has the backend API, `history-save`, audit logs of commands and `respcast/answers`. */
   readonly hasApi?: boolean
+  /** It has `recheck`, merged revocations, the moderation log, user digests, `/admin` and `.respcast/embedded`. */
+  readonly hasRecheck?: boolean
 }
 
 /** Reads a JSON file of a release's fixtures. */

@@ -28,6 +28,8 @@ export interface StoredState {
 /** `expected.json` of a data directory: the answers of the release that wrote it, after a restart. */
 export interface Expected extends StoredState {
   readonly settings: PlainMap
+  /** Absent if the release has no moderation log. */
+  readonly moderation?: readonly PlainMap[]
   readonly probes: readonly RecordedProbe[]
 }
 
@@ -81,6 +83,17 @@ export async function stateOf(server: Server): Promise<StoredState> {
     revocations: revocations.toSorted((a, b) => Number(a['id']) - Number(b['id'])),
     audit: (await server.run('RESPCAST', 'AUDIT', 'COUNT', '1000')) as readonly PlainMap[],
   }
+}
+
+/** Reads the records of the moderation log. */
+export async function moderationOf(server: Server): Promise<readonly PlainMap[]> {
+  return (await server.run(
+    'RESPCAST',
+    'AUDIT',
+    'MODERATION',
+    'COUNT',
+    '1000',
+  )) as readonly PlainMap[]
 }
 
 function isError(reply: Plain): reply is string {

@@ -42,7 +42,8 @@ export async function requestAll(
   const routes: Route[] = []
   for (const { listener, method, path } of requests) {
     const port = listener === 'public' ? server.httpPort : server.adminPort
-    const response = await fetch(`http://127.0.0.1:${port}${path}`, { method })
+    const headers = path.startsWith('/admin/') ? { 'x-forwarded-proto': 'https' } : {}
+    const response = await fetch(`http://127.0.0.1:${port}${path}`, { method, headers })
     await response.body?.cancel()
     routes.push({ listener, method, path, status: response.status })
   }

@@ -1,6 +1,6 @@
-import { appendFileSync } from 'node:fs'
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { describe, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import {
   changeRevocations,
   expectAudit,
@@ -14,7 +14,8 @@ import {
   oldUpstream,
   recordedGateways,
 } from '../../compatibility/support/recorded-gateway.ts'
-import { serverForTest } from '../../compatibility/support/test-servers.ts'
+import { stateOf } from '../../compatibility/support/state.ts'
+import { newDirectory, serverForTest } from '../../compatibility/support/test-servers.ts'
 import { upstreamForTest } from '../../compatibility/support/upstream.ts'
 
 describe.each(recordedGateways())('a gateway on the $variant entries of $release', (recorded) => {
@@ -46,5 +47,18 @@ describe.each(recordedGateways())('a gateway on the $variant entries of $release
     const joined = await serverForTest({ dir: emptyDisk(recorded), upstreamPort })
     await expectState(joined, expected)
     await expectOutcomes(joined, expected)
+  })
+
+  if (!recorded.hasUserDigests) return
+
+  // Commands have changed `role:member`. Only its digest shows that the file has no edit of it.
+  test('applies only the edited user of a configuration on a new disk', async () => {
+    const { port: upstreamPort } = await oldUpstream(recorded)
+    const dir = newDirectory({ signed: recorded.variant === 'signed', hasHistory: true })
+    const edit = (rules: string): string => rules.replace('+@all', '+@all -publish')
+    const file = join(dir, 'users.acl')
+    writeFileSync(file, edit(readFileSync(file, 'utf8')))
+    const { users } = await stateOf(await serverForTest({ dir, upstreamPort }))
+    expect(users).toEqual(expected.users.map(edit))
   })
 })

@@ -1,0 +1,37 @@
+import { createServer } from 'node:http'
+import type { attach } from '../../../server/embed.ts'
+import type { defineChannels } from '../../../shared/backend/index.ts'
+
+/** The state of an embedded server, below its working folder. */
+export const EMBEDDED_FOLDER = '.respcast/embedded'
+
+/** `embedded/expected.json`: what the release reported before it stopped. */
+export interface RecordedEmbedded {
+  readonly savedAtMs: number
+  readonly state: object
+}
+
+/** The exports of any release that embed a server. */
+export interface EmbeddingLibrary {
+  readonly attach: typeof attach
+  readonly defineChannels: typeof defineChannels
+}
+
+/** Embeds a server in the working folder, with declared channels and no directives. */
+export function embed(library: EmbeddingLibrary) {
+  const channels = library.defineChannels({ 'room:{id}': { history: true } })
+  return library.attach(createServer(), { channels, signals: false })
+}
+
+/** Reads what an embedded server has stored. Epochs are left out, because a copied folder opens under a new one. */
+export async function embeddedStateOf(
+  respcast: Awaited<ReturnType<typeof embed>>,
+): Promise<object> {
+  const { messages } = await respcast.history('room:7')
+  return {
+    messages: messages.map((message) => ({ ...message, position: message.position.split('-')[1] })),
+    revocations: (await respcast.revocations()).revocations,
+    audit: (await respcast.audit()).entries,
+    moderation: (await respcast.audit({ moderation: true })).entries,
+  }
+}
