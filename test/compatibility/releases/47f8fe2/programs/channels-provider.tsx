@@ -1,0 +1,11 @@
+import type { ReactNode } from 'react'
+import { RespcastProvider } from 'respcast/react'
+import type { channels } from './channels.ts'
+
+declare module 'respcast/react' {
+  interface Register { channels: typeof channels }
+}
+
+export function Live({ userId, children }: { userId: string | null; children: ReactNode }) {
+  return <RespcastProvider url="/respcast" authorize="/api/token" user={userId}>{children}</RespcastProvider>
+}

@@ -1,0 +1,1 @@
+client.subscribe('ticker:ACME', (message) => draw(message.text()), { from: { last: 1 }, latest: true })

@@ -1,0 +1,3 @@
+import { publishStream } from 'respcast/stream'
+
+app.post('/answers', ({ user }) => publishStream(respcast, `answer:${user}:${crypto.randomUUID()}`, generateWords()))

@@ -1,0 +1,4 @@
+  import { channel, connection } from 'respcast/svelte'
+
+  const news = channel(client, 'news', { codec: 'text' })
+  const state = connection(client)
