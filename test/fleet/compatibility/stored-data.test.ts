@@ -14,7 +14,6 @@ import {
   oldUpstream,
   recordedGateways,
 } from '../../compatibility/support/recorded-gateway.ts'
-import { stateOf } from '../../compatibility/support/state.ts'
 import { newDirectory, serverForTest } from '../../compatibility/support/test-servers.ts'
 import { upstreamForTest } from '../../compatibility/support/upstream.ts'
 
@@ -51,14 +50,16 @@ describe.each(recordedGateways())('a gateway on the $variant entries of $release
 
   if (!recorded.hasUserDigests) return
 
-  // Commands have changed `role:member`. Only its digest shows that the file has no edit of it.
-  test('applies only the edited user of a configuration on a new disk', async () => {
+  // Commands have changed `role:member`, so only its digests show whether a file has an edit of it.
+  test.each([
+    ['keeps a shared user that its file has unchanged', '&room:*', '&room:* &user:{sub}:*'],
+    ['applies a user that its file has edited', '&edited', '&edited'],
+  ])('on a new disk, %s', async (_name, configured, applied) => {
     const { port: upstreamPort } = await oldUpstream(recorded)
     const dir = newDirectory({ signed: recorded.variant === 'signed', hasHistory: true })
-    const edit = (rules: string): string => rules.replace('+@all', '+@all -publish')
     const file = join(dir, 'users.acl')
-    writeFileSync(file, edit(readFileSync(file, 'utf8')))
-    const { users } = await stateOf(await serverForTest({ dir, upstreamPort }))
-    expect(users).toEqual(expected.users.map(edit))
+    writeFileSync(file, readFileSync(file, 'utf8').replace('&room:*', configured))
+    const gateway = await serverForTest({ dir, upstreamPort })
+    expect(await gateway.run('ACL', 'GETUSER', 'role:member')).toMatchObject({ channels: applied })
   })
 })
