@@ -64,8 +64,10 @@ export function tokenIssuer(
   }
 
   async function sign(settings: SigningSettings, request: MintRequest<object>): Promise<string> {
+    // An extension may keep the issue time of a host whose clock is ahead.
+    const wallMs = (): number => Math.max(clock.wallMs(), request.issuedAtMs ?? 0)
     const mint = await failingAs('CONFIG', async () =>
-      createMint(settings, signerFor(settings), clock),
+      createMint(settings, signerFor(settings), { wallMs }),
     )
     return failingAs('BADREQUEST', () => mint(request))
   }

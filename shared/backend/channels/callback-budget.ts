@@ -19,6 +19,8 @@ export interface Claimant {
   readonly user: string | undefined
   /** Monotonic. Older requests go first, so that some finish when not all can. */
   readonly sinceMs: number
+  /** Its channels stay live meanwhile, so pages that wait for theirs go first. */
+  readonly canWait?: boolean
   readonly concurrency: number
   /** Aborted when the page has gone. */
   readonly signal: AbortSignal
@@ -130,11 +132,14 @@ function nextOf(lane: Lane, used: number): Waiter | undefined {
   for (const { user } of running)
     if (user !== undefined) counts.set(user, (counts.get(user) ?? 0) + 1)
   let next: Waiter | undefined
-  let fewest = isProbe ? Infinity : concurrency / 4
+  let best = Infinity
   for (const waiter of waiting) {
-    const count = counts.get(waiter.claimant.user) ?? 0
-    if (count < fewest && !waiter.claimant.signal.aborted) [next, fewest] = [waiter, count]
-    if (fewest === 0) break
+    const { user, canWait, signal } = waiter.claimant
+    const count = counts.get(user) ?? 0
+    const rank = count + (canWait ? running.length + 1 : 0)
+    if (rank < best && (isProbe || count < concurrency / 4) && !signal.aborted)
+      [next, best] = [waiter, rank]
+    if (best === 0) break
   }
   return next
 }

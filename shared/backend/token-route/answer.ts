@@ -24,6 +24,9 @@ import { bodyReader } from './request-body.ts'
 /** The client has given up on an older request. */
 const MAX_AGE_MS = 30_000
 
+/** The refresh of a token with less time left has the priority of a new channel. */
+const URGENT_MS = 120_000
+
 const LIMITED =
   `a page wants more channels than its token can hold, so the extra ones fail. The limit is ${MAX_PATTERNS} channels, if the server has ` +
   largePageLines().join(' and ')
@@ -132,10 +135,11 @@ async function answerByCallbacks(
     9,
   )
   const base = sent && mayExtend(sent, { route, user, own }) ? sent : undefined
+  const canWait = body.check === true && base !== undefined && base.leftMs() > URGENT_MS
   const draft = await draftOf(
     families,
     { names: body.channels, own, base, check: body.check },
-    { user: guest ? null : user, request, budget, claimant, warn },
+    { user: guest ? null : user, request, budget, claimant: { ...claimant, canWait }, warn },
   )
   if (!draft) return BUSY
   return minted(call, user, {
@@ -161,9 +165,11 @@ async function minted(
     const body = families ? undefined : await readBody().catch(() => undefined)
     if (body && 'channels' in body)
       [draft, count] = [{ ...draft, names: body.channels }, body.channels.length]
-    const token = await largestToken(draft, count, mint)
-    if (token === undefined) throw error
-    warn(LIMITED, (error as Error).message)
-    return [200, token]
+    // Channels matter more than what the client needs to extend the token.
+    const { extend: _extend, rights: _rights, ...status } = draft.status ?? {}
+    const largest = await largestToken({ ...draft, status }, count, mint)
+    if (largest === undefined) throw error
+    if (largest.count < count) warn(LIMITED, (error as Error).message)
+    return [200, largest.token]
   }
 }

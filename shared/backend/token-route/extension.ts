@@ -8,6 +8,9 @@ import type { Grants } from '../token.ts'
 /** An extension needs this much time to reach the server. */
 const MIN_LEFT_MS = 1_000
 
+/** The host that minted the token may be this far ahead. */
+const SKEW_MS = 5_000
+
 /** The token that a route would mint now. */
 export interface Terms {
   readonly route: string
@@ -24,7 +27,7 @@ export function mayExtend(token: OwnToken, { route, user, own }: Terms): boolean
     payload.jti === (own.jti ?? payload.jti) &&
     grants.group === own.group &&
     String(grants.roles) === String(own.roles) &&
-    token.leftMs() <= ((own.lifetimeSeconds ?? Infinity) + 1) * 1000 &&
+    token.leftMs() <= (own.lifetimeSeconds ?? Infinity) * 1000 + SKEW_MS &&
     isCurrent(token)
   )
 }

@@ -25,7 +25,6 @@ export function grantsFor({ grants, names, failed, status: given }: Draft, count
   const status: TokenStatus = {
     ...(retry && { retry }),
     ...given,
-    ...(given?.rights && { rights: given.rights.slice(0, count) }),
     ...(dropped.size > 0 && { limit: count }),
   }
   const claims = { [SETTLE_CLAIM]: true, ...grants.claims }
@@ -46,22 +45,22 @@ export function isTooLarge(error: unknown): boolean {
   return error instanceof BackendError && isOversized(error.cause)
 }
 
-/** Finds the token for the most names, fewer than `count`, that can be minted. Undefined if none can. */
+/** Finds the token for the most names, up to `count`, that can be minted. Undefined if none can. */
 export async function largestToken(
   draft: Draft,
   count: number,
   mint: (grants: Grants) => Promise<string>,
-): Promise<string | undefined> {
-  let token: string | undefined
-  for (let [low, high] = [0, count - 1]; low <= high;) {
+): Promise<{ token: string; count: number } | undefined> {
+  let largest
+  for (let [low, high] = [0, count]; low <= high;) {
     const middle = (low + high) >> 1
     try {
-      token = await mint(grantsFor(draft, middle))
+      largest = { token: await mint(grantsFor(draft, middle)), count: middle }
       low = middle + 1
     } catch (error) {
       if (!isTooLarge(error)) throw error
       high = middle - 1
     }
   }
-  return token
+  return largest
 }
