@@ -384,7 +384,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
   protected drop(entry: Name, handle: Held, error: RespcastError): void {
     if (entry.handles.delete(handle) && entry.handles.size === 0) {
       this.entries.delete(entry.id)
-      this.parts.renewals?.released()
+      this.parts.renewals?.useRoom()
     }
     handle.end(error)
   }
@@ -434,6 +434,8 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
   /** Handles a name for which there is no token. */
   #withhold(entry: Name, obstacle: ReplyError): void {
     const { environment, renewals } = this.parts
+    // Other names may have been dropped while the token was requested.
+    if (obstacle.prefix === TOO_MANY) renewals?.useRoom()
     if (obstacle.isTemporary) {
       this.release(entry, 'idle')
       entry.askedMs ||= this.nowMs
@@ -454,9 +456,11 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
 
   #denyOverLimit(): void {
     this.#roomWait = undefined
+    const fitting = new Set(this.parts.renewals?.fitting)
     for (const entry of this.all()) {
       const obstacle = entry.state === 'idle' ? this.#obstacleOf(entry) : undefined
-      if (obstacle?.prefix === TOO_MANY) this.deny(entry, obstacle)
+      if (obstacle?.prefix === TOO_MANY && !fitting.has(utf8Text(entry.bytes)))
+        this.deny(entry, obstacle)
     }
   }
 

@@ -138,8 +138,11 @@ export class Renewals {
    * @returns True if a token was requested for the channel.
    */
   async prepare(link: Link, command: string, channel: Uint8Array): Promise<boolean | ReplyError> {
+    // The page has reopened a channel that the token in flight will take away.
+    const isDropped =
+      this.#authorizes && this.isAnswered(channel) && !this.#tokens.wasAskedFor(utf8Text(channel))
     try {
-      if (++this.#checks <= MAX_CHECKS) {
+      if (++this.#checks <= MAX_CHECKS && !isDropped) {
         if (verdictOf(await link.call(['TOKEN', 'WHY', command, channel])) === 'ok') return false
       }
     } catch (error) {
@@ -195,16 +198,19 @@ export class Renewals {
     if (!this.#retry) this.#retryLater(0)
   }
 
-  /** A channel is no longer wanted, which may make room for one that did not fit. */
-  released(): void {
-    const tokens = this.#tokens
-    if (tokens.answer.limit === Infinity || !this.#isOnline) return
-    this.retryWhile(this, () =>
-      tokens
-        .wanted()
-        .slice(0, tokens.answer.limit)
-        .some((name) => tokens.answer.isOverLimit(name)),
-    )
+  /** The channels that did not fit into the token, and for which others have made room since. */
+  get fitting(): string[] {
+    const { answer } = this.#tokens
+    return this.#tokens
+      .wanted()
+      .slice(0, answer.limit)
+      .filter((name) => answer.isOverLimit(name))
+  }
+
+  /** Asks again if channels are {@link fitting}. */
+  useRoom(): void {
+    if (this.#tokens.answer.limit < Infinity && this.#isOnline)
+      this.retryWhile(this, () => this.fitting.length > 0)
   }
 
   /** The connection has ended. The next one asks for all channels again. */
