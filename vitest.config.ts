@@ -50,9 +50,11 @@ const BUILT_CLIENT = {
 }
 
 /** These count fake timers. In a shared worker, a real timer of an earlier file can fire meanwhile and add one. */
-const ISOLATED = ['test/unit/web/stream/*.test.ts', 'test/property/stream.test.ts',
+const ISOLATED = ['test/unit/web/stream/*.test.ts', 'test/property/stream.test.ts', 'test/property/access/scenarios.test.ts',
 // It counts the long polls of the process.
-'test/unit/web/answers/changes.test.ts']
+'test/unit/web/answers/changes.test.ts',
+// It fills the budget of the process.
+'test/unit/shared/backend/channels/callback-budget.test.ts']
 
 /** Each further worker would only load and optimize the same modules again. */
 const CPU_BOUND = alone(1, availableParallelism())
@@ -65,6 +67,9 @@ const SLOW = [
   'test/property/{answers,channel-access,client-model,history,hook-failures,revocation-checker}.test.ts',
   'test/unit/{config/sources,embed,history/growth}.test.ts',
 ]
+
+/** Slow, and on fake timers. */
+const ACCESS_PROMISES = 'test/property/access/promises.test.ts'
 
 const FROM_TARBALLS = {
   globalSetup: [PREPARE, 'test/release/packages/pack.ts'],
@@ -96,7 +101,7 @@ export default defineConfig({
     },
     projects: [
       project('quick', ['unit', 'property'], {
-        exclude: [...defaultExclude, ...ISOLATED, ...SLOW],
+        exclude: [...defaultExclude, ...ISOLATED, ...SLOW, ACCESS_PROMISES],
         ...FROM_SOURCES,
       }),
       project('quick:isolated', [], { include: ISOLATED, isolate: true, ...FROM_SOURCES }),
@@ -110,6 +115,7 @@ export default defineConfig({
           'test/property/fuzz.test.ts',
         ],
       }),
+      project('integration:isolated', [], { include: [ACCESS_PROMISES], isolate: true }),
       project('integration:built', [], {
         ...BUILT_CLIENT,
         include: [
@@ -132,6 +138,7 @@ export default defineConfig({
       }),
       project('release:properties', ['property'], {
         exclude: ISOLATED,
+        isolate: true,
         env: { RESPCAST_PROPERTY_SCALE: '4' },
         testTimeout: 240_000,
       }),

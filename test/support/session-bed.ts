@@ -2,8 +2,8 @@ import { onTestFinished, vi } from 'vitest'
 import { TestServer } from '../../web/testing/index.ts'
 
 /** An unsigned JWT. */
-export function tokenOf(sub: string): string {
-  return [{ alg: 'none' }, { sub }, 'signature']
+export function tokenOf(sub: string, claims = {}): string {
+  return [{ alg: 'none' }, { sub, ...claims }, 'signature']
     .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
     .join('.')
 }

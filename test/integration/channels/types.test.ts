@@ -9,7 +9,7 @@ import { ROOT } from '../../support/process.ts'
 const marked = (program: string) => program.replaceAll(/^.*\/\/ no$/gm, '// @ts-expect-error\n$&')
 
 const CHANNELS = `
-  import { defineChannels, payload } from 'respcast/backend'
+  import { defineChannels, payload, type CheckContext } from 'respcast/backend'
   import * as v from 'valibot'
 
   export const channels = defineChannels({
@@ -22,6 +22,17 @@ const CHANNELS = `
   defineChannels({ 'a:{x}': { subscribe: (user, { y }) => user === y } }) // no
   defineChannels({ a: { subscribe: () => 'yes' } }) // no
   defineChannels({ a: { schema: 5 } }) // no
+  defineChannels({
+    scores: { guests: true, subscribe: () => true },
+    'doc:{id}': { guests: true, subscribe: (user, { id }, { request, signal }) => !signal.aborted && (user ?? request.headers.get('key')) === id },
+    own: { guests: false, subscribe: (user) => user.length > 0 },
+  })
+  defineChannels({
+    'a:{x}': { schema: payload<number>(), guests: true, subscribe: (user, { x }, { request }: CheckContext<{ ip: string }>) => request.ip === x },
+    b: { subscribe: (user) => user.length > 0 },
+  })
+  defineChannels({ a: { guests: true, subscribe: (user) => user.length > 0 } }) // no
+  defineChannels({ a: { guests: true, subscribe: (user: string) => true } }) // no
 `
 
 const SERVER = `
@@ -48,6 +59,7 @@ const SERVER = `
     await ${respcast}.publish('order:1', [null])
     await ${respcast}.publishBatch([org].map((each) => ({ channel: \`inbox:\${each}\`, payload: { text: '' } })))
     await ${respcast}.recheck('42')
+    await ${respcast}.recheckChannel('org:1')
     await publishStream(${respcast}, 'answer:1', [1])
     await ${respcast}.publish('inbx:1', { text: '' }) // no
     await ${respcast}.publish('org:1:order', '5') // no

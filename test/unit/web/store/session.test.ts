@@ -292,3 +292,16 @@ test('a provider without a login is told so', async () => {
   )
   expect(printed).toEqual([expect.stringContaining('neither authorize nor token')])
 })
+
+test.each([{ user: 'ann' }, { user: undefined, anonymous: true }])(
+  'with %j, a session that ends does not go on as a guest',
+  async (more) => {
+    const { client, options, show } = mount(more)
+    const view = show()
+    await settled()
+    options.token.mockReturnValue(tokenOf('guest~1', { respcast_status: { guest: 'secret' } }))
+    await client.refreshToken().catch(() => undefined)
+    await settled()
+    expect([view().error, client.identity.user]).toEqual([TEXTS.signedOut, 'jwt:ann'])
+  },
+)

@@ -53,7 +53,9 @@ test('a callback that throws or hangs fails only its own channel, for now', asyn
   const printed = printedLines()
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
   onTestFinished(() => void vi.useRealTimers())
-  const hangs = vi.fn<() => Promise<boolean>>(() => new Promise(() => {}))
+  const hangs = vi.fn<() => Promise<boolean>>(
+    () => new Promise((end) => onTestFinished(() => end(false))),
+  )
   const fails = () => Promise.reject(new Error('no database'))
   const route = routeOf({
     good: { subscribe: yes },
