@@ -20,8 +20,9 @@ print(token_for("ann", json.loads(sys.argv[1])["channels"], lambda user, name: n
   client.on('denied', () => undefined)
   const all = ['org:1', 'org:2', 'org:*'].map((name) => client.subscribe(name, () => undefined))
   const statuses = () => all.map(({ status }) => status).join()
-  await expect.poll(statuses).toBe('live,live,denied')
+  await expect.poll(statuses).toBe('live,live,live')
   forbidden = 'org:2'
   await respcast.recheck('ann')
-  await expect.poll(statuses).toBe('live,denied,denied')
+  // As a pattern, org:* would keep org:2.
+  await expect.poll(statuses).toBe('live,denied,live')
 })
