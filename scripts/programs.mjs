@@ -86,6 +86,12 @@ export const PROGRAMS = {
       file: 'test/bench/volume/run.ts',
       steps: ['server', 'bindings'],
     },
+    {
+      name: 'access',
+      summary: 'the token route in front of a slow PostgreSQL',
+      file: 'test/bench/access/run.ts',
+      steps: ['server', 'client'],
+    },
   ],
   measure: [
     {

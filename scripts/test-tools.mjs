@@ -1,8 +1,8 @@
 // The programs that each test tier needs besides Node.js.
 // `node scripts/test-tools.mjs debian|conda <tier>...` prints the packages that are missing, for .ci/install.
 import { spawnSync } from 'node:child_process'
-import { accessSync, constants, existsSync } from 'node:fs'
-import { delimiter, resolve } from 'node:path'
+import { accessSync, constants, existsSync, readdirSync } from 'node:fs'
+import { delimiter, dirname, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 const output = (program, ...args) => {
@@ -64,6 +64,14 @@ export function findChromium() {
   return named ? findProgram(named) : findProgram('chromium', 'chromium-browser', 'google-chrome')
 }
 
+/** The folder of PostgreSQL's server programs. Debian keeps them off `PATH`, in a folder for each version. */
+export function findPostgres() {
+  const debian = '/usr/lib/postgresql'
+  const versions = existsSync(debian) ? readdirSync(debian).sort(compareVersions).reverse() : []
+  const initdb = findProgram(...versions.map((each) => `${debian}/${each}/bin/initdb`), 'initdb')
+  return initdb && dirname(initdb)
+}
+
 const VALKEY = { debian: 'valkey-server valkey-tools', conda: 'valkey-server', brew: 'valkey' }
 
 const upstream = {
@@ -104,6 +112,12 @@ const jemalloc = {
   debian: 'libjemalloc2',
 }
 
+const postgres = {
+  name: 'PostgreSQL',
+  isPresent: () => findPostgres() !== undefined,
+  debian: 'postgresql',
+}
+
 const others = [
   chromium,
   program('valkey-server', VALKEY.debian),
@@ -139,9 +153,9 @@ const TOOLS = {
   'fleet:access': [upstream],
   'fleet:gateways': [upstream],
   browser: [chromium, program('python3')],
-  release: [...engines, ...others],
+  release: [...engines, ...others, postgres],
   'release:docs': others,
-  'release:tools': others,
+  'release:tools': [...others, postgres],
   'release:languages': others,
   'release:packages': others,
   'release:compatibility': [upstream, program('git'), program('python3')],
