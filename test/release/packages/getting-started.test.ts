@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, inject, onTestFinished, test } from 'vitest'
 import { complaintsOf, launchChromium } from '../../browser/chromium.ts'
 import { folderWith } from '../../support/folder.ts'
@@ -9,6 +10,7 @@ import { freePort } from '../../support/free-port.ts'
 import { namedBlock, namedBlocks } from '../../support/named-blocks.ts'
 import { cloneWorkingTree, run, SHELL } from '../../support/packaged.ts'
 import { ROOT } from '../../support/process.ts'
+import { askNode } from '../../support/topologies/ask-node.ts'
 
 let clone: string
 let env: NodeJS.ProcessEnv
@@ -107,16 +109,27 @@ test.each(['fresh clone', 'tarball', 'git URL'])(
   },
 )
 
+/** Runs the README's sample, and opens its page. @param edits By file name, pairs of a text and its replacement. */
+async function startPrivateChannel(spec: string, edits: Record<string, string[][]> = {}) {
+  const files = namedBlocks('README.md').map(({ file, text }) => {
+    for (const [from, to] of edits[file] ?? []) {
+      expect(text).toContain(from)
+      text = text.replace(from, to)
+    }
+    return [file, localize(text)]
+  })
+  const folder = folderWith({ 'package.json': '{}', ...Object.fromEntries(files) })
+  const onlyNode = join(ROOT, '.ci/only-node')
+  await type(folder, `npm install ${spec} && ${onlyNode} npm install express`)
+  const url = await leaveRunning(folder, `${onlyNode} node server.mjs`, /http:\S+(?=\s)/)
+  return { folder, url, ...(await openPage(url)) }
+}
+
 test.each(['tarball', 'git URL'])(
   "the README's private channel works from a %s",
   async (source) => {
     const spec = source === 'tarball' ? inject('tarballs').server : `git+file://${clone}`
-    const files = namedBlocks('README.md').map(({ file, text }) => [file, localize(text)])
-    const folder = folderWith({ 'package.json': '{}', ...Object.fromEntries(files) })
-    const onlyNode = join(ROOT, '.ci/only-node')
-    await type(folder, `npm install ${spec} && ${onlyNode} npm install express`)
-    const url = await leaveRunning(folder, `${onlyNode} node server.mjs`, /http:\S+(?=\s)/)
-    const { page } = await openPage(url)
+    const { folder, url, page } = await startPrivateChannel(spec)
     await expect
       .poll(() => type(folder, `curl -sX POST ${url}/ship`), { timeout: 20_000 })
       .toBe('1')
@@ -128,6 +141,50 @@ test.each(['tarball', 'git URL'])(
     expect(denial).toBe('NOPERM')
   },
 )
+
+/** Adds a port for Redis clients, a removal in two steps, and the subscription's status. */
+const WITH_REMOVAL = {
+  'server.mjs': [
+    ['{ channels }', "{ channels, directives: { port: '6380' } }"],
+    ['user === id', '$& && members.has(user)'],
+    [
+      'server.listen(',
+      `const members = new Set(['ann'])
+      app.post('/recheck', async (request, response) => response.json(await respcast.recheck('ann')))
+      app.post('/commit', (request, response) => response.json(members.delete('ann')))
+      $&`,
+    ],
+  ],
+  'index.html': [
+    ['</h1>', '$&<p>Subscription: <output></output></p>'],
+    [
+      '{ last: 10 }',
+      "$&, on: { status: (status) => (document.querySelector('output').value = status) }",
+    ],
+  ],
+}
+
+test("the README's private channel delivers a Redis PUBLISH, and ends after a removal inside a transaction", async () => {
+  const { url, page } = await startPrivateChannel(inject('tarballs').server, WITH_REMOVAL)
+  const post = async (path: string) => (await fetch(url + path, { method: 'POST' })).json()
+  const publish = (text: string) =>
+    askNode({ port: Number(ports.get('6380')) }, 'PUBLISH', 'user:ann', JSON.stringify({ text }))
+  const status = () => expect.poll(() => page.innerText('output'), { timeout: 60_000 })
+
+  await status().toBe('live')
+  expect(await publish('Packed')).toBe(1)
+  await page.getByText('Packed').waitFor()
+
+  expect(await post('/recheck')).toMatchObject({ sessions: 1 })
+  await publish('Sent before the commit')
+  // The message shows that the page has a new token, which was decided on the old data.
+  await Promise.all([page.getByText('Sent before the commit').waitFor(), sleep(1_000)])
+  await post('/commit')
+
+  await status().toBe('denied')
+  expect(await publish('Secret')).toBe(0)
+  expect(await page.innerText('body')).not.toContain('Secret')
+})
 
 /** Follows "Your first application" until both servers run. `extend` changes the project before they start. */
 async function startFirstApplication(extend = async (_project: string) => {}) {
