@@ -1,6 +1,7 @@
-// A backend in the form that Bun, Deno and workerd serve. `/hook` is its publish hook, `/chat` has answers, `/burst` publishes, and `/run` uses the rest of the library.
+// A backend in the form that Bun, Deno and workerd serve. `/hook` is its publish hook, `/chat` has answers, `/burst` publishes,
+// `/token` is its token route, and `/run` uses the rest of the library.
 import { answerRoutes } from 'respcast/answers'
-import { BackendError, createBackend } from 'respcast/backend'
+import { BackendError, createBackend, defineChannels } from 'respcast/backend'
 
 // At the top level, where workerd allows no I/O, timers or random numbers.
 const fromProcess = createBackend({ timeoutMs: 60_000 })
@@ -69,6 +70,28 @@ export async function burst(env) {
   return requests
 }
 
+/** The room of each callback so far. */
+export const decided = []
+
+const channels = defineChannels({
+  'room:{id}': {
+    async subscribe(user, { id }) {
+      decided.push(id)
+      await new Promise((resolve) => setTimeout(resolve, 20))
+      return id !== 'closed'
+    },
+  },
+})
+
+let route
+
+/** All incoming requests use one route, with fewer slots than callbacks. */
+export const tokenRouteOf = (env) =>
+  (route ??= createBackend({ env, channels }).tokenRoute({
+    user: ({ url }) => url.split('?user=')[1],
+    concurrency: 8,
+  }))
+
 const chats = new Map()
 
 /** The answer goes on after its response, until it is cancelled. */
@@ -90,6 +113,8 @@ export default {
   async fetch(request, env, context) {
     const respcast = globalThis.process ? fromProcess : createBackend({ env, timeoutMs: 60_000 })
     if (request.url.includes('/chat')) return routesOf(respcast).fetch(request, env, context)
+    if (request.url.includes('/token')) return tokenRouteOf(globalThis.process?.env ?? env)(request)
+    if (request.url.endsWith('/decided')) return Response.json(decided)
     if (request.url.endsWith('/burst'))
       return Response.json(await burst(globalThis.process?.env ?? env))
     if (!request.url.endsWith('/run')) return respcast.hook(decide)(request)

@@ -2,6 +2,7 @@ import { copyFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { build } from 'vite'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { claimsOf } from '../../../shared/token/decode.ts'
 import {
   BACKEND_ENV,
   backendAt,
@@ -12,6 +13,7 @@ import { folderWith } from '../../support/folder.ts'
 import { freePort } from '../../support/free-port.ts'
 import { opener } from '../../support/opened.ts'
 import { pinned, run } from '../../support/packaged.ts'
+import type { TestGateway } from '../../support/server.ts'
 import { Child } from '../../support/topologies/child.ts'
 import { TSC } from '../../support/tsc.ts'
 import { installPacked } from './install-packed.ts'
@@ -54,12 +56,14 @@ beforeAll(async () => {
 
 const EXPRESS = `import express from 'express'
   import { createBackend } from 'respcast/backend'
-  import { burst, decide, routesOf, run } from './worker.mjs'
+  import { burst, decide, decided, routesOf, run, tokenRouteOf } from './worker.mjs'
   const respcast = createBackend({ timeoutMs: 60_000 })
   express()
     .post('/hook', respcast.hook(decide))
     .use(express.json())
     .use('/chat', routesOf(respcast).node)
+    .post('/token', tokenRouteOf(process.env))
+    .get('/decided', (request, response) => response.json(decided))
     .get('/burst', async (request, response) => response.json(await burst(process.env)))
     .get('/run', async (request, response) => response.json(await run(respcast, process.env)))
     .listen(process.env.PORT, '127.0.0.1')`
@@ -99,8 +103,39 @@ const RUNTIMES: Record<string, (env: Env) => string[]> = {
   workerd: (env) => [bin('workerd'), 'serve', written('config.capnp', workerdConfig(env))],
 }
 
+/** Twenty users get a token at once, and extend it. */
+async function expectExtensions(url: string, server: TestGateway): Promise<void> {
+  async function extend(user: number): Promise<void> {
+    async function tokenFor(body: object): Promise<string> {
+      const headers = { 'content-type': 'application/json' }
+      const response = await fetch(`${url}/token?user=${user}`, {
+        method: 'POST',
+        headers,
+        body: JSON.stringify(body),
+      })
+      expect(response.status).toBe(200)
+      return response.text()
+    }
+    const [held, check] = [
+      ['room:a', 'room:b', 'room:c'],
+      ['room:d', 'room:closed'],
+    ]
+    const token = await tokenFor({ channels: held })
+    const extended = await tokenFor({ channels: [...held, ...check], token, check })
+    const { iat, exp } = claimsOf(token)
+    expect(claimsOf(extended)).toMatchObject({
+      iat,
+      exp,
+      respcast: { subscribe: [...held, 'room:d'] },
+    })
+    await (await open.webSocket(server, { token: extended })).takeAccepted(`jwt:${user}`)
+  }
+  await Promise.all(Array.from({ length: 20 }, (_, user) => extend(user)))
+  expect(await (await fetch(`${url}/decided`)).json()).toHaveLength(20 * 5)
+}
+
 test.each(Object.entries(RUNTIMES))(
-  'operations, batches, token, hook, consume and answers run on %s',
+  'operations, batches, token, token route, hook, consume and answers run on %s',
   async (name, commandOf) => {
     const PORT = `${await freePort()}`
     const url = `http://127.0.0.1:${PORT}`
@@ -143,6 +178,8 @@ test.each(Object.entries(RUNTIMES))(
       // workerd reports a refused connection like a lost one.
       codes: ['BADREQUEST', 'BADRESPONSE', 'TIMEOUT', name === 'workerd' ? 'UNKNOWN' : 'NOPERM'],
     })
+
+    await expectExtensions(url, server)
 
     const bursts = await Promise.all(Array.from({ length: 40 }, () => fetch(`${url}/burst`)))
     expect(
