@@ -575,7 +575,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
    * Takes a notice of the server about the token of this connection.
    *
    * @param name `accepted` (user, ms left), `granted`, `expiring` (ms left), `expired` (ms of grace), `revoked` (channel, message),
-   *   `recheck`, `outdated`, `channels` (names; from the worker of shared tabs); servers may have others.
+   *   `recheck`, `outdated`, `channels` (names, token; from the worker of shared tabs); servers may have others.
    */
   #noticed(name: string, first: RespValue, second: RespValue): void {
     if (name === 'accepted') {
@@ -592,6 +592,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
       this.#events.emit(name, this.#identity)
     } else if (name === 'channels' && Array.isArray(first)) {
       this.#sharedChannels = first.map(textOf)
+      this.#connection.tokens.shared = Array.isArray(second) ? second.map(textOf)[0] : undefined
     } else if (name === 'granted') {
       this.#forgetReasons()
       this.#events.emit(name, undefined)

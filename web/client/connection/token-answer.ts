@@ -26,7 +26,7 @@ export class TokenAnswer {
 
   /** @param base The answer of the token that the request had. */
   constructor(request: TokenRequest, token?: string, base?: TokenAnswer) {
-    const { number, channels, check = true } = request
+    const { number, channels, check } = request
     const [claims, sent] = [claimsOf(token), claimsOf(request.token)]
     const extended =
       sent && ['iat', 'jti'].every((name) => sent[name] === claims?.[name]) ? base : undefined
@@ -38,7 +38,7 @@ export class TokenAnswer {
     this.failed = new Set(wordsOf(this.status.retry))
     this.limit = typeof this.status.limit === 'number' ? this.status.limit : Infinity
     for (const [at, name] of channels.entries()) {
-      const isCopied = extended && check !== true && !check.includes(name)
+      const isCopied = extended && check !== true && check?.includes(name) === false
       this.channels.set(name, { at, checked: isCopied ? extended.checked(name) : number })
     }
   }

@@ -48,6 +48,8 @@ export class TokenSource {
   readonly pacing: TokenPacing
   /** The server has said that a recheck took a channel from the connection's token. */
   isOutdated = false
+  /** The token of a connection that tabs share. */
+  shared: string | undefined
   readonly #parts: SourceParts
   readonly #provider: TokenProvider | undefined
   #answer = new TokenAnswer({ number: 0, channels: [] })
@@ -124,6 +126,7 @@ export class TokenSource {
 
   /** From now on, the server decides by this token. */
   loggedIn(token: string | undefined): void {
+    this.shared = undefined
     if (token === this.#held.token) this.#answer = this.#held.answer
   }
 
@@ -241,15 +244,22 @@ export class TokenSource {
   }
 
   #requestFor(scope: NonNullable<Scope>): TokenRequest {
-    const { token, answer, isSpent } = this.#held
+    const { token: own, answer, isSpent } = this.#held
     const channels = this.wanted()
     const request = { number: this.requests + 1, channels }
     if (!this.#parts.authorizes) return request
     const guest = (this.#guest ??= this.#parts.guest?.get())
-    const check =
-      scope === true || channels.filter((name) => scope.includes(name) || !answer.isDecided(name))
-    const mayExtend = answer.status.extend && !isSpent && this.keepMs > 0
-    return { ...request, ...(guest && { guest }), ...(mayExtend && token && { token, check }) }
+    const token = this.shared ?? own
+    const whole = { ...request, ...(guest && { guest }) }
+    if (!token || !answer.status.extend || isSpent || this.keepMs <= 0) return whole
+    if (scope === true) return { ...whole, token, check: true }
+    // Only the route knows what another tab's token lacks.
+    if (token !== own) return { ...whole, token }
+    return {
+      ...whole,
+      token,
+      check: channels.filter((name) => scope.includes(name) || !answer.isDecided(name)),
+    }
   }
 
   #checkUser(token: string, { status }: TokenAnswer): void {

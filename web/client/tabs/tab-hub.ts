@@ -82,6 +82,8 @@ export class TabHub {
   #isAnnouncing = false
   /** The tab whose token the connection has. */
   #owner: Tab | undefined
+  /** The token that the connection has. */
+  #token: string | undefined
   /** The accepted user, and the end of its token in milliseconds of the wall clock. */
   #accepted: { readonly user: RespValue; readonly untilMs: number } | undefined
   /** The subjects that the connection has logged in with, or tried to. */
@@ -149,6 +151,7 @@ export class TabHub {
     }
     this.#owner = tab
     const { token } = readSubprotocols(protocols)
+    this.#token = token
     this.#subjects = new Set(token === undefined ? [] : [subjectOf(token)])
     try {
       this.#upstream = this.#connect(tab, url, protocols)
@@ -199,7 +202,7 @@ export class TabHub {
     this.#announce()
   }
 
-  /** Tells each tab the channels of the others: whichever tab fetches the next token must ask for all of them. */
+  /** Tells each tab the channels of the others: whichever tab fetches the next token must ask for all of them, and extend the connection's. */
   #announce(): void {
     if (this.#isAnnouncing) return
     this.#isAnnouncing = true
@@ -212,7 +215,9 @@ export class TabHub {
           return other === tab ? [] : [...channel, ...shard, ...follow, ...this.#watchedBy(other)]
         })
         const channels = [...new Set(keys)].map(bytesOfString)
-        const items = [utf8Bytes('token'), utf8Bytes('channels'), channels]
+        // In a list, whose items the debug log of no release prints.
+        const token = this.#token === undefined ? [] : [utf8Bytes(this.#token)]
+        const items = [utf8Bytes('token'), utf8Bytes('channels'), channels, token]
         this.#answer(tab, { type: 'push', items })
       }
     })
@@ -245,7 +250,13 @@ export class TabHub {
       auth: (command) => {
         this.#owner = tab
         this.#loggingIn(tab, subjectOf(command.secret))
-        forward(command)
+        this.#upstream?.send(command.words, {
+          replied: (reply) => {
+            if (!isError(reply)) this.#token = command.secret
+            replied(reply)
+            this.#announce()
+          },
+        })
       },
       setState: forward,
       range: forward,
