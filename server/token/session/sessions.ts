@@ -140,17 +140,20 @@ export class TokenSessions {
   #settle(client: Client): void {
     const session = this.#sessions.get(client)
     if (!session || client.closed) return
-    this.#notifyIfOutdated(client, session)
+    // Clients up to 0.4.0 know only this request to refresh.
+    if (this.#notifyIfOutdated(client, session))
+      session.expiring(session.grant.expiresAtMs - this.#parts.clock.wallMs())
     if (!this.revocations.settling.provisional(session.grant)) return
     const life = this.#lifeOf(session.grant, session)
     session.expiry?.remove()
     session.expiry = this.#wheel.add(life, session, this.#parts.random())
   }
 
-  #notifyIfOutdated(client: Client, session: Session): void {
-    if (session.isOutdated || !this.revocations.settling.isOutdated(session.grant)) return
+  #notifyIfOutdated(client: Client, session: Session): boolean {
+    if (session.isOutdated || !this.revocations.settling.isOutdated(session.grant)) return false
     session.isOutdated = true
     tell(client, tokenPushes.outdated())
+    return true
   }
 
   /** Ends a session. The client keeps its permissions until another identity is set. */

@@ -200,12 +200,8 @@ test.each(['close', 'unsubscribe'])(
         await calls.recheckChannel('a')
         await room.expectDelivery()
       },
-      // An old client that an old gateway only unsubscribes waits for its next token.
-      MIXES.filter(
-        (mix) =>
-          hasNew(mix, 'library') &&
-          (mode === 'close' || hasNew(mix, 'client') || hasNew(mix, 'server')),
-      ),
+      // A page that an old gateway only unsubscribes waits for its next token.
+      MIXES.filter((mix) => hasNew(mix, 'library') && (mode === 'close' || hasNew(mix, 'server'))),
       (mix) => ({ server: fleet.new, pageServer: fleet[mix.server] }),
     )
   },
