@@ -144,7 +144,8 @@ export interface ConnectOptions extends CommonOptions {
   readonly login?: Login | undefined
 }
 
-const DEFAULT_TIMES = {
+/** The time limits of a client without options. */
+export const DEFAULT_TIMES = {
   heartbeatMs: 10_000,
   handshakeTimeoutMs: 10_000,
   probeTimeoutMs: 3000,

@@ -154,7 +154,7 @@ function Navigation({ current }: { readonly current: string }) {
     const link = list.current?.querySelector('[aria-current]')
     link?.scrollIntoView({ block: 'nearest', inline: 'center' })
   }, [current])
-  const isTailing = tail.isOn.value
+  const isTailing = tail.value?.isOn.value
   return (
     <nav aria-label="Views" ref={list}>
       {VIEW_GROUPS.map(({ title, views }) => (

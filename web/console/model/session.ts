@@ -3,7 +3,8 @@ import type { ReadonlySignal } from '@preact/signals'
 import { createContext } from 'preact'
 import { useContext } from 'preact/hooks'
 import type { RespValue } from '../../../shared/resp/types.ts'
-import { connect, RespcastError } from '../../client/index.ts'
+import { connectByPassword } from '../../client/password-client.ts'
+import { RespcastError } from '../../client/index.ts'
 import type { ConnectionState, RespcastClient } from '../../client/index.ts'
 import { aclName, DeniedError, Permissions, readDenied } from './access/permissions.ts'
 import { CommandLog } from './command-log.ts'
@@ -17,7 +18,7 @@ import { messageOf } from './messages.ts'
 import { replyText } from './reply.ts'
 import { History } from './monitor/history.ts'
 import { Sampler } from './monitor/sampler.ts'
-import { Tail } from './tail.ts'
+import type { Tail } from './tail.ts'
 import { renewTicket, revokeTicket } from './ticket.ts'
 import type { SavedLogin } from './ticket.ts'
 
@@ -48,7 +49,8 @@ export class Session {
   readonly log = new CommandLog()
   readonly fleet: Fleet
   readonly sampler: Sampler
-  readonly tail: Tail
+  /** Made by `tailOf`, so that the first view does not load its code. */
+  readonly tail = signal<Tail | undefined>(undefined)
   readonly history = new History()
   readonly permissions: Permissions
   /** Contents of forms, see `useDraft`. */
@@ -65,13 +67,9 @@ export class Session {
     this.#hasTicketOnly = 'ticket' in credentials
     this.user = user
     this.permissions = new Permissions(user)
-    this.client = connect(url, {
-      login: { user, password },
-      reconnect: { maxMs: 5_000 },
-    })
+    this.client = connectByPassword(url, { user, password }, { maxMs: 5_000 })
     this.fleet = new Fleet((command, source) => this.send(command, source), this.permissions)
     this.sampler = new Sampler((command) => this.send(command, 'refresh'), this.fleet)
-    this.tail = new Tail(this.client, this.log)
     this.#noteLogin()
     this.client.on('state', (state) => {
       if (state.status === 'connecting') this.#noteLogin()
@@ -147,7 +145,7 @@ export class Session {
     this.#hasEnded = true
     clearInterval(this.#permissionsTimer)
     this.sampler.stop()
-    this.tail.stop()
+    this.tail.peek()?.stop()
     void revokeTicket(this).then(() => this.client.close())
   }
 

@@ -1,5 +1,5 @@
 import { messageOf } from './messages.ts'
-import { computed, signal } from '@preact/signals'
+import { computed, signal, type Signal } from '@preact/signals'
 import type { Message, RespcastClient, Subscription, SubscriptionKind } from '../../client/index.ts'
 import type { CommandLog } from './command-log.ts'
 import { commandText } from './commands.ts'
@@ -214,4 +214,13 @@ export function exportedLine({ atMs, channel, payload, bytes }: TailMessage): st
     truncated: bytes > payload.length,
   }
   return `${JSON.stringify(line)}\n`
+}
+
+/** The tail of a session, which keeps running in other views. */
+export function tailOf(session: {
+  readonly tail: Signal<Tail | undefined>
+  readonly client: RespcastClient
+  readonly log: CommandLog
+}): Tail {
+  return (session.tail.value = session.tail.peek() ?? new Tail(session.client, session.log))
 }

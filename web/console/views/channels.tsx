@@ -17,7 +17,7 @@ import type { Session } from '../model/session.ts'
 import { ActionButton } from '../components/action-button.tsx'
 import { channelAddress, ChannelLink } from '../components/links.tsx'
 import { kindOf } from '../model/monitor/activity.ts'
-import { SUBSCRIBE_COMMANDS } from '../model/tail.ts'
+import { SUBSCRIBE_COMMANDS, tailOf } from '../model/tail.ts'
 
 const KINDS = [
   ['channel', 'Channels'],
@@ -44,7 +44,7 @@ export function ChannelsView() {
   )
   const columns = useMemo<readonly Column<ChannelRow>[]>(() => {
     const tail = (row: ChannelRow): void => {
-      session.tail.start(kind, row.name)
+      tailOf(session).start(kind, row.name)
       go('tail')
     }
     return [

@@ -6,7 +6,7 @@ import { Feed } from '../components/feed.tsx'
 import { ChannelLink } from '../components/links.tsx'
 import { ViewHeader } from '../components/view-header.tsx'
 import { useSession } from '../model/session.ts'
-import { SUBSCRIBE_COMMANDS } from '../model/tail.ts'
+import { SUBSCRIBE_COMMANDS, tailOf } from '../model/tail.ts'
 import { useDraft } from '../model/draft.ts'
 
 const KINDS = [
@@ -17,7 +17,7 @@ const KINDS = [
 
 /** Listens to a pattern, channel or shard channel, and shows its messages. */
 export function TailView() {
-  const { tail } = useSession()
+  const tail = tailOf(useSession())
   const { target, status, problem } = tail.view.value
   const [kind, setKind] = useDraft<SubscriptionKind>('tail kind', target?.kind ?? 'pattern')
   const [name, setName] = useDraft('tail name', target?.label ?? '*')
