@@ -131,7 +131,9 @@ async function answerByCallbacks(
     own = checkedGrants(await runIn(slot, () => options.grants?.(user, request)))
   }
   const route = await digestOf(
-    [pathOf(request), ...families.map(({ template }) => template)].join(' '),
+    [pathOf(request), ...families.map(({ template, presence }) => `${template} ${presence}`)].join(
+      ' ',
+    ),
     9,
   )
   const base = sent && mayExtend(sent, { route, user, own }) ? sent : undefined

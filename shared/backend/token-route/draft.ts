@@ -41,10 +41,10 @@ export async function draftOf(
     if (match) matches.set(name, match)
   }
   const isFull = !base || check === true
-  const isChecked = (name: string): boolean =>
-    isFull || (check?.includes(name) ?? rightsIn(base, name) === 0)
+  const isChecked = (name: string, family: Family): boolean =>
+    isFull || (check?.includes(name) ?? rightsIn(base, name, family) === 0)
   const { rights, isShed } = await decide(
-    [...matches].filter(([name]) => isChecked(name)),
+    [...matches].filter(([name, { family }]) => isChecked(name, family)),
     question,
   )
   const unknown = served.find((name) => !matches.has(name))
@@ -55,12 +55,12 @@ export async function draftOf(
 
   let isExtension = !isFull
   const failed: string[] = []
-  for (const name of matches.keys()) {
+  for (const [name, { family }] of matches) {
     if (rights.has(name)) continue
-    const copied = source ? rightsIn(source, name) : 0
+    const copied = source ? rightsIn(source, name, family) : 0
     rights.set(name, copied)
     if (copied > 0) isExtension = true
-    else if (isChecked(name)) failed.push(name)
+    else if (isChecked(name, family)) failed.push(name)
   }
   const plain = [...matches].flatMap(([name, { family }]) =>
     (rights.get(name) ?? 0) & RIGHTS.subscribe && !family.history ? family.glob : [],

@@ -2,6 +2,7 @@
 
 import { escapeGlob } from '../../glob.ts'
 import { RIGHTS, statusOf } from '../../token/status.ts'
+import type { Family } from '../channels/family.ts'
 import type { OwnToken } from '../token-issuer.ts'
 import type { Grants } from '../token.ts'
 
@@ -38,9 +39,11 @@ export function isCurrent(token: OwnToken): boolean {
 }
 
 /** The sum of the {@link RIGHTS} that a token has for a literal name. */
-export function rightsIn({ grants }: OwnToken, name: string): number {
+export function rightsIn({ grants }: OwnToken, name: string, { presence }: Family): number {
   const grant = escapeGlob(name)
   const right = (action: keyof typeof RIGHTS): number =>
     [grants.channels, grants[action]].some((list) => list?.includes(grant)) ? RIGHTS[action] : 0
-  return right('subscribe') + right('publish')
+  // Without its presence, the name came from the route's `grants`, and a copy would gain that right.
+  const isWhole = !presence || grants.presence?.includes(grant)
+  return (isWhole ? right('subscribe') : 0) + right('publish')
 }

@@ -243,7 +243,10 @@ export class World {
     this.calls.push(name)
     this.mostRunning = Math.max(this.mostRunning, ++this.running)
     try {
-      await Promise.race([this.lookup(name, user), new Promise((end) => this.#ends.add(end))])
+      await Promise.race([
+        Promise.resolve(this.lookup(name, user)),
+        new Promise((end) => this.#ends.add(end)),
+      ])
       return isAllowed
     } finally {
       this.running--

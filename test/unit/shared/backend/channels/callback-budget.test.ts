@@ -28,10 +28,12 @@ afterEach(async () => {
 })
 
 /** Makes a backend for each request, as serverless code does. */
-function ask(user, wanted, { subscribe = hang, ...options } = {}) {
+function ask(user, wanted, { subscribe = hang, body, ...options } = {}) {
   const channels = defineChannels({ 'a:{id}': { subscribe }, 'b:{id}': { subscribe } })
   const backend = createBackend({ env: { RESPCAST_JWT_SECRET: 'x'.repeat(32) }, channels })
-  return backend.tokenRoute({ user: () => user, ...options })({ body: { channels: wanted } })
+  return backend.tokenRoute({ user: () => user, ...options })({
+    body: { channels: wanted, ...body },
+  })
 }
 
 const works = { subscribe: async () => true }
@@ -77,11 +79,24 @@ test.each(['user', 'grants'])('the lookup %s is bounded too', async (name) => {
   expect([hung.length, (await responses[39]).status]).toEqual([16, 503])
 })
 
+test('a page that waits for a channel goes before an earlier refresh', async () => {
+  const token = await (await ask('bob', ['a:1'], works)).text()
+  vi.spyOn(crypto.subtle, 'importKey').mockResolvedValueOnce({})
+  vi.spyOn(crypto.subtle, 'verify').mockResolvedValue(true)
+  for (const [user, body] of [['eve'], ['bob', { token, check: true }], ['ann']]) {
+    void ask(user, ['a:1'], { concurrency: 1, body })
+    await pass(0.1)
+  }
+  hung[0].end(true)
+  await pass(0)
+  expect(hung.map(({ user }) => user)).toEqual(['eve', 'ann'])
+})
+
 test('a family recovers although its callbacks never end', async () => {
-  crowd()
+  void crowd()
   await pass(31)
   expect(await granted(ask('ann', names('a', 3), works))).toEqual(names('a', 3))
-  crowd()
+  void crowd()
   await pass(0)
   expect(hung).toHaveLength(32)
 })
@@ -97,7 +112,7 @@ test('a callback that had to wait runs in the context of its own request', async
 
 test("on workerd, no request waits for another's callbacks", async () => {
   vi.stubGlobal('WebSocketPair', {})
-  crowd()
+  void crowd()
   await pass(0)
   expect(await granted(ask('ann', ['a:1'], works))).toEqual(['a:1'])
 })

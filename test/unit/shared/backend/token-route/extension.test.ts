@@ -138,3 +138,11 @@ test("the route's own literal grants and the declared ones are each escaped once
   )
   expect(grantsOf(token)).toEqual({ subscribe: ['a\\*', 'doc:\\?'], presence: ['doc:\\?'] })
 })
+
+test("a name from the route's own grants gains no presence by being copied", async () => {
+  const options = { own: { subscribe: ['doc:1'] }, check: () => false }
+  const { token } = await ask({ channels: ['doc:1'] }, options)
+  expect(grantsOf((await ask({ channels: ['doc:1'], token, check: [] }, options)).token)).toEqual(
+    options.own,
+  )
+})
