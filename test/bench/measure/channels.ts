@@ -25,8 +25,8 @@ const route = respcast.tokenRoute({ user: () => 'ann' })
 await once(server.listen(0, '127.0.0.1'), 'listening')
 const origin = `http://127.0.0.1:${server.address().port}`
 
-async function authorize({ channels: names }) {
-  const body = JSON.stringify({ channels: names })
+async function authorize({ reason: _reason, signal: _signal, ...request }) {
+  const body = JSON.stringify(request)
   const token = await (await fetch(origin, { method: 'POST', body })).text()
   counts.requests++
   counts.bytes = token.length
