@@ -86,6 +86,10 @@ describeInChromium('the streamed answer in Chromium', (browser) => {
 
   test('asks once if Enter is repeated in an outage, and keeps the question', async () => {
     const { page } = await openPage(browser(), (await startAnswer()).port)
+    // The SDK clears an error when its first resume ends, so the outage begins after that.
+    await page.waitForFunction(
+      "performance.getEntries().some(({ name }) => name.endsWith('/stream'))",
+    )
     await page.route('**/api/chat', (route) => route.abort())
     await page.getByLabel('Question').fill('Why?')
     for (let presses = 0; presses < 3; presses++) {
