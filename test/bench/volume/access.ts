@@ -33,10 +33,11 @@ function row(name: string, run: (bed: Bed, size: number) => Promise<unknown>): R
 
 export const ACCESS_ROWS: readonly Row[] = [
   row(
-    'signOut, recheck, removeMember, undo, ban, unban, mute, unmute, closeChannel, openChannel',
+    'signOut, recheck, recheckChannel, removeMember, undo, ban, unban, mute, unmute, closeChannel, openChannel',
     async ({ backend }) => {
       await backend.removeMember('room:7', 'user-3')
       await backend.recheck('user-5')
+      await backend.recheckChannel('room:8')
       await backend.signOut('user-4')
       for (const { id } of (await backend.revocations('user-4')).revocations) await backend.undo(id)
       await backend.ban('user-1')
