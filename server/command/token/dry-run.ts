@@ -62,9 +62,8 @@ export async function fleetDryRun(
   await server.control.sync()
   let { beforeMs } = read.order
   // Each gateway knows only the tokens of its own sessions.
-  for (const each of ((read.now ?? read.live) &&
-    (await server.control.calls?.call(CUTOFF, given))) ||
-    []) {
+  const cutoffs = (read.now ?? read.live) && (await server.control.calls?.call(CUTOFF, given))
+  for (const each of cutoffs ?? []) {
     if ('body' in each) beforeMs = Math.max(beforeMs ?? 0, Number(each.body) || 0)
   }
   const typed = { ...read.order, beforeMs }

@@ -1,5 +1,5 @@
 import { fullJitter, narrowJitter } from '../../../shared/backoff.ts'
-import { classifyClose, parseCloseReason } from '../../../shared/close-codes.ts'
+import { classifyClose, closeNamed, parseCloseReason } from '../../../shared/close-codes.ts'
 import type { RespValue } from '../../../shared/resp/types.ts'
 import { fitsSubprotocol, offerSubprotocols } from '../../../shared/subprotocol.ts'
 import type { ClientTimer, Environment, OpenSocket, Trace } from '../environment.ts'
@@ -29,7 +29,7 @@ const MAX_REFUSED_TOKENS = 3
 const SUSPENDED_MS = 20_000
 
 /** The close code of a server that stops, or cannot serve. */
-const UNAVAILABLE = 4503
+const UNAVAILABLE = closeNamed('unavailable').code
 
 /** The platform tells no reason. */
 const NO_CONNECTION = 'server unreachable or origin not allowed'

@@ -249,7 +249,8 @@ export class Link {
   }
 }
 
-function replyError(line: string): ReplyError {
+/** The error for a line that begins with its code. */
+export function replyError(line: string): ReplyError {
   return new ReplyError('ERR_REPLY', line, errorPrefix(line))
 }
 

@@ -1,6 +1,7 @@
 import { claimsOf } from '../../../shared/token/decode.ts'
 import type { ClientClock, TabValue } from '../environment.ts'
 import { ReplyError, SignedOutError } from '../errors.ts'
+import { replyError } from './link.ts'
 import { TokenAnswer, type TokenRequest } from './token-answer.ts'
 import { TokenPacing } from './token-pacing.ts'
 import type { TokenProvider, TokenReason } from './token-provider.ts'
@@ -229,11 +230,7 @@ export class TokenSource {
           return this.#fresh(this.#reason, true)
         if (reason !== 'requested') this.#checkUser(token, answer)
         if (this.#parts.authorizes && this.keepMs > 0 && answer.isWorseThan(base.answer))
-          throw new ReplyError(
-            'ERR_REPLY',
-            'TRYAGAIN the token route could not check the channels',
-            'TRYAGAIN',
-          )
+          throw replyError('TRYAGAIN the token route could not check the channels')
         this.#hold(token, answer)
         return token
       })

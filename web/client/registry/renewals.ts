@@ -2,7 +2,7 @@ import { fullJitter } from '../../../shared/backoff.ts'
 import { utf8Text } from '../../../shared/bytes.ts'
 import { RIGHTS } from '../../../shared/token/status.ts'
 import type { Connection } from '../connection/connection.ts'
-import type { Link } from '../connection/link.ts'
+import { replyError, type Link } from '../connection/link.ts'
 import type { Scope, TokenSource } from '../connection/token-source.ts'
 import type { ClientTimer, Environment } from '../environment.ts'
 import { ConnectionError, ReplyError, SignedOutError } from '../errors.ts'
@@ -123,12 +123,11 @@ export class Renewals {
     const { answer } = this.#tokens
     if (answer.isOverLimit(name))
       return replyError(
-        TOO_MANY,
-        `the page wants more than the ${answer.limit} channels that fit into its token`,
+        `${TOO_MANY} the page wants more than the ${answer.limit} channels that fit into its token`,
       )
     const wasTried = answer.isFull && answer.number > (this.#doubts.get(name)?.number ?? Infinity)
     return answer.failed.has(name) || (wasTried && this.#needsNewToken(name))
-      ? replyError('TRYAGAIN', 'the token route could not check this channel')
+      ? replyError('TRYAGAIN the token route could not check this channel')
       : undefined
   }
 
@@ -304,20 +303,16 @@ export class Renewals {
       if (this.#isOnline) this.#connection().renewFailed(error)
       // An operator can end the rejection of a token, as by deploying the application's new secret.
       if (this.#authorizes && error instanceof ReplyError && error.prefix === 'WRONGPASS')
-        return replyError('TRYAGAIN', `the server rejected the new token: ${error.message}`)
+        return replyError(`TRYAGAIN the server rejected the new token: ${error.message}`)
       if (error instanceof ReplyError) return error
       if (error instanceof SignedOutError && !pacing.hasSessionEnded) return signedOut()
     }
-    if (!pacing.hasSessionEnded) return replyError('TRYAGAIN', 'the token request failed')
+    if (!pacing.hasSessionEnded) return replyError('TRYAGAIN the token request failed')
     if (this.#isOnline) this.retryWhile(pacing, () => pacing.hasSessionEnded)
     return signedOut()
   }
 }
 
 function signedOut(): ReplyError {
-  return replyError('NOPERM', 'the user is signed out')
-}
-
-function replyError(code: string, text: string): ReplyError {
-  return new ReplyError('ERR_REPLY', `${code} ${text}`, code)
+  return replyError('NOPERM the user is signed out')
 }
