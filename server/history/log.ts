@@ -1,6 +1,7 @@
 import type { Clock, Timer } from '../base/clock.ts'
 import type { Progress, Scheduler } from '../base/scheduler.ts'
 import type { HistoryRule } from '../config/history-rules.ts'
+import { Floors } from './floors.ts'
 import type { Jump } from './jumps.ts'
 import { ScanOrder } from './scan-order.ts'
 import { Shares } from './shares.ts'
@@ -18,7 +19,7 @@ export function expireEverySecond(
   })
 }
 
-/** The kept messages of all channels, within their rules and within a memory limit. */
+/** The kept messages of all channels, within their rules and within a memory limit. Of an expired or evicted channel, only its floor remains. */
 export class HistoryLog {
   memoryBytes = 0
   messageCount = 0
@@ -26,13 +27,14 @@ export class HistoryLog {
   evictions = 0
   /** One for each restart that the log has been saved across. */
   jumps: readonly Jump[] = []
+  /** The floor of such a channel stays exact for as long as this is true. */
+  isInUse: (channel: string) => boolean = () => false
   readonly #clock: Pick<Clock, 'monotonicMs'>
   readonly #maxBytes: number
   readonly #evicted: ((channel: string) => void) | undefined
   readonly #tails = new Map<string, Tail>()
-  /** The highest number of each rule's evicted channels. A channel without a tail may be one of them. */
-  readonly #ruleFloors = new Map<HistoryRule, number>()
-  /** Tails by the monotonic second in which their oldest message expires. */
+  readonly #floors = new Map<HistoryRule, Floors>()
+  /** Tails by the monotonic second in which their oldest message expires, or they do. */
   readonly #checks = new Map<number, Set<Tail>>()
   readonly #shares = new Shares()
   readonly #scanOrder = new ScanOrder()
@@ -55,15 +57,22 @@ export class HistoryLog {
 
   /** A channel's messages, without the expired ones. Read it at once: it is not updated if the channel is evicted or new. */
   read(channel: string, rule: HistoryRule): Tail {
+    this.#floorsOf(rule).read(channel)
     const tail = this.#tails.get(channel)
     if (tail === undefined) return this.#emptyTail(channel, rule)
     this.#removeUntil(tail, this.#clock.monotonicMs() - rule.ageMs)
     return tail
   }
 
-  /** All channels, the least recently written first. */
+  /** All channels: those of which only a floor remains, then the others, the least recently written first. */
   tails(): Tail[] {
-    return [...this.#tails.values()].sort((a, b) => a.lastNumber - b.lastNumber)
+    const empty = [...this.#floors].flatMap(([rule, floors]) =>
+      floors.entries().map(([channel, floor]) => new Tail(channel, rule, floor)),
+    )
+    return [
+      ...empty.filter(({ channel }) => !this.#tails.has(channel)),
+      ...[...this.#tails.values()].sort((a, b) => a.lastNumber - b.lastNumber),
+    ]
   }
 
   /** One step of an iteration over the channels that have messages. It begins and ends with the cursor 0. */
@@ -74,13 +83,13 @@ export class HistoryLog {
     return { next, channels: kept.map(({ channel }) => channel) }
   }
 
-  /** The floor of a rule's channels that have no tail. */
+  /** The floor of a rule's channels that {@link tails} does not list. */
   floorOf(rule: HistoryRule): number {
-    return this.#ruleFloors.get(rule) ?? 0
+    return this.#floorsOf(rule).base
   }
 
   raiseFloor(rule: HistoryRule, number: number): void {
-    this.#ruleFloors.set(rule, Math.max(this.floorOf(rule), number))
+    this.#floorsOf(rule).base = Math.max(this.floorOf(rule), number)
   }
 
   append(channel: string, rule: HistoryRule, message: Recorded): void {
@@ -92,8 +101,10 @@ export class HistoryLog {
 
   /** Notes a message that is too large to keep. */
   skip(channel: string, rule: HistoryRule, number: number): void {
-    this.#written(channel, rule).floor = number
-    this.#evict()
+    const tail = this.#written(channel, rule)
+    this.#count(tail, -1)
+    tail.floor = number
+    this.#grown(tail)
   }
 
   /** Removes all messages of a channel. @returns How many there were. */
@@ -115,6 +126,8 @@ export class HistoryLog {
 
   /** Adds messages from the upstream or a snapshot that precede those of the channel, and replaces its floor. */
   prepend(channel: string, rule: HistoryRule, floor: number, messages: readonly Recorded[]): void {
+    if (messages.length === 0 && !this.#tails.has(channel))
+      return this.#floorsOf(rule).read(channel, floor)
     const tail = this.#written(channel, rule)
     this.#count(tail, -1)
     this.#cancelCheck(tail)
@@ -123,7 +136,7 @@ export class HistoryLog {
     this.#grown(tail)
   }
 
-  /** Forgets a channel without a trace. A cache can, since it loads the channel again before its next use. */
+  /** Removes a channel without noting its floor. A cache can, since it loads the channel again before its next use. */
   delete(channel: string): void {
     const tail = this.#tails.get(channel)
     if (tail === undefined) return
@@ -134,14 +147,15 @@ export class HistoryLog {
     this.#scanOrder.delete(tail)
   }
 
-  /** Removes expired messages, one channel per step. */
+  /** Removes expired messages and channels, one channel per step. */
   *expire(): IterableIterator<void> {
     while (this.#checkedSecond < Math.floor(this.#clock.monotonicMs() / 1000)) {
       const second = this.#checkedSecond + 1
       for (const tail of this.#checks.get(second) ?? []) {
         this.#cancelCheck(tail)
         this.#removeUntil(tail, second * 1000 - tail.rule.ageMs)
-        this.#planCheck(tail)
+        if (tail.length > 0) this.#planCheck(tail)
+        else this.#forget(tail)
         yield
       }
       // Only now, so that the next pass repeats a second in which this one failed.
@@ -156,7 +170,19 @@ export class HistoryLog {
   }
 
   #emptyTail(channel: string, rule: HistoryRule): Tail {
-    return new Tail(channel, rule, this.floorOf(rule))
+    return new Tail(channel, rule, this.#floorsOf(rule).of(channel))
+  }
+
+  #floorsOf(rule: HistoryRule): Floors {
+    const known = this.#floors.get(rule)
+    const floors = known ?? new Floors((channel) => this.isInUse(channel))
+    if (known === undefined) this.#floors.set(rule, floors)
+    return floors
+  }
+
+  #forget({ channel, rule, lastNumber }: Tail): void {
+    this.delete(channel)
+    this.#floorsOf(rule).removed(channel, lastNumber)
   }
 
   /** Finds or creates a tail, and makes it the last to be evicted. */
@@ -175,8 +201,7 @@ export class HistoryLog {
     while (this.memoryBytes > this.#maxBytes) {
       const tail = this.#shares.nextToEvict
       if (tail === undefined) return
-      this.delete(tail.channel)
-      this.raiseFloor(tail.rule, tail.lastNumber)
+      this.#forget(tail)
       this.evictions++
       this.#evicted?.(tail.channel)
     }
@@ -195,9 +220,8 @@ export class HistoryLog {
   }
 
   #planCheck(tail: Tail): void {
-    const oldest = tail.at(0)
-    if (oldest === undefined) return
-    const dueSecond = Math.ceil((oldest.atMs + tail.rule.ageMs) / 1000)
+    const sinceMs = tail.at(0)?.atMs ?? this.#clock.monotonicMs()
+    const dueSecond = Math.ceil((sinceMs + tail.rule.ageMs) / 1000)
     const second = Math.max(dueSecond, this.#checkedSecond + 1)
     tail.checkSecond = second
     this.#checks.set(second, (this.#checks.get(second) ?? new Set<Tail>()).add(tail))

@@ -1,11 +1,12 @@
 import type { Position } from '../../shared/position.ts'
 import type { Clock, Timer } from '../base/clock.ts'
 import type { Scheduler } from '../base/scheduler.ts'
+import { addTo, deleteFrom } from '../base/set-map.ts'
 import type { Broker } from '../broker/broker.ts'
 import type { HistoryRule } from '../config/history-rules.ts'
 import type { Settings } from '../config/settings.ts'
 import { byteStringOf } from '../delivery/segment.ts'
-import type { Message } from '../pubsub/registry.ts'
+import type { Message, Registry } from '../pubsub/registry.ts'
 import { expireEverySecond, HistoryLog } from './log.ts'
 import { HistoryRules } from './rules.ts'
 import type { ChannelPage, HistoryStore, StoreListener } from './store.ts'
@@ -15,6 +16,7 @@ interface MemoryStoreParts {
   readonly broker: Pick<Broker, 'record'>
   readonly clock: Clock
   readonly config: Settings
+  readonly registry: Registry
   readonly scheduler: Scheduler
 }
 
@@ -29,6 +31,7 @@ export class MemoryHistoryStore implements HistoryStore {
   readonly shared = undefined
   head: Position
   readonly #parts: MemoryStoreParts
+  readonly #retained = new Map<string, Set<symbol>>()
   #listener: StoreListener | undefined
   #timer: Timer | undefined
 
@@ -43,7 +46,9 @@ export class MemoryHistoryStore implements HistoryStore {
 
   start(): void {
     if (this.rules.all.length === 0) return
-    const { clock, scheduler } = this.#parts
+    const { clock, registry, scheduler } = this.#parts
+    this.log.isInUse = (channel) =>
+      this.#retained.has(channel) || registry.countOf('follow', channel) > 0
     this.#timer = expireEverySecond(clock, scheduler, () => this.log)
   }
 
@@ -64,8 +69,12 @@ export class MemoryHistoryStore implements HistoryStore {
     return false
   }
 
-  retain(): () => void {
-    return () => {}
+  retain(channels: readonly string[]): () => void {
+    const holder = Symbol()
+    for (const channel of channels) addTo(this.#retained, channel, holder)
+    return () => {
+      for (const channel of channels) deleteFrom(this.#retained, channel, holder)
+    }
   }
 
   trim(channel: string, rule: HistoryRule): number {

@@ -3,16 +3,23 @@ import type { Tail } from './tail.ts'
 /** Gives each tail a slot that it keeps for life, so that an index is a cursor which no write or removal invalidates. */
 export class ScanOrder {
   readonly #slots: (Tail | undefined)[] = []
-  readonly #free: number[] = []
+  /** May have slots beyond the end. */
+  #free: number[] = []
 
   add(tail: Tail): void {
-    tail.scanSlot = this.#free.pop() ?? this.#slots.length
+    const { length } = this.#slots
+    while ((this.#free.at(-1) ?? -1) >= length) this.#free.pop()
+    tail.scanSlot = this.#free.pop() ?? length
     this.#slots[tail.scanSlot] = tail
   }
 
   delete({ scanSlot }: Tail): void {
-    this.#slots[scanSlot] = undefined
+    const slots = this.#slots
+    slots[scanSlot] = undefined
     this.#free.push(scanSlot)
+    slots.length = slots.findLastIndex((tail) => tail !== undefined) + 1
+    if (this.#free.length > 2 * slots.length)
+      this.#free = this.#free.filter((slot) => slot < slots.length)
   }
 
   /** The tails in `count` slots, and the next cursor. It counts down to 0, so new channels cannot keep an iteration from ending. */

@@ -266,10 +266,12 @@ export class HistoryCache {
   }
 
   #newLog(): HistoryLog {
-    return new HistoryLog(this.#parts.clock, this.#parts.policy().maxMemory, (name) => {
+    const log = new HistoryLog(this.#parts.clock, this.#parts.policy().maxMemory, (name) => {
       const channel = this.#channels.get(name)
       if (channel) channel.completeAfter = undefined
     })
+    log.isInUse = (name) => this.has(name)
+    return log
   }
 
   #open(name: string): Channel {

@@ -72,8 +72,10 @@ test('XSCAN examines at most 1,000 channels, and skips evicted and expired ones'
   const [cursor = '', ...first] = scan('0')
   const [end, ...rest] = scan(cursor)
   expect(first.length).toBeLessThanOrEqual(1_000)
-  const kept = bed.core.history.log.tails().map(({ channel }) => channel)
+  const kept = bed.core.history.log
+    .tails()
+    .flatMap(({ channel, length }) => (length > 0 ? channel : []))
   expect([end, [...first, ...rest].toSorted()]).toEqual(['0', kept.toSorted()])
   bed.core.clock.advance(300_000)
-  expect(scan('0')).toEqual([cursor])
+  expect(scan('0')).toEqual(['0'])
 })

@@ -342,3 +342,18 @@ describe('a file that cannot be used', () => {
     expect((await start(dir, 2)).after(b)).toBe('gap')
   })
 })
+
+test('an expired channel takes no memory after a restart, and is a gap only for a client that missed its message', async () => {
+  const { dir, a, b } = await saved()
+  for (const seconds of [400, 800]) {
+    const server = await start(dir, seconds)
+    expect(server.core.history.log).toMatchObject({ channelCount: 0, memoryBytes: 0 })
+    expect([server.after(a), server.after(b), server.after(a, 'room:quiet')]).toEqual([
+      'gap',
+      [],
+      [],
+    ])
+    server.publish('later', 'room:2')
+    await server.core.stop()
+  }
+})
