@@ -2,17 +2,20 @@ import { findDenied } from '../../upstream/requirements.ts'
 import { scriptOf } from '../../upstream/script.ts'
 import { CHANNEL_OVERHEAD_BYTES, MESSAGE_OVERHEAD_BYTES } from '../tail.ts'
 import { AGREEMENT } from './agreement.ts'
+import { FLOORS, GROUP_BYTES } from './floors.ts'
+import { REMOVAL } from './removal.ts'
 import { SHARES } from './shares.ts'
 
 /** The layout of the keys. A gateway leaves any other alone. */
 export const FORMAT = '1'
 
 /** Bounds on the work of one call, which keep it within a few milliseconds. */
-const EVICTED_CHANNELS = 160
 const EXPIRED_CHANNELS = 100
 const EXPIRED_MESSAGES = 500
 const READ_MESSAGES = 1_000
 const READ_BYTES = 262_144
+
+const MIXED_WAIT_MS = 60_000
 
 /**
  * The keys, after the name of the state:
@@ -23,11 +26,12 @@ const READ_BYTES = 262_144
  * | `:members`   | hash       | gateway id: `<end of lease> <digest of its rules> <record>`                                       |
  * | `:index`     | hash       | channel: `<floor> <last number> <length> <payload bytes> <memory> <rule>`                         |
  * | `:order`     | sorted set | channels by their last number, for eviction                                                       |
- * | `:expiry`    | sorted set | channels by the time at which their oldest message expires                                        |
+ * | `:expiry`    | sorted set | channels by the time at which their oldest message expires, or they do if they have none          |
  * | `:l:<name>`  | list       | messages: `<epoch> <number> <time> <length of the sender> <sender><payload>`                      |
  *
  * `broken` ends an epoch: every script then reports the epoch 0, until a recorder begins the next one. {@link SHARES} adds two keys, and the
- * fields tallied, stamp, mixed and skipped. {@link AGREEMENT} adds votes to `:members`, and the field agreed.
+ * fields tallied, stamp, mixed and skipped. {@link AGREEMENT} adds votes to `:members`, and the field agreed. {@link FLOORS} adds
+ * a key, and the fields floored and group. {@link REMOVAL} adds the fields adopting and adopted.
  *
  * Code that runs for each message uses locals, and converts with `+ 0`, because `tonumber` parses its argument twice.
  */
@@ -113,48 +117,7 @@ local function push(list, first, second)
   list[length + 1] = first
   list[length + 2] = second
 end
-${SHARES}
-local function raise(name, number)
-  redis.call('HSET', state, name, math.max(number, tonumber(redis.call('HGET', state, name)) or 0))
-end
--- By fair shares if the accounts are complete, or else the least recently written. Returns true if work is left.
-local function evict()
-  local isBehind = catchUp()
-  if memory <= maxMemory then return isBehind end
-  local oldest = (isBehind or not tallied) and redis.call('ZRANGE', order, 0, ${EVICTED_CHANNELS - 1})
-  if oldest and #oldest == 0 then memory = 0 return false end
-  local lines = oldest and redis.call('HMGET', index, unpack(oldest))
-  local channels, keys, floors, isTaken, skipped = {}, {}, {}, {}, nil
-  for at = 1, oldest and #oldest or ${EVICTED_CHANNELS} do
-    if memory <= maxMemory then break end
-    local channel, line, isEarly
-    if oldest then channel, line = oldest[at], lines[at] else channel, line, isEarly = nextToEvict() end
-    if not (oldest or line) then
-      -- The accounts disagree with the index: the next call tallies again, and this one evicts the oldest.
-      tallied, isTallying = false, false
-      if #channels == 0 then return evict() end
-      break
-    end
-    if not isTaken[channel] then
-      channels[#channels + 1], keys[#keys + 1], isTaken[channel] = channel, lists .. channel, true
-      if line then
-        local tail = tailOf(line)
-        untally(channel, tail)
-        memory, floors[tail.rule] = memory - tail.size, math.max(floors[tail.rule] or 0, tail.last)
-        if isEarly then skipped = math.max(skipped or 0, tail.last) end
-      end
-    end
-  end
-  for rule, floor in pairs(floors) do raise('floor:' .. rule, floor) end
-  if skipped then raise('skipped', skipped) end
-  redis.call('HDEL', index, unpack(channels))
-  redis.call('ZREM', order, unpack(channels))
-  redis.call('ZREM', expiry, unpack(channels))
-  redis.call('UNLINK', unpack(keys))
-  redis.call('HINCRBY', state, 'evictions', #channels)
-  return isBehind or memory > maxMemory
-end
-`
+${SHARES}`
 
 /**
  * Fails if the user lacks a command that history needs. Otherwise the denial would show only when a message is written, by ending the
@@ -180,7 +143,7 @@ export const ALWAYS = `#!lua flags=allow-oom${OPENING}`
  *
  * @returns Epoch, head, messages written.
  */
-export const APPEND = scriptOf(`#!lua${OPENING}${TAILS}${LIMITS}
+export const APPEND = scriptOf(`#!lua${OPENING}${TAILS}${LIMITS}${FLOORS}${REMOVAL}
 local from = rest + 1 + 3 * (head + 1 - ARGV[rest])
 if live ~= tonumber(ARGV[1]) or from <= rest or from > #ARGV then return {live, head, 0} end
 local count = (#ARGV - from + 1) / 3
@@ -204,17 +167,18 @@ for slot = 1, used do
 end
 
 local expiring, prefix, stamp = {}, ARGV[1] .. ' ', format(' %d ', now)
-local ruleText, rule, maxCount, maxBytes, ruleFloor
+local ruleText, rule, maxCount, maxBytes, hasFloors
 for at = from, #ARGV, 3 do
   local channel, body = ARGV[at], ARGV[at + 2]
   if ARGV[at + 1] ~= ruleText then
     ruleText, rule = ARGV[at + 1], ARGV[at + 1] + 0
-    maxCount, maxBytes, ruleFloor = limit(rule, 0), limit(rule, 1), nil
+    maxCount, maxBytes, hasFloors = limit(rule, 0), limit(rule, 1), nil
   end
   local tail, list = tails[slots[channel]], lists .. channel
-  if not tail then
-    ruleFloor = ruleFloor or tonumber(call('HGET', state, 'floor:' .. ruleText)) or 0
-    tail = {floor = ruleFloor, last = head, length = 0, bytes = 0, size = ${CHANNEL_OVERHEAD_BYTES} + #channel}
+  local isNew = not tail
+  if isNew then
+    if hasFloors == nil then hasFloors = call('HGET', state, 'floor:' .. ruleText) end
+    tail = {floor = hasFloors and floorOf(channel, rule) or 0, last = head, length = 0, bytes = 0, size = ${CHANNEL_OVERHEAD_BYTES} + #channel}
     tails[slots[channel]], memory = tail, memory + tail.size
   end
   head = head + 1
@@ -222,6 +186,7 @@ for at = from, #ARGV, 3 do
   local entry = body == '' and prefix .. number or prefix .. number .. stamp .. body
   if body == '' or maxCount == 0 then
     tail.floor = head
+    if isNew then push(expiring, format('%d', now + limit(rule, 2)), channel) end
   else
     if call('RPUSH', list, entry) ~= tail.length + 1 then
       clear(channel, tail)
@@ -254,25 +219,36 @@ call('HSET', state, 'broken', '0', 'memory', math.max(memory, 0))
 return {live, head, count}
 `)
 
+/** The last item of the reply of {@link SWEEP}. */
+export const SWEPT = {
+  done: 0,
+  more: 1,
+  /** Nothing expires before {@link REINDEX} has run. */
+  outdated: 2,
+  /** Only the accounts of {@link SHARES} are incomplete, and this call has started them over. */
+  retallied: 3,
+} as const
+
 /**
- * Expires and evicts a bounded amount, and notes that a recorder is alive. ARGV: as {@link LIMITS}.
+ * Expires and evicts a bounded amount, and notes that a recorder is alive. ARGV: as {@link LIMITS}, then any word if the caller is no recorder.
  *
- * @returns Epoch, head, 1 if work is left, or 2 if nothing expires before {@link REINDEX} has run.
+ * @returns Epoch, head, one of {@link SWEPT}.
  */
-export const SWEEP = scriptOf(`${ALWAYS}${TAILS}${LIMITS}
-if live ~= tonumber(ARGV[1]) then return {live, head, 0} end
-local budget = ${EXPIRED_MESSAGES}
+export const SWEEP = scriptOf(`${ALWAYS}${TAILS}${LIMITS}${FLOORS}${REMOVAL}
+if live ~= tonumber(ARGV[1]) then return {live, head, ${SWEPT.done}} end
+local budget, wasTallied = ${EXPIRED_MESSAGES}, tallied
 local inEffect, indexed = unpack(redis.call('HMGET', state, 'rules', 'indexed'))
+local isAdopted = inEffect ~= indexed or adopt(${EXPIRED_CHANNELS})
 local due = inEffect ~= indexed and {} or redis.call('ZRANGE', expiry, 0, now, 'BYSCORE', 'LIMIT', 0, ${EXPIRED_CHANNELS})
-local lines, changes, later, emptied = #due > 0 and call('HMGET', index, unpack(due)), {}, {}, {}
+local lines, changes, later = #due > 0 and call('HMGET', index, unpack(due)), {}, {}
 -- A key of the wrong type fails here, before any list differs from the index.
 local lengths = {}
 for at, channel in ipairs(due) do lengths[at] = lines[at] and call('LLEN', lists .. channel) end
 for at, channel in ipairs(due) do
   if budget == 0 then break end
-  local endsAt
-  if lines[at] then
-    local tail, list = tailOf(lines[at]), lists .. channel
+  local tail, endsAt = lines[at] and tailOf(lines[at])
+  if tail then
+    local list = lists .. channel
     local size, maxCount, maxBytes, ageMs = tail.size, limit(tail.rule, 0), limit(tail.rule, 1), limit(tail.rule, 2)
     if lengths[at] ~= tail.length then clear(channel, tail) end
     while tail.length > 0 do
@@ -282,18 +258,28 @@ for at, channel in ipairs(due) do
       shift(channel, tail, list)
       budget, endsAt = budget - 1, nil
     end
-    push(changes, channel, lineOf(tail))
     tally(channel, tail, tail.size - size)
+    -- See CHECK_IN: channels must leave in order while the fleet is mixed.
+    if not endsAt and stored[9] == '1' then endsAt = now + ${MIXED_WAIT_MS} end
   end
-  if endsAt then push(later, format('%d', endsAt), channel) else emptied[#emptied + 1] = channel end
+  if endsAt then
+    push(changes, channel, lineOf(tail))
+    push(later, format('%d', endsAt), channel)
+  else
+    forget(channel, tail, true)
+  end
 end
 if #changes > 0 then call('HSET', index, unpack(changes)) end
 if #later > 0 then call('ZADD', expiry, unpack(later)) end
-if #emptied > 0 then call('ZREM', expiry, unpack(emptied)) end
-local hasMore = evict()
+remove()
+local isExpiring = not isAdopted or budget == 0 or #due == ${EXPIRED_CHANNELS}
+-- What has expired goes before what is kept.
+local hasMore = isExpiring or evict()
 saveShares()
-redis.call('HSET', state, 'beat', now, 'memory', math.max(memory, 0))
-return {live, head, inEffect ~= indexed and 2 or (budget == 0 or #due == ${EXPIRED_CHANNELS} or hasMore) and 1 or 0}
+call('HSET', state, 'group', ${GROUP_BYTES}, 'memory', math.max(memory, 0))
+if not ARGV[rest] then call('HSET', state, 'beat', now) end
+if inEffect ~= indexed then return {live, head, ${SWEPT.outdated}} end
+return {live, head, not hasMore and ${SWEPT.done} or tallied and not wasTallied and ${SWEPT.retallied} or ${SWEPT.more}}
 `)
 
 /**
@@ -315,7 +301,8 @@ for at = 3, #ARGV, 2 do
     -- The shares are kept by rule, so they are tallied again.
     redis.call('HDEL', state, 'stamp')
   end
-  if tail and tail.length > 0 then redis.call('ZADD', expiry, 0, ARGV[at]) end
+  -- An orphan stays one, so that no kept message is evicted before it has gone.
+  if tail then redis.call('ZADD', expiry, tail.length > 0 and 'CH' or 'XX', 0, ARGV[at]) end
 end
 local found = redis.call('ZRANGE', order, '(' .. ARGV[2], '+inf', 'BYSCORE', 'LIMIT', 0, ${EXPIRED_CHANNELS}, 'WITHSCORES')
 -- Channels that are written meanwhile come up again, so the pass ends with the first step that is not full.
@@ -357,7 +344,7 @@ return {epoch, head}
  * @returns Epoch, head, time, then for as many pages as fit: floor, the number before the page, 1 if the page is the last, messages, the
  *   epoch before the page, the number after it. See `Page`.
  */
-export const READ = scriptOf(`${ALWAYS}${TAILS}${SEARCH}
+export const READ = scriptOf(`${ALWAYS}${TAILS}${SEARCH}${FLOORS}
 local reply, messages, bytes = {live, head, now}, ${READ_MESSAGES}, ${READ_BYTES}
 local function compare(header, itsEpoch, number)
   if itsEpoch and itsEpoch ~= header.epoch then return header.epoch - itsEpoch end
@@ -385,11 +372,11 @@ for at = 1, #ARGV, 11 do
   if messages <= 0 or bytes <= 0 then break end
   key, headers = lists .. ARGV[at], {}
   local line = redis.call('HGET', index, ARGV[at])
-  local tail = line and tailOf(line)
+  local tail, floor = line and tailOf(line), setFloor(ARGV[at], ARGV[at + 1])
   if redis.call('LLEN', key) ~= (tail and tail.length or 0) then
     reply[#reply + 1] = {tail and tail.last or head, 0, 1, {}}
   elseif not tail then
-    reply[#reply + 1] = {tonumber(redis.call('HGET', state, 'floor:' .. ARGV[at + 1])) or 0, 0, 1, {}}
+    reply[#reply + 1] = {floor, 0, 1, {}}
   else
     local numbers = {}
     for offset = 1, 9 do numbers[offset] = tonumber(ARGV[at + 1 + offset]) end

@@ -2,7 +2,7 @@ import type { Position } from '../../../shared/position.ts'
 import type { Clock, Timer } from '../../base/clock.ts'
 import { type DataLink, runScript } from '../../upstream/data-link.ts'
 import { numbersOf } from '../../upstream/replies.ts'
-import { APPEND, SWEEP } from './scripts.ts'
+import { APPEND, SWEEP, SWEPT } from './scripts.ts'
 import { MESSAGE_ARGUMENTS, AppendQueue, type Heard } from './append-queue.ts'
 
 /** Limits of one call, which keep the script short. */
@@ -202,18 +202,20 @@ export class Writer {
     if (Math.min(stillMs, lagMs) >= STALL_MS || lagMs >= FAR_BEHIND_MS) this.isWriting = true
   }
 
-  #sweep(): void {
+  #sweep(hasRetallied = false): void {
     if (this.#isSweeping) return
     this.#isSweeping = true
     const args = (): string[] => [`${this.epoch}`, ...this.#parts.limits()]
     runScript(this.#parts.link, SWEEP, args, (reply) => {
       this.#isSweeping = false
       if (this.#isStopped || reply === undefined) return
-      const [epoch = 0, head = 0, hasMore = 0] = numbersOf(reply)
+      const [epoch = 0, head = 0, swept = 0] = numbersOf(reply)
       if (!this.#reached(epoch, head)) return
       this.#continue()
-      if (hasMore === 1) this.#sweep()
-      if (hasMore === 2) this.#parts.outdated()
+      if (swept === SWEPT.more) this.#sweep(hasRetallied)
+      // Only once: a recorder with a higher limit drops the accounts with every call.
+      if (swept === SWEPT.retallied && !hasRetallied) this.#sweep(true)
+      if (swept === SWEPT.outdated) this.#parts.outdated()
     })
   }
 }

@@ -1,0 +1,83 @@
+/** Bounds the work of one call. */
+const EVICTED_CHANNELS = 160
+
+/** The least time between two searches for orphans, which a recorder of an earlier release keeps making. */
+const ADOPTION_MS = 10_000
+
+/**
+ * Lua that removes whole channels, when they have expired or for memory.
+ *
+ * Earlier releases leave *orphans*: channels without messages that are in `:index` but not in `:expiry`. The field `adopting` is the last
+ * number that a search for them has reached, and `adopted` the time at which the last search ended.
+ *
+ * Needs `TAILS`, `LIMITS` and `FLOORS`.
+ */
+export const REMOVAL = `
+local forgotten, raised = {}, {}
+-- Takes a channel out of the accounts, until remove deletes it. isEarly: older ones of its rule may stay.
+local function forget(channel, tail, isEarly)
+  forgotten[#forgotten + 1] = channel
+  if not tail then return end
+  untally(channel, tail)
+  memory = memory - tail.size
+  -- The last number may be that of a deleted message, which no follower misses.
+  local floor, name = tail.length > 0 and tail.last or tail.floor, format('floor:%d', tail.rule)
+  setFloor(channel, tail.rule, floor)
+  raised[name] = math.max(raised[name] or 0, floor)
+  if isEarly then raised.skipped = math.max(raised.skipped or 0, floor) end
+end
+local function remove()
+  if #forgotten == 0 then return end
+  for name, number in pairs(raised) do call('HSET', state, name, math.max(number, tonumber(call('HGET', state, name)) or 0)) end
+  call('HDEL', index, unpack(forgotten))
+  call('ZREM', order, unpack(forgotten))
+  call('ZREM', expiry, unpack(forgotten))
+  for at, channel in ipairs(forgotten) do forgotten[at] = lists .. channel end
+  call('UNLINK', unpack(forgotten))
+  forgotten, raised = {}, {}
+end
+
+local function hasOrphans()
+  local last = call('HLEN', index) - 1
+  if last < 0 or call('ZRANGE', expiry, last, last)[1] then return false end
+  return math.abs(now - (call('HGET', state, 'adopted') or 0)) >= ${ADOPTION_MS}
+end
+-- Makes the orphans among the next channels due. Returns true if the search has ended.
+local function adopt(count)
+  if not hasOrphans() then return true end
+  local found = call('ZRANGE', order, '(' .. (call('HGET', state, 'adopting') or -1), '+inf', 'BYSCORE', 'LIMIT', 0, count, 'WITHSCORES')
+  local words = {}
+  for at = 1, #found, 2 do push(words, '0', found[at]) end
+  if #words > 0 then call('ZADD', expiry, 'NX', unpack(words)) end
+  local isDone = #found < 2 * count or not hasOrphans()
+  if isDone then call('HSET', state, 'adopting', -1, 'adopted', now) else call('HSET', state, 'adopting', found[#found]) end
+  return isDone
+end
+
+-- By fair shares, or the least recently written if there are no accounts. Returns true if work is left.
+local function evict()
+  -- No kept message is evicted for an orphan, or unfairly because the accounts are incomplete. Both pass within a few calls.
+  if memory > maxMemory and hasOrphans() then return false end
+  local isBehind = catchUp()
+  if isBehind or memory <= maxMemory then return isBehind end
+  local isTaken, oldest, at = {}, nil, 0
+  for _ = 1, ${EVICTED_CHANNELS} do
+    if memory <= maxMemory then break end
+    local channel, line, isEarly
+    if tallied then channel, line, isEarly = nextToEvict() end
+    if not line then
+      -- If the accounts disagree with the index, the next call tallies again.
+      tallied, oldest, at = false, oldest or call('ZRANGE', order, 0, ${EVICTED_CHANNELS - 1}), at + 1
+      if #oldest == 0 then memory = 0 end
+      if not oldest[at] then break end
+      channel, line, isEarly = oldest[at], call('HGET', index, oldest[at]), false
+    end
+    if not isTaken[channel] then forget(channel, line and tailOf(line), isEarly) end
+    isTaken[channel] = true
+  end
+  local count = #forgotten
+  remove()
+  countEvictions(count)
+  return memory > maxMemory
+end
+`
