@@ -98,7 +98,7 @@ export const HISTORY_MUTANTS: readonly HistoryMutant[] = [
     name: 'changed rules never take effect',
     breaks: 'rules change by agreement',
     file: 'server/history/upstream/agreement.ts',
-    search: 'elseif rules ~= own and #dissent == 0 then',
+    search: 'elseif rules ~= own and #dissent == 0 and not isDraining(ARGV[3]) then',
     replace: 'elseif false then',
     faults: ['rule-change'],
   },
