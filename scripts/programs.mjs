@@ -107,6 +107,11 @@ export const PROGRAMS = {
       file: 'test/bench/measure/api.ts',
     },
     {
+      name: 'churn',
+      summary: 'memory after a million short-lived channels',
+      file: 'test/bench/measure/churn.ts',
+    },
+    {
       name: 'snapshot',
       summary: 'saving and loading a full history',
       file: 'test/bench/measure/snapshot.ts',

@@ -11,6 +11,7 @@ import type { Connections } from './connections.ts'
 import type { Environment } from './environment.ts'
 import type { Fleet } from './fleet.ts'
 import type { Routing } from './routing.ts'
+import { Sweeper } from './sweeper.ts'
 
 export type Channels = ReturnType<typeof createChannels>
 
@@ -35,5 +36,6 @@ export function createChannels(host: Environment & Connections & Routing & Token
     unrecorded: (follower) => follower instanceof Client && follower.close(CLOSES.upstreamGap),
   })
   const presence = new Presence({ ...stored, catalog: host.table.catalog, tokens: host.tokens })
-  return { blockedReads, followers, history, hooks: new PublishHooks(host), presence, snapshot }
+  const hooks = new PublishHooks(host)
+  return { blockedReads, followers, history, hooks, presence, snapshot, sweeper: new Sweeper(host) }
 }

@@ -46,6 +46,7 @@ export function lifecycle(core: Subsystems) {
       core.history.start()
       core.presence.start()
       core.broker.start()
+      core.sweeper.start()
       core.startup.begin([core.brokerStatus, core.history, core.presence])
     },
 
@@ -60,6 +61,7 @@ export function lifecycle(core: Subsystems) {
       core.samples.stop()
       core.activity.stop()
       core.fence.stop()
+      core.sweeper.stop()
       core.peerLog.flush()
       await Promise.all([core.history.stop(), core.presence.stop(), core.control.stop()])
       await Promise.all([

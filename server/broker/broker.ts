@@ -68,6 +68,11 @@ export abstract class Broker {
     return true
   }
 
+  /** Removes some expired ids from the upstream. @returns 1 if work is left, or else 0. */
+  sweepSharedIds(): Promise<number> {
+    return Promise.resolve(0)
+  }
+
   /**
    * Publishes the messages of a transaction with nothing between them. A broker that answers {@link publish} later needs this, because EXEC
    * cannot wait: the dispatcher then publishes a transaction's messages before it runs.

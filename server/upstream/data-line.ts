@@ -1,5 +1,8 @@
+import type { RespValue } from '../../shared/resp/types.ts'
 import type { Message } from '../pubsub/registry.ts'
 import type { DataLink, DataLinkUser } from './data-link.ts'
+import type { MemoryBudget } from './memory-budget.ts'
+import type { Script } from './script.ts'
 
 /** Makes a gateway's publishes visible to those who record them. */
 export interface PublishRouting {
@@ -16,6 +19,9 @@ export interface PublishRouting {
 export interface DataLine {
   /** Opens a connection that follows the owner of a key through failovers and slot migrations. */
   connect(key: string, user: DataLinkUser): DataLink
+  /** Runs an occasional script without a connection of its own. @returns Undefined if it failed. */
+  run(script: Script, key: string, args: readonly string[]): Promise<RespValue | undefined>
+  readonly budget: MemoryBudget
   route(routing: PublishRouting): void
   /** Publishes of this gateway are in flight. */
   readonly isPublishing: boolean

@@ -1,7 +1,10 @@
 /** Names that only gateways use begin so. */
 export const RESERVED_PREFIX = '{respcast:'
 
-/** The hash tag of a namespace's history and presence. It differs from the control plane's, so a cluster may keep them on another node. */
-export function dataTag(namespace: string): string {
-  return `{respcast:${namespace}:data}`
+/**
+ * The key of a feature's state, with which its other keys begin. The hash tag differs from the control plane's, so a cluster may keep them
+ * on another node.
+ */
+export function dataKey(namespace: string, feature: 'history' | 'ids' | 'presence'): string {
+  return `{respcast:${namespace}:data}:${feature}`
 }

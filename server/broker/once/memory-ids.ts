@@ -65,6 +65,17 @@ export class MemoryIds {
     return atOnce
   }
 
+  /** Removes the expired ids, one per step. */
+  *expire(nowMs: number): Generator<void> {
+    for (const [user, ids] of this.#users) {
+      while (ids.oldest && ids.oldest.endsMs <= nowMs) yield this.#delete(ids, ids.oldest.id)
+      if (this.#users.get(user)?.size === 0) this.#users.delete(user)
+      yield
+    }
+    // An iterator that rests keeps the map's earlier tables alive.
+    this.#nextUser(nowMs)
+  }
+
   *saved(): Generator<SavedId> {
     for (const [user, ids] of this.#users) {
       for (const { id, digest, endsMs, answers } of ids.values()) {

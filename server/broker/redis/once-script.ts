@@ -12,57 +12,20 @@ const FORMAT = '1'
 /** The first item of the script's reply. The others are the receiver count and the number of evicted ids. */
 const OUTCOMES = { unknown: 0, first: 1, repeat: 2, reused: 3 } as const
 
-/**
- * Checks an id, publishes and stores the id, atomically. All ids are in one hash, so that the script needs no command beyond those of the
- * control plane, and no eviction policy for keys with a TTL can remove them. Users and ids are digests.
- *
- * | field             | value                                                                 |
- * | ----------------- | --------------------------------------------------------------------- |
- * | `format`, `total` | the layout, and the number of ids                                     |
- * | `largest`         | the user with the most ids seen so far, whom a sample could miss      |
- * | `i<id>`           | `<end of its window> <digest>`, then ` <index>=<receivers>` for each  |
- * | `u<user>`         | `<first> <next>`: the range of its slots                              |
- * | `s<user><n>`      | `<end of its window> i<id>`, oldest first                             |
- * | `q<n>`            | `<due> <user>`: each user once, from `head` up to `tail`, for sweeps  |
- *
- * ARGV: as {@link onceArguments}.
- */
-export const PUBLISH_ONCE = scriptOf(`#!lua flags=allow-oom
-local ids = KEYS[1]
-local user, field, digest, index, action, channel, payload, noteChannel, note = unpack(ARGV)
-local window, most, mostOfUser, adjustment = tonumber(ARGV[10]), tonumber(ARGV[11]), tonumber(ARGV[12]), tonumber(ARGV[13])
+/** Steps of each kind in one call of {@link SWEEP_IDS}. */
+const SWEEP_STEPS = 200
+
+/** Needs `field`. */
+const OPENING = `local ids = KEYS[1]
 local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
 local format, total, head, tail, largest, known = unpack(redis.call('HMGET', ids, 'format', 'total', 'head', 'tail', 'largest', field))
 if format and format ~= '${FORMAT}' then
   return redis.error_reply('ERR publish ids have format ' .. format .. ', and this gateway supports only format ${FORMAT}: upgrade it')
-end
-local ends, usedFor, answers = string.match(known or '', '^(%d+) (%S+)(.*)$')
-local isKnown = ends and tonumber(ends) > now
-if isKnown then
-  if usedFor ~= digest then return {${OUTCOMES.reused}} end
-  local first = string.match(answers, ' ' .. index .. '=(%d+)')
-  if first then return {${OUTCOMES.repeat}, tonumber(first)} end
-end
-if action == 'check' then return {${OUTCOMES.unknown}} end
+end`
 
--- A script is not rolled back, so it must not fail between publishing and storing.
-local check = redis.acl_check_cmd
-if not (check('hset', ids, 0, 0) and check('hget', ids, 0) and check('hdel', ids, 0) and check('publish', channel, '')) then
-  return redis.error_reply('NOPERM XPUBLISH needs +hset +hget +hdel on ' .. ids .. ' and +publish on the channel')
-end
-local receivers = 0
-if action == 'publish' then
-  if note ~= '' then redis.call('SPUBLISH', noteChannel, note) end
-  receivers = math.max(0, redis.call('PUBLISH', channel, payload) + adjustment)
-end
-local answer = ' ' .. index .. '=' .. receivers
-if isKnown then
-  redis.call('HSET', ids, field, known .. answer)
-  return {${OUTCOMES.first}, receivers}
-end
-
-total, head, tail, largest = tonumber(total) or 0, tonumber(head) or 0, tonumber(tail) or 0, largest or user
+/** Removes ids. Needs {@link OPENING}, `user` and `window`. */
+const STORE = `total, head, tail, largest = tonumber(total) or 0, tonumber(head) or 0, tonumber(tail) or 0, largest or user
 local evicted = 0
 local function rangeOf(owner)
   local first, stop = string.match(redis.call('HGET', ids, 'u' .. owner) or '', '^(%d+) (%d+)$')
@@ -102,26 +65,78 @@ local function rotate(owner, due)
   if size > 0 then enqueue(owner, due) else redis.call('HDEL', ids, 'u' .. owner) end
   return size
 end
-
-for _ = 1, ${SWEPT_IDS} do
-  local due, owner = peek()
-  if not due or tonumber(due) > now then break end
-  if not dropOldest(owner, now) then rotate(owner, now + window) end
+local function expire(steps)
+  for _ = 1, steps do
+    local due, owner = peek()
+    if not due or tonumber(due) > now and total > 0 then break end
+    if not dropOldest(owner, now) then rotate(owner, now + window) end
+  end
 end
+local function shrink(most, steps)
+  for _ = 1, steps do
+    if total <= most then break end
+    local largestSize = sizeOf(largest)
+    -- A user with over half is the largest. The queue still moves, which removes users without ids.
+    for _ = 1, 2 * largestSize > total and 1 or ${SAMPLED_USERS} do
+      local due, owner = peek()
+      local size = due and rotate(owner, due) or 0
+      if size > largestSize then largest, largestSize = owner, size end
+    end
+    dropOldest(largestSize > sizeOf(user) and largest or user, math.huge)
+  end
+end`
+
+/**
+ * Checks an id, publishes and stores the id, atomically. All ids are in one hash, so that the script needs no command beyond those of the
+ * control plane, and no eviction policy for keys with a TTL can remove them. Users and ids are digests.
+ *
+ * | field             | value                                                                 |
+ * | ----------------- | --------------------------------------------------------------------- |
+ * | `format`, `total` | the layout, and the number of ids                                     |
+ * | `largest`         | the user with the most ids seen so far, whom a sample could miss      |
+ * | `i<id>`           | `<end of its window> <digest>`, then ` <index>=<receivers>` for each  |
+ * | `u<user>`         | `<first> <next>`: the range of its slots                              |
+ * | `s<user><n>`      | `<end of its window> i<id>`, oldest first                             |
+ * | `q<n>`            | `<due> <user>`: each user once, from `head` up to `tail`, for sweeps  |
+ *
+ * ARGV: as {@link onceArguments}.
+ */
+export const PUBLISH_ONCE = scriptOf(`#!lua flags=allow-oom
+local user, field, digest, index, action, channel, payload, noteChannel, note = unpack(ARGV)
+local window, most, mostOfUser, adjustment = tonumber(ARGV[10]), tonumber(ARGV[11]), tonumber(ARGV[12]), tonumber(ARGV[13])
+${OPENING}
+local ends, usedFor, answers = string.match(known or '', '^(%d+) (%S+)(.*)$')
+local isKnown = ends and tonumber(ends) > now
+if isKnown then
+  if usedFor ~= digest then return {${OUTCOMES.reused}} end
+  local first = string.match(answers, ' ' .. index .. '=(%d+)')
+  if first then return {${OUTCOMES.repeat}, tonumber(first)} end
+end
+if action == 'check' then return {${OUTCOMES.unknown}} end
+
+-- A script is not rolled back, so it must not fail between publishing and storing.
+local check = redis.acl_check_cmd
+if not (check('hset', ids, 0, 0) and check('hget', ids, 0) and check('hdel', ids, 0) and check('publish', channel, '')) then
+  return redis.error_reply('NOPERM XPUBLISH needs +hset +hget +hdel on ' .. ids .. ' and +publish on the channel')
+end
+local receivers = 0
+if action == 'publish' then
+  if note ~= '' then redis.call('SPUBLISH', noteChannel, note) end
+  receivers = math.max(0, redis.call('PUBLISH', channel, payload) + adjustment)
+end
+local answer = ' ' .. index .. '=' .. receivers
+if isKnown then
+  redis.call('HSET', ids, field, known .. answer)
+  return {${OUTCOMES.first}, receivers}
+end
+
+${STORE}
+expire(${SWEPT_IDS})
 local kept = tonumber(ARGV[14])
 for _ = 1, math.min(sizeOf(user) - mostOfUser + 1, ${SWEPT_IDS}) do
   if not dropOldest(user, kept > 0 and now + window - kept or math.huge) then break end
 end
-for _ = 1, ${SWEPT_IDS} do
-  if total < most then break end
-  local largestSize = sizeOf(largest)
-  for _ = 1, ${SAMPLED_USERS} do
-    local due, owner = peek()
-    local size = due and rotate(owner, due) or 0
-    if size > largestSize then largest, largestSize = owner, size end
-  end
-  dropOldest(largestSize > sizeOf(user) and largest or user, math.huge)
-end
+shrink(most - 1, ${SWEPT_IDS})
 
 local first, stop = rangeOf(user)
 ends = now + window
@@ -136,6 +151,32 @@ return {${OUTCOMES.first}, receivers, evicted}
 `)
 
 /**
+ * Removes expired ids and those above the limit, and the hash with the last one. ARGV: the window in ms, the limit.
+ *
+ * @returns 1 if work may be left.
+ */
+export const SWEEP_IDS = scriptOf(`#!lua flags=allow-oom
+local user, field, window = '', '', tonumber(ARGV[1])
+${OPENING}
+if not format then return 0 end
+${STORE}
+local totalBefore, usersBefore = total, tail - head
+-- A backend has most ids, and may not be due for another window.
+for _ = 1, ${SWEEP_STEPS} do
+  if not dropOldest(largest, now) then break end
+end
+expire(${SWEEP_STEPS})
+shrink(tonumber(ARGV[2]), ${SWEEP_STEPS})
+if head == tail then
+  redis.call('HDEL', ids, 'format', 'total', 'head', 'tail', 'largest')
+  return 0
+end
+redis.call('HSET', ids, 'total', total, 'head', head, 'tail', tail, 'largest', largest)
+local removed = totalBefore - total + usersBefore - (tail - head)
+return (removed >= ${SWEEP_STEPS} or (tonumber((peek())) or now) < now) and 1 or 0
+`)
+
+/**
  * @param note Published directly before the message: see `PublishRouting.noteFor`.
  * @param adjustment Added to the upstream's receiver count.
  */
@@ -144,6 +185,7 @@ export function onceArguments(
   { user, id, digest, index, instead, limits }: Once,
   note: Message | undefined,
   adjustment: number,
+  maxIds = limits.maxIds,
 ): string[] {
   const action = instead === undefined ? 'publish' : typeof instead === 'number' ? 'drop' : 'check'
   return [
@@ -156,9 +198,7 @@ export function onceArguments(
     action === 'publish' ? byteStringOf(payload) : '',
     note?.key ?? '',
     note ? byteStringOf(note.payload) : '',
-    ...[limits.windowMs, limits.maxIds, limits.maxIdsPerUser, adjustment, limits.keptMs ?? 0].map(
-      String,
-    ),
+    ...[limits.windowMs, maxIds, limits.maxIdsPerUser, adjustment, limits.keptMs ?? 0].map(String),
   ]
 }
 

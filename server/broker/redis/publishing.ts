@@ -23,6 +23,8 @@ interface OnceCall {
   readonly once: Once
   /** The key of the ids. */
   readonly key: string
+  /** The limit in effect, which the upstream's memory may lower. */
+  readonly maxIds: number
   readonly note: Message | undefined
   /** Of this gateway. */
   readonly subscribers: number
@@ -90,7 +92,8 @@ export class Publishing {
     if (tooLarge !== undefined) return tooLarge
     const isTracked = this.#tracked.includes('channel')
     const { expected } = isTracked ? this.#sourcesOf('channel', message.key) : NOWHERE
-    const args = onceArguments(message, once, note, expected && call.subscribers - expected)
+    const adjustment = expected && call.subscribers - expected
+    const args = onceArguments(message, once, note, adjustment, call.maxIds)
     const bytes = args.reduce((sum, { length }) => sum + length, 0)
     const sentMs = this.#turnMs()
     const end = (answer: PublishAnswer): void => {

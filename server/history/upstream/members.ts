@@ -23,6 +23,8 @@ export interface Member {
   readonly hasShares?: boolean
   /** Its cache applies XDEL, and it answers a `RollCall`. Earlier releases lack this field. */
   readonly canDelete?: boolean
+  /** Its scripts remove expired channels, and leave room in the upstream. Earlier releases lack this field. */
+  readonly canFree?: boolean
 }
 
 /** The history of a namespace, as of the last check-in. */
@@ -78,7 +80,8 @@ export function readMember(text: string): Member | undefined {
 
 /**
  * Decides whether a gateway records: the two oldest that are not draining do, on different hosts if possible. Gateways that disagree only cause
- * a spare recorder. One that is no longer chosen carries on until two others work.
+ * a spare recorder. One that is no longer chosen carries on until two others work. In an upgrade, the oldest that can free a full
+ * upstream records too, because the others cannot become ready before that.
  */
 export function shouldRecord(id: string, members: readonly Member[]): boolean {
   const [first, ...rest] = members.toSorted(
@@ -88,7 +91,8 @@ export function shouldRecord(id: string, members: readonly Member[]): boolean {
       (a.id < b.id ? -1 : 1),
   )
   const second = rest.find(({ host, isDraining }) => !isDraining && host !== first?.host) ?? rest[0]
-  const chosen = [first, second].filter((member) => member !== undefined)
+  const freeing = [first, second, ...rest].find((member) => member?.canFree)
+  const chosen = [first, second, freeing].filter((member) => member !== undefined)
   if (chosen.some((member) => member.id === id)) return true
   const isRecording = members.some((member) => member.id === id && member.state !== undefined)
   return isRecording && !chosen.every(isWorking)

@@ -1,4 +1,4 @@
-import { dataTag } from '../../upstream/names.ts'
+import { dataKey } from '../../upstream/names.ts'
 
 /** The keys and shard channels of a namespace's history. */
 export interface HistoryNames {
@@ -15,7 +15,7 @@ export interface HistoryNames {
 }
 
 export function historyNames(namespace: string): HistoryNames {
-  const state = `${dataTag(namespace)}:history`
+  const state = dataKey(namespace, 'history')
   return {
     state,
     marks: `${state}:marks`,

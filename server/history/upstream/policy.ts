@@ -49,6 +49,11 @@ export class Policy {
     }
   }
 
+  /** {@link limits} with another memory limit. */
+  limitsWithin(maxMemory: number): string[] {
+    return this.limits.with(0, `${maxMemory}`)
+  }
+
   /** Patterns that cover all rules. None overlaps another, so a recorder hears each message once. */
   get patterns(): string[] {
     const heads = [

@@ -31,7 +31,7 @@ const MAX_UNWRITTEN_BYTES = 64 * 1_048_576
 export interface RecorderParts {
   readonly clock: Clock
   readonly log: Logger
-  readonly line: Pick<DataLine, 'connect'>
+  readonly line: Pick<DataLine, 'connect' | 'budget'>
   readonly names: HistoryNames
   readonly atEndOfTurn: (callback: () => void) => void
   /** The policy in effect. Its globs do not change during a recorder's life. */
@@ -213,7 +213,7 @@ export class Recorder {
       atEndOfTurn,
       written,
       link: this.#link,
-      limits: () => policy().limits,
+      limits: () => policy().limitsWithin(this.#parts.line.budget.historyBytes(policy().maxMemory)),
       outdated: () => this.#reindexer.start(policy()),
       ended: () => this.#join(),
       hole: (head: Position) => this.#bridge(head),

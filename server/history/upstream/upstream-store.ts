@@ -347,7 +347,14 @@ export class UpstreamHistoryStore implements HistoryStore {
     const record = { id, name, host: hostname(), startedAtMs, isDraining, state, lagMs }
     const { text, globs } = this.#ownPolicy
     const uptimeMs = Math.ceil(this.#parts.clock.monotonicMs() - this.#startedMs)
-    const member = writeMember({ ...record, problem, rejectedMs, hasShares: true, canDelete: true })
+    const member = writeMember({
+      ...record,
+      problem,
+      rejectedMs,
+      hasShares: true,
+      canDelete: true,
+      canFree: true,
+    })
     const own = [id, `${LEASE_MS}`, member, text, globs]
     return [...own, `${uptimeMs}`, this.#policy.text, this.#policy.globs, ...this.#lastSeen]
   }
@@ -369,7 +376,7 @@ export class UpstreamHistoryStore implements HistoryStore {
     const stalledMs = Math.min(stuckMs(members), nowMs - this.#progress.atMs)
     this.#shared = {
       memoryBytes,
-      maxMemoryBytes: this.#policy.maxMemory,
+      maxMemoryBytes: this.#parts.line.budget.historyBytes(this.#policy.maxMemory),
       channels,
       evictions,
       recorders: members.filter(({ state }) => state !== undefined),

@@ -9,6 +9,9 @@ export const FORMAT = '1'
 /** Changes of one call, which keep it within a few milliseconds. */
 export const BATCH_CHANGES = 200
 
+/** Until then, a gateway with rules may return and publish the `leave` events. */
+const ABANDONED_MS = 300_000
+
 /**
  * A holder is one gateway on one connection. The keys, after the name of the state:
  *
@@ -118,6 +121,10 @@ local function combine(withInfo, withState)
   return infoLength .. ' ' .. stateLength .. ' ' .. info .. value
 end
 local function itemOf(room, user) return #room .. ' ' .. room .. user end
+local function memberOf(item)
+  local _, stop, length = string.find(item, '^(%d+) ')
+  return string.sub(item, stop + 1, stop + length), string.sub(item, stop + length + 1)
+end
 local function stateOf(profile) return combine('- - ', profile) end
 local function dropDeadline(item)
   if redis.call('ZREM', deadlines, item) == 1 then redis.call('HDEL', expiring, item) end
@@ -225,8 +232,7 @@ local theirs = state .. ':h:' .. (lapsed or '')
 local function checkedMembers(items)
   local members = {}
   for at, item in ipairs(items) do
-    local _, stop, length = string.find(item, '^(%d+) ')
-    members[at] = {string.sub(item, stop + 1, stop + length), string.sub(item, stop + length + 1)}
+    members[at] = {memberOf(item)}
     needRoom(members[at][1])
   end
   return members
@@ -252,6 +258,24 @@ for _, member in ipairs(members) do leave(lapsed, unpack(member)) end
 if #items > 0 then redis.call('SREM', theirs, unpack(items)) elseif lapsed then redis.call('ZREM', holders, lapsed) end
 publishChanges()
 return (lapsed or #due == ${BATCH_CHANGES}) and 2 or 1
+`)
+
+/**
+ * Removes members that no gateway has cared for since {@link ABANDONED_MS}, as after the last rule was removed. No client watches them.
+ *
+ * @returns 1 if work may be left, 0 if none is due, or nothing if no member is stored.
+ */
+export const SWEEP_ABANDONED = scriptOf(`${OPENING}
+local holder, endsAt = unpack(format and redis.call('ZRANGE', holders, -1, -1, 'WITHSCORES') or {})
+if not holder then return nil end
+local ARGV, hasMembers, hasOccupancy, hasFeed = {holder}
+${CHANGES}
+if endsAt + ${ABANDONED_MS} > now then return 0 end
+local theirs = state .. ':h:' .. holder
+local items = redis.call('SRANDMEMBER', theirs, ${BATCH_CHANGES})
+for _, item in ipairs(items) do leave(holder, memberOf(item)) end
+if #items > 0 then redis.call('SREM', theirs, unpack(items)) else redis.call('ZREM', holders, holder) end
+return 1
 `)
 
 /** Shortens the leases of holders. ARGV: ms that they have left at most, then the holders. */

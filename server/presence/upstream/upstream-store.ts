@@ -7,7 +7,7 @@ import type { Scheduler } from '../../base/scheduler.ts'
 import type { DataLine } from '../../upstream/data-line.ts'
 import { namespaceOf } from '../../upstream/settings.ts'
 import type { DataLink } from '../../upstream/data-link.ts'
-import { dataTag } from '../../upstream/names.ts'
+import { dataKey } from '../../upstream/names.ts'
 import { textOf, itemsOf, numbersOf } from '../../upstream/replies.ts'
 import type { Requirement } from '../../upstream/requirements.ts'
 import type { Script } from '../../upstream/script.ts'
@@ -80,7 +80,7 @@ export class UpstreamPresenceStore implements PresenceStore {
 
   constructor(parts: UpstreamStoreParts) {
     this.#parts = parts
-    this.#key = `${dataTag(namespaceOf(parts.config))}:presence`
+    this.#key = dataKey(namespaceOf(parts.config), 'presence')
     this.#sampleRooms = parts.config
       .lines('presence')
       .flatMap(([glob = '']) => sampleOfGlob(glob) ?? [])

@@ -5,6 +5,7 @@ import {
   onceAnswer,
   onceArguments,
   PUBLISH_ONCE,
+  SWEEP_IDS,
 } from '../../../server/broker/redis/once-script.ts'
 import { payloadOf } from '../../../server/delivery/segment.ts'
 import { ask } from '../../support/ask.ts'
@@ -156,6 +157,31 @@ test('users that never return are removed, with and without expiry', async () =>
   // Ten ids with their slots, one user with its queue entry, and five fields of the store.
   expect(await inspect()).toMatchObject({ total: 10, fields: 27 })
 })
+
+async function sweep(maxIds: number) {
+  const script = SWEEP_IDS.text.replace("redis.call('TIME')", `{${nowMs / 1000}, 0}`)
+  while ((await node.ask('EVAL', script, '1', KEY, `${WINDOW_MS}`, `${maxIds}`)) === 1);
+}
+
+test.each([1, 3, 500])(
+  'a sweep removes what has expired or exceeds the limit, of %i users',
+  async (users) => {
+    const limits = { windowMs: WINDOW_MS, maxIds: 2_000, maxIdsPerUser: 2_000 }
+    for (const round of ['early', 'late']) {
+      for (let id = 0; id < 500; id++) await publish(limits, `${id % users}`, `${round} ${id}`)
+      nowMs += WINDOW_MS / 2 + 1_000
+    }
+    const { live } = await inspect()
+    await sweep(2_000)
+    expect(await inspect()).toMatchObject({ total: 500, live })
+    await sweep(50)
+    expect((await inspect()).total).toBe(50)
+    nowMs += users === 1 ? WINDOW_MS / 2 : WINDOW_MS + 1_000
+    await sweep(50)
+    expect(await node.ask('EXISTS', KEY)).toBe(0)
+    expect((await publish(limits, '0', 'late 0')).outcome).toBe('first')
+  },
+)
 
 test('shrinks to lowered limits', async () => {
   const limits = { windowMs: WINDOW_MS, maxIds: 300, maxIdsPerUser: 300 }

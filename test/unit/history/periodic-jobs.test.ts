@@ -78,7 +78,7 @@ function gateway(failing: Script) {
     ...{ events: core.presence.events, local: core.presence.members },
     scheduler: new Scheduler(clock, turn.atEndOfTurn),
     control: { self: { id: 'a', name: 'a' }, onFence() {} },
-    line: { connect, route() {} },
+    line: { connect, route() {}, budget: { historyBytes: (agreed) => agreed } },
   } as unknown as UpstreamStoreParts & PresenceParts
   const history = new UpstreamHistoryStore(parts)
   history.start()

@@ -1,9 +1,12 @@
 import { randomBytes } from 'node:crypto'
 import { compileGlob } from '../../../../shared/glob.ts'
+import { isError, type RespValue } from '../../../../shared/resp/types.ts'
+import { MemoryBudget } from '../../../upstream/memory-budget.ts'
+import type { Script } from '../../../upstream/script.ts'
 import type { NodeFacts } from '../../../upstream/handshake.ts'
-import { dataTag, RESERVED_PREFIX } from '../../../upstream/names.ts'
+import { dataKey, RESERVED_PREFIX } from '../../../upstream/names.ts'
 import { NOT_PUBLISHED } from '../../answer.ts'
-import type { Once } from '../../once/once.ts'
+import { idLimitsOf, type Once } from '../../once/once.ts'
 import { Broker, type Gap, type PendingNames, type PublishAnswer } from '../../broker.ts'
 import type { BrokerStatus, LinkFigures } from '../../status.ts'
 import type { Clock } from '../../../base/clock.ts'
@@ -22,7 +25,8 @@ import { PasswordWatch } from '../../../upstream/password-watch.ts'
 import { NativeSubscriptions } from '../native-subscriptions.ts'
 import type { NodeHost, Traffic } from '../node-host.ts'
 import type { NodeLinks } from '../node-links.ts'
-import { nodeText, type Node } from '../../../upstream/node.ts'
+import { SWEEP_IDS } from '../once-script.ts'
+import { isSameNode, nodeText, type Node } from '../../../upstream/node.ts'
 import { openSocket, type OpenSocket } from '../../../upstream/socket.ts'
 import { Cover, type Source } from '../source.ts'
 import type { SubscriberLink } from '../subscriber-link.ts'
@@ -68,6 +72,7 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
   /** For every connection to a node. */
   protected readonly linkHost: LinkHost
   readonly control: UpstreamLine | undefined
+  readonly budget: MemoryBudget
   readonly #traffic: Traffic = {
     inFlightBytes: 0,
     publishes: 0,
@@ -103,7 +108,8 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
       maxInFlight: now.memory('upstream-max-in-flight'),
       maxLagMs: now.integer('upstream-max-lag'),
     }))
-    this.#idsKey = `${dataTag(namespaceOf(settings))}:ids`
+    this.#idsKey = dataKey(namespaceOf(settings), 'ids')
+    this.budget = new MemoryBudget(settings, log)
     this.gaps = new Gaps(clock)
     this.interest = new Interest({
       clock,
@@ -132,6 +138,7 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
       credentials: new PasswordWatch(clock, log, () => upstreamCredentials(settings)),
       tls: isTls ? upstreamTlsReader(settings, log) : undefined,
       problemOf: (facts) =>
+        this.#noteMemory(facts) ??
         loopOf(facts) ??
         this.problemOf(facts) ??
         storageProblemOf(facts, steps) ??
@@ -195,12 +202,18 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
     const note = this.#routing?.noteFor(message)
     const subscribers = this.parts.registry.countReceivers(message.key)
     const moved = (line: string): void => this.misplaced(line, node)
-    return owner.publishing.publishOnce({ message, once, key, note, subscribers, moved }, done)
+    const call = { message, once, key, note, subscribers, moved, maxIds: this.budget.maxIds }
+    return owner.publishing.publishOnce(call, done)
   }
 
   /** With `upstream-control no`, a gateway uses neither keys nor scripts. */
   override get sharesIds(): boolean {
     return this.control !== undefined
+  }
+
+  override async sweepSharedIds(): Promise<number> {
+    const limits = [idLimitsOf(this.parts.settings).windowMs, this.budget.maxIds]
+    return Number((await this.run(SWEEP_IDS, this.#idsKey, limits.map(String))) === 1)
   }
 
   override publishAll(
@@ -244,6 +257,20 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
     this.dataLinks.add(link)
     link.follow(this.ownerOf(key)?.node)
     return link
+  }
+
+  run(script: Script, key: string, args: readonly string[]): Promise<RespValue | undefined> {
+    return new Promise((resolve) => {
+      const answered = (value: RespValue): void => resolve(isError(value) ? undefined : value)
+      const lost = (): void => resolve(undefined)
+      const owner = this.ownerOf(key)
+      if (owner) owner.command.evaluate({ answered, lost }, script, [key], args)
+      else lost()
+    })
+  }
+
+  #noteMemory({ node, info }: NodeFacts): undefined {
+    if (this.sharesIds && isSameNode(node, this.ownerOf(this.#idsKey)?.node)) this.budget.note(info)
   }
 
   route(routing: PublishRouting): void {

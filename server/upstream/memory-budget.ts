@@ -1,0 +1,69 @@
+import type { Logger } from '../base/log.ts'
+import type { Settings } from '../config/settings.ts'
+
+/** The share of `maxmemory` that each limit has by default, and the upstream's bytes for one unit of it. */
+const SHARES = {
+  'history-max-memory': { share: 0.3, unitBytes: 1.5 },
+  'publish-max-ids': { share: 0.1, unitBytes: 250 },
+} as const
+
+/** An empty Redis needs about this much. A lower `maxmemory` only blocks writes, and is no reason to erase what is kept. */
+const LEAST_BYTES = 2_097_152
+
+type Limit = keyof typeof SHARES
+
+/** Lowers the limits that the operator has not set, so that the application keeps most of an upstream's memory. */
+export class MemoryBudget {
+  readonly #settings: Settings
+  readonly #log: Logger
+  /** 0 if the upstream has none, or does not report it. */
+  #maxmemory: number | undefined
+
+  constructor(settings: Settings, log: Logger) {
+    this.#settings = settings
+    this.#log = log
+  }
+
+  get maxIds(): number {
+    return this.#within('publish-max-ids', this.#settings.integer('publish-max-ids'))
+  }
+
+  /** @param agreed The limit that the gateways share. If it is not this gateway's, it was set at the others. */
+  historyBytes(agreed: number): number {
+    const isOwn = agreed === this.#settings.memory('history-max-memory')
+    return isOwn ? this.#within('history-max-memory', agreed) : agreed
+  }
+
+  /** Takes the fields of INFO from the node that has the data, and logs the limits if `maxmemory` has changed. */
+  note(info: ReadonlyMap<string, string>): void {
+    const maxmemory = Number(info.get('maxmemory')) || 0
+    if (maxmemory === this.#maxmemory) return
+    this.#maxmemory = maxmemory
+    const hasHistory = this.#settings.lines('history').length > 0
+    const history = this.historyBytes(this.#settings.memory('history-max-memory'))
+    const limits: [Limit, number][] = [['publish-max-ids', this.maxIds]]
+    if (hasHistory) limits.unshift(['history-max-memory', history])
+    const bytes = limits.reduce((sum, [name, value]) => sum + value * SHARES[name].unitBytes, 0)
+    const text = limits.map((limit) => limit.join(' ')).join(' and ')
+    if (maxmemory === 0) {
+      this.#log.info(
+        `upstream: using ${text}, or up to ${Math.ceil(bytes / 1e6)} MB, because it reports no maxmemory`,
+      )
+    } else if (bytes < maxmemory) {
+      this.#log.info(`upstream: using ${text} under its maxmemory of ${maxmemory}`)
+    } else {
+      this.#log.warn(
+        `upstream: ${text} can fill its maxmemory of ${maxmemory}, and then all writes fail: lower or remove the limits that you set`,
+      )
+    }
+  }
+
+  #within(name: Limit, configured: number): number {
+    if (!this.#maxmemory || this.#settings.source(name).kind !== 'default') return configured
+    const { share, unitBytes } = SHARES[name]
+    return Math.min(
+      configured,
+      Math.round((Math.max(this.#maxmemory, LEAST_BYTES) * share) / unitBytes),
+    )
+  }
+}

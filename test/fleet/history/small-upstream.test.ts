@@ -1,0 +1,79 @@
+import { expect, onTestFinished, test } from 'vitest'
+import { churnUpstream } from '../../support/churn.ts'
+import { LineConnection } from '../../support/line-connection.ts'
+import { eventually, RealFleet, tokenOf } from '../../support/real-fleet.ts'
+import { textOf } from '../../support/topologies/ask-node.ts'
+
+const MB = 1_048_576
+const DATA = '{respcast:default:data}:'
+
+// `npm run measure -- churn` is the long form.
+test('short-lived channels leave room for the application, and their memory returns', async () => {
+  const load = { jobs: 30_000, seconds: 5, maxmemory: 10 * MB }
+  const { start, end, ...result } = await churnUpstream(onTestFinished, load)
+  expect(result).toMatchObject({ failedWrites: 0, recorded: load.jobs })
+  expect(result.log).toContain(`history-max-memory ${2 * MB} and publish-max-ids 4194`)
+  expect(end - start).toBeLessThan(2 * MB)
+}, 180_000)
+
+test('expired and evicted channels are a gap only for a page that missed a message', async () => {
+  const fleet = await RealFleet.start()
+  const history = [
+    ['job:*', 'age', '1'],
+    ['cursor:*', 'count', '0', 'age', '1'],
+  ]
+  const directives = { history, 'history-max-memory': '1mb' }
+  const [a, b] = [await fleet.add('a', { directives }), await fleet.add('b', { directives })]
+  const page = await LineConnection.open(a.port)
+  for (const channel of ['job:done', 'job:quiet', 'job:missed']) await page.follow(channel)
+  await a.ask('PUBLISH job:done a')
+  await eventually(() => page.events).toEqual(['a'])
+  const { position } = page
+  page.raw.destroy()
+  const field = async (name) => textOf(await fleet.upstream.ask('HGET', `${DATA}history`, name))
+  await eventually(() => field('memory')).toBe('0')
+
+  const backend = await LineConnection.open(fleet.upstream.port)
+  const flood = Array.from({ length: 15_000 }, (_, at) => `job:${at}`)
+  for (const channel of ['job:missed', 'cursor:1', ...flood])
+    backend.raw.command('PUBLISH', channel, 'a')
+  await eventually(() => field('head')).toBe('15003')
+  await eventually(() => field('memory')).toBe('0')
+  const keys = (await fleet.upstream.ask('KEYS', `${DATA}history:*`)).map(textOf)
+  expect(keys.toSorted()).toEqual([`${DATA}history:floors`, `${DATA}history:members`])
+  expect(
+    await fleet.upstream.ask('MEMORY', 'USAGE', `${DATA}history:floors`, 'SAMPLES', '0'),
+  ).toBeLessThan(MB / 4)
+
+  const expected = {
+    'job:done': [],
+    'job:quiet': [],
+    'cursor:2': [],
+    'job:missed': ['gap'],
+    'job:0': ['gap'],
+    'job:14999': ['gap'],
+    'cursor:1': ['gap'],
+  }
+  for (const [channel, events] of Object.entries(expected))
+    expect((await LineConnection.follow(b.port, channel, position)).events, channel).toEqual(events)
+})
+
+test('a gateway without rules removes the history and members that have expired', async () => {
+  const fleet = await RealFleet.start()
+  const { upstream } = fleet
+  const history = [
+    ['job:*', 'age', '5'],
+    ['room:*', 'age', '3600'],
+  ]
+  const old = await fleet.add('old', { directives: { history, presence: [['room:*']] } })
+  const page = await LineConnection.open(old.port, await tokenOf('ann'))
+  await page.follow('room:1')
+  await old.ask('PUBLISH job:1 a', 'PUBLISH room:1 a')
+  const keys = async () => (await upstream.ask('KEYS', `${DATA}*:[lrh]:*`)).map(textOf)
+  await eventually(keys).toHaveLength(4)
+  await old.crash()
+  const [holder] = await upstream.ask('ZRANGE', `${DATA}presence:holders`, '0', '0')
+  await upstream.ask('ZINCRBY', `${DATA}presence:holders`, '-600000', textOf(holder))
+  await fleet.add('new')
+  await expect.poll(keys, { timeout: 60_000 }).toEqual([`${DATA}history:l:room:1`])
+}, 120_000)
