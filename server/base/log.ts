@@ -160,6 +160,10 @@ export const PEER_LINES = {
     level: 'warn',
     text: 'connections rejected: connection rate limit exceeded for one IP address (http-connection-rate-per-ip, tcp-connection-rate-per-ip)',
   },
+  sharedAddress: {
+    level: 'warn',
+    text: 'many connections come from one address. If it is your proxy, its X-Forwarded-For is missing or not trusted, and users will get 429 at ws-max-connections-per-ip',
+  },
   proxyHeader: {
     level: 'warn',
     text: 'connection rejected: no PROXY header from a trusted proxy (proxy-protocol, trusted-proxies)',

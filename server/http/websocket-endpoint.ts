@@ -28,6 +28,7 @@ import {
 } from './entrance.ts'
 import type { Refusal } from './refusal.ts'
 import { headerProblem, peerAddress } from './headers.ts'
+import { warnOfSharedAddress } from './proxy/shared-address.ts'
 import { withHeaders } from './reply-headers.ts'
 
 /** A listener that accepts WebSockets. */
@@ -137,6 +138,7 @@ export class WebSocketEndpoint {
       tokenOf(request, core),
     )
     core.admission.joined(connection.client, ip)
+    warnOfSharedAddress(connection.client, request, this.#entrance)
     serveWebSocket(webSocket, connection, this.#host)
   }
 }

@@ -12,6 +12,7 @@ import { NO_PASSWORD, TOO_MANY_FAILURES } from '../api/access.ts'
 import { authenticate, NO_AUTH } from '../authenticate.ts'
 import { basicOf } from '../credentials.ts'
 import { refusalOfRate, rejectionRefusal, tokenOf, type Entrance } from '../entrance.ts'
+import { warnOfSharedAddress } from '../proxy/shared-address.ts'
 import { DISCONNECTED, failureOf, failureOfLine, type Failure, isFailure } from '../failure.ts'
 import type { HttpHost } from '../http-host.ts'
 import type { ClientRoute } from './route.ts'
@@ -137,6 +138,7 @@ export class Logins {
     if (!isStream) return connectCaller(core, peer)
     const caller = connectCaller(core, peer, new EventSink(socket))
     core.admission.joined(caller.client, ip)
+    warnOfSharedAddress(caller.client, request, this.#entrance)
     return caller
   }
 
