@@ -7,6 +7,7 @@ import { hookLinesOf } from '../config/hook-settings.ts'
 import { issuersOf, type IssuerSettings } from '../config/issuers.ts'
 import { isAdminExposed, isBehindProxy, listensOnTcp, meetsStrangers } from '../config/listeners.ts'
 import { filesNeeded, maxClientsFor, openFilesLimit } from '../config/open-files.ts'
+import { ANY_ORIGIN, originRules } from '../config/origins.ts'
 import type { Config } from '../config/store.ts'
 import type { Core } from '../core.ts'
 import { issuerDirective } from '../token/verify/issuer.ts'
@@ -214,7 +215,7 @@ function browserOpenings(config: Config): Opening[] {
   const openings: Opening[] = []
   const add = (directive: DirectiveName, text: string): void =>
     void openings.push({ directive, text })
-  if (config.list('ws-allowed-origins').includes('*')) {
+  if (originRules(config.list('ws-allowed-origins')).some(({ origin }) => origin === ANY_ORIGIN)) {
     add(
       'ws-allowed-origins',
       '* allows connections from any website. List the origins of your application.',

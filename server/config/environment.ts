@@ -2,6 +2,7 @@ import { splitWords } from '../../shared/words.ts'
 import { toByteString } from '../base/byte-string.ts'
 import { COMMENT_REMEDY, unquotedHashes } from './comments.ts'
 import { findDirective } from './directives.ts'
+import { foreignListSyntax, LIST_REMEDY } from './lists.ts'
 import { ConfigError, type Statement } from './parse.ts'
 import { isOneWord, isValid } from './words.ts'
 
@@ -45,6 +46,9 @@ function readVariable(variable: string, text: string): Statement[] {
   const name = findDirective(unnumbered)?.type === 'lines' ? unnumbered : written
   const directive = findDirective(name)
   const where = `environment ${variable}`
+  // Splitting would report a JSON array as unbalanced quotes.
+  const foreign = directive?.type === 'list' && foreignListSyntax(text)
+  if (foreign) throw new ConfigError(where, '', name, foreign, LIST_REMEDY)
   // A single value may hold anything; quoting matters only for directives of several words.
   const values =
     directive && isOneWord(directive)
@@ -89,6 +93,14 @@ function splitLines(
   return (lines.length === 0 ? [''] : lines).map((line) => {
     const words = splitWords(line)
     if (words) return { words: words.length === 0 ? [''] : words, hashes: unquotedHashes(line) }
+    if (/^\s*\[\s*["']/.test(text))
+      throw new ConfigError(
+        where,
+        '',
+        name,
+        'the value is a JSON array',
+        'Write it as in a configuration file.',
+      )
     throw new ConfigError(
       where,
       '',

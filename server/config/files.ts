@@ -1,4 +1,4 @@
-import { statSync, type Stats } from 'node:fs'
+import { readFileSync, statSync, type Stats } from 'node:fs'
 import { DIRECTIVES, findDirective, type LineStart, type NameOf } from './directives.ts'
 import type { Settings } from './settings.ts'
 import type { FileTraits } from './spec.ts'
@@ -39,6 +39,15 @@ export function statOf(path: string): Stats | undefined {
 export function isReadOnce(path: string): boolean {
   const stats = statOf(path)
   return stats !== undefined && !stats.isFile() && !stats.isDirectory()
+}
+
+/** Reads a regular file as a byte string. Empty for anything else: a pipe can be read only once, and the file's own reader reports errors. */
+export function readRegularFile(path: string): string {
+  try {
+    return statSync(path).isFile() ? readFileSync(path, 'latin1') : ''
+  } catch {
+    return ''
+  }
 }
 
 /** Reports whether `history-save` applies. A gateway's history is in its upstream. */

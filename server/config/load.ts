@@ -7,6 +7,7 @@ import type { Directive } from './directives.ts'
 import { readEnvironment, type Environment, type OnMistake } from './environment.ts'
 import { isReadOnce } from './files.ts'
 import { meetsStrangers } from './listeners.ts'
+import { foreignListSyntax, LIST_REMEDY } from './lists.ts'
 import type { Spec } from './spec.ts'
 import { platformStatements } from './starter/platform.ts'
 import { ACL } from './tables/access.ts'
@@ -180,6 +181,12 @@ function applyStatement(
   }
   if (hasTrailingComment(directive, statement.words, statement.hashes)) {
     throw valueError(statement, directive, TRAILING_COMMENT.reason)
+  }
+  const items = statement.words.map((word) => (word.includes(' ') ? quoteWord(word) : word))
+  const foreign = directive.type === 'list' && foreignListSyntax(items.join(' '))
+  if (foreign) {
+    const { where, name } = statement
+    throw new ConfigError(where, `${name} ...`, name, foreign, LIST_REMEDY)
   }
   const current = settingOf(settings, directive)
   const parsed = parseValue(directive, statement.words, addedTo(current, statement.kind))

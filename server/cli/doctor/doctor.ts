@@ -1,5 +1,5 @@
 import { badArgument } from '../../../shared/operations/error.ts'
-import { ANY_ORIGIN, originProblem, originRules, SAME_ORIGIN } from '../../config/origins.ts'
+import { ANY_ORIGIN, originRules, readOrigins, SAME_ORIGIN } from '../../config/origins.ts'
 import type { Invocation } from '../remote/arguments.ts'
 import { loginOf } from '../remote/credentials.ts'
 import { validInput } from '../remote/perform.ts'
@@ -9,6 +9,7 @@ import { jsonText, linesText } from '../terminal.ts'
 import { checksOf } from './checks.ts'
 import type { Finding } from './finding.ts'
 import { DOCTOR } from './options.ts'
+import { secretChecks } from './secret-checks.ts'
 
 /**
  * `respcast doctor [channel] [flags]`
@@ -27,9 +28,11 @@ export async function doctor(
   const checks: (Finding & { url: string; name: string })[] = []
   for (const url of remote.urls) {
     report(`checking ${url}`)
-    for await (const [name, finding] of checksOf(url, plan)) {
-      checks.push({ url, name, ...finding })
-      if (!isJson) process.stdout.write(findingText(name, finding))
+    for (const group of [secretChecks(plan.login), checksOf(url, plan)]) {
+      for await (const [name, finding] of group) {
+        checks.push({ url, name, ...finding })
+        if (!isJson) process.stdout.write(findingText(name, finding))
+      }
     }
   }
   const count = (wanted: Finding['status']): number =>
@@ -42,9 +45,9 @@ export async function doctor(
 
 /** As browsers send them, with an example for each wildcard. */
 function originsOf(flag: string | undefined): string[] {
-  const entries = (flag ?? variable('RESPCAST_ORIGINS') ?? '').split(/\s+/)
-  const problem = originProblem(entries)
-  if (problem !== undefined) throw badArgument(flag ? '--origin' : 'RESPCAST_ORIGINS', problem)
+  const entries = readOrigins(flag ?? variable('RESPCAST_ORIGINS') ?? '')
+  if (typeof entries === 'string')
+    throw badArgument(flag ? '--origin' : 'RESPCAST_ORIGINS', entries)
   return originRules(entries)
     .filter(({ origin }) => origin !== SAME_ORIGIN)
     .map(({ origin }) =>

@@ -1,12 +1,8 @@
 import { toByteString } from '../../base/byte-string.ts'
 import { findDirective, type Directive } from '../../config/directives.ts'
-import { originProblem } from '../../config/origins.ts'
-import {
-  concernsChannels,
-  listItems,
-  readChannels,
-  SAMPLE_CHANNELS,
-} from '../../config/starter/users.ts'
+import { readList } from '../../config/lists.ts'
+import { readOrigins } from '../../config/origins.ts'
+import { concernsChannels, readChannels, SAMPLE_CHANNELS } from '../../config/starter/users.ts'
 import { parseValue } from '../../config/values.ts'
 
 /** The text of `--help`. */
@@ -70,11 +66,11 @@ export function readOptions(args: readonly string[]): InitOptions | string {
   if (empty) return `${empty} requires a value`
   if (flags.some((words) => words[0] === '--channels' && words.length > 2))
     return "--channels takes one quoted list, such as 'room:*,org:*', and the folder comes first"
-  const channels = readChannels(valuesOf('--channels').join(',') || SAMPLE_CHANNELS)
+  const lists = valuesOf('--channels')
+  const channels = itemsOf(lists.length > 0 ? lists : [SAMPLE_CHANNELS], readChannels)
   if (typeof channels === 'string') return `--channels: ${channels}`
-  const origins = listItems(valuesOf('--origin').join(','))
-  const ofOrigins = originProblem(origins)
-  if (ofOrigins) return `--origin: ${ofOrigins}`
+  const origins = itemsOf(valuesOf('--origin'), readOrigins)
+  if (typeof origins === 'string') return `--origin: ${origins}`
   const rulesOf = (flag: string): string[] =>
     valuesOf(flag).flatMap((value) =>
       value === '' ? channels : value.split(/ *, */).filter(Boolean),
@@ -97,6 +93,15 @@ export function readOptions(args: readonly string[]): InitOptions | string {
   )
 }
 
+/** Reads each value of a repeated flag by itself, so that a comment ends with its value. */
+function itemsOf(values: readonly string[], read: typeof readChannels): string[] | string {
+  const lists = values.map(read)
+  const problem = lists.find((list) => typeof list === 'string')
+  const items = lists.flat()
+  const isUnsafe = items.some((item) => /[\0-\x1f\\]/.test(item))
+  return problem ?? (isUnsafe ? 'it cannot contain backslashes or control characters' : items)
+}
+
 /** @returns Each flag with the words after it. */
 function readFlags(args: readonly string[]): string[][] | string {
   const flags: string[][] = []
@@ -107,6 +112,7 @@ function readFlags(args: readonly string[]): string[][] | string {
   }
   for (const [name = '', ...words] of flags) {
     if (!INIT_FLAGS.includes(name)) return `unknown option '${name}'`
+    if (name === '--channels' || name === '--origin') continue
     if (/[\0-\x1f"'\\]| #/.test(words.join(' ')))
       return `${name} cannot contain quotes, backslashes, comments or control characters`
   }
@@ -115,7 +121,7 @@ function readFlags(args: readonly string[]): string[][] | string {
 
 function hookRules(value: string): string[] {
   const [, patterns = '*', url = value] = /^(?:(.+?)[ =]+)??(\w+:\/\/\S+)$/.exec(value) ?? []
-  return listItems(patterns).map((pattern) => `${pattern} ${url}`)
+  return (patterns.match(/[^ ,]+/g) ?? []).map((pattern) => `${pattern} ${url}`)
 }
 
 function problemOfRules(
@@ -127,6 +133,9 @@ function problemOfRules(
       const parsed = parseValue(findDirective(name) as Directive, words.map(toByteString))
       if ('reason' in parsed) return `${flag}: ${parsed.reason}`
       const [pattern = ''] = words
+      const items = readList(pattern)
+      if (typeof items === 'string') return `${flag}: ${items}`
+      if (items[0] !== pattern) return `${flag}: write only the patterns, separated by commas`
       if (!concernsChannels(toByteString(pattern), channels.map(toByteString)))
         return `${flag}: no page could use ${pattern}. Add it to --channels`
     }

@@ -61,15 +61,20 @@ export function platformStatements(
 
   if (given.text('aclfile') !== '') return statements
   const isOpen = (user = ''): boolean => given.lines('user').every(([name]) => name !== user)
-  const password = (variable: string): string =>
-    `>${variables.secret(variable, '', MIN_PASSWORD_BYTES)}`
-  const admin = env['RESPCAST_ADMIN_PASSWORD'] ? password('RESPCAST_ADMIN_PASSWORD') : undefined
-  const backend = isOpen('backend') ? password('RESPCAST_PASSWORD') : ''
+  const password = (user: string): string =>
+    `>${variables.secret(passwordVariableOf(user), '', MIN_PASSWORD_BYTES)}`
+  const admin = env[passwordVariableOf('admin')] ? password('admin') : undefined
+  const backend = isOpen('backend') ? password('backend') : ''
   const channels = isOpen('backend') || isOpen(CEILING) ? variables.channels() : []
   for (const words of starterUsers({ channels, admin, backend }))
     if (isOpen(words[0])) defaults.add('user', words)
   if (admin) defaults.set({ 'http-admin-users': 'admin' })
   return statements
+}
+
+/** Names the variable with the password of `admin` or `backend`. */
+export function passwordVariableOf(user: string | undefined): string {
+  return user === 'admin' ? 'RESPCAST_ADMIN_PASSWORD' : 'RESPCAST_PASSWORD'
 }
 
 /** Names the variable that a user's channels come from, if they do. */

@@ -1,4 +1,5 @@
 import { EVENT_PREFIX } from '../../../shared/event-channels.ts'
+import { readList } from '../lists.ts'
 import { isCovered } from '../warnings/glob-coverage.ts'
 
 /** The role of the first tokens. */
@@ -60,18 +61,15 @@ export function starterUsers({ channels, admin, backend }: StarterFacts): string
   ]
 }
 
-/** Splits at commas and ASCII white space. */
-export function listItems(text: string): string[] {
-  return text.split(/[\t-\r ,]+/).filter((item) => item !== '')
-}
-
 /** Reads a list of channel patterns, which may have the `&` of an ACL rule. @returns The patterns, or why they are unusable. */
 export function readChannels(text: string): string[] | string {
-  const patterns = listItems(text).map((item) => item.replace(/^&/, ''))
+  const items = readList(text, 'RESPCAST_CHANNELS')
+  if (typeof items === 'string') return items
+  const patterns = items.map((item) => item.replace(/^&/, ''))
   if (patterns.length === 0) return 'it lists no channel pattern'
-  if (patterns.some((pattern) => /^$|[\0-\x1f"';]/.test(pattern)))
-    return 'a pattern is empty, or has quotes, a semicolon or a control character'
-  return text.includes('{sub}')
+  if (patterns.some((pattern) => /^$|[\0-\x1f]/.test(pattern)))
+    return 'a pattern is empty, or has a control character'
+  return patterns.some((pattern) => pattern.includes('{sub}'))
     ? 'the placeholder {sub} works only in roles; write * in its place'
     : patterns
 }

@@ -1,8 +1,10 @@
 import { toByteString } from '../../base/byte-string.ts'
 import { findTextMistake, unwrap } from '../../base/text-mistakes.ts'
 import type { Environment, OnMistake } from '../environment.ts'
+import { readList } from '../lists.ts'
 import { ConfigError } from '../parse.ts'
-import { listItems, readChannels } from './users.ts'
+import { findPlaceholder } from '../warnings/placeholders.ts'
+import { readChannels } from './users.ts'
 
 const GENERATE = 'Generate one with: respcast init --env'
 
@@ -22,15 +24,15 @@ export class Variables {
 
   origins(): string {
     const remedy = 'List the origins of your pages, such as https://app.example.com.'
-    return (
-      listItems(this.text('RESPCAST_ORIGINS')).join(' ') ||
-      this.#report('RESPCAST_ORIGINS', 'ws-allowed-origins', 'it is not set', remedy)
-    )
+    const origins = readList(this.#env['RESPCAST_ORIGINS'] ?? '', 'RESPCAST_ORIGINS')
+    if (typeof origins !== 'string' && origins.length > 0) return toByteString(origins.join(' '))
+    const reason = typeof origins === 'string' ? origins : 'it is not set, or lists no origin'
+    return this.#report('RESPCAST_ORIGINS', 'ws-allowed-origins', reason, remedy)
   }
 
   channels(): string[] {
-    const channels = readChannels(this.text('RESPCAST_CHANNELS'))
-    if (typeof channels !== 'string') return channels
+    const channels = readChannels(this.#env['RESPCAST_CHANNELS'] ?? '')
+    if (typeof channels !== 'string') return channels.map(toByteString)
     this.#report(
       'RESPCAST_CHANNELS',
       '',
@@ -47,12 +49,9 @@ export class Variables {
     if (mistake)
       return this.#report(variable, directive, `it ${mistake}`, 'Set only the secret itself.')
     if (bytes.length >= minBytes) return bytes.toString('latin1')
-    return this.#report(
-      variable,
-      directive,
-      bytes.length === 0 ? 'it is not set' : `it is shorter than ${minBytes} bytes`,
-      GENERATE,
-    )
+    const problem = findPlaceholder(bytes.toString()) ?? `is shorter than ${minBytes} bytes`
+    const reason = bytes.length === 0 ? 'it is not set' : `it ${problem}`
+    return this.#report(variable, directive, reason, GENERATE)
   }
 
   #report(variable: string, directive: string, reason: string, remedy: string): '' {

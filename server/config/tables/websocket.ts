@@ -176,7 +176,7 @@ export const WEBSOCKET = {
   }),
   'ws-allowed-origins': list(
     '',
-    'Allowed origins, such as `https://app.example.com`, `https://*.example.com`, `self` for the same origin, or `*`. Empty means `self`, and only works on loopback.',
+    'Allowed origins, such as `https://app.example.com`, `https://pr-*.example.com` (the `*` stays within one label), `self` for the same origin, or `*`. Empty means `self`, and only works on loopback.',
     { check: originProblem },
   ),
   'ws-password-auth': boolean(

@@ -1,3 +1,4 @@
+import { allowsOtherOwners, originRules } from '../origins.ts'
 import type { Settings } from '../settings.ts'
 import type { ValueWarning } from './warning.ts'
 
@@ -17,6 +18,16 @@ export function deploymentWarnings(settings: Settings): ValueWarning[] {
     const text =
       'a deploy or restart forgets bans and history, and instances share no messages. Set REDIS_URL, or RESPCAST_CONF_DIR for one instance with a persistent disk.'
     warnings.push({ directive: 'platform', text })
+  }
+  // With a cookie, the origin is all that keeps another site from acting as the user.
+  const usesCookie = settings.text('ws-token-cookie') !== ''
+  for (const rule of originRules(settings.list('ws-allowed-origins'))) {
+    if (!allowsOtherOwners(rule, usesCookie)) continue
+    const remedy = usesCookie
+      ? 'With ws-token-cookie, list exact origins, or use a domain of your own.'
+      : "List exact origins, or keep your project's and account's names around the *."
+    const text = `security warning: ${rule.origin} also allows other people's sites under ${rule.wildcard?.domain}. ${remedy}`
+    warnings.push({ directive: 'ws-allowed-origins', text })
   }
   return warnings
 }

@@ -1,16 +1,18 @@
-import { readFileSync, statSync } from 'node:fs'
 import { fromByteString } from '../../base/byte-string.ts'
 import type { LineLog } from '../../base/log.ts'
 import { decodeTextFile } from '../../base/text-encoding.ts'
 import { findTextMistake } from '../../base/text-mistakes.ts'
 import { DIRECTIVES, findDirective, takesEffect } from '../directives.ts'
+import { readRegularFile } from '../files.ts'
 import { issuersOf } from '../issuers.ts'
 import { listenerRouters, routeWarnings, type Router } from '../routes.ts'
 import { deploymentWarnings } from './deployment-warnings.ts'
 import { durationWarnings } from './duration-warnings.ts'
 import { feedWarnings } from './feed-warnings.ts'
 import { hookWarnings } from './hook-warnings.ts'
+import { findPlaceholder } from './placeholders.ts'
 import { ruleWarnings } from './rule-warnings.ts'
+import { secretWarnings } from './secret-warnings.ts'
 import type { Settings } from '../settings.ts'
 import type { ValueWarning } from './warning.ts'
 import { findWordMistake, type WordKind } from './word-mistakes.ts'
@@ -49,6 +51,7 @@ export function valueWarnings(
   routers: readonly Router[] = listenerRouters(settings),
 ): ValueWarning[] {
   return [
+    ...secretWarnings(settings),
     ...wordWarnings(writtenWords(settings)),
     ...deprecations(settings),
     ...replacedLists(settings),
@@ -215,6 +218,8 @@ function hookSecretWarnings(path: string): ValueWarning[] {
   const lines = decodeTextFile(Buffer.from(readRegularFile(path), 'latin1')).split('\n')
   return lines.flatMap((line, at) => {
     const secret = line.trim()
+    // It has a security warning already.
+    if (findPlaceholder(secret)) return []
     const mistake = secret.startsWith('#')
       ? 'is a comment'
       : (findTextMistake(Buffer.from(secret, 'latin1')) ??
@@ -223,13 +228,4 @@ function hookSecretWarnings(path: string): ValueWarning[] {
     const text = `line ${at + 1} of ${path} ${mistake}. Save only the secret.`
     return { directive: 'publish-hook-secret-file', text }
   })
-}
-
-/** Empty for anything else: a pipe can be read only once, and the file's own reader reports errors. */
-function readRegularFile(path: string): string {
-  try {
-    return statSync(path).isFile() ? readFileSync(path, 'latin1') : ''
-  } catch {
-    return ''
-  }
 }

@@ -4,17 +4,18 @@ import { hasInvisible } from '../../../shared/words.ts'
 type Mistakes = readonly (readonly [RegExp, string])[]
 
 const SWITCH = /^(yes|no|on|off|true|false|enabled?|disabled?)$/i
-const VARIABLE = /\$\{\w[^}]*\}|\$\(\w+\)|^\$[A-Z][A-Z_]+$|^%[A-Z][A-Z_]+%$/
+const VARIABLE =
+  /\$\{\w[^}]*\}|\$\{\{|^\{\{$|:\/\/(?:\$\w|\{\{)|\$\(\w+\)|^\$[A-Z][A-Z_]+$|^%[A-Z][A-Z_]+%$/
 const EDGE_QUOTE = /^["'`‘’“”„«»]|["'`‘’“”«»]$/
 
 /** Mistakes that can be named even in a secret. */
 const IN_ANY_VALUE: Mistakes = [
   [SWITCH, 'looks like yes or no, but this directive is not a switch'],
-  [VARIABLE, 'contains a variable that was not expanded'],
-  [/^<[\w -]+>$/, 'looks like a placeholder'],
 ]
 
 const IN_PLAIN_VALUE: Mistakes = [
+  [VARIABLE, 'contains a variable that was not expanded'],
+  [/^<[\w -]+>$/, 'looks like a placeholder'],
   [/.[,;]$|^;$/, 'ends with a comma or semicolon'],
   [EDGE_QUOTE, 'starts or ends with a quote'],
 ]
@@ -42,6 +43,7 @@ const IN_GLOB: Mistakes = [
   [/\s/, 'contains white space'],
   [/[,;|]/, 'contains a comma, semicolon or |, which do not separate patterns'],
   [VARIABLE, 'contains a variable that was not expanded'],
+  [/^RESPCAST_\w+=/, "starts with a variable's name"],
   [/^=/, 'starts with ='],
   [/^\^|\$$|[:/]\.[*+]|[\])]\+/, 'looks like a regular expression'],
   [/[:./][#>+%]$|\/\+\//, 'has a wildcard of another system instead of *'],

@@ -12,7 +12,7 @@ import type { Directives } from '../../support/settings.ts'
 const open = opener()
 const CLIENT = '198.51.100.7'
 const FORWARDED = 'x-forwarded-for'
-const WRONG_SECRET = { RESPCAST_JWT_SECRET: 'x'.repeat(32) }
+const WRONG_SECRET = { RESPCAST_JWT_SECRET: 'w'.repeat(32) }
 
 /** The differences from a healthy deployment behind a proxy. */
 interface Setup {
@@ -87,6 +87,21 @@ test.each<[string, Setup, string, RegExp]>([
     { directives: { 'client-ip-header': 'X-Real-IP' } },
     'spoofing',
     /forged X-Real-IP/,
+  ],
+  [
+    'a placeholder among its own secrets',
+    { env: { RESPCAST_PASSWORD: '${RESPCAST_PASSWORD}', RESPCAST_HOOK_SECRET: 'changeme' } },
+    'secrets secrets login',
+    /RESPCAST_PASSWORD is a placeholder.*RESPCAST_HOOK_SECRET is a placeholder/s,
+  ],
+  [
+    'the one origin of a pasted list that no wildcard allows',
+    {
+      directives: { 'ws-allowed-origins': 'https://shop-*-acme.host.test' },
+      env: { RESPCAST_ORIGINS: '["https://shop-*-acme.host.test", "https://b.host.test"] # or *' },
+    },
+    'origin',
+    /Add https:..b.host.test/,
   ],
   ['a disabled API', { directives: { 'http-api': 'no' } }, 'login', /http-api yes/],
   ['a wrong secret', { env: WRONG_SECRET }, 'token', /signature.*\n.*RESPCAST_JWT_SECRET/],

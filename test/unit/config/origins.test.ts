@@ -46,20 +46,30 @@ describe('An entry of ws-allowed-origins', () => {
     ['https://host:99999', 'is not a valid origin; use https://host or https://host:port'],
     ['app://', 'is not a valid origin; use scheme://host'],
     ['null', 'is not allowed, because every local file and sandboxed page has this origin'],
-    [
-      'https://app.*.com',
-      'can use * only as the first label of the host, as in https://*.example.com',
-    ],
-    [
-      'https://*.*.com',
-      'can use * only as the first label of the host, as in https://*.example.com',
-    ],
-    ['https://*', 'can use * only as the first label of the host, as in https://*.example.com'],
-    ['https://*.com', 'can use * only as the first label of the host, as in https://*.example.com'],
-    [
-      'https://a*.example.com',
-      'can use * only as the first label of the host, as in https://*.example.com',
-    ],
+    ...[
+      '*',
+      '*.com',
+      'app.*.com',
+      'shop-*.com',
+      '*shop.com',
+      'a.shop.*',
+      'shop*.co.uk',
+      'a.*.com.au',
+    ].map((host) => [
+      `https://${host}`,
+      'matches domains that anyone can register; use * only in a subdomain of your own',
+    ]),
+    ['https://a*.com.', 'is not a valid origin; use https://host or https://host:port'],
+    ['https://*.*.com', 'can contain only one *'],
+    ['https://a-*-*.example.com', 'can contain only one *'],
+    ['https://bü*.example.com', 'cannot use * in a label with non-ASCII characters'],
+    ['http://localhost:*', 'cannot use * as the port; list each port'],
+    ['*.host.test', 'has no scheme; start it with https://'],
+    ['https://*.host.test/*', 'must contain only scheme, host and port'],
+    ['"https://a.example"', 'contains a quote'],
+    ['${ORIGIN}', 'contains a variable that was not expanded'],
+    ['^https://.*$', 'looks like a regular expression, which is not supported'],
+    ['https://a.example|https://b.example', 'joins several origins without a comma or space'],
   ])('cannot be %s', (entry, problem) => {
     expect(originProblem(['https://good.example', entry])).toBe(`argument '${entry}' ${problem}`)
   })

@@ -83,6 +83,28 @@ describe('isOriginAllowed with ws-allowed-origins', () => {
     expect(isOriginAllowed({ origin, host: '127.0.0.1:8080' }, rules)).toBe(isAllowed)
   })
 
+  test.each([
+    'https://shop-*-acme.host.test',
+    'https://*--shop.host.test',
+    'http://pr*.host.test:8080',
+    'https://web.pr-*.host.test',
+  ])('the * of %s matches within one label', (rule) => {
+    const filled = (text: string): string => rule.replace('*', text)
+    const own = ['7', 'git-fix-7'].map(filled)
+    const others = [
+      ...['', 'a.b', 'a/', 'a@', 'a:1#', 'a?', 'A', 'a%2eb', 'a。b'].map(filled),
+      filled('7').replace('.test', '.test.other.test'),
+      filled('7').replace('//', '//a.'),
+      filled('7').replace(/^\w+/, 'ws'),
+      filled('7').replace(/test.*/, 'test:1'),
+      'https://shop-acme.host.test',
+      'https://other.host.test',
+    ]
+    expect(
+      [...own, ...others].filter((origin) => isOriginAllowed({ origin, host: 'a' }, [rule])),
+    ).toEqual(own)
+  })
+
   test.each(['https://any.example', 'null'])('* allows %s', (origin) => {
     expect(isOriginAllowed({ origin, host: '127.0.0.1:8080' }, ['*'])).toBe(true)
   })

@@ -54,7 +54,7 @@ export const EFFECTIVE: readonly Row[] = [
   ["http-proxy-idle-timeout","1..86400 seconds","75","live","Time that an HTTP connection from a trusted proxy may stay idle between requests. Set it above the proxy's own idle timeout."],
   ["http-playground","yes, no","yes","start","Serve the playground at / on the public listener. Set no in production. The client library in /client/ is served either way."],
   ["ws-path","text","/ws","start","Path of the WebSocket endpoint on both HTTP listeners."],
-  ["ws-allowed-origins","list","\"\"","live","Allowed origins, such as https://app.example.com, https://*.example.com, self for the same origin, or *. Empty means self, and only works on loopback."],
+  ["ws-allowed-origins","list","\"\"","live","Allowed origins, such as https://app.example.com, https://pr-*.example.com (the * stays within one label), self for the same origin, or *. Empty means self, and only works on loopback."],
   ["ws-password-auth","yes, no","no","live","Allow ACL users to log in with a password on the public listener."],
   ["ws-token-cookie","text","\"\"","live","Name of a cookie to read the token from. Requires ws-allowed-origins without * or self."],
   ["ws-token-query","yes, no","no","live","Accept a token in the query string. Proxies may log it."],

@@ -17,6 +17,18 @@ test.each([
   ['upstream-local-users no', 'upstream-local-users', 'not a switch'],
   ['bind 127.0.0.1,::1', 'bind', 'contains a comma'],
   ['ws-allowed-origins https://a.example;', 'ws-allowed-origins', 'semicolon'],
+  ...[
+    '*.co.uk',
+    '*.vercel.app',
+    'shop-*.vercel.app',
+    '*shop.netlify.app',
+    'main.*.pages.dev',
+    'shop-*-acme.vercel.app\nws-token-cookie jwt',
+  ].map((rest) => [
+    `ws-allowed-origins https://${rest}`,
+    'ws-allowed-origins',
+    "other people's sites",
+  ]),
   ['ws-token-cookie yes', 'ws-token-cookie', 'not a switch'],
   ['ws-path /ws;', 'ws-path', 'semicolon'],
   ['requirepass <canary>', 'requirepass', 'placeholder'],
@@ -26,6 +38,8 @@ test.each([
   [`${GROUPS}jwt-group-role staff a,b`, 'jwt-group-role', 'contains a comma'],
   ['jwt-group-role staff editor', 'jwt-group-role', 'Set jwt-claims-format groups'],
   ['issuer shop group-role staff editor', 'issuer shop group-role', 'never applies'],
+  ['ws-allowed-origins https://$HOST', 'ws-allowed-origins', 'not expanded'],
+  ['presence RESPCAST_CONF_PRESENCE=a:*', 'presence', "variable's name"],
   ['presence yes', 'presence', "the channel named 'yes'"],
   [
     'jwt-audience a\njwt-audience b',
@@ -40,6 +54,8 @@ test.each([
 
 test.each([
   'ws-allowed-origins https://a.example, https://b.example,https://c.example',
+  'ws-allowed-origins https://shop-*-acme.vercel.app https://*--shop.netlify.app',
+  'ws-allowed-origins https://*.shop.pages.dev https://*.shop.co.uk https://*.shop.io',
   'upstream redis+cluster://a,b',
   'requirepass a,b;',
   'bind * -::*',
