@@ -101,7 +101,7 @@ test.each([
 })
 
 test.each([
-  ['/', 0],
+  ['/readyz', 0],
   ['/events?channel=a', 1],
 ])('requests for %s cause %i warnings', async (path, count) => {
   const host = await separate({ ...BASE, ...LISTED })
