@@ -12,7 +12,7 @@ export interface Namespace {
   readonly marks: ReadonlyMap<string, string>
   /** 0 for a register that was never set. */
   versionOf(key: string): number
-  /** The other gateways that run, or have crashed and may return. */
+  /** The other gateways that run, or have crashed in mid-deploy and may return. */
   peers(): readonly NodeRecord[]
   /** By the upstream's clock. */
   nowMs(): number

@@ -186,7 +186,8 @@ export class RedisStore implements ControlStore {
     const args = [id, `${number}`, `${leaseMs}`, encodeNode(record), ...replaces]
     const reply = await this.#run(HEARTBEAT, args)
     if (!Array.isArray(reply)) return { state: 'failed', problem: this.#problemOf(reply) }
-    const [state, second, timeMs, last, epoch, nodes, tombstones] = reply as readonly RespValue[]
+    const [state, second, timeMs, last, epoch, nodes, tombstones, lastStopMs] =
+      reply as readonly RespValue[]
     switch (textOf(state)) {
       case 'beat':
         return {
@@ -195,6 +196,7 @@ export class RedisStore implements ControlStore {
           last: textOf(last),
           epoch: textOf(epoch),
           nodes: nodesOf(nodes),
+          lastStopMs: Number(textOf(lastStopMs)),
           stopped: textsOf(tombstones).flatMap(
             (text) => decodeTombstone(namespace, signature, text) ?? [],
           ),

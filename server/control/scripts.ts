@@ -3,8 +3,16 @@ import { scriptOf, type Script } from '../upstream/script.ts'
 /** The layout of the keys that these scripts read and write. */
 export const FORMAT = '2'
 
-/** Most entries in the log, nearly. */
-const LOG_ENTRIES = 100_000
+/**
+ * The log only spares a gateway that has missed entries from reading the whole state. So it keeps about as many entries as the state has
+ * registers, within these bounds, and only for this long.
+ */
+const MIN_LOG_ENTRIES = 1_000
+const MAX_LOG_ENTRIES = 100_000
+const LOG_MS = 300_000
+
+/** An idle log of up to this many entries is left alone, because a gateway finds its position by the last one. */
+const IDLE_LOG_ENTRIES = 20
 
 /** A lost commit is looked for among so many of the newest entries. */
 const RETRY_ENTRIES = 10_000
@@ -43,6 +51,9 @@ local now = time[1] * 1000 + math.floor(time[2] / 1000)
 local function text(number)
   return string.format('%.0f', number)
 end
+local function isOld(id)
+  return (tonumber(string.match(id or '', '^(%d+)%-%d+$') or '') or now) < now - ${LOG_MS}
+end
 local function node(line)
   local number, ends, record = string.match(line, '^(%d+) (%d+) (.*)$')
   if number then
@@ -56,11 +67,13 @@ end
  * gateways do not read.
  */
 const TOMBSTONES = `
-local tombstones, kept = {}, {}
-for ends, tombstone in string.gmatch(redis.call('HGET', state, 'stopped') or '', '%f[%d](%d+) (%S+)') do
+local tombstones, kept, lastStop = {}, {}, 0
+local stopped = redis.call('HGET', state, 'stopped') or ''
+for ends, tombstone in string.gmatch(stopped, '%f[%d](%d+) (%S+)') do
   if tonumber(ends) > now then
     tombstones[#tombstones + 1] = tombstone
     kept[#kept + 1] = ends .. ' ' .. tombstone
+    lastStop = math.max(lastStop, ends - ${TOMBSTONE_MS})
   end
 end
 `
@@ -167,7 +180,12 @@ for _, call in ipairs({{'XADD', log, '*', 'a', 'b'}, {'HSET', state, 'a', 'b'}, 
 end
 
 local previous = redis.call('HGET', state, 'last') or '-'
-local id = redis.call('XADD', log, 'MAXLEN', '~', ${LOG_ENTRIES}, '*', 'uuid', uuid, 'previous', previous, 'mac', mac, 'body', body)
+local trim = {'MAXLEN', '~', math.min(math.max(redis.call('HLEN', state), ${MIN_LOG_ENTRIES}), ${MAX_LOG_ENTRIES})}
+local oldest = redis.call('XRANGE', log, '-', '+', 'COUNT', 1)[1]
+if oldest and isOld(oldest[1]) then
+  trim = {'MINID', '=', isOld(previous) and previous or text(now - ${LOG_MS})}
+end
+local id = redis.call('XADD', log, trim[1], trim[2], trim[3], '*', 'uuid', uuid, 'previous', previous, 'mac', mac, 'body', body)
 for _, at in ipairs(writes) do
   redis.call('HSET', state, ARGV[at], ARGV[at + 1] .. ' ' .. ARGV[at + 2] .. ' ' .. id .. ' ' .. ARGV[at + 3])
 end
@@ -182,7 +200,7 @@ return committed(id)
  * ARGV: 1 format, 2 epoch for a new namespace, 3 id, 4 the number that it has, 5 lease in ms, 6 record, then the ids of
  * records to remove if their lease has ended.
  *
- * @returns `beat`, number, time in ms, last id, epoch, gateways as {@link COMMIT} does, tombstones; or `full`; or `format`, the other
+ * @returns `beat`, number, time in ms, last id, epoch, gateways as {@link COMMIT} does, tombstones, the time of the newest; or `full`; or `format`, the other
  *   format.
  */
 export const HEARTBEAT = script(`${OPENING}${TOMBSTONES}
@@ -229,8 +247,16 @@ for _, other in ipairs(others) do
     seen[#seen + 1] = other[4]
   end
 end
-local facts = redis.call('HMGET', state, 'last', 'epoch')
-return {'beat', text(number), text(now), facts[1] or '', facts[2] or '', seen, tombstones}
+local facts = redis.call('HMGET', state, 'last', 'epoch', 'trimmed')
+if #kept == 0 and stopped ~= '' then redis.call('HSET', state, 'stopped', '') end
+if isOld(facts[1]) and facts[3] ~= facts[1] then
+  -- The gateways' user may lack XTRIM and DEL. A failure must not cost the lease.
+  if #redis.pcall('XRANGE', log, '-', '+', 'COUNT', ${IDLE_LOG_ENTRIES + 1}) > ${IDLE_LOG_ENTRIES} then
+    redis.pcall('XADD', log, 'MAXLEN', 0, '*', 'uuid', '')
+  end
+  redis.call('HSET', state, 'trimmed', facts[1])
+end
+return {'beat', text(number), text(now), facts[1] or '', facts[2] or '', seen, tombstones, text(lastStop)}
 `)
 
 /**

@@ -13,6 +13,7 @@ import type { CommitOutcome, CommitRequest, Control, ControlFigures } from './co
 import type { ControlEntry } from './entry.ts'
 import { LogFollower } from './follower.ts'
 import { Forgetting } from './ledger/forgetting.ts'
+import { Crashes } from './membership/crashes.ts'
 import { Joining, marksPart } from './membership/joining.ts'
 import type { Journal } from './journal.ts'
 import { Lease } from './membership/lease.ts'
@@ -112,6 +113,7 @@ export class SharedControl implements Control, ControlUser {
   readonly #rejoin: Rejoin
   readonly #skew: SkewWatch
   readonly #roster: Roster
+  readonly #crashes: Crashes
   readonly #predecessors = new Predecessors()
   /** Asked at each publish and each read. */
   readonly #loss: { readonly isClosed: boolean }
@@ -151,6 +153,7 @@ export class SharedControl implements Control, ControlUser {
       isClosed: now.choice('upstream-control-loss') === 'closed',
     }))
     this.#lease = new Lease(settings.seconds('upstream-lease') * 1_000)
+    this.#crashes = new Crashes(settings.seconds('upstream-lease') * 1_000)
     this.channels = [names.entries, names.acknowledgementsOf(id), names.questions]
     this.#roster = new Roster(clock, id)
     this.questions = new Questions({
@@ -206,6 +209,8 @@ export class SharedControl implements Control, ControlUser {
       isFirst: () => this.#roster.live.every(({ number }) => number > this.#number),
       hasJoiningPeer: () => this.#roster.live.some(({ isJoining }) => isJoining),
       forget: (keys) => store.forget(keys),
+      nowMs: () => this.upstreamMs,
+      journal,
     })
     this.share(marksPart(this.#marks))
     line.attach(this)
@@ -230,7 +235,10 @@ export class SharedControl implements Control, ControlUser {
     const namespace: Namespace = {
       marks: this.#marks,
       versionOf: (key) => this.#versionOf(key),
-      peers: () => this.#roster.remaining,
+      peers: () => {
+        const { self } = this
+        return this.#roster.remaining.filter(({ id }) => !this.#crashes.isGone(id, self))
+      },
       nowMs: () => this.upstreamMs,
     }
     for (const part of this.#shared.values()) part.start?.(journal.local, namespace)
@@ -436,7 +444,12 @@ export class SharedControl implements Control, ControlUser {
     if (channel === names.questions) {
       const stopped = store.readTombstone(payload)
       if (stopped === undefined) this.questions.asked(payload)
-      else this.#noteStopped(stopped)
+      else {
+        const isPeer = this.#roster.live.some(({ id }) => id === stopped)
+        this.#noteStopped(stopped)
+        // Shows in the registry that this gateway has outlived that one: see Crashes.
+        if (isPeer) this.#tick()
+      }
       return
     }
     if (this.questions.answered(payload)) return
@@ -639,6 +652,7 @@ export class SharedControl implements Control, ControlUser {
     for (const id of answer.stopped) this.#noteStopped(id)
     this.#noteNodes(answer.nodes)
     this.#predecessors.note(answer)
+    this.#crashes.note(answer)
     this.checkLease()
     const state = { isFenced: this.#isFenced, isCurrent: this.#follower.isCurrent }
     const isReplaced = (id: string): boolean => this.#predecessors.isReplaced(id, self)

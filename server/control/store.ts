@@ -54,6 +54,8 @@ export interface Heartbeat {
   readonly nodes: readonly SeenNode[]
   /** Ids of the gateways that have recently left a valid tombstone. */
   readonly stopped: readonly string[]
+  /** The time of the newest tombstone, on the upstream's clock. */
+  readonly lastStopMs?: number
 }
 
 /** The tail of the log behind an entry. */

@@ -251,6 +251,42 @@ describe('the keys at an upstream', () => {
     expect(await store.readLog('1-0', newUuid())).toEqual({ state: 'gone' })
   })
 
+  test('the log of a small state stays short', async () => {
+    const store = newStore()
+    await Promise.all(Array.from({ length: 2_000 }, (_, at) => merge(store, user(at + 1))))
+    expect(await node.ask('XLEN', `${TAG}:log`)).toBeLessThan(1_101)
+  })
+
+  test.each([
+    ['a heartbeat', (store) => beat(store, 'a'), 0],
+    ['a commit', (store) => edit(store, user(1)), 2],
+  ])(
+    '%s removes old entries from a full upstream, and a gateway keeps its position',
+    async (_what, act, left) => {
+      const store = newStore()
+      await beat(store, 'a')
+      for (let at = 1; at <= 30; at++) await node.ask('XADD', `${TAG}:log`, `${at}-0`, 'uuid', 'ab')
+      await node.ask('HSET', `${TAG}:state`, 'last', '30-0', 'last-uuid', 'ab')
+      await node.ask('CONFIG', 'SET', 'maxmemory', '1')
+      try {
+        await act(store)
+      } finally {
+        await node.ask('CONFIG', 'SET', 'maxmemory', '0')
+      }
+      expect(await node.ask('XLEN', `${TAG}:log`)).toBe(left)
+      expect(await store.readLog('30-0', 'ab')).toMatchObject({ state: 'whole' })
+      expect(await store.readLog('29-0', 'ab')).toEqual({ state: 'gone' })
+    },
+  )
+
+  test('a heartbeat removes what long stopped and crashed gateways left', async () => {
+    await node.ask('HSET', `${TAG}:state`, 'stopped', '5 -0000000000000001:-')
+    await node.ask('HSET', `${TAG}:nodes`, 'crashed', '1 5 {}')
+    await beat(newStore(), 'a')
+    expect(await node.ask('HSTRLEN', `${TAG}:state`, 'stopped')).toBe(0)
+    expect(await node.ask('HEXISTS', `${TAG}:nodes`, 'crashed')).toBe(0)
+  })
+
   test('a log that was trimmed, cut open or lost is gone, and the state is not', async () => {
     const store = newStore()
     const entries = [user(1), user(2), user(3), user(4)]

@@ -15,6 +15,8 @@ test.each(['its replacement is uncommitted', 'a gateway joins', 'this gateway is
     const part = Object.assign(new FakePart('r'), { takeDropped: () => dropped.splice(0) })
     const forgetting = new Forgetting({
       ledger,
+      journal: {},
+      nowMs: () => Date.now(),
       parts: new Map([['r', part]]),
       unsettled: () => new Set(now === 'its replacement is uncommitted' ? ['b'] : []),
       hasJoiningPeer: () => now === 'a gateway joins',
@@ -30,3 +32,27 @@ test.each(['its replacement is uncommitted', 'a gateway joins', 'this gateway is
     expect([forgotten.length, ledger.size]).toEqual([1_199, 1])
   },
 )
+
+test('a lift is forgotten after 30 days, and the deletion of a user never', async () => {
+  const nowMs = 1_800_000_000_000
+  const ledger = new Ledger()
+  for (const [key, days] of [
+    ['r:old', 31],
+    ['r:recent', 29],
+    ['u:old', 31],
+  ] as const)
+    ledger.take({ key, version: nowMs - days * 86_400_000, uuid: 'a', value: undefined })
+  const [atUpstream, inJournal]: string[][] = [[], []]
+  await new Forgetting({
+    ledger,
+    journal: { forgetDeletion: (key) => void inJournal.push(key) },
+    nowMs: () => nowMs,
+    parts: new Map(['r', 'u'].map((prefix) => [prefix, new FakePart(prefix)])),
+    unsettled: () => new Set(),
+    hasJoiningPeer: () => false,
+    isCurrent: () => true,
+    isFirst: () => true,
+    forget: async (keys) => void atUpstream.push(...keys),
+  }).run()
+  expect([atUpstream, inJournal, ledger.size]).toEqual([['r:old'], ['r:old'], 2])
+})
