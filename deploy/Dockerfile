@@ -21,8 +21,9 @@ COPY --from=build /src/dist ./dist
 USER 10001:10001
 VOLUME /var/lib/respcast
 EXPOSE 6380 8080 8081
+# Swarm and some platforms replace an unhealthy container, so an outage of the upstream must not count.
 HEALTHCHECK --interval=10s --timeout=4s --start-period=10s --retries=2 \
-  CMD ["node", "dist/server/main.js", "healthcheck", "/etc/respcast/respcast.conf"]
+  CMD ["node", "dist/server/main.js", "healthcheck", "--healthz", "/etc/respcast/respcast.conf"]
 # Caps the young generation of V8, which otherwise grows during a burst of connections.
 ENTRYPOINT ["node", "--max-semi-space-size=8", "dist/server/main.js"]
 CMD ["/etc/respcast/respcast.conf"]

@@ -117,6 +117,7 @@ spec:
             httpGet: { path: /livez, port: admin }
             periodSeconds: 1
             failureThreshold: 60
+          # Not /readyz: a restart cures no outage of the upstream. Not /healthz: it would cut a drain short.
           livenessProbe:
             httpGet: { path: /livez, port: admin }
             periodSeconds: 10

@@ -71,6 +71,12 @@ export class SharedUsers implements SharedPart {
     return this.#deploy?.digest
   }
 
+  /** Reports whether a user is missing because the fleet's configuration lacks it, and not because a command deleted it. */
+  isUndeclared(name: string): boolean {
+    if (!this.#deploy || this.isLocal(name) || this.#users.get(name)) return false
+    return !this.#shared.has(name) || this.#deploy.hasRemoved(name)
+  }
+
   /** Why a configured user cannot be shared; undefined if all can. */
   get sizeProblem(): string | undefined {
     const name = [...this.names()].find(

@@ -1,4 +1,5 @@
 import type { Acl } from '../acl/create.ts'
+import { Health } from '../command/server/health.ts'
 import type { Stats } from '../stats/create.ts'
 import type { Tokens } from '../token/tokens.ts'
 import type { Channels } from './channels.ts'
@@ -21,7 +22,9 @@ type Subsystems = Environment &
 /** The order in which the subsystems start and stop. */
 export function lifecycle(core: Subsystems) {
   let hasStopped = false
+  const health = new Health(core)
   return {
+    health,
     hasStopped: (): boolean => hasStopped,
 
     /**
@@ -48,11 +51,13 @@ export function lifecycle(core: Subsystems) {
       core.broker.start()
       core.sweeper.start()
       core.startup.begin([core.brokerStatus, core.history, core.presence])
+      health.start()
     },
 
     /** Ends all background work, after the writes in flight. Clients are the caller's. */
     async stop(): Promise<void> {
       core.startup.end()
+      health.stop()
       core.arenas.stop()
       core.guard.stop()
       core.eviction.stop()

@@ -156,6 +156,10 @@ export const PEER_LINES = {
     text: 'connection rejected: too many connections in total (maxclients) or from one IP address (ws-max-connections-per-ip, tcp-max-connections-per-ip)',
   },
   notReady: { level: 'warn', text: 'a health check failed: the server is not ready' },
+  loginsPaused: {
+    level: 'warn',
+    text: 'token logins are paused: to resume them, turn the ceiling on or create it again with ACL SETUSER',
+  },
   connectionRate: {
     level: 'warn',
     text: 'connections rejected: connection rate limit exceeded for one IP address (http-connection-rate-per-ip, tcp-connection-rate-per-ip)',

@@ -1,4 +1,5 @@
 import type { LinkState } from '../upstream/connection.ts'
+import type { Hazard } from '../upstream/hazards.ts'
 
 /** Counters of the links since the start. Seconds are sums. */
 export interface LinkFigures {
@@ -35,6 +36,8 @@ export interface BrokerStatus {
   readonly figures: LinkFigures | undefined
   /** Messages published in the last so many milliseconds may be missing without a reported gap. */
   readonly lagMs: number
+  /** Asks all nodes of the upstream, if there is one. */
+  checkHazards?(): Promise<Hazard[]>
 }
 
 /** The status of a broker without an upstream. */

@@ -9,10 +9,12 @@ import { adminPorts } from '../config/workers.ts'
 import { localHost } from './local-server.ts'
 
 /** The text of `--help`. */
-export const USAGE = `Usage: respcast healthcheck [file] [--directive value ...]
+export const USAGE = `Usage: respcast healthcheck [file] [--healthz] [--directive value ...]
 
 Asks a running server whether it is ready, at the admin-bind and admin-port of its configuration. Exits with 0 if it is,
 with 1 if not, and with 2 if the admin listener is disabled. With --platform it asks the public port.
+
+  --healthz  Fail only before the server is first ready, and while it drains. Use it where a failure causes a restart.
 `
 
 /** Time for the answer, in ms. */
@@ -24,7 +26,9 @@ const TIMEOUT_MS = 3_000
  *
  * @returns The exit code: 0 if it is.
  */
-export async function healthcheck(argv: readonly string[]): Promise<number> {
+export async function healthcheck(args: readonly string[]): Promise<number> {
+  const argv = args.filter((arg) => arg !== '--healthz')
+  const path = args.includes('--healthz') ? '/healthz' : '/readyz'
   const config = new Config(loadConfig({ argv, env: process.env, cwd: process.cwd() }))
   const isPublic = config.boolean('platform') && config.integer('admin-port') === 0
   const ports = isPublic ? [config.integer('http-port')] : adminPorts(config)
@@ -35,17 +39,27 @@ export async function healthcheck(argv: readonly string[]): Promise<number> {
     return 2
   }
   const results = await Promise.all(
-    ports.map((port, index) => isReady(config, port, ports.length > 1 ? `worker ${index}: ` : '')),
+    ports.map((port, index) =>
+      isReady(config, port, path, ports.length > 1 ? `worker ${index}: ` : ''),
+    ),
   )
   return results.every(Boolean) ? 0 : 1
 }
 
 /** Asks one admin listener, and prints its answer after `label`. */
-async function isReady(config: Config, port: number, label: string): Promise<boolean> {
+async function isReady(
+  config: Config,
+  port: number,
+  path: string,
+  label: string,
+): Promise<boolean> {
   const binds = config.list(config.integer('admin-port') === 0 ? 'http-bind' : 'admin-bind')
-  const url = readinessUrl(binds, port, config.boolean('http-tls'))
+  const url = readinessUrl(binds, port, config.boolean('http-tls'), path)
   try {
     const { status, text } = await ask(url, config)
+    // An older server lacks the path, and a directive may have put another route there.
+    if (path !== '/readyz' && status !== 200 && status !== 503)
+      return await isReady(config, port, '/readyz', label)
     process.stdout.write(`${label}${text}\n`)
     return status === 200
   } catch (error) {
@@ -89,6 +103,11 @@ function ask(url: string, config: Config): Promise<{ status: number; text: strin
  *
  * @param binds `admin-bind`.
  */
-export function readinessUrl(binds: readonly string[], port: number, isTls: boolean): string {
-  return `http${isTls ? 's' : ''}://${hostAndPort(localHost(binds), port)}/readyz`
+export function readinessUrl(
+  binds: readonly string[],
+  port: number,
+  isTls: boolean,
+  path = '/readyz',
+): string {
+  return `http${isTls ? 's' : ''}://${hostAndPort(localHost(binds), port)}${path}`
 }

@@ -76,6 +76,15 @@ export async function createAdminApp(
   )
   const entrance = { core, keepAlive, listener: 'admin', waiting } as const
   await openWebSocketRoute(app, entrance, webSocketPath)
+  // `ws-path` may have taken it.
+  if (!app.hasRoute({ method: 'GET', url: '/healthz' })) {
+    app.get('/healthz', (_request, reply) => {
+      const { problems } = core.health
+      return reply
+        .code(problems.length === 0 ? 200 : 503)
+        .send({ status: problems.length === 0 ? 'healthy' : 'not healthy', problems })
+    })
+  }
   serveOpenApi(app)
   await new ClientRoutes(entrance).open(app, apiRoutes(entrance, '/api'))
   await serveConsole(app)

@@ -54,7 +54,8 @@ export function readEventNames(query: string): EventNames | string {
 }
 
 export interface EventsEntrance extends Entrance<
-  EventStreamHost & Pick<HttpHost, 'broker' | 'history' | 'presence' | 'scheduler' | 'sharedClock'>
+  EventStreamHost &
+    Pick<HttpHost, 'broker' | 'brokerStatus' | 'history' | 'presence' | 'scheduler' | 'sharedClock'>
 > {
   readonly keepAlive: KeepAlive
 }

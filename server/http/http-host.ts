@@ -4,6 +4,8 @@ import type { Clock } from '../base/clock.ts'
 import type { Scheduler } from '../base/scheduler.ts'
 import type { Startup } from '../base/startup.ts'
 import type { Broker } from '../broker/broker.ts'
+import type { BrokerStatus } from '../broker/status.ts'
+import type { Health } from '../command/server/health.ts'
 import type { Config } from '../config/store.ts'
 import type { HistoryStore } from '../history/store.ts'
 import type { PublishHooks } from '../hook/hooks.ts'
@@ -16,6 +18,8 @@ import type { ReceptionHost } from '../transport/reception.ts'
 /** The parts of the server that the HTTP routes use. Each module picks the members that it needs. */
 export interface HttpHost extends ReceptionHost, EventStreamHost {
   readonly broker: Pick<Broker, 'sharesIds'>
+  readonly brokerStatus: Pick<BrokerStatus, 'checkHazards' | 'lagMs'>
+  readonly health: Pick<Health, 'problems'>
   readonly history: Pick<HistoryStore, 'head' | 'rules' | 'want'>
   readonly hooks: Pick<PublishHooks, 'add' | 'addFallback' | 'keys'>
   readonly authenticator: MethodsHost['authenticator']

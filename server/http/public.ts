@@ -9,7 +9,7 @@ import type { MetricsSource } from './admin.ts'
 import { ClientRoutes } from './client-routes/client-routes.ts'
 import type { HttpHost } from './http-host.ts'
 import { exposeAdmin } from './one-port/admin.ts'
-import { publicReadiness } from './one-port/readiness.ts'
+import { servePublicChecks } from './one-port/readiness.ts'
 import { serveOpenApi } from './openapi.ts'
 import { enabledGroups } from './route-table.ts'
 import { createHttpServer, serveFolders } from './server.ts'
@@ -40,8 +40,7 @@ export async function createPublicApp(
   serveOpenApi(app)
   await openWebSocketRoute(app, entrance, config.text('ws-path'))
   for (const { routes, path } of groups) await clientRoutes.open(app, routes(entrance, path))
-  // A directive may have put another route there.
-  if (!app.hasRoute({ method: 'GET', url: '/readyz' })) app.get('/readyz', publicReadiness(core))
+  servePublicChecks(app, core)
   if (config.list('http-admin-users').length > 0) await exposeAdmin(app, entrance, metrics())
   // Messages depend on it, and an upgrade may replace the files later.
   if (config.boolean('http-api')) await prepareOperations()

@@ -99,6 +99,7 @@ const BACKOFF = { baseMs: 50, maxMs: 1_000 }
 const HANDSHAKE_MS = 5_000
 
 const MAY_NEED_TLS = '; if this port requires TLS, use the rediss scheme'
+const MAY_BE_FULL = '; check whether it has reached maxclients'
 
 /**
  * One connection to a node of the upstream, made again whenever it ends: TCP or TLS, HELLO 3 with the login, a look at what the
@@ -356,8 +357,9 @@ export class Connection {
         this.#commands.add(args)
       this.#flush()
     })
-    // A TLS port drops a plain connection without a reply.
-    const tlsHint = (): string => (isTls || this.#handshake.length > 0 ? '' : MAY_NEED_TLS)
+    // A TLS port drops a plain connection without a reply. At maxclients, the reply is lost in a reset or the TLS handshake.
+    const dropHint = (): string =>
+      this.#handshake.length > 0 ? '' : (isTls ? '' : MAY_NEED_TLS) + MAY_BE_FULL
     const resume = (): void => {
       if (socket === this.#socket && !this.#isPaused) socket.resume()
     }
@@ -371,12 +373,12 @@ export class Connection {
     socket.on('lent', (chunk) => receive(chunk, true))
     socket.on('error', (error: NodeJS.ErrnoException) => {
       if (socket !== this.#socket) return
-      const hint = error.code === 'ECONNRESET' ? tlsHint() : ''
+      const hint = error.code === 'ECONNRESET' ? dropHint() : ''
       this.disconnect('closed', explainFailure(error, node) + hint)
     })
     socket.on('close', () => {
       if (socket === this.#socket)
-        this.disconnect('closed', `upstream: ${nodeText(node)} closed the connection${tlsHint()}`)
+        this.disconnect('closed', `upstream: ${nodeText(node)} closed the connection${dropHint()}`)
     })
     this.#timeout = clock.after(HANDSHAKE_MS, () => {
       const what = waitsForTls ? noTls(node) : `upstream: ${nodeText(node)} is not responding`

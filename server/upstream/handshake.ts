@@ -95,7 +95,7 @@ function explainHello(message: string, node: Node, login: LoginDirectives): stri
 }
 
 export function noTls(node: Node): string {
-  return `upstream: ${nodeText(node)} did not complete the TLS handshake: use its TLS port, or the redis scheme instead of rediss`
+  return `upstream: ${nodeText(node)} did not complete the TLS handshake: use its TLS port, or the redis scheme instead of rediss. A TLS port also fails like this at maxclients`
 }
 
 /** Why a connection failed; where TLS is the reason, with the remedy. */

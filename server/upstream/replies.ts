@@ -63,7 +63,17 @@ export function isUnavailable(line: string): boolean {
   )
 }
 
+/** The remedy for an upstream at `maxmemory`. */
+export const FULL_REMEDY =
+  "raise the upstream's maxmemory, delete keys that you do not need, or lower history-max-memory"
+
+/** The remedy for an upstream at `maxclients`. */
+export const MAXCLIENTS_REMEDY =
+  "raise the upstream's maxclients, run fewer gateways or workers, or have each old gateway stop before its replacement starts"
+
 const REMEDIES: readonly (readonly [RegExp, string])[] = [
+  [/^OOM\b/, `the upstream is full: ${FULL_REMEDY}`],
+  [/^ERR max number of clients/, MAXCLIENTS_REMEDY],
   [
     /^BUSY\b/,
     'a script is blocking the upstream: wait for it, or run SCRIPT KILL or FUNCTION KILL',
@@ -79,11 +89,16 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
   ],
 ]
 
+/** The remedy for an error line of the upstream, if one is known. */
+export function remedyOf(line: string): string | undefined {
+  return REMEDIES.find(([pattern]) => pattern.test(line))?.[1]
+}
+
 /** Appends the remedy for an upstream error to a problem, if one is known. */
 export function withRemedy(problem: string, line: string): string {
   const remedy = isUnavailable(line)
     ? 'the upstream lacks or has renamed this command: see "Redis services" in docs/scaling.md'
-    : REMEDIES.find(([pattern]) => pattern.test(line))?.[1]
+    : remedyOf(line)
   return remedy === undefined ? problem : `${problem}; ${remedy}`
 }
 

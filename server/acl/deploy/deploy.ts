@@ -107,6 +107,11 @@ export class Deploy {
     return isComplete ? this.#waiting.flatMap((name) => this.#apply(name)) : []
   }
 
+  /** Reports whether the latest configuration has removed a user. */
+  hasRemoved(name: string): boolean {
+    return readDeclaration(this.#parts.namespace, name)?.declared[0] === ABSENT
+  }
+
   cancel(): void {
     this.#waiting = []
   }

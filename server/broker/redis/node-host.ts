@@ -4,6 +4,7 @@ import type { Broker } from '../broker.ts'
 import type { Flight } from './flight.ts'
 import type { Interest } from './interest.ts'
 import type { DownCause, LinkHost, Connection } from '../../upstream/connection.ts'
+import type { Tenant } from '../../upstream/hazards.ts'
 import type { NodeRejections } from './node-rejections.ts'
 import type { Source } from './source.ts'
 import type { SubscriberLink } from './subscriber-link.ts'
@@ -24,6 +25,7 @@ export interface Traffic {
 export interface NodeHost {
   readonly clock: Clock
   readonly links: LinkHost
+  readonly tenant: Tenant
   /** For lines that a client can cause. */
   readonly peerLog: PeerLog
   readonly broker: Pick<Broker, 'deliver'>

@@ -2,6 +2,7 @@ import type { PublishSpace } from '../../pubsub/registry.ts'
 import { RESERVED_PREFIX } from '../../upstream/names.ts'
 import { NO_REPLY } from '../../upstream/reply-queue.ts'
 import { type LinkState, Connection } from '../../upstream/connection.ts'
+import { HazardWatch } from '../../upstream/hazard-watch.ts'
 import type { Node } from '../../upstream/node.ts'
 import { LagLimit } from './lag-limit.ts'
 import { Liveness } from './liveness.ts'
@@ -23,6 +24,7 @@ export class NodeLinks implements NodeConnections {
   readonly rejections: NodeRejections
   readonly liveness: Liveness
   readonly publishing: Publishing
+  readonly hazards: HazardWatch
   readonly #lagLimit: LagLimit
   readonly #host: NodeHost
   readonly #bus: BusWatch<NodeLinks> | undefined
@@ -69,9 +71,14 @@ export class NodeLinks implements NodeConnections {
         liveness.commandUp()
         this.subscriber.connection.hurry()
         publishing.readSettings()
+        this.hazards.start()
       },
-      down: () => bus?.broke(this),
+      down: () => {
+        this.hazards.stop()
+        bus?.broke(this)
+      },
     })
+    this.hazards = new HazardWatch(host.links, this.command, host.tenant, host.isCluster)
     if (host.control?.isPaused === true) liveness.pause()
   }
 

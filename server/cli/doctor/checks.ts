@@ -20,6 +20,7 @@ import {
   checkReady,
   checkSpoofing,
   checkUpstream,
+  upstreamWarnings,
 } from './server-checks.ts'
 
 /** What the command line asks to check. */
@@ -32,7 +33,7 @@ const NEEDS_LOGIN = skipped('needs the login')
 
 const CUT_OFF = failed(
   'the gateway cannot use its upstream',
-  "Check the address and password in upstream (REDIS_URL with --platform), its certificate and its maxmemory-policy. The server's log names the cause.",
+  "The server's log names the cause, and so does doctor at the admin URL (/admin with --platform). Check that the upstream runs and accepts writes, its maxclients, maxmemory-policy and certificate, and the address and password in upstream (REDIS_URL).",
 )
 
 /** Runs all checks of one URL, causes before their effects. */
@@ -56,6 +57,7 @@ export async function* checksOf(url: string, plan: Plan): AsyncGenerator<Check> 
   const unknown = api ? skipped('an embedded or older server does not report it') : NEEDS_LOGIN
   const isCutOff = error?.code === 'TRYAGAIN' && error.message.includes('upstream')
   yield ['upstream', facts ? checkUpstream(facts) : isCutOff ? CUT_OFF : unknown]
+  if (facts) yield* upstreamWarnings(facts)
   yield ['clock', facts ? checkClock(facts) : unknown]
   yield ['address', facts && api ? checkAddress(facts, api) : unknown]
   yield ['spoofing', facts && api ? await checkSpoofing(facts, api) : unknown]

@@ -1,8 +1,8 @@
 import { BackendError } from '../../../shared/operations/error.ts'
 
-/** The outcome of a check. One that could not run, or could not tell, is skipped. */
+/** The outcome of a check. One that could not run, or could not tell, is skipped. A warning does not affect the exit code. */
 export interface Finding {
-  readonly status: 'ok' | 'failed' | 'skipped'
+  readonly status: 'ok' | 'failed' | 'skipped' | 'warning'
   readonly detail: string
   readonly remedy?: string | undefined
 }

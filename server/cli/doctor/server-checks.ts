@@ -3,9 +3,10 @@
 import { BackendError } from '../../../shared/operations/error.ts'
 import { trustOf } from '../../base/addresses.ts'
 import type { Facts } from '../../http/api/facts.ts'
+import { remedyOf } from '../../upstream/replies.ts'
 import type { Api } from '../remote/api.ts'
 import { isLocal } from '../remote/url.ts'
-import { errorText, failed, ok, skipped, type Finding } from './finding.ts'
+import { errorText, failed, ok, skipped, type Check, type Finding } from './finding.ts'
 import { fetchFacts, type TimedFacts } from './requests.ts'
 
 /** Reserved for documentation (RFC 5737), so no client has it. */
@@ -32,15 +33,45 @@ export function checkReady(status: number, facts: Facts | undefined): Finding {
 export function checkUpstream({ health }: Facts): Finding {
   if (health === null) return NO_INFO
   if (!health.hasUpstream) return ok('none: the server is standalone')
-  const problem = health.problems.findLast((text) => /upstream|^history|^presence/.test(text))
+  const errors = health.hazards?.filter(({ level }) => level === 'error') ?? []
+  if (errors.length > 0) {
+    const remedies = new Set(errors.map(({ remedy }) => remedy))
+    return failed(errors.map(({ cause }) => cause).join('; '), [...remedies].join(' '))
+  }
+  const problems =
+    health.upstreamProblems ??
+    health.problems.filter((text) => /upstream|^history|^presence/.test(text))
+  for (const problem of problems) {
+    const remedy = remedyForQuotedError(problem)
+    if (remedy !== undefined)
+      return failed(
+        problem.replace(`; ${remedy}`, ''),
+        `${remedy.charAt(0).toUpperCase()}${remedy.slice(1)}.`,
+      )
+  }
+  const problem = problems.at(-1)
   if (problem !== undefined) {
     return failed(
       problem,
-      'Check the address and login of the upstream, and allow any command named here. If it lacks one, remove the history or presence rules, or see "Redis services" in docs/scaling.md.',
+      'Correct the cause named here. If the upstream lacks a command, remove the history or presence rules, or see "Redis services" in docs/scaling.md.',
     )
   }
   const history = health.hasHistory ? 'including history' : 'which has no history rule'
   return ok(`it supports this configuration, ${history}`)
+}
+
+/** The problems of every release quote Redis' own error, which begins with a code in capitals. */
+function remedyForQuotedError(problem: string): string | undefined {
+  return [...problem.matchAll(/\b[A-Z]{3,} /g)]
+    .map(({ index }) => remedyOf(problem.slice(index)))
+    .find((remedy) => remedy !== undefined)
+}
+
+/** The hazards that a working deployment can have. */
+export function upstreamWarnings({ health }: Facts): Check[] {
+  return (health?.hazards ?? [])
+    .filter(({ level }) => level !== 'error')
+    .map(({ code, cause, remedy }) => [code, { status: 'warning', detail: cause, remedy }])
 }
 
 /** Counts only the skew that the duration of the request cannot explain. */

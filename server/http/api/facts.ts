@@ -3,6 +3,7 @@ import { isError } from '../../../shared/resp/types.ts'
 import { plainAddress } from '../../base/addresses.ts'
 import { ArgumentList } from '../../resp/request.ts'
 import type { Caller } from '../../transport/caller.ts'
+import type { Hazard } from '../../upstream/hazards.ts'
 import type { ClientRoute } from '../client-routes/route.ts'
 import type { Entrance } from '../entrance.ts'
 import { peerAddress } from '../headers.ts'
@@ -28,12 +29,15 @@ export interface Facts {
     readonly problems: readonly string[]
     readonly hasUpstream: boolean
     readonly hasHistory: boolean
+    /** The problems of the upstream, history and presence. Missing up to 0.4.0, as are the hazards. */
+    readonly upstreamProblems?: readonly string[]
+    readonly hazards?: readonly Hazard[]
   } | null
 }
 
 /** The route of {@link Facts}. It is not part of the public API. */
 export function factsRoute(
-  { core, listener }: Entrance<Pick<HttpHost, 'sharedClock'>>,
+  { core, listener }: Entrance<Pick<HttpHost, 'brokerStatus' | 'sharedClock'>>,
   url: string,
 ): ClientRoute {
   return {
@@ -55,20 +59,27 @@ export function factsRoute(
           .split(',')
           .flatMap((hop) => plainAddress(hop.trim()) ?? []),
         addressHeader: core.config.text('client-ip-header'),
-        health: await healthOf(caller, core.config.text('upstream') !== ''),
+        health: await healthOf(caller, core),
       } satisfies Facts)
     },
   }
 }
 
-async function healthOf(caller: Caller, hasUpstream: boolean): Promise<Facts['health']> {
-  const words = ['INFO', 'server', 'history'].map((word) => Buffer.from(word))
+async function healthOf(
+  caller: Caller,
+  { brokerStatus, config }: Pick<HttpHost, 'brokerStatus' | 'config'>,
+): Promise<Facts['health']> {
+  const words = ['INFO', 'server', 'upstream', 'history', 'presence'].map((word) =>
+    Buffer.from(word),
+  )
   const reply = await caller.send(new ArgumentList(words))
   if (isError(reply)) return null
   const info = textOf(reply)
   return {
     problems: info.match(/(?<=^respcast_problem\d+:).*/gm) ?? [],
-    hasUpstream,
+    hasUpstream: config.text('upstream') !== '',
     hasHistory: /^history_rules:[1-9]/m.test(info),
+    upstreamProblems: info.match(/(?<=^(?:upstream|history|presence)_problem\d+:).*/gm) ?? [],
+    hazards: (await brokerStatus.checkHazards?.()) ?? [],
   }
 }

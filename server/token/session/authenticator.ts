@@ -49,16 +49,22 @@ export class TokenAuthenticator {
     return this.issuers.byIss.size > 0
   }
 
-  /** For `/readyz`: issuers without keys, and the ceilings if they admit no token at all. */
+  /** For `/readyz`: issuers without keys. */
   get problems(): string[] {
-    const { byIss, problems } = this.issuers
+    return this.issuers.problems
+  }
+
+  /** The ceilings, if they admit no token at all. */
+  get closedCeilings(): { readonly ceiling: string; readonly reason: string }[] {
+    const { byIss } = this.issuers
     const closed = [...byIss.values()].flatMap(({ issuer }) => {
       const user = this.#findUser(issuer.ceiling)
       if (issuer.ceiling === '' || user?.enabled) return []
       const name = shown(fromByteString(issuer.ceiling))
-      return `${issuerDirective(issuer, 'ceiling')}: every token is rejected, because the ACL user ${name} ${user ? 'is off' : 'does not exist'}`
+      const reason = `${issuerDirective(issuer, 'ceiling')}: every token is rejected, because the ACL user ${name} ${user ? 'is off' : 'does not exist'}`
+      return { ceiling: issuer.ceiling, reason }
     })
-    return closed.length === byIss.size ? [...problems, ...closed] : problems
+    return closed.length === byIss.size ? closed : []
   }
 
   /** Reports whether a single AUTH argument is to be taken for a token. */

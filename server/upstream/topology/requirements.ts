@@ -14,15 +14,24 @@ export function stepsToPubSubOnly(settings: Settings): string[] {
   ]
 }
 
+/** The `maxmemory-policy` of a node, if it can evict keys that have no TTL. */
+export function evictingPolicyOf(info: NodeFacts['info']): string | undefined {
+  const policy = info.get('maxmemory_policy')
+  return policy?.startsWith('allkeys-') && info.get('maxmemory') !== '0' ? policy : undefined
+}
+
 /**
  * Checks that a node can run the gateway's scripts and keep its keys.
  *
  * @param steps See {@link stepsToPubSubOnly}.
+ * @param wasAccepted This gateway has used the node before. Leaving it over a changed policy would stop all delivery, and nothing would
+ *   restore evicted bans.
  * @returns The cause and the remedy if it cannot.
  */
 export function storageProblemOf(
   { node, version, info }: NodeFacts,
   steps: readonly string[],
+  wasAccepted = false,
 ): string | undefined {
   if (steps.length === 0) return undefined
   const address = nodeText(node)
@@ -34,8 +43,8 @@ export function storageProblemOf(
   if (Number(major) < LOWEST_MAJOR_VERSION) {
     return `upstream: ${address} is Redis ${shortVersion}, which cannot run the gateway's Lua scripts: ${remedy}`
   }
-  const policy = info.get('maxmemory_policy') ?? ''
-  if (policy.startsWith('allkeys-') && info.get('maxmemory') !== '0') {
+  const policy = evictingPolicyOf(info)
+  if (policy !== undefined && !wasAccepted) {
     return `upstream: ${address} has maxmemory-policy ${policy}, which can evict shared gateway state: set noeviction or a volatile- policy`
   }
   return undefined

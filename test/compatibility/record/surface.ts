@@ -17,6 +17,7 @@ const REQUESTS = [
   ),
   ...['POST', 'OPTIONS'].map((method) => ({ method, path: '/presence/chat:1' })),
   { method: 'GET', path: '/client/stream.js' },
+  { method: 'GET', path: '/healthz' },
   ...['/', '/ws', '/readyz', '/metrics', '/console.json'].map((path) => ({
     method: 'GET',
     path: `/admin${path}`,

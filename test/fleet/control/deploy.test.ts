@@ -10,6 +10,10 @@ const AT_V2 = ['backend two', 'added added']
 
 const asFile = (users) => users.map((user) => `user ${user}\n`).join('')
 const inEnvironment = (users) => ({ env: { RESPCAST_CONF_USER: users.join('\n') } })
+const withCeiling = (name) => ({
+  ...inEnvironment([`${name} on &* +@all`]),
+  directives: { 'jwt-ceiling': name },
+})
 
 /** The logins that work. */
 async function loginsAt(gateway) {
@@ -75,10 +79,23 @@ test('an old instance restores nothing when it keeps running, or restarts after 
   await next.start()
   await next.crash()
   await old.wipe()
-  await old.start()
+  await old.start({ directives })
   await heartbeats(fleet)
   await heartbeats(fleet)
   expect(await loginsAt(old)).toEqual(['backend two', 'legacy legacy', 'added added'])
+})
+
+test('a rollback applies when the lease of a gateway that was killed before it ends', async () => {
+  const fleet = await RealFleet.start()
+  const add = (name, users) =>
+    fleet.add(name, { ...inEnvironment(users), directives: { 'upstream-lease': '3' } })
+  const old = await add('old', V1)
+  const next = await add('next', V2)
+  await old.stop()
+  await eventually(() => loginsAt(next)).toEqual(AT_V2)
+  await next.crash()
+  const back = await add('back', V1)
+  await eventually(() => loginsAt(back)).toEqual(AT_V1)
 })
 
 test('a change by an operator during a rollback wins', async () => {
@@ -128,13 +145,25 @@ test('an old configuration is still recognized after the upstream has lost its d
 
 test('a rollback to a removed ceiling becomes ready beside the gateway that it replaces', async () => {
   const fleet = await RealFleet.start()
-  const withCeiling = (name) => ({
-    ...inEnvironment([`${name} on &* +@all`]),
-    directives: { 'jwt-ceiling': name },
-  })
   await (await fleet.add('old', withCeiling('pages'))).stop()
   const next = await fleet.add('next', withCeiling('browsers'))
   expect(await next.ask('ACL USERS')).toEqual(['browsers', 'default'])
   const back = await fleet.add('back', withCeiling('pages'))
   expect(await back.ask('ACL USERS')).toEqual(['browsers', 'default', 'pages'])
+})
+
+test('a gateway whose ceiling another configuration removes is not ready, and the public port leaves the reason to the log', async () => {
+  const fleet = await RealFleet.start()
+  const [a, b] = [
+    await fleet.add('a', withCeiling('pages')),
+    await fleet.add('b', withCeiling('pages')),
+  ]
+  await a.restart(withCeiling('browsers'))
+  const reason = expect.stringContaining('does not exist')
+  await eventually(() => b.problems()).toEqual([reason])
+  for (let count = 0; count < 2; count++) {
+    const response = await fetch(`http://127.0.0.1:${b.httpPort}/readyz`)
+    expect([response.status, await response.json()]).toEqual([503, { status: 'not ready' }])
+  }
+  expect(b.warnings(/health check/)).toMatchObject([{ reason }])
 })

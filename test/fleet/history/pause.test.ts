@@ -64,6 +64,9 @@ test('at maxmemory the public health check keeps passing, also at a gateway that
     return a.metric('respcast_history_paused')
   }).toBe(1)
   expect([...statuses, await statusAt(a)]).toEqual([200, 200])
+  expect(await (await fetch(`http://127.0.0.1:${a.httpPort}/readyz`)).json()).toEqual({
+    status: 'degraded',
+  })
   const b = await fleet.add('b', { ...options, isUnready: true })
   await eventually(async () => [await statusAt(b), await b.problems()]).toEqual([
     200,

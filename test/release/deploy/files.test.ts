@@ -122,7 +122,7 @@ describe('deploy/Dockerfile', () => {
     const { status, stdout } = spawnSync(program, args, { cwd: image, encoding: 'utf8' })
     expect({ status, stdout }).toEqual({
       status: 0,
-      stdout: expect.stringContaining('"ready"') as string,
+      stdout: expect.stringContaining('"healthy"') as string,
     })
   })
 })

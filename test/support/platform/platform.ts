@@ -10,7 +10,8 @@ const KILL_MS = 10_000
 export async function startPlatform(tls?) {
   const valkey = await Node.start()
   onTestFinished(() => valkey.stop())
-  await valkey.ask('CONFIG', 'SET', 'requirepass', 'canary/of@valkey')
+  const protect = () => valkey.ask('CONFIG', 'SET', 'requirepass', 'canary/of@valkey')
+  await protect()
   const redisUrl = `redis://default:canary%2Fof%40valkey@127.0.0.1:${valkey.port}/1`
   const router = await startRouter(tls)
   const instances = []
@@ -25,7 +26,7 @@ export async function startPlatform(tls?) {
     instances.push(run)
     await run.says('ready to accept')
     await expect
-      .poll(async () => (await fetch(`http://127.0.0.1:${port}/readyz`)).status, {
+      .poll(async () => (await fetch(`http://127.0.0.1:${port}/healthz`)).status, {
         timeout: 30_000,
       })
       .toBe(200)
@@ -34,7 +35,7 @@ export async function startPlatform(tls?) {
       const timer = setTimeout(() => run.child.kill('SIGKILL'), KILL_MS)
       return run.ended.finally(() => clearTimeout(timer))
     }
-    return { port, stop }
+    return { port, stop, kill: () => run.child.kill('SIGKILL') }
   }
 
   /** Moves the traffic to a new instance, then stops the old one. @returns The exit code of that, or null if it was killed. */
@@ -52,6 +53,14 @@ export async function startPlatform(tls?) {
     redisUrl,
     start,
     deploy,
+    /** Kills the Valkey, which has no disk, and starts it again afterwards. */
+    async outage(meanwhile) {
+      await valkey.kill()
+      await meanwhile()
+      await valkey.start()
+      await protect()
+    },
+    killCurrent: () => current.kill(),
     log: () => instances.map((run) => run.output()).join(''),
   }
 }

@@ -133,7 +133,7 @@ describe('The handshake of a link', () => {
     ],
     [
       '-ERR max number of clients reached',
-      'upstream: 127.0.0.1:6379 rejected HELLO: ERR max number of clients reached',
+      "upstream: 127.0.0.1:6379 rejected HELLO: ERR max number of clients reached; raise the upstream's maxclients, run fewer gateways or workers, or have each old gateway stop before its replacement starts",
     ],
   ])('ends at %s with a line that names the remedy', (reply, problem) => {
     const { network, link, lines, told } = linkOn()

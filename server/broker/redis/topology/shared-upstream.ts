@@ -4,6 +4,7 @@ import { isError, type RespValue } from '../../../../shared/resp/types.ts'
 import { MemoryBudget } from '../../../upstream/memory-budget.ts'
 import type { Script } from '../../../upstream/script.ts'
 import type { NodeFacts } from '../../../upstream/handshake.ts'
+import { tenantOf, type Hazard } from '../../../upstream/hazards.ts'
 import { dataKey, RESERVED_PREFIX } from '../../../upstream/names.ts'
 import { NOT_PUBLISHED } from '../../answer.ts'
 import { idLimitsOf, type Once } from '../../once/once.ts'
@@ -125,6 +126,7 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
       onLevel: (level) => peerLog.write('patternsWidened', () => ({ level })),
     })
     const steps = stepsToPubSubOnly(settings)
+    const accepted = new Set<string>()
     this.linkHost = {
       clock,
       log,
@@ -137,12 +139,17 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
       database: upstreamOf(settings)?.database,
       credentials: new PasswordWatch(clock, log, () => upstreamCredentials(settings)),
       tls: isTls ? upstreamTlsReader(settings, log) : undefined,
-      problemOf: (facts) =>
-        this.#noteMemory(facts) ??
-        loopOf(facts) ??
-        this.problemOf(facts) ??
-        storageProblemOf(facts, steps) ??
-        replicaProblemOf(facts),
+      problemOf: (facts) => {
+        this.#noteMemory(facts)
+        const address = nodeText(facts.node)
+        const problem =
+          loopOf(facts) ??
+          this.problemOf(facts) ??
+          storageProblemOf(facts, steps, accepted.has(address)) ??
+          replicaProblemOf(facts)
+        if (problem === undefined) accepted.add(address)
+        return problem
+      },
       ended: (cause) => void this.#reconnects.set(cause, (this.#reconnects.get(cause) ?? 0) + 1),
     }
     this.control = settings.boolean('upstream-control')
@@ -296,6 +303,10 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
       : [...new Set([...topologyProblems, ...control.problems])]
   }
 
+  async checkHazards(): Promise<Hazard[]> {
+    return (await Promise.all([...this.nodes].map(({ hazards }) => hazards.check()))).flat()
+  }
+
   get links(): readonly LinkState[] {
     return [...this.topologyLinks, ...(this.control?.states ?? [])]
   }
@@ -336,6 +347,7 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
       clock: this.parts.clock,
       broker: this,
       links: this.linkHost,
+      tenant: tenantOf(this.parts.settings, own.isCluster),
       peerLog: this.parts.peerLog,
       interest: this.interest,
       control: this.control,

@@ -1,8 +1,5 @@
-import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { basic } from '../../../support/api-client.ts'
-import { folderWith } from '../../../support/folder.ts'
 import { opener } from '../../../support/opened.ts'
 
 const open = opener()
@@ -13,29 +10,17 @@ async function readyz(port) {
 }
 
 test.each([
-  ['is off', (users) => users.setUser('browsers', ['off'])],
-  ['does not exist', (users) => users.deleteUsers(['browsers'])],
-])(
-  'a server whose ceiling %s is not ready, and the public port leaves the reason to the log',
-  async (reason, close) => {
-    const logFile = join(folderWith(), 'log')
-    const server = await open.server({
-      logFile,
-      directives: { 'jwt-ceiling': 'browsers', user: [['browsers', 'on']] },
-    })
-    expect(await readyz(server.httpPort)).toEqual([200, { status: 'ready' }])
-    close(server.core.users)
-    for (let count = 0; count < 2; count++)
-      expect(await readyz(server.httpPort)).toEqual([503, { status: 'not ready' }])
-    expect(await readyz(server.adminPort)).toMatchObject([
-      503,
-      { problems: [expect.stringContaining(reason)] },
-    ])
-    await expect
-      .poll(() => readFileSync(logFile, 'utf8').match(/every token.*/g))
-      .toEqual([expect.stringContaining(reason)])
-  },
-)
+  ['turned off', (users) => users.setUser('browsers', ['off'])],
+  ['reset', (users) => users.setUser('browsers', ['reset'])],
+  ['deleted', (users) => users.deleteUsers(['browsers'])],
+])('a server stays ready when its ceiling is %s', async (_how, close) => {
+  const server = await open.server({
+    directives: { 'jwt-ceiling': 'browsers', user: [['browsers', 'on']] },
+  })
+  close(server.core.users)
+  for (const port of [server.httpPort, server.adminPort])
+    expect(await readyz(port)).toMatchObject([200, { status: 'ready' }])
+})
 
 test('a route that a directive has put at /readyz stays', async () => {
   const server = await open.server({ directives: { 'http-events-path': '/readyz' } })
