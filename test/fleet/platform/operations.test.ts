@@ -60,6 +60,13 @@ test('the health check, the console and a ban outlast an outage of a Redis witho
     expect(await statusOf(instance, '/readyz')).toBe(503)
     expect(await statusOf(instance, '/admin/', HTTPS)).toBe(200)
     expect(await inConsole(instance, 'INFO upstream')).toContain('ECONNREFUSED')
+    const authorization = `Basic ${btoa(`admin:${ADMIN.RESPCAST_ADMIN_PASSWORD}`)}`
+    const facts = await fetch(`http://127.0.0.1:${instance.port}/admin/api/doctor`, {
+      method: 'POST',
+      headers: { ...HTTPS, authorization, 'content-type': 'application/json' },
+      body: '{}',
+    })
+    expect((await facts.json()).health.upstreamProblems.join()).toContain('ECONNREFUSED')
   })
   await checked(() => statusOf(instance, '/readyz')).toBe(200)
   expect([...health]).toEqual([200])
