@@ -52,6 +52,8 @@ export async function* checksOf(url: string, plan: Plan): AsyncGenerator<Check> 
   yield ['ready', checkReady(status, facts)]
   const access = given ? await checkLogin(remote, given, error) : skipped(noLogin(remote).message)
   yield ['login', access]
+  for (const warning of facts?.secrets ?? [])
+    yield ['secrets', failed(warning, 'Change it on the server, and wherever else it is used.')]
 
   const api = access.status === 'ok' ? given : undefined
   const unknown = api ? skipped('an embedded or older server does not report it') : NEEDS_LOGIN

@@ -98,7 +98,10 @@ export function checkAddress({ address, isForwarded, forwardedFor }: Facts, api:
   const isPrivate = trustOf(PRIVATE_NETWORKS.split(' '))
   const isElsewhere = !api.url.some((url) => isLocal(new URL(url)))
   return client !== undefined || (isElsewhere && isPrivate && isPrivate(address))
-    ? skipped(`${sees}, which may be a proxy`, `If so, have it set X-Forwarded-For. ${remedy}`)
+    ? skipped(
+        `${sees}, which may be a proxy`,
+        `If so, have it set X-Forwarded-For (nginx: proxy_set_header X-Forwarded-For $remote_addr;). ${remedy}`,
+      )
     : ok(sees)
 }
 
@@ -115,7 +118,7 @@ export async function checkSpoofing({ addressHeader }: Facts, api: Api): Promise
         : 'lower trusted-proxy-hops, or narrow trusted-proxies'
     return failed(
       `the server accepts a forged ${header} from here, which evades the per-address limits`,
-      `Have the proxy overwrite that header, ${change}. If this machine is a trusted proxy, check from another.`,
+      `Have the proxy overwrite that header (nginx: proxy_set_header ${header} $remote_addr;), ${change}. If this machine is a trusted proxy, check from another.`,
     )
   }
   return ok(`a forged ${headers.join(' or ')} is ignored`)

@@ -1,6 +1,7 @@
 import { textOf } from '../../../shared/resp/shape.ts'
 import { isError } from '../../../shared/resp/types.ts'
 import { plainAddress } from '../../base/addresses.ts'
+import { secretWarnings } from '../../config/warnings/secret-warnings.ts'
 import { ArgumentList } from '../../resp/request.ts'
 import type { Caller } from '../../transport/caller.ts'
 import type { Hazard } from '../../upstream/hazards.ts'
@@ -24,6 +25,8 @@ export interface Facts {
   readonly forwardedFor: readonly string[]
   /** `client-ip-header` */
   readonly addressHeader: string
+  /** Warnings of secrets that are placeholders, for a caller that may run INFO. Older servers omit it. */
+  readonly secrets?: readonly string[]
   /** Null if the caller may not run INFO. */
   readonly health: {
     readonly problems: readonly string[]
@@ -48,6 +51,7 @@ export function factsRoute(
     serve: async (_input, { caller, request }) => {
       const { headers, ips = [], socket } = request
       const address = peerAddress(request)
+      const health = await healthOf(caller, core)
       return JSON.stringify({
         listener,
         webSocketPath: core.config.text('ws-path'),
@@ -59,7 +63,8 @@ export function factsRoute(
           .split(',')
           .flatMap((hop) => plainAddress(hop.trim()) ?? []),
         addressHeader: core.config.text('client-ip-header'),
-        health: await healthOf(caller, core),
+        health,
+        secrets: health ? secretWarnings(core.config).map(({ text }) => text) : [],
       } satisfies Facts)
     },
   }

@@ -103,6 +103,12 @@ test.each<[string, Setup, string, RegExp]>([
     'origin',
     /Add https:..b.host.test/,
   ],
+  [
+    "a placeholder among the server's secrets",
+    { directives: { requirepass: 'changeme' } },
+    'secrets',
+    /requirepass .* is a placeholder/,
+  ],
   ['a disabled API', { directives: { 'http-api': 'no' } }, 'login', /http-api yes/],
   ['a wrong secret', { env: WRONG_SECRET }, 'token', /signature.*\n.*RESPCAST_JWT_SECRET/],
   [
@@ -194,6 +200,11 @@ test('needs a server that answers at a URL', async () => {
     code: 1,
     output: expect.stringMatching(/ECONNREFUSED.*0 passed/s),
   })
+})
+
+test("a user without INFO learns nothing of the server's secrets", async () => {
+  const setup = { directives: { requirepass: 'changeme' }, backend: ['-info'] }
+  expect(await doctor(setup)).toMatchObject({ code: 0, failed: '' })
 })
 
 test('the facts need a login', async () => {
