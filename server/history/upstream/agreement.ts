@@ -1,6 +1,9 @@
 /** The vote of a gateway that disappeared without checking out counts for this long, while another gateway is connected. */
 export const VOTE_MS = 300_000
 
+/** The same against a return to the rules that were last replaced, whose digest is the field `replaced`. */
+const ROLLBACK_VOTE_MS = 10_000
+
 /**
  * The part of CHECK_IN that renews a membership and decides which rules are in effect. An outage must not look like agreement, so `:members`
  * also holds *votes*, which outlast a lease: `<end> <digest> <time of the last check-in> <record>`. Each gateway keeps one under `<id>:vote`,
@@ -48,6 +51,7 @@ end
 put(id, string.format('%d ', now + leaseMs) .. digest .. ' ' .. ARGV[3])
 put(id .. ':vote', voteOf(entries[id]))
 
+local before, agreed, replaced = unpack(redis.call('HMGET', state, 'rules', 'agreed', 'replaced'))
 local records, dissent, isMixed = {}, {}, false
 for key, entry in pairs(entries) do
   local isExpired = entry.endsAt <= now
@@ -57,11 +61,12 @@ for key, entry in pairs(entries) do
     entry, isExpired = entries[key], false
   end
   local isPredecessor = entry.seenAt and entry.seenAt < now - ARGV[6] and nameOf(entry.record) == nameOf(ARGV[3])
+  local isRolledBack = entry.seenAt and digest == replaced and entry.endsAt - ${VOTE_MS - ROLLBACK_VOTE_MS} <= now
   if isExpired or isPredecessor then
     redis.call('HDEL', members, key)
   else
     if not entry.seenAt then records[#records + 1] = entry.record end
-    if entry.digest ~= digest and not isDraining(entry.record) then
+    if entry.digest ~= digest and not isDraining(entry.record) and not isRolledBack then
       dissent[#dissent + 1] = key
       dissent[#dissent + 1] = voteOf(entry)
     end
@@ -69,7 +74,6 @@ for key, entry in pairs(entries) do
   end
 end
 
-local before, agreed = unpack(redis.call('HMGET', state, 'rules', 'agreed'))
 local rank, ranked = string.match(agreed or '', '^(-?%d+) (%x+)$')
 rank = tonumber(rank) or -now
 -- An earlier release changes the rules without the field.
@@ -79,6 +83,7 @@ if seenRank and (not before or rank < seenRank) then rules, globs, rank = ARGV[7
 if not rules then
   rules, globs = own, ARGV[5]
 elseif rules ~= own and #dissent == 0 and not isDraining(ARGV[3]) then
+  redis.call('HSET', state, 'replaced', redis.sha1hex(rules))
   rules, globs, rank = own, ARGV[5], math.max(now, rank + 1)
 end
 local agreement = string.format('%d ', rank) .. redis.sha1hex(rules)

@@ -30,7 +30,7 @@ const MIXED_WAIT_MS = 60_000
  * | `:l:<name>`  | list       | messages: `<epoch> <number> <time> <length of the sender> <sender><payload>`                      |
  *
  * `broken` ends an epoch: every script then reports the epoch 0, until a recorder begins the next one. {@link SHARES} adds two keys, and the
- * fields tallied, stamp, mixed and skipped. {@link AGREEMENT} adds votes to `:members`, and the field agreed. {@link FLOORS} adds
+ * fields tallied, stamp, mixed and skipped. {@link AGREEMENT} adds votes to `:members`, and the fields agreed and replaced. {@link FLOORS} adds
  * a key, and the fields floored and group. {@link REMOVAL} adds the fields adopting and adopted.
  *
  * Code that runs for each message uses locals, and converts with `+ 0`, because `tonumber` parses its argument twice.

@@ -109,6 +109,19 @@ describe('new rules take effect', () => {
     await eventually(hasStableRules).toBe(true)
   })
 
+  test('in a rollback, soon after the gateway with the bad rules is killed', async () => {
+    const { fleet, a, b, age, hasStableRules, checkIn } = await withCanary()
+    await a.stop()
+    await eventually(hasStableRules).toBe(false)
+    const c = await fleet.add('c', STABLE)
+    await b.crash()
+    await age(4_000, '"name":"b"')
+    await checkIn(c)
+    expect(await hasStableRules()).toBe(false)
+    await age(10_000, '"name":"b"')
+    await eventually(hasStableRules).toBe(true)
+  })
+
   test('when the vote of a lost gateway ends', async () => {
     const { a, age, hasStableRules } = await withCanary()
     await a.link.stop()
