@@ -20,6 +20,7 @@ const CONTROL_SUFFIX = '}:ctl'
 
 /** Polls one node for hazards, and logs each when it begins and ends. It does without any command that the node lacks or denies. */
 export class HazardWatch {
+  onInfo: ((info: NodeState['info']) => void) | undefined
   readonly #host: Pick<LinkHost, 'clock' | 'log'>
   readonly #connection: Connection
   readonly #tenant: Tenant
@@ -65,6 +66,7 @@ export class HazardWatch {
   async #read(last: NodeState | undefined): Promise<void> {
     const info = infoFields(await this.#ask('INFO'))
     if (info.size === 0 && !this.#rejected.has('INFO')) return
+    this.onInfo?.(info)
     const channels = this.#isCluster ? 'pubsubshard_channels' : 'pubsub_channels'
     const isSame = (field: string): boolean =>
       info.has(field) && info.get(field) === last?.info.get(field)

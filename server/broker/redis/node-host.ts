@@ -5,6 +5,7 @@ import type { Flight } from './flight.ts'
 import type { Interest } from './interest.ts'
 import type { DownCause, LinkHost, Connection } from '../../upstream/connection.ts'
 import type { Tenant } from '../../upstream/hazards.ts'
+import type { Node } from '../../upstream/node.ts'
 import type { NodeRejections } from './node-rejections.ts'
 import type { Source } from './source.ts'
 import type { SubscriberLink } from './subscriber-link.ts'
@@ -26,6 +27,8 @@ export interface NodeHost {
   readonly clock: Clock
   readonly links: LinkHost
   readonly tenant: Tenant
+  /** Takes the fields of a node's INFO, at each connect and each poll. */
+  readonly noteInfo: (node: Node | undefined, info: ReadonlyMap<string, string>) => void
   /** For lines that a client can cause. */
   readonly peerLog: PeerLog
   readonly broker: Pick<Broker, 'deliver'>

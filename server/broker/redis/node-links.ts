@@ -67,7 +67,8 @@ export class NodeLinks implements NodeConnections {
     })
     this.subscriber = new SubscriberLink(host.links, subscribing)
     this.command = new Connection('command', host.links, {
-      up: () => {
+      up: ({ node, info }) => {
+        host.noteInfo(node, info)
         liveness.commandUp()
         this.subscriber.connection.hurry()
         publishing.readSettings()
@@ -79,6 +80,7 @@ export class NodeLinks implements NodeConnections {
       },
     })
     this.hazards = new HazardWatch(host.links, this.command, host.tenant, host.isCluster)
+    this.hazards.onInfo = (info) => host.noteInfo(this.node, info)
     if (host.control?.isPaused === true) liveness.pause()
   }
 

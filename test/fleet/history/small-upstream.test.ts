@@ -58,6 +58,19 @@ test('expired and evicted channels are a gap only for a page that missed a messa
     expect((await LineConnection.follow(b.port, channel, position)).events, channel).toEqual(events)
 })
 
+test('a running gateway follows a lowered maxmemory, and evicts by fair shares', async () => {
+  const fleet = await RealFleet.start()
+  const gateway = await fleet.add('a', { directives: { history: [['room:*'], ['job:*']] } })
+  const backend = await LineConnection.open(fleet.upstream.port)
+  backend.raw.command('PUBLISH', 'room:1', 'the oldest')
+  for (let at = 0; at < 6_000; at++) backend.raw.command('PUBLISH', `job:${at}`, 'a')
+  await eventually(() => gateway.metric('respcast_history_channels')).toBe(6_001)
+  await fleet.upstream.ask('CONFIG', 'SET', 'maxmemory', '10mb')
+  await eventually(() => gateway.metric('respcast_history_max_memory_bytes')).toBe(2 * MB)
+  await eventually(() => gateway.metric('respcast_history_memory_bytes')).toBeLessThan(2 * MB)
+  expect(await gateway.ask('XRANGE room:1 - +')).toHaveLength(1)
+})
+
 test('a gateway without rules removes the history and members that have expired', async () => {
   const fleet = await RealFleet.start()
   const { upstream } = fleet

@@ -140,7 +140,6 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
       credentials: new PasswordWatch(clock, log, () => upstreamCredentials(settings)),
       tls: isTls ? upstreamTlsReader(settings, log) : undefined,
       problemOf: (facts) => {
-        this.#noteMemory(facts)
         const address = nodeText(facts.node)
         const problem =
           loopOf(facts) ??
@@ -276,10 +275,6 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
     })
   }
 
-  #noteMemory({ node, info }: NodeFacts): undefined {
-    if (this.sharesIds && isSameNode(node, this.ownerOf(this.#idsKey)?.node)) this.budget.note(info)
-  }
-
   route(routing: PublishRouting): void {
     this.#routing = routing
   }
@@ -347,6 +342,10 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
       clock: this.parts.clock,
       broker: this,
       links: this.linkHost,
+      noteInfo: (node, info) => {
+        if (this.sharesIds && isSameNode(node, this.ownerOf(this.#idsKey)?.node))
+          this.budget.note(info)
+      },
       tenant: tenantOf(this.parts.settings, own.isCluster),
       peerLog: this.parts.peerLog,
       interest: this.interest,
