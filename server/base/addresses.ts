@@ -129,3 +129,13 @@ export function trustOf(networks: readonly string[]): ((address: string) => bool
     return list.check(address, isIP(address) === 6 ? 'ipv6' : 'ipv4')
   }
 }
+
+const PRIVATE_NETWORKS =
+  '10.0.0.0/8 100.64.0.0/10 127.0.0.0/8 169.254.0.0/16 172.16.0.0/12 192.168.0.0/16 ::1 fc00::/7'
+
+const inPrivateNetwork = trustOf(PRIVATE_NETWORKS.split(' '))
+
+/** Reports whether an address is not routed on the internet. */
+export function isPrivate(address: string): boolean {
+  return inPrivateNetwork && inPrivateNetwork(address)
+}

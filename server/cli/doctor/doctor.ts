@@ -38,7 +38,8 @@ export async function doctor(
   const count = (wanted: Finding['status']): number =>
     checks.filter(({ status }) => status === wanted).length
   const ok = count('failed') === 0
-  const summary = `\n${count('ok')} passed, ${count('failed')} failed, ${count('skipped')} skipped.\n`
+  const warned = count('warning') > 0 ? `, ${count('warning')} with a warning` : ''
+  const summary = `\n${count('ok')} passed, ${count('failed')} failed, ${count('skipped')} skipped${warned}.\n`
   process.stdout.write(isJson ? jsonText({ ok, checks }) : summary)
   return ok ? 0 : 1
 }

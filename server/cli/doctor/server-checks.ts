@@ -1,7 +1,7 @@
 // The checks of what the server reports about itself and its caller.
 
 import { BackendError } from '../../../shared/operations/error.ts'
-import { trustOf } from '../../base/addresses.ts'
+import { isPrivate } from '../../base/addresses.ts'
 import type { Facts } from '../../http/api/facts.ts'
 import { remedyOf } from '../../upstream/replies.ts'
 import type { Api } from '../remote/api.ts'
@@ -11,9 +11,6 @@ import { fetchFacts, type TimedFacts } from './requests.ts'
 
 /** Reserved for documentation (RFC 5737), so no client has it. */
 const FORGED_ADDRESS = '192.0.2.123'
-
-const PRIVATE_NETWORKS =
-  '10.0.0.0/8 100.64.0.0/10 127.0.0.0/8 169.254.0.0/16 172.16.0.0/12 192.168.0.0/16 ::1 fc00::/7'
 
 const NO_INFO = skipped('this user may not run INFO', 'Add +info to its ACL rules.')
 
@@ -95,9 +92,8 @@ export function checkAddress({ address, isForwarded, forwardedFor }: Facts, api:
   if (client !== undefined && client !== address && isOfProxy)
     return failed(`${sees} instead of ${client}, so all users share the proxy's limits`, remedy)
   if (isForwarded) return ok(sees)
-  const isPrivate = trustOf(PRIVATE_NETWORKS.split(' '))
   const isElsewhere = !api.url.some((url) => isLocal(new URL(url)))
-  return client !== undefined || (isElsewhere && isPrivate && isPrivate(address))
+  return client !== undefined || (isElsewhere && isPrivate(address))
     ? skipped(
         `${sees}, which may be a proxy`,
         `If so, have it set X-Forwarded-For (nginx: proxy_set_header X-Forwarded-For $remote_addr;). ${remedy}`,

@@ -1,4 +1,4 @@
-import { isLoopback, plainAddress, trustOf } from '../../base/addresses.ts'
+import { isLoopback, isPrivate, plainAddress } from '../../base/addresses.ts'
 import type { Client, Place } from '../../client/client.ts'
 import { trustedHops } from '../../config/listeners.ts'
 import { isOwnListener, type Entrance, type EntranceRequest } from '../entrance.ts'
@@ -11,12 +11,6 @@ const LATE_SHARE = 1 / 2
 
 /** Fewer connections may be the tabs of one user. */
 const MIN_CONNECTIONS = 4
-
-const isPrivate = trustOf(
-  '10.0.0.0/8 100.64.0.0/10 127.0.0.0/8 169.254.0.0/16 172.16.0.0/12 192.168.0.0/16 ::1 fc00::/7'.split(
-    ' ',
-  ),
-)
 
 /** An address is reported once while it has connections. */
 const reported = new WeakSet<Place>()
@@ -35,7 +29,7 @@ export function warnOfSharedAddress(
   if (!place || limit === 0 || entrance.listener !== 'public' || reported.has(place)) return
   if (place.clients < Math.max(MIN_CONNECTIONS, limit * EARLY_SHARE)) return
   const address = peerAddress(request)
-  const isInternal = isPrivate && isPrivate(address)
+  const isInternal = isPrivate(address)
   const hop = Math.max(0, request.ips?.findLastIndex((each) => plainAddress(each)) ?? 0)
   // The proxy works, and these users share a network.
   if (hop > 0 && !isInternal) return
