@@ -22,6 +22,8 @@ export interface Attempt {
   readonly name: OperationName
   readonly headers: (isHedge: boolean) => Readonly<Record<string, string>>
   readonly body: string
+  /** The number of messages, for a batch. */
+  readonly count: number | undefined
   readonly signal: AbortSignal | undefined
   /** The limit for a server that shows no sign of life. */
   readonly silenceMs: number
@@ -73,7 +75,7 @@ export async function sendAttempt(connection: Connection, attempt: Attempt): Pro
 
 async function request(
   { fetch, authorization }: Connection,
-  { url, name, body, headers }: Attempt,
+  { url, name, body, count, headers }: Attempt,
   isHedge: boolean,
   signal: AbortSignal,
 ): Promise<Outcome> {
@@ -87,7 +89,7 @@ async function request(
       signal,
     })
     countIdle(url, 1)
-    return await outcomeOf(url, response, operationOf(name).result.required ?? [])
+    return await outcomeOf(url, response, operationOf(name).result.required ?? [], count)
   } catch (error) {
     return networkFailure(url, error)
   }

@@ -7,6 +7,10 @@ export interface Failure {
   readonly error: ErrorFields
   /** The error comes from the backend API, not from the network, a proxy or another server. */
   readonly isAnswer?: boolean
+  /** A proxy seems to have rejected the request, but it may have replaced the API's response instead. */
+  readonly isRejection?: boolean
+  /** The response looks like a success that a proxy has damaged. */
+  readonly isSpoiled?: boolean
   readonly mayHaveRun: boolean
   /** A second copy of the request was sent, and may have run. */
   readonly isHedged?: boolean
@@ -41,21 +45,30 @@ const STATUSES: Readonly<Record<number, readonly [code: string, cause: string]>>
 const NOT_CONNECTED =
   /ECONNREFUSED|ENOTFOUND|EAI_AGAIN|CONNECT_TIMEOUT|\bconnect E[A-Z]+|CERT_|_CERT|LEAF_SIGNATURE|WRONG_VERSION_NUMBER|bad port|ConnectionRefused|FailedToOpenSocket|\(Connect\)/
 
-/** Reads a response. A foreign body is never quoted, since it may echo the credentials. @param fields Those of every result. */
+/**
+ * Reads a response. A foreign body is never quoted, since it may echo the credentials.
+ *
+ * @param fields Those of every result.
+ * @param count The number of messages, for a batch.
+ */
 export async function outcomeOf(
   url: string,
   response: Response,
   fields: readonly string[],
+  count?: number,
 ): Promise<Outcome> {
   const { status, headers } = response
   const body = parseJsonObject(await response.text())
-  if (status === 200 && body && fields.every((name) => name in body)) return { result: body }
+  const isOk = status >= 200 && status < 300
+  const hasResult = body !== undefined && isResult(body, fields, count)
+  if (isOk && hasResult) return { result: body }
+  const isSpoiled = isOk || hasResult
   const facts = {
-    mayHaveRun: status >= 500,
+    mayHaveRun: isSpoiled || status >= 500,
     retryAfterMs: Number(headers.get('retry-after')) * 1000 || 0,
   }
   const error = body?.['error']
-  if (isErrorFields(error)) {
+  if (isErrorFields(error) && hasOutcomes(error, count)) {
     return {
       error,
       isAnswer: true,
@@ -66,7 +79,31 @@ export async function outcomeOf(
   }
   const [code, cause] = explain(status)
   const message = `${url} answered with HTTP status ${status}: ${cause}`
-  return { ...facts, error: { code, message, retry: code === 'UNREACHABLE' } }
+  const retry = code === 'UNREACHABLE'
+  return { ...facts, isSpoiled, isRejection: !facts.mayHaveRun, error: { code, message, retry } }
+}
+
+function isResult(body: JsonObject, fields: readonly string[], count: number | undefined): boolean {
+  if (!fields.includes('receivers')) return fields.every((name) => name in body)
+  const hasCount = (each: unknown): boolean => isRecord(each) && Number.isInteger(each['receivers'])
+  return hasCount(body) && isAbsentOrList(body['results'], count, hasCount)
+}
+
+function hasOutcomes({ receivers, errors }: ErrorFields, count: number | undefined): boolean {
+  return (
+    isAbsentOrList(receivers, count, (each) => each === null || Number.isInteger(each)) &&
+    isAbsentOrList(errors, count, (each) => each === null || isErrorFields(each))
+  )
+}
+
+function isAbsentOrList(
+  value: unknown,
+  length: number | undefined,
+  isItem: (item: unknown) => boolean,
+): boolean {
+  return (
+    value === undefined || (Array.isArray(value) && value.length === length && value.every(isItem))
+  )
 }
 
 function explain(status: number): readonly [code: string, cause: string] {
@@ -77,7 +114,12 @@ function explain(status: number): readonly [code: string, cause: string] {
       'BADRESPONSE',
       'redirects are not followed, so use the final URL, such as that with https',
     ]
-  return STATUSES[status] ?? ['BADRESPONSE', 'this is not a response of Respcast, so check the URL']
+  return (
+    STATUSES[status] ?? [
+      'BADRESPONSE',
+      'this is not a response of Respcast, so check the URL and any proxy',
+    ]
+  )
 }
 
 function isErrorFields(error: unknown): error is ErrorFields {

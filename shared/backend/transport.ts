@@ -2,7 +2,7 @@ import type { CallOptions } from '../operations/methods.ts'
 import { operationOf, type OperationName } from '../operations/table.ts'
 import { Batcher } from './batching/batcher.ts'
 import { RequestSize } from './batching/request-size.ts'
-import { checkCall } from './checks.ts'
+import { checkCall, isRecord } from './checks.ts'
 import { monotonicMs } from './clock.ts'
 import type { Failure } from './outcome.ts'
 import { errorOf } from './requests/call-error.ts'
@@ -30,6 +30,8 @@ export class Transport {
   readonly #connection: Connection
   readonly #sender: Sender
   readonly #size = new RequestSize()
+  /** The ids of messages that `publishBatch` may send again in smaller parts. Each call has its own copies of its messages. */
+  readonly #rejectedIds = new WeakMap<Fields, string>()
   #queues: Queues | undefined
 
   constructor(connection: Connection) {
@@ -47,6 +49,11 @@ export class Transport {
     const operation = operationOf(name)
     const body = JSON.stringify(input)
     const key = operation.repeat === 'with-id' ? crypto.randomUUID() : undefined
+    const messages = Array.isArray(input['messages'])
+      ? input['messages'].filter(isRecord)
+      : undefined
+    const ids = this.#rejectedIds
+    let keepsIds = messages?.some((each) => ids.has(each)) ?? false
     const failures: Failure[] = []
     const call: Call = {
       name,
@@ -54,7 +61,13 @@ export class Transport {
       timeoutMs,
       waitMs: operation.waitMs?.(input),
       calledMs: monotonicMs(),
-      encode: () => ({ body, key }),
+      encode: (dropsIds) => {
+        if (dropsIds) keepsIds = false
+        const request = { body, key, count: messages?.length, keepsIds }
+        if (!keepsIds) return request
+        const withIds = messages?.map((each) => ({ id: ids.get(each), ...each }))
+        return { ...request, body: JSON.stringify({ ...input, messages: withIds }) }
+      },
       failed: (failure) => {
         failures.push(failure)
         return failure.error.retry
@@ -67,8 +80,10 @@ export class Transport {
     const queue =
       name === 'read' && call.waitMs ? undefined : isRevocation ? revocationSlots : slots
     const result = await this.#sender.send(call, queue, hedgeSlots)
-    if (result === undefined) throw errorOf(operation, input, failures)
-    return result
+    if (result !== undefined) return result
+    if (failures.some(({ isRejection }) => isRejection))
+      messages?.forEach((each, at) => ids.set(each, ids.get(each) ?? `${key}/${at}`))
+    throw errorOf(operation, input, failures)
   }
 
   #newQueues(): Queues {

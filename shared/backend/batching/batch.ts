@@ -2,7 +2,7 @@ import type { ErrorFields } from '../../operations/error.ts'
 import { operationOf, type ResultOf } from '../../operations/table.ts'
 import type { Failure } from '../outcome.ts'
 import { errorOf } from '../requests/call-error.ts'
-import type { Call } from '../requests/sender.ts'
+import type { Call, Encoded } from '../requests/sender.ts'
 import type { RequestSize } from './request-size.ts'
 
 /** Errors of a whole request that one message can cause. `BADRESPONSE` includes a firewall's rejection. */
@@ -29,6 +29,7 @@ export class Batch implements Call {
   readonly timeoutMs: number | undefined
   readonly calledMs: number
   firstRunMs: number | undefined
+  spoiledResponses: number | undefined
   readonly #size: RequestSize
   readonly #abandoned = new AbortController()
   readonly #pending = new Set<Publish>()
@@ -38,6 +39,7 @@ export class Batch implements Call {
   #key: string | undefined
   #bytes = 0
   #needsSplit = false
+  #wasRejected = false
 
   constructor(size: RequestSize, times: Pick<Call, 'timeoutMs' | 'calledMs' | 'firstRunMs'>) {
     this.#size = size
@@ -65,28 +67,32 @@ export class Batch implements Call {
     publish.signal.addEventListener('abort', this.#dropAborted)
   }
 
-  encode(): ReturnType<Call['encode']> {
+  encode(dropsIds: boolean): Encoded {
+    if (dropsIds) this.#wasRejected = false
     // Other messages at the same indexes need other ids.
     if (this.#pending.size !== this.#sent.length) this.#key = crypto.randomUUID()
     const key = this.#key
     const sent = (this.#sent = [...this.#pending])
     const [first] = sent
     if (first && sent.length === 1) return { body: first.json, key: (first.key ??= key) }
+    const keepsIds = this.firstRunMs !== undefined || this.#wasRejected
     const messages = sent.map((each, at) => {
-      if (this.firstRunMs !== undefined) return JSON.stringify({ id: each.key, ...each.input })
+      if (keepsIds) return JSON.stringify({ id: each.key, ...each.input })
       // Not in the body, because a server with ids disabled ignores only the header.
       each.key = `${key}/${at}`
       return each.json
     })
-    return { body: `{"messages":[${messages.join()}]}`, key }
+    return { body: `{"messages":[${messages.join()}]}`, key, count: sent.length, keepsIds }
   }
 
   failed(failure: Failure): boolean {
     const { error } = failure
+    if (failure.isRejection) this.#wasRejected = true
     if (error.receivers) return this.#failedInPart(failure, error.receivers)
     this.#needsSplit = this.#sent.length > 1 && CONTENT_ERRORS.includes(error.code)
     if (this.#needsSplit) this.#size.shrinkAfter(error, this.#bytes)
-    else for (const each of this.#pending) each.failures.push(failure)
+    if (!this.#needsSplit || failure.isSpoiled)
+      for (const each of this.#pending) each.failures.push(failure)
     return error.retry
   }
 
@@ -102,6 +108,8 @@ export class Batch implements Call {
         .filter(({ length }) => length > 0)
         .map((half) => {
           const batch = new Batch(this.#size, this)
+          batch.#wasRejected = this.#wasRejected
+          batch.spoiledResponses = this.spoiledResponses
           for (const each of half) batch.add(each)
           return batch
         })

@@ -4,7 +4,7 @@ import { RETRY_AGE_HEADER } from '../../retry-window.ts'
 import { sendAttempt } from '../attempt.ts'
 import { Budget } from '../budget.ts'
 import { monotonicMs, sleep } from '../clock.ts'
-import type { Failure } from '../outcome.ts'
+import type { Failure, Outcome } from '../outcome.ts'
 import type { Connection } from '../settings.ts'
 import type { Slots } from '../slots.ts'
 
@@ -15,6 +15,9 @@ const MIN_RETRY_MS = 100
 
 /** A timer can fire a little early. The rest is too short to give the next URL a chance. */
 const TIMER_SLACK_MS = 5
+
+/** Few, because a wrong URL also gives such responses. */
+const SPOILED_RETRIES = 3
 
 /** The part of its time that a call may spend in the queue. The rest is for its request. */
 export const QUEUED_SHARE = 0.9
@@ -31,6 +34,17 @@ const NOT_SENT: Failure = {
 
 type Fields = Record<string, unknown>
 
+/** The content of one attempt. */
+export interface Encoded {
+  readonly body: string
+  /** The `Idempotency-Key`. */
+  readonly key: string | undefined
+  /** The number of messages, for a batch. */
+  readonly count?: number | undefined
+  /** The body has the ids that its messages had in an earlier request. */
+  readonly keepsIds?: boolean
+}
+
 /** A call of an operation, or a batch of publishes. */
 export interface Call {
   readonly name: OperationName
@@ -41,8 +55,9 @@ export interface Call {
   readonly calledMs: number
   /** The start of the first attempt that may have run. */
   firstRunMs?: number | undefined
-  /** Returns the body and the `Idempotency-Key` of the next attempt. */
-  encode(): { readonly body: string; readonly key: string | undefined }
+  spoiledResponses?: number | undefined
+  /** Encodes the next attempt. @param dropsIds The server has no ids, so a proxy's earlier rejection has to be trusted. */
+  encode(dropsIds: boolean): Encoded
   /** Records a failure. @returns Whether a retry can help. */
   failed(failure: Failure): boolean
 }
@@ -87,27 +102,15 @@ export class Sender {
       for (const url of candidates) {
         signal?.throwIfAborted()
         const startMs = monotonicMs()
-        const { body, key } = call.encode()
-        const { onAlive, ...limits } = budget.nextAttempt(operation)
-        const outcome = await sendAttempt(this.#connection, {
-          url,
-          name,
-          headers: (isHedge) =>
-            retryHeaders(key, call.firstRunMs ?? (isHedge ? startMs : undefined)),
-          body,
-          signal,
-          hedgeSlots,
-          ...limits,
-          onAlive: () => {
-            this.#heardMs = monotonicMs()
-            onAlive()
-          },
-        })
+        const outcome = await this.#attempt(call, url, budget, hedgeSlots)
         if ('result' in outcome || (outcome.isAnswer && !outcome.error.retry))
           this.#heardMs = monotonicMs()
         if ('result' in outcome) return outcome.result
         if (outcome.mayHaveRun) call.firstRunMs ??= startMs
-        const isTemporary = call.failed(outcome)
+        if (outcome.isSpoiled) call.spoiledResponses = (call.spoiledResponses ?? 0) + 1
+        const isTemporary =
+          call.failed(outcome) ||
+          (outcome.isSpoiled && (call.spoiledResponses ?? 0) <= SPOILED_RETRIES)
         if (outcome.isAnswer && !isTemporary) return undefined
         this.#urls.delete(url)
         this.#urls.add(url)
@@ -124,6 +127,40 @@ export class Sender {
       if (delayMs + MIN_RETRY_MS >= budget.leftMs()) return undefined
       await sleep(delayMs, signal)
     }
+  }
+
+  async #attempt(
+    call: Call,
+    url: string,
+    budget: Budget,
+    hedgeSlots: Slots,
+    dropsIds = false,
+  ): Promise<Outcome> {
+    const { name, signal, firstRunMs } = call
+    const startMs = monotonicMs()
+    const { body, key, count, keepsIds } = call.encode(dropsIds)
+    const { onAlive, ...limits } = budget.nextAttempt(operationOf(name))
+    const outcome = await sendAttempt(this.#connection, {
+      url,
+      name,
+      count,
+      headers: (isHedge) =>
+        retryHeaders(key, firstRunMs ?? (isHedge || keepsIds ? startMs : undefined)),
+      body,
+      signal,
+      hedgeSlots,
+      ...limits,
+      onAlive: () => {
+        this.#heardMs = monotonicMs()
+        onAlive()
+      },
+    })
+    // A server without ids answers so to any request with a retry age, and does not run it.
+    const lacksIds =
+      'error' in outcome && outcome.error.code === 'UNKNOWN' && !outcome.error.receivers
+    return lacksIds && keepsIds && firstRunMs === undefined
+      ? this.#attempt(call, url, budget, hedgeSlots, true)
+      : outcome
   }
 }
 

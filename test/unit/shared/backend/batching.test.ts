@@ -112,7 +112,7 @@ function faultyServer(dice, isOld) {
             { status: error.retry ? 503 : 400 },
           ),
       )
-    return dice.oneIn(6) ? dice.pick([resets, hangs, echoes(502)])(init) : response
+    return dice.oneIn(6) ? dice.pick([resets, hangs, echoes(502), echoes(429)])(init) : response
   }
   return { serve, arrived }
 }
