@@ -3,6 +3,7 @@ import { systemClock } from '../../base/clock.ts'
 import { nodeText } from '../../upstream/node.ts'
 import type { Invocation } from '../remote/arguments.ts'
 import { validInput } from '../remote/perform.ts'
+import { namesLocalServer } from '../remote/same-server.ts'
 import { findRemote } from '../remote/url.ts'
 import { jsonText } from '../terminal.ts'
 import { Clients } from './clients.ts'
@@ -29,7 +30,7 @@ export async function bench(
   report: (note: string) => void,
 ): Promise<number> {
   const options = await validInput(BENCH.input, invocation)
-  checkServer(invocation, options, report)
+  if (!(await namesLocalServer(invocation))) checkServer(invocation, options, report)
   const load = loadOf(options)
   const deployment = findDeployment(invocation, options, load, report)
   const plan = await makePlan(deployment, options, report)

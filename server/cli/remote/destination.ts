@@ -1,10 +1,13 @@
+import { existsSync } from 'node:fs'
+import { resolve } from 'node:path'
 import type { BackendError } from '../../../shared/operations/error.ts'
 import { findTextMistake } from '../../base/text-mistakes.ts'
+import { CONFIGURATION } from '../init.ts'
 import type { Api } from './api.ts'
 import type { Invocation } from './arguments.ts'
 import { loginOf, noLogin, passwordAdvice, TOKEN_ADVICE } from './credentials.ts'
 import { findTarget, type Target } from './target.ts'
-import { findRemote, type Remote } from './url.ts'
+import type { Remote } from './url.ts'
 import type { WebSocketTarget } from './websocket.ts'
 
 /** Where a command acts. It remembers the login that it hands out, to advise on a rejection. */
@@ -16,10 +19,19 @@ export class Destination {
   readonly #invocation: Invocation
   readonly #report: (note: string) => void
 
-  constructor(invocation: Invocation, report: (note: string) => void) {
-    this.remote = findRemote(invocation)
+  constructor(invocation: Invocation, remote: Remote | undefined, report: (note: string) => void) {
+    this.remote = remote
     this.#invocation = invocation
     this.#report = report
+  }
+
+  /** The remedy for a failure at `RESPCAST_URL`, if the user may have meant this folder's server. */
+  get alternative(): string[] {
+    return this.remote &&
+      this.#invocation.url === undefined &&
+      existsSync(resolve(process.cwd(), CONFIGURATION))
+      ? [`To use this folder's server instead of RESPCAST_URL, pass ${CONFIGURATION}.`]
+      : []
   }
 
   resp(): Target {

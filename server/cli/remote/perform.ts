@@ -25,7 +25,7 @@ export async function perform(
 ): Promise<void> {
   const operation = operationOf(name)
   const { remote } = destination
-  const input = await inputOf(invocation)
+  const { input } = invocation
   try {
     const result = await (remote
       ? overHttp(name, input, () => destination.api(remote))
@@ -71,8 +71,8 @@ async function overHttp(name: OperationName, input: Fields, findApi: () => Api):
   return invoke(findApi(), name, input)
 }
 
-/** Reads a stream, because `readFileSync(0)` fails on a non-blocking pipe that is still empty. */
-async function inputOf({ input, piped }: Invocation): Promise<Fields> {
+/** The arguments, with standard input. It reads a stream, because `readFileSync(0)` fails on a non-blocking pipe that is still empty. */
+export async function inputOf({ input, piped }: Invocation): Promise<Fields> {
   if (piped === undefined) return input
   const bytes = Buffer.concat((await process.stdin.toArray()) as Buffer[])
   return { ...input, [piped]: piped === 'payload' ? bytes : decodeTextFile(bytes).trim() }

@@ -5,10 +5,11 @@ import { RespcastError } from '../../base/errors.ts'
 import { hasSwitch } from '../flags.ts'
 import { isFile } from '../server-arguments.ts'
 import { jsonText, linesText } from '../terminal.ts'
-import { readArguments } from './arguments.ts'
+import { readArguments, type Invocation } from './arguments.ts'
 import { NoResponse } from './connection.ts'
 import { Destination } from './destination.ts'
-import { perform } from './perform.ts'
+import { inputOf, perform } from './perform.ts'
+import { atIntendedServer } from './same-server.ts'
 import type { Syntax } from './syntax.ts'
 import { tail } from './tail.ts'
 import { usageLine } from './usage.ts'
@@ -29,19 +30,25 @@ export async function runRemote(syntax: Syntax, args: readonly string[]): Promis
       return await (await import('../bench/bench.ts')).bench(invocation, isJson, report)
     if (syntax.operation === 'doctor')
       return await (await import('../doctor/doctor.ts')).doctor(invocation, isJson, report)
-    destination = new Destination(invocation, report)
-    if (syntax.operation === 'tail') await tail(invocation, destination, isJson, report)
-    else await perform(syntax.operation, invocation, destination, isJson)
+    const { operation } = syntax
+    let input: Invocation['input'] | undefined
+    await atIntendedServer(invocation, report, async (remote) => {
+      destination = new Destination(invocation, remote, report)
+      if (operation === 'tail') return tail(invocation, destination, isJson, report)
+      input ??= await inputOf(invocation)
+      await perform(operation, { ...invocation, input }, destination, isJson)
+    })
     return 0
   } catch (thrown) {
     const error = backendErrorOf(thrown)
     const { code, message } = error
     const advice = destination?.advise?.(error)
+    const alternative = destination?.alternative ?? []
     const isMisuse = code === 'BADREQUEST' && advice === undefined
     if (isJson) process.stdout.write(jsonText({ error }))
     else if (isMisuse) report(message, '', usageLine(syntax), `See respcast ${syntax.name} --help.`)
-    else if (advice === undefined || error instanceof NoResponse) report(message)
-    else report(`${code} ${message}`, ...advice)
+    else if (advice === undefined || error instanceof NoResponse) report(message, ...alternative)
+    else report(`${code} ${message}`, ...advice, ...alternative)
     return isMisuse ? 2 : 1
   }
 }

@@ -23,12 +23,19 @@ const NAMES_SERVER = /^(?!--)|^--(port|tls-port|bind|include)=/
 
 /** @returns Undefined if the command uses RESP. @throws {BackendError | RespcastError} */
 export function findRemote(invocation: Invocation): Remote | undefined {
-  if (invocation.url !== undefined) return remoteOf(invocation)
-  const isResp =
-    exportedUrl() === '' ||
-    invocation.argv.some((arg) => NAMES_SERVER.test(arg)) ||
-    listed(exportedUrl()).some((url) => isOwnServer(url, invocation))
-  return isResp ? undefined : remoteOf(invocation)
+  return invocation.url !== undefined || usesExportedUrl(invocation)
+    ? remoteOf(invocation)
+    : undefined
+}
+
+/** Reports whether `RESPCAST_URL` decides where a command acts. @throws RespcastError */
+export function usesExportedUrl(invocation: Invocation): boolean {
+  return (
+    invocation.url === undefined &&
+    exportedUrl() !== '' &&
+    !invocation.argv.some((arg) => NAMES_SERVER.test(arg)) &&
+    !listed(exportedUrl()).some((url) => isOwnServer(url, invocation))
+  )
 }
 
 /** Reads the URL, even that of this machine's server. @throws {BackendError} */
