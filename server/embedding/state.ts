@@ -12,6 +12,7 @@ import { LOCK_NAME } from '../storage/directory-lock.ts'
 import { DirectoryLocks, type StateFiles } from '../storage/directory-locks.ts'
 import { workerPath } from '../storage/worker-path.ts'
 import { countRevocations } from '../token/revoke/stored.ts'
+import { mergeFolders } from './merge/folders.ts'
 
 /** Watchers skip dot folders, and an install would empty `node_modules`. The development profile locks `.respcast` itself. */
 const HIDDEN = '.respcast/embedded'
@@ -36,7 +37,7 @@ export function noStateFiles(log: Logger): StateFiles {
  */
 export async function claimStateFiles(config: Settings, log: Logger): Promise<StateFiles> {
   const group = groupOf(config)
-  const layout = layoutOf(config, group !== '')
+  const layout = await layoutOf(config, group !== '', log)
   const stateOf = (slot: number): StateFiles => ({
     locks: new DirectoryLocks(systemClock, log, {
       group,
@@ -80,7 +81,7 @@ function groupOf(config: Settings): string {
   return createHash('sha256').update(fleet).digest('hex')
 }
 
-function layoutOf(config: Settings, isShared: boolean): Layout {
+async function layoutOf(config: Settings, isShared: boolean, log: Logger): Promise<Layout> {
   const isSet = (name: 'dir' | (typeof STATE_FILES)[number]): boolean =>
     config.source(name).kind !== 'default' && config.text(name) !== ''
   if (isSet('dir') || isSet('token-log-file'))
@@ -88,7 +89,9 @@ function layoutOf(config: Settings, isShared: boolean): Layout {
   // `dir` itself stays, because relative paths of secrets start there.
   const hidden = config.inDir(HIDDEN)
   const namedAudit = isSet('token-audit-file') ? config.path('token-audit-file') : undefined
-  const isInPlace = staysInWorkingFolder(config, { hidden, isShared, namedAudit })
+  const isInPlace =
+    hasWorkingState(config, namedAudit) &&
+    (isShared || (await reunite(config, hidden, namedAudit, log)))
   return {
     pathOf(path, slot) {
       const stays = path === namedAudit || (isInPlace && slot === 0)
@@ -108,28 +111,48 @@ function createFolder(folder: string): void {
 }
 
 /** Releases up to 0.3.0 keep their state in the working folder. After a rollback, both folders have some. */
-function staysInWorkingFolder(
-  config: Settings,
-  {
-    hidden,
-    isShared,
-    namedAudit,
-  }: { hidden: string; isShared: boolean; namedAudit: string | undefined },
-): boolean {
+function hasWorkingState(config: Settings, namedAudit: string | undefined): boolean {
   const tokenLog = config.path('token-log-file')
   const hasState = [tokenLog, config.inDir(SNAPSHOT_NAME)].some(existsSync)
   // An audit log that the user has named, and its lock, may be there in either layout.
   const hasTraces =
     !namedAudit && (existsSync(config.path('token-audit-file')) || hasLock(config.path('dir')))
-  if (!hasState && !hasTraces) return false
-  const hiddenLog = tokenLog && join(hidden, basename(tokenLog))
-  const nowMs = systemClock.wallMs()
-  if (isShared || countRevocations(hiddenLog, nowMs) === 0) return true
-  if (countRevocations(tokenLog, nowMs) === 0) return false
-  throw new RespcastError(
-    'ERR_DATA_DIR',
-    `dir: both ${tokenLog} and ${hiddenLog} have revocations in effect. Move one of these files away, and repeat its revocations.`,
-  )
+  return hasState || hasTraces
+}
+
+/**
+ * Merges the state of both folders. It goes to the working folder, where a further rollback finds it, unless only the hidden one has revocations.
+ *
+ * @returns True for the working folder.
+ */
+async function reunite(
+  config: Settings,
+  hidden: string,
+  namedAudit: string | undefined,
+  log: Logger,
+): Promise<boolean> {
+  if (!existsSync(hidden)) return true
+  const [working, tokenLog] = [config.path('dir'), config.path('token-log-file')]
+  const hasRevocations = (folder: string): boolean =>
+    countRevocations(tokenLog && join(folder, basename(tokenLog)), systemClock.wallMs()) > 0
+  const inHidden = hasRevocations(hidden)
+  const isInPlace = !inHidden || hasRevocations(working)
+  const [from, into] = isInPlace ? [hidden, working] : [working, hidden]
+  const audit = { auditLog: config.path('token-audit-file'), sharesAudit: namedAudit !== undefined }
+  try {
+    const facts = await mergeFolders({ from, into, tokenLog, ...audit }, log)
+    if (facts)
+      log.warn({ from, into, ...facts }, 'merged the state that a rollback left in two folders')
+  } catch (cause) {
+    const text = `dir: cannot merge the state of ${from} into ${into}: ${(cause as Error).message}`
+    if (inHidden && isInPlace)
+      throw new RespcastError(cause instanceof RespcastError ? cause.code : 'ERR_DATA_DIR', text, {
+        cause,
+      })
+    // No revocation is at stake, and the next start tries again.
+    log.warn({}, text)
+  }
+  return isInPlace
 }
 
 function hasLock(folder: string): boolean {

@@ -547,7 +547,7 @@ export class RevocationTable {
 }
 
 /** The lowest value of the counter that an entry allows. Ids of gateways do not count: their counters start at random offsets. */
-function nextIdOf(entry: LogEntry): number {
+export function nextIdOf(entry: LogEntry): number {
   if (entry.op === 'next') return entry.id < IDS_PER_NODE / 2 ? entry.id : 1
   const id = entry.op === 'revoke' ? entry.record.id : entry.op === 'lift' ? entry.id : 0
   return id < IDS_PER_NODE ? id + 1 : 1

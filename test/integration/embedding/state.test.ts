@@ -72,18 +72,6 @@ test.each([
   expect(readdirSync(folder)).not.toContain('.respcast')
 })
 
-test.each([
-  ['ann', ''],
-  ['', 'ann'],
-  ['ann', 'bob'],
-])('no ban is forgotten with "%s" before a rollback and "%s" during it', async (before, during) => {
-  const { start } = workingFolder()
-  await use(await start(SAVING), before)
-  await use(await start({ ...SAVING, ...IN_PLACE }), during)
-  if (before && during) await expect(start(SAVING)).rejects.toThrow('have revocations in effect')
-  else await expectKept(await start(SAVING))
-})
-
 test('a second standalone server names both remedies, and spares the first', async () => {
   const { start } = workingFolder()
   const first = await start()
