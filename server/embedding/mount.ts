@@ -8,7 +8,7 @@ import { RespcastError } from '../base/errors.ts'
 import { Gateway } from '../gateway.ts'
 import { publicAddressOf, rejectPublicListener } from './host/listener.ts'
 import { afterCloseHooks } from './host/close-hooks.ts'
-import { problemLogOf, visibleLogOf } from './host/log.ts'
+import { emitWarningNow, problemLogOf, visibleLogOf } from './host/log.ts'
 import { HostRequests } from './host/requests.ts'
 import { beforeUnhandledSignal } from './host/signals.ts'
 import { respcastPlugin } from './plugin.ts'
@@ -20,6 +20,7 @@ import { checkedConfigOf, configOf } from './config.ts'
 import { storedSecret, storeSecret } from './generated-secret.ts'
 import type { EmbedOptions } from './options.ts'
 import { claimStateFiles, noStateFiles } from './state.ts'
+import { warnIfUnreachable } from './unreachable.ts'
 
 /** Before the 10 s after which Docker kills a process. */
 const SLOW_CLOSE_MS = 5_000
@@ -104,6 +105,8 @@ async function start(
     await gateway.stop()
     throw error
   }
+  if (!options.testing)
+    warnIfUnreachable(app, core, options.log ?? visibleLogOf(app, emitWarningNow))
   return { endRegistration, gateway }
 }
 

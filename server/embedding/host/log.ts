@@ -7,6 +7,8 @@ import { findDirective } from '../../config/directives.ts'
 import type { Settings } from '../../config/settings.ts'
 import { generatedSecretOf } from '../channels.ts'
 
+const WARNING = 'RespcastWarning'
+
 /** A problem that returns, such as an outage of the upstream, is reported again after this time. */
 const REPEAT_MS = 3_600_000
 
@@ -33,11 +35,20 @@ interface Line extends Record<string, unknown> {
 }
 
 /** Returns the application's logger. Fastify has none by default, and problems then become process warnings. */
-export function visibleLogOf(app: FastifyInstance): PlainLog & LineLog {
-  if (app.log.level) return app.log
-  const warn = (fields: object, text: string): void =>
-    process.emitWarning(text, { type: 'RespcastWarning', detail: JSON.stringify(fields) })
-  return { debug: () => {}, info: () => {}, warn, error: warn }
+export function visibleLogOf(app: FastifyInstance, warn = emitWarning): PlainLog & LineLog {
+  return app.log.level ? app.log : { debug: () => {}, info: () => {}, warn, error: warn }
+}
+
+function emitWarning(fields: object, text: string): void {
+  process.emitWarning(text, { type: WARNING, detail: JSON.stringify(fields) })
+}
+
+/** Emits a process warning even during `exit`. `process.emitWarning` waits for a tick that never comes then. */
+export function emitWarningNow(fields: object, text: string): void {
+  process.emit(
+    'warning',
+    Object.assign(new Error(text), { name: WARNING, detail: JSON.stringify(fields) }),
+  )
 }
 
 /** A log for the server that passes each problem on to the application once, with the options that it names. */
