@@ -18,7 +18,7 @@ const DAMAGED = {
   'another object': json({ ok: true }),
   'a count of another type': json({ receivers: 'many' }),
   'too few results': json({ receivers: 7, results: [{ receivers: 7 }] }),
-  'empty results': json({ receivers: 7, results: Array(32).fill({}) }),
+  'empty results': json({ receivers: 7, results: Array.from({ length: 32 }, () => ({})) }),
   'too few outcomes': json({ error: { ...error, receivers: [7] } }),
   ...Object.fromEntries([200, 429, 502].map((status) => [`a ${status} page`, page(status)])),
   ...Object.fromEntries(
@@ -100,7 +100,8 @@ test.each([{}, NO_IDS])("batches pass a proxy's size limit, with %j", async (dir
 test('a message that the caller repeats does not get the id of a rejected one', async () => {
   const { through, arrived } = await start()
   const { publishBatch } = through(spoiling(page(413)))
-  const messages = Array(2).fill({ channel: 'a', payload: 'x' })
+  const message = { channel: 'a', payload: 'x' }
+  const messages = [message, message]
   await publishBatch(messages)
   await publishBatch(messages)
   expect(await arrived('a')).toHaveLength(4)

@@ -27,7 +27,7 @@ function application(more = {}) {
     for (const [name, ...args] of steps.filter(Boolean).map((step) => step.split(' ')))
       await app[name](...args)
     const state = {
-      banned: (await app.banned()).sort().join().replaceAll('jwt:', ''),
+      banned: (await app.banned()).map(String).sort().join().replaceAll('jwt:', ''),
       news: (await app.history('news')).messages
         .map(({ payload }) => payload)
         .reverse()

@@ -33,7 +33,7 @@ test.each([
   const cwd = folderWith({
     'job.mjs': `import { createServer } from 'node:http'
       import fastify from 'fastify'
-      import respcast, { attach } from '${pathToFileURL(join(ROOT, 'dist/server/embed.js'))}'
+      import respcast, { attach } from '${pathToFileURL(join(ROOT, 'dist/server/embed.js')).href}'
       const secret = crypto.randomUUID()
       const directives = { port: 0, 'jwt-issuer': 'a', 'jwt-audience': 'a', 'jwt-secret': secret }
       ${HOSTS[host]}
@@ -53,7 +53,7 @@ test.each([
 ])('a running process that %s gets %i warnings', async (_, count, step, options = {}) => {
   const port = await freePort()
   const { publish, server } = await workingFolder().start({ port }, options)
-  const warned = vi.fn()
+  const warned = vi.fn<() => void>()
   process.on('warning', warned)
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'hrtime'] })
   onTestFinished(() => void [vi.useRealTimers(), process.off('warning', warned)])
