@@ -88,9 +88,16 @@ async function attachTo(server: Server, options: AttachOptions): Promise<Attache
     await sleep(0)
     const { prefix = DEFAULT_PREFIX } = options
     if (!options.testing) await replaceViteInstance(config.path('dir'), { server, close })
-    const { endRegistration, gateway } = await mount(app, { ...options, prefix }, SLOW_CLOSE)
-    // Deferred, so that the code after `await attach()` or in the callback of `listen` has added its hooks.
-    const onListening = (): void => void sleep(0).then(() => endRegistration(true))
+    const { endRegistration, gateway, noteListening } = await mount(
+      app,
+      { ...options, prefix },
+      SLOW_CLOSE,
+    )
+    const onListening = (): void => {
+      noteListening?.()
+      // Deferred, so that the code after `await attach()` or in the callback of `listen` has added its hooks.
+      void sleep(0).then(() => endRegistration(true))
+    }
     app.addHook('preClose', async () => void server.off('listening', onListening))
     await app.ready()
     if (server.listening) onListening()

@@ -32,6 +32,8 @@ interface Mounted {
   /** To be called once the application has added its publish hooks. Messages of token sessions wait for that. */
   readonly endRegistration: (isOverdue?: boolean) => void
   readonly gateway: Gateway
+  /** To be called when a borrowed server listens. */
+  readonly noteListening: (() => void) | undefined
 }
 
 /**
@@ -105,9 +107,10 @@ async function start(
     await gateway.stop()
     throw error
   }
-  if (!options.testing)
-    warnIfUnreachable(app, core, options.log ?? visibleLogOf(app, emitWarningNow))
-  return { endRegistration, gateway }
+  const noteListening = options.testing
+    ? undefined
+    : warnIfUnreachable(app, core, options.log ?? visibleLogOf(app, emitWarningNow))
+  return { endRegistration, gateway, noteListening }
 }
 
 /** Closes the pages with the application's listener, and the rest after its requests and close hooks, which may still publish. */

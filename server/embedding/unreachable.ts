@@ -23,15 +23,19 @@ const NEVER_LISTENED =
 /** One for all closed servers, since a worker may attach for each job. */
 let closedWarning: ((code: number) => void) | undefined
 
-/** Wraps the methods, to warn once if they are used on a server that stays unreachable for {@link GRACE_MS}, or until the process exits. */
+/**
+ * Wraps the methods, to warn once if they are used on a server that stays unreachable for {@link GRACE_MS}, or until the process exits.
+ *
+ * @returns A function that reports a `listen` which Fastify does not know of.
+ */
 export function warnIfUnreachable(
   app: FastifyInstance,
   { clock, config, counters }: Pick<Core, 'clock' | 'config' | 'counters'>,
   log: LineLog,
-): void {
+): (() => void) | undefined {
   const { server } = app
   const names = localMethodsOf(config)
-  if (server.listening || names.length === 0) return
+  if (server.listening || names.length === 0) return undefined
   const calls = new Set<string>()
   let isWatching = true
   let timer: Timer | undefined
@@ -39,13 +43,13 @@ export function warnIfUnreachable(
     isWatching = false
     timer?.cancel()
     unsubscribe(REQUESTS, onRequest)
-    server.off('listening', end)
     process.off('exit', onExit)
   }
   const warn = (): void => {
     end()
     // An application may serve only the RESP port.
-    if (counters.connectionsReceived === 0) log.warn({ calls: [...calls] }, NEVER_LISTENED)
+    if (!server.listening && counters.connectionsReceived === 0)
+      log.warn({ calls: [...calls] }, NEVER_LISTENED)
   }
   // A start that has failed has its own error.
   const onExit = (code: number): void => (code === 0 ? warn() : undefined)
@@ -53,7 +57,8 @@ export function warnIfUnreachable(
     if ((message as { request: FastifyRequest }).request.server.server === server) end()
   }
   subscribe(REQUESTS, onRequest)
-  server.once('listening', end)
+  app.addHook('onListen', async () => end())
+  app.addHook('preClose', async () => server.listening && end())
   app.addHook('onClose', async () => {
     const isDue = isWatching && calls.size > 0
     end()
@@ -71,6 +76,7 @@ export function warnIfUnreachable(
     }
     Object.assign(methods, { [name]: watched })
   }
+  return end
 }
 
 /** The methods that reach only this process. */

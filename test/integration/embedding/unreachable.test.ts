@@ -21,6 +21,7 @@ const PUBLISH = "await live.publish('a', 'x')"
 
 test.each([
   ['attach', PUBLISH, ['publish']],
+  ['attach', `${PUBLISH}; app.listen(0, '127.0.0.1', () => app.close())`, undefined],
   ['attach', `${PUBLISH}; await live.ban('7'); process.exit()`, ['publish', 'ban']],
   ['plugin', "await live.signOut('7'); await app.close()", ['signOut']],
   ['plugin', `${PUBLISH}; await app.inject('/'); ${PUBLISH}; await app.close()`, undefined],
