@@ -73,14 +73,24 @@ export class Settling {
 
   /** Keeps a record that has ended for as long as its provisional tokens can be valid. */
   ended(record: Revocation, endedAtMs: number, nowMs: number): void {
-    for (const [other, atMs] of this.#dropAtMs) {
-      if (atMs > nowMs) break
-      this.#dropAtMs.delete(other)
-      this.#ended.delete(other)
-    }
+    this.dropEnded(nowMs)
     if (!settles(record) || endedAtMs + MAX_AFTER_CUTOFF_MS <= nowMs) return
     this.#dropAtMs.set(record, endedAtMs + MAX_AFTER_CUTOFF_MS)
     this.#ended.add(record)
+  }
+
+  /** The number of records that {@link ended} has kept. */
+  get endedCount(): number {
+    return this.#dropAtMs.size
+  }
+
+  /** Drops those whose provisional tokens have expired. */
+  dropEnded(nowMs: number): void {
+    for (const [record, atMs] of this.#dropAtMs) {
+      if (atMs > nowMs) break
+      this.#dropAtMs.delete(record)
+      this.#ended.delete(record)
+    }
   }
 
   /** Undefined for a token that keeps its lifetime. */

@@ -451,6 +451,7 @@ export class RevocationTable {
   #remember(ended: Revocation): void {
     this.#ended.add(ended)
     this.settling.ended(ended, this.endOf(ended) ?? 0, this.#clock.wallMs())
+    if (this.settling.endedCount > 0) this.#expiry.schedule()
   }
 
   #takeId(): number {
@@ -495,11 +496,13 @@ export class RevocationTable {
 
   #nextLookMs(): number | undefined {
     const { first } = this.#ends
-    return first && (first.endsAtMs - this.#clock.wallMs() < LOOK_MS ? NEAR_LOOK_MS : LOOK_MS)
+    if (!first) return this.settling.endedCount > 0 ? LOOK_MS : undefined
+    return first.endsAtMs - this.#clock.wallMs() < LOOK_MS ? NEAR_LOOK_MS : LOOK_MS
   }
 
   #look(): void {
     if (this.#ending?.isDone === false || !this.#isClockSet()) return
+    this.settling.dropEnded(this.#clock.wallMs())
     this.#ending = this.#scheduler.forEach(this.#due(), (id) => {
       // {@link followTerms} may not have reached this record yet.
       const kept = this.#retime(id)
@@ -509,7 +512,7 @@ export class RevocationTable {
       this.#remember(kept.record)
       this.onExpired(kept.record)
     })
-    if (!this.#ends.first) this.#expiry.cancel()
+    if (this.#nextLookMs() === undefined) this.#expiry.cancel()
   }
 
   /** The ids of the records that have ended by the wall clock. */

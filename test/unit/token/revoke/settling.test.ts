@@ -63,6 +63,15 @@ describe.each([
     expect(await token('REVOCATIONS')).toBe('*0\r\n')
     await expect(session(GRANTS, claims(12, { exp: NOW + 112 }))).rejects.toThrow('token expired')
   })
+
+  test('the ended record is dropped, although no other ends after it', async () => {
+    const { server, token } = revocable({ 'jwt-max-lifetime': '100', 'token-expiry-grace': '0' })
+    await token(`REVOKE ${words}`)
+    for (const count of [1, 0]) {
+      server.clock.advance(108_000)
+      expect(server.tokens.revocations.settling.endedCount).toBe(count)
+    }
+  })
 })
 
 test.each([

@@ -118,6 +118,8 @@ describe('A longer jwt-max-lifetime', () => {
     expect(server.tokens.revocations.size).toBe(1)
     server.clock.advance(2_000)
     expect(server.tokens.revocations.size).toBe(0)
+    // The ended record still covers its provisional tokens.
+    server.clock.advance(36_000)
     expect(server.clock.pendingTimers).toBe(0)
   })
 
