@@ -1,5 +1,6 @@
 import { Client } from '../client/client.ts'
 import { CLOSES } from '../client/close.ts'
+import { OutageNotices } from '../client/outage-notice.ts'
 import { BlockedReads } from '../history/blocked-reads.ts'
 import { createHistory } from '../history/create.ts'
 import { Followers } from '../history/followers.ts'
@@ -22,6 +23,7 @@ export function createChannels(host: Environment & Connections & Routing & Token
   const history = createHistory({
     ...stored,
     log,
+    sharedClock: host.sharedClock,
     atEndOfTurn: (callback) => flusher.beforeWrites(callback),
   })
   const snapshot = new SnapshotFile({ ...host, history, ids: broker.memoryIds })
@@ -36,6 +38,8 @@ export function createChannels(host: Environment & Connections & Routing & Token
     unrecorded: (follower) => follower instanceof Client && follower.close(CLOSES.upstreamGap),
   })
   const presence = new Presence({ ...stored, catalog: host.table.catalog, tokens: host.tokens })
+  const outageNotices = new OutageNotices({ ...host, history, presence })
   const hooks = new PublishHooks(host)
-  return { blockedReads, followers, history, hooks, presence, snapshot, sweeper: new Sweeper(host) }
+  const sweeper = new Sweeper(host)
+  return { blockedReads, followers, history, hooks, outageNotices, presence, snapshot, sweeper }
 }

@@ -5,6 +5,7 @@ import { ClientEviction } from '../client/eviction.ts'
 import { transportLimits } from '../client/limits.ts'
 import { applyUserChanges } from '../client/lost-subscriptions.ts'
 import { OutputGuard } from '../client/output-limits.ts'
+import { ReloadSlots } from '../client/reload-slots.ts'
 import { ReplyRates } from '../client/reply-rates.ts'
 import { SubscriptionRates } from '../client/subscription-rates.ts'
 import { ArenaPool } from '../delivery/arenas.ts'
@@ -47,6 +48,7 @@ export function createConnections(host: Environment & Acl, arenas = new ArenaPoo
       check: () => node.checkLease(),
     }),
     limits: transportLimits(config),
+    reloadSlots: new ReloadSlots(clock, host.random),
     replyRates: new ReplyRates(clock, config, counters),
     subscriptionRates: new SubscriptionRates(clock, config),
     turns: new RoundRobin({ atEndOfTurn, nowMs }),

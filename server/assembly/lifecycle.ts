@@ -50,6 +50,7 @@ export function lifecycle(core: Subsystems) {
       core.presence.start()
       core.broker.start()
       core.sweeper.start()
+      core.outageNotices.start()
       core.startup.begin([core.brokerStatus, core.history, core.presence])
       health.start()
     },
@@ -62,6 +63,7 @@ export function lifecycle(core: Subsystems) {
       core.guard.stop()
       core.eviction.stop()
       core.gapNotices.stop()
+      core.outageNotices.stop()
       core.load.stop()
       core.samples.stop()
       core.activity.stop()

@@ -28,6 +28,9 @@ export interface Gap {
   readonly name: string | undefined
 }
 
+/** A gap that is not over yet. */
+export type Interruption = Pick<Gap, 'holders' | 'name'>
+
 /**
  * The one path of every message and subscription. A subclass decides how a published message gets to {@link deliver}: directly, or through
  * an upstream that orders it for all gateways. The defaults are those of a broker that never has to wait.
@@ -123,6 +126,11 @@ export abstract class Broker {
 
   /** Adds a listener for gaps. Each is reported once it is over. */
   onGap(_listener: (gap: Gap) => void): void {}
+
+  /** Each is the same object for as long as it lasts. */
+  get interruptions(): Iterable<Interruption> {
+    return []
+  }
 
   /** The error line for a name (byte string) that clients may not use; undefined for all others. */
   reservedError(_space: Space, _name: string): ErrorLine | undefined {

@@ -8,6 +8,9 @@ import { CLOSES, closeWith } from './close.ts'
 /** WebSockets of a gateway that stays cut off are closed after so long, in ms: another gateway may serve them. */
 const CLOSE_AFTER_MS = 60_000
 
+/** A browser whose output is withheld cannot be notified of the pause, so it is closed much sooner. */
+const WITHHELD_MS = 1_000
+
 /** Span over which their returns are spread, in ms. */
 const RETURN_SPREAD_MS = 10_000
 
@@ -54,8 +57,9 @@ export class ClientFence {
       this.#withheld.push(client)
     }
     this.#timer?.cancel()
-    this.#timer = clock.after(CLOSE_AFTER_MS, () => {
-      this.#close([...clients.all()].filter(({ origin }) => isOfBrowser(origin)))
+    this.#timer = clock.after(WITHHELD_MS, () => {
+      this.#timer = clock.after(CLOSE_AFTER_MS - WITHHELD_MS, () => this.#close([...clients.all()]))
+      this.#close(this.#withheld)
     })
   }
 
@@ -69,7 +73,7 @@ export class ClientFence {
   #close(clients: readonly Client[]): void {
     const { random, scheduler } = this.#parts
     scheduler.forEach(clients, (client) => {
-      if (!this.#isFenced || client.closed) return
+      if (!this.#isFenced || client.closed || !isOfBrowser(client.origin)) return
       const retryMs = Math.floor(random() * RETURN_SPREAD_MS)
       client.close(closeWith(CLOSES.cutOff, { retryMs }))
     })

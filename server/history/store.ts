@@ -4,6 +4,7 @@ import type { PendingNames } from '../broker/broker.ts'
 import type { HistoryRule } from '../config/history-rules.ts'
 import type { ErrorLine } from '../resp/reply-writer.ts'
 import type { HistoryLog } from './log.ts'
+import type { Outage } from './outage.ts'
 import type { RangeQuery } from './range.ts'
 import type { HistoryRules } from './rules.ts'
 import type { Recorded } from './tail.ts'
@@ -78,6 +79,12 @@ export interface HistoryStore {
   readonly problems: readonly string[]
   /** Of a gateway: its history has worked, so its problems are a pause. */
   readonly hasStarted?: boolean
+  /** Of a gateway: its followers would not get a message that is published now. */
+  readonly isInterrupted?: boolean
+  /** Of a gateway: the upstream takes no writes, or no gateway records. */
+  readonly isBlocked?: boolean
+  /** The last one. Gateways share it, because a publish can go through any of them. */
+  outage?: Outage | undefined
   /** Undefined on a standalone server. */
   readonly shared: SharedHistory | undefined
   /** Messages that this server has recorded. */

@@ -128,6 +128,16 @@ function eventOf([kind, ...rest]: readonly RespValue[]): string {
     return eventText(event, [memberOf(field, rest[0])])
   }
   if (word === 'progress') return `: progress ${Number(rest[0])}\n\n`
+  if (word === 'paused') {
+    const scopes = rest.map((scope) => `{${memberOf('scope', scope)}}`)
+    return eventText(word, [`"paused":[${scopes.join()}]`])
+  }
+  if (word === 'outage') {
+    return eventText(
+      word,
+      ['head', 'endMs', 'agoMs'].map((field, at) => memberOf(field, rest[at])),
+    )
+  }
   if (word === 'gap') {
     const [name, fromMs, toMs] = rest
     const members = [`"fromMs":${Number(fromMs)}`, `"toMs":${Number(toMs)}`]

@@ -25,9 +25,10 @@ import { Rooms } from './presence/rooms.ts'
 import type { PresenceOptions, PresenceRoom } from './presence/types.ts'
 import type { PublishOptions } from './publishing/message.ts'
 import { Outbox } from './publishing/outbox.ts'
-import { areHandled } from './registry/handle.ts'
+import { areHandled, type Handle } from './registry/handle.ts'
+import { Outages } from './registry/outages.ts'
 import type { RegistryParts } from './registry/registry.ts'
-import { Renewals } from './registry/renewals.ts'
+import type { Renewals } from './registry/renewals.ts'
 import { checkCall } from './reserved-commands.ts'
 import type { Schema } from '../../shared/standard-schema.ts'
 import type { From } from './subscription/cursor.ts'
@@ -128,14 +129,20 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     bindMembers(this)
     this.#environment = environment
     this.#settings = settings
-    if (settings.askWhenDenied && typeof settings.token === 'function') {
-      this.#renewals = new Renewals(
+    if (settings.Renewals) {
+      this.#renewals = new settings.Renewals(
         environment,
         () => this.#connection,
         settings.authorize !== undefined,
       )
     }
+    const outages = new Outages({
+      clock: environment.clock,
+      link: () => this.#connection.online,
+      handles: () => this.#handles,
+    })
     const parts: RegistryParts = {
+      outages,
       environment,
       events: this.#events,
       joined: () => {
@@ -162,6 +169,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
         this.#refresh.stop()
         this.#renewals?.stop()
         for (const registry of this.#registries) registry.offline(cause)
+        outages.offline()
       },
       channels: () => [
         ...new Set([
@@ -173,6 +181,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
       ],
       switched: () => this.#outbox.drop(),
       pushed: (kind, items) => {
+        outages.pushed(kind, items)
         const [, name, first = null, second = null] = items
         if (!(name instanceof Uint8Array)) return
         const key = byteString(name)
@@ -438,6 +447,10 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     )
   }
 
+  get #handles(): Handle[] {
+    return this.#registries.flatMap(({ handles }) => handles)
+  }
+
   /** Starts a lazy client. */
   #use(): void {
     if (this.#isUnused) this.#connection.start()
@@ -544,7 +557,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     const isAboutUser =
       state.status === 'denied' &&
       /^(revoked|forbidden|signed-out|other-user)$/.test(state.cause.name)
-    const bindings = isAboutUser ? this.#registries.flatMap((registry) => registry.bindings) : []
+    const bindings = isAboutUser ? this.#handles.filter(({ isBinding }) => isBinding) : []
     this.#serve()
     const { status } = this.state
     // Only a background attempt leads from `denied` directly to `online`.

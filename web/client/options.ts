@@ -4,6 +4,7 @@ import { isJwt, routeProvider } from './connection/token-route.ts'
 import type { TokenHeaders, TokenProvider } from './connection/token-provider.ts'
 import { OWNER } from './owner.ts'
 import type { Owner, OwnerOptions } from './owner.ts'
+import { Renewals } from './registry/renewals.ts'
 import type { Cause } from './types.ts'
 
 /** Waits before a reconnect. Milliseconds. */
@@ -153,9 +154,11 @@ export const DEFAULT_TIMES = {
 }
 
 /** {@link ConnectOptions} with every time limit filled in. */
-export type Settings = ConnectOptions & { readonly owner?: Owner | undefined } & Readonly<
-    typeof DEFAULT_TIMES
-  >
+export type Settings = ConnectOptions & {
+  readonly owner?: Owner | undefined
+  /** Set if a denial may cause a token request. The client does not import it, which keeps it out of the console's bundle. */
+  readonly Renewals?: typeof Renewals | undefined
+} & Readonly<typeof DEFAULT_TIMES>
 
 /**
  * Fills in the defaults.
@@ -166,9 +169,11 @@ export function settingsOf(options: ConnectOptions & OwnerOptions): Settings {
   if (options.login) checkLogin(options.login, options)
   checkNumbers(options.reconnect, 'baseMs', 'maxMs', 'resetAfterMs', 'maxAttempts')
   const authorize = authorizerOf(options)
+  const token = authorize ?? boundTo(options, options.token)
+  const askWhenDenied = authorize ? true : options.askWhenDenied
   // Each is read by name, because a spread skips inherited options, such as the getters of a class.
   return {
-    token: authorize ?? boundTo(options, options.token),
+    token,
     authorize,
     tokenHeaders: undefined,
     debug: boundTo(options, options.debug),
@@ -179,7 +184,8 @@ export function settingsOf(options: ConnectOptions & OwnerOptions): Settings {
     codec: options.codec ?? (authorize && 'json'),
     resume: options.resume ?? (authorize && true),
     retry: options.retry,
-    askWhenDenied: authorize ? true : options.askWhenDenied,
+    askWhenDenied,
+    Renewals: askWhenDenied && typeof token === 'function' ? Renewals : undefined,
     lazy: options.lazy,
     owner: options[OWNER],
     signal: options.signal,

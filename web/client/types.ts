@@ -55,8 +55,8 @@ export type RecordedMessage<Data = Uint8Array> = Message<Data> & { readonly posi
 export type MessageHandler<Data = Uint8Array> = (message: Message<Data>) => void
 
 /**
- * - `pending`: there is no connection, or the current one has not confirmed it yet. Temporary errors are retried.
- * - `live`: the current connection has confirmed it: messages arrive.
+ * - `pending`: there is no connection, it has not confirmed the name yet, or the server cannot deliver now. Temporary errors are retried.
+ * - `live`: a message that is published now arrives.
  * - `denied`: refused or taken away; retried with the next connection or token, or by `retry()`.
  * - `ended`: finished, or refused from the start.
  */

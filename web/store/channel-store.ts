@@ -76,7 +76,7 @@ export interface ChannelReaction<Data, Value> {
   reduce?(value: Value, message: Message<Data>): Value
   /** Identifies the items of a value that is an array. An item replaces an earlier one with its key, such as its copy in a snapshot. */
   itemKey?(item: ItemOf<Value>): unknown
-  /** Messages may have been missed: reload their subject here. A new `from` and `initial` then replace the value. */
+  /** Messages may have been missed, or publishes have failed: reload their subject here. A new `from` and `initial` then replace the value. */
   onGap?(gap: Gap): void
   /** After a gap, rebuilds the value from `initial` and the kept messages that `from` names, such as `{ last: 50 }`. */
   readonly reloadOnGap?: boolean | undefined
@@ -132,7 +132,10 @@ type Hearing = Record<
   ) => Subscriber
 >
 
-type Listeners<Data> = SubscriptionListeners & { readonly message?: MessageHandler<Data> }
+type Listeners<Data> = SubscriptionListeners & {
+  readonly message?: MessageHandler<Data>
+  readonly outage?: (span: Gap) => void
+}
 
 const METHODS = { channel: 'subscribe', pattern: 'psubscribe', shard: 'ssubscribe' } as const
 
@@ -160,6 +163,9 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
   #stoppedMs: number | undefined
   /** Where the last subscription stopped, if it followed a history. The next one continues there. */
   #position: string | undefined
+  #loadedMs: number | undefined
+  /** The gap that `onGap` has yet to get, and the time at which its span ends, by `elapsedMs`. */
+  #unreported: readonly [gap: Gap, atMs: number] | undefined
 
   constructor(client: AnyClient, source: ChannelSource, initial: Value) {
     super(client, source.name, {
@@ -197,7 +203,7 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
     this.#dropSuccessor()
     this.#recovery = new GapRecovery(start)
     this.#position = start.from as string
-    this.#stoppedMs = undefined
+    this.#stoppedMs = this.#loadedMs = undefined
     this.change({ value: start.initial, position: this.#position })
     if (!old) return
     this.#subscription = this.#subscribe(start.from, this.#listeners)
@@ -212,7 +218,7 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
     if (this.reaction.reloadOnGap && !hasPast(from))
       throw new TypeError("reloadOnGap needs from: { last: count } or 'start'")
     this.#endRetries = retryWhenAllowed(this.#client, () => this.#subscription)
-    this.#subscription = this.#subscribe(this.#position ?? from, this.#listeners)
+    this.#subscription = this.#subscribe(this.#position ?? from, this.#listeners, this.#loadedMs)
     this.#status(this.#subscription.status)
   }
 
@@ -226,10 +232,17 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
     },
     paused: (paused) => this.change({ paused }),
     gap: (gap) => this.#gap(gap),
+    outage: (span) => {
+      // The history is complete, so only a new snapshot can add anything.
+      if (!this.reaction.onGap) return
+      this.#dropSuccessor()
+      if (!this.#recovery.hasHole) this.#recovery.gap(span.position)
+      this.#reportLater(span)
+    },
   }
 
   /** @param early The listeners until it becomes the store's subscription. One that has been replaced has none. */
-  #subscribe(from: From | undefined, early: Listeners<Data>): Subscriber {
+  #subscribe(from: From | undefined, early: Listeners<Data>, loadedMs?: number): Subscriber {
     const { kind, name, latest } = this.#source
     let own: Subscriber | undefined = undefined
     const to = (): Listeners<Data> => {
@@ -245,6 +258,9 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
         schema: this.#schema,
         from,
         latest,
+        loadedMs,
+        onOutage: (span) => to().outage?.(span),
+        onReload: () => this.#report(),
         on: {
           status: (status) => to().status?.(status),
           denied: (denial) => to().denied?.(denial),
@@ -330,6 +346,28 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
     this.#dropSuccessor()
     this.#recovery.gap(gap.position)
     this.#recover()
+    this.#reportLater(gap)
+  }
+
+  #reportLater(gap: Gap): void {
+    // During a pause, `reloadOnGap` has to wait too.
+    if (!this.reaction.onGap && !this.reaction.reloadOnGap) return
+    const spanMs = Math.max(gap.spanMs, this.#dueGap?.spanMs ?? 0)
+    this.#unreported = [{ ...gap, spanMs }, elapsedMs(systemClock)]
+    this.#subscription?.reload()
+  }
+
+  /** The span of a gap ends when it is reported. */
+  get #dueGap(): Gap | undefined {
+    const [gap, atMs = 0] = this.#unreported ?? []
+    return gap && { ...gap, spanMs: gap.spanMs + Math.floor(elapsedMs(systemClock) - atMs) }
+  }
+
+  #report(): void {
+    const gap = this.#dueGap
+    if (!gap || this.#subscription?.status !== 'live') return
+    this.#unreported = undefined
+    this.#recover()
     this.reaction.onGap?.(gap)
   }
 
@@ -339,6 +377,7 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
     this.#endRetries()
     this.#dropSuccessor()
     this.#position = subscription?.position
+    this.#loadedMs = subscription?.loadedMs
     // A start in the history is still valid if nothing was read from it.
     if (!this.#position && !hasPast(this.#source.from))
       this.#stoppedMs ??= elapsedMs(systemClock) - (subscription?.uncertainMs ?? 0)
@@ -372,6 +411,8 @@ export class ChannelStore<Data, Value> extends LingeringStore<ChannelSnapshot<Va
   #status(status: SubscriptionStatus): void {
     this.changeStatus(status, this.#subscription !== undefined)
     if (status !== 'live') return
+    // It may be from a subscription that has been replaced.
+    if (this.#unreported) this.#subscription?.reload()
     // A component that is shown again still has its old value, followed by a gap.
     if (this.#stoppedMs !== undefined)
       this.#gap({ spanMs: Math.ceil(elapsedMs(systemClock) - this.#stoppedMs) })

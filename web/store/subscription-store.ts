@@ -9,7 +9,7 @@ import { LingeringStore, retryWhenAllowed, type DenialState } from './lingering-
 export interface SubscriptionOptions<Data = unknown> {
   /** Gets every message, in order. */
   readonly onMessage?: ((message: Message<Data>) => unknown) | undefined
-  /** Load your data here. It is called when the channel is first live, and whenever messages may have been missed. */
+  /** Load your data here. It is called when the channel is first live, and whenever messages may have been missed or publishes have failed. */
   readonly onStale?: (() => unknown) | undefined
   /** False: nothing is subscribed, and the status is `pending`. Default true. */
   readonly enabled?: boolean

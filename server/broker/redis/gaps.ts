@@ -1,6 +1,6 @@
 import type { Clock } from '../../base/clock.ts'
 import type { Subscriber } from '../../pubsub/subscriber.ts'
-import type { Gap } from '../broker.ts'
+import type { Gap, Interruption } from '../broker.ts'
 import type { Source } from './source.ts'
 
 /** Sources that went out together, from that moment until the last of them is in force again. */
@@ -33,6 +33,10 @@ export class Gaps {
   /** Their length in seconds, together. */
   get seconds(): number {
     return this.#seconds
+  }
+
+  get open(): Iterable<Interruption> {
+    return this.#open
   }
 
   /** Sources that are to come back. */

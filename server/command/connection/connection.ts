@@ -1,4 +1,5 @@
 import { LAG_PING } from '../../../shared/lag-ping.ts'
+import { RELOAD_PING } from '../../../shared/outage-pushes.ts'
 import { RETRY_PING } from '../../../shared/retry-window.ts'
 import * as arg from '../argument.ts'
 import type { AclLogEvent } from '../../acl/log.ts'
@@ -220,10 +221,18 @@ function pushRetryWindow({ client, reply, server }: CommandContext): void {
   reply.integer(retryWindowMs(server))
 }
 
+function pushReloadSlot({ client, inTransaction, reply, server }: CommandContext): void {
+  if (client.protocol !== 3 || inTransaction) return
+  reply.push(2)
+  reply.bulk('reload')
+  reply.integer(server.reloadSlots.take(client))
+}
+
 function ping(context: CommandContext, request: Request): void {
   const { client, reply } = context
   if (request.count === 2 && request.text(1) === LAG_PING) pushLag(context)
   if (request.count === 2 && request.text(1) === RETRY_PING) pushRetryWindow(context)
+  if (request.count === 2 && request.text(1) === RELOAD_PING) pushReloadSlot(context)
   client.output.pacer?.checkpoint()
   if (request.count > 2) {
     reply.error(`ERR ${wrongArity('ping')}`)

@@ -115,7 +115,7 @@ export class SnapshotFile {
   }
 
   async #read(store: MemoryHistoryStore, { previous }: DirectoryLock): Promise<void> {
-    const { clock, config, ids } = this.#parts
+    const { clock, config, history, ids } = this.#parts
     const startMs = clock.monotonicMs()
     const maxBytes = config.memory('history-max-memory')
     const parts = { clock, maxBytes, previous, rules: store.rules }
@@ -124,6 +124,7 @@ export class SnapshotFile {
     await syncFolderOf(this.#path, files)
     store.head = restored.head
     store.log = restored.log
+    history.outage = { endMs: Math.floor(clock.wallMs()), head: restored.head }
     ids.restore(restored.ids, idLimitsOf(config), clock.monotonicMs())
     const facts = { ...this.#facts(startMs), reason: restored.doubt }
     if (restored.doubt === undefined) this.log.info(facts, 'history: loaded')

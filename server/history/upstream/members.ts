@@ -1,5 +1,6 @@
 import type { RespValue } from '../../../shared/resp/types.ts'
 import { textOf, itemsOf } from '../../upstream/replies.ts'
+import type { Outage } from '../outage.ts'
 
 /** A recorder is `joining` until it has a numbering. */
 export const RECORDER_STATES = ['joining', 'standby', 'writing'] as const
@@ -25,6 +26,8 @@ export interface Member {
   readonly canDelete?: boolean
   /** Its scripts remove expired channels, and leave room in the upstream. Earlier releases lack this field. */
   readonly canFree?: boolean
+  /** The last one that it knows of. Earlier releases lack this field. */
+  readonly outage?: Outage | undefined
 }
 
 /** The history of a namespace, as of the last check-in. */

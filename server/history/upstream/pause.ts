@@ -1,9 +1,18 @@
+import { scriptOf } from '../../upstream/script.ts'
 import { isWorking, type Member } from './members.ts'
 
 /** A recorder that is this far behind while the head stands still cannot write. */
 const STUCK_MS = 1_000
 /** One check could fall between the upstream's return and the recorders' first heartbeat. */
 const BLOCKED_CHECKS = 2
+
+/**
+ * Returns 0 if the upstream rejects writes, which the recorders learn only from the next message. It changes nothing. Without a shebang, the
+ * script itself is not rejected.
+ */
+export const CAN_WRITE = scriptOf(`
+return type(redis.pcall('HINCRBY', KEYS[1], 'evictions', 0)) == 'number' and 1 or 0
+`)
 
 /** How long all working recorders have been unable to write, by their own reports. 0 if one can. */
 export function stuckMs(recorders: readonly Member[]): number {

@@ -17,6 +17,7 @@ import { byteStringOf, payloadOf } from '../../delivery/segment.ts'
 import type { Message, Registry } from '../../pubsub/registry.ts'
 import type { ErrorLine } from '../../resp/reply-writer.ts'
 import { expireEverySecond, type HistoryLog } from '../log.ts'
+import { latestOutage, type Outage } from '../outage.ts'
 import type { HistoryRules } from '../rules.ts'
 import {
   UNAVAILABLE,
@@ -42,7 +43,7 @@ import {
   type SharedHistory,
 } from './members.ts'
 import { historyNames, type HistoryNames } from './names.ts'
-import { Pause, stuckMs } from './pause.ts'
+import { CAN_WRITE, Pause, stuckMs } from './pause.ts'
 import { Policy } from './policy.ts'
 import { Recorder } from './recorder.ts'
 import { RollCall } from './roll-call.ts'
@@ -66,12 +67,14 @@ export interface UpstreamStoreParts {
   readonly log: Logger
   readonly registry: Registry
   readonly scheduler: Scheduler
+  readonly sharedClock: Clock
 }
 
 /** The history of a gateway. The upstream keeps it, two gateways record it, and each gateway caches what its clients use. */
 export class UpstreamHistoryStore implements HistoryStore {
   recordedCount = 0
   receivedCount = 0
+  outage: Outage | undefined
   #shared: Omit<SharedHistory, 'isPaused' | 'readLagMs'>
   readonly #parts: UpstreamStoreParts
   readonly #names: HistoryNames
@@ -97,6 +100,7 @@ export class UpstreamHistoryStore implements HistoryStore {
   /** Until this monotonic time, the chosen recorders may be gateways that crashed before this one started. */
   #spareUntilMs = -Infinity
   #wasMixed = false
+  #isWritable = true
   /** Barriers in flight since the end of a fence. */
   #catchUps = 0
   /** The head at the last check-in, and the monotonic time at which it was seen to move. */
@@ -168,6 +172,14 @@ export class UpstreamHistoryStore implements HistoryStore {
 
   get hasStarted(): boolean {
     return this.#hasJoined && this.#policyProblem === undefined
+  }
+
+  get isInterrupted(): boolean {
+    return this.isBlocked || (this.#hasJoined && !this.isAvailable)
+  }
+
+  get isBlocked(): boolean {
+    return this.#hasJoined && !(this.#isWritable && this.#isRecorded())
   }
 
   get problems(): readonly string[] {
@@ -332,7 +344,9 @@ export class UpstreamHistoryStore implements HistoryStore {
       (reply) => {
         const isDue = this.#checkIn === 'again'
         this.#checkIn = 'idle'
-        if (reply === undefined || link !== this.#link) return
+        if (link !== this.#link) return
+        link.run(CAN_WRITE, [], (result) => (this.#isWritable = result !== 0))
+        if (reply === undefined) return
         this.#checkedIn(this.#parts.control.self.id, reply)
         // The link reports a rejection until the same script succeeds, and no client may need these again.
         if (link.problem) for (const script of ON_REQUEST) link.run(script, [], () => {})
@@ -344,7 +358,8 @@ export class UpstreamHistoryStore implements HistoryStore {
   #checkInArguments(): string[] {
     const { id, name, startedAtMs, isDraining } = this.#parts.control.self
     const { state, lagMs = 0, problem, rejectedMs } = this.#recorder ?? {}
-    const record = { id, name, host: hostname(), startedAtMs, isDraining, state, lagMs }
+    const { outage } = this
+    const record = { id, name, host: hostname(), startedAtMs, isDraining, state, lagMs, outage }
     const { text, globs } = this.#ownPolicy
     const uptimeMs = Math.ceil(this.#parts.clock.monotonicMs() - this.#startedMs)
     const member = writeMember({
@@ -391,8 +406,17 @@ export class UpstreamHistoryStore implements HistoryStore {
     }
     this.#record(shouldRecord(id, members) || this.#isSpare(members, nowMs))
     this.#cache.see({ epoch, number })
+    this.#learnOutage(members.filter((member) => member.id !== id))
     this.#hasJoined ||= this.#recorder?.state !== 'joining'
     this.#openCache()
+  }
+
+  #learnOutage(others: readonly Member[]): void {
+    // A draining gateway keeps the epoch alive, but rejects new connections.
+    const isLate = !this.#hasJoined && others.length > 0 && others.every((one) => one.isDraining)
+    this.outage = isLate
+      ? { endMs: Math.floor(this.#parts.sharedClock.wallMs()), head: this.head }
+      : latestOutage([this.outage, ...others.map(({ outage }) => outage)])
   }
 
   /** A starting gateway records although it is not chosen, unless it can rely on another to record what it acknowledges. */

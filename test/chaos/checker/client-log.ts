@@ -187,7 +187,7 @@ export class ClientLog {
       const name = latin1(items[1])
       const [fromMs, toMs] = [Number(items[2]), Number(items[3])]
       this.#add({ type: 'gap', name: name === '' ? undefined : name, fromMs, toMs })
-    } else if (what !== 'token') {
+    } else if (!['token', 'paused', 'outage'].includes(what)) {
       this.#add({ type: 'nonsense', text: `a push '${what}'` })
     }
   }

@@ -180,7 +180,7 @@ function* checkPlain(trace: Trace, connection: PlainConnection): Generator<Viola
   const received = new Set<Publish>()
   for (const { atMs, words } of pushes) {
     const [kind] = words
-    if (kind === 'gap' || kind === 'token') continue
+    if (['gap', 'token', 'paused', 'outage'].includes(kind)) continue
     const [channel = '', payload = '', ...more] = words.slice(kind === 'pmessage' ? 2 : 1)
     const isMessage = (kind === 'message' || kind === 'pmessage') && more.length === 0
     if (isMessage && INFRASTRUCTURE.test(channel)) continue

@@ -70,7 +70,7 @@ test('the health check, the console and a ban outlast an outage of a Redis witho
   })
   await checked(() => statusOf(instance, '/readyz')).toBe(200)
   expect([...health]).toEqual([200])
-  instance.kill()
+  await instance.kill()
   const next = await platform.start(ENV)
   expect([await listen(next, 'mallory'), await listen(next, 'ann')]).toEqual([401, 200])
 })

@@ -6,6 +6,27 @@ import { startRouter } from './router.ts'
 
 const KILL_MS = 10_000
 
+/** Starts an instance, and waits for its health check. It gets no traffic. */
+export async function startInstance(env, onSpawn = (_run) => {}) {
+  const port = await freePort()
+  const run = respcast({ onEnd: onTestFinished }, ['--platform'], {
+    env: { PORT: `${port}`, ...env },
+  })
+  onSpawn(run)
+  await run.says('ready to accept')
+  await expect
+    .poll(async () => (await fetch(`http://127.0.0.1:${port}/healthz`)).status, {
+      timeout: 30_000,
+    })
+    .toBe(200)
+  const stop = () => {
+    run.child.kill('SIGTERM')
+    const timer = setTimeout(() => run.child.kill('SIGKILL'), KILL_MS)
+    return run.ended.finally(() => clearTimeout(timer))
+  }
+  return { port, stop, kill: () => run.child.kill('SIGKILL') && run.ended }
+}
+
 /** An imitation of a hosting platform: variables only, one port behind a proxy, a Valkey with a password, and a new folder for each instance. */
 export async function startPlatform(tls?) {
   const valkey = await Node.start()
@@ -17,26 +38,8 @@ export async function startPlatform(tls?) {
   const instances = []
   let current
 
-  /** Starts an instance, and waits for its health check. It gets no traffic. */
-  async function start(env) {
-    const port = await freePort()
-    const run = respcast({ onEnd: onTestFinished }, ['--platform'], {
-      env: { PORT: `${port}`, REDIS_URL: redisUrl, ...env },
-    })
-    instances.push(run)
-    await run.says('ready to accept')
-    await expect
-      .poll(async () => (await fetch(`http://127.0.0.1:${port}/healthz`)).status, {
-        timeout: 30_000,
-      })
-      .toBe(200)
-    const stop = () => {
-      run.child.kill('SIGTERM')
-      const timer = setTimeout(() => run.child.kill('SIGKILL'), KILL_MS)
-      return run.ended.finally(() => clearTimeout(timer))
-    }
-    return { port, stop, kill: () => run.child.kill('SIGKILL') }
-  }
+  const start = (env) =>
+    startInstance({ REDIS_URL: redisUrl, ...env }, (run) => instances.push(run))
 
   /** Moves the traffic to a new instance, then stops the old one. @returns The exit code of that, or null if it was killed. */
   async function deploy(env, whileBothRun = async () => {}) {

@@ -88,6 +88,16 @@ describe('A gateway that is fenced', () => {
     expect(tcp.client.closed).toBe(false)
   })
 
+  test('closes a WebSocket whose output it withholds after a second, since no notice reaches it', async () => {
+    const { server, control } = coreWithControl()
+    const client = await subscriber(server)
+    publish(server, '1')
+    control.fence(true)
+    server.clock.advance(1000)
+    expect(client.read()).toBe('')
+    expect(client.sink.ends.at(-1)?.reason).toMatch(/^cut-off/)
+  })
+
   test('closes nobody if it serves again before', async () => {
     const { server, control } = coreWithControl()
     const client = await subscriber(server)

@@ -1,4 +1,6 @@
+import { byteString } from '../../../shared/bytes.ts'
 import { closeReason, type CloseName, closeNamed } from '../../../shared/close-codes.ts'
+import { RELOAD_PING } from '../../../shared/outage-pushes.ts'
 import { REJECTION_REASONS } from '../../../shared/rejection-reason.ts'
 import { RespReader } from '../../../shared/resp/reader.ts'
 import type { RespValue } from '../../../shared/resp/types.ts'
@@ -28,6 +30,9 @@ const LOST = 1006
 
 /** A stream is silent for less than that: the server sends comments. Milliseconds. */
 const LONGEST_SILENCE_MS = 60_000
+
+/** A stream cannot ask the server for a time to reload, so it takes a random one up to this. Milliseconds. */
+const RELOAD_SPREAD_MS = 2000
 
 /** The close reason of a stream that was silent for longer. */
 export const STREAM_TIMED_OUT = 'event stream timed out'
@@ -138,6 +143,8 @@ class EventSocket implements ClientSocket {
   #rooms = new Set<string>()
   /** Ends the stream in use. */
   #stream: AbortController | undefined
+  /** The stream in use has reported a pause. */
+  #hasPaused = false
   #isRunning = false
   #isOver = false
   #heardMs = 0
@@ -246,6 +253,8 @@ class EventSocket implements ClientSocket {
       this.#closed(LOST, STREAM_TIMED_OUT)
     // This reply did not pass through the stream, so it proves nothing about the stream's backlog.
     this.#push('lag', this.#lagMs)
+    if (echo && byteString(echo) === RELOAD_PING)
+      this.#push('reload', Math.floor(Math.random() * RELOAD_SPREAD_MS))
     this.#reply(echo ?? 'PONG')
   }
 
@@ -505,6 +514,9 @@ class EventSocket implements ClientSocket {
       return undefined
     }
     this.#heardMs = elapsedMs(this.#clock)
+    // The new stream may be at another gateway, and reports its own.
+    if (this.#hasPaused) this.#push('paused')
+    this.#hasPaused = false
     if (isAnother) {
       // The backlog of the previous stream was lost with it.
       if (isHeld) this.#gap('', 0)
@@ -566,6 +578,15 @@ class EventSocket implements ClientSocket {
       case 'gap':
         if ('position' in data) this.#follows.gap(data)
         else this.#gap(field(data, 'channel'), Number(data['toMs']) - Number(data['fromMs']))
+        break
+      case 'paused': {
+        const { paused } = JSON.parse(json) as { readonly paused: EventData[] }
+        this.#hasPaused = true
+        this.#push('paused', ...paused.map((one) => field(one, 'scope')))
+        break
+      }
+      case 'outage':
+        this.#push('outage', field(data, 'head'), Number(data['endMs']), Number(data['agoMs']))
         break
       case 'unsubscribed': {
         const space = SPACES.find((one) => has(data, one)) ?? 'channel'

@@ -40,6 +40,7 @@ export class Rooms extends Registry<Room, Watched> {
         name: utf8Text(bytes),
         options,
         events: this.parts.events,
+        isInterrupted: () => this.parts.outages.isPaused('presence'),
         join: () => this.#join(bytes, key, room),
         leave: (error) => this.remove(key, room, error),
       },

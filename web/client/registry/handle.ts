@@ -3,7 +3,7 @@ import type { Emitter } from '../emitter.ts'
 import { ClosedError, DeniedError } from '../errors.ts'
 import type { RespcastError } from '../errors.ts'
 import type { PresenceEvents } from '../presence/types.ts'
-import type { SubscriptionEvents, SubscriptionStatus } from '../types.ts'
+import type { Gap, SubscriptionEvents, SubscriptionStatus } from '../types.ts'
 
 /** The events of subscriptions and of rooms, other than messages. */
 type Notices = Omit<SubscriptionEvents, 'message'> & PresenceEvents
@@ -14,6 +14,12 @@ export interface BindingOptions {
   readonly showsDenial?: () => boolean
   /** Resolves once `showsDenial` has its answer for the current denial. */
   readonly rendered?: () => Promise<void>
+  /** Publishes may have failed, although no message is missing. */
+  readonly onOutage?: (span: Gap) => void
+  /** See `Subscriber.reload`. */
+  readonly onReload?: () => void
+  /** See `Subscriber.loadedMs`. Given by a binding that continues an earlier subscription. */
+  readonly loadedMs?: number | undefined
 }
 
 export interface HandleParts {
@@ -26,6 +32,8 @@ export interface HandleParts {
   join(): void
   /** Removes it from its registry. @returns Resolves when the server has answered. */
   leave(error: RespcastError): Promise<void>
+  /** The server has reported that it cannot deliver to it now. */
+  isInterrupted(): boolean
   /** Takes errors of the application's callbacks. */
   readonly events: Emitter
 }
@@ -79,6 +87,7 @@ export class Handle extends Target {
   #ready = deferred()
   #isRejected = false
   #status: SubscriptionStatus = 'pending'
+  #isConfirmed = false
 
   constructor(parts: HandleParts) {
     super()
@@ -120,6 +129,11 @@ export class Handle extends Target {
     return this.isLost ? 'pending' : this.#status
   }
 
+  /** It is live, or would be without an outage of the server. */
+  get isConfirmed(): boolean {
+    return this.#isConfirmed && !this.isLost
+  }
+
   unsubscribe(): Promise<void> {
     return this.#parts.leave(new ClosedError('ERR_CLOSED', 'The subscription was closed'))
   }
@@ -159,11 +173,11 @@ export class Handle extends Target {
     else this.#parts.join()
   }
 
-  /** Changes the status. */
+  /** Changes the status. `live` shows as `pending` while the server cannot deliver. */
   enter(status: SubscriptionStatus): void {
     this.isLost = false
-    if (this.#status === status || (this.error && status !== 'ended')) return
-    this.#status = status
+    if (this.error && status !== 'ended') return
+    this.#isConfirmed = status === 'live'
     if (status !== 'pending') this.isPaused = false
     if (status === 'live') {
       // A first denial may have rejected `ready` without ending it.
@@ -172,7 +186,10 @@ export class Handle extends Target {
       this.wasReady = this.mayAsk = true
       this.#ready.resolve()
     }
-    this.emit('status', status)
+    const shown = this.#isConfirmed && this.#parts.isInterrupted() ? 'pending' : status
+    if (this.#status === shown) return
+    this.#status = shown
+    this.emit('status', shown)
   }
 
   /** Rejects `ready`, if it is pending. */

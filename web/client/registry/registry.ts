@@ -16,6 +16,7 @@ import { COMMANDS } from '../subscription/pushes.ts'
 import type { Cause, Denial, SubscriptionKind } from '../types.ts'
 import { areHandled } from './handle.ts'
 import type { Handle } from './handle.ts'
+import type { Outages } from './outages.ts'
 import { TOO_MANY, type Renewals } from './renewals.ts'
 
 /** Waits before the retry of a command that got a temporary error. */
@@ -51,6 +52,7 @@ export interface Entry<Held extends Handle> {
 export interface RegistryParts {
   readonly environment: Environment
   readonly events: Emitter
+  readonly outages: Outages
   /** Undefined if denials are final. */
   readonly renewals: Renewals | undefined
   /** The client has `authorize`. */
@@ -93,9 +95,8 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
     return this.all().flatMap(({ kind, bytes }) => (kind === 'pattern' ? [] : utf8Text(bytes)))
   }
 
-  /** The handles of framework bindings. */
-  get bindings(): Handle[] {
-    return this.all().flatMap(({ handles }) => [...handles].filter(({ isBinding }) => isBinding))
+  get handles(): Handle[] {
+    return this.all().flatMap(({ handles }) => [...handles])
   }
 
   /**

@@ -1,7 +1,6 @@
 import { fullJitter } from '../../../shared/backoff.ts'
 import { utf8Text } from '../../../shared/bytes.ts'
 import { RIGHTS } from '../../../shared/token/status.ts'
-import type { Connection } from '../connection/connection.ts'
 import { replyError, type Link } from '../connection/link.ts'
 import type { Scope, TokenSource } from '../connection/token-source.ts'
 import type { ClientTimer, Environment } from '../environment.ts'
@@ -27,6 +26,14 @@ export const TOO_MANY = 'TOOMANY'
 type Obstacle = ReplyError | undefined
 
 type Failed = (obstacle: ReplyError) => void
+
+/** The part of the connection that renewals use. */
+interface Connection {
+  readonly tokens: TokenSource
+  readonly online: Link | undefined
+  renew(reason: 'denied', scopeOf: () => Scope): Promise<void>
+  renewFailed(error: unknown): void
+}
 
 /** A denial by the server that another token may end. */
 interface Doubt {

@@ -5,6 +5,7 @@ import { ClosedError, OverflowError } from '../errors.ts'
 import type { RespcastError } from '../errors.ts'
 import { deferred, Handle } from '../registry/handle.ts'
 import type { BindingOptions, HandleParts } from '../registry/handle.ts'
+import type { Outage, Outages } from '../registry/outages.ts'
 import type { Schema } from '../../../shared/standard-schema.ts'
 import { isAfter, justBefore } from './cursor.ts'
 import type { Cursor, From } from './cursor.ts'
@@ -41,8 +42,8 @@ export interface SubscribeOptions {
   /** Lets the server skip to the newest message when the client is behind, or the rule has `conflate`. */
   readonly latest?: boolean | undefined
   /**
-   * Load the channel's state here. It is called when the subscription is first live, and after each gap. With it, a channel that has
-   * a history rule resumes after a reconnect.
+   * Load the channel's state here. It is called when the subscription is first live, and once it is live after a gap or an outage of the
+   * server. With it, a channel that has a history rule resumes after a reconnect.
    */
   readonly onStale?: (() => unknown) | undefined
   /** Limits of the buffer for `for await`. */
@@ -60,6 +61,7 @@ export interface SubscriberParts extends HandleParts {
   readonly options: SubscribeOptions & BindingOptions
   readonly decode: Decoder
   readonly cursor: Cursor
+  readonly outages: Outages
   /** See {@link Subscriber.uncertainMs}. */
   uncertainMs(): number
   /** Messages of its followed channel are missing. */
@@ -79,6 +81,8 @@ export class Subscriber extends Handle implements Untyped {
   readonly needsHistory: boolean
   /** The start of the gap that it would have, while it is behind the other subscribers of its channel. By `elapsedMs`. */
   behindSinceMs: number | undefined
+  /** When the application last loaded the channel's state, by `elapsedMs`. Undefined: it will once the channel is live. */
+  loadedMs: number | undefined
   readonly #parts: SubscriberParts
   readonly #sequence = new Sequence()
   #buffer: MessageBuffer
@@ -86,7 +90,10 @@ export class Subscriber extends Handle implements Untyped {
   /** Messages are buffered for an iterator: no handler or listener takes them. */
   #keeps: boolean
   #dropped = 0
-  #isStale = false
+  #hasLoaded = false
+  /** The position of the state that the application started with, until it loads another. */
+  #loadedAt: Position | undefined
+  #checkedOutage: Outage | undefined
   /** The position of the last message, or of the start. */
   #delivered: Position | undefined
   /** The last gap for dropped messages covers those up to here. */
@@ -101,6 +108,10 @@ export class Subscriber extends Handle implements Untyped {
     this.#buffer = this.#newBuffer()
     this.#keeps = !parts.handler
     this.#delivered = cursor.position
+    if (cursor.position && !options.onStale) {
+      this.#loadedAt = cursor.position
+      this.loadedMs = options.loadedMs ?? parts.outages.nowMs
+    }
     this.reader = {
       cursor,
       hasRoom: () => !this.#canWait || this.#buffer.room > this.#sequence.length,
@@ -172,8 +183,20 @@ export class Subscriber extends Handle implements Untyped {
   }
 
   override enter(status: SubscriptionStatus): void {
-    if (status === 'live' && !this.wasReady) this.#stale()
+    const { outages } = this.#parts
+    if (status === 'live' && !this.wasReady) {
+      this.loadedMs ??= outages.nowMs
+      // No call may come from within `subscribe`.
+      if (this.#parts.options.onStale) queueMicrotask(this.#load)
+    }
     super.enter(status)
+    if (this.isConfirmed) this.#checkOutage()
+    outages.advance(this)
+  }
+
+  /** Calls `onStale`, or a binding's `onReload`, when it is this page's time to reload. Causes that come before then share the call. */
+  reload(): void {
+    this.#parts.outages.defer(this.#load, this)
   }
 
   /** Delivers a message once it is decoded: to the handler, the listeners, then the buffer. */
@@ -195,7 +218,8 @@ export class Subscriber extends Handle implements Untyped {
     const { position } = this.#parts.cursor
     const gap: Gap = position ? { spanMs, position: formatPosition(position) } : { spanMs }
     this.#inOrder(this.#delivered, () => {
-      this.#stale()
+      // The first load is still to come otherwise.
+      if (this.#hasLoaded && this.#parts.options.onStale) this.reload()
       this.emit('gap', gap)
     })
   }
@@ -228,15 +252,25 @@ export class Subscriber extends Handle implements Untyped {
     return !isShared && !cursor.isLatest && overflow === undefined && messages !== 1
   }
 
-  /** Deferred, so that causes that come together make one call, and none comes from within `subscribe`. */
-  #stale(): void {
-    const { events, options } = this.#parts
-    if (!options.onStale || this.#isStale) return
-    this.#isStale = true
-    queueMicrotask(() => {
-      this.#isStale = false
-      if (!this.error) events.guard(() => options.onStale?.())
-    })
+  readonly #load = (): void => {
+    const { events, options, outages } = this.#parts
+    this.#hasLoaded = true
+    this.#loadedAt = undefined
+    this.loadedMs = outages.nowMs
+    if (!this.error)
+      events.guard(() => (options.onStale ? options.onStale() : options.onReload?.()))
+  }
+
+  /** A position alone cannot show that the state is older than an outage, since the head of a gateway stands still during one. */
+  #checkOutage(): void {
+    const { options, outages } = this.#parts
+    const { last, nowMs } = outages
+    if (!last || last === this.#checkedOutage) return
+    this.#checkedOutage = last
+    const { loadedMs = nowMs, position } = this
+    if (loadedMs >= last.endMs && !(this.#loadedAt && isAfter(last.head, this.#loadedAt))) return
+    if (options.onStale) this.reload()
+    options.onOutage?.({ spanMs: Math.ceil(nowMs - Math.min(loadedMs, last.endMs)), position })
   }
 
   #newBuffer(): MessageBuffer {

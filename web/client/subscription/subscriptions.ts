@@ -60,13 +60,18 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
   ): Subscriber {
     const bytes = bytesOf(name, kind === 'pattern' ? 'A pattern' : 'A channel')
     const key = byteString(bytes)
-    const { events } = this.parts
+    const { events, outages } = this.parts
     const subscriber: Subscriber = new Subscriber({
       kind,
       name: utf8Text(bytes),
       handler,
       options,
       events,
+      outages,
+      isInterrupted: () =>
+        this.entries.get(id)?.feed
+          ? outages.isPaused('history')
+          : outages.isPaused('plain') || outages.isPaused(`plain:${key}`),
       cursor: cursorOf(options.from ?? 'now', Boolean(options.latest)),
       decode: decoderOf(options.codec ?? this.#settings.codec, options.schema, events),
       join: () => this.#join({ kind, bytes, key, id }, subscriber),
@@ -261,7 +266,7 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
     if (entry.state === 'live' && !entry.feed && !subscriber.needsHistory) {
       subscriber.enter('live')
       // Later, so that the caller can add listeners first.
-      queueMicrotask(() => subscriber.status === 'live' && subscriber.reader.caughtUp())
+      queueMicrotask(() => subscriber.isConfirmed && subscriber.reader.caughtUp())
     } else {
       subscriber.enter('pending')
       if (subscriber.needsHistory && entry.fallback && entry.state === 'live')
@@ -296,7 +301,7 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
       if (feed) this.#read(entry, subscriber)
       else subscriber.enter('live')
       if (missed) this.#missed(subscriber, this.nowMs - gapSinceMs)
-      if (!feed && subscriber.status === 'live') subscriber.reader.caughtUp()
+      if (!feed && subscriber.isConfirmed) subscriber.reader.caughtUp()
     }
   }
 

@@ -5,6 +5,7 @@ import { isError } from '../../../shared/resp/types.ts'
 import type { RespPush, RespValue } from '../../../shared/resp/types.ts'
 import { encodeValue } from '../../../shared/resp/writer.ts'
 import { BEARER_PREFIX, readSubprotocols } from '../../../shared/subprotocol.ts'
+import { elapsedMs } from '../elapsed.ts'
 import type { ClientClock, OpenSocket } from '../environment.ts'
 import { Link } from '../connection/link.ts'
 import { subjectOf } from '../connection/token-source.ts'
@@ -86,6 +87,8 @@ export class TabHub {
   #token: string | undefined
   /** The accepted user, and the end of its token in milliseconds of the wall clock. */
   #accepted: { readonly user: RespValue; readonly untilMs: number } | undefined
+  /** The last pushes `paused` and `outage`, for tabs that join later, with their time by `elapsedMs`. */
+  readonly #notices = new Map<string, readonly [items: readonly RespValue[], atMs: number]>()
   /** The subjects that the connection has logged in with, or tried to. */
   #subjects = new Set<string>()
 
@@ -147,8 +150,10 @@ export class TabHub {
     this.#tabs.add(tab)
     if (this.#upstream) {
       if (this.#accepted) this.#welcome(tab)
+      this.#repeatNotices(tab)
       return
     }
+    this.#notices.clear()
     this.#owner = tab
     const { token } = readSubprotocols(protocols)
     this.#token = token
@@ -200,6 +205,14 @@ export class TabHub {
     const items = [utf8Bytes('token'), utf8Bytes('accepted'), user, leftMs]
     this.#answer(tab, { type: 'push', items })
     this.#announce()
+  }
+
+  #repeatNotices(tab: Tab): void {
+    for (const [word, [first, atMs]] of this.#notices) {
+      const items = [...first]
+      if (word === 'outage') items[3] = Number(first[3]) + Math.floor(elapsedMs(this.#clock) - atMs)
+      this.#answer(tab, { type: 'push', items })
+    }
   }
 
   /** Tells each tab the channels of the others: whichever tab fetches the next token must ask for all of them, and extend the connection's. */
@@ -357,8 +370,11 @@ export class TabHub {
       return
     }
     const bytes = encodeValue({ type: 'push', items })
+    if (word === 'paused' || word === 'outage')
+      this.#notices.set(word, [items, elapsedMs(this.#clock)])
     // These are about the whole connection. Each tab knows which of its subscriptions a gap is about.
-    if (['gap', 'lag', 'retry'].includes(word)) for (const tab of this.#tabs) this.#send(tab, bytes)
+    if (['gap', 'lag', 'retry', 'paused', 'outage', 'reload'].includes(word))
+      for (const tab of this.#tabs) this.#send(tab, bytes)
     if (!(name instanceof Uint8Array)) return
     const key = byteString(name)
     if (word === FOLLOW.message || word === 'xgap' || word === 'xposition') {

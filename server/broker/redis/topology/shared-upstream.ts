@@ -8,7 +8,13 @@ import { tenantOf, type Hazard } from '../../../upstream/hazards.ts'
 import { dataKey, RESERVED_PREFIX } from '../../../upstream/names.ts'
 import { NOT_PUBLISHED } from '../../answer.ts'
 import { idLimitsOf, type Once } from '../../once/once.ts'
-import { Broker, type Gap, type PendingNames, type PublishAnswer } from '../../broker.ts'
+import {
+  Broker,
+  type Gap,
+  type Interruption,
+  type PendingNames,
+  type PublishAnswer,
+} from '../../broker.ts'
 import type { BrokerStatus, LinkFigures } from '../../status.ts'
 import type { Clock } from '../../../base/clock.ts'
 import type { Settings } from '../../../config/settings.ts'
@@ -386,6 +392,10 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
 
   override onGap(listener: (gap: Gap) => void): void {
     this.gaps.onGap(listener)
+  }
+
+  override get interruptions(): Iterable<Interruption> {
+    return this.gaps.open
   }
 
   get lagMs(): number {

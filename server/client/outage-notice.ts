@@ -1,0 +1,169 @@
+import type { PausedScope } from '../../shared/outage-pushes.ts'
+import { formatPosition } from '../../shared/position.ts'
+import type { Clock, Timer } from '../base/clock.ts'
+import type { Scheduler } from '../base/scheduler.ts'
+import type { Broker, Interruption } from '../broker/broker.ts'
+import type { BrokerStatus } from '../broker/status.ts'
+import type { Control } from '../control/control.ts'
+import type { Outage } from '../history/outage.ts'
+import type { HistoryStore } from '../history/store.ts'
+import type { Registry } from '../pubsub/registry.ts'
+import type { Subscriber } from '../pubsub/subscriber.ts'
+import { encodePush } from '../resp/push.ts'
+import { Client } from './client.ts'
+import type { ClientTable } from './clients.ts'
+
+const CHECK_MS = 250
+/** A shorter problem is no outage: a publisher's retries cover it. */
+const MIN_OUTAGE_MS = 1_000
+/** The parts of a gateway recover one by one. A pause waits this long for the end of its outage, so that pages reload once. */
+const RECOVERY_MS = 5_000
+
+/** The reason for a pause: all subscriptions of a kind are affected, or some plain ones. */
+type Cause = PausedScope | Interruption
+
+interface OutageParts {
+  readonly broker: Pick<Broker, 'interruptions'>
+  readonly brokerStatus: Pick<BrokerStatus, 'problems' | 'figures'>
+  readonly clients: ClientTable
+  readonly control: Pick<Control, 'refusal'>
+  readonly history: Pick<HistoryStore, 'head' | 'isInterrupted' | 'isBlocked' | 'outage'>
+  readonly presence: { readonly store: { readonly problems: readonly string[] } }
+  readonly registry: Registry
+  readonly scheduler: Scheduler
+  readonly sharedClock: Clock
+}
+
+/**
+ * Keeps the status of browsers' subscriptions true. The push `paused` lists those that get no messages now, and `outage` reports the end of
+ * the last time in which publishes could fail.
+ */
+export class OutageNotices {
+  readonly #parts: OutageParts
+  /** The causes that clients are notified of, with the monotonic time at which each last held. */
+  readonly #causes = new Map<Cause, number>()
+  /** The causes at the last check. One that does not last until the next would only make the status flicker. */
+  #suspected = new Set<Cause>()
+  #scopesOfAll: PausedScope[] = []
+  readonly #scopesOf = new Map<Subscriber, PausedScope[]>()
+  readonly #sentScopes = new WeakMap<Client, string>()
+  readonly #sentEndMs = new WeakMap<Client, number>()
+  #announcedEndMs: number | undefined
+  #failingSinceMs: number | undefined
+  #hasServed = false
+  #timer: Timer | undefined
+
+  constructor(parts: OutageParts) {
+    this.#parts = parts
+    parts.registry.listen({
+      joined: ({ space, subscriber }) => {
+        if (!isPage(subscriber)) return
+        this.#sendPaused(subscriber)
+        // Only a follower resumes without a gap.
+        if (space === 'follow') this.#sendOutage(subscriber, parts.history.outage)
+      },
+      left: () => {},
+    })
+  }
+
+  start(): void {
+    const { brokerStatus, sharedClock } = this.#parts
+    if (brokerStatus.figures) this.#timer = sharedClock.every(CHECK_MS, () => this.#check())
+  }
+
+  stop(): void {
+    this.#timer?.cancel()
+  }
+
+  #check(): void {
+    const { clients, history, scheduler, sharedClock } = this.#parts
+    const nowMs = sharedClock.monotonicMs()
+    this.#checkPublishing(nowMs)
+    const hasOtherCauses = this.#checkCauses(nowMs)
+    const hasOtherOutage = history.outage?.endMs !== this.#announcedEndMs
+    this.#announcedEndMs = history.outage?.endMs
+    if (hasOtherCauses) this.#assignScopes()
+    else if (!hasOtherOutage) return
+    scheduler.forEach(clients.all(), (client) => {
+      if (!isPage(client) || !(client.subscriptions.any || this.#sentScopes.has(client))) return
+      if (hasOtherOutage) this.#sendOutage(client, history.outage)
+      this.#sendPaused(client)
+    })
+  }
+
+  #checkPublishing(nowMs: number): void {
+    const { brokerStatus, history, sharedClock } = this.#parts
+    const isConnected = brokerStatus.problems.length === 0
+    // A gateway that is starting gets no publishes yet.
+    this.#hasServed ||= isConnected
+    if (history.isBlocked || (this.#hasServed && !isConnected)) {
+      this.#failingSinceMs ??= nowMs
+      return
+    }
+    if (nowMs - (this.#failingSinceMs ?? nowMs) >= MIN_OUTAGE_MS)
+      history.outage = { endMs: Math.floor(sharedClock.wallMs()), head: history.head }
+    this.#failingSinceMs = undefined
+  }
+
+  /** @returns True if a pause begins or ends. */
+  #checkCauses(nowMs: number): boolean {
+    const current = new Set(this.#currentCauses())
+    let isChanged = false
+    for (const cause of current) {
+      if (!this.#causes.has(cause) && !this.#suspected.has(cause)) continue
+      isChanged ||= !this.#causes.has(cause)
+      this.#causes.set(cause, nowMs)
+    }
+    this.#suspected = current
+    const lingerMs = this.#failingSinceMs === undefined ? 0 : RECOVERY_MS
+    for (const [cause, heldMs] of this.#causes)
+      if (nowMs - heldMs > lingerMs) isChanged = this.#causes.delete(cause)
+    return isChanged
+  }
+
+  *#currentCauses(): Iterable<Cause> {
+    const { broker, control, history, presence } = this.#parts
+    // The start is no pause: the first subscribers would be notified of it although it is over.
+    if (control.refusal !== undefined && this.#hasServed) yield 'plain'
+    if (history.isInterrupted) yield 'history'
+    if (presence.store.problems.length > 0 && this.#hasServed) yield 'presence'
+    yield* broker.interruptions
+  }
+
+  #assignScopes(): void {
+    this.#scopesOfAll = []
+    this.#scopesOf.clear()
+    for (const cause of this.#causes.keys()) {
+      if (typeof cause === 'string') {
+        this.#scopesOfAll.push(cause)
+        continue
+      }
+      const scope: PausedScope = cause.name === undefined ? 'plain' : `plain:${cause.name}`
+      for (const holder of cause.holders)
+        this.#scopesOf.set(holder, [...(this.#scopesOf.get(holder) ?? []), scope])
+    }
+  }
+
+  #sendPaused(client: Client): void {
+    const sent = this.#sentScopes.get(client) ?? ''
+    if (sent === '' && this.#causes.size === 0) return
+    const scopes = [...new Set([...this.#scopesOfAll, ...(this.#scopesOf.get(client) ?? [])])]
+    const text = scopes.sort().join()
+    if (text === sent) return
+    this.#sentScopes.set(client, text)
+    client.output.push(encodePush(3, ['paused', ...scopes]))
+  }
+
+  #sendOutage(client: Client, outage: Outage | undefined): void {
+    if (outage === undefined || outage.endMs === this.#sentEndMs.get(client)) return
+    const { endMs, head } = outage
+    this.#sentEndMs.set(client, endMs)
+    const agoMs = Math.max(0, Math.floor(this.#parts.sharedClock.wallMs() - endMs))
+    client.output.push(encodePush(3, ['outage', formatPosition(head), endMs, agoMs]))
+  }
+}
+
+/** Redis clients know no such pushes. */
+function isPage(subscriber: Subscriber): subscriber is Client {
+  return subscriber instanceof Client && subscriber.isWeb
+}

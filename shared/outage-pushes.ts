@@ -1,0 +1,5 @@
+/** The argument with which a `PING` asks for the push `reload`. Earlier releases only echo it. */
+export const RELOAD_PING = 'respcast-reload'
+
+/** An item of the push `paused`: a kind of subscription, or one plain channel or pattern (byte string). */
+export type PausedScope = 'plain' | 'history' | 'presence' | `plain:${string}`

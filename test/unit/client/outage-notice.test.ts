@@ -1,0 +1,71 @@
+import { expect, test } from 'vitest'
+import { OutageNotices } from '../../../server/client/outage-notice.ts'
+import { coreWithControl } from '../../support/fake-control.ts'
+import { tokenFor } from '../../support/tokens.ts'
+
+async function start() {
+  const { server, control } = coreWithControl()
+  const state = { interruptions: [], problems: [], figures: {} }
+  const history = { head: { epoch: 7, number: 9 } }
+  const { clients, registry, scheduler, clock } = server
+  new OutageNotices({
+    ...{ clients, control, history, registry, scheduler },
+    broker: state,
+    brokerStatus: state,
+    presence: { store: { problems: [] } },
+    sharedClock: clock,
+  }).start()
+  async function subscriber(
+    options = { transport: 'websocket', token: tokenFor({ channels: ['a'] }) },
+  ) {
+    const one = server.connect(options)
+    await one.settled()
+    one.read()
+    return Object.assign(one, { first: wordsOf(one.send('SUBSCRIBE', 'a')) })
+  }
+  const page = await subscriber()
+  clock.advance(250)
+  /** The notices that the page gets in that time. */
+  const pass = (ms) => {
+    clock.advance(ms)
+    return wordsOf(page.read())
+  }
+  return { state, control, history, subscriber, page, pass }
+}
+
+const wordsOf = (wire) => wire.match(/^\w.*/gm)?.join(' ') ?? ''
+
+test('a pause reaches the pages that it affects, also later ones, and no Redis client', async () => {
+  const { state, control, history, subscriber, page, pass } = await start()
+  const [other, tcp] = [await subscriber(), await subscriber({ transport: 'tcp', protocol: 3 })]
+  state.interruptions = [{ name: 'a', holders: [page.client, tcp.client] }]
+  expect([pass(500), other.read()]).toEqual(['paused plain:a', ''])
+  history.isInterrupted = true
+  expect(pass(500)).toBe('paused history plain:a')
+  expect((await subscriber()).first).toBe('subscribe a paused history')
+  state.interruptions = []
+  control.fence(true)
+  expect(pass(500)).toMatch(/paused history plain$/)
+  expect(tcp.read()).toBe('')
+})
+
+test.each([
+  [250, ''],
+  [500, 'paused history, paused'],
+  [1000, 'paused history, outage 7-9 paused'],
+])('a problem of %i ms is reported as "%s"', async (ms, expected) => {
+  const { history, pass } = await start()
+  Object.assign(history, { isInterrupted: true, isBlocked: true })
+  const during = pass(ms)
+  Object.assign(history, { isInterrupted: false, isBlocked: false })
+  expect([during, pass(250)].filter(Boolean).join(', ')).toBe(expected)
+})
+
+test('a pause waits for the end of its outage, but not forever', async () => {
+  const { state, history, pass } = await start()
+  state.problems = ['a shard is down']
+  history.isInterrupted = true
+  pass(500)
+  history.isInterrupted = false
+  expect([pass(5000), pass(250)]).toEqual(['', 'paused'])
+})

@@ -1,0 +1,125 @@
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { channelStore } from '../../../../../web/store/channel-store.ts'
+import { settle } from '../support/fake-server.ts'
+import { online } from '../support/scenes.ts'
+
+/** Each way to reload a channel. @returns A function that reads its status. */
+const READERS = {
+  onStale(client, onStale) {
+    const subscription = client.subscribe('a', { onStale })
+    return () => subscription.status
+  },
+  onGap(client, onGap, from = '7-9') {
+    const store = channelStore(client, 'a', { from, initial: [], onGap })
+    store.subscribe(() => undefined)
+    return () => store.snapshot().status
+  },
+}
+
+async function start(reader, from?) {
+  const { server, client } = await online()
+  onTestFinished(() => client.close())
+  const [reload, gap] = [vi.fn<() => void>(), vi.fn<() => void>()]
+  client.on('gap', gap)
+  const status = READERS[reader](client, reload, from)
+  const confirm = () => {
+    server.socket.confirm('xsubscribe', 'a')
+    server.socket.push('xposition', '7-9')
+  }
+  confirm()
+  await server.pass(5000)
+  reload.mockClear()
+  /** Answers the request for a time. Without a wait, it does so as an earlier release. @returns The reloads so far. */
+  function reloads(waitMs?) {
+    for (const [, text] of server.socket.commands()) {
+      if (text !== 'respcast-reload') continue
+      if (waitMs) server.socket.push('reload', waitMs)
+      server.socket.receive('+respcast-reload\r\n')
+    }
+    return reload.mock.calls.length
+  }
+  async function reconnect() {
+    await server.socket.end()
+    await server.pass(1000)
+    await server.online()
+    confirm()
+  }
+  return { server, status, gap, reloads, reconnect }
+}
+
+const readers = test.each(Object.keys(READERS))
+
+readers('%s runs once for an outage, after its end and the assigned wait', async (reader) => {
+  const { server, status, reloads } = await start(reader)
+  server.socket.push('paused', 'history')
+  server.socket.push('xgap', 'a', '7-9')
+  expect([status(), reloads()]).toEqual(['pending', 0])
+  server.socket.push('xgap', 'a', '8-9')
+  server.socket.push('outage', '8-9', 1, 0)
+  server.socket.push('paused')
+  expect([status(), reloads(700)]).toEqual(['live', 0])
+  await server.pass(699)
+  expect(reloads()).toBe(0)
+  await server.pass(1)
+  expect(reloads()).toBe(1)
+})
+
+readers('%s runs once for an outage that the page was away for, without a gap', async (reader) => {
+  const { server, gap, reloads, reconnect } = await start(reader)
+  for (let count = 0; count < 2; count++) {
+    await reconnect()
+    server.socket.push('outage', '7-9', 1, 0)
+    expect(reloads()).toBe(1)
+  }
+  expect(gap).not.toHaveBeenCalled()
+})
+
+readers(
+  '%s still runs if the connection ends during the wait, and the pause ends',
+  async (reader) => {
+    const { server, status, reloads, reconnect } = await start(reader)
+    server.socket.push('xgap', 'a', '7-9')
+    expect(reloads(700)).toBe(0)
+    server.socket.push('paused', 'history')
+    await reconnect()
+    expect([status(), reloads()]).toEqual(['live', 1])
+  },
+)
+
+test.each([
+  ['onStale', undefined, 0],
+  ['onGap', '7-9', 0],
+  ['onGap', '7-8', 1],
+])(
+  'for an outage before the page opened, %s from %s runs %i times',
+  async (reader, from, count) => {
+    const { server, reloads } = await start(reader, from)
+    server.socket.push('outage', '7-9', 1, 60_000)
+    expect(reloads()).toBe(count)
+  },
+)
+
+test('a subscription that is confirmed during a pause is ready but pending, and others are live', async () => {
+  const { server, client } = await online()
+  server.socket.push('paused', 'history', 'plain:a')
+  const both = ['a', 'b'].map((name) => client.subscribe(name))
+  await settle()
+  server.socket.confirm('subscribe', 'a', 'b')
+  await Promise.all(both.flatMap(({ ready, caughtUp }) => [ready, caughtUp!]))
+  expect(both.map(({ status }) => status)).toEqual(['pending', 'live'])
+})
+
+test('a snapshot after an outage replaces the value, even if it has the rows of the first', async () => {
+  const { server, client } = await online({ token: 'a.b.c', codec: 'text' })
+  const onGap = () => store.offer({ from: '7-20', initial: [] })
+  const store = channelStore(client, 'a', { from: '7-8', initial: [], itemKey: String, onGap })
+  store.subscribe(() => undefined)
+  server.socket.confirm('xsubscribe', 'a')
+  server.socket.push('xmessage', 'a', 'deleted in the outage', '7-9', '')
+  server.socket.push('xposition', '7-20')
+  expect(store.snapshot().value).toHaveLength(1)
+  server.socket.push('outage', '7-20', 1, 0)
+  server.socket.receive('+respcast-reload\r\n')
+  await settle()
+  expect(store.snapshot()).toMatchObject({ value: [], gap: undefined })
+})
