@@ -235,6 +235,7 @@ test('parts that serve peers write no line that is not sampled, but for their ow
       // Of the servers upstream, which are not strangers: each problem once, and each connection that is lost.
       'upstream/data-link.ts',
       'upstream/hazard-watch.ts',
+      'upstream/memory-budget.ts',
       'upstream/connection.ts',
       'upstream/topology/sentinel-link.ts',
       // Each problem with the password file once.
