@@ -27,7 +27,7 @@ export class HistoryLog {
   evictions = 0
   /** One for each restart that the log has been saved across. */
   jumps: readonly Jump[] = []
-  /** The floor of such a channel stays exact for as long as this is true. */
+  /** The floor of such a channel stays exact. Meant for few channels, because each is checked again and again. */
   isInUse: (channel: string) => boolean = () => false
   readonly #clock: Pick<Clock, 'monotonicMs'>
   readonly #maxBytes: number
@@ -40,6 +40,7 @@ export class HistoryLog {
   readonly #scanOrder = new ScanOrder()
   #checkedSecond: number
 
+  /** @param evicted Makes it a cache, which keeps empty channels until its owner deletes them. */
   constructor(
     clock: Pick<Clock, 'monotonicMs'>,
     maxBytes: number,
@@ -126,8 +127,7 @@ export class HistoryLog {
 
   /** Adds messages from the upstream or a snapshot that precede those of the channel, and replaces its floor. */
   prepend(channel: string, rule: HistoryRule, floor: number, messages: readonly Recorded[]): void {
-    if (messages.length === 0 && !this.#tails.has(channel))
-      return this.#floorsOf(rule).read(channel, floor)
+    if (messages.length === 0 && !this.#evicted) return this.#floorsOf(rule).read(channel, floor)
     const tail = this.#written(channel, rule)
     this.#count(tail, -1)
     this.#cancelCheck(tail)
@@ -155,7 +155,7 @@ export class HistoryLog {
         this.#cancelCheck(tail)
         this.#removeUntil(tail, second * 1000 - tail.rule.ageMs)
         if (tail.length > 0) this.#planCheck(tail)
-        else this.#forget(tail)
+        else if (!this.#evicted) this.#forget(tail)
         yield
       }
       // Only now, so that the next pass repeats a second in which this one failed.

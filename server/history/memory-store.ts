@@ -6,7 +6,7 @@ import type { Broker } from '../broker/broker.ts'
 import type { HistoryRule } from '../config/history-rules.ts'
 import type { Settings } from '../config/settings.ts'
 import { byteStringOf } from '../delivery/segment.ts'
-import type { Message, Registry } from '../pubsub/registry.ts'
+import type { Message } from '../pubsub/registry.ts'
 import { expireEverySecond, HistoryLog } from './log.ts'
 import { HistoryRules } from './rules.ts'
 import type { ChannelPage, HistoryStore, StoreListener } from './store.ts'
@@ -16,7 +16,6 @@ interface MemoryStoreParts {
   readonly broker: Pick<Broker, 'record'>
   readonly clock: Clock
   readonly config: Settings
-  readonly registry: Registry
   readonly scheduler: Scheduler
 }
 
@@ -46,9 +45,9 @@ export class MemoryHistoryStore implements HistoryStore {
 
   start(): void {
     if (this.rules.all.length === 0) return
-    const { clock, registry, scheduler } = this.#parts
-    this.log.isInUse = (channel) =>
-      this.#retained.has(channel) || registry.countOf('follow', channel) > 0
+    const { clock, scheduler } = this.#parts
+    // A follower's position advances with the head, but that of a blocked XREAD does not.
+    this.log.isInUse = (channel) => this.#retained.has(channel)
     this.#timer = expireEverySecond(clock, scheduler, () => this.log)
   }
 

@@ -266,12 +266,10 @@ export class HistoryCache {
   }
 
   #newLog(): HistoryLog {
-    const log = new HistoryLog(this.#parts.clock, this.#parts.policy().maxMemory, (name) => {
+    return new HistoryLog(this.#parts.clock, this.#parts.policy().maxMemory, (name) => {
       const channel = this.#channels.get(name)
       if (channel) channel.completeAfter = undefined
     })
-    log.isInUse = (name) => this.has(name)
-    return log
   }
 
   #open(name: string): Channel {
