@@ -19,8 +19,9 @@ export class HistoryModel {
   readonly #maxBytes: number
   readonly #all = new Map<string, ModelMessage[]>()
   /** In the order of their last write. */
-  readonly #channels = new Map<string, { kept: ModelMessage[]; floor: number }>()
-  readonly #ruleFloors = new Map<ModelRule, number>()
+  readonly #channels = new Map<string, { kept: ModelMessage[]; floor: number; checkMs: number }>()
+  /** Of removed channels. The tests have too few for one to be forgotten. */
+  readonly #floors = new Map<string, number>()
 
   constructor(ruleOf: (channel: string) => ModelRule, maxBytes: number) {
     this.#ruleOf = ruleOf
@@ -37,7 +38,7 @@ export class HistoryModel {
   }
 
   floor(channel: string): number {
-    return this.#channels.get(channel)?.floor ?? this.#ruleFloors.get(this.#ruleOf(channel)) ?? 0
+    return this.#channels.get(channel)?.floor ?? this.#floors.get(channel) ?? 0
   }
 
   get memoryBytes(): number {
@@ -59,7 +60,8 @@ export class HistoryModel {
     const message = { number: ++this.head, payload, sender, atMs }
     const rule = this.#ruleOf(channel)
     this.#all.set(channel, [...this.after(channel, 0), message])
-    const state = { kept: this.kept(channel), floor: this.floor(channel) }
+    const checkMs = this.#channels.get(channel)?.checkMs ?? atMs + rule.ageMs
+    const state = { kept: this.kept(channel), floor: this.floor(channel), checkMs }
     this.#channels.delete(channel)
     this.#channels.set(channel, state)
     if (payload.length > rule.bytes) state.floor = message.number
@@ -73,9 +75,7 @@ export class HistoryModel {
         (a, b) => ruleBytes(b) - ruleBytes(a),
       )
       this.trim(oldest)
-      const own = this.#ruleOf(oldest)
-      this.#ruleFloors.set(own, Math.max(this.#ruleFloors.get(own) ?? 0, this.floor(oldest)))
-      this.#channels.delete(oldest)
+      this.#forget(oldest)
     }
   }
 
@@ -93,10 +93,20 @@ export class HistoryModel {
     return true
   }
 
+  /** A channel is checked when the message that was its oldest at the last check expires, and is removed then if it is empty. */
   expire(nowMs: number): void {
-    for (const channel of this.#channels.keys()) {
-      this.#removeWhile(channel, ({ atMs }) => nowMs - atMs >= this.#ruleOf(channel).ageMs)
+    for (const [channel, state] of this.#channels) {
+      const { ageMs } = this.#ruleOf(channel)
+      this.#removeWhile(channel, ({ atMs }) => nowMs - atMs >= ageMs)
+      if (state.checkMs > nowMs) continue
+      if (state.kept[0]) state.checkMs = state.kept[0].atMs + ageMs
+      else this.#forget(channel)
     }
+  }
+
+  #forget(channel: string): void {
+    this.#floors.set(channel, this.floor(channel))
+    this.#channels.delete(channel)
   }
 
   #removeWhile(channel: string, test: (oldest: ModelMessage) => boolean): void {
