@@ -11,7 +11,7 @@ const BLOCKED_CHECKS = 2
  * script itself is not rejected.
  */
 export const CAN_WRITE = scriptOf(`
-return type(redis.pcall('HINCRBY', KEYS[1], 'evictions', 0)) == 'number' and 1 or 0
+return type(redis.pcall('ZADD', KEYS[1] .. ':probe', 'XX', 0, '')) == 'number' and 1 or 0
 `)
 
 /** How long all working recorders have been unable to write, by their own reports. 0 if one can. */

@@ -11,7 +11,7 @@ const PAYLOAD = 'x'.repeat(200)
 const BACKGROUND_BYTES = 30_000
 /** An idle gateway sends these, so they are not counted. */
 const BACKGROUND_COMMANDS =
-  /^(eval|evalsha|time|hget|hmget|hset|hlen|hgetall|zadd|zrange|zscore|info|hello|ping|publish|role|xrange|xrevrange)$/
+  /^(eval|evalsha|time|hget|hmget|hset|hlen|hgetall|zadd|zrange|zscore|info|hello|ping|publish|role|xrange|xrevrange|pubsub\|(channels|numsub)|config\|get)$/
 
 const DATA = '{respcast:default:data}'
 
