@@ -7,7 +7,7 @@ const SHARES = {
   'publish-max-ids': { share: 0.1, unitBytes: 250 },
 } as const
 
-/** An empty Redis needs about this much. A lower `maxmemory` only blocks writes, and is no reason to erase what is kept. */
+/** An empty Redis needs about this much. A lower `maxmemory`, as without its unit, is no reason to erase what is kept. */
 const LEAST_BYTES = 2_097_152
 
 type Limit = keyof typeof SHARES
@@ -37,7 +37,7 @@ export class MemoryBudget {
   /** Takes the fields of INFO from the node that has the data, and logs the limits if `maxmemory` has changed. */
   note(info: ReadonlyMap<string, string>): void {
     const maxmemory = Number(info.get('maxmemory')) || 0
-    if (maxmemory === this.#maxmemory) return
+    if (maxmemory === this.#maxmemory || (maxmemory > 0 && maxmemory < LEAST_BYTES)) return
     this.#maxmemory = maxmemory
     const hasHistory = this.#settings.lines('history').length > 0
     const history = this.historyBytes(this.#settings.memory('history-max-memory'))
@@ -61,9 +61,6 @@ export class MemoryBudget {
   #within(name: Limit, configured: number): number {
     if (!this.#maxmemory || this.#settings.source(name).kind !== 'default') return configured
     const { share, unitBytes } = SHARES[name]
-    return Math.min(
-      configured,
-      Math.round((Math.max(this.#maxmemory, LEAST_BYTES) * share) / unitBytes),
-    )
+    return Math.min(configured, Math.round((this.#maxmemory * share) / unitBytes))
   }
 }

@@ -20,6 +20,7 @@ test.each([
   const info = new Map(maxmemory === undefined ? [] : [['maxmemory', `${maxmemory}`]])
   budget.note(info)
   budget.note(info)
+  budget.note(new Map([['maxmemory', '25']]))
   const own = config.memory('history-max-memory')
   expect([budget.historyBytes(own), budget.maxIds]).toEqual([bytes, ids])
   expect(budget.historyBytes(64 * MB), 'set at the other gateways').toBe(64 * MB)
