@@ -1,5 +1,5 @@
 import { isTagged, type RespValue } from '../../../shared/resp/types.ts'
-import { textOf } from '../../upstream/replies.ts'
+import { fieldsOf, textOf } from '../../upstream/replies.ts'
 
 /** Bytes that the upstream should let a gateway have waiting, at least: a second of messages at full speed. */
 const ENOUGH_BYTES = 134_217_728
@@ -8,11 +8,14 @@ const ENOUGH_BYTES = 134_217_728
  * Judges `client-output-buffer-limit` of the upstream: it ends a gateway's subscriber link that reads too slowly for a moment, and
  * the messages of all its clients are lost then.
  *
- * @param reply Of CONFIG GET client-output-buffer-limit.
+ * @param reply Of CONFIG GET client-output-buffer-limit maxmemory.
  * @returns A sentence, if another setting is better.
  */
 export function adviceOnOutputLimit(reply: RespValue): string | undefined {
   if (!isTagged(reply) || reply.type !== 'map') return undefined
+  // The buffer counts against maxmemory, so in a small upstream it would make the application's writes fail.
+  const maxmemory = Number(fieldsOf(reply).get('maxmemory'))
+  if (maxmemory > 0 && maxmemory < 4 * ENOUGH_BYTES) return undefined
   const pair = reply.entries.find(([name]) => textOf(name) === 'client-output-buffer-limit')
   const limit = /\bpubsub (\d+) (\d+) (\d+)/.exec(textOf(pair?.[1]))
   if (limit === null) return undefined

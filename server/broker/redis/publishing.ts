@@ -218,6 +218,7 @@ export class Publishing {
       'CONFIG',
       'GET',
       'client-output-buffer-limit',
+      'maxmemory',
       ...SIZE_SETTINGS,
     ])
   }

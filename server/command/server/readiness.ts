@@ -11,7 +11,7 @@ export interface ReadinessHost {
   readonly admission: { readonly closing: boolean }
   readonly drain: { readonly isDraining: boolean; readonly restMs: number }
   readonly brokerStatus: Reporter
-  readonly history: Reporter & { readonly hasStarted?: boolean }
+  readonly history: Reporter & { readonly hasStarted?: boolean; readonly isBlocked?: boolean }
   readonly presence: Reporter
   readonly tokens: { readonly revocation: Reporter }
   readonly authenticator: Pick<TokenAuthenticator, 'closedCeilings' | 'problems'>

@@ -11,7 +11,7 @@ export function servePublicChecks(
     {
       url: '/readyz',
       read: () => notServing(core),
-      passed: () => (notReady(core).length === 0 ? 'ready' : 'degraded'),
+      passed: () => (core.history.isBlocked || notReady(core).length > 0 ? 'degraded' : 'ready'),
       failed: 'not ready',
     },
     {

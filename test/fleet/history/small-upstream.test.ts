@@ -13,6 +13,7 @@ test('short-lived channels leave room for the application, and their memory retu
   const { start, end, ...result } = await churnUpstream(onTestFinished, load)
   expect(result).toMatchObject({ failedWrites: 0, recorded: load.jobs })
   expect(result.log).toContain(`history-max-memory ${2 * MB} and publish-max-ids 4194`)
+  expect(result.log, 'a larger buffer would fill it').not.toContain('client-output-buffer-limit')
   expect(end - start).toBeLessThan(2 * MB)
 }, 180_000)
 
@@ -69,6 +70,19 @@ test('a running gateway follows a lowered maxmemory, and evicts by fair shares',
   await eventually(() => gateway.metric('respcast_history_max_memory_bytes')).toBe(2 * MB)
   await eventually(() => gateway.metric('respcast_history_memory_bytes')).toBeLessThan(2 * MB)
   expect(await gateway.ask('XRANGE room:1 - +')).toHaveLength(1)
+})
+
+test('the public readiness is degraded as soon as the upstream is full, without any message', async () => {
+  const fleet = await RealFleet.start()
+  const { httpPort } = await fleet.add('a', { directives: { history: [['room:*']] } })
+  const readiness = async () => (await fetch(`http://127.0.0.1:${httpPort}/readyz`)).json()
+  for (const [maxmemory, status] of [
+    ['1', 'degraded'],
+    ['0', 'ready'],
+  ]) {
+    await fleet.upstream.ask('CONFIG', 'SET', 'maxmemory', maxmemory)
+    await eventually(readiness).toEqual({ status })
+  }
 })
 
 test('a gateway without rules removes the history and members that have expired', async () => {
