@@ -54,6 +54,8 @@ interface RatedCommand {
 
 /** The rates of one client. */
 export class ClientRates {
+  /** Monotonic milliseconds since which it has been throttled without slowing down. */
+  throttledSinceMs: number | undefined
   readonly #limits: RateLimits
   readonly #commands: RateLimiter
   readonly #publishes: RateLimiter

@@ -27,11 +27,12 @@ import { askHook, callsHook, hookErrorInMulti, hookOf } from './guards/hook.ts'
 import { HookedSenders } from './guards/hooked-senders.ts'
 import { namesError } from './guards/names.ts'
 import { denialOf, permissionError } from './guards/permissions.ts'
+import { enterPipeline } from './guards/pipeline.ts'
 import { chargeSubscriptions } from './guards/subscriptions.ts'
 import { untilAnswered, untilClosed, untilRoom } from './guards/waits.ts'
 import { prepare } from './prepare.ts'
 import type { PreparedTransaction } from './prepared.ts'
-import { PublishRequest } from './pubsub/publish-request.ts'
+import { hasId, PublishRequest } from './pubsub/publish-request.ts'
 import { sliceOf } from './slices.ts'
 import { Stopwatch } from './stopwatch.ts'
 import type { Command } from './table.ts'
@@ -319,6 +320,8 @@ export class Dispatcher {
     if (client.transaction && command.noMulti) {
       return NOT_IN_MULTI
     }
+    const skipped = command.publishes && hasId(request) && enterPipeline(client, request)
+    if (skipped) return skipped
     const denied = permissionError(this.#services, client, command, request)
     if (denied !== undefined) return denied
     if (this.#services.cluster && crossesSlots(client, command, request)) return CROSS_SLOT

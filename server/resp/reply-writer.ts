@@ -19,6 +19,7 @@ type ReplyCode =
   | 'MISCONF'
   | 'GAP'
   | 'KEYREUSED'
+  | 'SKIPPED'
   | 'NOAUTH'
   | 'NOHISTORY'
   | 'NOPERM'

@@ -78,7 +78,6 @@ export class Connection {
   #commandsBeforeLogin = 0
   /** Outlives a login, so that RESET and AUTH earn no new burst. */
   #rates: ClientRates | undefined
-  #throttledSinceMs: number | undefined
   /** Ends a WebSocket whose command stays unfinished. */
   #unfinished: Timer | undefined
 
@@ -318,11 +317,11 @@ export class Connection {
     const nowMs = this.#host.clock.monotonicMs()
     const waitMs = rates.waitMs(nowMs)
     if (waitMs === 0) {
-      this.#throttledSinceMs = undefined
+      rates.throttledSinceMs = undefined
       return false
     }
-    this.#throttledSinceMs ??= nowMs
-    const throttledMs = client.isWebSocket ? nowMs - this.#throttledSinceMs : 0
+    rates.throttledSinceMs ??= nowMs
+    const throttledMs = client.isWebSocket ? nowMs - rates.throttledSinceMs : 0
     if (throttledMs > LONGEST_THROTTLE_MS) {
       const text = `too many ${rates.worst(nowMs)}`
       client.close(closeWith(CLOSES.tooFast, { text, retryMs: LONGEST_THROTTLE_MS }))
@@ -330,7 +329,7 @@ export class Connection {
     }
     this.#hold()
     const restMs = Math.min(waitMs, LONGEST_THROTTLE_MS - throttledMs + 1)
-    this.#host.clock.after(restMs, () => this.#endThrottle())
+    this.#host.clock.after(Math.ceil(restMs), () => this.#endThrottle())
     return true
   }
 

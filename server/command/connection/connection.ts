@@ -13,6 +13,7 @@ import { wrongArity, NOT_AN_INTEGER, SYNTAX_ERROR, TOKEN_IN_MULTI } from '../err
 import { PLAIN } from '../guards/description.ts'
 import { NEEDS_RESP3 } from '../history/follow.ts'
 import { WATCH_NEEDS_RESP3 } from '../presence/handlers.ts'
+import { pipelineLimits } from '../guards/pipeline.ts'
 import { retryWindowMs } from '../pubsub/publish-request.ts'
 import { inSlices } from '../slices.ts'
 import type { CommandData, CommandRecord } from '../spec.ts'
@@ -214,11 +215,15 @@ function pushLag({ client, inTransaction, reply, server }: CommandContext): void
   reply.integer(Math.ceil(lagMs))
 }
 
-function pushRetryWindow({ client, reply, server }: CommandContext): void {
+function pushRetryWindow({ client, inTransaction, reply, server }: CommandContext): void {
   if (client.protocol !== 3) return
   reply.push(2)
   reply.bulk('retry')
   reply.integer(retryWindowMs(server))
+  if (!client.isWebSocket || inTransaction) return
+  reply.push(3)
+  reply.bulk('pipeline')
+  for (const limit of pipelineLimits(server.config)) reply.integer(limit)
 }
 
 function pushReloadSlot({ client, inTransaction, reply, server }: CommandContext): void {

@@ -72,6 +72,7 @@ export async function askHook(
     return
   }
   client.awaitsHook = true
+  const startMs = clock.monotonicMs()
   const user = client.identity.user.name
   const verdict = await hook.check({
     user,
@@ -82,6 +83,7 @@ export async function askHook(
   })
   client.awaitsHook = false
   request.verdict = verdict
+  request.hookMs = clock.monotonicMs() - startMs
   if (verdict.outcome !== 'timeout') return void timeouts.delete(client)
   const untilMs = clock.monotonicMs() + config.integer('publish-hook-timeout')
   timeouts.set(client, { hook, bytesIn, count: count + 1, untilMs })

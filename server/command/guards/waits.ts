@@ -2,7 +2,7 @@ import type { Client } from '../../client/client.ts'
 import type { PublishesInFlight } from '../../client/in-flight.ts'
 import type { Request } from '../../resp/request.ts'
 import type { Services } from '../context.ts'
-import { PublishRequest } from '../pubsub/publish-request.ts'
+import { hasPrevious, PublishRequest } from '../pubsub/publish-request.ts'
 import type { Command } from '../table.ts'
 import { Transaction } from '../transaction.ts'
 
@@ -67,7 +67,7 @@ function hasLargeReply(command: Command, transaction: Transaction | undefined): 
 
 /**
  * Settles when a command may be executed, its client having messages in flight. Publishes overlap, up to a limit; any other
- * command waits for all answers, so that replies keep their order.
+ * command waits for all answers, so that replies keep their order. So does a message that depends on the outcome of the previous one.
  *
  * @returns Undefined if it may be now.
  */
@@ -76,7 +76,7 @@ export function untilAnswered(
   command: Command | undefined,
   request: Request,
 ): Promise<void> | undefined {
-  if (command?.publishes !== true) return inFlight.none()
+  if (command?.publishes !== true || hasPrevious(request)) return inFlight.none()
   const bytes = command.accepts(request.count) ? request.length(request.count - 1) : 0
   return inFlight.isFull(bytes) ? inFlight.room(bytes) : undefined
 }

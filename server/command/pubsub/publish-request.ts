@@ -18,6 +18,8 @@ export class PublishRequest extends ArgumentList {
   readonly part: BatchPart | undefined
   /** Set once the publish hook has decided. */
   verdict: Verdict | undefined
+  /** The time that it waited for the verdict. */
+  hookMs = 0
   /** Set by XPUBLISH if its reply is that of an earlier publish. */
   isRepeat = false
 
@@ -36,7 +38,12 @@ export class PublishRequest extends ArgumentList {
 
 /** Reports whether a publishing command is XPUBLISH, whose first argument is the id. */
 export function hasId({ count }: Request): boolean {
-  return count === 4
+  return count >= 4
+}
+
+/** Reports whether a publishing command is an XPUBLISH with `AFTER <previous id>`. */
+export function hasPrevious({ count }: Request): boolean {
+  return count > 4
 }
 
 /** The error line if an XPUBLISH cannot be served with its id. */
@@ -59,5 +66,5 @@ export function retryWindowMs(server: {
 
 /** `PUBLISH <channel>`, which is what the ACL checks in place of XPUBLISH. `TOKEN WHY` passes that form itself. */
 export function splitXpublish(request: Request): readonly Request[] {
-  return [hasId(request) ? ArgumentList.of('publish', request.text(2)) : request]
+  return [hasId(request) ? ArgumentList.of('publish', request.text(request.count - 2)) : request]
 }

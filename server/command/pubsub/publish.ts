@@ -10,6 +10,7 @@ import { NOT_PUBLISHED } from '../../broker/answer.ts'
 import type { PublishAnswer } from '../../broker/broker.ts'
 import { digestOf, idLimitsOf, type Once } from '../../broker/once/once.ts'
 import type { CommandContext, Handler, Services } from '../context.ts'
+import { pipelineStep } from '../guards/pipeline.ts'
 import type { Command } from '../table.ts'
 import { idError, PublishRequest } from './publish-request.ts'
 
@@ -128,7 +129,9 @@ function onceOf({ client, server }: Sender, request: Request, instead: Once['ins
   return {
     user: client.identity.user.name,
     id: request.text(1),
-    digest: part?.digest ?? digestOf([request.bytes(2), request.bytes(3)]),
+    digest:
+      part?.digest ??
+      digestOf([request.bytes(request.count - 2), request.bytes(request.count - 1)]),
     index: part?.index ?? 0,
     instead,
     limits: idLimitsOf(server.config, client.origin.transport === 'api'),
@@ -158,18 +161,20 @@ export const xpublish: Handler = (context, request) => {
   const message = messageOf(client, 'channel', request)
   const once = onceOf(context, request, own?.verdict?.answer)
   const isNew = (): boolean => !once.isRepeat && once.instead === undefined
-  const note = (): void => {
+  const step = pipelineStep(client, request)
+  const note = (answered: PublishAnswer): void => {
+    step?.(answered)
     if (own) own.isRepeat = once.isRepeat
     counters.publishRepeats += Number(once.isRepeat)
     counters.publishIdsEvicted += once.evicted
   }
   const later = new LaterAnswer(context, message.payload.length, isNew)
   const answer = broker.publishOnce(message, once, (answered) => {
-    note()
+    note(answered)
     later.done(answered)
   })
   if (answer === undefined) return later.begin()
-  note()
+  note(answer)
   if (typeof answer === 'string') return reply.error(answer)
   if (isNew()) countPublished(client, server, answer, message.payload.length)
   reply.integer(answer)

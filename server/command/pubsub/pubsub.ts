@@ -289,6 +289,13 @@ export const PUBSUB_COMMANDS: CommandRecord = {
   },
   xpublish: {
     ...WITH_ID,
+    arity: -4,
+    syntax: '<id> [AFTER <previous-id>] <channel> <message>',
+    arguments: WITH_ID.arguments.toSpliced(
+      1,
+      0,
+      arg.string('previous-id', { token: 'AFTER', optional: true, since: '0.5.0' }),
+    ),
     since: '0.2.0',
     summary: 'Publishes a message once, however often it is sent with the same id.',
     complexity: 'As PUBLISH.',

@@ -96,8 +96,8 @@ function wordsOf(value: RespValue): string[] {
   return Array.isArray(value) ? value.flatMap(wordsOf) : [`${value as string | number}`]
 }
 
-/** Pushes about the connection. An SSE socket reports a `gap` for each new stream. */
-const UNRELATED = new Set(['token', 'lag', 'gap'])
+/** Pushes about the connection. An SSE socket reports a `gap` for each new stream, and only the server offers a `pipeline`. */
+const UNRELATED = new Set(['token', 'lag', 'gap', 'pipeline'])
 
 class Session {
   readonly #peer: Peer

@@ -1,0 +1,73 @@
+import { errorPrefix } from '../../../shared/error-prefix.ts'
+import { SKIPPED } from '../../../shared/retry-window.ts'
+import type { PublishAnswer } from '../../broker/answer.ts'
+import type { Client } from '../../client/client.ts'
+import type { Settings } from '../../config/settings.ts'
+import type { ErrorLine } from '../../resp/reply-writer.ts'
+import type { Request } from '../../resp/request.ts'
+import { SYNTAX_ERROR, wrongArity } from '../error-texts.ts'
+import { hasPrevious, PublishRequest } from '../pubsub/publish-request.ts'
+
+const MAX_MESSAGES = 64
+const MAX_BYTES = 65_536
+
+/** A full pipeline uses this much of a rate. If it is throttled, the connection's other commands wait that long. */
+const RATE_SECONDS = 0.5
+
+/** A pipeline ends when hooks have taken this long for its recent messages, so that a PING or an AUTH behind it gets its answer. */
+const MAX_HOOK_MS = 2_000
+
+/** Each tab of a shared connection has its own pipeline. */
+const MAX_PIPELINES = 16
+
+/** The id of each pipeline's last message, with the hooks' time for its recent messages. Oldest first. */
+const tails = new WeakMap<Client, Map<string, number>>()
+
+/** The unanswered messages and bytes that a WebSocket should stay within. */
+export function pipelineLimits(config: Settings): readonly [messages: number, bytes: number] {
+  const rate = Math.min(config.limit('ws-publish-rate'), config.limit('ws-command-rate'))
+  const inputBytes = Math.ceil(config.limit('ws-input-rate') * RATE_SECONDS)
+  return [
+    Math.min(MAX_MESSAGES, Math.max(2, Math.ceil(rate * RATE_SECONDS))),
+    Math.min(MAX_BYTES, config.memory('ws-max-payload'), inputBytes),
+  ]
+}
+
+/**
+ * Starts an attempt to publish with an id. This precedes the ACL and the hook, which must not see a skipped message.
+ *
+ * @returns The error line if the message could overtake the one that it names with AFTER.
+ */
+export function enterPipeline(client: Client, request: Request): ErrorLine | undefined {
+  const own = tails.get(client)
+  // Only the outcome of the last attempt counts.
+  own?.delete(request.text(1))
+  if (!hasPrevious(request)) return undefined
+  if (request.count !== 6) return `ERR ${wrongArity('xpublish')}`
+  if (request.text(2).toLowerCase() !== 'after') return SYNTAX_ERROR
+  if (!own?.has(request.text(3))) return `${SKIPPED} not published: resend it without AFTER`
+  // The replies pace this sender, so throttling is enough to slow it down.
+  if (client.rates) client.rates.throttledSinceMs = undefined
+  return undefined
+}
+
+/** Returns the function that takes an XPUBLISH's answer, and lets the next message follow if that answer is final. */
+export function pipelineStep(
+  client: Client,
+  request: Request,
+): ((answer: PublishAnswer) => void) | undefined {
+  // It cannot send AFTER.
+  if (client.origin.transport === 'api') return undefined
+  const own = tails.get(client) ?? new Map<string, number>()
+  tails.set(client, own)
+  const id = request.text(1)
+  const previous = hasPrevious(request) ? request.text(3) : ''
+  const recentMs = (own.get(previous) ?? 0) * (1 - 1 / MAX_MESSAGES)
+  const hookMs = recentMs + (request instanceof PublishRequest ? request.hookMs : 0)
+  own.delete(previous)
+  return (answer) => {
+    const isFinal = typeof answer === 'number' || errorPrefix(answer) === 'REJECTED'
+    if (isFinal && hookMs < MAX_HOOK_MS) own.set(id, hookMs)
+    if (own.size > MAX_PIPELINES) own.delete(own.keys().next().value ?? id)
+  }
+}
