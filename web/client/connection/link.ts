@@ -63,6 +63,8 @@ export class Link {
   #lagMs = 0
   /** The push `retry`: for this long, the server recognizes a repeated `XPUBLISH`. */
   retryWindowMs = 0
+  /** The push `pipeline`: the messages that may wait for their replies, and their bytes. A server without it gets one at a time. */
+  pipeline = { messages: 1, bytes: 0 }
   /** The user of the last push `token accepted`, as a byte string. */
   user: string | undefined
 
@@ -227,6 +229,7 @@ export class Link {
     if (kindText === 'token' && key === 'accepted' && first instanceof Uint8Array)
       this.user = byteString(first)
     if (kindText === 'retry') this.retryWindowMs = Number(name)
+    if (kindText === 'pipeline') this.pipeline = { messages: Number(name), bytes: Number(first) }
     if (kindText === 'lag') this.#lagMs = Number(name)
     const oldest = this.#sent[0]
     if (oldest?.kind !== kindText || !oldest.names?.delete(key)) {

@@ -149,7 +149,8 @@ export function commandOf(words: readonly Uint8Array[]): Command {
   const name = nameOf(length)
   const bytes = words.slice(length)
   const [fewest, most, parse] = TABLE.get(name) ?? []
-  if (!parse) return { type: 'other', name, words }
+  // Only the server takes `AFTER`: the hub passes it on, and the others do not offer it.
+  if (!parse || (name === 'XPUBLISH' && bytes.length === 5)) return { type: 'other', name, words }
   if (bytes.length < (fewest ?? 0) || bytes.length > (most ?? 0)) {
     const shown = name.toLowerCase().replace(' ', '|')
     return { ...invalid(`ERR wrong number of arguments for '${shown}' command`), name, words }

@@ -1,5 +1,5 @@
 import type { CallOptions } from '../call-options.ts'
-import type { RespcastError } from '../errors.ts'
+import type { ReplyError, RespcastError } from '../errors.ts'
 
 /** Options of `publish`. */
 export interface PublishOptions extends CallOptions {
@@ -15,10 +15,16 @@ export interface Outgoing {
   readonly id: string
   readonly channel: Uint8Array
   readonly payload: Uint8Array
-  /** The end of its time limit, or of the time in which it may be resent. */
+  /** The end of its time limit. */
+  readonly limitMs: number
+  /** The same, or the end of the time in which it may be resent. */
   deadlineMs: number
-  /** When it was first sent with its id. */
-  firstSentMs?: number
+  /** When it was first attempted with its id. */
+  firstSentMs?: number | undefined
+  /** The token that its next attempt waits for. */
+  token?: Promise<ReplyError | undefined> | undefined
+  /** It waits for its reply. */
+  isInFlight?: boolean
   /** An attempt that has ended had an unknown outcome. */
   mayBePublished: boolean
   /** The hook has passed it in an XCHECK. */

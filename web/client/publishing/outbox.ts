@@ -1,7 +1,7 @@
 import { isUnknownOutcome, UNKNOWN_OUTCOME } from '../../../shared/error-cause.ts'
 import { fullJitter } from '../../../shared/backoff.ts'
 import type { CommandArgument } from '../../../shared/resp/command.ts'
-import { RETRY_PING } from '../../../shared/retry-window.ts'
+import { RETRY_PING, SKIPPED } from '../../../shared/retry-window.ts'
 import type { CallOptions } from '../call-options.ts'
 import type { Link } from '../connection/link.ts'
 import { elapsedMs } from '../elapsed.ts'
@@ -15,6 +15,8 @@ import {
 } from '../errors.ts'
 import type { Settings } from '../options.ts'
 import { checksAfter } from './checks.ts'
+import { Flights } from './flights.ts'
+import type { Flight } from './flights.ts'
 import { randomId } from './message.ts'
 import type { Outgoing } from './message.ts'
 
@@ -32,6 +34,9 @@ const BACKOFF = { baseMs: 500, maxMs: 10_000 }
 /** The server needs several attempts to recognize a bad message, so the wait grows slowly. */
 const FAILURES_PER_DOUBLING = 3
 
+/** One token is requested for the channels of this many messages. */
+const PREPARED_MESSAGES = 32
+
 /** Timers stand still while the device sleeps, so deadlines are checked at least this often. */
 const CHECK_MS = 5000
 
@@ -41,16 +46,9 @@ type Prepare = (
   wasDenied?: boolean,
 ) => Promise<ReplyError | undefined> | undefined
 
-/** The command that waits for its reply: a message, an `XCHECK`, a `PING` or a token request. */
-interface Flight {
-  readonly message: Outgoing | undefined
-  readonly hasId: boolean
-  readonly checked: Outgoing | undefined
-  readonly deadlineMs: number
-}
-
 /**
- * The messages that are published with `retry`. They are sent in order and one at a time, so a failure cannot reorder them.
+ * The messages that are published with `retry`. They are pipelined, and each names the previous one. The server skips the successors of a
+ * message that fails, so a failure cannot reorder them.
  *
  * A message whose outcome is unknown is resent only with its id, and only while the server remembers ids.
  */
@@ -67,7 +65,7 @@ export class Outbox {
   #probed: Link | undefined
   /** The link of the last command. */
   #used: Link | undefined
-  #flight: Flight | undefined
+  readonly #flights: Flights
   /** Failures in a row, also of earlier messages. */
   #failures = 0
   #notBeforeMs = 0
@@ -86,6 +84,7 @@ export class Outbox {
     this.#environment = environment
     this.#settings = settings
     this.#online = online
+    this.#flights = new Flights(() => this.#nowMs + settings.replyTimeoutMs)
   }
 
   /**
@@ -106,18 +105,20 @@ export class Outbox {
         message.settle(Object.assign(error, { cause: signal?.reason as unknown }))
         this.advance()
       }
+      const limitMs = this.#nowMs + limitOf(timeoutMs)
       const message: Outgoing = {
         id: randomId(() => this.#environment.random()),
         channel,
         payload,
-        deadlineMs: this.#nowMs + limitOf(timeoutMs),
+        limitMs,
+        deadlineMs: limitMs,
         mayBePublished: false,
         settle: (result) => {
           if (!this.#messages.delete(message)) return
           this.#bytes -= bytes
           signal?.removeEventListener('abort', abort)
           if (typeof result === 'number') return resolve(result)
-          const mayBePublished = message.mayBePublished || this.#flight?.message === message
+          const mayBePublished = message.mayBePublished || message.isInFlight === true
           reject(Object.assign(result, { mayBePublished }, mayBePublished && UNKNOWN_OUTCOME))
         },
       }
@@ -147,25 +148,23 @@ export class Outbox {
       if ((this.#user ?? link.user) !== link.user) this.drop()
       this.#user = link.user
     }
+    const flights = this.#flights
+    if (this.#messages.size === 0 || link !== this.#used) flights.reset()
     if (this.#messages.size === 0) return this.#timer?.cancel()
     // The wait was for a server that may be gone, and the reconnect had its own.
     if (link && link !== this.#used) this.#failures = this.#notBeforeMs = 0
     const nowMs = this.#nowMs
-    if (this.#flight && this.#flight.deadlineMs <= nowMs) {
+    for (const flight of flights.overdue(nowMs)) {
       const text = `No reply within ${this.#settings.replyTimeoutMs} ms`
-      this.#failed(this.#flight, new ConnectionError('ERR_TIMEOUT', text))
+      this.#failed(flight, new ConnectionError('ERR_TIMEOUT', text))
     }
     for (const message of this.#messages) {
       if (message.deadlineMs > nowMs) continue
       const why = message.failure ? `: ${message.failure.message}` : ''
       message.settle(new ConnectionError('ERR_TIMEOUT', `The publish timed out${why}`))
     }
-    const isReady = link?.isEnded === false && (link.user !== undefined || this.#settings.login)
-    if (isReady && !this.#flight) this.#check(link)
-    for (const message of this.#messages) {
-      if (!isReady || this.#flight || nowMs < this.#notBeforeMs) break
-      this.#attempt(link, message)
-    }
+    if (link?.isEnded === false && (link.user !== undefined || this.#settings.login))
+      this.#fill(link, nowMs)
     this.#arm(nowMs)
   }
 
@@ -178,17 +177,31 @@ export class Outbox {
     if (this.#messages.size === 0) return
     const dueMs = Math.min(
       nowMs + CHECK_MS,
-      this.#flight?.deadlineMs ?? (this.#notBeforeMs > nowMs ? this.#notBeforeMs : Infinity),
+      this.#flights.deadlineMs,
+      this.#notBeforeMs > nowMs ? this.#notBeforeMs : Infinity,
       ...Array.from(this.#messages, ({ deadlineMs }) => deadlineMs),
     )
     this.#timer = this.#environment.clock.after(Math.ceil(dueMs - nowMs), () => this.advance())
+  }
+
+  /** Sends the next messages while there is room in the pipeline. */
+  #fill(link: Link, nowMs: number): void {
+    const flights = this.#flights
+    if (!flights.last) this.#check(link)
+    for (const message of this.#messages) {
+      if (message.isInFlight) continue
+      if (nowMs < this.#notBeforeMs || !flights.hasRoomFor(message, link.pipeline)) return
+      this.#attempt(link, message)
+      // Nothing overtakes a message that has to wait.
+      if (!message.isInFlight && this.#messages.has(message)) return
+    }
   }
 
   /** Checks follow a failure at once. After the wait, a hook that has recovered would store the later message first. */
   #check(link: Link): void {
     if (link !== this.#used || link.isLoggingIn) this.#checks = undefined
     const next = this.#checks?.next(this.#wasSkipped).value
-    if (next) this.#send(link, ['XCHECK', next.id, next.channel, next.payload], undefined, next)
+    if (next) this.#send(link, ['XCHECK', next.id, next.channel, next.payload], { checked: next })
   }
 
   #checked(message: Outgoing, result: number | RespcastError): void {
@@ -200,51 +213,52 @@ export class Outbox {
     } else if (result instanceof ReplyError && result.prefix === 'REJECTED') message.settle(result)
   }
 
-  /** Sends a message or the command that must precede it, or rejects the message. */
+  /** Sends a message or the commands that must precede it, or rejects the message. */
   #attempt(link: Link, message: Outgoing): void {
-    if (link !== this.#probed) return this.#send(link, ['PING', RETRY_PING])
+    const isProbed = link === this.#probed
+    if (!isProbed) this.#send(link, ['PING', RETRY_PING])
     // The reply follows that of AUTH, and so the name of the user.
-    if (link.isLoggingIn) return this.#send(link, ['PING'])
+    else if (link.isLoggingIn) return this.#send(link, ['PING'])
     const { id, channel, payload } = message
-    const token = this.#prepare?.(channel)
-    if (token) return void this.#awaitToken(token, message)
+    message.token ??= this.#prepare?.(channel)
+    if (message.token) return void this.#awaitToken(message)
+    if (!isProbed) return
+    const previous = this.#flights.last?.message
     const nowMs = this.#nowMs
     const endMs = (message.firstSentMs ?? nowMs) + link.retryWindowMs * USABLE_WINDOW
     if (endMs > nowMs) {
       message.firstSentMs ??= nowMs
       message.deadlineMs = Math.min(message.deadlineMs, endMs)
-      this.#send(link, ['XPUBLISH', id, channel, payload], message)
+      const after = previous ? ['AFTER', previous.id] : []
+      this.#send(link, ['XPUBLISH', id, ...after, channel, payload], { message, hasId: true })
     } else if (message.mayBePublished) {
       const text = 'The outcome is unknown, and this server would not recognize a repeat'
       message.settle(new ConnectionError('ERR_LOST', text))
-    } else {
-      this.#send(link, ['PUBLISH', channel, payload], message)
+    } else if (!previous) {
+      this.#send(link, ['PUBLISH', channel, payload], { message })
     }
   }
 
-  async #awaitToken(token: Promise<ReplyError | undefined>, message: Outgoing): Promise<void> {
-    const flight = { message: undefined, hasId: false, checked: undefined, deadlineMs: Infinity }
-    this.#flight = flight
-    const error = await token
+  async #awaitToken(message: Outgoing): Promise<void> {
+    const flight = { isToken: true }
+    this.#flights.add(flight)
+    const waiting = [...this.#messages].filter((one) => !one.isInFlight).slice(0, PREPARED_MESSAGES)
+    for (const one of waiting) one.token ??= this.#prepare?.(one.channel)
+    const error = await message.token
+    message.token = undefined
     if (error?.isTemporary) {
+      for (const one of waiting) one.token = undefined
       message.failure = error
       this.#failed(flight, error)
     } else {
-      this.#flight = undefined
+      this.#flights.delete(flight)
       if (error) message.settle(error)
     }
     this.advance()
   }
 
-  #send(
-    link: Link,
-    args: readonly CommandArgument[],
-    message?: Outgoing,
-    checked?: Outgoing,
-  ): void {
-    const deadlineMs = this.#nowMs + this.#settings.replyTimeoutMs
-    const flight = { message, hasId: args[0] === 'XPUBLISH', checked, deadlineMs }
-    this.#flight = flight
+  #send(link: Link, args: readonly CommandArgument[], flight: Flight = {}): void {
+    this.#flights.add(flight)
     this.#used = link
     try {
       // Not `call`: a reply must take effect before a notice of another user that follows it.
@@ -257,15 +271,16 @@ export class Outbox {
       // Nothing was sent.
       const failure =
         error instanceof RespcastError ? error : new ConnectionError('ERR_LOST', String(error))
-      this.#flight = undefined
-      const [first] = checked ? [checked] : this.#messages
-      first?.settle(failure)
+      this.#flights.delete(flight)
+      const [first] = this.#messages
+      const message = flight.message ?? flight.checked ?? first
+      message?.settle(failure)
     }
   }
 
   /** Also takes a reply that comes after its timeout. */
   #succeeded(flight: Flight, receivers: number, link: Link): void {
-    if (flight === this.#flight) this.#flight = undefined
+    this.#flights.answered(flight, true)
     if (flight.checked) return this.#checked(flight.checked, receivers)
     if (!flight.message) this.#probed = link
     else this.#failures = this.#notBeforeMs = 0
@@ -274,13 +289,13 @@ export class Outbox {
 
   /** @param link Undefined after a timeout. */
   #failed(flight: Flight, error: RespcastError, link?: Link): void {
-    if (flight !== this.#flight) return
-    this.#flight = undefined
-    if (flight.checked) return this.#checked(flight.checked, error)
+    if (!this.#flights.answered(flight, error.prefix === 'REJECTED')) return
+    const { message, checked } = flight
+    if (checked) return this.#checked(checked, error)
+    if (message && error.prefix === SKIPPED) return skipped(message)
     const isReply = error instanceof ReplyError
     const isUnknown = !isReply || isUnknownOutcome(error.message)
     const isPermanent = isReply && !isUnknown && !error.isTemporary
-    const { message } = flight
     if (message) {
       message.failure = error
       // The next attempt waits for that token.
@@ -300,10 +315,19 @@ export class Outbox {
     }
     // A reconnect has its own backoff.
     if (isPermanent || error.code === 'ERR_LOST') return
+    // A pipeline that times out is one failure.
+    if (this.#nowMs < this.#notBeforeMs) return
     const doublings = Math.floor(this.#failures++ / FAILURES_PER_DOUBLING)
     const jitterMs = fullJitter(doublings, BACKOFF, () => this.#environment.random())
     this.#notBeforeMs = this.#nowMs + MIN_WAIT_MS + jitterMs
   }
+}
+
+/** Being skipped is not an attempt, so it does not start the time in which a message may be resent. */
+function skipped(message: Outgoing): void {
+  if (message.failure) return
+  message.firstSentMs = undefined
+  message.deadlineMs = message.limitMs
 }
 
 /** JavaScript callers may pass a numeric string, or NaN for no limit. */

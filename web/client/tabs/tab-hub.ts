@@ -373,7 +373,7 @@ export class TabHub {
     if (word === 'paused' || word === 'outage')
       this.#notices.set(word, [items, elapsedMs(this.#clock)])
     // These are about the whole connection. Each tab knows which of its subscriptions a gap is about.
-    if (['gap', 'lag', 'retry', 'paused', 'outage', 'reload'].includes(word))
+    if (['gap', 'lag', 'retry', 'pipeline', 'paused', 'outage', 'reload'].includes(word))
       for (const tab of this.#tabs) this.#send(tab, bytes)
     if (!(name instanceof Uint8Array)) return
     const key = byteString(name)

@@ -45,7 +45,7 @@ class Scene {
       if (name === 'AUTH') return name
       if (!name.startsWith('X')) return [name, first, ...rest].join(' ').trim()
       if (!this.#ids.includes(first)) this.#ids.push(first)
-      return [name, this.#ids.indexOf(first) + 1, ...rest].join(' ')
+      return [name, first, ...rest].map((word) => this.#ids.indexOf(word) + 1 || word).join(' ')
     })
     expect(lines).toEqual(expected)
   }
@@ -218,6 +218,99 @@ describe.each(['none', 0] as const)('with the window %s', (windowMs) => {
     await scene.server.pass(30_250)
     scene.expectSent('PUBLISH c b')
     expect(scene.results).toEqual({ a: 'ERR_TIMEOUT true' })
+  })
+})
+
+describe('a pipeline', () => {
+  const SKIPPED = '-SKIPPED not published'
+  const ABC = ['XPUBLISH 1 c a', 'XPUBLISH 2 AFTER 1 c b', 'XPUBLISH 3 AFTER 2 c c']
+
+  /** `a`, `b` and `c` are in flight, and `d` waits for room. */
+  async function full(windowMs = 300_000, options?: PublishOptions) {
+    const scene = new Scene()
+    await scene.server.online()
+    for (const text of 'abcd') scene.publish(text, text === 'b' ? options : {})
+    scene.server.socket.push('pipeline', 3, 1000)
+    await scene.window(windowMs)
+    scene.expectSent(...(windowMs > 0 ? ABC : ['PUBLISH c a']))
+    return scene
+  }
+
+  test.each([':1', '-REJECTED no'])('moves on after %s', async (line) => {
+    const scene = await full()
+    await scene.reply(line)
+    scene.expectSent('XPUBLISH 4 AFTER 3 c d')
+    expect(Object.keys(scene.results)).toEqual(['a'])
+  })
+
+  test.each([NOT_PUBLISHED, UNKNOWN, SKIPPED])(
+    'restarts with one message after %s',
+    async (line) => {
+      const scene = await full()
+      await scene.reply(`${line}\r\n${SKIPPED}`)
+      await scene.server.pass(1000)
+      scene.expectSent()
+      await scene.reply(SKIPPED)
+      scene.expectSent('XPUBLISH 1 c a')
+      await scene.reply(':1')
+      scene.expectSent('XPUBLISH 2 c b', 'XPUBLISH 3 AFTER 2 c c')
+      scene.client.close()
+      await settle()
+      expect(scene.results).toMatchObject({ c: 'ERR_CLOSED true', d: 'ERR_CLOSED false' })
+    },
+  )
+
+  test.each([
+    ['offers one too', true, ABC],
+    ['offers none', false, ['XPUBLISH 1 c a']],
+  ])('is resent to a gateway that %s', async (_name, isOffered, sent) => {
+    const scene = await full()
+    await scene.reconnect()
+    if (isOffered) scene.server.socket.push('pipeline', 3, 1000)
+    await scene.window()
+    scene.expectSent(...sent)
+    expect(scene.results).toEqual({})
+  })
+
+  test('is not used without ids', async () => {
+    const scene = await full(0)
+    await scene.reply(':1')
+    scene.expectSent('PUBLISH c b')
+    expect(scene.results).toEqual({ a: 1 })
+  })
+
+  test('times each reply from the previous one, and takes late ones', async () => {
+    const scene = await full()
+    await scene.server.pass(20_000)
+    await scene.reply(':1')
+    await scene.server.pass(30_249)
+    scene.expectSent('XPUBLISH 4 AFTER 3 c d')
+    await scene.server.pass(1)
+    scene.expectSent('XPUBLISH 2 c b')
+    await scene.reply(`:2\r\n${NOT_PUBLISHED}\r\n${SKIPPED}\r\n:2`)
+    scene.expectSent('XPUBLISH 3 c c', 'XPUBLISH 4 AFTER 3 c d')
+    expect(scene.results).toEqual({ a: 1, b: 2 })
+  })
+
+  test('treats a skipped message as one that was never sent', async () => {
+    const scene = await full(10_000, { timeoutMs: 9000 })
+    await scene.reply(`${NOT_PUBLISHED}\r\n${SKIPPED}\r\n${SKIPPED}`)
+    await scene.server.pass(9000)
+    expect(scene.results).toEqual({ a: 'ERR_TIMEOUT true', b: 'ERR_TIMEOUT false' })
+  })
+
+  test.each([
+    ['jwt:42', ['XPUBLISH 4 c d'], undefined],
+    ['jwt:7', [], 'ERR_CLOSED false'],
+  ])('waits for the answer to a login as %s', async (user, sent, result) => {
+    const scene = await full()
+    void scene.client.authenticate('t')
+    await scene.reply(':1\r\n:1\r\n:1')
+    scene.expectSent('AUTH', 'PING')
+    scene.server.socket.push('token', 'accepted', user, 60_000)
+    await scene.reply('+OK\r\n+PONG')
+    scene.expectSent(...sent)
+    expect(scene.results['d']).toBe(result)
   })
 })
 
