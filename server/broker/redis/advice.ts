@@ -1,5 +1,5 @@
-import { isTagged, type RespValue } from '../../../shared/resp/types.ts'
-import { fieldsOf, textOf } from '../../upstream/replies.ts'
+import type { RespValue } from '../../../shared/resp/types.ts'
+import { fieldsOf } from '../../upstream/replies.ts'
 
 /** Bytes that the upstream should let a gateway have waiting, at least: a second of messages at full speed. */
 const ENOUGH_BYTES = 134_217_728
@@ -12,12 +12,11 @@ const ENOUGH_BYTES = 134_217_728
  * @returns A sentence, if another setting is better.
  */
 export function adviceOnOutputLimit(reply: RespValue): string | undefined {
-  if (!isTagged(reply) || reply.type !== 'map') return undefined
+  const settings = fieldsOf(reply)
   // The buffer counts against maxmemory, so in a small upstream it would make the application's writes fail.
-  const maxmemory = Number(fieldsOf(reply).get('maxmemory'))
+  const maxmemory = Number(settings.get('maxmemory'))
   if (maxmemory > 0 && maxmemory < 4 * ENOUGH_BYTES) return undefined
-  const pair = reply.entries.find(([name]) => textOf(name) === 'client-output-buffer-limit')
-  const limit = /\bpubsub (\d+) (\d+) (\d+)/.exec(textOf(pair?.[1]))
+  const limit = /\bpubsub (\d+) (\d+) (\d+)/.exec(settings.get('client-output-buffer-limit') ?? '')
   if (limit === null) return undefined
   const [hard = 0, soft = 0] = limit.slice(1).map(Number)
   const isEnough = (bytes: number): boolean => bytes === 0 || bytes >= ENOUGH_BYTES

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { compileGlob } from '../../../../shared/glob.ts'
 import { isError, type RespValue } from '../../../../shared/resp/types.ts'
 import { MemoryBudget } from '../../../upstream/memory-budget.ts'
+import { replyOf } from '../../../upstream/reply-queue.ts'
 import type { Script } from '../../../upstream/script.ts'
 import type { NodeFacts } from '../../../upstream/handshake.ts'
 import { tenantOf, type Hazard } from '../../../upstream/hazards.ts'
@@ -271,14 +272,11 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
     return link
   }
 
-  run(script: Script, key: string, args: readonly string[]): Promise<RespValue | undefined> {
-    return new Promise((resolve) => {
-      const answered = (value: RespValue): void => resolve(isError(value) ? undefined : value)
-      const lost = (): void => resolve(undefined)
-      const owner = this.ownerOf(key)
-      if (owner) owner.command.evaluate({ answered, lost }, script, [key], args)
-      else lost()
-    })
+  async run(script: Script, key: string, args: readonly string[]): Promise<RespValue | undefined> {
+    const command = this.ownerOf(key)?.command
+    const value =
+      command && (await replyOf((reply) => command.evaluate(reply, script, [key], args)))
+    return value === undefined || isError(value) ? undefined : value
   }
 
   route(routing: PublishRouting): void {
