@@ -128,6 +128,8 @@ export class Connection {
   readonly #replies = new ReplyQueue()
   /** Scripts whose text was sent on this connection. */
   readonly #loaded = new Set<Script>()
+  /** See {@link defer}. */
+  #deferred: (() => void) | undefined
   #silentChecks = 0
   #isFlushDue = false
   #isPaused = false
@@ -243,6 +245,7 @@ export class Connection {
    */
   evaluate(reply: Reply, script: Script, keys: readonly string[], args: readonly string[]): void {
     if (!this.#isUp) return reply.lost(false)
+    this.#sendDeferred()
     const isLoaded = this.#loaded.has(script)
     const call = isLoaded ? ['EVALSHA', script.sha] : ['EVAL', script.text]
     this.#loaded.add(script)
@@ -258,18 +261,36 @@ export class Connection {
     this.ask({ answered, lost: (wasSent) => reply.lost(wasSent) }, command)
   }
 
+  /**
+   * Reserves the next position for a command that is still growing, on a connection that is up. `send` is called before any other command
+   * is added, and at the latest at the end of this event-loop iteration.
+   */
+  defer(send: () => void): void {
+    this.#sendDeferred()
+    this.#deferred = send
+    this.#flushSoon()
+  }
+
+  #sendDeferred(): void {
+    const send = this.#deferred
+    this.#deferred = undefined
+    send?.()
+  }
+
   /** Sends PUBLISH or SPUBLISH on a connection that is up. Call {@link expect} next. */
   publish(
     space: PublishSpace,
     channel: string,
     payload: Payload,
   ): SentPayload & { readonly bytes: number } {
+    this.#sendDeferred()
     this.#flushSoon()
     return this.#commands.addPublish(space === 'shard' ? 'SPUBLISH' : 'PUBLISH', channel, payload)
   }
 
   /** Sends a command without queuing a reply. */
   send(args: readonly Argument[]): void {
+    this.#sendDeferred()
     this.#commands.add(args)
     this.#flushSoon()
   }
@@ -287,6 +308,7 @@ export class Connection {
     if (this.#isFlushDue) return
     this.#isFlushDue = true
     this.#host.atEndOfTurn(() => {
+      this.#sendDeferred()
       this.#isFlushDue = false
       this.#flush()
     })
@@ -445,6 +467,8 @@ export class Connection {
   }
 
   #end(cause: DownCause): void {
+    // Its reply is then lost with the others, as not sent.
+    this.#sendDeferred()
     this.#timeout?.cancel()
     this.#stopWatching?.()
     this.#stopWatching = undefined

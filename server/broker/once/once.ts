@@ -7,7 +7,7 @@ export const KEY_REUSED = 'KEYREUSED this id was already used for a different me
 /** A full store evicts from the user with the most ids among the publisher, the largest one seen so far, and this many others. */
 export const SAMPLED_USERS = 4
 
-/** Ids that one call removes at most, which keeps it short. */
+/** Ids that one call removes at most, which keeps it short. Each further id of a batch allows one more. */
 export const SWEPT_IDS = 32
 
 /** Twice the default timeout of `respcast/backend`. A busy backend uses up `publish-max-ids-per-user` before its first retry. */

@@ -4,13 +4,13 @@ import type { PublishSpace, Message } from '../../pubsub/registry.ts'
 import { causeOf, isMissingScript, isMoved, isTransient } from '../../upstream/replies.ts'
 import { onAnswer, type Reply } from '../../upstream/reply-queue.ts'
 import { NOT_PUBLISHED, UNKNOWN, type PublishAnswer } from '../answer.ts'
-import type { Once } from '../once/once.ts'
 import { adviceOnOutputLimit } from './advice.ts'
 import { Flight, type FlightOwner } from './flight.ts'
 import { Flights } from './flights.ts'
 import type { Liveness } from './liveness.ts'
 import type { NodeConnections, NodeHost } from './node-host.ts'
-import { onceAnswer, onceArguments, PUBLISH_ONCE } from './once-script.ts'
+import { OnceBatch, type OnceMessage } from './once-batch.ts'
+import { PUBLISH_ONCE } from './once-script.ts'
 import { ABORTED, answerToRejection } from './rejections.ts'
 import { LOWEST_SIZE_LIMIT, readSizeLimit, SIZE_SETTINGS, type SizeLimit } from './size-limit.ts'
 import { Cover, type Source } from './source.ts'
@@ -18,14 +18,11 @@ import { Cover, type Source } from './source.ts'
 const NOWHERE = { expected: 0, isUncertain: false }
 
 /** A publish with an id, on its way to the node that has the ids. */
-interface OnceCall {
-  readonly message: Message
-  readonly once: Once
+interface OnceCall extends OnceMessage {
   /** The key of the ids. */
   readonly key: string
   /** The limit in effect, which the upstream's memory may lower. */
   readonly maxIds: number
-  readonly note: Message | undefined
   /** Of this gateway. */
   readonly subscribers: number
   /** The key belongs to another node. */
@@ -40,6 +37,8 @@ export class Publishing {
   readonly flights = new Flights()
   /** See {@link #turnMs}; undefined before its first use in a turn. */
   #nowMs: number | undefined
+  /** The publishes with ids that no other command has followed yet. */
+  #batch: OnceBatch | undefined
   /** The advice that the log has. */
   #advice: string | undefined
   /** Undefined unless the node allows CONFIG GET. */
@@ -84,7 +83,7 @@ export class Publishing {
    * in place of its sources.
    */
   publishOnce(call: OnceCall, done: (answer: PublishAnswer) => void): PublishAnswer | undefined {
-    const { message, once, note } = call
+    const { message, once } = call
     const { command } = this.#node
     const { traffic } = this.#host
     if (!command.isUp) return NOT_PUBLISHED
@@ -93,22 +92,33 @@ export class Publishing {
     const isTracked = this.#tracked.includes('channel')
     const { expected } = isTracked ? this.#sourcesOf('channel', message.key) : NOWHERE
     const adjustment = expected && call.subscribers - expected
-    const args = onceArguments(message, once, note, adjustment, call.maxIds)
-    const bytes = args.reduce((sum, { length }) => sum + length, 0)
+    const bytes = OnceBatch.bytesOf(call)
     const sentMs = this.#turnMs()
-    const end = (answer: PublishAnswer): void => {
+    const batch = this.#batch?.accepts(once, bytes) ? this.#batch : this.#openBatch(call)
+    traffic.inFlightBytes += bytes
+    batch.add(call, adjustment, (answer) => {
       this.#landed({ bytes, sentMs }, answer)
       done(answer)
-    }
-    const answered = (value: RespValue): void => {
-      if (!isError(value)) return end(onceAnswer(value, once))
-      if (isMoved(value.message)) call.moved(value.message)
-      end(isMissingScript(value.message) ? NOT_PUBLISHED : this.#refusalOf(value.message))
-    }
-    traffic.inFlightBytes += bytes
-    const lost = (wasSent: boolean): void => end(this.#lost(bytes, wasSent))
-    command.evaluate({ answered, lost }, PUBLISH_ONCE, [call.key], args)
+    })
     return undefined
+  }
+
+  #openBatch({ once, key, maxIds, moved }: OnceCall): OnceBatch {
+    const { command } = this.#node
+    const batch = new OnceBatch(once, maxIds)
+    const answerTo = (line: string): PublishAnswer => {
+      if (isMoved(line)) moved(line)
+      return isMissingScript(line) ? NOT_PUBLISHED : this.#refusalOf(line)
+    }
+    const reply: Reply = {
+      answered: (value) => batch.settle(value, answerTo),
+      lost: (wasSent) => batch.fail(this.#lost(batch.bytes, wasSent)),
+    }
+    command.defer(() => {
+      this.#batch = undefined
+      command.evaluate(reply, PUBLISH_ONCE, [key], batch.args)
+    })
+    return (this.#batch = batch)
   }
 
   /** See `Broker.publishAll`: MULTI and EXEC. */

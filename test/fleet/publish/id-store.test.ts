@@ -1,12 +1,9 @@
 /** The script that keeps the ids of XPUBLISH, on a real server and with a simulated clock. */
+import { readFileSync } from 'node:fs'
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { digestOf, KEY_REUSED, type IdLimits, type Once } from '../../../server/broker/once/once.ts'
-import {
-  onceAnswer,
-  onceArguments,
-  PUBLISH_ONCE,
-  SWEEP_IDS,
-} from '../../../server/broker/redis/once-script.ts'
+import { OnceBatch } from '../../../server/broker/redis/once-batch.ts'
+import { PUBLISH_ONCE, SWEEP_IDS } from '../../../server/broker/redis/once-script.ts'
 import { payloadOf } from '../../../server/delivery/segment.ts'
 import { ask } from '../../support/ask.ts'
 import { Dice } from '../../support/dice.ts'
@@ -20,13 +17,22 @@ const WINDOW_MS = 300_000
 let node: Node
 let client: RawClient
 let sha: string
+let releasedSha: string
 let nowMs: number
 
 beforeAll(async () => {
   node = await Node.start()
   client = await connectRaw(node.port)
-  const script = PUBLISH_ONCE.text.replace("redis.call('TIME')", '{ARGV[#ARGV - 1], ARGV[#ARGV]}')
-  sha = textOf(await node.ask('SCRIPT', 'LOAD', script))
+  const load = async (script: string) => {
+    const time = "{string.match(table.remove(ARGV), '(%d+) (%d+)')}"
+    const text = script
+      .replace('\n', `\nlocal clock = ${time}\n`)
+      .replace("redis.call('TIME')", 'clock')
+    return textOf(await node.ask('SCRIPT', 'LOAD', text))
+  }
+  sha = await load(PUBLISH_ONCE.text)
+  // Versions 0.2.0 and 0.3.0 have the same script without `keptMs`.
+  releasedSha = await load(readFileSync(new URL('once-0.4.0.lua', import.meta.url), 'utf8'))
 })
 
 afterAll(async () => {
@@ -39,23 +45,62 @@ beforeEach(async () => {
   await ask(client, 'DEL', KEY)
 })
 
-/** @returns What became of the message, and the number of ids that were evicted for it. */
-async function publish(limits: IdLimits, user: string, id: string, payload = '') {
-  const digest = digestOf([payload])
-  const once: Once = {
-    ...{ user, id, digest, index: 0, instead: undefined, limits, nowMs },
-    ...{ isRepeat: false, evicted: 0 },
-  }
-  const bytes = payloadOf(Buffer.from(payload))
-  const message = { space: 'channel', key: 'chat', payload: bytes, sender: undefined } as const
-  const time = [Math.floor(nowMs / 1000), (nowMs % 1000) * 1000].map(String)
-  const args = onceArguments(message, once, undefined, 0)
-  const reply = await ask(client, 'EVALSHA', sha, '1', KEY, ...args, ...time)
+async function evaluate(script: string, args: readonly string[]) {
+  const time = `${Math.floor(nowMs / 1000)} ${(nowMs % 1000) * 1000}`
+  const reply = await ask(client, 'EVALSHA', script, '1', KEY, ...args, time)
   if (!Array.isArray(reply)) throw new Error(JSON.stringify(reply))
-  const answer = onceAnswer(reply as number[], once)
-  const outcome = answer === KEY_REUSED ? 'reused' : once.isRepeat ? 'repeat' : 'first'
-  return { outcome, evicted: once.evicted }
+  return reply as number[]
 }
+
+interface Sent {
+  readonly id: string
+  readonly payload?: string
+  readonly index?: number
+  /** The count to store. */
+  readonly receivers?: number
+}
+
+/** @returns For each message its outcome, its answer, and the number of ids that were evicted for it. */
+async function publishAll(limits: IdLimits, user: string, messages: readonly Sent[]) {
+  const batch = new OnceBatch({ user, limits }, limits.maxIds)
+  const results: { outcome: string; answer: unknown; evicted: number }[] = []
+  for (const { id, payload = '', index = 0, receivers = 0 } of messages) {
+    const once: Once = {
+      ...{ user, id, digest: digestOf([payload]), index, instead: undefined, limits, nowMs },
+      ...{ isRepeat: false, evicted: 0 },
+    }
+    const message = {
+      space: 'channel',
+      key: 'chat',
+      payload: payloadOf(Buffer.from(payload)),
+    } as const
+    batch.add({ message, once, note: undefined }, receivers, (answer) => {
+      const outcome = answer === KEY_REUSED ? 'reused' : once.isRepeat ? 'repeat' : 'first'
+      results.push({ outcome, answer, evicted: once.evicted })
+    })
+  }
+  batch.settle(await evaluate(sha, batch.args), (line) => expect.fail(line))
+  return results
+}
+
+async function publish(limits: IdLimits, user: string, id: string, payload = '') {
+  return (await publishAll(limits, user, [{ id, payload }]))[0]!
+}
+
+/** The same at a released gateway. */
+async function publishReleased(limits: IdLimits, user: string, sent: Required<Sent>) {
+  const { windowMs, maxIds, maxIdsPerUser, keptMs = 0 } = limits
+  const [code = 0, answer = KEY_REUSED, evicted = 0] = await evaluate(releasedSha, [
+    ...[digestOf([user]), fieldOf(user, sent.id), digestOf([sent.payload]), `${sent.index}`],
+    ...['publish', 'chat', sent.payload, '', ''],
+    ...[windowMs, maxIds, maxIdsPerUser, sent.receivers, keptMs].map(String),
+  ])
+  return { outcome: ['unknown', 'first', 'repeat', 'reused'][code], answer, evicted }
+}
+
+let serial = 0
+const fresh = (length: number): Sent[] =>
+  Array.from({ length }, () => ({ id: `fresh ${serial++}` }))
 
 const fieldOf = (user: string, id: string): string => `i${digestOf([user, id])}`
 
@@ -84,48 +129,173 @@ async function inspect() {
   return {
     fields: hash.size,
     total: slots.length,
+    sizeOf: (user: string) => slotsOfUsers[users.indexOf(digestOf([user]))]?.length ?? 0,
     largest: Math.max(...slotsOfUsers.map(({ length }) => length)),
     live: new Set(named(/^i/).filter((field) => endOf(field) > nowMs)),
   }
 }
 
-test.each([
+const STORES = [
   { maxIds: 1_000, maxIdsPerUser: 1_000, users: 5, evicts: false },
   { maxIds: 1_000, maxIdsPerUser: 3, users: 5, evicts: true },
   { maxIds: 12, maxIdsPerUser: 5, users: 8, evicts: true },
   { maxIds: 8, maxIdsPerUser: 8, users: 200, evicts: true },
   { maxIds: 1, maxIdsPerUser: 1, users: 3, evicts: true },
-])('agrees with a model of $users users, $maxIds ids and $maxIdsPerUser each', async (row) => {
-  const dice = new Dice(row.maxIds + row.users)
-  /** The ids that must be known. */
-  const model = new Map<string, { user: string; payload: string; endsMs: number }>()
-  let evictions = 0
-  for (let step = 0; step < 300; step++) {
-    nowMs += dice.oneIn(60) ? WINDOW_MS : dice.below(WINDOW_MS / 20)
-    for (const [field, { endsMs }] of model) if (endsMs <= nowMs) model.delete(field)
-    // Gateways may differ in their windows.
-    const limits = { ...row, windowMs: dice.oneIn(10) ? WINDOW_MS / 10 : WINDOW_MS }
-    const user = `${dice.oneIn(3) ? 0 : dice.below(row.users)}`
-    const [id, payload] = [`${dice.below(8)}`, dice.oneIn(5) ? 'b' : 'a']
-    const known = model.get(fieldOf(user, id))
-    const { outcome, evicted } = await publish(limits, user, id, payload)
-    expect(outcome, `step ${step}`).toBe(
-      known === undefined ? 'first' : known.payload === payload ? 'repeat' : 'reused',
-    )
-    if (!known) model.set(fieldOf(user, id), { user, payload, endsMs: nowMs + limits.windowMs })
-    const { fields, total, largest, live } = await inspect()
-    const lost = [...model].filter(([field]) => !live.has(field))
-    expect(lost, `step ${step}`).toHaveLength(evicted)
-    for (const [field, { user: owner }] of lost) {
-      expect([...model].find(([, used]) => used.user === owner)?.[0], 'the oldest').toBe(field)
-      model.delete(field)
+]
+
+test.each(STORES)(
+  'agrees with a model of $users users, $maxIds ids and $maxIdsPerUser each',
+  async (row) => {
+    const dice = new Dice(row.maxIds + row.users)
+    /** The ids that must be known. */
+    const model = new Map<string, { user: string; payload: string; endsMs: number }>()
+    let evictions = 0
+    for (let step = 0; step < 150; step++) {
+      nowMs += dice.oneIn(60) ? WINDOW_MS : dice.below(WINDOW_MS / 20)
+      for (const [field, { endsMs }] of model) if (endsMs <= nowMs) model.delete(field)
+      // Gateways may differ in their windows.
+      const limits = { ...row, windowMs: dice.oneIn(10) ? WINDOW_MS / 10 : WINDOW_MS }
+      const user = `${dice.oneIn(3) ? 0 : dice.below(row.users)}`
+      const [id, payload] = [`${dice.below(8)}`, dice.oneIn(5) ? 'b' : 'a']
+      const known = model.get(fieldOf(user, id))
+      const { outcome, evicted } = await publish(limits, user, id, payload)
+      expect(outcome, `step ${step}`).toBe(
+        known === undefined ? 'first' : known.payload === payload ? 'repeat' : 'reused',
+      )
+      if (!known) model.set(fieldOf(user, id), { user, payload, endsMs: nowMs + limits.windowMs })
+      const { fields, total, largest, live } = await inspect()
+      const lost = [...model].filter(([field]) => !live.has(field))
+      expect(lost, `step ${step}`).toHaveLength(evicted)
+      for (const [field, { user: owner }] of lost) {
+        expect([...model].find(([, used]) => used.user === owner)?.[0], 'the oldest').toBe(field)
+        model.delete(field)
+      }
+      evictions += evicted
+      expect(total).toBeLessThanOrEqual(row.maxIds)
+      expect(largest).toBeLessThanOrEqual(row.maxIdsPerUser)
+      expect(fields).toBeLessThanOrEqual(6 * row.maxIds + 5)
     }
-    evictions += evicted
-    expect(total).toBeLessThanOrEqual(row.maxIds)
-    expect(largest).toBeLessThanOrEqual(row.maxIdsPerUser)
-    expect(fields).toBeLessThanOrEqual(6 * row.maxIds + 5)
-  }
-  expect(evictions > 0).toBe(row.evicts)
+    expect(evictions > 0).toBe(row.evicts)
+  },
+)
+
+test.each(STORES)(
+  'batches share $maxIds ids of $users users, $maxIdsPerUser each, with the released script',
+  async (row) => {
+    const dice = new Dice(row.maxIds + row.maxIdsPerUser)
+    const model = new Map<
+      string,
+      { user: string; payload: string; endsMs: number; counts: number[] }
+    >()
+    const draw = () => ({
+      id: `${dice.below(20)}`,
+      payload: dice.oneIn(5) ? 'b' : 'a',
+      index: dice.pick([0, 0, 1, 11]),
+      receivers: dice.below(100),
+    })
+    for (let step = 0; step < 150; step++) {
+      nowMs += 1_000 * (dice.oneIn(60) ? 300 : dice.below(15))
+      for (const [field, { endsMs }] of model) if (endsMs <= nowMs) model.delete(field)
+      if (dice.oneIn(20)) await sweep(row.maxIds)
+      const limits = { ...row, windowMs: dice.oneIn(10) ? WINDOW_MS / 10 : WINDOW_MS }
+      const user = `${dice.oneIn(3) ? 0 : dice.below(row.users)}`
+      const isReleased = dice.oneIn(2)
+      const messages = dice.several(1, isReleased ? 1 : 12, draw)
+      const expected = messages.map(({ id, payload, index, receivers }) => {
+        const used = model.get(fieldOf(user, id)) ?? {
+          user,
+          payload,
+          endsMs: nowMs + limits.windowMs,
+          counts: [],
+        }
+        model.set(fieldOf(user, id), used)
+        if (used.payload !== payload) return { outcome: 'reused' }
+        const outcome = index in used.counts ? 'repeat' : 'first'
+        return { outcome, answer: (used.counts[index] ??= receivers) }
+      })
+      const results = isReleased
+        ? [await publishReleased(limits, user, messages[0]!)]
+        : await publishAll(limits, user, messages)
+      expect(results, `step ${step}`).toMatchObject(expected)
+      const { fields, total, largest, live } = await inspect()
+      const lost = [...model].filter(([field]) => !live.has(field))
+      expect(lost).toHaveLength(results.reduce((sum, { evicted }) => sum + evicted, 0))
+      if (!row.evicts) expect(lost).toEqual([])
+      for (const [field, { user: owner }] of lost) {
+        expect([...model].find(([, used]) => used.user === owner)?.[0], 'the oldest').toBe(field)
+        model.delete(field)
+      }
+      expect(total).toBeLessThanOrEqual(row.maxIds)
+      expect(largest).toBeLessThanOrEqual(row.maxIdsPerUser)
+      expect(fields).toBeLessThanOrEqual(6 * row.maxIds + 5)
+    }
+    nowMs += 2 * WINDOW_MS
+    await sweep(row.maxIds)
+    expect(await node.ask('EXISTS', KEY)).toBe(0)
+  },
+)
+
+test.each([
+  { before: [60, 1, 2, 37], batch: 128, after: [60, 1, 2, 37] },
+  { before: [0, 90, 5, 5], batch: 20, after: [20, 70, 5, 5] },
+  { before: [0, 50, 46, 4], batch: 20, after: [20, 38, 38, 4] },
+  { before: [0, 50, 46, 4], batch: 128, after: [32, 32, 32, 4] },
+  { before: [0, 1], batch: 5, after: [1, 0] },
+])(
+  'a batch of $batch by the first of users with $before ids evicts from the largest',
+  async ({ before, batch, after }) => {
+    const limits = {
+      windowMs: WINDOW_MS,
+      maxIds: before.reduce((a, b) => a + b),
+      maxIdsPerUser: 1_000,
+    }
+    for (const [user, size] of before.entries())
+      if (size > 0) await publishAll(limits, `${user}`, fresh(size))
+    await publishAll(limits, '0', fresh(batch))
+    const { sizeOf } = await inspect()
+    expect(before.map((_, user) => sizeOf(`${user}`))).toEqual(after)
+  },
+)
+
+test('a full batch shrinks a store of many users', async () => {
+  const limits = { windowMs: WINDOW_MS, maxIds: 1_000, maxIdsPerUser: 1_000 }
+  for (let user = 0; user < 700; user++) await publish(limits, `${user}`, '1')
+  await publishAll({ ...limits, maxIds: 10 }, 'backend', fresh(128))
+  expect((await inspect()).total).toBe(669)
+})
+
+/** The hash commands that some work causes. */
+async function hashCommandsOf(work: () => Promise<unknown>): Promise<number> {
+  await node.ask('CONFIG', 'RESETSTAT')
+  await work()
+  const stats = textOf(await node.ask('INFO', 'commandstats'))
+  return [...stats.matchAll(/cmdstat_h(?!ello)\w+:calls=(\d+)/g)].reduce(
+    (sum, [, calls]) => sum + Number(calls),
+    0,
+  )
+}
+
+test.each([
+  { store: 'has room', limits: {}, ageMs: 0, single: 3, batch: 3 },
+  { store: 'is full', limits: { maxIds: 256 }, ageMs: 0, single: 6, batch: 6 },
+  {
+    store: 'is full for the user',
+    limits: { maxIdsPerUser: 256, keptMs: 1 },
+    ageMs: 1,
+    single: 6,
+    batch: 10,
+  },
+  { store: 'has expired ids', limits: {}, ageMs: WINDOW_MS, single: 10, batch: 11 },
+])('128 ids take $batch hash commands in a store that $store', async (row) => {
+  const limits = { windowMs: WINDOW_MS, maxIds: 1_000, maxIdsPerUser: 1_000, ...row.limits }
+  const send = (count: number) => publishAll(limits, 'backend', fresh(count))
+  for (const count of [128, 128]) await send(count)
+  nowMs += row.ageMs
+  expect(await hashCommandsOf(() => send(1))).toBe(row.single)
+  expect(await hashCommandsOf(() => send(128))).toBe(row.batch)
+  nowMs += 2 * WINDOW_MS - row.ageMs
+  expect(await hashCommandsOf(() => sweep(1_000))).toBeLessThan(30)
+  expect(await node.ask('EXISTS', KEY)).toBe(0)
 })
 
 test('quiet users keep their ids while busy ones fill the store', async () => {

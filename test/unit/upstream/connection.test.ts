@@ -682,3 +682,29 @@ describe('While subscribers have a full backlog', () => {
     expect(socket.isPaused).toBe(isPaused)
   })
 })
+
+describe('A deferred command', () => {
+  test('keeps its position, and leaves in the same event-loop iteration', () => {
+    const { network, link, up } = linkOn()
+    const socket = up()
+    socket.take()
+    const defer = (name: string) => link.defer(() => link.send([name]))
+    defer('A')
+    link.send(['PING'])
+    defer('B')
+    link.publish('channel', 'chat', payloadOf(Buffer.from('x')))
+    defer('C')
+    defer('D')
+    network.turn.endOne()
+    expect(socket.take().map(([name]) => name)).toEqual(['A', 'PING', 'B', 'PUBLISH', 'C', 'D'])
+  })
+
+  test('is lost as not sent when the connection ends', () => {
+    const { link, up, told } = linkOn()
+    up()
+    const lost = (wasSent: boolean) => void told.push(`lost ${wasSent}`)
+    link.defer(() => link.ask({ answered: () => {}, lost }, ['PING']))
+    link.disconnect('closed', 'closed')
+    expect(told).toEqual(['lost false', 'down closed'])
+  })
+})
