@@ -5,7 +5,7 @@ import type { Message } from '../../pubsub/registry.ts'
 import { itemsOf, numbersOf } from '../../upstream/replies.ts'
 import { NOT_PUBLISHED, type PublishAnswer } from '../answer.ts'
 import { digestOf, KEY_REUSED, type Once } from '../once/once.ts'
-import { SKIPPED } from './once-script.ts'
+import { UNPUBLISHED } from './once-script.ts'
 
 /** Room for a full request of `respcast/backend`, and far below any size limit of an upstream. A larger message goes alone. */
 const MAX_BYTES = 131_072
@@ -88,7 +88,7 @@ export class OnceBatch {
     for (const [at, { once, done }] of this.#pending.entries()) {
       const item = items[at] ?? null
       if (typeof item === 'number') done(item)
-      else done(isError(item) ? answerTo(item.message) : skippedAnswer(item, once))
+      else done(isError(item) ? answerTo(item.message) : unpublishedAnswer(item, once))
     }
   }
 
@@ -97,9 +97,9 @@ export class OnceBatch {
   }
 }
 
-function skippedAnswer(item: RespValue, once: Once): PublishAnswer {
+function unpublishedAnswer(item: RespValue, once: Once): PublishAnswer {
   const [reason, receivers = 0] = numbersOf(item)
-  if (reason === SKIPPED.reused) return KEY_REUSED
-  once.isRepeat = reason === SKIPPED.repeat
+  if (reason === UNPUBLISHED.reused) return KEY_REUSED
+  once.isRepeat = reason === UNPUBLISHED.repeat
   return once.isRepeat ? receivers : (once.instead ?? NOT_PUBLISHED)
 }

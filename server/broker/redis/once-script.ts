@@ -4,8 +4,8 @@ import { SAMPLED_USERS, SWEPT_IDS } from '../once/once.ts'
 /** The layout of the hash. A gateway leaves any other alone. */
 const FORMAT = '1'
 
-/** The reasons why {@link PUBLISH_ONCE} skips a message. */
-export const SKIPPED = { unknown: 0, repeat: 1, reused: 2 } as const
+/** The reasons why {@link PUBLISH_ONCE} does not publish a message. */
+export const UNPUBLISHED = { unknown: 0, repeat: 1, reused: 2 } as const
 
 /** Steps of each kind in one call of {@link SWEEP_IDS}. */
 const SWEEP_STEPS = 200
@@ -157,7 +157,7 @@ end`
  * ARGV: 1 user, 2 window in ms, 3 limit, 4 limit of the user, 5 `keptMs`, 6 channel of the notes. Then for each message: `i<id>`, digest,
  * index, action, channel, payload, and its note or nothing. The action is `check`, `drop`, or a number to add to the receiver count.
  *
- * @returns For each message its receiver count, an error, or a list: one of {@link SKIPPED}, and the first count of a repeat. Then the number
+ * @returns For each message its receiver count, an error, or a list: one of {@link UNPUBLISHED}, and the first count of a repeat. Then the number
  *   of evicted ids, if any id is new.
  */
 export const PUBLISH_ONCE = scriptOf(`#!lua flags=allow-oom
@@ -173,14 +173,14 @@ local function publish(known, field, digest, index, action, channel, payload, no
   if known then
     local itsEnd, usedFor, answers = match(known, '^(%d+) (%S+)(.*)$')
     if itsEnd and itsEnd + 0 > now then
-      if usedFor ~= digest then return {${SKIPPED.reused}} end
+      if usedFor ~= digest then return {${UNPUBLISHED.reused}} end
       local first = match(answers, ' ' .. index .. '=(%d+)')
-      if first then return {${SKIPPED.repeat}, first + 0} end
+      if first then return {${UNPUBLISHED.repeat}, first + 0} end
     else
       known = false
     end
   end
-  if action == 'check' then return {${SKIPPED.unknown}} end
+  if action == 'check' then return {${UNPUBLISHED.unknown}} end
   -- A script is not rolled back, so it must not fail between publishing and storing.
   canStore = canStore or check('hset', ids, '', '') and check('hget', ids, '') and check('hdel', ids, '')
   if not (canStore and check('publish', channel, '')) then
