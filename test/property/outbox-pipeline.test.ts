@@ -165,6 +165,25 @@ test.each([
   expect([network.delivered(), network.sockets.length]).toEqual([numbers(count), 1])
 })
 
+test.each([
+  ['a low limit for each user', { 'publish-max-ids-per-user': '4' }, 0],
+  ['a store that many users fill', { 'publish-max-ids': '100' }, 25],
+])('%s still recognizes all messages whose replies were lost', async (_name, directives, users) => {
+  const network = new Network(directives)
+  for (const name of numbers(users)) {
+    network.core.setUser(name, 'on nopass +publish &*')
+    const other = network.core.connect()
+    await other.sendAndWait('AUTH', name, 'x')
+    for (const id of numbers(4)) other.send('XPUBLISH', id, 'news', '')
+  }
+  const page = await network.page()
+  for (const label of numbers(20)) network.publish(page, 'news', label)
+  await network.roundTrip()
+  network.sockets[0].listener.closed(1006, '')
+  await network.roundTrips()
+  expect(network.delivered()).toEqual(numbers(20))
+})
+
 test('a subscription does not wait for a whole pipeline to pass a slow hook', async () => {
   const network = new Network()
   const page = await network.page()

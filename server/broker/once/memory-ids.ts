@@ -1,6 +1,13 @@
 import { UNKNOWN, type PublishAnswer } from '../answer.ts'
 import { IdList, type Listed } from './id-list.ts'
-import { KEY_REUSED, SAMPLED_USERS, SWEPT_IDS, type IdLimits, type Once } from './once.ts'
+import {
+  KEY_REUSED,
+  NEARLY_FULL,
+  SAMPLED_USERS,
+  SWEPT_IDS,
+  type IdLimits,
+  type Once,
+} from './once.ts'
 
 type Done = (answer: PublishAnswer) => void
 
@@ -53,6 +60,7 @@ export class MemoryIds {
     }
     if (typeof instead === 'string') return instead
     const used = known ?? this.#add(once)
+    if (this.#size >= once.limits.maxIds * NEARLY_FULL) once.share = this.#largest.size
     const repeats: Done[] = []
     used.answers[index] = repeats
     const atOnce =

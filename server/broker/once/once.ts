@@ -10,6 +10,9 @@ export const SAMPLED_USERS = 4
 /** Ids that one call removes at most, which keeps it short. Each further id of a batch allows one more. */
 export const SWEPT_IDS = 32
 
+/** The part of its limit from which a store reports `Once.share`. */
+export const NEARLY_FULL = 0.9
+
 /** Twice the default timeout of `respcast/backend`. A busy backend uses up `publish-max-ids-per-user` before its first retry. */
 const BACKEND_KEPT_MS = 10_000
 
@@ -21,7 +24,7 @@ export interface IdLimits {
   readonly keptMs?: number
 }
 
-/** A publish with an id. The store sets the last two fields before it answers. */
+/** A publish with an id. The store sets the last three fields before it answers. */
 export interface Once {
   /** Byte strings. */
   readonly user: string
@@ -39,6 +42,8 @@ export interface Once {
   isRepeat: boolean
   /** Ids that were evicted for it before their window ended. */
   evicted: number
+  /** In a nearly full store, the most ids that any user has. Further ones would evict that user's own. */
+  share?: number | undefined
 }
 
 export function idLimitsOf(settings: Settings, isBackend = false): IdLimits {

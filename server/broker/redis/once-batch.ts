@@ -85,7 +85,9 @@ export class OnceBatch {
     // The first new message reports the evictions of all.
     const first = this.#pending[items.findIndex((item) => typeof item === 'number')]
     if (first) first.once.evicted = Number(items[this.#pending.length] ?? 0)
+    const share = items[this.#pending.length + 1]
     for (const [at, { once, done }] of this.#pending.entries()) {
+      if (typeof share === 'number') once.share = share
       const item = items[at] ?? null
       if (typeof item === 'number') done(item)
       else done(isError(item) ? answerTo(item.message) : unpublishedAnswer(item, once))

@@ -1,5 +1,5 @@
 import { scriptOf } from '../../upstream/script.ts'
-import { SAMPLED_USERS, SWEPT_IDS } from '../once/once.ts'
+import { NEARLY_FULL, SAMPLED_USERS, SWEPT_IDS } from '../once/once.ts'
 
 /** The layout of the hash. A gateway leaves any other alone. */
 const FORMAT = '1'
@@ -158,7 +158,7 @@ end`
  * index, action, channel, payload, and its note or nothing. The action is `check`, `drop`, or a number to add to the receiver count.
  *
  * @returns For each message its receiver count, an error, or a list: one of {@link UNPUBLISHED}, and the first count of a repeat. Then the number
- *   of evicted ids, if any id is new.
+ *   of evicted ids and `Once.share`, if any id is new.
  */
 export const PUBLISH_ONCE = scriptOf(`#!lua flags=allow-oom
 local ARGV, user, window, count = ARGV, ARGV[1], ARGV[2] + 0, (#ARGV - 6) / 7
@@ -225,6 +225,7 @@ dropOldest(own, min(own.size - ARGV[4], steps), kept > 0 and now + window - kept
 shrink(ARGV[3] + 0, steps)
 saveLargest()
 reply[count + 1] = evicted
+if total >= ARGV[3] * ${NEARLY_FULL} then reply[count + 2] = rangeOf(largest).size end
 return reply
 `)
 

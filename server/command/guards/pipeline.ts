@@ -1,6 +1,7 @@
 import { errorPrefix } from '../../../shared/error-prefix.ts'
 import { SKIPPED } from '../../../shared/retry-window.ts'
 import type { PublishAnswer } from '../../broker/answer.ts'
+import type { Once } from '../../broker/once/once.ts'
 import type { Client } from '../../client/client.ts'
 import type { Settings } from '../../config/settings.ts'
 import type { ErrorLine } from '../../resp/reply-writer.ts'
@@ -20,8 +21,17 @@ const MAX_HOOK_MS = 2_000
 /** Each tab of a shared connection has its own pipeline. */
 const MAX_PIPELINES = 16
 
-/** The id of each pipeline's last message, with the hooks' time for its recent messages. Oldest first. */
-const tails = new WeakMap<Client, Map<string, number>>()
+/** The messages of a pipeline whose replies its sender may not have yet. */
+interface Recent {
+  readonly count: number
+  /** A moving sum of the time that hooks took for them. */
+  readonly hookMs: number
+}
+
+const NONE: Recent = { count: 0, hookMs: 0 }
+
+/** By the id of each pipeline's last message, oldest first. */
+const tails = new WeakMap<Client, Map<string, Recent>>()
 
 /** The unanswered messages and bytes that a WebSocket should stay within. */
 export function pipelineLimits(config: Settings): readonly [messages: number, bytes: number] {
@@ -55,19 +65,23 @@ export function enterPipeline(client: Client, request: Request): ErrorLine | und
 export function pipelineStep(
   client: Client,
   request: Request,
+  once: Once,
 ): ((answer: PublishAnswer) => void) | undefined {
   // It cannot send AFTER.
   if (client.origin.transport === 'api') return undefined
-  const own = tails.get(client) ?? new Map<string, number>()
+  const own = tails.get(client) ?? new Map<string, Recent>()
   tails.set(client, own)
-  const id = request.text(1)
   const previous = hasPrevious(request) ? request.text(3) : ''
-  const recentMs = (own.get(previous) ?? 0) * (1 - 1 / MAX_MESSAGES)
-  const hookMs = recentMs + (request instanceof PublishRequest ? request.hookMs : 0)
+  const before = own.get(previous) ?? NONE
   own.delete(previous)
+  const count = Math.min(before.count + 1, MAX_MESSAGES)
+  const ownMs = request instanceof PublishRequest ? request.hookMs : 0
+  const hookMs = before.hookMs * (1 - 1 / MAX_MESSAGES) + ownMs
   return (answer) => {
     const isFinal = typeof answer === 'number' || errorPrefix(answer) === 'REJECTED'
-    if (isFinal && hookMs < MAX_HOOK_MS) own.set(id, hookMs)
-    if (own.size > MAX_PIPELINES) own.delete(own.keys().next().value ?? id)
+    // A reconnect repeats all of them, so none may evict another's id. Half is left for the user's other pages.
+    const maxCount = Math.min(once.share ?? Infinity, once.limits.maxIdsPerUser) / 2
+    if (isFinal && hookMs < MAX_HOOK_MS && count < maxCount) own.set(once.id, { count, hookMs })
+    if (own.size > MAX_PIPELINES) own.delete(own.keys().next().value ?? once.id)
   }
 }

@@ -161,7 +161,7 @@ export const xpublish: Handler = (context, request) => {
   const message = messageOf(client, 'channel', request)
   const once = onceOf(context, request, own?.verdict?.answer)
   const isNew = (): boolean => !once.isRepeat && once.instead === undefined
-  const step = pipelineStep(client, request)
+  const step = pipelineStep(client, request, once)
   const note = (answered: PublishAnswer): void => {
     step?.(answered)
     if (own) own.isRepeat = once.isRepeat

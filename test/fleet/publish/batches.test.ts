@@ -93,6 +93,24 @@ test.each([
   ])
 })
 
+test.each([
+  ['many users', 50, ['0', '0', 'SKIPPED', 'SKIPPED']],
+  ['one backend', 1, ['0', '0', '0', '0']],
+])('a pipeline is as deep as a store that is filled by %s allows', async (_, users, codes) => {
+  const { gateway } = await bed({ 'publish-max-ids': '200' })
+  await send(
+    gateway,
+    numbered(200).map((sent, at) => ({ ...sent, user: `${at % users}` })),
+  )
+  const page = await LineConnection.open(gateway.port)
+  const replies = []
+  for (const at of codes.keys())
+    replies.push(
+      await page.ask('XPUBLISH', `${at}`, ...(at ? ['AFTER', `${at - 1}`] : []), 'a', ''),
+    )
+  expect(replies.map((reply) => /\w+/.exec(reply)[0])).toEqual(codes)
+})
+
 test('a script has a bounded number of messages and bytes', async () => {
   const { sizesOf, delivered } = await bed()
   expect(await sizesOf(numbered(300))).toEqual([128, 128, 44])

@@ -86,7 +86,7 @@ function describeCommand(command: RespValue): string {
   const name = textOf(first).toUpperCase()
   if (/^[PSX]?(UN)?SUBSCRIBE$/.test(name)) return lineOf(name, args, args.length)
   if (/^S?PUBLISH$/.test(name)) return lineOf(name, args, 1)
-  if (/^X(PUBLISH|CHECK)$/.test(name)) return lineOf(name, args, 2)
+  if (/^X(PUBLISH|CHECK)$/.test(name)) return lineOf(name, args, args.length === 5 ? 4 : 2)
   // Even the length of a password tells something.
   return args.length > 0 ? `${name} ...` : name
 }
