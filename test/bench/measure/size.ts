@@ -1,0 +1,107 @@
+/**
+ * Bundles pages that only subscribe with Vite, beside 0.4.0 and socket.io-client. Reports the gzipped size of what they load at first
+ * and on demand, and their contents. React itself is not counted.
+ *
+ * `npm run measure -- size [--files --against DIR]`. `--files` lists source files instead of parts. `--against` takes the build in
+ * another directory instead of 0.4.0.
+ */
+import { execFileSync } from 'node:child_process'
+import { mkdtempSync, rmSync, symlinkSync } from 'node:fs'
+import { SourceMap } from 'node:module'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { parseArgs } from 'node:util'
+import { extractCommit } from '../../compatibility/support/commits.ts'
+import { bundlePage, gzippedBytes, SUBSCRIBING_PAGES } from '../../support/bundled-page.ts'
+import type { BundledPage } from '../../support/bundled-page.ts'
+import { ROOT } from '../../support/process.ts'
+import { markdownTable } from '../table.ts'
+
+const SOCKET_IO_PAGE = `
+  import { io } from 'socket.io-client'
+  io().on('news', console.log)`
+
+/** A source file belongs to the first part that matches. */
+const PARTS = Object.entries({
+  'Tokens and authorize': /token|renewals|refresh/,
+  'Connection and reconnects': /connection\/|browser-environment|close-codes|backoff/,
+  'History and resuming': /subscription\/(cursor|feed|follow|history|past)|position|outages/,
+  Subscriptions: /subscription\/|registry\//,
+  RESP: /shared\/resp\//,
+  Presence: /client\/presence\//,
+  Outbox: /publishing\//,
+  'Stores and hooks': /web\/(store|react)\//,
+  'Methods, options and errors': /^(web|shared)\//,
+})
+
+const { values } = parseArgs({
+  options: { files: { type: 'boolean' }, against: { type: 'string' } },
+})
+
+function partOf(source: string): string {
+  const [, file = ''] = /.*\/((?:web|shared)\/.*\.ts)$/.exec(source) ?? []
+  const [part = 'Other'] = PARTS.find(([, pattern]) => pattern.test(file)) ?? []
+  return values.files && file ? file : part
+}
+
+/** Returns the gzipped bytes that the page would lose without each part. Parts share text, so their sum is below the total. */
+function contentsOf({ first }: BundledPage): Map<string, number> {
+  const sizes = new Map<string, number>()
+  for (const chunk of first) {
+    const map = new SourceMap(JSON.parse(String(chunk.map)))
+    const characters = chunk.code.split(/(?<=\n)/).flatMap((text, line) =>
+      text.split('').map((character, column) => {
+        const entry = map.findEntry(line, column)
+        return { character, part: partOf('originalSource' in entry ? entry.originalSource : '') }
+      }),
+    )
+    for (const name of new Set(characters.map(({ part }) => part))) {
+      const code = characters
+        .map(({ part, character }) => (part === name ? '' : character))
+        .join('')
+      sizes.set(name, (sizes.get(name) ?? 0) + gzippedBytes([chunk]) - gzippedBytes([{ code }]))
+    }
+  }
+  return sizes
+}
+
+function sizesOf(page: BundledPage): Map<string, number> {
+  return new Map([
+    ['**Loaded at first**', gzippedBytes(page.first)],
+    ...[...contentsOf(page)].toSorted(([, a], [, b]) => b - a),
+    ...[...page.onDemand].map(
+      ([file, code]) =>
+        [
+          `On demand: ${file.replaceAll(/^assets\/|-.{8}\.js$/g, '')}`,
+          gzippedBytes([{ code }]),
+        ] as const,
+    ),
+  ])
+}
+
+function buildRelease(): string {
+  const cwd = mkdtempSync(join(tmpdir(), 'respcast-size-'))
+  process.once('exit', () => rmSync(cwd, { recursive: true }))
+  extractCommit('47f8fe20', cwd)
+  symlinkSync(join(ROOT, 'node_modules'), join(cwd, 'node_modules'), 'junction')
+  execFileSync(process.execPath, ['scripts/ensure-built.mjs', 'bindings'], { cwd, stdio: 'pipe' })
+  return cwd
+}
+
+const other = resolve(values.against ?? buildRelease())
+const columns = new Map<string, Map<string, number>>()
+for (const [name, source] of Object.entries(SUBSCRIBING_PAGES).toReversed()) {
+  columns.set(name, sizesOf(await bundlePage(source)))
+  columns.set(
+    `${name}, ${values.against ? 'other build' : '0.4.0'}`,
+    sizesOf(await bundlePage(source, other)),
+  )
+}
+columns.set('Socket.IO', sizesOf(await bundlePage(SOCKET_IO_PAGE)))
+
+const all = [...columns.values()]
+const rows = [...new Set(all.flatMap((sizes) => [...sizes.keys()]))].map((row) => [
+  row,
+  ...all.map((sizes) => sizes.get(row)?.toLocaleString('en-US') ?? '-'),
+])
+console.log(markdownTable(['Gzipped bytes', ...columns.keys()], rows))
