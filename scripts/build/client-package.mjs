@@ -25,7 +25,7 @@ function withPackedLinks(page) {
 }
 
 mkdirSync(join(folder, 'docs'), { recursive: true })
-for (const name of ['client', 'cjs/web', ...BINDINGS]) {
+for (const name of ['client', 'store', 'cjs/web', ...BINDINGS]) {
   cpSync(join(root, 'dist', name), join(folder, name), {
     recursive: true,
     filter: (path) => !basename(path).startsWith('answers.'),

@@ -43,7 +43,7 @@ const sources = (...paths) =>
   sourcesOf(ROOT, ['package-lock.json', 'scripts/build/steps.mjs', ...paths])
 
 /** The entry points that are built on the client library. */
-export const BINDINGS = ['store', 'react', 'vue', 'svelte', 'stream', 'ai', 'ai-react', 'testing']
+export const BINDINGS = ['react', 'vue', 'svelte', 'stream', 'ai', 'ai-react', 'testing']
 
 /** Built with them, but not part of `respcast-client`. */
 const LIBRARIES = [...BINDINGS, 'answers']
@@ -84,8 +84,8 @@ export const STEPS = [
   },
   {
     name: 'client',
-    inputs: sources('web/client', PRUNE),
-    outputs: ['dist/client'],
+    inputs: sources('web/client', 'web/store', PRUNE),
+    outputs: ['dist/client', 'dist/store'],
     commands: [vite('web/client'), tsc('web/client/tsconfig.json'), prune('dist/client')],
   },
   {
@@ -95,7 +95,7 @@ export const STEPS = [
     inputs: sources('web/package/vite.config.ts', ...LIBRARIES.map((name) => `web/${name}`)),
     outputs: [
       ...LIBRARIES.map((name) => `dist/${name}`),
-      ...LIBRARIES.map((name) => `dist/client/types/web/${name}`),
+      ...['store', ...LIBRARIES].map((name) => `dist/client/types/web/${name}`),
     ],
     commands: [vite('web/package'), tsc('web/package/tsconfig.json'), prune('dist/client')],
   },

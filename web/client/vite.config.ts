@@ -26,6 +26,7 @@ const output = {
   sourcemap: true,
   modulePreload: false,
   outDir: '../../dist/client',
+  emptyOutDir: false,
 } as const
 
 const VITE_IGNORE = '/* @vite-ignore */'
@@ -67,7 +68,6 @@ function alsoBuildParts(): Plugin {
           build: {
             ...output,
             minify,
-            emptyOutDir: false,
             lib: { entry: `${folder}/${name}.ts`, formats: ['es'], fileName: () => `${name}.js` },
             rolldownOptions: { checks, output: { minify } },
           },
@@ -77,27 +77,54 @@ function alsoBuildParts(): Plugin {
   }
 }
 
-/** The client library: `client.js` for modules, `client.global.js` for a plain script (`Respcast.connect`). */
+// The minifier inlines constants only while they are `const`.
+const minified = { minify: true, comments: false, topLevelVar: false }
+
+/** Builds `client.global.js`, for a plain script (`Respcast.connect`). */
+function alsoBuildGlobal(): Plugin {
+  return {
+    name: 'also-build-global',
+    async closeBundle() {
+      await build({
+        ...shared,
+        configFile: false,
+        plugins: [reportSizes(), separateParts()],
+        build: {
+          ...output,
+          lib: {
+            entry: 'index.ts',
+            name: 'Respcast',
+            formats: ['iife'],
+            fileName: () => 'client.global.js',
+          },
+          rolldownOptions: { checks, output: minified },
+        },
+      })
+    },
+  }
+}
+
+/**
+ * The client library, and the stores of the bindings. They are built together, so that a page has one copy of each module that both
+ * use: a second copy of a class fails `instanceof`.
+ */
 export default defineConfig({
   ...shared,
-  plugins: [reportSizes(), separateParts(), alsoBuildParts()],
+  plugins: [reportSizes(), separateParts(), alsoBuildGlobal(), alsoBuildParts()],
   build: {
     ...output,
-    emptyOutDir: true,
+    outDir: '../../dist',
     lib: {
-      entry: 'index.ts',
-      fileName: (format) => (format === 'es' ? 'client.js' : 'client.global.js'),
+      entry: { client: 'index.ts', store: '../store/index.ts' },
+      formats: ['es'],
+      fileName: (_format, name) => `${name}/${name}.js`,
     },
-    // The minifier inlines constants only while they are `const`.
     rolldownOptions: {
       checks,
-      output: (['es', 'iife'] as const).map((format) => ({
-        format,
-        name: 'Respcast',
-        minify: true,
-        comments: false,
-        topLevelVar: false,
-      })),
+      // `client.js` stays one file, and exports the shared code under generated names. A chunk would cost an unbundled page a round trip.
+      preserveEntrySignatures: 'allow-extension',
+      makeAbsoluteExternalsRelative: false,
+      output: minified,
     },
   },
 })

@@ -37,7 +37,6 @@ function library(name: string, { banner = '', minify = true } = {}): Environment
 }
 
 const environments = {
-  store: library('store'),
   // The directive lets server components import the hooks.
   react: library('react', { banner: `'use client';` }),
   vue: library('vue'),

@@ -70,8 +70,12 @@ async function exportsOf(root: string): Promise<Pick<Surface, 'exports' | 'files
       files.push(specifier)
       continue
     }
-    const values = Object.keys(await load(root, entry.default))
-    const types = declaredNames(join(root, entry.types)).filter((name) => !values.includes(name))
+    const declared = declaredNames(join(root, entry.types))
+    // The client also exports code to the bindings, under generated names that no release promises.
+    const values = Object.keys(await load(root, entry.default)).filter(
+      (name) => subpath !== './client' || declared.includes(name),
+    )
+    const types = declared.filter((name) => !values.includes(name))
     exports[specifier] = { values: values.toSorted(), types: [...new Set(types)].toSorted() }
   }
   return { exports, files }
