@@ -21,10 +21,10 @@ import {
   SetupError,
 } from './errors.ts'
 import type { Settings } from './options.ts'
-import { Rooms } from './presence/rooms.ts'
+import type { Rooms } from './presence/rooms.ts'
 import type { PresenceOptions, PresenceRoom } from './presence/types.ts'
 import type { PublishOptions } from './publishing/message.ts'
-import { Outbox } from './publishing/outbox.ts'
+import type { Outbox } from './publishing/outbox.ts'
 import { areHandled, type Handle } from './registry/handle.ts'
 import { Outages } from './registry/outages.ts'
 import type { RegistryParts } from './registry/registry.ts'
@@ -111,9 +111,9 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
   readonly #connection: Connection
   readonly #refresh: Refresh
   readonly #subscriptions: Subscriptions
-  readonly #rooms: Rooms
-  readonly #outbox: Outbox
-  readonly #registries: readonly [Subscriptions, Rooms]
+  readonly #rooms: Rooms | undefined
+  readonly #outbox: Outbox | undefined
+  readonly #registries: readonly (Subscriptions | Rooms)[]
   readonly #abort = (): void => this.close()
   /** Pending calls of `connect`. */
   readonly #waiters: (() => void)[] = []
@@ -153,15 +153,18 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
       authorizes: settings.authorize !== undefined,
       isShared: settings.share !== undefined,
     }
-    this.#subscriptions = new Subscriptions(parts, settings, (key) => this.#rooms.subscribed(key))
-    this.#rooms = new Rooms(parts, (key) => this.#subscriptions.isJoining(key))
-    this.#registries = [this.#subscriptions, this.#rooms]
-    this.#outbox = new Outbox(
-      environment,
-      settings,
-      () => this.#connection.online,
-      (channel, wasDenied) => this.#preparePublish(channel, wasDenied),
-    )
+    this.#subscriptions = new Subscriptions(parts, settings, (key) => this.#rooms?.subscribed(key))
+    this.#rooms =
+      settings.Rooms && new settings.Rooms(parts, (key) => this.#subscriptions.isJoining(key))
+    this.#registries = this.#rooms ? [this.#subscriptions, this.#rooms] : [this.#subscriptions]
+    this.#outbox =
+      settings.Outbox &&
+      new settings.Outbox(
+        environment,
+        settings,
+        () => this.#connection.online,
+        (channel, wasDenied) => this.#preparePublish(channel, wasDenied),
+      )
     this.#connection = new Connection(url, settings, environment, this.#events, {
       state: (state) => this.#enter(state),
       online: () => this.#online(),
@@ -174,12 +177,12 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
       channels: () => [
         ...new Set([
           ...this.#subscriptions.channels,
-          ...this.#rooms.channels,
+          ...(this.#rooms?.channels ?? []),
           ...this.#sharedChannels,
           ...(this.#renewals?.published ?? []),
         ]),
       ],
-      switched: () => this.#outbox.drop(),
+      switched: () => this.#outbox?.drop(),
       pushed: (kind, items) => {
         outages.pushed(kind, items)
         const [, name, first = null, second = null] = items
@@ -280,7 +283,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
    */
   presence<Info = unknown>(channel: Bytes, options?: PresenceOptions<Info>): PresenceRoom<Info>
   presence(channel: Bytes, options: PresenceOptions = {}): unknown {
-    return this.#rooms.add(channel, options)
+    return this.#rooms?.add(channel, options)
   }
 
   /**
@@ -295,8 +298,8 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     data: Publishable<DataIn<Channels, Name>>,
     options?: PublishOptions,
   ): Promise<number> {
-    return (options?.retry ?? this.#settings.retry)
-      ? this.#enqueue(channel, data, options)
+    return this.#outbox && (options?.retry ?? this.#settings.retry)
+      ? this.#enqueue(this.#outbox, channel, data, options)
       : this.#publish('PUBLISH', channel, data, options)
   }
 
@@ -395,7 +398,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
 
   /** Closes the connection until `connect()`. Subscriptions stay, and report the pause as a gap. */
   disconnect(): void {
-    this.#rooms.signedIn(undefined)
+    this.#rooms?.signedIn(undefined)
     const cause = this.#settings.owner?.obstacle() ?? ownCause('disconnected', '', 1000)
     this.#connection.stop({ status: 'idle', cause })
   }
@@ -494,11 +497,16 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
       : undefined
   }
 
-  async #enqueue(channel: Bytes, data: unknown, options?: CallOptions): Promise<number> {
+  async #enqueue(
+    outbox: Outbox,
+    channel: Bytes,
+    data: unknown,
+    options?: CallOptions,
+  ): Promise<number> {
     const name = bytesOf(channel, 'A channel')
     const payload = bytesOf(payloadOf(data, codecOf(this.#settings.codec)), 'A payload')
     checkTimeout(options)
-    const published = this.#outbox.add(name, payload, options)
+    const published = outbox.add(name, payload, options)
     this.#use()
     this.#serveOutbox()
     return published
@@ -506,8 +514,8 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
 
   /** A stopped client keeps no message: another user may be signed in when it starts again. */
   #serveOutbox(): void {
-    if (this.#connection.isStopped) this.#outbox.drop(() => errorOf(this.state))
-    else this.#outbox.advance()
+    if (this.#connection.isStopped) this.#outbox?.drop(() => errorOf(this.state))
+    else this.#outbox?.advance()
   }
 
   /** @param isWrite Without a reply, the command is not safe to repeat. */
@@ -597,7 +605,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
       const expiresAtMs = this.#environment.clock.wallMs() + Number(second)
       if (this.#identity?.user !== textOf(first)) this.#forgetReasons()
       this.#identity = { user: textOf(first), expiresAtMs }
-      this.#rooms.signedIn(this.#identity.user)
+      this.#rooms?.signedIn(this.#identity.user)
       this.#connection.tokens.lasts(expiresAtMs)
       this.#connection.tokens.isOutdated = false
       this.#connection.accepted()

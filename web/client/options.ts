@@ -4,6 +4,8 @@ import { isJwt, routeProvider } from './connection/token-route.ts'
 import type { TokenHeaders, TokenProvider } from './connection/token-provider.ts'
 import { OWNER } from './owner.ts'
 import type { Owner, OwnerOptions } from './owner.ts'
+import { Rooms } from './presence/rooms.ts'
+import { Outbox } from './publishing/outbox.ts'
 import { Renewals } from './registry/renewals.ts'
 import type { Cause } from './types.ts'
 
@@ -156,8 +158,12 @@ export const DEFAULT_TIMES = {
 /** {@link ConnectOptions} with every time limit filled in. */
 export type Settings = ConnectOptions & {
   readonly owner?: Owner | undefined
-  /** Set if a denial may cause a token request. The client does not import it, which keeps it out of the console's bundle. */
+  /** @internal Set if a denial may cause a token request. The client does not import it, which keeps it out of the console's bundle. */
   readonly Renewals?: typeof Renewals | undefined
+  /** @internal Only the console's client lacks it, and has no `presence` in its type. */
+  readonly Rooms?: typeof Rooms
+  /** @internal Only the console's client lacks it, and has no `publish` in its type. */
+  readonly Outbox?: typeof Outbox
 } & Readonly<typeof DEFAULT_TIMES>
 
 /**
@@ -186,6 +192,8 @@ export function settingsOf(options: ConnectOptions & OwnerOptions): Settings {
     retry: options.retry,
     askWhenDenied,
     Renewals: askWhenDenied && typeof token === 'function' ? Renewals : undefined,
+    Rooms,
+    Outbox,
     lazy: options.lazy,
     owner: options[OWNER],
     signal: options.signal,

@@ -13,7 +13,6 @@ import {
   ReplyError,
   RespcastError,
 } from '../errors.ts'
-import type { Settings } from '../options.ts'
 import { checksAfter } from './checks.ts'
 import { Flights } from './flights.ts'
 import type { Flight } from './flights.ts'
@@ -39,6 +38,12 @@ const PREPARED_MESSAGES = 32
 
 /** Timers stand still while the device sleeps, so deadlines are checked at least this often. */
 const CHECK_MS = 5000
+
+/** The settings of the client that an outbox reads. */
+interface Settings {
+  readonly login?: object | undefined
+  readonly replyTimeoutMs: number
+}
 
 /** Gets a token for a channel. Undefined if there is no need. Resolves to the error that prevents it, if any. */
 type Prepare = (

@@ -3,9 +3,9 @@ import type { ReadonlySignal } from '@preact/signals'
 import { createContext } from 'preact'
 import { useContext } from 'preact/hooks'
 import type { RespValue } from '../../../shared/resp/types.ts'
-import { connectByPassword } from '../../client/password-client.ts'
+import { connectByPassword, type PasswordClient } from '../../client/password-client.ts'
 import { RespcastError } from '../../client/index.ts'
-import type { ConnectionState, RespcastClient } from '../../client/index.ts'
+import type { ConnectionState } from '../../client/index.ts'
 import { aclName, DeniedError, Permissions, readDenied } from './access/permissions.ts'
 import { CommandLog } from './command-log.ts'
 import type { CommandSource } from './command-log.ts'
@@ -45,7 +45,7 @@ class LoginError extends Error {
  */
 export class Session {
   readonly user: string
-  readonly client: RespcastClient
+  readonly client: PasswordClient
   readonly log = new CommandLog()
   readonly fleet: Fleet
   readonly sampler: Sampler

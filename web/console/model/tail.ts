@@ -1,6 +1,7 @@
 import { messageOf } from './messages.ts'
 import { computed, signal, type Signal } from '@preact/signals'
-import type { Message, RespcastClient, Subscription, SubscriptionKind } from '../../client/index.ts'
+import type { Message, Subscription, SubscriptionKind } from '../../client/index.ts'
+import type { PasswordClient } from '../../client/password-client.ts'
 import type { CommandLog } from './command-log.ts'
 import { commandText } from './commands.ts'
 import { hexText } from './format.ts'
@@ -78,7 +79,7 @@ export class Tail {
   /** It listens, or is about to. */
   readonly isOn = computed(() => ['live', 'pending'].includes(this.view.value.status))
   readonly paused = signal(false)
-  readonly #client: RespcastClient
+  readonly #client: PasswordClient
   readonly #log: CommandLog
   #subscription: Subscription | undefined
   #messages: TailMessage[] = []
@@ -88,7 +89,7 @@ export class Tail {
   #rateTimer: ReturnType<typeof setInterval> | undefined
   #timer: ReturnType<typeof setTimeout> | undefined
 
-  constructor(client: RespcastClient, log: CommandLog) {
+  constructor(client: PasswordClient, log: CommandLog) {
     this.#client = client
     this.#log = log
   }
@@ -219,7 +220,7 @@ export function exportedLine({ atMs, channel, payload, bytes }: TailMessage): st
 /** The tail of a session, which keeps running in other views. */
 export function tailOf(session: {
   readonly tail: Signal<Tail | undefined>
-  readonly client: RespcastClient
+  readonly client: PasswordClient
   readonly log: CommandLog
 }): Tail {
   return (session.tail.value = session.tail.peek() ?? new Tail(session.client, session.log))
