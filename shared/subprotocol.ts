@@ -1,8 +1,13 @@
+import { base64url, fromBase64url } from './token/decode.ts'
+
 /** The one subprotocol of the WebSocket: RESP3 in binary messages. The server echoes this and nothing else. */
 export const RESP3_SUBPROTOCOL = 'resp3'
 
 /** Prefix of a token that is sent as a subprotocol. Such an entry is never echoed. */
 export const BEARER_PREFIX = 'bearer.'
+
+/** Prefix of the commands, in base64url, that follow the login of the upgrade. Servers up to 0.4.0 ignore the entry. */
+const TRY_PREFIX = 'try.'
 
 /**
  * The longest token, in bytes, that goes into the subprotocol list. Longer ones are sent in-band by `AUTH`: servers and
@@ -21,6 +26,23 @@ export function fitsSubprotocol(token: string): boolean {
 /** The subprotocols that a client offers: `resp3`, and `bearer.<token>` if a token is given. */
 export function offerSubprotocols(token?: string): string[] {
   return token === undefined ? [RESP3_SUBPROTOCOL] : [RESP3_SUBPROTOCOL, BEARER_PREFIX + token]
+}
+
+/** Adds the entry that asks for the push `token try`. It has the commands if they fit into the room that the token leaves. */
+export function offerCommands(offered: readonly string[], commands: Uint8Array): string[] {
+  // Older versions of React Native have no `btoa`.
+  const text = typeof btoa === 'function' ? base64url(commands) : ''
+  return [...offered, TRY_PREFIX + (fitsSubprotocol(offered.join('') + text) ? text : '')]
+}
+
+/** Reads the entry of {@link offerCommands}. Undefined if there is none, or if it is malformed. */
+export function offeredCommands(offered: readonly string[]): Uint8Array | undefined {
+  const entry = offered.find((name) => name.startsWith(TRY_PREFIX) && fitsSubprotocol(name))
+  try {
+    return entry === undefined ? undefined : fromBase64url(entry.slice(TRY_PREFIX.length))
+  } catch {
+    return undefined
+  }
 }
 
 /** Contents of the subprotocol list of a client. */

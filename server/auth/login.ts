@@ -219,6 +219,10 @@ export class Login {
     this.#stranger = this.#nobody
   }
 
+  get hasDefaultRoles(): boolean {
+    return this.#parts.authenticator.issuers.hasDefaultRoles
+  }
+
   /** The identity before any login. */
   initialIdentity(transport: Client['origin']['transport']): Identity {
     if (isOverHttp(transport)) return this.#nobody

@@ -1,3 +1,4 @@
+import { SKIPPED } from '../../shared/try.ts'
 import { execDenialText } from '../acl/authorize.ts'
 import type { Client } from '../client/client.ts'
 import { RespcastError } from '../base/errors.ts'
@@ -29,6 +30,7 @@ import { namesError } from './guards/names.ts'
 import { denialOf, permissionError } from './guards/permissions.ts'
 import { enterPipeline } from './guards/pipeline.ts'
 import { chargeSubscriptions } from './guards/subscriptions.ts'
+import { triedRequest } from './guards/try.ts'
 import { untilAnswered, untilClosed, untilRoom } from './guards/waits.ts'
 import { prepare } from './prepare.ts'
 import type { PreparedTransaction } from './prepared.ts'
@@ -247,7 +249,7 @@ export class Dispatcher {
     if (!client.authenticated && !command?.noAuth && login.isRequired(client)) {
       return this.#reject(client, command, NO_AUTH)
     }
-    if (command === undefined) return this.#rejectUnknown(client, request)
+    if (command === undefined) return this.#try(client, request)
     const refusal = this.#refusal(client, command, request)
     if (refusal !== undefined) return this.#reject(client, command, refusal)
     const transaction = Transaction.of(client)
@@ -257,6 +259,15 @@ export class Dispatcher {
     if (transaction && !command.spec.notQueued)
       return this.#queue(client, command, request, transaction)
     return this.#runWhenReady(client, command, request)
+  }
+
+  /** `TRY` is a prefix, so the table does not have it. */
+  #try(client: Client, request: Request): Later<Completion> | undefined {
+    const tried = triedRequest(this.#services, client, request)
+    if (tried === undefined) return this.#rejectUnknown(client, request)
+    if (tried !== 'skipped') return this.#dispatch(client, this.#services.table.find(tried), tried)
+    this.#reply.simple(SKIPPED)
+    return undefined
   }
 
   #rejectUnknown(client: Client, request: Request): undefined {

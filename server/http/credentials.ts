@@ -23,7 +23,7 @@ const QUERY_PARAMETER = 'token'
 const MOST_SUBPROTOCOLS = 16
 
 /** Names of the Sec-WebSocket-Protocol header, white space removed. */
-function offeredSubprotocols(header: string | undefined): string[] {
+export function offeredSubprotocols(header: string | undefined): string[] {
   if (header === undefined) return []
   return header.split(',').map((name) => name.trim())
 }

@@ -2,7 +2,7 @@ import type { IncomingMessage } from 'node:http'
 import type { FastifyReply } from 'fastify'
 import type { ServerOptions, WebSocket, WebSocketServer } from 'ws'
 import { tokenSizeAdvice } from '../config/issuers.ts'
-import { RESP3_SUBPROTOCOL } from '../../shared/subprotocol.ts'
+import { offeredCommands, RESP3_SUBPROTOCOL } from '../../shared/subprotocol.ts'
 import { hostAndPort, LocalAddress } from '../base/addresses.ts'
 import type { KeepAlive } from '../transport/keep-alive.ts'
 import { changeServerOptions, SharedReadBuffer } from '../transport/raw-socket.ts'
@@ -14,7 +14,7 @@ import {
   WebSocketSink,
   type WebSocketHost,
 } from '../transport/websocket.ts'
-import { subprotocolProblem } from './credentials.ts'
+import { offeredSubprotocols, subprotocolProblem } from './credentials.ts'
 import { declineSmallWindows, DEFLATE } from './deflate-offers.ts'
 import {
   isOwnListener,
@@ -136,6 +136,7 @@ export class WebSocketEndpoint {
       },
       sink,
       tokenOf(request, core),
+      offeredCommands(offeredSubprotocols(request.headers['sec-websocket-protocol'])),
     )
     core.admission.joined(connection.client, ip)
     warnOfSharedAddress(connection.client, request, this.#entrance)

@@ -6,9 +6,13 @@ import type { OutputGuard } from '../client/output-limits.ts'
 import type { Flusher } from '../delivery/flusher.ts'
 import type { Sink } from '../delivery/sink.ts'
 import type { Protocol } from '../resp/reply-writer.ts'
+import { tell, tokenPushes } from '../token/session/pushes.ts'
 import { Caller, ValueSink } from './caller.ts'
 import { Connection, type ConnectionHost } from './connection.ts'
 import type { EventSink } from './event-sink.ts'
+
+/** A client writes the commands of its upgrade before it knows the limits, and assumes this `ws-max-arguments`. */
+const ASSUMED_ARGUMENTS = 128
 
 /** The parts of the core that new connections concern. */
 export interface ReceptionHost extends ConnectionHost {
@@ -37,16 +41,32 @@ export function connectTcp(host: ReceptionHost, peer: RespPeer, sink: Sink): Con
  * Makes a client of an accepted WebSocket, in RESP3.
  *
  * @param token One that came with the upgrade: nothing is executed before it is verified.
+ * @param commands Those of the subprotocol `try.`, if it was offered.
  */
 export function connectWebSocket(
   host: ReceptionHost,
   peer: HttpPeer,
   sink: Sink,
   token: string | undefined,
+  commands?: Uint8Array,
 ): Connection {
-  const { limits, login } = host
+  const { config, limits, login } = host
   const client = newClient(host, 'websocket', peer, sink, 3, limits.webSocketClients)
-  return new Connection(client, limits.webSocketParsers, host, login.start(client, token))
+  const runs =
+    token !== undefined &&
+    commands !== undefined &&
+    commands.length > 0 &&
+    commands.length <= config.memory('ws-max-payload') &&
+    config.integer('ws-max-arguments') >= ASSUMED_ARGUMENTS
+  if (commands) tell(client, tokenPushes.try(runs, login.hasDefaultRoles))
+  const connection = new Connection(
+    client,
+    limits.webSocketParsers,
+    host,
+    login.start(client, token),
+  )
+  if (runs) connection.receive(Buffer.from(commands))
+  return connection
 }
 
 /**

@@ -1,4 +1,9 @@
-import { bytesOfString } from '../bytes.ts'
+import { bytesOfString, byteString } from '../bytes.ts'
+
+/** Encodes without padding. */
+export function base64url(bytes: Uint8Array): string {
+  return btoa(byteString(bytes)).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '')
+}
 
 /** Decodes a part of a token. @throws If it is not base64url. */
 export function fromBase64url(text: string): Uint8Array {

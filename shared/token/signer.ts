@@ -1,8 +1,8 @@
 // Signs every JWT of this project. It uses only Web Crypto, so that the backend library runs anywhere.
 
-import { byteString, utf8Bytes } from '../bytes.ts'
+import { utf8Bytes } from '../bytes.ts'
 import { KEY_PAIR_ALGORITHMS } from './algorithms.ts'
-import { fromBase64url } from './decode.ts'
+import { base64url, fromBase64url } from './decode.ts'
 import { headerOf, MintFault, type Signer } from './mint.ts'
 import { MIN_RSA_BITS } from './secret.ts'
 
@@ -110,8 +110,4 @@ export class KeyFault extends MintFault {}
 
 function encoded(part: object): string {
   return base64url(utf8Bytes(JSON.stringify(part)))
-}
-
-function base64url(bytes: Uint8Array): string {
-  return btoa(byteString(bytes)).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '')
 }

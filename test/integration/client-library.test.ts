@@ -49,7 +49,7 @@ test('debug: true loads the logger, which writes to the console', async () => {
     const client = connect(url + '?key=private', { token, WebSocket, debug: true })
     await client.subscribe('news').ready
     client.close()`)
-  expect(lines).toContain('[respcast] > SUBSCRIBE "news"')
+  expect(lines).toContain('[respcast] > TRY SUBSCRIBE "news"')
   expect(lines.join()).not.toContain('private')
 })
 

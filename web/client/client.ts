@@ -167,6 +167,8 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
       )
     this.#connection = new Connection(url, settings, environment, this.#events, {
       state: (state) => this.#enter(state),
+      opening: (link) => this.#registries.forEach((registry) => registry.opening(link)),
+      renewing: () => this.#registries.forEach((registry) => registry.renewing()),
       online: () => this.#online(),
       offline: (cause) => {
         this.#refresh.stop()

@@ -6,7 +6,9 @@ export interface Owner {
   obstacle(): Cause | undefined
   /** The application has subscribed, or sent a command. */
   used(): void
-  /** Checks the user that the server accepted, before anything is sent. If it returns false, it has disconnected the client. */
+  /** Reports whether a token names the page's user, so that subscriptions need not wait for {@link Owner.admits}. */
+  expects?(token: string): boolean
+  /** Checks the user that the server accepted, before anything else is sent. If it returns false, it has disconnected the client. */
   admits(user: string): boolean
   /** Takes an error that has no listener. @returns False to make it an uncaught error. */
   handles(error: unknown): boolean

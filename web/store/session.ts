@@ -1,4 +1,5 @@
 import { subjectOf } from '../../shared/subject.ts'
+import { claimsOf } from '../../shared/token/decode.ts'
 import { pathAdvice, proxyAdvice, socketUrl } from '../client/connection/socket-url.ts'
 import { isGuestToken } from '../client/connection/token-answer.ts'
 import { authorizeAt, fetchToken, TokenRouteError } from '../client/connection/token-route.ts'
@@ -62,6 +63,7 @@ export class Session {
       [OWNER]: {
         obstacle: () => (this.#cause = this.#rejection ?? this.#obstacle()),
         used: this.#recheck,
+        expects: (token) => [undefined, claimsOf(token)?.['sub']].includes(userIn(this.#options)),
         admits: (user) => this.#admits(user),
         handles: (error) => this.#handles(error),
       },
@@ -193,7 +195,7 @@ export class Session {
     }
     const before = this.#tokenSubject
     this.#tokenSubject = subjectOfToken(token)
-    // Commands can follow an AUTH before its reply names the user. A new connection sends nothing until `admits` has seen it.
+    // Commands can follow an AUTH before its reply names the user. A new connection sends nothing as an unexpected user.
     if (this.client.state.status === 'online' && before !== this.#tokenSubject) {
       this.client.disconnect()
       this.client.retry()

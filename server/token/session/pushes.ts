@@ -24,7 +24,7 @@ const TOKEN = 'token'
  * RESP3 pushes that tell a session about its token. Times are whole milliseconds.
  *
  * `accepted <user> <ms left>`, `expiring <ms left>`, `expired <grace ms>`, `revoked <channel or empty> <message>`,
- * `recheck`, `outdated`, `granted`, `limits <bytes> <arguments>`.
+ * `recheck`, `outdated`, `granted`, `limits <bytes> <arguments>`, `try <runs> <default roles>`.
  */
 export const tokenPushes = {
   /** @param user Byte string. */
@@ -32,6 +32,9 @@ export const tokenPushes = {
     encodePush(3, [TOKEN, 'accepted', user, wholeMs(leftMs)]),
   /** The largest command of a WebSocket: its bytes (`ws-max-payload`), its arguments with its name (`ws-max-arguments`). */
   limits: (bytes: number, args: number): Buffer => encodePush(3, [TOKEN, 'limits', bytes, args]),
+  /** The server has the prefix `TRY`. @param runs The commands of the upgrade follow its login. */
+  try: (runs: boolean, hasDefaultRoles: boolean): Buffer =>
+    encodePush(3, [TOKEN, 'try', Number(runs), Number(hasDefaultRoles)]),
   expiring: (leftMs: number): Buffer => encodePush(3, [TOKEN, 'expiring', wholeMs(leftMs)]),
   expired: (graceMs: number): Buffer => encodePush(3, [TOKEN, 'expired', wholeMs(graceMs)]),
   /** @param channel The channel or pattern that was lost (byte string), empty where it is more than one. */

@@ -74,6 +74,11 @@ export class TrustedIssuers {
     return [...this.#byAlias].flatMap(([alias, { keys }]) => (among(alias) ? keys.names() : []))
   }
 
+  /** A token may allow more than its claims say. */
+  get hasDefaultRoles(): boolean {
+    return [...this.#byIss.values()].some(({ issuer }) => issuer.defaultRoles !== undefined)
+  }
+
   /** Reports whether a stored user bounds the grants of some issuer. */
   isCeiling(userName: string): boolean {
     for (const { issuer } of this.#byIss.values()) if (issuer.ceiling === userName) return true

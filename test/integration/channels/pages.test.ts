@@ -207,7 +207,7 @@ describe('rows with a channel and presence', () => {
     const send = vi.spyOn(Link.prototype, 'send')
     onTestFinished(() => send.mockRestore())
     await expectStatus(rows(client, 100), 'live')
-    expect(send.mock.calls.filter(([[name]]) => name.endsWith('SUBSCRIBE'))).toHaveLength(8)
+    expect(send.mock.calls.filter(([[name]]) => name.endsWith('SUBSCRIBE'))).toHaveLength(2)
   })
 
   test('only those beyond the limit fail, with the cause, until there is room', async () => {

@@ -6,7 +6,6 @@ import { onTestFinished, vi } from 'vitest'
 import { invokeInProcess } from '../../../server/api/in-process.ts'
 import { prepareOperations } from '../../../server/api/run.ts'
 import { systemClock } from '../../../server/base/clock.ts'
-import { silentLog } from '../../../server/base/log.ts'
 import { CLOSES, closeWith } from '../../../server/client/close.ts'
 import { createCore } from '../../../server/core.ts'
 import { connectWebSocket } from '../../../server/transport/reception.ts'
@@ -16,10 +15,11 @@ import { IssueClock } from '../../../shared/backend/issue-clock.ts'
 import { tokenIssuer } from '../../../shared/backend/token-issuer.ts'
 import { tokenRouteMethod } from '../../../shared/backend/token-route/route.ts'
 import { methodsOf } from '../../../shared/operations/methods.ts'
-import { readSubprotocols } from '../../../shared/subprotocol.ts'
+import { offeredCommands, readSubprotocols } from '../../../shared/subprotocol.ts'
 import { connect } from '../../../web/client/index.ts'
 import { printedLines } from '../../support/declared.ts'
 import { Dice } from '../../support/dice.ts'
+import { recordedLog } from '../../support/recorded-log.ts'
 import { RecordingSink, unframe } from '../../support/recording-sink.ts'
 import { settingsOf } from '../../support/settings.ts'
 import { AUD, ISS, noFetch, NOW, SECRET } from '../../support/tokens.ts'
@@ -61,6 +61,9 @@ export class World {
   /** A response that takes the place of the route's. */
   intercept = (_body) => undefined
   delayMs = () => 10
+  /** False: the server ignores the subprotocol `try.`, as those up to 0.4.0 do. */
+  hasTry = true
+  log = recordedLog()
   tokens = []
   printed = printedLines()
   jwt = { secret: SECRET, issuer: ISS, audience: AUD }
@@ -100,6 +103,7 @@ export class World {
       defineChannels({
         'doc:{id}': { history: true, subscribe: check('doc') },
         'order:{id}': { subscribe: check('order') },
+        'room:{id}': { presence: true, subscribe: check('room') },
         'form:{id}': { publish: check('form') },
         'score:{id}': { guests, subscribe: check('score') },
       }),
@@ -131,12 +135,13 @@ export class World {
       'token-audit-file': '',
       'token-merge-revocations': 'yes',
       history: 'doc:*',
+      presence: 'room:*',
       ...this.#directives,
     }
     this.core = createCore({
       config: settingsOf(directives, { RESPCAST_CONF_JWT_SECRET: String(secret) }),
       clock,
-      log: silentLog(),
+      log: this.log.log,
       fetch: noFetch,
       random: this.dice.unit,
       atEndOfTurn: (callback) => setTimeout(callback, 0),
@@ -272,7 +277,9 @@ export class World {
       },
     })
     let connection
-    up(() => {
+    up(async () => {
+      // The handshake of TCP.
+      await sleep(2 * this.delayMs())
       if (!this.core) return end()
       down(() => listener.opened())
       const peer = {
@@ -280,7 +287,13 @@ export class World {
         localAddress: '127.0.0.1:80',
         listener: 'public',
       }
-      connection = connectWebSocket(this.core, peer, sink, readSubprotocols(protocols).token)
+      connection = connectWebSocket(
+        this.core,
+        peer,
+        sink,
+        readSubprotocols(protocols).token,
+        this.hasTry ? offeredCommands(protocols) : undefined,
+      )
     })
     return {
       send: (bytes) => up(() => connection?.receive(Buffer.from(bytes))),

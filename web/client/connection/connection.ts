@@ -37,6 +37,10 @@ const NO_CONNECTION = 'server unreachable or origin not allowed'
 /** Events of a connection. */
 interface ConnectionListener {
   state(state: ConnectionState): void
+  /** The upgrade of a link has a token, and can carry subscriptions. */
+  opening(link: Link): void
+  /** An `AUTH` with a new token of the same user was sent, and subscriptions can follow it. */
+  renewing(): void
   /** A login was accepted: the first of the link, or one with another token. */
   online(): Promise<void>
   /** The link that was online has ended. @param cause Set if the server or the network closed it. */
@@ -175,7 +179,9 @@ export class Connection {
       if (only && only !== this.online) return
       // A guest who has signed in needs another connection.
       const link = isGuestToken(this.#token) && this.#isOfOther(token) ? undefined : this.online
-      await this.#swap(link, token)
+      const swap = this.#swap(link, token)
+      if (link?.isLoggingIn && !this.#isOfOther(token)) this.#listener.renewing()
+      await swap
       void this.#swapped(link, token, reason === 'requested')
     }
     try {
@@ -331,6 +337,13 @@ export class Connection {
     try {
       this.#environment.checkAddress?.(this.#url)
       this.#link = new Link(this.#environment.clock, openSocket, this.#url, protocols, {
+        opening: (link) => {
+          const { authorize, owner, share } = this.#settings
+          // The worker of shared tabs must see each subscription.
+          if (share) return false
+          if (token && !inBand && owner?.expects?.(token) !== false) this.#listener.opening(link)
+          return authorize !== undefined
+        },
         opened: () => this.#opened(inBand),
         pushed: (kind, items) => this.#listener.pushed(kind, items),
         closed: (code, reason) => this.#closed(code, reason),

@@ -1,17 +1,21 @@
 import { LAG_PING } from '../../../shared/lag-ping.ts'
-import { byteString } from '../../../shared/bytes.ts'
+import { byteString, concatBytes } from '../../../shared/bytes.ts'
 import { errorPrefix } from '../../../shared/error-prefix.ts'
 import { encodeCommand } from '../../../shared/resp/command.ts'
 import type { CommandArgument } from '../../../shared/resp/command.ts'
 import { RespReader } from '../../../shared/resp/reader.ts'
 import { isError, isPush, isTagged } from '../../../shared/resp/types.ts'
 import type { RespPush, RespValue } from '../../../shared/resp/types.ts'
+import { offerCommands } from '../../../shared/subprotocol.ts'
+import { SKIPPED } from '../../../shared/try.ts'
 import { elapsedMs } from '../elapsed.ts'
 import type { ClientClock, ClientSocket, OpenSocket } from '../environment.ts'
 import { ConnectionError, LimitError, ReplyError } from '../errors.ts'
 
 /** Events of a link. Nothing more comes after `closed`, or after the link was dropped. */
 interface LinkListener {
+  /** Commands that it sends go into the upgrade, and may never get an answer. @returns True to ask for `TRY` even without any. */
+  opening?(link: Link): boolean
   opened(): void
   /** A push that confirms no command; its items without attributes, the kind first. */
   pushed(kind: string, items: readonly RespValue[]): void
@@ -50,7 +54,12 @@ export class Link {
   readonly #listener: LinkListener
   readonly #reader = new RespReader({ maxBulkBytes: 64 * 1024 * 1024 })
   readonly #sent: Sent[] = []
+  /** The commands in the upgrade, until the server says that it runs them. */
+  readonly #offered: Sent[]
+  #prefix: readonly string[] = []
   #ended = false
+  /** The push `token try`. Undefined if the server lacks `TRY`. */
+  tries: { readonly runsUpgrade: boolean; readonly hasDefaultRoles: boolean } | undefined
   /** The push `token limits`: kind, name, bytes of a command, its arguments. */
   limits: readonly RespValue[] = []
   /** When the last byte arrived, by `elapsedMs`. */
@@ -79,7 +88,12 @@ export class Link {
     this.#clock = clock
     this.#listener = listener
     this.checkpointMs = this.lastReceivedMs = elapsedMs(this.#clock)
-    this.#socket = openSocket(url, protocols, {
+    const commands: Uint8Array[] = []
+    this.#socket = { send: (bytes) => void commands.push(bytes), close: () => undefined }
+    const isAsking = listener.opening?.(this) === true || commands.length > 0
+    const offer = isAsking ? offerCommands(protocols, concatBytes(commands)) : protocols
+    this.#offered = this.#sent.splice(0)
+    this.#socket = openSocket(url, offer, {
       opened: () => {
         if (!this.#ended) listener.opened()
       },
@@ -114,15 +128,25 @@ export class Link {
     }
     const [command = ''] = args
     const kind = typeof command === 'string' ? command.toLowerCase() : ''
-    const bytes = encodeCommand(args)
+    const bytes = encodeCommand([...this.#prefix, ...args])
     this.#check(this.limits[2], bytes.length, 'bytes')
-    this.#check(this.limits[3], args.length, 'arguments')
+    this.#check(this.limits[3], this.#prefix.length + args.length, 'arguments')
     this.#sent.push({ ...pending, kind })
     try {
       this.#socket.send(bytes, Number(this.limits[2]))
     } catch (error) {
       this.#sent.pop()
       throw error
+    }
+  }
+
+  /** Puts a prefix before the command that `call` sends at once. If the server skips it, the error is `SKIPPED`. */
+  prefixed<Result>(prefix: readonly string[], call: () => Result): Result {
+    this.#prefix = prefix
+    try {
+      return call()
+    } finally {
+      this.#prefix = []
     }
   }
 
@@ -219,12 +243,16 @@ export class Link {
 
   #take(value: RespValue): void {
     if (!isPush(value)) {
-      this.#sent.shift()?.replied(value)
+      this.#sent.shift()?.replied(value === SKIPPED ? { type: 'error', message: value } : value)
       return
     }
     const [kind, name, first] = value.items
     const kindText = kind instanceof Uint8Array ? byteString(kind) : ''
     const key = name instanceof Uint8Array ? byteString(name) : ''
+    if (kindText === 'token' && key === 'try') {
+      this.tries = { runsUpgrade: first === 1, hasDefaultRoles: value.items[3] === 1 }
+      if (first === 1) this.#sent.unshift(...this.#offered.splice(0))
+    }
     if (kindText === 'token' && key === 'limits') this.limits = value.items
     if (kindText === 'token' && key === 'accepted' && first instanceof Uint8Array)
       this.user = byteString(first)

@@ -23,6 +23,7 @@ export class TokenAnswer {
   /** The channels that it lacks because their check failed. */
   readonly failed: ReadonlySet<string>
   readonly limit: number
+  readonly #grants: Readonly<Record<string, unknown>>
 
   /** @param base The answer of the token that the request had. */
   constructor(request: TokenRequest, token?: string, base?: TokenAnswer) {
@@ -35,6 +36,7 @@ export class TokenAnswer {
     this.isFull = check === true || !extended
     this.settles = claims?.[SETTLE_CLAIM] === true
     this.status = statusOf(claims)
+    this.#grants = Object(claims?.['respcast']) as Record<string, unknown>
     this.failed = new Set(wordsOf(this.status.retry))
     this.limit = typeof this.status.limit === 'number' ? this.status.limit : Infinity
     for (const [at, name] of channels.entries()) {
@@ -61,6 +63,20 @@ export class TokenAnswer {
   mayGrant(name: string, right: number = RIGHTS.subscribe): boolean {
     const digit = this.status.rights?.[this.channels.get(name)?.at ?? -1]
     return this.isDecided(name) && (Number(digit ?? right) & right) !== 0
+  }
+
+  /** Reports whether it is a token for declared channels, and has no role or pattern that may allow a subscription to a name. */
+  lacks(name: string): boolean {
+    const { roles = [], channels = [], subscribe } = this.#grants
+    const mayMatch = (glob: unknown): boolean => {
+      const [start = '', ...rest] = String(glob).split(/[*?[{\\]/)
+      return rest.length > 0 ? name.startsWith(start) : name === start
+    }
+    return (
+      this.status.rights !== undefined &&
+      !String(roles) &&
+      ![channels, subscribe].flat().some(mayMatch)
+    )
   }
 
   /** Reports whether a channel is declared without history. */

@@ -93,6 +93,11 @@ export class TokenSource {
     return this.#answer
   }
 
+  /** The answer of the newest token, whose login may be in flight. */
+  get newest(): TokenAnswer {
+    return this.#held.answer
+  }
+
   get isReplacing(): boolean {
     return this.#replacing !== undefined
   }

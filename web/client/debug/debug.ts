@@ -3,6 +3,8 @@ import { errorPrefix } from '../../../shared/error-prefix.ts'
 import { RespReader } from '../../../shared/resp/reader.ts'
 import { isError, isPush, isTagged } from '../../../shared/resp/types.ts'
 import type { RespValue } from '../../../shared/resp/types.ts'
+import { offeredCommands } from '../../../shared/subprotocol.ts'
+import { NO_HISTORY, TRY } from '../../../shared/try.ts'
 import type { Emitter } from '../emitter.ts'
 import type { Trace } from '../environment.ts'
 import { textOf } from '../subscription/pushes.ts'
@@ -43,6 +45,7 @@ export function debug(
     const sent = tap((command) => log(`> ${describeCommand(command)}`))
     const received = tap((value) => log(`< ${describeAnswer(value)}`))
     log(`open ${url.replaceAll(/[^/]*@|[?#].*/g, '')}`)
+    sent(offeredCommands(protocols) ?? new Uint8Array())
     const socket = openSocket(url, protocols, {
       ...listener,
       received(bytes) {
@@ -84,6 +87,7 @@ function describeCommand(command: RespValue): string {
   // The client sends arrays only.
   const [first = null, ...args] = command as readonly RespValue[]
   const name = textOf(first).toUpperCase()
+  if (name === TRY || name === NO_HISTORY) return `${name} ${describeCommand(args)}`
   if (/^[PSX]?(UN)?SUBSCRIBE$/.test(name)) return lineOf(name, args, args.length)
   if (/^S?PUBLISH$/.test(name)) return lineOf(name, args, 1)
   if (/^X(PUBLISH|CHECK)$/.test(name)) return lineOf(name, args, args.length === 5 ? 4 : 2)

@@ -90,7 +90,9 @@ export class Rooms extends Registry<Room, Watched> {
       entry.count = undefined
       entry.isOnServer = true
       // Otherwise a request for the other mode follows.
-      if (countOnly === entry.countOnly) this.confirmed(entry)
+      if (countOnly !== entry.countOnly) return
+      this.confirmed(entry)
+      if (entry.handles.size > 0) this.#adjust(entry)
     })
   }
 
@@ -134,6 +136,7 @@ export class Rooms extends Registry<Room, Watched> {
 
   /** Watches again if the rooms of a channel need the other mode. */
   #adjust(entry: Watched): void {
+    if (entry.state === 'tried') return
     if (isHeld(entry) && entry.countOnly !== isCountOnly(entry)) void this.ask([entry])
   }
 

@@ -1,5 +1,6 @@
 import { fullJitter } from '../../../shared/backoff.ts'
 import { utf8Text } from '../../../shared/bytes.ts'
+import { SKIPPED, TRY } from '../../../shared/try.ts'
 import type { Link } from '../connection/link.ts'
 import { elapsedMs } from '../elapsed.ts'
 import type { Emitter } from '../emitter.ts'
@@ -37,8 +38,8 @@ export interface Entry<Held extends Handle> {
   /** Its key in the registry. */
   readonly id: string
   readonly handles: Set<Held>
-  /** `idle`: no connection, or waiting for a retry. `preparing`: waiting for a token. `asked`: sent, not confirmed. */
-  state: 'idle' | 'preparing' | 'asked' | 'live' | 'denied'
+  /** `idle`: no connection, or waiting for a retry. `preparing`: waiting for a token. `asked`: sent, not confirmed. `tried`: the same with `TRY`. */
+  state: 'idle' | 'preparing' | 'tried' | 'asked' | 'live' | 'denied'
   /** The server holds the name, possibly in a mode that is no longer wanted. */
   isOnServer?: boolean
   /** When the name was last sent to the server, by `elapsedMs`. */
@@ -47,6 +48,13 @@ export interface Entry<Held extends Handle> {
   reason?: string | undefined
   /** The number of token requests when it was last wanted anew, or live. A later token's answer is final. */
   requests?: number | undefined
+}
+
+/** A command that was sent with `TRY`. */
+export interface Trial<Name> {
+  readonly batch: readonly Name[]
+  /** Resolves to undefined if the names were confirmed. */
+  readonly error: Promise<unknown>
 }
 
 export interface RegistryParts {
@@ -78,6 +86,10 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
   readonly #lost = new Set<Name>()
   /** Handles that a denied login ended, with the ids of their entries. */
   readonly #stranded = new Map<Held, string>()
+  /** Names that wait for a token or a check, each with the end of its last trial. */
+  readonly #preparing = new Map<Name, Promise<unknown> | undefined>()
+  /** The commands in the upgrade of the next link. */
+  #offered: Trial<Name>[] = []
   #noticeWait: ClientTimer | undefined
   #roomWait: ClientTimer | undefined
   /** The last `revoked` notice of this link, in case a close follows it. */
@@ -99,6 +111,20 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
     return this.all().flatMap(({ handles }) => [...handles])
   }
 
+  /** Puts names into the upgrade. They stay idle until the login, since the server may ignore them. */
+  opening(link: Link): void {
+    for (const entry of this.all()) this.release(entry, 'idle')
+    this.#offered = this.sendTrials(
+      link,
+      this.all().filter((entry) => this.#isExpected(entry)),
+    )
+  }
+
+  /** Sends the names that wait for a token right behind its `AUTH`. */
+  renewing(): void {
+    this.#tryPreparing([...this.#preparing.keys()].filter((entry) => this.#isExpected(entry)))
+  }
+
   /**
    * Asks for all names that are not live.
    *
@@ -106,12 +132,21 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
    */
   online(link: Link | undefined): Promise<void> {
     this.link = link
-    return this.askAll(this.all())
+    const trials = this.#offered.splice(0)
+    const offered = trials.flatMap(({ batch }) => batch)
+    if (!link?.tries?.runsUpgrade) {
+      for (const entry of offered) this.release(entry, 'idle')
+      return this.askAll(this.all())
+    }
+    const ends = trials.map((trial) => this.#awaitTrial(link, trial))
+    for (const entry of offered) if (entry.handles.size === 0) void this.giveUp(link, entry)
+    return this.askAll(this.all(), ends)
   }
 
   /** The connection ended: no name is live. */
   offline(cause?: Cause): void {
     this.link = undefined
+    this.#preparing.clear()
     // A close repeats the text of its own notice, cut to fit.
     if (
       cause?.name === 'permissions-changed' &&
@@ -175,6 +210,25 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
   /** Sends the command that gives a name up. @throws {RespcastError} */
   protected abstract withdraw(link: Link, entry: Name): Promise<unknown>
 
+  /** Reports whether a trial would save a name the attempt to follow its history. */
+  protected mayBePlain(_entry: Name): boolean {
+    return false
+  }
+
+  /** Sends commands that the server skips instead of denying them. */
+  protected sendTrials(link: Link, entries: readonly Name[], prefix = [TRY]): Trial<Name>[] {
+    for (const entry of entries) entry.askedMs = this.nowMs
+    return this.batchesOf(entries).map((batch) => ({
+      batch,
+      error: link
+        .prefixed(prefix, () => this.request(link, batch))
+        .then(
+          () => undefined,
+          (error: unknown) => error,
+        ),
+    }))
+  }
+
   /** Asks for those names that the server does not hold. @param others Further requests: the backoff starts over only if they succeed too. */
   protected async askAll(entries: readonly Name[], others: Promise<void>[] = []): Promise<void> {
     // The answer to this request replaces a denial that is still waiting.
@@ -199,34 +253,63 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
   protected async ask(names: readonly Name[]): Promise<void> {
     const { link } = this
     const entries = names.filter((entry) => link && !this.#isWithheld(entry))
-    const [first] = entries
-    if (!link || !first) return
+    if (!link || entries.length === 0) return
     for (const entry of entries) {
       entry.state = 'asked'
       entry.askedMs = this.nowMs
     }
-    const { authorizes, renewals } = this.parts
-    const login = renewals?.login
+    const login = this.parts.renewals?.login
     try {
       await this.request(link, entries)
     } catch (error) {
-      if (link !== this.link || !(error instanceof RespcastError)) return
-      const wanted = entries.filter(isAwaited)
-      if (error instanceof ReplyError && error.isTemporary) {
-        for (const entry of wanted) this.pause(entry, error)
-        // One shard may be down while others work. In sequence, since the server takes seconds to give up on each.
-        if (first.kind === 'shard' && entries.length > 1) {
-          for (const entry of wanted)
-            if (link === this.link && isAwaited(entry)) await this.ask([entry])
-        } else if (link === this.link) this.retryLater(wanted)
-      } else if (authorizes && error.prefix === 'NOPERM' && login !== renewals?.login) {
-        // The denial may be that of the earlier token.
-        for (const entry of wanted) this.release(entry, 'idle')
-        await this.#askInBatches(wanted)
-      } else if (entries.length > 1) {
-        await Promise.all(this.split(wanted, error).map((batch) => this.ask(batch)))
-      } else if (wanted.length > 0) await this.rejected(first, error)
+      await this.#failed(link, entries, error, login)
     }
+  }
+
+  /** Handles the error of a command. @param login The login that it was sent for. */
+  async #failed(
+    link: Link,
+    entries: readonly Name[],
+    error: unknown,
+    login?: object,
+  ): Promise<void> {
+    const { authorizes, renewals } = this.parts
+    const first = entries[0] as Name
+    if (link !== this.link || !(error instanceof RespcastError)) return
+    const wanted = entries.filter(isAwaited)
+    if (error instanceof ReplyError && error.isTemporary) {
+      for (const entry of wanted) this.pause(entry, error)
+      // One shard may be down while others work. In sequence, since the server takes seconds to give up on each.
+      if (first.kind === 'shard' && entries.length > 1) {
+        for (const entry of wanted)
+          if (link === this.link && isAwaited(entry)) await this.ask([entry])
+      } else if (link === this.link) this.retryLater(wanted)
+    } else if (authorizes && error.prefix === 'NOPERM' && login !== renewals?.login) {
+      // The denial may be that of the earlier token.
+      for (const entry of wanted) this.release(entry, 'idle')
+      await this.#askInBatches(wanted)
+    } else if (entries.length > 1) {
+      await Promise.all(this.split(wanted, error).map((batch) => this.ask(batch)))
+    } else if (wanted.length > 0) await this.rejected(first, error)
+  }
+
+  /** Names that the server skips go on as if they had not been tried: they wait for their token, or are asked for. */
+  async #awaitTrial(
+    link: Link,
+    { batch, error: outcome }: Trial<Name>,
+    wasPreparing = false,
+  ): Promise<void> {
+    for (const entry of batch) entry.state = 'tried'
+    const error = await outcome
+    if (!error || link !== this.link) return
+    const wanted = batch.filter(({ handles, state }) => handles.size > 0 && state === 'tried')
+    if (error instanceof ReplyError && error.prefix !== SKIPPED) {
+      for (const entry of wanted) entry.state = 'asked'
+      return this.#failed(link, batch, error)
+    }
+    for (const entry of wanted) this.release(entry, 'idle')
+    if (wasPreparing) for (const entry of wanted) entry.state = 'preparing'
+    else await Promise.all(this.batchesOf(wanted).map((each) => this.ask(each)))
   }
 
   /** Divides a batch that was rejected. An error names no channel, so the names are retried one by one. */
@@ -443,7 +526,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
       // `preparing` follows each new token, and must not reset the backoff.
       renewals?.retryWhile(
         entry,
-        () => entry.handles.size > 0 && /idle|preparing/.test(entry.state),
+        () => entry.handles.size > 0 && /idle|preparing|tried/.test(entry.state),
         (error) => this.deny(entry, error),
       )
       this.pause(entry, obstacle)
@@ -473,6 +556,20 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
       : undefined
   }
 
+  #isExpected({ kind, bytes }: Name): boolean {
+    return kind === 'pattern' || this.parts.renewals?.isExpected(bytes) !== false
+  }
+
+  #tryPreparing(entries: readonly Name[]): void {
+    const { link } = this
+    if (!link?.tries) return
+    const wanted = entries.filter(({ handles, state }) => handles.size > 0 && state === 'preparing')
+    for (const trial of this.sendTrials(link, wanted)) {
+      const end = this.#awaitTrial(link, trial, true)
+      for (const entry of trial.batch) this.#preparing.set(entry, end)
+    }
+  }
+
   /** Asks for names once the token is known to have been requested for them, or to grant them. */
   async #prepare(entries: readonly Name[]): Promise<void> {
     const { link } = this
@@ -482,8 +579,15 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
       entries.map(async (entry) => {
         entry.state = 'preparing'
         const command = COMMANDS[entry.kind].subscribe
-        const wasAsked = await this.parts.renewals?.prepare(link, command, entry.bytes)
+        this.#preparing.set(entry, undefined)
+        const wasAsked = await this.parts.renewals?.prepare(link, command, entry.bytes, () =>
+          this.#tryPreparing([entry]),
+        )
         if (link !== this.link) return
+        const trial = this.#preparing.get(entry)
+        this.#preparing.delete(entry)
+        if (trial) await trial
+        if (link !== this.link || entry.state !== 'preparing') return
         if (wasAsked instanceof ReplyError) return this.#withhold(entry, wasAsked)
         if (wasAsked) for (const handle of entry.handles) handle.mayAsk = false
         // Names that get ready together share commands, and none waits for the token of another.
@@ -496,13 +600,26 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
   }
 
   #askInBatches(entries: readonly Name[]): Promise<unknown> {
-    return Promise.all(this.batchesOf(entries).map((batch) => this.ask(batch)))
+    const { link } = this
+    const plain = entries.filter(
+      (entry) =>
+        link?.tries &&
+        this.mayBePlain(entry) &&
+        this.#isExpected(entry) &&
+        !this.#obstacleOf(entry),
+    )
+    return Promise.all([
+      ...(link ? this.sendTrials(link, plain).map((trial) => this.#awaitTrial(link, trial)) : []),
+      ...this.batchesOf(entries.filter((entry) => !plain.includes(entry))).map((batch) =>
+        this.ask(batch),
+      ),
+    ])
   }
 }
 
 /** Reports whether the server holds the name as it is wanted, or has been asked to. */
 export function isHeld({ state }: Entry<Handle>): boolean {
-  return state === 'live' || state === 'asked'
+  return state === 'live' || state === 'asked' || state === 'tried'
 }
 
 /** Reports whether a handle still waits for the server's answer. */

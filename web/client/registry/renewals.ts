@@ -119,9 +119,14 @@ export class Renewals {
     )
   }
 
+  /** Reports whether the newest token was requested for a channel, and may grant it. */
+  isExpected(channel: Uint8Array): boolean {
+    return this.#tokens.newest.mayGrant(utf8Text(channel))
+  }
+
   /** Reports whether a channel is declared without history. */
   isPlain(channel: Uint8Array): boolean {
-    return this.#tokens.answer.isPlain(utf8Text(channel))
+    return this.#tokens.newest.isPlain(utf8Text(channel))
   }
 
   /** The reason why the connection's token has no answer for a channel. */
@@ -141,14 +146,23 @@ export class Renewals {
   /**
    * Gets a token for a channel unless the current one grants it. The server logs and counts a denied subscription, but not `TOKEN WHY`.
    *
+   * @param checking Called if the current token may grant it.
    * @returns True if a token was requested for the channel.
    */
-  async prepare(link: Link, command: string, channel: Uint8Array): Promise<boolean | ReplyError> {
+  async prepare(
+    link: Link,
+    command: string,
+    channel: Uint8Array,
+    checking: () => void,
+  ): Promise<boolean | ReplyError> {
     // The page has reopened a channel that the token in flight will take away.
     const isDropped =
       this.#authorizes && this.isAnswered(channel) && !this.#tokens.wasAskedFor(utf8Text(channel))
+    const isLacking =
+      link.tries?.hasDefaultRoles === false && this.#tokens.answer.lacks(utf8Text(channel))
     try {
-      if (++this.#checks <= MAX_CHECKS && !isDropped) {
+      if (++this.#checks <= MAX_CHECKS && !isDropped && !isLacking) {
+        checking()
         if (verdictOf(await link.call(['TOKEN', 'WHY', command, channel])) === 'ok') return false
       }
     } catch (error) {

@@ -1,11 +1,12 @@
 import { byteString, utf8Text } from '../../../shared/bytes.ts'
 import type { RespValue } from '../../../shared/resp/types.ts'
+import { NO_HISTORY, TRY } from '../../../shared/try.ts'
 import { bytesOf, warnIfPattern } from '../arguments.ts'
-import type { Link } from '../connection/link.ts'
+import { replyError, type Link } from '../connection/link.ts'
 import type { ReplyError, RespcastError } from '../errors.ts'
 import type { Settings } from '../options.ts'
 import { isAwaited, isHeld, Registry } from '../registry/registry.ts'
-import type { Entry, RegistryParts } from '../registry/registry.ts'
+import type { Entry, RegistryParts, Trial } from '../registry/registry.ts'
 import { cursorOf, optionsOf } from './cursor.ts'
 import type { Cursor } from './cursor.ts'
 import { decoderOf } from './decoder.ts'
@@ -197,15 +198,33 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
     return link.call([unsubscribe, entry.bytes], new Set([entry.key]))
   }
 
+  protected override mayBePlain(entry: Subscribed): boolean {
+    return (
+      isFollowed(entry) &&
+      this.parts.renewals?.isPlain(entry.bytes) === true &&
+      ![...entry.handles].some(({ needsHistory }) => needsHistory)
+    )
+  }
+
+  /** The server may have a history rule for a channel that is declared without, so it checks that. */
+  protected override sendTrials(link: Link, entries: readonly Subscribed[]): Trial<Subscribed>[] {
+    const plain = entries.filter((entry) => this.mayBePlain(entry))
+    for (const entry of plain)
+      entry.fallback = replyError(
+        `${NO_HISTORY} no history rule matches '${utf8Text(entry.bytes)}'`,
+      )
+    return [
+      ...super.sendTrials(link, plain, [TRY, NO_HISTORY]),
+      ...super.sendTrials(
+        link,
+        entries.filter((entry) => !plain.includes(entry)),
+      ),
+    ]
+  }
+
   /** Channels that are declared without history fall back together: two commands for each would exceed the server's rate. */
   protected override split(batch: readonly Subscribed[], error: RespcastError): Subscribed[][] {
-    const plain = batch.filter(
-      (entry) =>
-        error.prefix === 'NOHISTORY' &&
-        isFollowed(entry) &&
-        this.parts.renewals?.isPlain(entry.bytes) &&
-        ![...entry.handles].some(({ needsHistory }) => needsHistory),
-    )
+    const plain = batch.filter((entry) => error.prefix === NO_HISTORY && this.mayBePlain(entry))
     for (const entry of plain) entry.fallback = error
     return [
       plain,

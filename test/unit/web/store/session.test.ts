@@ -143,6 +143,26 @@ describe.each([
   })
 })
 
+test.each([
+  ['ann', true],
+  ['bob', false],
+])(
+  "with a token for %s, the upgrade has the subscriptions of Ann's page: %s",
+  async (user, has) => {
+    const offered: string[] = []
+    class WebSocket extends EventTarget {
+      constructor(_url: string, protocols: string[]) {
+        super()
+        offered.push(...protocols)
+      }
+      close() {}
+    }
+    mount({ WebSocket, token: () => tokenOf(user) }).show()
+    await expect.poll(() => offered).toContain('resp3')
+    expect(offered.some((name) => name.startsWith('try.'))).toBe(has)
+  },
+)
+
 test('no message follows the refreshed token of another user', async () => {
   const { client, cookie, server } = mount()
   const senders = new Set<string>()

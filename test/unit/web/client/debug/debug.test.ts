@@ -20,7 +20,9 @@ test.each<ConnectOptions>([
     client.subscribe('staff').ready,
   ])
   client.close()
-  expect(lines.slice(0, 3)).toEqual(['connecting', 'open ws://test/ws', 'authenticating'])
+  const offered = options.login || options.tokenInBand ? [] : ['> TRY SUBSCRIBE "news"']
+  const start = ['connecting', 'open ws://test/ws', ...offered, 'authenticating']
+  expect(lines.slice(0, start.length)).toEqual(start)
   expect(lines).toEqual(
     expect.arrayContaining([
       '> SUBSCRIBE "news"',

@@ -31,7 +31,11 @@ describe('a lazy client', () => {
     expect(server.sockets).toEqual([])
     void client.connect()
     await settle()
-    expect(server.socket.protocols).toEqual(['resp3', 'bearer.new'])
+    expect(server.socket.protocols).toEqual([
+      'resp3',
+      'bearer.new',
+      expect.stringMatching(/^try\./),
+    ])
   })
 })
 

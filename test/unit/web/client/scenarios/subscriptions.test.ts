@@ -113,7 +113,11 @@ describe('subscriptions', () => {
     await server.socket.end(4401, 'unauthorized||token expired')
     await server.pass(0)
     await server.online()
-    expect(server.socket.protocols).toEqual(['resp3', 'bearer.token-2'])
+    expect(server.socket.protocols).toEqual([
+      'resp3',
+      'bearer.token-2',
+      expect.stringMatching(/^try\./),
+    ])
     server.socket.confirm('subscribe', 'news')
     server.socket.push('message', 'news', 'back')
     expect(seen).toEqual(['back'])

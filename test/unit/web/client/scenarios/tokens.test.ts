@@ -27,7 +27,11 @@ describe('tokens', () => {
     expect(seen).toEqual(['meanwhile'])
     await server.socket.end()
     await server.pass(0)
-    expect(server.socket.protocols).toEqual(['resp3', 'bearer.d.e.f'])
+    expect(server.socket.protocols).toEqual([
+      'resp3',
+      'bearer.d.e.f',
+      expect.stringMatching(/^try\./),
+    ])
   })
 
   test('token brought that is refused: the caller hears it, and the old one stays', async () => {

@@ -28,7 +28,9 @@ export function openerOf(
   ports: FakePort[] = [],
 ): OpenSocket {
   const hub = new TabHub(clock, openSocket)
-  return (url, protocols, listener) => {
+  return (url, offered, listener) => {
+    // A client with `share` does not offer it, but tests also use this socket without that option.
+    const protocols = offered.filter((name) => !name.startsWith('try.'))
     let isOver = false
     const tab = hub.join({
       post: (notice) => {
