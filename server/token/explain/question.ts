@@ -21,7 +21,7 @@ export function questionAbout(
 ): Question | undefined {
   if (entry.channels === undefined || entry.channels.kind === 'none') return { entry, request }
   // In any other form, the id would be taken for the channel.
-  if (spec.publishes && spec.arity === 4 && request.count !== 2 && request.count !== 4)
+  if (spec.publishes && Math.abs(spec.arity) === 4 && ![2, 4, 6].includes(request.count))
     return undefined
   const [channel] = channelsOf(entry, request)
   if (channel === undefined) return undefined

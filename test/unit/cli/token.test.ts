@@ -17,7 +17,10 @@ describe('A command that is to be explained', () => {
     [['nonsense', 'a'], "unknown command 'nonsense'"],
     [[''], "unknown command ''"],
     [['subscribe'], 'subscribe requires a channel'],
-    [['XPUBLISH', 'id', 'a'], 'xpublish requires a channel: xpublish <id> <channel> <message>'],
+    [
+      ['XPUBLISH', 'id', 'a'],
+      'xpublish requires a channel: xpublish <id> [AFTER <previous-id>] <channel> <message>',
+    ],
     [['PUBLISH'], 'publish requires a channel'],
   ])('%j: %s', (words, problem) => {
     expect(questionOf(core, words)).toBe(problem)

@@ -185,6 +185,7 @@ describe('XPUBLISH and XREAD', () => {
     ['PUBLISH room:1', 'room:*'],
     ['SPUBLISH room:1 news', 'room:*'],
     ['XPUBLISH news room:1 news', 'room:*'],
+    ['XPUBLISH news AFTER news room:1 news', 'room:*'],
     ['XPUBLISH room:1', 'room:*'],
     ['XPUBLISH room:1 news room:1', undefined],
     ['SUBSCRIBE room:1', undefined],
