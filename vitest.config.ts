@@ -50,11 +50,15 @@ const BUILT_CLIENT = {
 }
 
 /** These count fake timers. In a shared worker, a real timer of an earlier file can fire meanwhile and add one. */
-const ISOLATED = ['test/unit/web/stream/*.test.ts', 'test/property/stream.test.ts', 'test/property/access/scenarios.test.ts',
-// It counts the long polls of the process.
-'test/unit/web/answers/changes.test.ts',
-// It fills the budget of the process.
-'test/unit/shared/backend/channels/callback-budget.test.ts']
+const ISOLATED = [
+  'test/unit/web/stream/*.test.ts',
+  'test/property/stream.test.ts',
+  'test/property/access/{scenarios,round-trips}.test.ts',
+  // It counts the long polls of the process.
+  'test/unit/web/answers/changes.test.ts',
+  // It fills the budget of the process.
+  'test/unit/shared/backend/channels/callback-budget.test.ts',
+]
 
 /** Each further worker would only load and optimize the same modules again. */
 const CPU_BOUND = alone(1, availableParallelism())

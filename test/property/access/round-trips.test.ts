@@ -29,6 +29,11 @@ const onPage = (step) => async (world) => {
 const onLoad = (names) => (world) => roundTrips(live(open(load(world), ...names)))
 const oneMore = (...names) => onPage((page) => roundTrips(live(open(page, ...names))))
 
+const sendAll = (names) =>
+  onPage(({ client }) =>
+    roundTrips(Promise.all(names.map((name) => client.publish(name, 1, { retry: true })))),
+  )
+
 /** Counts from the moment when the page learns of it. */
 const after = (event) =>
   onPage(async (_page, world, views) => {
@@ -105,6 +110,14 @@ const ROWS = [
   ['a channel that a default role covers', 1, 2, 1, oneMore('doc:free'), DEFAULT_ROLE],
   ['a channel beside a role', 3, 4, 2, oneMore('doc:1'), ROLE],
   ['a first publish', 3, 3, 2, onPage(({ client }) => roundTrips(client.publish('form:1', 1)))],
+  ['a first publish with retry', 3, 3, 2, sendAll(['form:1'])],
+  [
+    'twenty publishes with retry to new channels',
+    3,
+    3,
+    2,
+    sendAll([...ten('form'), ...ten('form')]),
+  ],
   ['a reconnect', 2, 4, 1, after((world) => world.cut())],
   ['a recheck', 3, 5, 2, after((world) => world.hosts[0].recheck('ann'))],
   ['a recheck of a channel', 5, 5, 2, after((world) => world.hosts[0].recheckChannel('doc:a'))],

@@ -195,11 +195,15 @@ export class Outbox {
     if (!flights.last) this.#check(link)
     for (const message of this.#messages) {
       if (message.isInFlight) continue
-      if (nowMs < this.#notBeforeMs || !flights.hasRoomFor(message, link.pipeline)) return
+      if (nowMs < this.#notBeforeMs || !flights.hasRoomFor(message, link.pipeline)) break
       this.#attempt(link, message)
       // Nothing overtakes a message that has to wait.
-      if (!message.isInFlight && this.#messages.has(message)) return
+      if (!message.isInFlight && this.#messages.has(message)) break
     }
+    if (!flights.last?.isToken) return
+    const waiting = [...this.#messages].filter(({ isInFlight }) => !isInFlight)
+    for (const next of waiting.slice(0, PREPARED_MESSAGES))
+      next.token ??= this.#prepare?.(next.channel)
   }
 
   /** Checks follow a failure at once. After the wait, a hook that has recovered would store the later message first. */
@@ -247,12 +251,10 @@ export class Outbox {
   async #awaitToken(message: Outgoing): Promise<void> {
     const flight = { isToken: true }
     this.#flights.add(flight)
-    const waiting = [...this.#messages].filter((one) => !one.isInFlight).slice(0, PREPARED_MESSAGES)
-    for (const one of waiting) one.token ??= this.#prepare?.(one.channel)
     const error = await message.token
     message.token = undefined
     if (error?.isTemporary) {
-      for (const one of waiting) one.token = undefined
+      for (const one of this.#messages) one.token = undefined
       message.failure = error
       this.#failed(flight, error)
     } else {
