@@ -1,24 +1,38 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Redis } from 'ioredis'
+import { MAX_BATCH_MESSAGES } from '../../../shared/retry-window.ts'
 import { Dice } from '../../support/dice.ts'
 import { waitUntil } from '../../support/topologies/ask-node.ts'
 import { StreamingBackend } from './backend.ts'
 import { check, type Published, type Violation } from './checker.ts'
 import { publishAndLeave } from './leavers.ts'
-import { HOOKED_CHANNEL, PLAIN_CHANNEL, Publisher } from './publisher.ts'
-import { FAULTS, startStage, type OnEnd, type Site } from './stage.ts'
+import {
+  HISTORY_CHANNEL,
+  HOOKED_CHANNEL,
+  PLAIN_CHANNEL,
+  Publisher,
+  type Route,
+} from './publisher.ts'
+import { FAULTS, startStage, type OnEnd, type Site, type StageOptions } from './stage.ts'
+import { Wire } from './wire.ts'
 
 const TICK_MS = 20
 
-/** Rounds that are added at most while no reply has been lost, which takes a stalled machine. */
+/** The mean pause between two bursts of a page or backend. */
+const TICKS_PER_BURST = 25
+
+/** Rounds that are added at most while the faults have missed a case. */
 const MAX_EXTRA_ROUNDS = 5
 
-export interface PublishChaosOptions {
+export interface PublishChaosOptions extends StageOptions {
   readonly seed: number
-  readonly gateways: number
   readonly clients: number
   /** Messages per second of all clients together. */
   readonly rate: number
+  /** Further pages, which publish bursts over a link with a delay. */
+  readonly bursters: number
+  /** The most messages of their bursts; at least 20. */
+  readonly burst: number
   /** Streams of the backend at each gateway, with up to 25 messages a second each. */
   readonly streams: number
   /** Names of {@link FAULTS}. Each round injects all of them. */
@@ -28,9 +42,13 @@ export interface PublishChaosOptions {
   readonly restMs: number
   /** The length of the hook's outages. */
   readonly outageMs: number
-  /** The folder of the built server. */
-  readonly dist?: string | undefined
   readonly tell?: (text: string) => void
+}
+
+/** A run that is short enough for a test. */
+export const SHORT_RUN: PublishChaosOptions = {
+  ...{ gateways: 3, clients: 45, rate: 200, bursters: 9, burst: 150, streams: 10 },
+  ...{ seed: 1, faults: Object.keys(FAULTS), rounds: 1, restMs: 400, outageMs: 1000 },
 }
 
 export interface PublishReport {
@@ -39,10 +57,9 @@ export interface PublishReport {
   /** Messages whose senders left during the hook's call. */
   readonly left: number
   readonly faults: number
-  /** Attempts to send a message that the subscriber already had, and so lost replies. */
-  readonly repeats: number
-  /** The same for batches of `respcast/backend`. */
-  readonly repeatedBatches: number
+  readonly wire: Wire
+  /** The cases that the run should have exercised, but did not. */
+  readonly missed: readonly string[]
   readonly violations: readonly Violation[]
 }
 
@@ -60,12 +77,7 @@ async function run(options: PublishChaosOptions, onEnd: OnEnd): Promise<PublishR
   const { seed, clients, rate, rounds, restMs, outageMs, tell = () => {} } = options
   const dice = new Dice(seed)
   const ownDice = (): Dice => new Dice(dice.below(2 ** 31))
-  const { upstream, hook, sites, url } = await startStage(
-    options.gateways,
-    options.dist,
-    ownDice(),
-    onEnd,
-  )
+  const { upstream, hook, sites, url } = await startStage(options, ownDice(), onEnd)
 
   const subscriber = new Redis({
     host: upstream.host,
@@ -79,30 +91,34 @@ async function run(options: PublishChaosOptions, onEnd: OnEnd): Promise<PublishR
     arrived.push(payload)
     known.add(payload)
   })
-  await subscriber.subscribe(PLAIN_CHANNEL, HOOKED_CHANNEL)
+  await subscriber.subscribe(PLAIN_CHANNEL, HOOKED_CHANNEL, HISTORY_CHANNEL)
 
-  let repeats = 0
-  const sending = (payload: string): void => void (repeats += Number(known.has(payload)))
-  const publishers: Publisher[] = []
-  while (publishers.length < clients) {
-    const token = await (sites[0] as Site).gateway.mint(`user${publishers.length}`)
-    const publisher = new Publisher(url, token, publishers.length, ownDice(), sending)
-    onEnd(() => publisher.client.close())
-    publishers.push(publisher)
+  const wire = new Wire((payload) => known.has(payload))
+  let numbers = 0
+  const openPages = async (count: number, routes: readonly Route[]): Promise<Publisher[]> => {
+    const opened: Publisher[] = []
+    while (opened.length < count) {
+      const token = await (sites[0] as Site).gateway.mint(`user${numbers}`)
+      const publisher = new Publisher(routes, token, numbers++, ownDice(), wire)
+      onEnd(() => publisher.client.close())
+      opened.push(publisher)
+    }
+    return opened
   }
-  const isOnline = (): boolean => publishers.every(({ client }) => client.state.status === 'online')
+  const publishers = await openPages(clients, [{ url }])
+  const bursters = await openPages(
+    options.bursters,
+    sites.map(({ route }) => route),
+  )
+  const pages = [...publishers, ...bursters]
+  const isOnline = (): boolean => pages.every(({ client }) => client.state.status === 'online')
   await waitUntil('all clients are online', isOnline, 60_000)
 
   const urls = sites.map(({ front }) => `http://127.0.0.1:${front.port}`)
-  const backends = urls.map((own, at) => {
-    const streams = Array.from(
-      { length: options.streams },
-      (_, each) => clients + at * options.streams + each,
-    )
-    return new StreamingBackend([own, ...urls], streams, ownDice(), (payload) => known.has(payload))
-  })
-  const repeatedBatches = (): number =>
-    backends.reduce((sum, each) => sum + each.repeatedBatches, 0)
+  const backends = urls.map(
+    (own) =>
+      new StreamingBackend([own, ...urls], options.streams, () => numbers++, ownDice(), wire),
+  )
 
   const pending: Promise<void>[] = []
   const turns = ownDice()
@@ -112,6 +128,9 @@ async function run(options: PublishChaosOptions, onEnd: OnEnd): Promise<PublishR
       pending.push(turns.pick(publishers).publish())
     }
     pending.push(...backends.map((backend) => backend.tick()))
+    for (const sender of [...bursters, ...backends]) {
+      if (turns.oneIn(TICKS_PER_BURST)) pending.push(sender.burst(options.burst))
+    }
   }, TICK_MS)
   onEnd(() => clearInterval(load))
 
@@ -128,7 +147,7 @@ async function run(options: PublishChaosOptions, onEnd: OnEnd): Promise<PublishR
 
   let faults = 0
   const roundsDue = (): number =>
-    rounds + (repeats === 0 || repeatedBatches() === 0 ? MAX_EXTRA_ROUNDS : 0)
+    rounds + (missedCases(wire, options).length > 0 ? MAX_EXTRA_ROUNDS : 0)
   for (let round = 0; round < roundsDue(); round++) {
     for (const name of options.faults) {
       const fault = FAULTS[name]
@@ -141,6 +160,8 @@ async function run(options: PublishChaosOptions, onEnd: OnEnd): Promise<PublishR
       await leave(site)
       // After a failover, a backend stays with the other gateway.
       backends[sites.indexOf(site)]?.restart()
+      // Every fault should meet full pipelines and batches.
+      pending.push(...[...bursters, ...backends].map((sender) => sender.burst(options.burst)))
       await fault(site, dice, { upstream, hook, outageMs })
       faults++
     }
@@ -151,14 +172,24 @@ async function run(options: PublishChaosOptions, onEnd: OnEnd): Promise<PublishR
   while (!(await Promise.race([settled, sleep(1_000)]))) for (const site of sites) await leave(site)
   // Its reply follows every message that has been published.
   await subscriber.ping()
-  const published = [...publishers, ...backends].flatMap((publisher) => publisher.published)
+  const published = [...pages, ...backends].flatMap((publisher) => publisher.published)
   return {
     published,
     arrived: arrived.length,
     left: stored.length,
     faults,
-    repeats,
-    repeatedBatches: repeatedBatches(),
+    wire,
+    missed: missedCases(wire, options),
     violations: check(published, arrived, stored),
   }
+}
+
+function missedCases(wire: Wire, { releasedDist }: StageOptions): string[] {
+  const cases = {
+    'a repeated message': wire.repeats > 0,
+    'a repeated batch': wire.repeatedBatches > 0,
+    'a full batch': wire.batches.includes(MAX_BATCH_MESSAGES),
+    'a retry at the other build': releasedDist === undefined || wire.moved > 0,
+  }
+  return Object.entries(cases).flatMap(([name, hasOccurred]) => (hasOccurred ? [] : [name]))
 }

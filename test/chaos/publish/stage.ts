@@ -1,30 +1,39 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { BACKEND_ACL } from '../../support/backend-library.ts'
 import type { Dice } from '../../support/dice.ts'
+import { DelayingRelay } from '../../support/topologies/delaying-relay.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'
 import { Node } from '../../support/topologies/node.ts'
 import { TcpProxy } from '../../support/topologies/tcp-proxy.ts'
 import { Balancer } from '../restart/balancer.ts'
 import { ChaosHook } from './hook.ts'
-import { HOOKED_CHANNEL } from './publisher.ts'
+import { HISTORY_CHANNEL, HOOKED_CHANNEL, type Route } from './publisher.ts'
+
+const ROUND_TRIP_MS = 20
 
 /** A gateway, with a proxy to its clients and one to the upstream. */
 export interface Site {
   readonly gateway: GatewayProcess
   readonly front: TcpProxy
   readonly back: TcpProxy
+  /** Leads to `front` with a delay. */
+  readonly route: Required<Route>
+}
+
+/** The gateways of a run. */
+export interface StageOptions {
+  readonly gateways: number
+  /** The folder of the built server. */
+  readonly dist?: string | undefined
+  /** The same of a release, which every second gateway then runs. */
+  readonly releasedDist?: string | undefined
 }
 
 /** Registers something to stop at the end of the run. */
 export type OnEnd = (stop: () => unknown) => void
 
 /** Starts an upstream, a hook, and gateways behind a load balancer. */
-export async function startStage(
-  count: number,
-  dist: string | undefined,
-  dice: Dice,
-  onEnd: OnEnd,
-) {
+export async function startStage(options: StageOptions, dice: Dice, onEnd: OnEnd) {
   const upstream = await Node.start()
   onEnd(() => upstream.stop())
   const balancer = await Balancer.start()
@@ -32,8 +41,11 @@ export async function startStage(
   const hook = new ChaosHook(dice)
   onEnd(() => hook.stop())
   const directives = ['--publish-hook', HOOKED_CHANNEL, await hook.start(), '--http-api', 'yes']
+  directives.push('--history', `${HISTORY_CHANNEL} sender yes`)
   const sites: Site[] = []
-  while (sites.length < count) {
+  while (sites.length < options.gateways) {
+    const build = options.releasedDist && sites.length % 2 === 1 ? 'released' : 'current'
+    const dist = build === 'released' ? options.releasedDist : options.dist
     const back = await TcpProxy.start(upstream.port)
     onEnd(() => back.stop())
     const url = `redis://127.0.0.1:${back.port}`
@@ -47,7 +59,9 @@ export async function startStage(
     const front = await TcpProxy.start(Number(new URL(gateway.wsUrl).port))
     onEnd(() => front.stop())
     balancer.add({ port: front.port, isReady: async () => (await gateway.readiness()).isReady })
-    sites.push({ gateway, front, back })
+    const relay = await DelayingRelay.start(front.port, ROUND_TRIP_MS)
+    onEnd(() => relay.stop())
+    sites.push({ gateway, front, back, route: { url: `ws://127.0.0.1:${relay.port}/ws`, build } })
   }
   return { upstream, hook, sites, url: `ws://127.0.0.1:${balancer.port}/ws` }
 }

@@ -1,15 +1,12 @@
 import { expect, test } from 'vitest'
 import { check, type Guarantee, type Published } from '../../chaos/publish/checker.ts'
-import { publishChaos } from '../../chaos/publish/publish-chaos.ts'
-import { FAULTS } from '../../chaos/publish/stage.ts'
+import { publishChaos, SHORT_RUN } from '../../chaos/publish/publish-chaos.ts'
 
 /** `npm run chaos -- publish` has 500 clients and ten rounds. */
 test('resolved messages arrive once and in order while connections and gateways fail', async () => {
-  const size = { gateways: 3, clients: 45, rate: 200, rounds: 1, restMs: 400, outageMs: 1000 }
-  const report = await publishChaos({ ...size, streams: 10, seed: 1, faults: Object.keys(FAULTS) })
+  const report = await publishChaos(SHORT_RUN)
   expect(report.violations).toEqual([])
-  expect(report.repeats).toBeGreaterThan(0)
-  expect(report.repeatedBatches).toBeGreaterThan(0)
+  expect(report.missed).toEqual([])
 }, 180_000)
 
 const rejected = (reason: string, mayBePublished = false) => ({ reason, mayBePublished })
