@@ -65,6 +65,12 @@ export const PROGRAMS = {
       file: 'test/bench/backend/run.ts',
     },
     {
+      name: 'network',
+      summary: "round trips, a cursor's lag, and the upstream's cost per message",
+      file: 'test/bench/network/run.ts',
+      steps: ['server', 'client', 'bindings'],
+    },
+    {
       name: 'answers',
       summary: 'simultaneous AI answers and bans, behind nginx',
       file: 'test/bench/backend/answers.ts',

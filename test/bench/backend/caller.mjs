@@ -2,10 +2,25 @@
 import { randomUUID } from 'node:crypto'
 import { createClient } from '@redis/client'
 
-const { kind, library, port, url, callers, bytes } = JSON.parse(process.argv[2])
+const { kind, library, port, url, token, callers, bytes } = JSON.parse(process.argv[2])
 const payload = 'x'.repeat(bytes)
 
+/** A call ends with the echo of its message, which follows Valkey's reply. An acknowledgement would not wait for that. */
+async function connectSocketIo() {
+  const { io } = await import('socket.io-client')
+  const socket = io(url, { transports: ['websocket'], auth: { token } })
+  for (let at = 0; at < callers; at++) await socket.emitWithAck('subscribe', `news:${at}`)
+  const waiting = []
+  socket.on('message', () => waiting.shift()())
+  return (channel) =>
+    new Promise((resolve) => {
+      waiting.push(resolve)
+      socket.emit('publish', channel, payload)
+    })
+}
+
 async function connect() {
+  if (kind === 'Socket.IO') return connectSocketIo()
   if (kind === 'library') {
     const { createBackend } = await import(library)
     const { publish } = createBackend({ url, password: 'secret' })

@@ -6,15 +6,14 @@
  * `--against` adds the library and server of another build. CPU time includes all threads, but not a gateway's Valkey. It needs Linux,
  * `taskset` and Valkey.
  */
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { freePort } from '../../support/free-port.ts'
 import { ROOT } from '../../support/process.ts'
 import { cpuSeconds } from '../../support/topologies/cpu-time.ts'
-import { LOAD_CPU, startGateway, startRedis, startRespcast, type BenchServer } from '../servers.ts'
+import { startGateway, startRedis, startRespcast, type BenchServer } from '../servers.ts'
 import { markdownTable, medianAndRange } from '../table.ts'
+import { BACKEND_DIRECTIVES, startCallers, type Callers } from './callers.ts'
 
 const { values } = parseArgs({
   options: {
@@ -27,14 +26,12 @@ const { values } = parseArgs({
   },
 })
 
-const DIRECTIVES = ['user backend on >secret &* +@all', 'http-api yes']
-
 async function start(setup: string, root: string): Promise<BenchServer> {
   const [port, httpPort] = [await freePort(), await freePort()]
   if (setup === 'Valkey') return startRedis('valkey-server', port)
   return setup === 'Gateway'
-    ? startGateway(port, httpPort, root, await freePort(), DIRECTIVES)
-    : startRespcast(port, httpPort, root, 0, DIRECTIVES)
+    ? startGateway(port, httpPort, root, await freePort(), BACKEND_DIRECTIVES)
+    : startRespcast(port, httpPort, root, 0, BACKEND_DIRECTIVES)
 }
 
 async function measure(setup: string, kind: string, root = ROOT): Promise<string[]> {
@@ -47,31 +44,21 @@ async function measure(setup: string, kind: string, root = ROOT): Promise<string
     callers: Number(values.callers),
     bytes: Number(values.bytes),
   }
-  const command = [
-    process.execPath,
-    join(import.meta.dirname, 'caller.mjs'),
-    JSON.stringify(settings),
-  ]
-  const backend = spawn('taskset', ['-c', LOAD_CPU, ...command], {
-    stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
-  })
-  const exited = new AbortController()
-  backend.once('exit', () => exited.abort())
-  const pids = [backend.pid!, server.pid]
+  let backend: Callers | undefined
   const samples: number[][] = []
   try {
-    await once(backend, 'message', exited)
+    backend = await startCallers(settings)
+    const pids = [backend.pid, server.pid]
     for (let round = 0; round <= Number(values.rounds); round++) {
       const [startMs, before] = [performance.now(), pids.map(cpuSeconds)]
-      backend.send(Number(values.seconds))
-      const [count] = await once(backend, 'message', exited)
+      const count = await backend.publishFor(Number(values.seconds))
       const [own, served] = pids.map((pid, at) => ((cpuSeconds(pid) - before[at]) * 1e6) / count)
       // Round 0 warms up.
       if (round > 0)
         samples.push([(count * 1000) / (performance.now() - startMs), own, served, own + served])
     }
   } finally {
-    if (backend.kill()) await once(backend, 'exit')
+    await backend?.stop()
     await server.stop()
   }
   const client =

@@ -7,14 +7,11 @@ export class DelayingRelay {
   readonly #server: Server
   readonly #roundTripMs: number
   readonly #sockets = new Set<Socket>()
-  /** Connections that it has accepted so far. */
-  accepted = 0
 
   private constructor(target: number, roundTripMs: number) {
     this.#roundTripMs = roundTripMs
     const options = { noDelay: true, allowHalfOpen: true }
     this.#server = createServer(options, (client) => {
-      this.accepted++
       const server = connect({ ...options, port: target, host: '127.0.0.1' })
       // The kernel has completed the TCP handshake at once, so the first bytes wait for it here.
       const establishedMs = performance.now() + roundTripMs

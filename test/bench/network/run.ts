@@ -1,0 +1,60 @@
+/**
+ * The APIs that the manual teaches, over a network with latency and in front of Valkey, beside Socket.IO, node-redis and Respcast 0.4.0.
+ *
+ * `npm run bench -- network [--only PARTS] [--runs 3] [--seconds 2] [--against DIR] [--screenshots DIR]`. Separate parts with `|`:
+ *
+ * - `round-trips`: a page's load, new channels, publishes, presence, a recheck and a reconnect, in Chromium
+ * - `upstream`: CPU time and commands for each message of 200 callers, in runs of `--seconds`
+ * - `memory`: Valkey's memory for each remembered id
+ * - `cursor`: the lag of a cursor between two React pages. `--screenshots` saves the second page.
+ *
+ * It builds 0.4.0 from git, unless `--against` names another built checkout. It needs Linux, `taskset`, Valkey and Chromium.
+ */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { parseArgs } from 'node:util'
+import { buildServer } from '../../compatibility/support/commits.ts'
+import { run } from '../../support/packaged.ts'
+import { ROOT } from '../../support/process.ts'
+import { select } from '../contenders.ts'
+import { cursorTable } from './cursor.ts'
+import { idMemoryTable } from './id-memory.ts'
+import { respcastOf, SOCKET_IO, type Build } from './products.ts'
+import { roundTripTable } from './round-trips.ts'
+import { upstreamTable } from './upstream.ts'
+
+const { values } = parseArgs({
+  options: {
+    only: { type: 'string', default: '' },
+    runs: { type: 'string', default: '3' },
+    seconds: { type: 'string', default: '2' },
+    against: { type: 'string' },
+    screenshots: { type: 'string' },
+  },
+})
+const [runs, seconds] = [Number(values.runs), Number(values.seconds)]
+if (!(runs > 0 && seconds > 0)) throw new Error('--runs and --seconds must be positive numbers')
+
+async function otherBuild(): Promise<Build> {
+  if (values.against !== undefined) return { name: 'Other build', root: resolve(values.against) }
+  const root = mkdtempSync(join(tmpdir(), 'respcast-release-'))
+  process.once('exit', () => rmSync(root, { recursive: true, force: true }))
+  await buildServer('47f8fe20', root)
+  await run(root, process.execPath, ['scripts/ensure-built.mjs', 'client', 'bindings'])
+  return { name: '0.4.0', root }
+}
+
+const parts = select(
+  [
+    { name: 'round-trips', table: () => roundTripTable(products, runs) },
+    { name: 'upstream', table: () => upstreamTable(builds, runs, seconds) },
+    { name: 'memory', table: () => idMemoryTable(builds) },
+    { name: 'cursor', table: () => cursorTable(products, runs, values.screenshots) },
+  ],
+  values.only,
+)
+const builds = [{ name: 'Respcast', root: ROOT }, await otherBuild()]
+const products = [...builds.map(respcastOf), SOCKET_IO]
+console.log(`Node.js ${process.version}. Cells show the median and range of ${runs} runs.\n`)
+for (const { table } of parts) console.log(await table())
