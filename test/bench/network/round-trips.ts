@@ -36,6 +36,8 @@ async function measure(
 
   /** Times an action of the page, or its reaction to `trigger`. Then checks that every channel delivers. */
   async function time(task: string, action: string, args: unknown[], trigger?: () => unknown) {
+    // Lets the previous task, or the start of the window, finish.
+    await sleep(2 * ROUND_TRIP_MS)
     let startMs = await page.evaluate<number>(`{
       const startMs = Date.now()
       globalThis.endMs = undefined
@@ -53,8 +55,6 @@ async function measure(
     expected.push(...names)
     for (const name of names) await site.publish(name, name)
     await page.waitForFunction(`received.toSorted().join() === '${expected.toSorted().join()}'`)
-    // The next task must not wait for the rest of this one.
-    await sleep(ROUND_TRIP_MS)
   }
 
   await time('A page loads, and 10 private channels are live', 'open', [names])
@@ -66,6 +66,8 @@ async function measure(
   names.push(`lobby:${run}`)
   await time('One more channel is live, with its members', 'enter', [names.at(-1)])
   await time('All are live after a lost connection', 'liveAgain', [], () => relay.cutAll())
+  // The cut has also closed the HTTP connection, which the other tasks find open.
+  await page.evaluate(`fetch('/').then((response) => response.text())`)
   // Last, because a page asks its route again while a recheck settles.
   const { recheck } = site
   if (recheck) await time('All are live after a recheck', 'liveAgain', [], () => recheck(user))
