@@ -3,7 +3,7 @@ import { MAX_BATCH_MESSAGES } from '../../../shared/retry-window.ts'
 import { BACKEND_ENV } from '../../support/backend-library.ts'
 import type { Dice } from '../../support/dice.ts'
 import type { Published } from './checker.ts'
-import { HISTORY_CHANNEL, PLAIN_CHANNEL } from './publisher.ts'
+import { HISTORY_CHANNEL, PLAIN_CHANNEL, type Route } from './publisher.ts'
 import type { Wire } from './wire.ts'
 
 /**
@@ -21,17 +21,28 @@ export class StreamingBackend {
   #isBursting = false
 
   /** @param newPublisher Returns an unused publisher number. */
-  constructor(urls: string[], streams: number, newPublisher: () => number, dice: Dice, wire: Wire) {
+  constructor(
+    routes: readonly Route[],
+    streams: number,
+    newPublisher: () => number,
+    dice: Dice,
+    wire: Wire,
+  ) {
     this.#dice = dice
     this.#newPublisher = newPublisher
     this.#idle = new Set(Array.from({ length: streams }, newPublisher))
     this.#options = {
-      url: urls,
+      url: routes.map(({ url }) => url),
       env: BACKEND_ENV,
       timeoutMs: 60_000,
-      fetch: (url, init) => {
-        wire.request((init.body as string | undefined) ?? '')
-        return fetch(url, init)
+      fetch: async (url, init) => {
+        const body = (init.body as string | undefined) ?? ''
+        wire.request(body)
+        const response = await fetch(url, init)
+        const route = routes.find((one) => one.url === new URL(url).origin)
+        if (!response.ok && route?.build === 'released')
+          await wire.failedAtRelease(body, response.clone())
+        return response
       },
     }
     this.#backend = createBackend(this.#options)

@@ -114,10 +114,13 @@ async function run(options: PublishChaosOptions, onEnd: OnEnd): Promise<PublishR
   const isOnline = (): boolean => pages.every(({ client }) => client.state.status === 'online')
   await waitUntil('all clients are online', isOnline, 60_000)
 
-  const urls = sites.map(({ front }) => `http://127.0.0.1:${front.port}`)
-  const backends = urls.map(
+  const apis = sites.map(({ front, route }) => ({
+    ...route,
+    url: `http://127.0.0.1:${front.port}`,
+  }))
+  const backends = apis.map(
     (own) =>
-      new StreamingBackend([own, ...urls], options.streams, () => numbers++, ownDice(), wire),
+      new StreamingBackend([own, ...apis], options.streams, () => numbers++, ownDice(), wire),
   )
 
   const pending: Promise<void>[] = []
@@ -172,7 +175,10 @@ async function run(options: PublishChaosOptions, onEnd: OnEnd): Promise<PublishR
   while (!(await Promise.race([settled, sleep(1_000)]))) for (const site of sites) await leave(site)
   // Its reply follows every message that has been published.
   await subscriber.ping()
-  const published = [...pages, ...backends].flatMap((publisher) => publisher.published)
+  const published = [...pages, ...backends]
+    .flatMap((publisher) => publisher.published)
+    // No later version can restore their order. As publishers of their own, they keep every other check.
+    .map((one) => (wire.overtaken.has(one.payload) ? { ...one, publisher: numbers++ } : one))
   return {
     published,
     arrived: arrived.length,

@@ -92,6 +92,8 @@ function print({
   console.log(`pipelines cut ${wire.cutPipelines}, retries at the other build ${wire.moved}`)
   for (const [prefix, count] of wire.errorsInPipelines)
     console.log(`  ${prefix} within a pipeline: ${count}`)
+  if (wire.overtaken.size > 0)
+    console.log(`overtaken within a request to a released gateway: ${wire.overtaken.size}`)
   for (const name of missed) console.log(`MISSED: ${name}`)
   console.log(`seed ${options.seed}, violations ${violations.length}`)
   for (const { guarantee, payload } of violations.slice(0, 10))
