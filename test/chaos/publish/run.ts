@@ -6,6 +6,7 @@
  * missed a case, such as a lost reply.
  *
  * With `--mixed`, every second gateway runs the last release, built from git. `--against DIR` takes another built checkout instead.
+ * The gateways get the arguments after a further `--`, such as `--ws-publish-rate 50`.
  *
  * With `--mutants` it runs on copies of the server that have a bug, and exits with 1 unless each violates its guarantee.
  */
@@ -18,7 +19,8 @@ import { PUBLISH_MUTANTS } from './mutants.ts'
 import { publishChaos, type PublishReport } from './publish-chaos.ts'
 import { FAULTS } from './stage.ts'
 
-const { values } = parseArgs({
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
   options: {
     clients: { type: 'string', default: '500' },
     gateways: { type: 'string', default: '3' },
@@ -44,6 +46,7 @@ async function releasedDist(): Promise<string | undefined> {
 
 const options = {
   releasedDist: await releasedDist(),
+  directives: positionals,
   seed: Number(values.seed),
   gateways: Number(values.gateways),
   clients: Number(values.clients),

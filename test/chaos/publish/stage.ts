@@ -23,6 +23,8 @@ export interface Site {
 /** The gateways of a run. */
 export interface StageOptions {
   readonly gateways: number
+  /** More of their command line. */
+  readonly directives?: readonly string[]
   /** The folder of the built server. */
   readonly dist?: string | undefined
   /** The same of a release, which every second gateway then runs. */
@@ -41,7 +43,7 @@ export async function startStage(options: StageOptions, dice: Dice, onEnd: OnEnd
   const hook = new ChaosHook(dice)
   onEnd(() => hook.stop())
   const directives = ['--publish-hook', HOOKED_CHANNEL, await hook.start(), '--http-api', 'yes']
-  directives.push('--history', `${HISTORY_CHANNEL} sender yes`)
+  directives.push('--history', `${HISTORY_CHANNEL} sender yes`, ...(options.directives ?? []))
   const sites: Site[] = []
   while (sites.length < options.gateways) {
     const build = options.releasedDist && sites.length % 2 === 1 ? 'released' : 'current'
