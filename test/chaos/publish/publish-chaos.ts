@@ -195,6 +195,9 @@ function missedCases(wire: Wire, { releasedDist }: StageOptions): string[] {
     'a repeated message': wire.repeats > 0,
     'a repeated batch': wire.repeatedBatches > 0,
     'a full batch': wire.batches.includes(MAX_BATCH_MESSAGES),
+    'a pipeline of 20 messages': wire.depths.current.includes(20),
+    'an error within a pipeline': wire.errorsInPipelines.size > 0,
+    'a cut pipeline': wire.cutPipelines > 0,
     'a retry at the other build': releasedDist === undefined || wire.moved > 0,
   }
   return Object.entries(cases).flatMap(([name, hasOccurred]) => (hasOccurred ? [] : [name]))
