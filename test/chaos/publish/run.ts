@@ -99,8 +99,12 @@ function print({
     console.log(`overtaken within a request to a released gateway: ${wire.overtaken.size}`)
   for (const name of missed) console.log(`MISSED: ${name}`)
   console.log(`seed ${options.seed}, violations ${violations.length}`)
-  for (const { guarantee, payload } of violations.slice(0, 10))
-    console.log(`  ${guarantee}: ${payload}`)
+  for (const name of new Set(violations.map(({ guarantee }) => guarantee))) {
+    const payloads = violations
+      .filter(({ guarantee }) => guarantee === name)
+      .map(({ payload }) => payload)
+    console.log(`  ${name}, ${payloads.length} times: ${payloads.slice(0, 10).join(', ')}`)
+  }
 }
 
 let isPassed = true
