@@ -184,6 +184,18 @@ test.each([
   expect(network.delivered()).toEqual(numbers(20))
 })
 
+test('keeps the order if a rejection is lost, and the hook passes the retry', async () => {
+  const network = new Network()
+  const page = await network.page()
+  const answers = [{ reject: 'not now' }]
+  network.hook = () => answers.pop()
+  for (const label of 'ab') network.publish(page, 'room', label)
+  await network.roundTrip()
+  network.sockets[0].listener.closed(1006, '')
+  await network.roundTrips()
+  expect([answers, network.delivered()]).toEqual([[], ['a', 'b']])
+})
+
 test('a subscription does not wait for a whole pipeline to pass a slow hook', async () => {
   const network = new Network()
   const page = await network.page()

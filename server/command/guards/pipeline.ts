@@ -1,4 +1,3 @@
-import { errorPrefix } from '../../../shared/error-prefix.ts'
 import { SKIPPED } from '../../../shared/retry-window.ts'
 import type { PublishAnswer } from '../../broker/answer.ts'
 import type { Once } from '../../broker/once/once.ts'
@@ -61,7 +60,7 @@ export function enterPipeline(client: Client, request: Request): ErrorLine | und
   return undefined
 }
 
-/** Returns the function that takes an XPUBLISH's answer, and lets the next message follow if that answer is final. */
+/** Returns the function that takes an XPUBLISH's answer, and lets the next message follow if it was published. */
 export function pipelineStep(
   client: Client,
   request: Request,
@@ -78,7 +77,8 @@ export function pipelineStep(
   const ownMs = request instanceof PublishRequest ? request.hookMs : 0
   const hookMs = before.hookMs * (1 - 1 / MAX_MESSAGES) + ownMs
   return (answer) => {
-    const isFinal = typeof answer === 'number' || errorPrefix(answer) === 'REJECTED'
+    // A rejection is not remembered. If its reply is lost, the hook may pass the retry, which would then be out of order.
+    const isFinal = typeof answer === 'number'
     // A reconnect repeats all of them, so none may evict another's id. Half is left for the user's other pages.
     const maxCount = Math.min(once.share ?? Infinity, once.limits.maxIdsPerUser) / 2
     if (isFinal && hookMs < MAX_HOOK_MS && count < maxCount) own.set(once.id, { count, hookMs })

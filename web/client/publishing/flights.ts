@@ -65,14 +65,10 @@ export class Flights {
     return true
   }
 
-  /**
-   * As {@link Flights.delete}, and adapts the depth.
-   *
-   * @param isFinal The server continues the pipeline after this answer.
-   */
-  answered(flight: Flight, isFinal: boolean): boolean {
+  /** As {@link Flights.delete}, and adapts the depth. */
+  answered(flight: Flight, isSuccess: boolean): boolean {
     if (!this.delete(flight)) return false
-    if (flight.message) this.#depth = isFinal ? this.#depth + 1 : 1
+    if (flight.message) this.#depth = isSuccess ? this.#depth + 1 : 1
     return true
   }
 

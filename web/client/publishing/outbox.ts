@@ -296,7 +296,7 @@ export class Outbox {
 
   /** @param link Undefined after a timeout. */
   #failed(flight: Flight, error: RespcastError, link?: Link): void {
-    if (!this.#flights.answered(flight, error.prefix === 'REJECTED')) return
+    if (!this.#flights.answered(flight, false)) return
     const { message, checked } = flight
     if (checked) return this.#checked(checked, error)
     if (message && error.prefix === SKIPPED) return skipped(message)

@@ -24,7 +24,7 @@ async function pageOf(core) {
 test.each([
   ['room:passed', '0 0 0 0', '0123'],
   ['room:dropped', '0 0 0 0', '0123'],
-  ['room:rejected', '0 REJECTED 0 0', '0123'],
+  ['room:rejected', '0 REJECTED SKIPPED SKIPPED', '01'],
   ['room:failed', '0 TRYAGAIN SKIPPED SKIPPED', '01'],
   ['room:slow', '0 0 SKIPPED SKIPPED', '01'],
   ['denied', '0 NOPERM SKIPPED SKIPPED', '0'],

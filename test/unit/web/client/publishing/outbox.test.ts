@@ -236,10 +236,13 @@ describe('a pipeline', () => {
     return scene
   }
 
-  test.each([':1', '-REJECTED no'])('moves on after %s', async (line) => {
+  test.each([
+    ['a success', ':1', 'XPUBLISH 4 AFTER 3 c d'],
+    ['a rejection', `-REJECTED no\r\n${SKIPPED}\r\n${SKIPPED}`, 'XPUBLISH 2 c b'],
+  ])('moves on at once after %s', async (_name, line, sent) => {
     const scene = await full()
     await scene.reply(line)
-    scene.expectSent('XPUBLISH 4 AFTER 3 c d')
+    scene.expectSent(sent)
     expect(Object.keys(scene.results)).toEqual(['a'])
   })
 
