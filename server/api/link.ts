@@ -1,9 +1,11 @@
 import type { Link } from '../../shared/operations/operation.ts'
 import type { CommandArgument } from '../../shared/resp/command.ts'
-import type { RespValue } from '../../shared/resp/types.ts'
+import { isError, type RespValue } from '../../shared/resp/types.ts'
+import { isTemporaryError } from '../../shared/temporary-error.ts'
 import { fromByteString } from '../base/byte-string.ts'
 import { visitAll, type Scheduler, type TimeSlice } from '../base/scheduler.ts'
 import { NOT_PUBLISHED } from '../broker/answer.ts'
+import { PublishRequest } from '../command/pubsub/publish-request.ts'
 import type { Settings } from '../config/settings.ts'
 import { channelVariableOf } from '../config/starter/platform.ts'
 import { ArgumentList } from '../resp/request.ts'
@@ -14,6 +16,8 @@ const COMMANDS_PER_STEP = 16
 
 /** A command with more words takes milliseconds. It waits in a queue, so that those of many callers do not add up to one stall. */
 const MAX_DIRECT_WORDS = 256
+
+const NOT_SENT: RespValue = { type: 'error', message: NOT_PUBLISHED }
 
 type Command = readonly CommandArgument[]
 
@@ -56,14 +60,21 @@ export class CallerLink implements Link {
   /** All batches share one queue, so they keep their order, and other operations pass them. */
   async sendAll(commands: readonly Command[]): Promise<RespValue[]> {
     const steps: Promise<RespValue[]>[] = []
-    for (let at = 0; at < commands.length; at += COMMANDS_PER_STEP) {
+    // After an outage has failed one step, a later one would overtake its retry.
+    let isFailing = false
+    const run = async (at: number): Promise<RespValue[]> => {
       const step = commands.slice(at, at + COMMANDS_PER_STEP)
+      if (isFailing) return step.map(() => NOT_SENT)
+      const requests = step.map((command, index) =>
+        partOf(command, at + index < commands.length - 1),
+      )
+      const replies = await this.#caller.sendAll(requests)
+      isFailing ||= replies.every((reply) => isError(reply) && isTemporaryError(reply.message))
+      return replies
+    }
+    for (let at = 0; at < commands.length; at += COMMANDS_PER_STEP) {
       steps.push(
-        new Promise((resolve) =>
-          this.#scheduler.runOrEnqueue('batches', () =>
-            resolve(this.#caller.sendAll(step.map(requestOf))),
-          ),
-        ),
+        new Promise((resolve) => this.#scheduler.runOrEnqueue('batches', () => resolve(run(at)))),
       )
     }
     return (await Promise.all(steps))
@@ -90,6 +101,12 @@ function requestOf(command: Command): ArgumentList {
   return new ArgumentList(command.map((word) => Buffer.from(word)))
 }
 
+function partOf(command: Command, hasMore: boolean): PublishRequest {
+  const request = new PublishRequest(command.map((word) => Buffer.from(word)))
+  request.hasMore = hasMore
+  return request
+}
+
 function replyTo([name]: Command, reply: RespValue): RespValue {
-  return reply === NOT_RUN && name === 'PUBLISH' ? { type: 'error', message: NOT_PUBLISHED } : reply
+  return reply === NOT_RUN && name === 'PUBLISH' ? NOT_SENT : reply
 }

@@ -261,6 +261,11 @@ export class Connection {
     this.ask({ answered, lost: (wasSent) => reply.lost(wasSent) }, command)
   }
 
+  /** Makes the next call of a script send its text, so that it cannot get NOSCRIPT. */
+  reload(script: Script): void {
+    this.#loaded.delete(script)
+  }
+
   /**
    * Reserves the next position for a command that is still growing, on a connection that is up. `send` is called before any other command
    * is added, and at the latest at the end of this event-loop iteration.

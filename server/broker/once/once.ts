@@ -33,6 +33,8 @@ export interface Once {
   readonly digest: string
   /** The position of this message among them. */
   readonly index: number
+  /** In a batch of the backend API: it is not the last. */
+  readonly hasMore?: boolean | undefined
   /** The publish hook's answer, unless the id is known. Nothing is delivered then, and only a number is remembered. */
   readonly instead: PublishAnswer | undefined
   readonly limits: IdLimits

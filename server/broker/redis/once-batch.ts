@@ -31,6 +31,8 @@ type Publisher = Pick<Once, 'user' | 'limits'>
 export class OnceBatch {
   readonly args: string[]
   bytes = 0
+  /** It ends in the middle of a request. */
+  hasMore = false
   readonly #publisher: Publisher
   readonly #pending: { readonly once: Once; readonly done: Done }[] = []
 
@@ -74,6 +76,7 @@ export class OnceBatch {
       instead === undefined ? byteStringOf(message.payload) : '',
       note ? byteStringOf(note.payload) : '',
     )
+    this.hasMore = once.hasMore ?? this.hasMore
     this.bytes += OnceBatch.bytesOf(added)
     this.#pending.push({ once, done })
   }

@@ -116,6 +116,8 @@ export class Publishing {
     }
     command.defer(() => {
       this.#batch = undefined
+      // After NOSCRIPT, the rest of the request could overtake it.
+      if (batch.hasMore) command.reload(PUBLISH_ONCE)
       command.evaluate(reply, PUBLISH_ONCE, [key], batch.args)
     })
     return (this.#batch = batch)

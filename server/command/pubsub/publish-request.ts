@@ -16,6 +16,8 @@ export interface BatchPart {
 /** A publishing command, with what its arguments cannot say. The channel and the payload are the last two. */
 export class PublishRequest extends ArgumentList {
   readonly part: BatchPart | undefined
+  /** See `Once.hasMore`. */
+  hasMore: boolean | undefined
   /** Set once the publish hook has decided. */
   verdict: Verdict | undefined
   /** The time that it waited for the verdict. */

@@ -125,7 +125,8 @@ export function publish(space: PublishSpace): Handler {
 type Sender = Pick<CommandContext, 'client' | 'server'>
 
 function onceOf({ client, server }: Sender, request: Request, instead: Once['instead']): Once {
-  const part = request instanceof PublishRequest ? request.part : undefined
+  const own = request instanceof PublishRequest ? request : undefined
+  const part = own?.part
   return {
     user: client.identity.user.name,
     id: request.text(1),
@@ -133,6 +134,7 @@ function onceOf({ client, server }: Sender, request: Request, instead: Once['ins
       part?.digest ??
       digestOf([request.bytes(request.count - 2), request.bytes(request.count - 1)]),
     index: part?.index ?? 0,
+    hasMore: own?.hasMore,
     instead,
     limits: idLimitsOf(server.config, client.origin.transport === 'api'),
     nowMs: server.clock.monotonicMs(),

@@ -1,5 +1,6 @@
 /** Publishes with ids that a gateway sends to its upstream together. */
 import { expect, onTestFinished, test } from 'vitest'
+import { invokeInProcess } from '../../../server/api/in-process.ts'
 import { NOT_PUBLISHED, UNKNOWN, type PublishAnswer } from '../../../server/broker/answer.ts'
 import { PUBLISH_DENIED } from '../../../server/broker/broker.ts'
 import { digestOf, idLimitsOf, KEY_REUSED, type Once } from '../../../server/broker/once/once.ts'
@@ -184,6 +185,15 @@ test('a batch is not published if the upstream has lost the script', async () =>
   expect(await send(gateway, numbered(2, 'a'))).toEqual([NOT_PUBLISHED, NOT_PUBLISHED])
   expect(await send(gateway, numbered(2, 'a'))).toEqual([1, 1])
   expect(await delivered()).toEqual(['0', 'a0', 'a1'])
+})
+
+test('the start of a request does not fail for a lost script, since its rest might not', async () => {
+  const { node, gateway, delivered } = await bed()
+  await send(gateway, numbered(1))
+  await node.ask('SCRIPT', 'FLUSH')
+  const messages = ['a', 'b'].map((id) => ({ id, channel: 'room:1', payload: id.repeat(100_000) }))
+  await invokeInProcess(gateway.core)('publish', { messages }, {})
+  expect((await delivered()).map((payload) => payload[0])).toEqual(['0', 'a', 'b'])
 })
 
 test('a batch whose reply is lost is recognized within another batch', async () => {

@@ -16,3 +16,14 @@ test('runs long commands in separate iterations, and keeps the order of each lin
   ])
   expect(started).toEqual(['a 0', 'b 4', 'c 5', 'd 6'])
 })
+
+test.each([
+  ['TRYAGAIN unknown whether published', 16, 'TRYAGAIN not published'],
+  ['NOPERM no', 40, 'NOPERM no'],
+])('after %s for the start of a batch, sends %d of 40 messages', async (message, count, last) => {
+  let sent = 0
+  const sendAll = async (requests) => requests.map(() => (sent++, { type: 'error', message }))
+  const link = new CallerLink({ sendAll }, busyScheduler().scheduler)
+  const replies = await link.sendAll(Array(40).fill(['XPUBLISH', 'id', 'a', 'x']))
+  expect([sent, replies[39].message]).toEqual([count, last])
+})
