@@ -118,6 +118,12 @@ export const PROGRAMS = {
       file: 'test/bench/measure/churn.ts',
     },
     {
+      name: 'size',
+      summary: 'the contents of a bundled page, beside Socket.IO',
+      file: 'test/bench/measure/size.ts',
+      steps: ['bindings'],
+    },
+    {
       name: 'snapshot',
       summary: 'saving and loading a full history',
       file: 'test/bench/measure/snapshot.ts',
