@@ -15,6 +15,13 @@ export const PUBLISH_MUTANTS = [
     breaks: 'at most once',
   },
   {
+    name: 'a pipeline continues after a failure',
+    file: 'server/command/guards/pipeline.ts',
+    search: 'if (isFinal && ',
+    replace: 'if (',
+    breaks: 'in order',
+  },
+  {
     name: 'every failure is an outage',
     file: 'shared/hook-health.ts',
     search: 'return isFinal',

@@ -43,6 +43,8 @@ export async function startStage(options: StageOptions, dice: Dice, onEnd: OnEnd
   const hook = new ChaosHook(dice)
   onEnd(() => hook.stop())
   const directives = ['--publish-hook', HOOKED_CHANNEL, await hook.start(), '--http-api', 'yes']
+  // The hook shares a process with all clients. A late answer is not delivered, so a stall would look like a loss.
+  directives.push('--publish-hook-timeout', '30000')
   directives.push('--history', `${HISTORY_CHANNEL} sender yes`, ...(options.directives ?? []))
   const sites: Site[] = []
   while (sites.length < options.gateways) {
