@@ -1,4 +1,8 @@
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
+import { WebSocket } from 'ws'
+import { adaptWebSocket } from '../../../web/client/connection/web-socket.ts'
+import { connect as connectPage } from '../../../web/client/index.ts'
+import { ENVIRONMENT } from '../../support/browser-client.ts'
 import { opener } from '../../support/opened.ts'
 import { push } from '../../support/resp-client.ts'
 
@@ -64,4 +68,18 @@ test('is unknown over TCP', async () => {
   const client = await open.tcp(await open.server())
   client.command('TRY', 'SUBSCRIBE', 'news')
   expect(await client.takeLine()).toMatch(/^-ERR unknown command/)
+})
+
+test('a page connects if its cookies leave no room for subscriptions in the upgrade', async () => {
+  const server = await open.server()
+  const token = await server.mint('42', { channels: ['*'] })
+  const headers = { cookie: `other=${'x'.repeat(14_000)}` }
+  const openSocket = (url, protocols, listener) =>
+    adaptWebSocket(new WebSocket(url, protocols, { headers }), listener)
+  const options = { token, reconnect: { baseMs: 1, maxAttempts: 3 } }
+  const client = connectPage(server.wsUrl, options, { ...ENVIRONMENT, openSocket })
+  onTestFinished(() => client.close())
+  const views = Array.from({ length: 40 }, (_, at) => client.subscribe(`${at}`.padEnd(50, 'x')))
+  await client.connect()
+  await expect.poll(() => views.every(({ status }) => status === 'live')).toBe(true)
 })

@@ -80,6 +80,8 @@ export class Connection {
   /** Waits since a server with few clients announced its stop. Undefined after any other loss. */
   #restartWaits: number | undefined
   #refusedTokens = 0
+  /** False after an attempt was closed before its login: with subscriptions, the headers may be too large for the server or a proxy. */
+  #mayOffer = true
   /** The server asked for no attempt before this time of the wall clock. */
   #notBeforeMs = 0
   #timer: ClientTimer | undefined
@@ -153,6 +155,7 @@ export class Connection {
     const link = this.#link
     if (!link || this.#state.status === 'online') return
     if (this.#isDenied) this.#resetBackoff()
+    this.#mayOffer = true
     this.#restartWaits = undefined
     this.#refusedTokens = 0
     this.#arm(this.#settings.reconnect?.resetAfterMs ?? 10_000, () => this.#resetBackoff())
@@ -341,12 +344,16 @@ export class Connection {
           const { authorize, owner, share } = this.#settings
           // The worker of shared tabs must see each subscription.
           if (share) return false
-          if (token && !inBand && owner?.expects?.(token) !== false) this.#listener.opening(link)
+          if (this.#mayOffer && token && !inBand && owner?.expects?.(token) !== false)
+            this.#listener.opening(link)
           return authorize !== undefined
         },
         opened: () => this.#opened(inBand),
         pushed: (kind, items) => this.#listener.pushed(kind, items),
-        closed: (code, reason) => this.#closed(code, reason),
+        closed: (code, reason) => {
+          this.#mayOffer = this.online !== undefined
+          this.#closed(code, reason)
+        },
         failed: (error) => {
           this.#link?.drop(4400, 'protocol-error')
           if (!this.#isDenied) this.#events.failed(error)
