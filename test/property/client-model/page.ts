@@ -5,7 +5,8 @@ import type * as Events from '../../../web/client/fallback/event-socket.ts'
 import { ENVIRONMENT } from '../../support/browser-client.ts'
 import type * as Tabs from '../../unit/web/client/support/fake-tabs.ts'
 
-export const TRANSPORTS = ['websocket', 'sse', 'tabs'] as const
+/** A `websocket` has its subscriptions in the upgrade. With `sequential`, the server ignores them, as those up to 0.4.0 do. */
+export const TRANSPORTS = ['websocket', 'sequential', 'sse', 'tabs'] as const
 export type Transport = (typeof TRANSPORTS)[number]
 
 /** The client under test. */
@@ -57,10 +58,13 @@ export class Page {
       reconnect: { baseMs: 2, maxMs: 10 },
       share: transport === 'tabs' ? 'tabs' : undefined,
     } as const
+    const isSent = (name: string) => transport !== 'sequential' || !name.startsWith('try.')
+    const openSocket: Client.OpenSocket = (address, protocols, listener) =>
+      ENVIRONMENT.openSocket(address, protocols.filter(isSent), listener)
     this.client = library.connect(url, options, {
       ...ENVIRONMENT,
       clock,
-      openSocket: transport === 'sse' ? library.opener(clock) : ENVIRONMENT.openSocket,
+      openSocket: transport === 'sse' ? library.opener(clock) : openSocket,
       shareTabs: async () => hubOf(this.user),
       onWake: (callback) => {
         this.#wake = callback

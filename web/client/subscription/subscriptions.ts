@@ -198,7 +198,12 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
     return link.call([unsubscribe, entry.bytes], new Set([entry.key]))
   }
 
+  /** Without `resume`, another entry of the channel would leave its plain subscription to a trial that may be skipped. */
   protected override mayBePlain(entry: Subscribed): boolean {
+    return this.#followKind === 'channel' && this.#isDeclaredPlain(entry)
+  }
+
+  #isDeclaredPlain(entry: Subscribed): boolean {
     return (
       isFollowed(entry) &&
       this.parts.renewals?.isPlain(entry.bytes) === true &&
@@ -224,7 +229,9 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
 
   /** Channels that are declared without history fall back together: two commands for each would exceed the server's rate. */
   protected override split(batch: readonly Subscribed[], error: RespcastError): Subscribed[][] {
-    const plain = batch.filter((entry) => error.prefix === NO_HISTORY && this.mayBePlain(entry))
+    const plain = batch.filter(
+      (entry) => error.prefix === NO_HISTORY && this.#isDeclaredPlain(entry),
+    )
     for (const entry of plain) entry.fallback = error
     return [
       plain,
