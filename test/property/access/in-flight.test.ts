@@ -49,14 +49,15 @@ test.each(Array.from({ length: scaled(10) }, (_, at) => at + 1))(
       ...[subscribe, subscribe, subscribe, publish, publish],
       ...[readers, readers, readers, rooms].map((list) => () => leave(list)),
       () => rooms.push({ view: client.presence('room:1', { countOnly: dice.oneIn(2) }) }),
-      () => ((world.hasTry = !dice.oneIn(4)), world.cut()),
+      // Without `TRY`, the client takes a declaration's word that a channel has no history.
+      () => ((world.hasTry = recorded !== 'doc:*' || !dice.oneIn(4)), world.cut()),
       () => client.refreshToken(),
       () => dice.oneIn(3) && world.hosts[0].recheck('ann'),
       () => dice.oneIn(3) && world.hosts[0].recheckChannel(dice.pick(NAMES)),
     ]
     for (let round = 0; round < 6; round++) {
       for (let step = 0; step < 12; step++) {
-        void dice.pick(steps)()
+        dice.pick(steps)()
         if (dice.oneIn(2)) await pass(dice.below(200) / 1000)
       }
       await pass(12)
@@ -90,4 +91,15 @@ test('gives up a plain subscription while a trial that would share it is skipped
   await pass(1)
   const [{ subscriptions }] = world.core.clients.all()
   expect(subscriptions.total).toBe(0)
+})
+
+test('resumes a channel with a rule on the server, beside one without', async () => {
+  const world = new World({ directives: { history: 'order:*' } })
+  const page = world.page('ann')
+  const [, order] = [page.open('room:1'), page.open('order:1')]
+  await pass(1)
+  world.cut()
+  world.publish('order:1', 'missed')
+  await pass(5)
+  expect(order.messages).toEqual(['missed'])
 })

@@ -200,11 +200,8 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
 
   /** Without `resume`, another entry of the channel would leave its plain subscription to a trial that may be skipped. */
   protected override mayBePlain(entry: Subscribed): boolean {
-    return this.#followKind === 'channel' && this.#isDeclaredPlain(entry)
-  }
-
-  #isDeclaredPlain(entry: Subscribed): boolean {
     return (
+      this.#followKind === 'channel' &&
       isFollowed(entry) &&
       this.parts.renewals?.isPlain(entry.bytes) === true &&
       ![...entry.handles].some(({ needsHistory }) => needsHistory)
@@ -227,10 +224,13 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
     ]
   }
 
-  /** Channels that are declared without history fall back together: two commands for each would exceed the server's rate. */
+  /**
+   * Channels that are declared without history fall back together: two commands for each would exceed the server's rate. With `TRY`,
+   * they get here after a skipped trial, so some may have a rule.
+   */
   protected override split(batch: readonly Subscribed[], error: RespcastError): Subscribed[][] {
     const plain = batch.filter(
-      (entry) => error.prefix === NO_HISTORY && this.#isDeclaredPlain(entry),
+      (entry) => error.prefix === NO_HISTORY && !this.link?.tries && this.mayBePlain(entry),
     )
     for (const entry of plain) entry.fallback = error
     return [
