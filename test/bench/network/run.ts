@@ -1,7 +1,7 @@
 /**
  * The APIs that the manual teaches, over a network with latency and in front of Valkey, beside Socket.IO, node-redis and Respcast 0.4.0.
  *
- * `npm run bench -- network [--only PARTS] [--runs 3] [--seconds 2] [--against DIR] [--screenshots DIR]`. Separate parts with `|`:
+ * `npm run bench -- network [--only PARTS] [--runs 3] [--seconds 5] [--against DIR] [--screenshots DIR]`. Separate parts with `|`:
  *
  * - `round-trips`: a page's load, new channels, publishes, presence, a recheck and a reconnect, in Chromium
  * - `upstream`: CPU time and commands for each message of 200 callers, in runs of `--seconds`
@@ -28,7 +28,7 @@ const { values } = parseArgs({
   options: {
     only: { type: 'string', default: '' },
     runs: { type: 'string', default: '3' },
-    seconds: { type: 'string', default: '2' },
+    seconds: { type: 'string', default: '5' },
     against: { type: 'string' },
     screenshots: { type: 'string' },
   },

@@ -98,18 +98,13 @@ export async function upstreamTable(
   runs: number,
   seconds: number,
 ): Promise<string> {
-  const setups = (['PUBLISH', 'library'] as const).flatMap((kind) =>
-    [false, true].flatMap((hasHistory) => builds.map((build) => respcast(build, kind, hasHistory))),
+  const groups = (['PUBLISH', 'library'] as const).flatMap((kind) =>
+    [false, true].map((hasHistory) => builds.map((build) => respcast(build, kind, hasHistory))),
   )
   const rows: string[][] = []
-  for (const setup of [...setups, SOCKET_IO]) {
-    const { filling, steady } = await withFleet(setup.start, (fleet) =>
-      measure(setup, fleet, runs, seconds),
-    )
-    const [publisher, servers] = setup.labels
-    rows.push([publisher, servers, ...cellsOf(steady)])
-    if (filling.length > 0)
-      rows.push(['The same, before the id store is full', servers, ...cellsOf(filling)])
+  for (const setups of [...groups, [SOCKET_IO]]) {
+    const samples = await withMeters(setups, (meters) => alternate(meters, runs, seconds))
+    rows.push(...setups.map(({ labels }, at) => [...labels, ...cellsOf(samples[at])]))
   }
   return markdownTable([`${CALLERS} callers, for each message`, 'Two servers', ...COLUMNS], rows)
 }
@@ -123,12 +118,47 @@ function cellsOf(samples: readonly number[][]): string[] {
   )
 }
 
-async function measure(
-  setup: Setup,
-  fleet: Fleet,
-  runs: number,
-  seconds: number,
-): Promise<Record<'filling' | 'steady', number[][]>> {
+/** A running fleet with its callers. */
+interface Meter {
+  /** Publishes for so many seconds. @returns The values of {@link COLUMNS}. */
+  round(seconds: number): Promise<number[]>
+  /** Reports whether history and ids are being evicted. */
+  isWarm(): Promise<boolean>
+}
+
+function withMeters<Result>(
+  [first, ...others]: readonly Setup[],
+  work: (meters: readonly Meter[]) => Promise<Result>,
+): Promise<Result> {
+  if (first === undefined) return work([])
+  return withFleet(first.start, async (fleet) => {
+    const meter = await meterOf(first, fleet)
+    return withMeters(others, (meters) => work([meter, ...meters]))
+  })
+}
+
+/** The machine's speed drifts, so fleets alternate run by run. @returns The runs of each. */
+async function alternate(meters: readonly Meter[], runs: number, seconds: number) {
+  const roundOfEach = async (): Promise<number[][]> => {
+    const results: number[][] = []
+    for (const meter of meters) results.push(await meter.round(seconds))
+    return results
+  }
+  const isWarm = async (): Promise<boolean> =>
+    (await Promise.all(meters.map((meter) => meter.isWarm()))).every(Boolean)
+  let warmUps = 0
+  for (; !(await isWarm()); warmUps++) {
+    if (warmUps * seconds > 60) throw new Error('the id store is not full after a minute')
+    await roundOfEach()
+  }
+  // Ids leave by age, so the first evictions have the low rate of the cold start.
+  while (warmUps-- > 0) await roundOfEach()
+  const rounds: number[][][] = []
+  while (rounds.length < runs) rounds.push(await roundOfEach())
+  return meters.map((_, at) => rounds.map((results) => results[at]))
+}
+
+async function meterOf(setup: Setup, fleet: Fleet): Promise<Meter> {
   const { valkey, servers, onEnd } = fleet
   const counts = { published: 0, arrived: 0 }
   const { settings, evicted, recorded } = await setup.prepare(fleet, () => counts.arrived++)
@@ -156,18 +186,7 @@ async function measure(
     return [...(await totals()).map((total, at) => (total - before[at]) / count), rate]
   }
 
-  while (counts.published < WARM_UP_MESSAGES) await round(1)
-  const filling: number[][] = []
-  const isFilling = async (): Promise<boolean> => (await evicted?.()) === 0
-  while (await isFilling()) {
-    if (filling.push(await round(1)) > 60)
-      throw new Error('the id store is not full after a minute')
-  }
-  // Evictions began in that round.
-  filling.pop()
-  // Ids leave by age, so the first evictions have the low rate of the cold start.
-  await round(evicted ? 3 : 1)
-  const steady: number[][] = []
-  while (steady.length < runs) steady.push(await round(seconds))
-  return { filling, steady }
+  const isWarm = async (): Promise<boolean> =>
+    counts.published >= WARM_UP_MESSAGES && (await evicted?.()) !== 0
+  return { round, isWarm }
 }
