@@ -43,7 +43,9 @@ describeInChromium('a page that Vite has bundled', (browser) => {
     await window.setOffline(true)
     for (const socket of sockets) socket.destroy()
     await inPage(page, 'client.state.status').toBe('offline')
-    await page.evaluate(`for (const text of 'abc') void client.publish('room', text, { retry: true })`)
+    await page.evaluate(
+      `for (const text of 'abc') void client.publish('room', text, { retry: true })`,
+    )
     await window.setOffline(false)
     await inPage(page, 'seen').toEqual(['a', 'b', 'c'])
     expect(scripts).toEqual([`${origin}/page.js`])

@@ -24,6 +24,6 @@ test.each([
   let sent = 0
   const sendAll = async (requests) => requests.map(() => (sent++, { type: 'error', message }))
   const link = new CallerLink({ sendAll }, busyScheduler().scheduler)
-  const replies = await link.sendAll(Array(40).fill(['XPUBLISH', 'id', 'a', 'x']))
+  const replies = await link.sendAll(Array.from({ length: 40 }, () => ['XPUBLISH', 'id', 'a', 'x']))
   expect([sent, replies[39].message]).toEqual([count, last])
 })
