@@ -53,7 +53,7 @@ const BUILT_CLIENT = {
 const ISOLATED = [
   'test/unit/web/stream/*.test.ts',
   'test/property/stream.test.ts',
-  'test/property/access/{scenarios,round-trips}.test.ts',
+  'test/property/access/scenarios.test.ts',
   // It counts the long polls of the process.
   'test/unit/web/answers/changes.test.ts',
   // It fills the budget of the process.
@@ -68,12 +68,12 @@ const FROM_SOURCES = { ...CPU_BOUND, globalSetup: [] }
 
 /** Too costly for `npm test`: they start servers, or run large cross products or long simulations. */
 const SLOW = [
-  'test/property/{answers,channel-access,client-model,history,hook-failures,revocation-checker}.test.ts',
+  'test/property/{answers,channel-access,client-model,history,hook-failures,outbox-pipeline,revocation-checker}.test.ts',
   'test/unit/{config/sources,embed,history/growth}.test.ts',
 ]
 
 /** Slow, and on fake timers. */
-const ACCESS_PROMISES = 'test/property/access/promises.test.ts'
+const ACCESS_PROMISES = 'test/property/access/{in-flight,promises,round-trips}.test.ts'
 
 const FROM_TARBALLS = {
   globalSetup: [PREPARE, 'test/release/packages/pack.ts'],
