@@ -21,6 +21,10 @@ const TRANSPORTS: Readonly<Record<string, () => OpenSocket>> = {
   'shared SSE': () => openerOf(clock, eventsOpener(clock)),
 }
 
+/** The messages that fill a transport's pipeline. A further one has to wait. */
+const fullPipelineOf = (transport: string) =>
+  Array.from({ length: transport.includes('SSE') ? 1 : 64 }, (_, at) => `b${at}`)
+
 /** A publisher behind a proxy, and a subscriber of `room:1` beside it. */
 async function start(openSocket: OpenSocket, hook?: PublishHook, options?: ConnectOptions) {
   const server = await open.server({
@@ -48,22 +52,27 @@ async function start(openSocket: OpenSocket, hook?: PublishHook, options?: Conne
   return { server, proxy, client, seen, publish: (text: string) => client.publish('room:1', text) }
 }
 
-async function expectOnceAfterLostReply(bed: Awaited<ReturnType<typeof start>>): Promise<void> {
+async function expectOnceAfterLostReply(
+  bed: Awaited<ReturnType<typeof start>>,
+  sent: string[],
+): Promise<void> {
   const { server, proxy, seen, publish } = bed
   await publish('a')
   proxy.hold('down')
-  const replies = Promise.all([publish('b'), publish('c')])
-  await expect.poll(() => seen, SOON).toEqual(['a', 'b'])
+  const replies = Promise.all([...sent, 'c'].map(publish))
+  await expect.poll(() => seen, SOON).toEqual(['a', ...sent])
   proxy.cutAll()
   proxy.release()
-  expect(await replies).toEqual([1, 1])
-  await expect.poll(() => seen, SOON).toEqual(['a', 'b', 'c'])
-  expect(server.core.counters.publishRepeats).toBe(1)
+  expect(await replies).toEqual(Array(sent.length + 1).fill(1))
+  await expect.poll(() => seen, SOON).toEqual(['a', ...sent, 'c'])
+  expect(server.core.counters.publishRepeats).toBe(sent.length)
 }
 
-describe.each(Object.entries(TRANSPORTS))('over %s', (_name, transport) => {
+describe.each(Object.entries(TRANSPORTS))('over %s', (name, transport) => {
+  const sent = fullPipelineOf(name)
+
   test('delivers a message once although its reply is lost', async () => {
-    await expectOnceAfterLostReply(await start(transport()))
+    await expectOnceAfterLostReply(await start(transport()), sent)
   })
 
   test('keeps the order through a failed hook, and rejects only the rejected message', async () => {
@@ -106,21 +115,24 @@ describe.each(Object.entries(TRANSPORTS))('over %s', (_name, transport) => {
     })
     const token = await server.mint('bob', GRANTS)
     await publish('a')
-    const replies = Promise.allSettled([publish('b'), publish('c')])
+    const replies = Promise.allSettled([...sent, 'c'].map(publish))
     await client.authenticate(token)
     await publish('d')
     expect(await replies).toMatchObject([
-      { value: 1 },
+      ...sent.map(() => ({ value: 1 })),
       { reason: { code: 'ERR_CLOSED', mayBePublished: false } },
     ])
-    expect(calls).toEqual(['jwt:ann a', 'jwt:ann b', 'jwt:bob d'])
+    expect(calls).toEqual(['jwt:ann a', ...sent.map((text) => `jwt:ann ${text}`), 'jwt:bob d'])
   })
 })
 
 test.each([
   ['a WebSocket', ENVIRONMENT.openSocket],
   ['SSE', eventsOpener(clock)],
-])('a password login over %s delivers once although a reply is lost', async (_name, openSocket) => {
+])('a password login over %s delivers once although a reply is lost', async (name, openSocket) => {
   const login = { user: 'ops', password: 'secret' }
-  await expectOnceAfterLostReply(await start(openSocket, undefined, { login }))
+  await expectOnceAfterLostReply(
+    await start(openSocket, undefined, { login }),
+    fullPipelineOf(name),
+  )
 })
