@@ -1,5 +1,6 @@
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
+import { connect } from 'node:net'
 import { join } from 'node:path'
 import { expect } from 'vitest'
 import { folderWith } from '../support/folder.ts'
@@ -36,6 +37,8 @@ export async function startOrders(folder?: string, variables = {}) {
         .slice(number * 5 - 5, number * 5)
         .map(({ id, status }) => `${id} ${status}`),
     async restart(signal) {
+      const unused = connect(port, '127.0.0.1').on('error', () => {})
+      await once(unused.resume(), 'connect')
       running.child.kill(signal)
       await once(running.child, 'close')
       running = await startExample('orders', env, folder, cwd)

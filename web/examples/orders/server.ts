@@ -76,4 +76,8 @@ app.use(express.static(site))
 
 server.listen(Number(PORT), '127.0.0.1', () => console.log(`Open http://127.0.0.1:${PORT}`))
 for (const signal of ['SIGINT', 'SIGTERM'])
-  process.once(signal, () => server.close(() => process.exit()))
+  process.once(signal, () => {
+    server.close(() => process.exit())
+    // Node.js also waits for connections that a browser has opened and never used.
+    setTimeout(() => server.closeAllConnections(), 5000)
+  })
