@@ -1,5 +1,6 @@
 import type { Family } from '../../shared/backend/channels/family.ts'
-import { validating, withChannels } from '../../shared/backend/channels/payloads.ts'
+import { withChannels } from '../../shared/backend/channels/payloads.ts'
+import { validating } from '../../shared/backend/channels/validating.ts'
 import { backendOf } from '../api/methods.ts'
 import { toByteString } from '../base/byte-string.ts'
 import { PeerLog, type LineLog } from '../base/log.ts'
