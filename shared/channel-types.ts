@@ -17,6 +17,30 @@ export type KeyOf<Channels, Name extends string> = {
   [Key in keyof Channels & string]: true extends Fits<Name, Key> ? Key : never
 }[keyof Channels & string]
 
+/** The data of a channel: by its own key, else by the keys with a `*` that match it. */
+export type DataIn<Channels, Name extends string> = Name extends keyof Channels
+  ? Channels[Name]
+  : {
+      [Key in keyof Channels & string]: Name extends Globbed<Key>
+        ? Channels extends Declared
+          ? Channels[Key & KeyOf<Channels, Name>]
+          : Channels[Key]
+        : never
+    }[keyof Channels & string]
+
+/** The input types of declared channels are under the map's other symbol, of which each package has its own copy. */
+type InputsOf<Channels> = Channels[Exclude<keyof Channels & symbol, keyof Declared>]
+
+/** The data that may be published to a channel: the input of its declared schema. */
+export type InputIn<Channels, Name extends string> = Channels extends Declared
+  ? InputsOf<Channels>[KeyOf<Channels, Name> & keyof InputsOf<Channels>]
+  : DataIn<Channels, Name>
+
+/** No value has this type. It puts the remedy into the compiler's error for a name of the type `string`. */
+export type NameHint<Channels> = Channels extends Declared
+  ? 'a declared name (a template in a variable needs `as const`)' & { readonly hint: never }
+  : never
+
 /** The name, unless the channels are {@link Declared} and none matches it. */
 export type ExactName<Channels, Name extends string> = Channels extends Declared
   ? Name extends unknown

@@ -30,7 +30,11 @@ export interface MethodsHost extends InProcessHost {
 }
 
 /** The methods of `respcast/backend` for an embedding application, with the server's own secrets. */
-export function backendOf(host: MethodsHost, log: LineLog, families?: readonly Family[]): Backend {
+export function backendOf(
+  host: MethodsHost,
+  log: LineLog,
+  families?: readonly Family[],
+): Omit<Backend, 'emit'> {
   const clock = new IssueClock(() => host.clock.wallMs())
   const operations = methodsOf(withParts(invokeInProcess(host)), () => clock.cutoffMs())
   const warn = (text: string) => (error: unknown) =>

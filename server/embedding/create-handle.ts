@@ -1,9 +1,10 @@
 import type { Family } from '../../shared/backend/channels/family.ts'
 import { withChannels } from '../../shared/backend/channels/payloads.ts'
 import { validating } from '../../shared/backend/channels/validating.ts'
+import { emitMethod } from '../../shared/backend/emit.ts'
 import { backendOf } from '../api/methods.ts'
 import { toByteString } from '../base/byte-string.ts'
-import { PeerLog, type LineLog } from '../base/log.ts'
+import { PeerLog, shown, type LineLog } from '../base/log.ts'
 import { hookPatternCheck } from '../config/warnings/rule-warnings.ts'
 import { IN_APPLICATION } from '../hook/hook.ts'
 import type { HttpHost } from '../http/http-host.ts'
@@ -20,9 +21,16 @@ export function handleOf(
 ): RespcastMethods {
   const checkPattern = hookPatternCheck(core.config)
   const operations = backendOf(core, log, families)
+  const peerLog = new PeerLog(log, core.clock)
+  const report = (error: unknown): void =>
+    peerLog.write('invalidText', () => ({
+      cause: shown(String(error), core.config.boolean('hide-user-data-from-log')),
+    }))
+  const direct = publishMethods(core, operations, tracing, peerLog)
   const methods: RespcastMethods = {
     ...operations,
-    ...publishMethods(core, operations, tracing, new PeerLog(log, core.clock)),
+    ...direct,
+    emit: emitMethod(direct.publish, report),
     position: positionMethod(core, operations),
     onPublish: (pattern, hook) => {
       if (typeof pattern !== 'string' || pattern === '' || typeof hook !== 'function') {
@@ -44,5 +52,5 @@ export function handleOf(
   for (const { glob, schema } of families)
     if (schema) core.hooks.addFallback(toByteString(glob), IN_APPLICATION, validate)
   // The application states the type: see `Register`.
-  return withChannels(methods, families) as RespcastMethods
+  return withChannels(methods, families, report) as RespcastMethods
 }

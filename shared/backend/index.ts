@@ -8,6 +8,7 @@ import { checkSetupOnce } from './channels/setup-check.ts'
 import type { AnyChannels, WithChannels } from './channels/types.ts'
 import { wallMs } from './clock.ts'
 import { consumeMethod, type ConsumeMethod } from './consume.ts'
+import { emitMethod, type EmitMethod } from './emit.ts'
 import { hookMethod, type HookMethod } from './hook.ts'
 import { IssueClock } from './issue-clock.ts'
 import { largerLimitOf } from './large-tokens.ts'
@@ -24,6 +25,8 @@ import { tokenRouteMethod } from './token-route/route.ts'
 import type { TokenMethod, TokenRouteMethod } from './token.ts'
 import { Transport } from './transport.ts'
 
+export type { AsJson } from '../json.ts'
+export type { NamedEvent } from '../named-events.ts'
 export { BackendError } from '../operations/error.ts'
 export type { Member } from '../operations/listing.ts'
 export type { BatchMessage, CallOptions, PublishOptions } from '../operations/methods.ts'
@@ -43,6 +46,7 @@ export type {
   WithChannels,
 } from './channels/types.ts'
 export type { ConsumeOptions, Gap } from './consume.ts'
+export type { EmitOptions } from './emit.ts'
 export type { HookFunction, HookMessage } from './hook-call.ts'
 export type { HookHandler, HookOptions, HookRoute } from './hook.ts'
 export type { BackendOptions, JwtOptions } from './settings.ts'
@@ -51,6 +55,8 @@ export type { Grants, TokenRouteOptions } from './token.ts'
 
 /** The backend API. It has no connection to close, and its methods can be destructured. */
 export interface Backend extends OperationMethods {
+  /** Publishes a named event to one channel or several. */
+  emit: EmitMethod
   /** Mints a token. If the grants are a function, the issue time is taken before it runs. */
   token: TokenMethod
   /** Makes the route from which a provider fetches its tokens. */
@@ -83,6 +89,7 @@ export function createBackend(options: BackendOptions & { channels?: unknown } =
   const families = options.channels === undefined ? undefined : familiesOf(options.channels)
   const warn = (text: string, detail?: unknown): void =>
     console.warn(...(detail === undefined ? [`respcast: ${text}`] : [`respcast: ${text}:`, detail]))
+  const report = (error: unknown): void => warn('a message was not published', error)
   const used = (): void => families && checkSetupOnce(families, backend, warn)
   let transport: Transport | undefined
   const methods = methodsOf(
@@ -102,6 +109,7 @@ export function createBackend(options: BackendOptions & { channels?: unknown } =
   )
   const backend: Backend = {
     ...methods,
+    emit: emitMethod(methods.publish, report),
     token: issuer.token,
     tokenRoute: tokenRouteMethod({ issuer, warn, families }),
     snapshot: snapshotMethod(methods.position, ({ code, message }) =>
@@ -117,5 +125,5 @@ export function createBackend(options: BackendOptions & { channels?: unknown } =
         console.warn(`respcast: consume will retry after ${code} ${message}`),
     }),
   }
-  return families ? withChannels(backend, families) : backend
+  return families ? withChannels(backend, families, report) : backend
 }

@@ -32,6 +32,8 @@ export interface TokenStatus {
   readonly limit?: number
   /** The granted families without history, such as `job:*`, separated by spaces. It saves the client a command for each name. */
   readonly plain?: string | undefined
+  /** The families that carry bytes, in the same form. The client does not decode their messages. */
+  readonly bytes?: string | undefined
   /** Names the route, if it can extend this token. */
   readonly extend?: string
   /** A digit for each requested name: the sum of the {@link RIGHTS} that the token may have. It tells a route's denial from a server's. */

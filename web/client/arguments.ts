@@ -38,7 +38,7 @@ export function warnIfPattern(channel: Uint8Array): void {
  *
  * @throws {TypeError} For data that the codec does not make text or bytes of. What the codec throws.
  */
-export function payloadOf(data: unknown, codec: Codec<unknown>): CommandArgument {
+export function payloadOf(data: unknown, codec: Pick<Codec<unknown>, 'encode'>): CommandArgument {
   const encoded = bytesIn(data) ?? codec.encode(data)
   return argumentOf(encoded, 'A payload', "pass a string or bytes, or use codec: 'json'")
 }

@@ -1,4 +1,5 @@
-import type { Declared, Globbed, KeyOf, NameIn } from '../../shared/channel-types.ts'
+import type { DataIn, Declared, Globbed, InputIn, NameIn } from '../../shared/channel-types.ts'
+import type { AsJson } from '../../shared/json.ts'
 import type { Binary, Bytes } from './types.ts'
 
 /**
@@ -13,23 +14,17 @@ import type { Binary, Bytes } from './types.ts'
  */
 export type ChannelMap = object
 
-export type { Globbed, NameIn }
-
-/** The data of a channel: by its own key, else by the keys with a `*` that match it. */
-export type DataIn<Channels, Name extends string> = Name extends keyof Channels
-  ? Channels[Name]
-  : {
-      [Key in keyof Channels & string]: Name extends Globbed<Key>
-        ? Channels extends Declared
-          ? Channels[Key & KeyOf<Channels, Name>]
-          : Channels[Key]
-        : never
-    }[keyof Channels & string]
+export type { DataIn, Globbed, NameIn }
 
 /** The data of a pattern: by its own key, else that of any channel. */
 export type PatternDataIn<Channels, Pattern extends string> = Pattern extends keyof Channels
   ? Channels[Pattern]
   : Channels[keyof Channels & string]
+
+/** The data that a page sends to a channel. A declared schema gets it as JSON, so a date may also be its text. */
+export type SentIn<Channels, Name extends string> = Channels extends Declared
+  ? InputIn<Channels, Name> | AsJson<Exclude<InputIn<Channels, Name>, Binary>>
+  : DataIn<Channels, Name>
 
 /** Type of the data that may be published to a channel of `Data`. Bytes are always sent unchanged. */
 export type Publishable<Data> = [Data] extends [Uint8Array] ? Bytes : Data | Binary

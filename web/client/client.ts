@@ -1,37 +1,30 @@
 import { UNKNOWN_OUTCOME } from '../../shared/error-cause.ts'
 import { byteString } from '../../shared/bytes.ts'
+import type { NameHint } from '../../shared/channel-types.ts'
+import type { EmitArguments, EventsIn } from '../../shared/named-events.ts'
 import { checkNumbers } from '../../shared/options.ts'
 import type { RespValue } from '../../shared/resp/types.ts'
-import { argumentOf, bytesOf, payloadOf, warnIfPattern } from './arguments.ts'
+import { argumentOf, bytesOf, warnIfPattern } from './arguments.ts'
 import { bindMembers } from './bind-members.ts'
-import type { DataIn, NameIn, PatternDataIn, Publishable } from './channels.ts'
-import { codecOf } from './codec.ts'
+import type { DataIn, NameIn, PatternDataIn, Publishable, SentIn } from './channels.ts'
 import type { AnyCodec, CodecName, DataOf } from './codec.ts'
 import { checkTimeout, inTime, isCallOptions } from './call-options.ts'
 import type { CallOptions } from './call-options.ts'
 import { Connection, ownCause } from './connection/connection.ts'
 import { Emitter } from './emitter.ts'
 import type { Environment } from './environment.ts'
-import {
-  ClosedError,
-  ConnectionError,
-  DeniedError,
-  ReplyError,
-  RespcastError,
-  SetupError,
-} from './errors.ts'
+import { ClosedError, ConnectionError, DeniedError, RespcastError, SetupError } from './errors.ts'
 import type { Settings } from './options.ts'
 import type { Rooms } from './presence/rooms.ts'
 import type { PresenceOptions, PresenceRoom } from './presence/types.ts'
 import type { PublishOptions } from './publishing/message.ts'
-import type { Outbox } from './publishing/outbox.ts'
+import type { Sender } from './publishing/sender.ts'
 import { areHandled, type Handle } from './registry/handle.ts'
 import { Outages } from './registry/outages.ts'
 import type { RegistryParts } from './registry/registry.ts'
 import type { Renewals } from './registry/renewals.ts'
 import { checkCall } from './reserved-commands.ts'
 import type { Schema } from '../../shared/standard-schema.ts'
-import type { From } from './subscription/cursor.ts'
 import { startPulse } from './connection/pulse.ts'
 import { routeErrorPrinter } from './connection/token-route.ts'
 import { readBack, readPage } from './subscription/history.ts'
@@ -39,8 +32,19 @@ import type { HistoryOptions } from './subscription/history.ts'
 import { textOf } from './subscription/pushes.ts'
 import { tokenRefresh } from './connection/refresh.ts'
 import type { Refresh } from './connection/refresh.ts'
+import { decoderOf, type DecoderHost } from './subscription/decoder.ts'
+import { subscribeToList, type SubscriptionList } from './subscription/list.ts'
+import { withEvents } from './subscription/named.ts'
+import type {
+  AnyArguments,
+  Arguments,
+  CodedArguments,
+  FollowArguments,
+  ListArguments,
+  SchemaArguments,
+} from './subscription/overloads.ts'
+import { secondRunWarning } from './subscription/second-run.ts'
 import type { SubscribeOptions } from './subscription/subscriber.ts'
-import { decoderOf } from './subscription/decoder.ts'
 import { Subscriptions } from './subscription/subscriptions.ts'
 import type {
   Binary,
@@ -56,41 +60,6 @@ import type {
   Verdict,
 } from './types.ts'
 import { verdictOf } from './verdict.ts'
-
-/** Only the overloads for a schema accept one. The others would allow a handler that does not fit it. */
-type Options = Omit<SubscribeOptions, 'schema'>
-
-/** Arguments of `subscribe` after the name: a handler, or options, or both. */
-type Arguments<Data> =
-  | readonly [options?: Options]
-  | readonly [handler: MessageHandler<Data>, options?: Options]
-
-type AnyArguments =
-  | readonly [options?: SubscribeOptions]
-  | readonly [handler: (message: never) => void, options?: SubscribeOptions]
-
-/** Options that name a codec. */
-type WithCodec<Choice> = Options & { readonly codec: Choice }
-
-/** Data made by the codec of one subscription instead of the client's. */
-type CodedArguments<Choice extends CodecName | AnyCodec> =
-  | readonly [options: WithCodec<Choice>]
-  | readonly [handler: MessageHandler<DataOf<Choice>>, options: WithCodec<Choice>]
-
-/** Data that a schema has validated. */
-type SchemaArguments<Data> =
-  | readonly [options: SubscribeOptions & { readonly schema: Schema<Data> }]
-  | readonly [
-      handler: MessageHandler<NoInfer<Data>>,
-      options: SubscribeOptions & { readonly schema: Schema<Data> },
-    ]
-
-/** Options with which every message has a position. */
-type Following = Options & ({ readonly from: From } | { readonly latest: true })
-
-type FollowArguments<Data, More = unknown> =
-  | readonly [options: Following & More]
-  | readonly [handler: (message: RecordedMessage<Data>) => void, options: Following & More]
 
 /**
  * A client of a Respcast server: one WebSocket, kept alive, and the subscriptions on it.
@@ -112,7 +81,8 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
   readonly #refresh: Refresh
   readonly #subscriptions: Subscriptions
   readonly #rooms: Rooms | undefined
-  readonly #outbox: Outbox | undefined
+  readonly #sender: Sender | undefined
+  readonly #decoding: DecoderHost
   readonly #registries: readonly (Subscriptions | Rooms)[]
   readonly #abort = (): void => this.close()
   /** Pending calls of `connect`. */
@@ -157,14 +127,26 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     this.#rooms =
       settings.Rooms && new settings.Rooms(parts, (key) => this.#subscriptions.isJoining(key))
     this.#registries = this.#rooms ? [this.#subscriptions, this.#rooms] : [this.#subscriptions]
-    this.#outbox =
-      settings.Outbox &&
-      new settings.Outbox(
-        environment,
-        settings,
-        () => this.#connection.online,
-        (channel, wasDenied) => this.#preparePublish(channel, wasDenied),
-      )
+    const codecOf: DecoderHost['codecOf'] = (channel) =>
+      this.#renewals?.carriesBytes(channel) ? 'bytes' : settings.codec
+    this.#decoding = {
+      events: this.#events,
+      codecOf,
+      validated: parts.authorizes ? secondRunWarning() : undefined,
+    }
+    this.#sender =
+      settings.Sender &&
+      new settings.Sender(environment, settings, {
+        events: this.#events,
+        codecOf,
+        renewals: parts.authorizes ? this.#renewals : undefined,
+        online: () => this.#connection.online,
+        send: (args, options) => this.#send(args, options, true),
+        queued: () => {
+          this.#use()
+          this.#serveOutbox()
+        },
+      })
     this.#connection = new Connection(url, settings, environment, this.#events, {
       state: (state) => this.#enter(state),
       opening: (link) => this.#registries.forEach((registry) => registry.opening(link)),
@@ -184,7 +166,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
           ...(this.#renewals?.published ?? []),
         ]),
       ],
-      switched: () => this.#outbox?.drop(),
+      switched: () => this.#sender?.drop(),
       pushed: (kind, items) => {
         outages.pushed(kind, items)
         const [, name, first = null, second = null] = items
@@ -207,6 +189,11 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
   /** The identity that the server last accepted. */
   get identity(): Identity | undefined {
     return this.#identity
+  }
+
+  /** Identifies this client for the `except` of a backend's `emit`. It needs no connection, and never changes. */
+  get socketId(): string {
+    return (this.#sender as Sender).socketId
   }
 
   /**
@@ -241,11 +228,17 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     channel: Name | Binary,
     ...args: FollowArguments<DataIn<Channels, Name>>
   ): FollowedSubscription<DataIn<Channels, Name>>
+  /** Subscribes to a list of channels under one set of handlers. An event for several of them arrives once. */
   subscribe<Name extends NameIn<Channels>>(
-    channel: Name | Binary,
+    channels: readonly Name[],
+    ...args: ListArguments<DataIn<Channels, Name>, NameIn<Channels>>
+  ): SubscriptionList<NameIn<Channels>>
+  // The compiler reports the errors of the last overload, so this one must not blame a list for a mistake in its handlers.
+  subscribe<Name extends NameIn<Channels>>(
+    channel: Name | Binary | readonly Name[] | NameHint<Channels>,
     ...args: Arguments<DataIn<Channels, Name>>
   ): Subscription<DataIn<Channels, Name>>
-  subscribe(channel: Bytes, ...args: AnyArguments): unknown {
+  subscribe(channel: Bytes | readonly string[], ...args: AnyArguments): unknown {
     return this.#add('channel', channel, args)
   }
 
@@ -296,22 +289,34 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
    * @throws {RespcastError} `ConnectionError`, `ReplyError` (`NOPERM`, `REJECTED`). With `retry`, it has `mayBePublished`.
    */
   publish<Name extends NameIn<Channels>>(
-    channel: Name | Binary,
-    data: Publishable<DataIn<Channels, Name>>,
+    channel: Name | Binary | NameHint<Channels>,
+    data: Publishable<SentIn<Channels, Name>>,
     options?: PublishOptions,
   ): Promise<number> {
-    return this.#outbox && (options?.retry ?? this.#settings.retry)
-      ? this.#enqueue(this.#outbox, channel, data, options)
-      : this.#publish('PUBLISH', channel, data, options)
+    return (this.#sender as Sender).publish(channel, data, options)
+  }
+
+  /**
+   * Sends a named event to the other subscribers of a channel, by default with `retry`. If you do not await it, a failure is an `error` event.
+   *
+   * @throws As {@link RespcastClient.publish}.
+   */
+  emit<Name extends NameIn<Channels>, Event extends keyof EventsIn<Channels, Name> & string>(
+    channel: Name | NameHint<Channels>,
+    event: Event,
+    ...args: EmitArguments<EventsIn<Channels, Name>, Event, PublishOptions>
+  ): Promise<number>
+  emit(channel: string, event: string, data?: unknown, options?: PublishOptions): Promise<number> {
+    return (this.#sender as Sender).emit(channel, event, data, options)
   }
 
   /** Publishes to a shard channel, otherwise as {@link RespcastClient.publish} without `retry`. Redis `SPUBLISH`. */
   spublish<Name extends NameIn<Channels>>(
     channel: Name | Binary,
-    data: Publishable<DataIn<Channels, Name>>,
+    data: Publishable<SentIn<Channels, Name>>,
     options?: CallOptions,
   ): Promise<number> {
-    return this.#publish('SPUBLISH', channel, data, options)
+    return (this.#sender as Sender).spublish(channel, data, options)
   }
 
   /**
@@ -357,7 +362,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
   async history(channel: Bytes, options: HistoryOptions = {}): Promise<unknown[]> {
     checkNumbers(options, 'count')
     const { before, count = 100, schema } = options
-    const decode = decoderOf(this.#settings.codec, schema, this.#events)
+    const decode = decoderOf(this.#decoding, schema)
     const name = bytesOf(channel, 'A channel')
     warnIfPattern(name)
     return readBack(
@@ -440,16 +445,19 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     this.#connection.stop({ status: 'closed', cause: ownCause('closed', '', 1000) })
   }
 
-  #add(kind: SubscriptionKind, name: Bytes, args: AnyArguments): unknown {
-    const [handler, options] =
-      typeof args[0] === 'function' ? [args[0], args[1]] : [undefined, args[0]]
+  #add(kind: SubscriptionKind, name: Bytes | readonly string[], args: AnyArguments): unknown {
+    const [given, more] = typeof args[0] === 'function' ? [args[0], args[1]] : [undefined, args[0]]
+    const options = (more ?? {}) as SubscribeOptions
     // The codec, or the channel map, determines the type of the handler.
-    return this.#subscriptions.add(
-      kind,
-      name,
-      handler as MessageHandler<unknown> | undefined,
-      options ?? {},
-    )
+    const handler = withEvents(given as MessageHandler<unknown> | undefined, options.on)
+    const decode = decoderOf(this.#decoding, options.schema, options.codec)
+    const add = (one: Bytes, take: typeof handler, own: SubscribeOptions) =>
+      this.#subscriptions.add(kind, one, take, own, (raw) =>
+        this.#sender?.isOwn(raw) ? undefined : decode(raw),
+      )
+    return kind === 'channel' && Array.isArray(name)
+      ? subscribeToList(add, name, handler, options)
+      : add(name as Bytes, handler, options)
   }
 
   get #handles(): Handle[] {
@@ -469,55 +477,10 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
       for (const registry of this.#registries) registry.reject(errorOf(state))
   }
 
-  async #publish(
-    command: string,
-    channel: Bytes,
-    data: unknown,
-    options?: CallOptions,
-  ): Promise<number> {
-    const name = argumentOf(channel, 'A channel')
-    const payload = payloadOf(data, codecOf(this.#settings.codec))
-    const timeoutMs = options?.timeoutMs ?? this.#settings.replyTimeoutMs
-    for (let token = this.#preparePublish(name); ;) {
-      const obstacle =
-        token && (await inTime(token, this.#environment.clock, options?.signal, timeoutMs))
-      if (obstacle) throw obstacle
-      try {
-        return Number(await this.#send([command, name, payload], options, true))
-      } catch (error) {
-        const isDenied = error instanceof ReplyError && error.prefix === 'NOPERM'
-        token = isDenied ? this.#preparePublish(name, true) : undefined
-        if (!token) throw error
-      }
-    }
-  }
-
-  /** With `authorize`, a page can also publish to a channel that it does not subscribe to. */
-  #preparePublish(channel: Bytes, wasDenied = false): Promise<ReplyError | undefined> | undefined {
-    return this.#settings.authorize
-      ? this.#renewals?.preparePublish(bytesOf(channel, 'A channel'), wasDenied)
-      : undefined
-  }
-
-  async #enqueue(
-    outbox: Outbox,
-    channel: Bytes,
-    data: unknown,
-    options?: CallOptions,
-  ): Promise<number> {
-    const name = bytesOf(channel, 'A channel')
-    const payload = bytesOf(payloadOf(data, codecOf(this.#settings.codec)), 'A payload')
-    checkTimeout(options)
-    const published = outbox.add(name, payload, options)
-    this.#use()
-    this.#serveOutbox()
-    return published
-  }
-
   /** A stopped client keeps no message: another user may be signed in when it starts again. */
   #serveOutbox(): void {
-    if (this.#connection.isStopped) this.#outbox?.drop(() => errorOf(this.state))
-    else this.#outbox?.advance()
+    if (this.#connection.isStopped) this.#sender?.drop(() => errorOf(this.state))
+    else this.#sender?.advance()
   }
 
   /** @param isWrite Without a reply, the command is not safe to repeat. */

@@ -71,6 +71,8 @@ export function connect(
   return new RespcastClient(address, settings, environment)
 }
 
+export type { AsJson } from '../../shared/json.ts'
+export type { NamedEvent } from '../../shared/named-events.ts'
 export type { CallOptions } from './call-options.ts'
 export type { ChannelMap, DataIn, NameIn, PatternDataIn, Publishable } from './channels.ts'
 export type { RespcastClient } from './client.ts'
@@ -104,6 +106,8 @@ export type { PublishOptions } from './publishing/message.ts'
 export type { Schema, SchemaIssue, SchemaResult } from '../../shared/standard-schema.ts'
 export type { From } from './subscription/cursor.ts'
 export type { HistoryOptions } from './subscription/history.ts'
+export type { SubscriptionList } from './subscription/list.ts'
+export type { EventHandlers } from './subscription/named.ts'
 export type { BufferOptions, OverflowPolicy } from './subscription/message-buffer.ts'
 export type {
   CommonOptions,

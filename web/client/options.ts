@@ -5,7 +5,7 @@ import type { TokenHeaders, TokenProvider } from './connection/token-provider.ts
 import { OWNER } from './owner.ts'
 import type { Owner, OwnerOptions } from './owner.ts'
 import { Rooms } from './presence/rooms.ts'
-import { Outbox } from './publishing/outbox.ts'
+import { Sender } from './publishing/sender.ts'
 import { Renewals } from './registry/renewals.ts'
 import type { Cause } from './types.ts'
 
@@ -163,7 +163,7 @@ export type Settings = ConnectOptions & {
   /** @internal Only the console's client lacks it, and has no `presence` in its type. */
   readonly Rooms?: typeof Rooms
   /** @internal Only the console's client lacks it, and has no `publish` in its type. */
-  readonly Outbox?: typeof Outbox
+  readonly Sender?: typeof Sender
 } & Readonly<typeof DEFAULT_TIMES>
 
 /**
@@ -193,7 +193,7 @@ export function settingsOf(options: ConnectOptions & OwnerOptions): Settings {
     askWhenDenied,
     Renewals: askWhenDenied && typeof token === 'function' ? Renewals : undefined,
     Rooms,
-    Outbox,
+    Sender,
     lazy: options.lazy,
     owner: options[OWNER],
     signal: options.signal,

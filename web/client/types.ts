@@ -42,7 +42,10 @@ export interface Message<Data = Uint8Array> {
   readonly replayed?: boolean | undefined
   /** The verified user that published it (`jwt:42`), under a history rule with `sender yes`. */
   readonly sender?: string | undefined
-  /** The subject of the sender's token (`42`). */
+  /**
+   * The subject of the sender's token (`42`). It is undefined for a backend's message, and on a channel without `history`. To skip a
+   * page's own changes, use `emit`: all tabs of a user have the same subject.
+   */
   readonly subject?: string | undefined
   /** The payload read as UTF-8; bytes that are not UTF-8 become U+FFFD. */
   text(): string

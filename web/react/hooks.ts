@@ -17,7 +17,7 @@ import {
   keyOf,
   PresenceStore,
   publishStore,
-  SubscriptionStore,
+  subscriptionGroup,
 } from '../store/index.ts'
 import type {
   AnyClient,
@@ -26,15 +26,20 @@ import type {
   FollowOptions,
 } from '../store/channel-store.ts'
 import type { PresenceResult, PresenceStoreOptions } from '../store/presence-store.ts'
-import type { PublishSnapshot } from '../store/publish-store.ts'
+import type { EventSender, PublishSnapshot } from '../store/publish-store.ts'
 import type {
   ChannelData,
+  ChannelEvents,
   ChannelName,
+  Hint,
   IfDeclared,
+  ListArgument,
   NameArgument,
   RegisteredChannels,
   RoomName,
+  SentData,
 } from '../store/register.ts'
+import type { GroupOptions, Names, SubscriptionListOptions } from '../store/subscription-group.ts'
 import type { SubscriptionOptions, SubscriptionSnapshot } from '../store/subscription-store.ts'
 import { ClientContext } from './provider.ts'
 
@@ -129,6 +134,7 @@ export function useChannel<
 export function useChannel<Data, Value = Message<Data> | undefined>(
   name:
     | IfDeclared<unknown extends Data ? never : ChannelName, ChannelName>
+    | Hint
     | Binary
     | null
     | undefined,
@@ -168,24 +174,32 @@ export function useChannel(
   return state
 }
 
+/** With a list of channels, an event for several of them arrives once, and a change of the list leaves the others live. */
+export function useSubscription<Name extends ChannelName>(
+  names: ListArgument<Name> | null | undefined,
+  options?: SubscriptionListOptions<NoInfer<ChannelData<Name>>, NoInfer<Name>>,
+): SubscriptionSnapshot
 /**
- * Calls `onMessage` for each message while the component is mounted. It keeps no data, and a message causes no rendering.
+ * Calls `on` and `onMessage` for each message while the component is mounted. It keeps no data, and a message causes no rendering.
  *
  * @param name Undefined or null: not known yet. Nothing is subscribed, and the status is `pending`.
  * @example
  * useSubscription(`org:${org}:orders`, { onMessage: ({ data }) => apply(data), onStale: reload })
  */
 export function useSubscription<Name extends ChannelName>(
-  name: NameArgument<Name>,
-  options: SubscriptionOptions<NoInfer<ChannelData<Name>>> = {},
+  name: NameArgument<Name> | ListArgument<Name> | Hint,
+  options?: SubscriptionOptions<NoInfer<ChannelData<Name>>>,
+): SubscriptionSnapshot
+export function useSubscription(
+  name: Names,
+  given: { readonly enabled?: boolean } = {},
 ): SubscriptionSnapshot {
   const client = useAnyClient()
-  const wanted = options.enabled === false ? undefined : name
-  // `name` counts by its bytes.
-  const store = useMemo(
-    () => new SubscriptionStore(client, wanted, options),
-    [client, keyOf(wanted)],
-  )
+  const options = given as GroupOptions
+  const wanted = given.enabled === false ? undefined : name
+  const storeOf = useMemo(() => subscriptionGroup(client), [client])
+  // `name` counts by its content.
+  const store = useMemo(() => storeOf(wanted, options), [storeOf, keyOf(wanted)])
   useInsertionEffect(() => void (store.options = options))
   return useSyncExternalStore(store.subscribe, store.snapshot, store.snapshot)
 }
@@ -199,7 +213,7 @@ export function useSubscription<Name extends ChannelName>(
  * const { members, count, setState } = usePresence<{ name: string }>('room:7')
  */
 export function usePresence<Info = unknown, Name extends ChannelName = ChannelName>(
-  name: RoomName<Name>,
+  name: RoomName<Name> | Hint,
   { enabled = true, countOnly = false, join = false }: PresenceStoreOptions = {},
 ): PresenceResult<Info> {
   const client = useAnyClient()
@@ -224,8 +238,10 @@ export function usePublish<
   Data = never,
   Name extends NameIn<RegisteredChannels> = NameIn<RegisteredChannels>,
 >(
-  name: NameArgument<Name>,
-): PublishSnapshot<[Data] extends [never] ? Publishable<DataIn<RegisteredChannels, Name>> : Data> {
+  name: NameArgument<Name> | Hint,
+): PublishSnapshot<[Data] extends [never] ? Publishable<SentData<Name>> : Data> &
+  EventSender<ChannelEvents<Name>>
+export function usePublish(name: Bytes | null | undefined): PublishSnapshot {
   const client = useAnyClient()
   const store = useMemo(() => publishStore(client, name), [client, keyOf(name)])
   return useSyncExternalStore(store.subscribe, store.snapshot, store.snapshot)

@@ -1,3 +1,5 @@
+export type { AsJson } from '../../shared/json.ts'
+export type { SubscriptionListOptions } from '../store/subscription-group.ts'
 export type { Snapshot } from '../../shared/snapshot.ts'
 export {
   ClosedError,
@@ -26,7 +28,7 @@ export type {
   PresenceState,
   PresenceStoreOptions,
 } from '../store/presence-store.ts'
-export type { PublishSnapshot } from '../store/publish-store.ts'
+export type { EventSender, PublishSnapshot } from '../store/publish-store.ts'
 export type { SessionOptions, UserId } from '../store/session-options.ts'
 export {
   useChannel,

@@ -1,5 +1,6 @@
-import type { Declared, ExactName, NameIn } from '../../shared/channel-types.ts'
-import type { DataIn } from '../client/channels.ts'
+import type { Declared, ExactName, NameHint, NameIn } from '../../shared/channel-types.ts'
+import type { EventsIn } from '../../shared/named-events.ts'
+import type { DataIn, SentIn } from '../client/channels.ts'
 import type { RespcastClient } from '../client/client.ts'
 import type { Binary, Bytes } from '../client/types.ts'
 
@@ -39,11 +40,23 @@ export type NameArgument<Name extends string> =
   | null
   | undefined
 
+/** A list of names as an argument. */
+export type ListArgument<Name extends string> = readonly ExactName<RegisteredChannels, Name>[]
+
+/** See {@link NameHint}. It stands beside {@link NameArgument}, because errors show an alias by its name. */
+export type Hint = IfDeclared<NameHint<RegisteredChannels>, Uint8Array>
+
 /** The argument of the overloads that do not know a channel's data. */
 export type UndeclaredName = IfDeclared<Binary, Bytes> | null | undefined
 
 /** The name of a room. */
 export type RoomName<Name extends string> = IfDeclared<NameArgument<Name>, Bytes | null | undefined>
+
+/** The data that a page sends to a registered channel. */
+export type SentData<Name extends string> = SentIn<RegisteredChannels, Name>
+
+/** The events that a page sends to a registered channel. */
+export type ChannelEvents<Name extends string> = EventsIn<RegisteredChannels, Name>
 
 /** The data of a registered channel. */
 export type ChannelData<Name extends string> = DataIn<RegisteredChannels, Name>

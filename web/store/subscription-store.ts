@@ -1,5 +1,7 @@
 import type { RespcastClient } from '../client/client.ts'
+import type { CodecName } from '../client/codec.ts'
 import type { BindingOptions, Handle } from '../client/registry/handle.ts'
+import { dispatch, type EventHandlers } from '../client/subscription/named.ts'
 import type { SubscribeOptions } from '../client/subscription/subscriber.ts'
 import type { Bytes, Message } from '../client/types.ts'
 import type { AnyClient } from './channel-store.ts'
@@ -7,6 +9,10 @@ import { LingeringStore, retryWhenAllowed, type DenialState } from './lingering-
 
 /** Options of a subscription that keeps no data. The callbacks may be new at each rendering. */
 export interface SubscriptionOptions<Data = unknown> {
+  /** A handler for each named event. Other events are ignored. */
+  readonly on?: EventHandlers<Data> | undefined
+  /** Instead of the client's codec. It is read when a channel is subscribed. */
+  readonly codec?: CodecName | undefined
   /** Gets every message, in order. */
   readonly onMessage?: ((message: Message<Data>) => unknown) | undefined
   /** Load your data here. It is called when the channel is first live, and whenever messages may have been missed or publishes have failed. */
@@ -21,8 +27,17 @@ export interface SubscriptionSnapshot extends DenialState {
   readonly retry: () => void
 }
 
+/** Passes a message to a component's callbacks. */
+export function deliver<Data>(
+  options: Pick<SubscriptionOptions<Data>, 'on' | 'onMessage'>,
+  message: Message<Data>,
+): void {
+  if (options.on) dispatch(options.on, message)
+  options.onMessage?.(message)
+}
+
 /** Passes the messages of one channel to callbacks, while it has listeners. */
-export class SubscriptionStore<Data> extends LingeringStore<SubscriptionSnapshot> {
+export class SubscriptionStore<Data = unknown> extends LingeringStore<SubscriptionSnapshot> {
   options: Omit<SubscriptionOptions<Data>, 'enabled'>
   readonly #client: AnyClient
   readonly #name: Bytes | null | undefined
@@ -58,6 +73,7 @@ export class SubscriptionStore<Data> extends LingeringStore<SubscriptionSnapshot
     this.#endRetries = retryWhenAllowed(this.#client, () => this.#subscription)
     const options: Omit<SubscribeOptions, 'schema'> & BindingOptions = {
       ...this.binding,
+      ...(this.options.codec && { codec: this.options.codec }),
       onStale: () => this.#call(() => this.options.onStale?.()),
       on: {
         status: (status) => {
@@ -70,7 +86,7 @@ export class SubscriptionStore<Data> extends LingeringStore<SubscriptionSnapshot
     }
     const subscription = (this.#client as RespcastClient<Record<string, unknown>>).subscribe(
       this.#name,
-      (message) => this.#call(() => this.options.onMessage?.(message as Message<Data>)),
+      (message) => this.#call(() => deliver(this.options, message as Message<Data>)),
       options,
     )
     // Only the class has the `retry` that causes no token request.

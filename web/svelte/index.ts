@@ -1,10 +1,11 @@
 import type { Bytes, ConnectionState, Message, RecordedMessage } from '../client/types.ts'
 import {
   channelStore,
+  keyOf,
   LINGER_MS,
   PresenceStore,
   publishStore,
-  SubscriptionStore,
+  subscriptionGroup,
 } from '../store/index.ts'
 import type {
   AnyClient,
@@ -13,16 +14,21 @@ import type {
   FollowOptions,
 } from '../store/channel-store.ts'
 import type { PresenceResult, PresenceStoreOptions } from '../store/presence-store.ts'
-import type { PublishSnapshot } from '../store/publish-store.ts'
+import type { AnyEventSender, EventSender, PublishSnapshot } from '../store/publish-store.ts'
 import type {
   ChannelData,
+  ChannelEvents,
   ChannelName,
+  Hint,
   IfDeclared,
+  ListArgument,
   NameArgument,
   RoomName,
+  SentData,
   UndeclaredName,
 } from '../store/register.ts'
 import type { Store } from '../store/store.ts'
+import type { Names, SubscriptionListOptions } from '../store/subscription-group.ts'
 import type { SubscriptionOptions, SubscriptionSnapshot } from '../store/subscription-store.ts'
 import { isOnServer, valueOf, watch } from './stores.ts'
 import type { MaybeStore, ReadableStore } from './stores.ts'
@@ -42,7 +48,7 @@ export function channel<Of extends ChannelName, Value = Message<ChannelData<Of>>
 /** With `from` or `latest`, each message has a position. */
 export function channel<Data = unknown, Value = RecordedMessage<Data> | undefined>(
   client: MaybeStore<AnyClient>,
-  name: MaybeStore<UndeclaredName>,
+  name: MaybeStore<UndeclaredName | Hint>,
   options: MaybeStore<FollowOptions<Data, Value>>,
 ): ReadableStore<ChannelSnapshot<Value>>
 /**
@@ -60,7 +66,7 @@ export function channel<Data = unknown, Value = RecordedMessage<Data> | undefine
  */
 export function channel<Data = unknown, Value = Message<Data> | undefined>(
   client: MaybeStore<AnyClient>,
-  name: MaybeStore<UndeclaredName>,
+  name: MaybeStore<UndeclaredName | Hint>,
   options?: MaybeStore<ChannelOptions<Data, Value>>,
 ): ReadableStore<ChannelSnapshot<Value>>
 export function channel(
@@ -77,8 +83,14 @@ export function channel(
   )
 }
 
+/** With a list of channels, an event for several of them arrives once, and a change of the list leaves the others live. */
+export function subscription<Of extends ChannelName>(
+  client: MaybeStore<AnyClient>,
+  names: MaybeStore<ListArgument<Of> | null | undefined>,
+  options?: MaybeStore<SubscriptionListOptions<NoInfer<ChannelData<Of>>, NoInfer<Of>>>,
+): ReadableStore<SubscriptionSnapshot>
 /**
- * Calls `onMessage` for each message while the store has subscribers, so read it in your markup. It keeps no data.
+ * Calls `on` and `onMessage` for each message while the store has subscribers, so read it in your markup. It keeps no data.
  *
  * @example
  * const orders = subscription(client, 'org:12:orders', { onMessage: apply, onStale: reload })
@@ -86,14 +98,24 @@ export function channel(
  */
 export function subscription<Of extends ChannelName>(
   client: MaybeStore<AnyClient>,
-  name: MaybeStore<NameArgument<Of>>,
-  options: MaybeStore<SubscriptionOptions<NoInfer<ChannelData<Of>>>> = {},
+  name: MaybeStore<NameArgument<Of> | ListArgument<Of> | Hint>,
+  options?: MaybeStore<SubscriptionOptions<NoInfer<ChannelData<Of>>>>,
+): ReadableStore<SubscriptionSnapshot>
+export function subscription(
+  client: MaybeStore<AnyClient>,
+  name: MaybeStore<Names>,
+  options: object = {},
 ): ReadableStore<SubscriptionSnapshot> {
+  const groups = new WeakMap<AnyClient, ReturnType<typeof subscriptionGroup>>()
   const source = readable(
     client,
     name,
-    options,
-    (...args) => new SubscriptionStore<ChannelData<Of>>(...args),
+    options as MaybeStore<SubscriptionListOptions>,
+    (owner, names, given) => {
+      const storeOf = groups.get(owner) ?? subscriptionGroup(owner)
+      groups.set(owner, storeOf)
+      return storeOf(names, given)
+    },
     (store, next) => (store.options = next),
   )
   const reminder = isOnServer() ? undefined : setTimeout(() => console.warn(UNREAD), LINGER_MS)
@@ -115,7 +137,7 @@ export function subscription<Of extends ChannelName>(
  */
 export function presence<Info = unknown, Of extends ChannelName = ChannelName>(
   client: MaybeStore<AnyClient>,
-  name: MaybeStore<RoomName<Of>>,
+  name: MaybeStore<RoomName<Of> | Hint>,
   options: MaybeStore<PresenceStoreOptions> = {},
 ): ReadableStore<PresenceResult<Info>> {
   return readable(client, name, options, (...args) => new PresenceStore<Info>(...args))
@@ -125,7 +147,7 @@ export function presence<Info = unknown, Of extends ChannelName = ChannelName>(
 export function publisher<Of extends ChannelName>(
   client: MaybeStore<AnyClient>,
   name: IfDeclared<MaybeStore<NameArgument<Of>>, never>,
-): ReadableStore<PublishSnapshot<ChannelData<Of>>>
+): ReadableStore<PublishSnapshot<SentData<Of>> & EventSender<ChannelEvents<Of>>>
 /**
  * Publishes to a channel, and keeps the outcome for the component to show.
  *
@@ -135,8 +157,8 @@ export function publisher<Of extends ChannelName>(
  */
 export function publisher<Data = unknown>(
   client: MaybeStore<AnyClient>,
-  name: MaybeStore<UndeclaredName>,
-): ReadableStore<PublishSnapshot<Data>>
+  name: MaybeStore<UndeclaredName | Hint>,
+): ReadableStore<PublishSnapshot<Data> & AnyEventSender>
 export function publisher<Data>(
   client: MaybeStore<AnyClient>,
   name: Name,
@@ -145,15 +167,11 @@ export function publisher<Data>(
 }
 
 /** The state of the store for the current client and name. @param update Takes options that have changed. */
-function readable<State, Options extends { readonly enabled?: boolean }, Source>(
+function readable<State, Options extends { readonly enabled?: boolean }, Source, Of extends Names>(
   client: MaybeStore<AnyClient>,
-  name: Name,
+  name: MaybeStore<Of | undefined>,
   options: MaybeStore<Options>,
-  storeOf: (
-    client: AnyClient,
-    name: Bytes | null | undefined,
-    options: Options,
-  ) => Source & Store<State>,
+  storeOf: (client: AnyClient, name: Of | undefined, options: Options) => Source & Store<State>,
   update?: (store: Source, options: Options) => void,
 ): ReadableStore<State> {
   let current:
@@ -162,8 +180,10 @@ function readable<State, Options extends { readonly enabled?: boolean }, Source>
   const currentStore = (of: AnyClient): Store<State> => {
     const given = valueOf(options)
     const wanted = given.enabled === false ? undefined : valueOf(name)
-    if (current?.client === of && current.name === wanted) update?.(current.store, given)
-    else current = { client: of, name: wanted, store: storeOf(of, wanted, given) }
+    // A list may be changed in place.
+    const key = keyOf(wanted)
+    if (current?.client === of && current.name === key) update?.(current.store, given)
+    else current = { client: of, name: key, store: storeOf(of, wanted, given) }
     return current.store
   }
   return {
@@ -229,6 +249,8 @@ export function connection(client: MaybeStore<AnyClient>): ReadableStore<Connect
 }
 
 export { respcast } from './provider.ts'
+export type { AsJson } from '../../shared/json.ts'
+export type { SubscriptionListOptions } from '../store/subscription-group.ts'
 export type { Snapshot } from '../../shared/snapshot.ts'
 export {
   ClosedError,
@@ -244,7 +266,7 @@ export {
   TokenRouteError,
 } from '../client/index.ts'
 export type { ReadableStore } from './stores.ts'
-export type { PublishSnapshot } from '../store/publish-store.ts'
+export type { EventSender, PublishSnapshot } from '../store/publish-store.ts'
 export type { Register } from '../store/register.ts'
 export type { SubscriptionOptions, SubscriptionSnapshot } from '../store/subscription-store.ts'
 export type { SessionOptions, UserId } from '../store/session-options.ts'

@@ -1,5 +1,5 @@
 export { TestServer } from './test-server.ts'
-export type { PublishedMessage, TestServerOptions } from './test-server.ts'
+export type { EmittedEvent, PublishedMessage, TestServerOptions } from './test-server.ts'
 export type { TestHistoryRule } from './test-history.ts'
 export type {
   PublishHook as TestHook,

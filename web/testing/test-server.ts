@@ -1,3 +1,7 @@
+import { encodeUndeclared, eventFor, type EmitOptions } from '../../shared/backend/emit.ts'
+import type { NameHint, NameIn } from '../../shared/channel-types.ts'
+import { isNamedEvent, type EmitArguments, type EventsIn } from '../../shared/named-events.ts'
+import { parseJsonObject } from '../../shared/token/text.ts'
 import { bytesIn, byteString, utf8Bytes, utf8Text, wellFormed } from '../../shared/bytes.ts'
 import { closeReason } from '../../shared/close-codes.ts'
 import { compileGlob, type Glob } from '../../shared/glob.ts'
@@ -21,6 +25,15 @@ export interface PublishedMessage {
   /** The payload read as UTF-8. */
   text(): string
 }
+
+/** A named event that a client has sent. */
+export interface EmittedEvent {
+  readonly channel: string
+  readonly event: string
+  readonly data: unknown
+}
+
+type TestEmitOptions = Pick<EmitOptions, 'except'> & { readonly sender?: string }
 
 /** Options of a {@link TestServer}. */
 export interface TestServerOptions {
@@ -55,7 +68,7 @@ export interface TestServerOptions {
  * await subscription.ready
  * server.publish('news', 'hello')
  */
-export class TestServer {
+export class TestServer<Channels extends object = Record<string, unknown>> {
   /** The messages that clients have published, the oldest first. */
   readonly published: PublishedMessage[] = []
   /** Pass it to `connect`. */
@@ -68,6 +81,7 @@ export class TestServer {
   readonly #hooks = new TestHooks((user) => this.#options.info?.(user))
   readonly #ids = new TestIds()
   #repliesToLose = 0
+  #events = 0
   #isUp = true
 
   constructor(options: TestServerOptions = {}) {
@@ -91,6 +105,14 @@ export class TestServer {
   /** The users that are logged in, one for each connection. */
   get users(): string[] {
     return [...this.#sessions].flatMap(({ user }) => (user === undefined ? [] : [user]))
+  }
+
+  /** The named events that clients have sent, the oldest first. */
+  get emitted(): EmittedEvent[] {
+    return this.published.flatMap(({ channel, payload }) => {
+      const message = parseJsonObject(utf8Text(payload))
+      return isNamedEvent(message) ? { channel, event: message.event, data: message.data } : []
+    })
   }
 
   /** The newest position of the history. */
@@ -131,6 +153,21 @@ export class TestServer {
       bytesOf(payload, 'payload'),
       options?.sender,
     )
+  }
+
+  /** Sends a named event, as a backend's `emit` does, but runs no schema. @returns The number of subscriptions that got it. */
+  emit<Name extends NameIn<Channels>, Event extends keyof EventsIn<Channels, Name> & string>(
+    channels: Name | readonly Name[] | NameHint<Channels>,
+    event: Event,
+    ...args: EmitArguments<EventsIn<Channels, Name>, Event, TestEmitOptions>
+  ): number
+  emit(names: unknown, event: string, data?: unknown, options: TestEmitOptions = {}): number {
+    const { channels, message } = eventFor(names, event, data, {
+      except: options.except,
+      id: String(++this.#events),
+    })
+    const [payload = ''] = encodeUndeclared(channels, message)
+    return channels.reduce((sum, channel) => sum + this.publish(channel, payload, options), 0)
   }
 
   /** Publishes to a shard channel. @returns The number of subscriptions that got it. */

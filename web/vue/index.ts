@@ -12,7 +12,7 @@ import type { MaybeRefOrGetter, Plugin, Ref, ShallowRef } from 'vue'
 import type { RespcastClient } from '../client/client.ts'
 import type { From } from '../client/subscription/cursor.ts'
 import type { Bytes, ConnectionState, Message, RecordedMessage } from '../client/types.ts'
-import { channelStore, PresenceStore, publishStore, SubscriptionStore } from '../store/index.ts'
+import { channelStore, PresenceStore, publishStore, subscriptionGroup } from '../store/index.ts'
 import type {
   AnyClient,
   ChannelOptions,
@@ -20,17 +20,22 @@ import type {
   ChannelStore,
 } from '../store/channel-store.ts'
 import type { PresenceResult, PresenceStoreOptions } from '../store/presence-store.ts'
-import type { PublishSnapshot } from '../store/publish-store.ts'
+import type { AnyEventSender, EventSender, PublishSnapshot } from '../store/publish-store.ts'
 import type {
   ChannelData,
+  ChannelEvents,
   ChannelName,
   DeclaredChannels,
+  Hint,
   IfDeclared,
+  ListArgument,
   NameArgument,
   RoomName,
+  SentData,
   UndeclaredName,
 } from '../store/register.ts'
 import type { Store } from '../store/store.ts'
+import type { GroupOptions, Names, SubscriptionListOptions } from '../store/subscription-group.ts'
 import type { SubscriptionOptions, SubscriptionSnapshot } from '../store/subscription-store.ts'
 import { CLIENT } from './provider.ts'
 
@@ -87,7 +92,7 @@ export function useChannel<
 ): Readonly<ShallowRef<ChannelSnapshot<Value>>>
 /** With `from` or `latest`, each message has a position. */
 export function useChannel<Data = unknown, Value = RecordedMessage<Data> | undefined>(
-  name: MaybeRefOrGetter<UndeclaredName>,
+  name: MaybeRefOrGetter<UndeclaredName | Hint>,
   options: Omit<VueChannelOptions<Data, Value>, 'reduce'> & {
     reduce?(value: Value, message: RecordedMessage<Data>): Value
   } & ({ readonly from: MaybeRefOrGetter<From> } | { readonly latest: true }),
@@ -101,7 +106,7 @@ export function useChannel<Data = unknown, Value = RecordedMessage<Data> | undef
  * // in the template: {{ news.status }} {{ news.value?.data }}
  */
 export function useChannel<Data = unknown, Value = Message<Data> | undefined>(
-  name: MaybeRefOrGetter<UndeclaredName>,
+  name: MaybeRefOrGetter<UndeclaredName | Hint>,
   options?: VueChannelOptions<Data, Value>,
 ): Readonly<ShallowRef<ChannelSnapshot<Value>>>
 export function useChannel(
@@ -157,22 +162,32 @@ export type VueSubscription = Pick<SubscriptionSnapshot, 'retry'> & {
   >
 }
 
+/** With a list of channels, an event for several of them arrives once, and a change of the list leaves the others live. */
+export function useSubscription<Name extends ChannelName>(
+  names: MaybeRefOrGetter<ListArgument<Name> | null | undefined>,
+  options?: Omit<SubscriptionListOptions<NoInfer<ChannelData<Name>>, NoInfer<Name>>, 'enabled'> &
+    Pick<VueSubscriptionOptions, 'enabled'>,
+): VueSubscription
 /**
- * Calls `onMessage` for each message as long as the component, or the scope, lives. It keeps no data.
+ * Calls `on` and `onMessage` for each message as long as the component, or the scope, lives. It keeps no data.
  *
  * @param name May be a ref or a getter. Undefined or null: not known yet.
  * @example
  * const { status, error } = useSubscription(() => `org:${props.org}:orders`, { onMessage: apply, onStale: reload })
  */
 export function useSubscription<Name extends ChannelName>(
-  name: MaybeRefOrGetter<NameArgument<Name>>,
-  options: VueSubscriptionOptions<NoInfer<ChannelData<Name>>> = {},
+  name: MaybeRefOrGetter<NameArgument<Name> | ListArgument<Name> | Hint>,
+  options?: VueSubscriptionOptions<NoInfer<ChannelData<Name>>>,
+): VueSubscription
+export function useSubscription(
+  name: MaybeRefOrGetter<Names>,
+  options: Pick<VueSubscriptionOptions, 'enabled'> = {},
 ): VueSubscription {
-  const client = anyClient()
-  const state = useStore(
-    name,
-    options.enabled ?? true,
-    (of) => new SubscriptionStore(client, of, options),
+  const storeOf = subscriptionGroup(anyClient())
+  // The copy tracks the items of a reactive array.
+  const names = (given = toValue(name)): Names => (Array.isArray(given) ? [...given] : given)
+  const state = useStore(names, options.enabled ?? true, (of) =>
+    storeOf(of, options as GroupOptions),
   )
   return {
     status: computed(() => state.value.status),
@@ -196,7 +211,7 @@ export interface VuePresenceOptions extends Omit<PresenceStoreOptions, 'enabled'
  * @param name May be a ref or a getter. Undefined or null: not known yet.
  */
 export function usePresence<Info = unknown, Name extends ChannelName = ChannelName>(
-  name: MaybeRefOrGetter<RoomName<Name>>,
+  name: MaybeRefOrGetter<RoomName<Name> | Hint>,
   { enabled = true, countOnly, join }: VuePresenceOptions = {},
 ): Readonly<ShallowRef<PresenceResult<Info>>> {
   const client = anyClient()
@@ -206,7 +221,7 @@ export function usePresence<Info = unknown, Name extends ChannelName = ChannelNa
 /** A declared channel has its own data type. */
 export function usePublish<Name extends ChannelName>(
   name: IfDeclared<MaybeRefOrGetter<NameArgument<Name>>, never>,
-): VuePublisher<ChannelData<Name>>
+): VuePublisher<SentData<Name>> & EventSender<ChannelEvents<Name>>
 /**
  * Publishes to a channel, and keeps the outcome for the component to show.
  *
@@ -215,16 +230,17 @@ export function usePublish<Name extends ChannelName>(
  * const { publish, error, pending } = usePublish('room:7')
  */
 export function usePublish<Data = unknown>(
-  name: MaybeRefOrGetter<UndeclaredName>,
-): VuePublisher<Data>
+  name: MaybeRefOrGetter<UndeclaredName | Hint>,
+): VuePublisher<Data> & AnyEventSender
 export function usePublish<Data>(
   name: MaybeRefOrGetter<Bytes | null | undefined>,
-): VuePublisher<Data> {
+): VuePublisher<Data> & AnyEventSender {
   const client = anyClient()
   // Synchronous, so that a message that directly follows a change of name goes to the new channel.
   const state = useStore(name, true, (of) => publishStore<Data>(client, of), 'sync')
   return {
     publish: (data, options) => state.value.publish(data, options),
+    emit: (...args) => state.value.emit(...args),
     error: computed(() => state.value.error),
     cause: computed(() => state.value.cause),
     pending: computed(() => state.value.pending),
@@ -239,10 +255,10 @@ export type VuePublisher<Data = unknown> = Pick<PublishSnapshot<Data>, 'publish'
 }
 
 /** The state of the store for the current name. */
-function useStore<State>(
-  name: MaybeRefOrGetter<Bytes | null | undefined>,
+function useStore<State, Name>(
+  name: MaybeRefOrGetter<Name>,
   enabled: MaybeRefOrGetter<boolean>,
-  storeOf: (name: Bytes | null | undefined) => Store<State>,
+  storeOf: (name: Name | undefined) => Store<State>,
   flush: 'pre' | 'sync' = 'pre',
 ): ShallowRef<State> {
   const state: ShallowRef<State> = shallowRef(storeOf(undefined).snapshot())
@@ -276,6 +292,8 @@ export function useConnection(): Readonly<ShallowRef<ConnectionState>> {
 }
 
 export { RespcastProvider } from './provider.ts'
+export type { AsJson } from '../../shared/json.ts'
+export type { SubscriptionListOptions } from '../store/subscription-group.ts'
 export type { Snapshot } from '../../shared/snapshot.ts'
 export {
   ClosedError,
@@ -290,7 +308,7 @@ export {
   SignedOutError,
   TokenRouteError,
 } from '../client/index.ts'
-export type { PublishSnapshot } from '../store/publish-store.ts'
+export type { EventSender, PublishSnapshot } from '../store/publish-store.ts'
 export type { Register } from '../store/register.ts'
 export type { SubscriptionOptions, SubscriptionSnapshot } from '../store/subscription-store.ts'
 export type { SessionOptions, UserId } from '../store/session-options.ts'

@@ -1,15 +1,29 @@
 import { EVENT_PREFIX } from '../../event-channels.ts'
+import { eventNameProblem } from '../../named-events.ts'
 import type { Schema } from '../../standard-schema.ts'
 import { badSetting, checkOptions, isRecord, type OptionKinds } from '../checks.ts'
 import { FAMILIES, isParameter, matchChannel, sampleOf, type Family } from './family.ts'
-import type { ChannelDeclaration, Channels, HistoryOptions } from './types.ts'
+import type { ChannelDeclaration, Channels, ContentOf, HistoryOptions } from './types.ts'
 
 const SEGMENT = /^(\{[A-Za-z_$][\w$]*\}|[^{}*?[\]\\]+)$/
 
-type Definition = Pick<Family, keyof ChannelDeclaration>
+type Definition = Pick<Family, Exclude<keyof ChannelDeclaration, 'events'>> &
+  Pick<ChannelDeclaration, 'events'>
+
+type Fail = (name: string, problem: string) => Error
+
+/** Infers one key of each definition. */
+type Each<Name extends string, Values> = {
+  readonly [Key in keyof Values]: { readonly [Own in Name]?: Values[Key] }
+}
+
+type At<Values, Key> = Key extends keyof Values ? Values[Key] : unknown
 
 const DEFINITION: OptionKinds<Definition> = {
   schema: 'checked at use',
+  events: 'checked at use',
+  bytes: 'a boolean',
+  encoded: 'a boolean',
   history: 'checked at use',
   presence: 'a boolean',
   guests: 'a boolean',
@@ -34,11 +48,29 @@ const HISTORY: OptionKinds<HistoryOptions> = {
  *   'inbox:{id}': { schema: Notice, history: true, subscribe: (user, { id }) => user === id },
  * })
  */
-export function defineChannels<Template extends string, Schemas, Incoming = Request>(
-  definitions: { readonly [Key in Template]: ChannelDeclaration<Key, Incoming> } & {
-    readonly [Key in keyof Schemas]: { readonly schema?: Schemas[Key] }
-  },
-): Channels<{ [Key in Template]: Key extends keyof Schemas ? Schemas[Key] : unknown }>
+export function defineChannels<
+  Template extends string,
+  Schemas,
+  Incoming = Request,
+  Events = unknown,
+  const Bytes = unknown,
+  const Histories = unknown,
+>(
+  definitions: { readonly [Key in Template]: ChannelDeclaration<Key, Incoming> } & Each<
+    'schema',
+    Schemas
+  > &
+    Each<'events', Events> &
+    Each<'bytes', Bytes> &
+    Each<'history', Histories>,
+): Channels<{
+  [Key in Template]: ContentOf<
+    At<Schemas, Key>,
+    At<Events, Key>,
+    At<Bytes, Key>,
+    At<Histories, Key>
+  >
+}>
 export function defineChannels(definitions: object): object {
   if (!isRecord(definitions))
     throw badSetting('defineChannels()', "needs an object, as in { 'inbox:{id}': { subscribe } }")
@@ -64,12 +96,10 @@ export function payload<Data>(): Schema<Data> & {
 }
 
 function familyOf(template: string, definition: Definition): Family {
-  const fail = (name: string, problem: string): Error =>
-    badSetting(`${JSON.stringify(template)}: ${name}`, problem)
+  const fail: Fail = (name, problem) => badSetting(`${JSON.stringify(template)}: ${name}`, problem)
   checkOptions(definition, DEFINITION, fail)
-  const { schema, history, presence, guests, subscribe, publish } = definition
-  if (schema !== undefined && typeof schema?.['~standard']?.validate !== 'function')
-    throw fail('schema', 'must be a Standard Schema, as of Zod or Valibot, or payload<Type>()')
+  const { encoded, history, presence, guests, subscribe, publish } = definition
+  const content = contentOf(definition, fail)
   if (typeof (history ?? false) !== 'boolean') {
     if (!isRecord(history))
       throw fail('history', 'must be true, or an object such as { count: 500 }')
@@ -88,10 +118,44 @@ function familyOf(template: string, definition: Definition): Family {
   if (new Set(parameters).size < parameters.length) throw fail('a parameter', 'occurs twice')
   if (template.startsWith(EVENT_PREFIX)) throw fail(EVENT_PREFIX, 'is reserved for events')
   const glob = segments.map((each) => (isParameter(each) ? '*' : each)).join(':')
-  const family = { template, segments, glob, schema, history, presence, guests, subscribe, publish }
+  const family = {
+    template,
+    segments,
+    glob,
+    ...content,
+    encoded,
+    history,
+    presence,
+    guests,
+    subscribe,
+    publish,
+  }
   if (!matchChannel([family], sampleOf(family)))
     throw fail('the template', 'is too long, or has white space or a control character')
   return family
+}
+
+function contentOf(
+  { schema, events, bytes }: Definition,
+  fail: Fail,
+): Pick<Family, 'schema' | 'events' | 'bytes'> {
+  const checkSchema = (name: string, given: Schema | undefined): void => {
+    if (typeof given?.['~standard']?.validate !== 'function')
+      throw fail(name, 'must be a Standard Schema, as of Zod or Valibot, or payload<Type>()')
+  }
+  if ([schema, events, bytes].filter(Boolean).length > 1)
+    throw fail('schema, events and bytes', 'exclude each other')
+  if (schema !== undefined) checkSchema('schema', schema)
+  if (events === undefined) return { schema, bytes }
+  const entries = Object.entries(events ?? {})
+  if (entries.length === 0 || Array.isArray(events) || '~standard' in Object(events))
+    throw fail('events', 'must have a schema for each name, as in { cardMoved: payload<Card>() }')
+  for (const [name, each] of entries) {
+    const problem = eventNameProblem(name)
+    if (problem) throw fail('an event', problem)
+    checkSchema(`events.${name}`, each)
+  }
+  return { schema: payload(), events: new Map(entries) }
 }
 
 function overlap({ segments }: Family, { segments: others }: Family): boolean {

@@ -1,17 +1,87 @@
 // Turns a value for a declared channel into its payload.
 
-import { describeIssues, type SchemaResult } from '../../standard-schema.ts'
+import { jsonOf, METHODS_AND_BUFFERS, type Tolerance } from '../../json.ts'
+import { isNamedEvent } from '../../named-events.ts'
+import { describeIssues, type Schema, type SchemaResult } from '../../standard-schema.ts'
+import { socketOf } from '../emit.ts'
 import type { Family } from './family.ts'
 
+/** A value, or its promise if a schema is asynchronous. */
 export type Eventually<Value> = Value | Promise<Value>
 
 /** The JSON text of a valid value, or a clause that says what is wrong with it. */
 export type Encoded = { readonly json: string } | { readonly problem: string }
 
+type Validate = (schema: Schema, value: unknown) => Eventually<SchemaResult<unknown>>
+
+interface ZodSchema {
+  safeParseAsync(value: unknown): Promise<{ data?: unknown; error?: SchemaResult<never> }>
+}
+
+const standard: Validate = (schema, value) => schema['~standard'].validate(value)
+
+/** Zod's `validate` first tries a synchronous run, and abandons the promise of an asynchronous check. If that rejects, the process ends. */
+const asynchronous: Validate = async (schema, value) => {
+  const { vendor } = schema['~standard'] as { vendor?: string }
+  if (vendor !== 'zod' || !('safeParseAsync' in schema)) return standard(schema, value)
+  const { data, error } = await (schema as ZodSchema).safeParseAsync(value)
+  return error ?? { value: data }
+}
+
+/** Continues at once unless a value is a promise, so that calls with synchronous schemas keep their order. */
+export function andThen<Value extends object, Result>(
+  value: Eventually<Value>,
+  next: (value: Value) => Result,
+): Eventually<Result> {
+  return 'then' in value ? Promise.resolve(value).then(next) : next(value)
+}
+
 /** Validates a page's message. @param text Undefined if it is not UTF-8. */
 export async function encodeFromPage(family: Family, text: string | undefined): Promise<Encoded> {
   const data = text === undefined ? undefined : parsed(text)
-  return data === undefined ? { problem: 'is not JSON' } : encode(family, data)
+  if (data === undefined) return { problem: 'is not JSON' }
+  // With an id, it could pass for a copy of another sender's event.
+  const own = family.events && isNamedEvent(data) ? { ...data, id: undefined } : data
+  return encode(family, own, asynchronous)
+}
+
+/** Validates a value, and serializes what its schema returns. */
+export function encode(
+  { schema, events }: Family,
+  value: unknown,
+  validate = standard,
+): Eventually<Encoded> {
+  if (events) return encodeEvent(events, value, validate)
+  return andThen(schema ? validate(schema, value) : { value }, (result: SchemaResult<unknown>) =>
+    result.issues
+      ? { problem: `is invalid: ${describeIssues(result.issues)}` }
+      : serialize(result.value, METHODS_AND_BUFFERS),
+  )
+}
+
+function encodeEvent(
+  events: ReadonlyMap<string, Schema>,
+  message: unknown,
+  validate: Validate,
+): Eventually<Encoded> {
+  if (!isNamedEvent(message)) return { problem: 'must be an event: use emit(channel, event, data)' }
+  const { event, data, socket, id } = message
+  const schema = events.get(event)
+  if (!schema) return { problem: `has the undeclared event ${JSON.stringify(event.slice(0, 100))}` }
+  return andThen(validate(schema, data), (result: SchemaResult<unknown>) =>
+    result.issues
+      ? { problem: `is an invalid ${event}: ${describeIssues(result.issues)}` }
+      : serialize({ event, data: result.value, socket: socketOf(socket), id }),
+  )
+}
+
+/** Serializes a value that needs no further validation. */
+export function serialize(value: unknown, tolerates?: Tolerance): Encoded {
+  try {
+    return { json: jsonOf(value, tolerates) }
+  } catch (error) {
+    return { problem: (error as Error).message }
+  }
 }
 
 function parsed(text: string): unknown {
@@ -19,24 +89,5 @@ function parsed(text: string): unknown {
     return JSON.parse(text)
   } catch {
     return undefined
-  }
-}
-
-export function encode({ schema }: Family, data: unknown): Eventually<Encoded> {
-  const result = schema ? schema['~standard'].validate(data) : { value: data }
-  return 'then' in result ? Promise.resolve(result).then(serialize) : serialize(result)
-}
-
-function serialize(result: SchemaResult<unknown>): Encoded {
-  if (result.issues) return { problem: `is invalid: ${describeIssues(result.issues)}` }
-  // JSON would make `{}` of these.
-  const kind = Object.prototype.toString.call(result.value).slice(8, -1)
-  if (/^(Promise|Map|Set|\w+Array|ArrayBuffer)$/.test(kind))
-    return { problem: `must be a JSON value, got ${kind}` }
-  try {
-    const json = JSON.stringify(result.value) as string | undefined
-    return json === undefined ? { problem: `must be a JSON value, got ${kind}` } : { json }
-  } catch (error) {
-    return { problem: `must be a JSON value: ${(error as Error).message}` }
   }
 }

@@ -19,7 +19,11 @@ export interface Family {
   readonly segments: readonly string[]
   /** With `*` for each parameter. It also matches names with more segments. */
   readonly glob: string
+  /** Set if its messages are validated. With `events`, their schemas apply instead. */
   readonly schema?: Schema | undefined
+  readonly events?: ReadonlyMap<string, Schema> | undefined
+  readonly bytes?: boolean | undefined
+  readonly encoded?: boolean | undefined
   readonly history?: boolean | HistoryOptions | undefined
   readonly presence?: boolean | undefined
   readonly guests?: boolean | undefined
@@ -56,10 +60,24 @@ export function matchChannel(families: readonly Family[], name: string): Match |
       segments.every((each, at) => (isParameter(each) ? values[at] !== '' : values[at] === each)),
   )
   if (!family || plainName(escapeGlob(name), MAX_PATTERN_BYTES) === undefined) return undefined
-  const parameters = family.segments.flatMap((each, at) =>
-    isParameter(each) ? [[each.slice(1, -1), values[at] as string] as const] : [],
-  )
+  const parameters: [string, string][] = []
+  for (const [at, segment] of family.segments.entries()) {
+    if (!isParameter(segment)) continue
+    const value = family.encoded ? decoded(values[at] as string) : values[at]
+    if (value === undefined) return undefined
+    parameters.push([segment.slice(1, -1), value])
+  }
   return { family, parameters: Object.fromEntries(parameters) }
+}
+
+/** Accepts one spelling of each value. With two, a page could be live on a channel that the backend never publishes to. */
+function decoded(segment: string): string | undefined {
+  try {
+    const value = decodeURIComponent(segment)
+    return encodeURIComponent(value) === segment ? value : undefined
+  } catch {
+    return undefined
+  }
 }
 
 /** A name of a family. */
@@ -70,5 +88,5 @@ export function sampleOf({ glob }: Family): string {
 /** Says why a name has no family. */
 export function noFamilyText(families: readonly Family[]): string {
   const templates = families.map(({ template }) => template).join(', ')
-  return `matches no declared channel (${templates}). A parameter has no colon or white space, and a name at most ${MAX_PATTERN_BYTES} bytes`
+  return `matches no declared channel (${templates}). A parameter has no colon or white space, and a name at most ${MAX_PATTERN_BYTES} bytes. For other ids, declare encoded: true, and use encodeURIComponent(id) in every name`
 }

@@ -1,6 +1,9 @@
-import type { Declared, ExactName, Globbed, KeyOf, NameIn } from '../../channel-types.ts'
+import type { Declared, ExactName, Globbed, KeyOf, NameHint, NameIn } from '../../channel-types.ts'
+import type { AsJson } from '../../json.ts'
+import type { Anonymous, EmitArguments, EventsIn, NamedEvent } from '../../named-events.ts'
 import type { CallOptions, PublishOptions } from '../../operations/methods.ts'
 import type { Schema } from '../../standard-schema.ts'
+import type { EmitOptions } from '../emit.ts'
 import type { HookFunction } from '../hook-call.ts'
 import type { HookHandler, HookOptions } from '../hook.ts'
 import type { Grants } from '../token.ts'
@@ -67,8 +70,14 @@ type Checks<Template, User, Incoming> = {
 export type ChannelDeclaration<Template = string, Incoming = Request> = Omit<
   ChannelDefinition,
   'subscribe' | 'publish'
-> &
-  (
+> & {
+  /** Instead of `schema`: the schema of each named event. */
+  readonly events?: Readonly<Record<string, Schema>> | undefined
+  /** Instead of `schema`: the messages are bytes, not JSON. */
+  readonly bytes?: boolean | undefined
+  /** The parameters in names are results of `encodeURIComponent`, and the callbacks get them decoded. */
+  readonly encoded?: boolean | undefined
+} & (
     | (Checks<Template, string, Incoming> & { readonly guests?: false | undefined })
     | (Checks<Template, string | null, Incoming> & {
         /** The callbacks also run without a session, with the user `null`. */
@@ -84,15 +93,37 @@ type TypesOf<Of> = Of extends { readonly '~standard': { readonly types?: infer T
   ? NonNullable<Types>
   : unknown
 
-/** A value after `JSON.stringify` and `JSON.parse`, which turn a date into a string. */
-type AsJson<Value> = Value extends { toJSON(): infer Json }
-  ? Json
-  : Value extends object
-    ? { [Key in keyof Value]: AsJson<Value[Key]> }
-    : Value
+type HasSender<History> = unknown extends History
+  ? false
+  : History extends false | { readonly sender: false }
+    ? false
+    : true
 
-type OutputOf<Of> = TypesOf<Of> extends { readonly output: infer Data } ? AsJson<Data> : unknown
-type InputOf<Of> = TypesOf<Of> extends { readonly input: infer Data } ? Data : unknown
+/** The type of a family's schema, or a description of its events or bytes. */
+export type ContentOf<Own, Events, Bytes, History> = [Events] extends [object]
+  ? { readonly '~events': Events; readonly sender: HasSender<History> }
+  : [Bytes] extends [true]
+    ? 'bytes'
+    : Own
+
+type SchemaOutput<Of> = TypesOf<Of> extends { readonly output: infer Data } ? AsJson<Data> : unknown
+type SchemaInput<Of> = TypesOf<Of> extends { readonly input: infer Data } ? Data : unknown
+
+type OutputOf<Of> = Of extends { readonly '~events': infer Events; readonly sender: infer Sender }
+  ? {
+      [Name in keyof Events & string]: NamedEvent<Name, SchemaOutput<Events[Name]>> &
+        (true extends Sender ? unknown : Anonymous)
+    }[keyof Events & string]
+  : Of extends 'bytes'
+    ? Uint8Array
+    : SchemaOutput<Of>
+
+type InputOf<Of> = Of extends { readonly '~events': infer Events }
+  ? { [Name in keyof Events & string]: NamedEvent<Name, SchemaInput<Events[Name]>> }[keyof Events &
+      string]
+  : Of extends 'bytes'
+    ? ArrayBuffer | ArrayBufferView
+    : SchemaInput<Of>
 
 declare const INPUTS: unique symbol
 
@@ -130,9 +161,16 @@ export interface ChannelMethods<Of extends AnyChannels, Inputs = Of[typeof INPUT
   /** Validates a value, publishes it as JSON, and returns the receiver count. */
   publish<Name extends NameIn<Inputs>>(
     this: void,
-    channel: ExactName<Of, Name>,
+    channel: ExactName<Of, Name> | NameHint<Of>,
     data: NoInfer<Inputs[KeyOf<Inputs, Name>]>,
     options?: PublishOptions,
+  ): Promise<number>
+  /** Validates a named event, publishes it to one channel or several, and returns the sum of their receiver counts. */
+  emit<Name extends NameIn<Inputs>, Event extends keyof EventsIn<Of, Name> & string>(
+    this: void,
+    channels: ExactName<Of, Name> | NameHint<Of> | readonly (ExactName<Of, Name> | NameHint<Of>)[],
+    event: Event,
+    ...args: EmitArguments<EventsIn<Of, Name>, Event, EmitOptions>
   ): Promise<number>
   /** Publishes values in order. If one is invalid, none is published. */
   publishBatch(

@@ -74,6 +74,7 @@ export async function draftOf(
     grants: merged(patterns, matches, rights),
     status: {
       plain: [...new Set(plain)].join(' ') || undefined,
+      bytes: families.flatMap(({ bytes, glob }) => (bytes ? glob : [])).join(' ') || undefined,
       rights: served.map((name) => (mayOwn(name) ? BOTH : (rights.get(name) ?? 0))).join(''),
     },
   }

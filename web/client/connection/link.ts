@@ -129,8 +129,8 @@ export class Link {
     const [command = ''] = args
     const kind = typeof command === 'string' ? command.toLowerCase() : ''
     const bytes = encodeCommand([...this.#prefix, ...args])
-    this.#check(this.limits[2], bytes.length, 'bytes')
-    this.#check(this.limits[3], this.#prefix.length + args.length, 'arguments')
+    this.#check(this.limits[2], bytes.length, 'bytes', 'ws-max-payload')
+    this.#check(this.limits[3], this.#prefix.length + args.length, 'arguments', 'ws-max-arguments')
     this.#sent.push({ ...pending, kind })
     try {
       this.#socket.send(bytes, Number(this.limits[2]))
@@ -269,9 +269,12 @@ export class Link {
   }
 
   /** A limit that is not known is no number, and nothing is above it. */
-  #check(most: RespValue | undefined, count: number, what: string): void {
+  #check(most: RespValue | undefined, count: number, what: string, directive: string): void {
     if (count > Number(most))
-      throw new LimitError('ERR_LIMIT', `${count} ${what}: the server limit is ${Number(most)}`)
+      throw new LimitError(
+        'ERR_LIMIT',
+        `${count} ${what}: the server limit is ${Number(most)} (${directive})`,
+      )
   }
 
   #end(): void {

@@ -79,13 +79,14 @@ export class TokenAnswer {
     )
   }
 
-  /** Reports whether a channel is declared without history. */
-  isPlain(name: string): boolean {
+  /** Reports whether a channel is declared without history (`plain`), or with `bytes`. */
+  isDeclared(trait: 'plain' | 'bytes', name: string): boolean {
+    if (!this.status[trait]) return false
     const segments = name.split(':')
     const matches = (family: readonly string[]): boolean =>
       family.length === segments.length &&
       family.every((part, at) => part === '*' || part === segments[at])
-    return wordsOf(this.status.plain).some((glob) => matches(glob.split(':')))
+    return wordsOf(this.status[trait]).some((glob) => matches(glob.split(':')))
   }
 
   /** Reports whether it loses a channel of an older token to a failed check, and decides no new one. */

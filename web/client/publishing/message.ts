@@ -8,6 +8,11 @@ export interface PublishOptions extends CallOptions {
    * the whole publish, and `timeoutMs` defaults to two minutes. Default: `retry` of the client.
    */
   readonly retry?: boolean | undefined
+  /**
+   * For cursors and drags: a newer message replaces the unsent one of this channel and event, which resolves to 0. The client stays under
+   * the server's rate, and sends the last message even after an outage. It takes the place of `retry`.
+   */
+  readonly latest?: boolean | undefined
 }
 
 /** A message in the outbox. Times are by `elapsedMs`. */

@@ -41,7 +41,6 @@ const CHECK_MS = 5000
 
 /** The settings of the client that an outbox reads. */
 interface Settings {
-  readonly login?: object | undefined
   readonly replyTimeoutMs: number
 }
 
@@ -64,8 +63,6 @@ export class Outbox {
   readonly #prepare: Prepare | undefined
   readonly #messages = new Set<Outgoing>()
   #bytes = 0
-  /** The user whose messages these are. Undefined: the next one that logs in. */
-  #user: string | undefined
   /** The link whose server was asked for its window. */
   #probed: Link | undefined
   /** The link of the last command. */
@@ -138,10 +135,9 @@ export class Outbox {
     })
   }
 
-  /** Rejects every message, and forgets the user. @param errorOf By default, the user has changed. */
-  drop(errorOf = (): RespcastError => new ClosedError('ERR_CLOSED', 'The user changed')): void {
+  /** Rejects every message. */
+  drop(errorOf: () => RespcastError): void {
     for (const message of this.#messages) message.settle(errorOf())
-    this.#user = undefined
     this.#failures = this.#notBeforeMs = 0
     this.#timer?.cancel()
   }
@@ -149,10 +145,6 @@ export class Outbox {
   /** Does whatever is due. Call it when the connection or its user may have changed. */
   advance(): void {
     const link = this.#online()
-    if (link?.user !== undefined) {
-      if ((this.#user ?? link.user) !== link.user) this.drop()
-      this.#user = link.user
-    }
     const flights = this.#flights
     if (this.#messages.size === 0 || link !== this.#used) flights.reset()
     if (this.#messages.size === 0) return this.#timer?.cancel()
@@ -168,8 +160,7 @@ export class Outbox {
       const why = message.failure ? `: ${message.failure.message}` : ''
       message.settle(new ConnectionError('ERR_TIMEOUT', `The publish timed out${why}`))
     }
-    if (link?.isEnded === false && (link.user !== undefined || this.#settings.login))
-      this.#fill(link, nowMs)
+    if (link?.isEnded === false) this.#fill(link, nowMs)
     this.#arm(nowMs)
   }
 

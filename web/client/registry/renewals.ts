@@ -126,7 +126,12 @@ export class Renewals {
 
   /** Reports whether a channel is declared without history. */
   isPlain(channel: Uint8Array): boolean {
-    return this.#tokens.newest.isPlain(utf8Text(channel))
+    return this.#tokens.newest.isDeclared('plain', utf8Text(channel))
+  }
+
+  /** Reports whether a channel is declared with `bytes`. */
+  carriesBytes(channel: string): boolean {
+    return this.#tokens.newest.isDeclared('bytes', channel)
   }
 
   /** The reason why the connection's token has no answer for a channel. */

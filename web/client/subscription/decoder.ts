@@ -12,31 +12,43 @@ export type Decoded = Message<unknown> | undefined
 /** Gives a message its `data`. Only an asynchronous schema returns a promise, which never rejects. */
 export type Decoder = (raw: Message) => Decoded | Promise<Decoded>
 
+/** The parts of a client that decoding uses. */
+export interface DecoderHost {
+  readonly events: Emitter
+  /** The client's codec for a channel. Undefined: JSON with a schema, otherwise bytes. */
+  codecOf(channel: string): CodecName | AnyCodec | undefined
+  /** Sees the input and the result of a page's schema. */
+  readonly validated?:
+    | ((channel: string, input: unknown, result: SchemaResult<unknown>) => void)
+    | undefined
+}
+
 /**
  * Combines a codec and a schema. Their failures are reported and never thrown: any publisher can send such a payload to every page.
  *
- * @param codec Undefined: JSON with a schema, otherwise bytes.
  * @throws {TypeError} For a schema that is none.
  */
 export function decoderOf(
-  codec: CodecName | AnyCodec | undefined,
+  host: DecoderHost,
   schema: Schema | undefined,
-  events: Emitter,
+  codec?: CodecName | AnyCodec,
 ): Decoder {
   const standard = schema?.['~standard']
   if (schema !== undefined && typeof standard?.validate !== 'function')
     throw new TypeError('schema must be a Standard Schema, such as one of Zod, Valibot or ArkType')
-  const chosen = codecOf(codec ?? (schema && 'json'))
   return (raw) => {
     const fail = (cause: unknown, issues?: readonly SchemaIssue[]): undefined => {
-      events.report(new DecodeError(raw.channel, cause, issues))
+      host.events.report(new DecodeError(raw.channel, cause, issues))
     }
-    const accept = (result: SchemaResult<unknown>): Decoded =>
-      result.issues
+    let value: unknown
+    const accept = (result: SchemaResult<unknown>): Decoded => {
+      if (standard) host.validated?.(raw.channel, value, result)
+      return result.issues
         ? fail(describeIssues(result.issues), result.issues)
         : { ...raw, data: result.value }
+    }
     try {
-      const value = chosen.decode(raw.payload)
+      value = codecOf(codec ?? host.codecOf(raw.channel) ?? (schema && 'json')).decode(raw.payload)
       const result = standard ? standard.validate(value) : { value }
       return 'then' in result ? Promise.resolve(result).then(accept).catch(fail) : accept(result)
     } catch (cause) {

@@ -9,7 +9,7 @@ import { isAwaited, isHeld, Registry } from '../registry/registry.ts'
 import type { Entry, RegistryParts, Trial } from '../registry/registry.ts'
 import { cursorOf, optionsOf } from './cursor.ts'
 import type { Cursor } from './cursor.ts'
-import { decoderOf } from './decoder.ts'
+import type { Decoder } from './decoder.ts'
 import { Feed } from './feed.ts'
 import { follow } from './follow.ts'
 import { Subscriber } from './subscriber.ts'
@@ -37,7 +37,6 @@ interface Subscribed extends Entry<Subscriber> {
 
 /** Registry of the subscriptions of the application. Its ids are kind and key, concatenated: no kind is a prefix of another. */
 export class Subscriptions extends Registry<Subscriber, Subscribed> {
-  readonly #settings: Settings
   readonly #subscribed: (key: string) => void
   /** With `resume` all subscribers of a channel share an entry. Otherwise those that follow it have their own. */
   readonly #followKind: string
@@ -47,7 +46,6 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
   /** @param subscribed Called when the server has confirmed a channel. */
   constructor(parts: RegistryParts, settings: Settings, subscribed: (key: string) => void) {
     super(parts)
-    this.#settings = settings
     this.#subscribed = subscribed
     this.#followKind = settings.resume ? 'channel' : 'follow'
   }
@@ -58,6 +56,7 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
     name: Bytes,
     handler: MessageHandler<unknown> | undefined,
     options: SubscribeOptions,
+    decode: Decoder,
   ): Subscriber {
     const bytes = bytesOf(name, kind === 'pattern' ? 'A pattern' : 'A channel')
     const key = byteString(bytes)
@@ -74,7 +73,7 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
           ? outages.isPaused('history')
           : outages.isPaused('plain') || outages.isPaused(`plain:${key}`),
       cursor: cursorOf(options.from ?? 'now', Boolean(options.latest)),
-      decode: decoderOf(options.codec ?? this.#settings.codec, options.schema, events),
+      decode,
       join: () => this.#join({ kind, bytes, key, id }, subscriber),
       leave: (error) => this.remove(id, subscriber, error),
       uncertainMs: () => this.#uncertainMs(id, subscriber),

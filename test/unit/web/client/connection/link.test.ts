@@ -11,7 +11,10 @@ describe('a command that the server does not take', () => {
     server.socket.receive(limits(64, 4))
     const large = await client.publish('news', 'x'.repeat(64)).catch((error: unknown) => error)
     expect(large).toBeInstanceOf(LimitError)
-    expect(large).toMatchObject({ code: 'ERR_LIMIT', message: '98 bytes: the server limit is 64' })
+    expect(large).toMatchObject({
+      code: 'ERR_LIMIT',
+      message: '98 bytes: the server limit is 64 (ws-max-payload)',
+    })
     await expect(client.call('ECHO', 'a', 'b', 'c', 'd')).rejects.toThrow(
       '5 arguments: the server limit is 4',
     )
