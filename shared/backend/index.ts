@@ -18,6 +18,7 @@ import {
   signatureKeysOf,
   signingOf,
   type BackendOptions,
+  type Connection,
 } from './settings.ts'
 import { snapshotMethod, type SnapshotMethod } from './snapshot.ts'
 import { tokenIssuer } from './token-issuer.ts'
@@ -91,14 +92,21 @@ export function createBackend(options: BackendOptions & { channels?: unknown } =
     console.warn(...(detail === undefined ? [`respcast: ${text}`] : [`respcast: ${text}:`, detail]))
   const report = (error: unknown): void => warn('a message was not published', error)
   const used = (): void => families && checkSetupOnce(families, backend, warn)
-  let transport: Transport | undefined
-  const methods = methodsOf(
-    withParts((...call) => {
-      used()
-      return (transport ??= new Transport(connectionOf(options))).invoke(...call)
-    }),
-    () => issueClock.cutoffMs(),
-  )
+  const methodsWith = (changes?: Partial<Connection>): OperationMethods => {
+    let transport: Transport | undefined
+    return methodsOf(
+      withParts((...call) => {
+        used()
+        return (transport ??= new Transport({ ...connectionOf(options), ...changes })).invoke(
+          ...call,
+        )
+      }),
+      () => issueClock.cutoffMs(),
+    )
+  }
+  const methods = methodsWith()
+  // Applications rarely await an event, and rely on its order. So one batch is in flight at a time.
+  const publishEvent = methodsWith({ concurrency: 1, autoBatch: true }).publish
   const issuer = tokenIssuer(
     () => {
       used()
@@ -109,7 +117,7 @@ export function createBackend(options: BackendOptions & { channels?: unknown } =
   )
   const backend: Backend = {
     ...methods,
-    emit: emitMethod(methods.publish, report),
+    emit: emitMethod(publishEvent, report),
     token: issuer.token,
     tokenRoute: tokenRouteMethod({ issuer, warn, families }),
     snapshot: snapshotMethod(methods.position, ({ code, message }) =>
@@ -125,5 +133,5 @@ export function createBackend(options: BackendOptions & { channels?: unknown } =
         console.warn(`respcast: consume will retry after ${code} ${message}`),
     }),
   }
-  return families ? withChannels(backend, families, report) : backend
+  return families ? withChannels(backend, families, report, publishEvent) : backend
 }

@@ -16,11 +16,13 @@ import { validating } from './validating.ts'
  * Replaces the publishing methods of a backend, and keeps the others.
  *
  * @param report Gets the error of a call that is not awaited.
+ * @param publishEvent Sends the messages of `emit`.
  */
 export function withChannels(
   raw: Pick<OperationMethods, 'publish' | 'publishBatch'> & { readonly hook: HookMethod },
   families: readonly Family[],
   report: (error: unknown) => void,
+  publishEvent = raw.publish,
 ): object {
   const publish: OperationMethods['publish'] = async (channel, data, options) => {
     const payload = payloadOf(families, channel, data)
@@ -43,7 +45,7 @@ export function withChannels(
     publish: (...args: Parameters<typeof publish>) => reportUnawaited(publish(...args), report),
     publishBatch: (...args: Parameters<typeof publishBatch>) =>
       reportUnawaited(publishBatch(...args), report),
-    emit: emitMethod(raw.publish, report, (...args) => eventPayloads(families, ...args)),
+    emit: emitMethod(publishEvent, report, (...args) => eventPayloads(families, ...args)),
     hook,
     raw,
   }
