@@ -1,3 +1,4 @@
+import { CONVERSIONS, jsonOf } from '../../shared/json.ts'
 import { StreamError } from './error.ts'
 
 /** One message of a stream. docs/streams.md specifies the format. */
@@ -31,10 +32,25 @@ const JSON_TAG = /^\[object (Array|Boolean|Null|Object|String)]$/
  */
 export function encodeChunk(chunk: unknown): string {
   const tag = Object.prototype.toString.call(chunk)
-  const json = (JSON_TAG.test(tag) || Number.isFinite(chunk)) && JSON.stringify(chunk)
+  const json = (JSON_TAG.test(tag) || Number.isFinite(chunk)) && serialize(chunk)
   if (json) return json
   const kind = typeof chunk === 'number' ? chunk : tag.slice('[object '.length, -1)
   throw new TypeError(`A chunk must be a JSON value, not ${kind}`)
+}
+
+let hasWarned = false
+
+/** A nested loss only warns: chunks often come from a library, and an error would end an answer that its readers can use. */
+function serialize(chunk: unknown): string {
+  try {
+    return jsonOf(chunk, CONVERSIONS)
+  } catch (error) {
+    const json = JSON.stringify(chunk)
+    if (!hasWarned)
+      console.warn(`respcast: a stream loses data. A chunk ${(error as Error).message}`)
+    hasWarned = true
+    return json
+  }
 }
 
 /** Serializes a frame. @param chunks Results of {@link encodeChunk}. */
