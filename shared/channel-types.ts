@@ -3,9 +3,9 @@ export type Globbed<Key extends string> = Key extends `${infer Head}*${infer Tai
   ? `${Head}${string}${Globbed<Tail>}`
   : Key
 
-/** Every name that a channel map allows. */
-export type NameIn<Channels> = { [Key in keyof Channels & string]: Globbed<Key> }[keyof Channels &
-  string]
+/** Every name that a channel map allows. The template makes errors list the names, instead of this alias with the whole map. */
+export type NameIn<Channels> =
+  `${{ [Key in keyof Channels & string]: Globbed<Key> }[keyof Channels & string]}`
 
 /** Marks the channel map of `defineChannels`, in which a `*` is one segment. A well-known symbol is the same in both packages. */
 export interface Declared {
@@ -36,9 +36,9 @@ export type InputIn<Channels, Name extends string> = Channels extends Declared
   ? InputsOf<Channels>[KeyOf<Channels, Name> & keyof InputsOf<Channels>]
   : DataIn<Channels, Name>
 
-/** No value has this type. It puts the remedy into the compiler's error for a name of the type `string`. */
-export type NameHint<Channels> = Channels extends Declared
-  ? 'a declared name (a template in a variable needs `as const`)' & { readonly hint: never }
+/** Puts the remedy into the compiler's error for a name of the type `string`. */
+export type NameHint<Channels = Declared> = Channels extends Declared
+  ? 'a declared name (add `as const` after a template)'
   : never
 
 /** The name, unless the channels are {@link Declared} and none matches it. */

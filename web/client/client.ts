@@ -41,6 +41,7 @@ import type {
   CodedArguments,
   FollowArguments,
   ListArguments,
+  Options,
   SchemaArguments,
 } from './subscription/overloads.ts'
 import { secondRunWarning } from './subscription/second-run.ts'
@@ -228,15 +229,20 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     channel: Name | Binary,
     ...args: FollowArguments<DataIn<Channels, Name>>
   ): FollowedSubscription<DataIn<Channels, Name>>
+  subscribe<Name extends NameIn<Channels>>(
+    channel: Name | Binary,
+    ...args: Arguments<DataIn<Channels, Name>>
+  ): Subscription<DataIn<Channels, Name>>
   /** Subscribes to a list of channels under one set of handlers. An event for several of them arrives once. */
   subscribe<Name extends NameIn<Channels>>(
     channels: readonly Name[],
     ...args: ListArguments<DataIn<Channels, Name>, NameIn<Channels>>
   ): SubscriptionList<NameIn<Channels>>
-  // The compiler reports the errors of the last overload, so this one must not blame a list for a mistake in its handlers.
+  // The compiler reports only the errors of the last overload. This one lets it point at a wrong handler, for a name or a list.
   subscribe<Name extends NameIn<Channels>>(
-    channel: Name | Binary | readonly Name[] | NameHint<Channels>,
-    ...args: Arguments<DataIn<Channels, Name>>
+    channel: Name | Binary | NameHint<Channels> | readonly (Name | NameHint<Channels>)[],
+    handlerOrOptions?: MessageHandler<DataIn<Channels, Name>> | Options<DataIn<Channels, Name>>,
+    options?: Options<DataIn<Channels, Name>>,
   ): Subscription<DataIn<Channels, Name>>
   subscribe(channel: Bytes | readonly string[], ...args: AnyArguments): unknown {
     return this.#add('channel', channel, args)

@@ -35,6 +35,7 @@ import type {
   IfDeclared,
   ListArgument,
   NameArgument,
+  OnlyList,
   RegisteredChannels,
   RoomName,
   SentData,
@@ -176,8 +177,8 @@ export function useChannel(
 
 /** With a list of channels, an event for several of them arrives once, and a change of the list leaves the others live. */
 export function useSubscription<Name extends ChannelName>(
-  names: ListArgument<Name> | null | undefined,
-  options?: SubscriptionListOptions<NoInfer<ChannelData<Name>>, NoInfer<Name>>,
+  names: OnlyList<Name>,
+  options?: SubscriptionListOptions<ChannelData<NoInfer<Name>>, NoInfer<Name>>,
 ): SubscriptionSnapshot
 /**
  * Calls `on` and `onMessage` for each message while the component is mounted. It keeps no data, and a message causes no rendering.
@@ -188,7 +189,7 @@ export function useSubscription<Name extends ChannelName>(
  */
 export function useSubscription<Name extends ChannelName>(
   name: NameArgument<Name> | ListArgument<Name> | Hint,
-  options?: SubscriptionOptions<NoInfer<ChannelData<Name>>>,
+  options?: SubscriptionOptions<ChannelData<NoInfer<Name>>>,
 ): SubscriptionSnapshot
 export function useSubscription(
   name: Names,

@@ -41,7 +41,12 @@ export type NameArgument<Name extends string> =
   | undefined
 
 /** A list of names as an argument. */
-export type ListArgument<Name extends string> = readonly ExactName<RegisteredChannels, Name>[]
+export type ListArgument<Name extends string> =
+  | readonly ExactName<RegisteredChannels, Name>[]
+  | readonly NameHint[]
+
+/** The argument of a first overload for lists. Without a string literal in it, a getter's single name would widen to `string`. */
+export type OnlyList<Name extends string> = ListArgument<Name> | NameHint | null | undefined
 
 /** See {@link NameHint}. It stands beside {@link NameArgument}, because errors show an alias by its name. */
 export type Hint = IfDeclared<NameHint<RegisteredChannels>, Uint8Array>

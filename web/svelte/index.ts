@@ -23,6 +23,7 @@ import type {
   IfDeclared,
   ListArgument,
   NameArgument,
+  OnlyList,
   RoomName,
   SentData,
   UndeclaredName,
@@ -86,8 +87,8 @@ export function channel(
 /** With a list of channels, an event for several of them arrives once, and a change of the list leaves the others live. */
 export function subscription<Of extends ChannelName>(
   client: MaybeStore<AnyClient>,
-  names: MaybeStore<ListArgument<Of> | null | undefined>,
-  options?: MaybeStore<SubscriptionListOptions<NoInfer<ChannelData<Of>>, NoInfer<Of>>>,
+  names: MaybeStore<OnlyList<Of>>,
+  options?: MaybeStore<SubscriptionListOptions<ChannelData<NoInfer<Of>>, NoInfer<Of>>>,
 ): ReadableStore<SubscriptionSnapshot>
 /**
  * Calls `on` and `onMessage` for each message while the store has subscribers, so read it in your markup. It keeps no data.
@@ -99,7 +100,7 @@ export function subscription<Of extends ChannelName>(
 export function subscription<Of extends ChannelName>(
   client: MaybeStore<AnyClient>,
   name: MaybeStore<NameArgument<Of> | ListArgument<Of> | Hint>,
-  options?: MaybeStore<SubscriptionOptions<NoInfer<ChannelData<Of>>>>,
+  options?: MaybeStore<SubscriptionOptions<ChannelData<NoInfer<Of>>>>,
 ): ReadableStore<SubscriptionSnapshot>
 export function subscription(
   client: MaybeStore<AnyClient>,

@@ -30,6 +30,7 @@ import type {
   IfDeclared,
   ListArgument,
   NameArgument,
+  OnlyList,
   RoomName,
   SentData,
   UndeclaredName,
@@ -164,8 +165,8 @@ export type VueSubscription = Pick<SubscriptionSnapshot, 'retry'> & {
 
 /** With a list of channels, an event for several of them arrives once, and a change of the list leaves the others live. */
 export function useSubscription<Name extends ChannelName>(
-  names: MaybeRefOrGetter<ListArgument<Name> | null | undefined>,
-  options?: Omit<SubscriptionListOptions<NoInfer<ChannelData<Name>>, NoInfer<Name>>, 'enabled'> &
+  names: MaybeRefOrGetter<OnlyList<Name>>,
+  options?: Omit<SubscriptionListOptions<ChannelData<NoInfer<Name>>, NoInfer<Name>>, 'enabled'> &
     Pick<VueSubscriptionOptions, 'enabled'>,
 ): VueSubscription
 /**
@@ -177,7 +178,7 @@ export function useSubscription<Name extends ChannelName>(
  */
 export function useSubscription<Name extends ChannelName>(
   name: MaybeRefOrGetter<NameArgument<Name> | ListArgument<Name> | Hint>,
-  options?: VueSubscriptionOptions<NoInfer<ChannelData<Name>>>,
+  options?: VueSubscriptionOptions<ChannelData<NoInfer<Name>>>,
 ): VueSubscription
 export function useSubscription(
   name: MaybeRefOrGetter<Names>,

@@ -20,11 +20,13 @@ type AnyHandler<Data> = { handle(data: unknown, message: Message<Data>): unknown
 /** A handler for each named event among a channel's messages. Without types, any name compiles. */
 export type EventHandlers<Data = unknown> = [Uint8Array] extends [Data]
   ? { readonly [event: string]: AnyHandler<Data> | undefined }
-  : {
-      readonly [Each in Extract<Data, NamedEvent> as Each['event']]?:
-        | ((data: Each['data'], message: MessageOf<Each>) => unknown)
-        | undefined
-    }
+  : [Extract<Data, NamedEvent>] extends [never]
+    ? { readonly 'this channel declares no events'?: never }
+    : {
+        readonly [Each in Extract<Data, NamedEvent> as Each['event']]?:
+          | ((data: Each['data'], message: MessageOf<Each>) => unknown)
+          | undefined
+      }
 
 /** The named event in a message, whatever its codec. */
 export function eventIn(message: Message<unknown>): NamedEvent | undefined {

@@ -8,9 +8,9 @@ import type { EventHandlers } from './named.ts'
 import type { SubscribeOptions, SubscriptionListeners } from './subscriber.ts'
 
 /** Only the overloads for a schema accept one. The others would allow a handler that does not fit it. */
-interface Options<Data> extends Omit<SubscribeOptions, 'schema' | 'on'> {
+export interface Options<Data> extends Omit<SubscribeOptions, 'schema' | 'on'> {
   /** A handler for each named event, and listeners to the subscription's own events, such as `gap`. */
-  readonly on?: SubscriptionListeners | (SubscriptionListeners & EventHandlers<NoInfer<Data>>)
+  readonly on?: SubscriptionListeners | (SubscriptionListeners & EventHandlers<Data>)
 }
 
 /** Data of the client's codec. */
@@ -19,9 +19,7 @@ export type Arguments<Data> =
   | readonly [handler: MessageHandler<Data>, options?: Options<Data>]
 
 /** Any overload. */
-export type AnyArguments =
-  | readonly [options?: object]
-  | readonly [handler: (message: never) => void, options?: object]
+export type AnyArguments = readonly (object | undefined)[]
 
 /** Options that name a codec. */
 type WithCodec<Choice extends CodecName | AnyCodec> = Options<DataOf<Choice>> & {
