@@ -7,7 +7,7 @@ import { ROOT } from '../support/process.ts'
 
 const open = opener()
 
-/** Its program is compiled by `snippets.test.ts`. */
+/** Its program runs in `browser/coming-from.test.ts`. */
 const text = readFileSync(join(ROOT, 'docs/coming-from.md'), 'utf8')
 
 describe('docs/coming-from.md', () => {

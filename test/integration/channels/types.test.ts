@@ -155,8 +155,9 @@ test('the orders example compiles', async () => {
   await expect(runCompiler(join(ROOT, 'web/examples/orders'), ['-p', '.'])).resolves.toBeUndefined()
 })
 
-test("the guide's files compile", async () => {
-  const files = {
+/** The reader's own files, for each guide. */
+const SURROUNDINGS = {
+  'docs/channels.md': {
     'db.ts': `export declare const db: Record<'isMember' | 'mayRead' | 'ownsJob' | 'setMember', (...args: unknown[]) => Promise<boolean>>`,
     'session.ts': `export declare function userIdOf(request: import('express').Request): string | undefined`,
     'orders.tsx': `export declare function loadOrders(org: string, page: number): Promise<number[]>
@@ -166,8 +167,22 @@ test("the guide's files compile", async () => {
       const toast: (text: string) => void
       const { useChannel, usePresence, usePublish }: typeof import('respcast/react')
     }`,
-  }
-  for (const { file, text } of namedBlocks('docs/channels.md').filter(({ language }) =>
+  },
+  'docs/events.md': {
+    'db.ts': `export interface Card { id: number; board: number }
+      export declare const db: { isMember(...ids: string[]): boolean; moveCard(id: string, to: unknown): Promise<Card> }`,
+    'server.ts': `import { channels } from './channels.ts'
+      export declare const app: import('express').Express
+      export const respcast = await (await import('respcast')).attach(app.listen(), { channels })
+      declare module 'respcast/react' { interface Register { channels: typeof channels } }`,
+    'view.ts': `export declare const moveCard: (card: import('./db.ts').Card) => void, removeCard: (id: number) => void,
+      reload: (channel: string) => void, showCursor: (user: string | undefined, at: { x: number }) => void`,
+  },
+}
+
+test.each(Object.keys(SURROUNDINGS))('the files of %s compile', async (page) => {
+  const files = { ...SURROUNDINGS[page] }
+  for (const { file, text } of namedBlocks(page).filter(({ language }) =>
     language.startsWith('ts'),
   ))
     // A later block continues its file, and may replace a declaration.
