@@ -18,7 +18,11 @@ async function startSite(user, { transports } = {}, directives = {}) {
     site.decided.push(id)
     return !site.closed.has(id)
   }
-  const channels = defineChannels({ 'room:{id}': { guests: true, subscribe } })
+  const channels = defineChannels({
+    'room:{id}': { guests: true, subscribe },
+    cursors: { subscribe: () => true, publish: () => true },
+    scene: { bytes: true, subscribe: () => true },
+  })
   const routes = transports ? ['events', 'publish'] : ['websocket']
   const { respcast, server, origin, route } = await startApplication(
     channels,
@@ -114,6 +118,21 @@ describeInChromium('declared channels', (browser) => {
       await expect.poll(() => site.respcast.publish('room:a', '')).toBe(options.share ? 1 : 2)
       return { site, tabs }
     }
+
+    test(`each tab gets the other's latest event, and bytes, over ${name}`, async () => {
+      const { site, tabs } = await twoTabs()
+      for (const tab of tabs)
+        await tab.evaluate(`globalThis.last = {}, Promise.all([
+          client.subscribe('cursors', { on: { moved: ([tab, at]) => (last[tab] = at) } }).ready,
+          client.subscribe('scene', ({ data }) => (last.scene = [...data])).ready,
+        ])`)
+      for (const [at, tab] of tabs.entries())
+        await tab.evaluate(`Promise.all(Array.from({ length: 500 }, (_, at) =>
+          client.emit('cursors', 'moved', [${at}, at], { latest: true })))`)
+      await site.respcast.publish('scene', Uint8Array.of(255))
+      for (const [at, tab] of tabs.entries())
+        await inPage(tab, '[last, uncaught]').toEqual([{ [1 - at]: 499, scene: [255] }, []])
+    })
 
     test(`each further channel costs one callback over ${name}`, async () => {
       const { site, tabs } = await twoTabs()

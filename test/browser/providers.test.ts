@@ -17,7 +17,7 @@ const APP = `
   import * as hooks from '${DIST}react/react.js'
   import * as composables from '${DIST}vue/vue.js'
 
-  const app = (globalThis.app = { renders: [], sockets: [], clients: new Set(), drafts: 0, toasts: [] })
+  const app = (globalThis.app = { renders: [], sockets: [], clients: new Set(), drafts: 0, toasts: [], events: [] })
   globalThis.WebSocket = class extends WebSocket {
     constructor(...args) {
       super(...args)
@@ -34,6 +34,7 @@ const APP = `
     reduce: (lines, { subject, data }) => [...lines, subject ? subject + ':' + data : data],
     onGap: async () => reloadOnGap || show(await refresh()),
   })
+  const listed = { on: { moved: (data) => app.events.push(data) }, onStale: (name) => app.events.push(name) }
   function record(user, room, parts) {
     const text = room.loading ? 'loading' : (room.error ?? 'room ' + room.value)
     Object.assign(app, parts).renders.push(user + '|' + text)
@@ -45,6 +46,7 @@ const APP = `
   function ReactRoom({ user, from, initial, isSuspended, ...rest }) {
     const [draft] = React.useState(() => ++app.drafts)
     hooks.usePresence('room')
+    hooks.useSubscription([...(rest.list ?? [])], listed)
     hooks.useSubscription('room', { onMessage: ({ data }) => app.toasts.push(user + ':' + data) })
     const room = hooks.useChannel('room', { ...structuredClone({ from, initial }), ...reaction(rest) })
     const parts = { draft, client: hooks.useRespcast(), ...hooks.usePublish('room') }
@@ -56,12 +58,13 @@ const APP = `
       const draft = ++app.drafts
       const client = composables.useRespcast()
       composables.usePresence('room')
+      composables.useSubscription(() => props.value.list, listed)
       composables.useSubscription('room', { onMessage: ({ data }) => app.toasts.push(props.value.user + ':' + data) })
       const room = composables.useChannel('room', {
         from: () => props.value.from, initial: Vue.computed(() => props.value.initial), ...reaction(props.value),
       })
-      const { publish, error } = composables.usePublish('room')
-      return () => record(props.value.user, room.value, { draft, client, publish, error: error.value })
+      const { publish, emit, error } = composables.usePublish('room')
+      return () => record(props.value.user, room.value, { draft, client, publish, emit, error: error.value })
     },
   }
   const VueApp = {
@@ -101,7 +104,7 @@ describeInChromium('a provider that owns its client', (browser) => {
     context = await openWindow(browser())
     await context.route('**/api/token', async (route) => {
       const user = (await route.request().headerValue('cookie'))?.replace('user=', '') ?? ''
-      const channels = [user === 'outsider' ? 'other' : 'room']
+      const channels = [user === 'outsider' ? 'other' : 'room', 'list:*']
       await route.fulfill({ body: await bed.server.mint(user, { channels, presence: channels }) })
     })
     page = await openTab()
@@ -154,6 +157,25 @@ describeInChromium('a provider that owns its client', (browser) => {
       await signIn('ann', { framework })
       await expectText('room ')
     }
+
+    test('a list keeps the channels that stay, and a cursor renders nothing', async () => {
+      await enter()
+      await show({ list: ['room', 'list:a'] })
+      await inPage(page, 'app.events.join()').toBe('room,list:a')
+      await show({ list: ['list:b', 'room'] })
+      await inPage(page, 'app.events.join()').toBe('room,list:a,list:b')
+      const renders = await page.evaluate('app.renders.length')
+      expect(await page.evaluate(`app.emit('moved', 'own', { latest: true })`)).toBe(true)
+      expect(await page.evaluate('app.renders.length')).toBe(renders)
+      for (const [name, data] of [
+        ['list:a', 1],
+        ['room', 2],
+        ['list:b', 2],
+        ['list:b', 3],
+      ])
+        await bed.publish(name, JSON.stringify({ event: 'moved', data, id: 'x' }))
+      await inPage(page, 'app.events.slice(3)').toEqual([2, 3])
+    })
 
     test.each([true, false])(
       'the next user posts as themselves, and sees nothing of the last (sign-out between: %s)',

@@ -57,6 +57,53 @@ test.each(Object.keys(BINDINGS))(
   },
 )
 
+const LISTS = {
+  ...BINDINGS,
+  client(client, first, { on, onStale }) {
+    const list = client.subscribe(first, { on: { ...on, denied() {} }, onStale })
+    return [() => list.status, list.set]
+  },
+}
+
+test.each(Object.keys(LISTS))(
+  '%s gets an event for a list once, and keeps the channels that stay',
+  async (binding) => {
+    printedLines()
+    const { server, client, events } = start({ token: undefined, authorize: () => 'any' })
+    const callbacks = {
+      on: { moved: (data) => events.push(data) },
+      onStale: (name) => events.push(name),
+    }
+    const [status, set] = LISTS[binding](client, ['a', 'b', 'a'], callbacks)
+    await expect.poll(status).toBe('live')
+    server.emit(['a', 'b'], 'moved', 1)
+    await settled()
+    server.emit('b', 'moved', 2)
+    set(['b', 'c'])
+    await settled()
+    server.emit('a', 'moved', 'left')
+    server.emit(['a', 'b', 'c'], 'moved', 3)
+    server.gap(1000, 'b')
+    await expect.poll(() => events.join()).toBe('a,b,1,2,c,3,b')
+
+    server.deny('d')
+    set(['b', 'd'])
+    await expect.poll(status).toBe('denied')
+    server.emit('b', 'moved', 4)
+    await expect.poll(() => events.at(-1)).toBe(4)
+    server.allow('d')
+    await expect.poll(status).toBe('live')
+  },
+)
+
+test('a Vue list follows a change in place', async () => {
+  const { server, client } = start()
+  const names = ref(['a'])
+  BINDINGS.vue(client, names, {})
+  names.value.push('b')
+  await expect.poll(() => server.subscribers('b')).toBe(1)
+})
+
 test.each([
   ['room', false, 'stale,a'],
   ['room', true, 'stale,stale'],

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { familiesOf, matchChannel } from '../../../../../shared/backend/channels/family.ts'
 import { historyRules } from '../../../../../shared/backend/channels/rules.ts'
-import { createBackend, defineChannels } from '../../../../../shared/backend/index.ts'
+import { createBackend, defineChannels, payload } from '../../../../../shared/backend/index.ts'
 
 test.each([
   [{ 'a:{x}': {}, 'a:b': {} }, 'can match the same name'],
@@ -16,6 +16,12 @@ test.each([
   [{ a: { subscibe: () => true } }, 'subscibe is not an option'],
   [{ a: { subscribe: true } }, 'must be a function'],
   [{ a: { schema: {} } }, 'Standard Schema'],
+  [{ a: { events: { moved: {} } } }, 'events.moved must be a Standard Schema'],
+  [{ a: { events: ['moved'] } }, 'a schema for each name'],
+  [{ a: { events: payload() } }, 'a schema for each name'],
+  [{ a: { events: { gap: payload() } } }, 'cannot be named gap'],
+  [{ a: { events: { moved: payload() }, schema: payload() } }, 'exclude each other'],
+  [{ a: { bytes: true, schema: payload() } }, 'exclude each other'],
   [{ a: { history: 5 } }, 'history must be true'],
   [{ a: { history: { count: '5 sender yes' } } }, 'history.count must be a whole number'],
   [{ a: () => true }, 'must be an object'],
@@ -34,6 +40,7 @@ const families = familiesOf(
     'order:{id}:items': { history: true },
     'order:{id}:typing': {},
     'org:{org}:{topic}': {},
+    'inbox:{id}': { encoded: true },
   }),
 )
 
@@ -42,6 +49,11 @@ test.each([
   ['order:7:items', { id: '7' }],
   ['order:*', { id: '*' }],
   ['org:ä:b', { org: 'ä', topic: 'b' }],
+  ['order:a%3Ab', { id: 'a%3Ab' }],
+  ['inbox:a%3Ab%20%25', { id: 'a:b %' }],
+  ['inbox:a%3ab', undefined],
+  ['inbox:a@b', undefined],
+  ['inbox:%', undefined],
   ['order:7:8', undefined],
   ['order:', undefined],
   ['order:a b', undefined],

@@ -16,7 +16,7 @@ describe('a command that the server does not take', () => {
       message: '98 bytes: the server limit is 64 (ws-max-payload)',
     })
     await expect(client.call('ECHO', 'a', 'b', 'c', 'd')).rejects.toThrow(
-      '5 arguments: the server limit is 4',
+      '5 arguments: the server limit is 4 (ws-max-arguments)',
     )
     expect([server.socket.commands(), client.state.status]).toEqual([[], 'online'])
     const next = client.publish('news', 'x')

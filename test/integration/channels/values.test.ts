@@ -1,0 +1,145 @@
+import { runInNewContext } from 'node:vm'
+import { expect, onTestFinished, test } from 'vitest'
+import { z } from 'zod'
+import { createBackend, defineChannels, payload } from '../../../shared/backend/index.ts'
+import { publishStore } from '../../../web/store/index.ts'
+import { TestServer } from '../../../web/testing/index.ts'
+import { printedLines, startApplication } from '../../support/declared.ts'
+import { memoryClient } from '../../support/memory-client.ts'
+
+class Money {
+  #cents = 5
+  get cents() {
+    return this.#cents
+  }
+}
+const cycle = {}
+cycle.self = cycle
+
+/** Values that arrive, each with the form that its type promises if that differs. */
+const KEPT = [
+  ...[null, true, 0, 1.5e300, '', 'é\0\u2028😀', '\ud800', [], {}].map((value) => [value, value]),
+  [JSON.parse('{"__proto__":1,"":2}'), JSON.parse('{"__proto__":1,"":2}')],
+  [Object.create(null), {}],
+  [runInNewContext('({ a: [{}] })'), { a: [{}] }],
+  [Object.assign(new Money(), { a: 1 }), { a: 1 }],
+  [{ a: undefined }, {}],
+  [Object(5), 5],
+  [new Date(0), '1970-01-01T00:00:00.000Z'],
+  [new URL('http://a.test'), 'http://a.test/'],
+]
+
+const LOST = [
+  ...[NaN, -Infinity, Object(NaN), 1n, Symbol('a'), [undefined], Array(1), new Date(NaN)],
+  ...[new Set('a'), new Map([[1, 2]]), new WeakMap(), runInNewContext('new Set([1])'), /a/],
+  ...[Object.assign(new Error('a'), { code: 1 }), new Money(), Object.create({ a: 1 })],
+  ...[new Blob(['a']), new Headers({ a: 'b' }), new URLSearchParams('a=b'), [1].values()],
+  { toJSON: () => new Set('a') },
+  // A page's `publish` sends bytes as they are, and a schema may await a promise.
+  ...[Float32Array.of(1), new ArrayBuffer(1), Promise.resolve(1)].map((value) => ({ value })),
+]
+
+/** Released programs can rely on how `publish` converts these. */
+const CONVERTED = [
+  [{ method() {} }, {}],
+  [[Buffer.of(1)], [{ type: 'Buffer', data: [1] }]],
+]
+
+const PLACES = [
+  ['', (value) => value],
+  ['a.b', (value) => ({ a: { b: value } })],
+  ['rows[1].tags', (value) => ({ rows: [{}, { tags: value }] })],
+]
+
+const open = { subscribe: () => true, publish: () => true }
+const channels = defineChannels({
+  free: open,
+  checked: { schema: z.any(), ...open },
+  'events:{id}': { events: { value: payload() }, ...open },
+})
+
+const orThrow = (store) => async (sent) => (await sent) || Promise.reject(store.snapshot().cause)
+
+const ENTRANCES = {
+  ...Object.fromEntries(
+    ['embedded', 'library', 'page'].flatMap((who) => [
+      [`${who} publish`, (all, value) => all[who].publish('free', value)],
+      [`${who} publish with a schema`, (all, value) => all[who].publish('checked', value)],
+      [`${who} emit`, (all, value) => all[who].emit('events:1', 'value', value)],
+    ]),
+  ),
+  ...Object.fromEntries(
+    ['embedded', 'library'].flatMap((who) => [
+      [
+        `${who} batch`,
+        (all, value) => all[who].publishBatch([{ channel: 'free', payload: value }]),
+      ],
+      [
+        `${who} emit to a list`,
+        (all, value) => all[who].emit(['events:1', 'events:2'], 'value', value),
+      ],
+      [
+        `${who} emit without a declaration`,
+        (all, value) => all[who].raw.emit('events:1', 'value', value),
+      ],
+    ]),
+  ),
+  'page publish with latest': ({ page }, value) => page.publish('free', value, { latest: true }),
+  'binding publish': ({ page }, value, store = publishStore(page, 'free')) =>
+    orThrow(store)(store.snapshot().publish(value)),
+  'binding emit': ({ page }, value, store = publishStore(page, 'events:1')) =>
+    orThrow(store)(store.snapshot().emit('value', value)),
+  'test server emit': async ({ memory }, value) => memory.emit('events:1', 'value', value),
+}
+
+test.each(Object.keys(ENTRANCES))(
+  '%s delivers each kind of value, or names its path',
+  async (name) => {
+    printedLines()
+    const password = 'p'.repeat(32)
+    const directives = { 'http-api': 'yes', user: `backend on >${password} allchannels +@all` }
+    const { respcast, page, origin } = await startApplication(channels, { directives })
+    const library = createBackend({
+      channels,
+      url: `${origin}/respcast`,
+      username: 'backend',
+      password,
+    })
+    const memory = new TestServer()
+    const all = { embedded: respcast, library, memory, page: page().client }
+    const readers = [page('bob').client, memoryClient(memory.WebSocket)]
+    const arrived = []
+    for (const reader of readers) {
+      onTestFinished(() => reader.close())
+      await Promise.all([
+        reader.subscribe(['free', 'checked'], ({ data }) => arrived.push(data)).ready,
+        reader.subscribe(['events:1', 'events:2'], { on: { value: (data) => arrived.push(data) } })
+          .ready,
+        all.page.connect(),
+      ])
+    }
+
+    const send = (value) => ENTRANCES[name](all, value)
+    const isStrict = name.includes('emit')
+    const expected = []
+    for (const [path, place] of PLACES) {
+      await expect(send(place(cycle))).rejects.toThrow('circular')
+      for (const value of [...LOST, ...(isStrict ? CONVERTED.map(([given]) => given) : [])])
+        await expect(send(place(value))).rejects.toThrow(path || 'must be a JSON value, got')
+      for (const [value, result] of [...KEPT, ...(isStrict ? [] : CONVERTED)]) {
+        await send(place(value))
+        expected.push(place(result))
+      }
+    }
+    await expect.poll(() => arrived).toStrictEqual(expected)
+  },
+)
+
+test('a page without declared channels converts as JSON does, but empties nothing', async () => {
+  const server = new TestServer()
+  const client = memoryClient(server.WebSocket, { token: 'any', codec: 'json', retry: true })
+  onTestFinished(() => client.close())
+  await client.publish('a', [NaN, undefined, new Date(NaN)])
+  await expect(client.publish('a', { tags: new Set('a') })).rejects.toThrow('got Set at tags')
+  expect(server.published.map(({ text }) => text())).toEqual(['[null,null,null]'])
+})
