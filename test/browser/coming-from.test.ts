@@ -33,7 +33,7 @@ describeInChromium('docs/coming-from.md', (browser) => {
   test('its port of a Socket.IO room runs', async () => {
     const cwd = folderWith(FILES)
     createApplication(cwd)
-    writeFileSync(join(cwd, 'page.js'), await bundle(`import '${join(cwd, 'page.mjs')}'`, cwd))
+    writeFileSync(join(cwd, 'page.js'), await bundle(`import '${join(cwd, 'page.mjs')}'`))
     const server = spawn(process.execPath, ['main.mjs'], {
       cwd,
       stdio: ['ignore', 'pipe', 'inherit'],
