@@ -52,6 +52,7 @@ export type { HookFunction, HookMessage } from './hook-call.ts'
 export type { HookHandler, HookOptions, HookRoute } from './hook.ts'
 export type { BackendOptions, JwtOptions } from './settings.ts'
 export type { Snapshot } from '../snapshot.ts'
+export type { Schema } from '../standard-schema.ts'
 export type { Grants, TokenRouteOptions } from './token.ts'
 
 /** The backend API. It has no connection to close, and its methods can be destructured. */

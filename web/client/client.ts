@@ -54,6 +54,7 @@ import type {
   ConnectionState,
   FollowedSubscription,
   Identity,
+  Message,
   MessageHandler,
   RecordedMessage,
   Subscription,
@@ -457,13 +458,13 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     // The codec, or the channel map, determines the type of the handler.
     const handler = withEvents(given as MessageHandler<unknown> | undefined, options.on)
     const decode = decoderOf(this.#decoding, options.schema, options.codec)
+    const isOwn = (raw: Message): boolean => this.#sender?.isOwn(raw) === true
+    const marked = handler === given ? options : { ...options, hasEvents: true }
     const add = (one: Bytes, take: typeof handler, own: SubscribeOptions) =>
-      this.#subscriptions.add(kind, one, take, own, (raw) =>
-        this.#sender?.isOwn(raw) ? undefined : decode(raw),
-      )
+      this.#subscriptions.add(kind, one, take, own, { decode, isOwn })
     return kind === 'channel' && Array.isArray(name)
-      ? subscribeToList(add, name, handler, options)
-      : add(name as Bytes, handler, options)
+      ? subscribeToList(add, name, handler, marked)
+      : add(name as Bytes, handler, marked)
   }
 
   get #handles(): Handle[] {

@@ -41,7 +41,7 @@ import type {
   SentData,
 } from '../store/register.ts'
 import type { GroupOptions, Names, SubscriptionListOptions } from '../store/subscription-group.ts'
-import type { SubscriptionOptions, SubscriptionSnapshot } from '../store/subscription-store.ts'
+import type { EventSubscriptionOptions, SubscriptionSnapshot } from '../store/subscription-store.ts'
 import { ClientContext } from './provider.ts'
 
 /**
@@ -187,9 +187,9 @@ export function useSubscription<Name extends ChannelName>(
  * @example
  * useSubscription(`org:${org}:orders`, { onMessage: ({ data }) => apply(data), onStale: reload })
  */
-export function useSubscription<Name extends ChannelName>(
-  name: NameArgument<Name> | ListArgument<Name> | Hint,
-  options?: SubscriptionOptions<ChannelData<NoInfer<Name>>>,
+export function useSubscription<Name extends ChannelName, Listed extends ChannelName = Name>(
+  name: NameArgument<Name> | ListArgument<Listed> | Hint,
+  options?: EventSubscriptionOptions<ChannelData<NoInfer<Listed>>>,
 ): SubscriptionSnapshot
 export function useSubscription(
   name: Names,

@@ -39,6 +39,10 @@ export {
   useSubscription,
 } from './hooks.ts'
 export type { Register } from '../store/register.ts'
-export type { SubscriptionOptions, SubscriptionSnapshot } from '../store/subscription-store.ts'
+export type {
+  EventSubscriptionOptions,
+  SubscriptionOptions,
+  SubscriptionSnapshot,
+} from '../store/subscription-store.ts'
 export { RespcastProvider, useRespcastUser } from './provider.ts'
 export type { ProviderProps, SessionProviderProps } from './provider.ts'

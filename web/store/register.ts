@@ -40,7 +40,10 @@ export type NameArgument<Name extends string> =
   | null
   | undefined
 
-/** A list of names as an argument. */
+/**
+ * A list of names as an argument. Give it, like a getter or a store, a type parameter of its own that defaults to that of a plain name.
+ * With a shared one, TypeScript 5 infers the container as the name.
+ */
 export type ListArgument<Name extends string> =
   | readonly ExactName<RegisteredChannels, Name>[]
   | readonly NameHint[]

@@ -3,11 +3,15 @@ import type { Bytes } from '../client/types.ts'
 import type { AnyClient } from './channel-store.ts'
 import type { Store } from './store.ts'
 import { deliver, SubscriptionStore } from './subscription-store.ts'
-import type { SubscriptionOptions, SubscriptionSnapshot } from './subscription-store.ts'
+import type {
+  EventSubscriptionOptions,
+  SubscriptionOptions,
+  SubscriptionSnapshot,
+} from './subscription-store.ts'
 
 /** Options of a subscription to a list of channels. */
 export interface SubscriptionListOptions<Data = unknown, Name = string> extends Omit<
-  SubscriptionOptions<Data>,
+  EventSubscriptionOptions<Data>,
   'onStale'
 > {
   /** Load a channel's data here. It is called for each channel when it is first live, and whenever its messages may have been missed. */
@@ -34,10 +38,12 @@ export function subscriptionGroup(
   let held = new Map<string, Store<SubscriptionSnapshot>>()
   let current: GroupStore
 
-  const memberOf = (name: string, { codec }: GroupOptions): Store<SubscriptionSnapshot> =>
+  const memberOf = (name: string, { codec, on }: GroupOptions): Store<SubscriptionSnapshot> =>
     held.get(name) ??
     new SubscriptionStore(client, name, {
       codec,
+      // Empty, because `onMessage` dispatches the events.
+      on: on && {},
       onMessage: (message) => isFirst(message) && deliver(current.options, message),
       onStale: () => current.options.onStale?.(name),
     })

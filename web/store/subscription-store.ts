@@ -1,24 +1,28 @@
 import type { RespcastClient } from '../client/client.ts'
 import type { CodecName } from '../client/codec.ts'
-import type { BindingOptions, Handle } from '../client/registry/handle.ts'
+import type { BindingOptions } from '../client/registry/handle.ts'
 import { dispatch, type EventHandlers } from '../client/subscription/named.ts'
-import type { SubscribeOptions } from '../client/subscription/subscriber.ts'
+import type { SubscribeOptions, Subscriber } from '../client/subscription/subscriber.ts'
 import type { Bytes, Message } from '../client/types.ts'
 import type { AnyClient } from './channel-store.ts'
 import { LingeringStore, retryWhenAllowed, type DenialState } from './lingering-store.ts'
 
 /** Options of a subscription that keeps no data. The callbacks may be new at each rendering. */
 export interface SubscriptionOptions<Data = unknown> {
-  /** A handler for each named event. Other events are ignored. */
-  readonly on?: EventHandlers<Data> | undefined
-  /** Instead of the client's codec. It is read when a channel is subscribed. */
-  readonly codec?: CodecName | undefined
   /** Gets every message, in order. */
   readonly onMessage?: ((message: Message<Data>) => unknown) | undefined
   /** Load your data here. It is called when the channel is first live, and whenever messages may have been missed or publishes have failed. */
   readonly onStale?: (() => unknown) | undefined
   /** False: nothing is subscribed, and the status is `pending`. Default true. */
   readonly enabled?: boolean
+}
+
+/** {@link SubscriptionOptions} with named events. It is a type of its own, because `on` does not convert between types of data. */
+export interface EventSubscriptionOptions<Data = unknown> extends SubscriptionOptions<Data> {
+  /** A handler for each named event. Others are ignored. Events wait for the promise of `onStale`, which is repeated if it fails. */
+  readonly on?: EventHandlers<Data> | undefined
+  /** Instead of the client's codec. It is read when a channel is subscribed. */
+  readonly codec?: CodecName | undefined
 }
 
 /** State of a subscription, as components see it. A message does not change it. */
@@ -29,7 +33,7 @@ export interface SubscriptionSnapshot extends DenialState {
 
 /** Passes a message to a component's callbacks. */
 export function deliver<Data>(
-  options: Pick<SubscriptionOptions<Data>, 'on' | 'onMessage'>,
+  options: Pick<EventSubscriptionOptions<Data>, 'on' | 'onMessage'>,
   message: Message<Data>,
 ): void {
   if (options.on) dispatch(options.on, message)
@@ -38,10 +42,10 @@ export function deliver<Data>(
 
 /** Passes the messages of one channel to callbacks, while it has listeners. */
 export class SubscriptionStore<Data = unknown> extends LingeringStore<SubscriptionSnapshot> {
-  options: Omit<SubscriptionOptions<Data>, 'enabled'>
+  options: Omit<EventSubscriptionOptions<Data>, 'enabled'>
   readonly #client: AnyClient
   readonly #name: Bytes | null | undefined
-  #subscription: Handle | undefined
+  #subscription: Subscriber | undefined
   #endRetries: () => void = () => undefined
   /** A callback was skipped while the store lingered. */
   #hasSkipped = false
@@ -67,12 +71,14 @@ export class SubscriptionStore<Data = unknown> extends LingeringStore<Subscripti
   protected start(): void {
     if (this.#hasSkipped) {
       this.#hasSkipped = false
-      queueMicrotask(() => this.#call(() => this.options.onStale?.()))
+      if (this.options.on) this.#subscription?.reload()
+      else queueMicrotask(() => this.#call(() => this.options.onStale?.()))
     }
     if (this.#subscription || this.#name === null || this.#name === undefined) return
     this.#endRetries = retryWhenAllowed(this.#client, () => this.#subscription)
     const options: Omit<SubscribeOptions, 'schema'> & BindingOptions = {
       ...this.binding,
+      hasEvents: this.options.on !== undefined,
       ...(this.options.codec && { codec: this.options.codec }),
       onStale: () => this.#call(() => this.options.onStale?.()),
       on: {
@@ -90,7 +96,7 @@ export class SubscriptionStore<Data = unknown> extends LingeringStore<Subscripti
       options,
     )
     // Only the class has the `retry` that causes no token request.
-    this.#subscription = subscription as unknown as Handle
+    this.#subscription = subscription as unknown as Subscriber
     this.changeStatus(subscription.status, true)
   }
 
@@ -103,8 +109,8 @@ export class SubscriptionStore<Data = unknown> extends LingeringStore<Subscripti
   }
 
   /** The callbacks belong to a component, which may be gone or show another channel. */
-  #call(callback: () => unknown): void {
-    if (this.hasListeners) callback()
-    else this.#hasSkipped = true
+  #call(callback: () => unknown): unknown {
+    this.#hasSkipped ||= !this.hasListeners
+    return this.hasListeners ? callback() : undefined
   }
 }

@@ -30,7 +30,7 @@ import type {
 } from '../store/register.ts'
 import type { Store } from '../store/store.ts'
 import type { Names, SubscriptionListOptions } from '../store/subscription-group.ts'
-import type { SubscriptionOptions, SubscriptionSnapshot } from '../store/subscription-store.ts'
+import type { EventSubscriptionOptions, SubscriptionSnapshot } from '../store/subscription-store.ts'
 import { isOnServer, valueOf, watch } from './stores.ts'
 import type { MaybeStore, ReadableStore } from './stores.ts'
 
@@ -97,10 +97,18 @@ export function subscription<Of extends ChannelName>(
  * const orders = subscription(client, 'org:12:orders', { onMessage: apply, onStale: reload })
  * // in the markup: {$orders.error}
  */
-export function subscription<Of extends ChannelName>(
+export function subscription<
+  Of extends ChannelName,
+  Held extends ChannelName = Of,
+  Listed extends ChannelName = Held,
+>(
   client: MaybeStore<AnyClient>,
-  name: MaybeStore<NameArgument<Of> | ListArgument<Of> | Hint>,
-  options?: MaybeStore<SubscriptionOptions<ChannelData<NoInfer<Of>>>>,
+  name:
+    | NameArgument<Of>
+    | ListArgument<Listed>
+    | Hint
+    | ReadableStore<NameArgument<Held> | ListArgument<Listed>>,
+  options?: MaybeStore<EventSubscriptionOptions<ChannelData<NoInfer<Listed>>>>,
 ): ReadableStore<SubscriptionSnapshot>
 export function subscription(
   client: MaybeStore<AnyClient>,
@@ -269,7 +277,11 @@ export {
 export type { ReadableStore } from './stores.ts'
 export type { EventSender, PublishSnapshot } from '../store/publish-store.ts'
 export type { Register } from '../store/register.ts'
-export type { SubscriptionOptions, SubscriptionSnapshot } from '../store/subscription-store.ts'
+export type {
+  EventSubscriptionOptions,
+  SubscriptionOptions,
+  SubscriptionSnapshot,
+} from '../store/subscription-store.ts'
 export type { SessionOptions, UserId } from '../store/session-options.ts'
 export type {
   AnyClient,

@@ -37,7 +37,11 @@ import type {
 } from '../store/register.ts'
 import type { Store } from '../store/store.ts'
 import type { GroupOptions, Names, SubscriptionListOptions } from '../store/subscription-group.ts'
-import type { SubscriptionOptions, SubscriptionSnapshot } from '../store/subscription-store.ts'
+import type {
+  EventSubscriptionOptions,
+  SubscriptionOptions,
+  SubscriptionSnapshot,
+} from '../store/subscription-store.ts'
 import { CLIENT } from './provider.ts'
 
 /**
@@ -163,6 +167,8 @@ export type VueSubscription = Pick<SubscriptionSnapshot, 'retry'> & {
   >
 }
 
+type RefOrGetter<Value> = Readonly<Ref<Value>> | (() => Value)
+
 /** With a list of channels, an event for several of them arrives once, and a change of the list leaves the others live. */
 export function useSubscription<Name extends ChannelName>(
   names: MaybeRefOrGetter<OnlyList<Name>>,
@@ -176,9 +182,18 @@ export function useSubscription<Name extends ChannelName>(
  * @example
  * const { status, error } = useSubscription(() => `org:${props.org}:orders`, { onMessage: apply, onStale: reload })
  */
-export function useSubscription<Name extends ChannelName>(
-  name: MaybeRefOrGetter<NameArgument<Name> | ListArgument<Name> | Hint>,
-  options?: VueSubscriptionOptions<ChannelData<NoInfer<Name>>>,
+export function useSubscription<
+  Name extends ChannelName,
+  Held extends ChannelName = Name,
+  Listed extends ChannelName = Held,
+>(
+  name:
+    | NameArgument<Name>
+    | ListArgument<Listed>
+    | Hint
+    | RefOrGetter<NameArgument<Held> | ListArgument<Listed>>,
+  options?: Omit<EventSubscriptionOptions<ChannelData<NoInfer<Listed>>>, 'enabled'> &
+    Pick<VueSubscriptionOptions, 'enabled'>,
 ): VueSubscription
 export function useSubscription(
   name: MaybeRefOrGetter<Names>,
@@ -311,7 +326,11 @@ export {
 } from '../client/index.ts'
 export type { EventSender, PublishSnapshot } from '../store/publish-store.ts'
 export type { Register } from '../store/register.ts'
-export type { SubscriptionOptions, SubscriptionSnapshot } from '../store/subscription-store.ts'
+export type {
+  EventSubscriptionOptions,
+  SubscriptionOptions,
+  SubscriptionSnapshot,
+} from '../store/subscription-store.ts'
 export type { SessionOptions, UserId } from '../store/session-options.ts'
 export type {
   AnyClient,

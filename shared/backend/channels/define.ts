@@ -53,8 +53,8 @@ export function defineChannels<
   Schemas,
   Incoming = Request,
   Events = unknown,
-  const Bytes = unknown,
-  const Histories = unknown,
+  Bytes = unknown,
+  Histories = unknown,
 >(
   definitions: { readonly [Key in Template]: ChannelDeclaration<Key, Incoming> } & Each<
     'schema',

@@ -168,7 +168,7 @@ export interface ChannelMethods<Of extends AnyChannels, Inputs = Of[typeof INPUT
   /** Validates a named event, publishes it to one channel or several, and returns the sum of their receiver counts. */
   emit<Name extends NameIn<Inputs>, Event extends keyof EventsIn<Of, Name> & string>(
     this: void,
-    channels: ExactName<Of, Name> | NameHint<Of> | readonly ExactName<Of, Name>[],
+    channels: Name | NameHint<Of> | readonly Name[],
     event: Event,
     ...args: EmitArguments<EventsIn<Of, Name>, Event, EmitOptions>
   ): Promise<number>

@@ -26,7 +26,8 @@ const PARTS = Object.entries({
   'Tokens and authorize': /token|renewals|refresh/,
   'Connection and reconnects': /connection\/|browser-environment|close-codes|backoff/,
   'History and resuming': /subscription\/(cursor|feed|follow|history|past)|position|outages/,
-  'Events, lists and latest': /named|subscription\/list|subscription-group|latest|unawaited/,
+  'Events, lists and latest':
+    /named|subscription\/(list|loads)|subscription-group|latest|unawaited/,
   'Payload checks': /shared\/json|second-run/,
   Subscriptions: /subscription\/|registry\//,
   RESP: /shared\/resp\//,

@@ -11,6 +11,7 @@ const SETUP = `
   import * as svelte from 'respcast/svelte'
   import { TestServer } from 'respcast/testing'
   import * as vue from 'respcast/vue'
+  import { computed } from 'vue'
   import * as v from 'valibot'
 
   interface Card { id: number; at: Date }
@@ -21,7 +22,7 @@ const SETUP = `
       history: true,
       subscribe: (user, { id }) => user === id,
     },
-    'user:{id}': { events: { moved: payload<Card>(), counted: v.number() } },
+    'user:{id}': { events: { moved: payload<Card>(), counted: v.number() }, history: false },
     'scene:{id}': { bytes: true, subscribe: (user, { id }) => user === id },
     'count:{id}': { schema: Count },
     'any:{id}': {},
@@ -35,6 +36,7 @@ const SETUP = `
   const attached = await attach(createServer(), { channels })
   const client = connect<typeof channels>('/respcast', { authorize: '/api/token' })
   const server = new TestServer<typeof channels>()
+  declare function store<Value>(value: Value): svelte.ReadableStore<Value>
   declare function read<Value>(store: svelte.ReadableStore<Value>): Value
 `
 
@@ -68,6 +70,8 @@ const CASES = [
     [`'counted', 5)`, /'number' is not assignable to parameter of type 'string'/],
     [`'moved')`, /Expected \d-\d arguments/],
   ],
+  [BACKENDS.map((each) => `${each}.emit(boards, `), [`'cleared')`]],
+  [to(EMITS, `'board:1:more'`), [`'moved', card)`, /not assignable/]],
   [to(EMITS, `'any:1'`), [`'anything', 1)`]],
   [
     [...to(EMITS, `'scene:1'`), ...to(EMITS, `'count:1'`)],
@@ -84,7 +88,12 @@ const CASES = [
   [to(PUBLISHES, `'scene:1'`), ['bytes)'], ['card)', /not assignable/]],
   [to(PUBLISHES, 'loose'), [`'5')`, /as const/]],
   [
-    SUBSCRIBES.flatMap((call) => [`${call}'board:1', `, `${call}boards, `]),
+    [`'board:1' as const`, 'boards'].flatMap((names) => [
+      ...SUBSCRIBES.map((call) => `${call}${names}, `),
+      `vue.useSubscription(() => ${names}, `,
+      `vue.useSubscription(computed(() => ${names}), `,
+      `svelte.subscription(client, store(${names}), `,
+    ]),
     [
       '{ on: { moved: show, counted: (n, { subject }) => n.toFixed() + subject, message: (text) => text.trim() } })',
     ],
@@ -129,6 +138,8 @@ const CASES = [
     ],
     [`backend.publishBatch([{ channel: 'board:1', payload: { event: 'moved', data: card } }])`],
     [`client.subscribe(JSON.parse('')).dropped`],
+    [`((options: react.SubscriptionOptions<number>): react.SubscriptionOptions<1> => options)`],
+    [`((options: react.SubscriptionOptions) => react.useSubscription('count:1', options))`],
     [`createBackend().emit([loose], 'any', 1)`],
     [`connect('/ws').subscribe(loose, { on: { any: show, gap: ({ spanMs }) => spanMs } })`],
     [`connect('/ws').emit(loose, 'any', 1, { latest: true })`],

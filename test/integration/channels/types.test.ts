@@ -170,7 +170,7 @@ const SURROUNDINGS = {
   },
   'docs/events.md': {
     'db.ts': `export interface Card { id: number; board: number }
-      export declare const db: { isMember(...ids: string[]): boolean; moveCard(id: string, to: unknown): Promise<Card> }`,
+      export declare const db: Record<'isMember' | 'isMuted' | 'saveEvent', (...args: string[]) => Promise<boolean>> & { moveCard(id: string, to: unknown): Promise<Card> }`,
     'server.ts': `import { channels } from './channels.ts'
       export declare const app: import('express').Express
       export const respcast = await (await import('respcast')).attach(app.listen(), { channels })

@@ -16,6 +16,8 @@ export interface BindingOptions {
   readonly rendered?: () => Promise<void>
   /** Publishes may have failed, although no message is missing. */
   readonly onOutage?: (span: Gap) => void
+  /** The handler dispatches named events. See `Loads`. */
+  readonly hasEvents?: boolean
   /** See `Subscriber.reload`. */
   readonly onReload?: () => void
   /** See `Subscriber.loadedMs`. Given by a binding that continues an earlier subscription. */

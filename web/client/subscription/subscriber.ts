@@ -1,6 +1,7 @@
 import { formatPosition } from '../../../shared/position.ts'
 import type { Position } from '../../../shared/position.ts'
 import type { AnyCodec, CodecName } from '../codec.ts'
+import type { Environment } from '../environment.ts'
 import { ClosedError, OverflowError } from '../errors.ts'
 import type { RespcastError } from '../errors.ts'
 import { deferred, Handle } from '../registry/handle.ts'
@@ -11,6 +12,7 @@ import { isAfter, justBefore } from './cursor.ts'
 import type { Cursor, From } from './cursor.ts'
 import type { Decoder } from './decoder.ts'
 import type { Reader } from './feed.ts'
+import { Loads } from './loads.ts'
 import { MessageBuffer } from './message-buffer.ts'
 import type { BufferOptions, Waiting } from './message-buffer.ts'
 import { Sequence } from './sequence.ts'
@@ -43,7 +45,8 @@ export interface SubscribeOptions {
   readonly latest?: boolean | undefined
   /**
    * Load the channel's state here. It is called when the subscription is first live, and once it is live after a gap or an outage of the
-   * server. With it, a channel that has a history rule resumes after a reconnect.
+   * server. With it, a channel that has a history rule resumes after a reconnect. Named events wait for its promise, and it is then
+   * repeated if it fails.
    */
   readonly onStale?: (() => unknown) | undefined
   /** Limits of the buffer for `for await`. */
@@ -60,6 +63,9 @@ export interface SubscriberParts extends HandleParts {
   readonly handler: MessageHandler<unknown> | undefined
   readonly options: SubscribeOptions & BindingOptions
   readonly decode: Decoder
+  /** Reports whether this client has sent or caused a message, and so skips it. */
+  readonly isOwn: (raw: Message) => boolean
+  readonly environment: Environment
   readonly cursor: Cursor
   readonly outages: Outages
   /** See {@link Subscriber.uncertainMs}. */
@@ -85,6 +91,7 @@ export class Subscriber extends Handle implements Untyped {
   loadedMs: number | undefined
   readonly #parts: SubscriberParts
   readonly #sequence = new Sequence()
+  readonly #loads: Loads | undefined
   #buffer: MessageBuffer
   #caughtUp = deferred()
   /** Messages are buffered for an iterator: no handler or listener takes them. */
@@ -111,6 +118,15 @@ export class Subscriber extends Handle implements Untyped {
     if (cursor.position && !options.onStale) {
       this.#loadedAt = cursor.position
       this.loadedMs = options.loadedMs ?? parts.outages.nowMs
+    }
+    if (options.hasEvents && options.onStale) {
+      this.#loads = new Loads({
+        environment: parts.environment,
+        load: options.onStale,
+        hold: (until) => this.#sequence.run(until, this.#delivered, () => this.#noteRoom()),
+        again: () => this.reload(),
+        report: (error) => parts.events.report(error),
+      })
     }
     this.reader = {
       cursor,
@@ -203,14 +219,20 @@ export class Subscriber extends Handle implements Untyped {
   deliver(raw: Message): void {
     const { cursor, decode, events, handler } = this.#parts
     const position = (this.#delivered = cursor.position)
-    this.#sequence.run(decode(raw), position && justBefore(position), (message) => {
-      if (message) {
-        events.guard(() => handler?.(message))
-        if (this.listened.has('message')) this.dispatch('message', message)
-        if (this.#keeps && !this.error) this.#keep({ message, position })
-      }
-      this.#noteRoom()
-    })
+    const isOwn = this.#parts.isOwn(raw)
+    if (isOwn) this.#loads?.outdate()
+    this.#sequence.run(
+      isOwn ? undefined : decode(raw),
+      position && justBefore(position),
+      (message) => {
+        if (message) {
+          events.guard(() => handler?.(message))
+          if (this.listened.has('message')) this.dispatch('message', message)
+          if (this.#keeps && !this.error) this.#keep({ message, position })
+        }
+        this.#noteRoom()
+      },
+    )
   }
 
   /** Reports a gap that ends at its cursor. */
@@ -231,6 +253,7 @@ export class Subscriber extends Handle implements Untyped {
     // Its position stays before the messages that the application will never get.
     cursor.position = isClosed ? this.#taken : (this.#sequence.position ?? cursor.position)
     this.#sequence.clear()
+    this.#loads?.stop()
     this.#caughtUp.reject(error)
     this.#buffer.end(isClosed ? undefined : error)
     super.end(error)
@@ -257,8 +280,9 @@ export class Subscriber extends Handle implements Untyped {
     this.#hasLoaded = true
     this.#loadedAt = undefined
     this.loadedMs = outages.nowMs
-    if (!this.error)
-      events.guard(() => (options.onStale ? options.onStale() : options.onReload?.()))
+    if (this.error) return
+    if (this.#loads) this.#loads.run()
+    else events.guard(() => (options.onStale ? options.onStale() : options.onReload?.()))
   }
 
   /** A position alone cannot show that the state is older than an outage, since the head of a gateway stands still during one. */

@@ -9,11 +9,10 @@ import { isAwaited, isHeld, Registry } from '../registry/registry.ts'
 import type { Entry, RegistryParts, Trial } from '../registry/registry.ts'
 import { cursorOf, optionsOf } from './cursor.ts'
 import type { Cursor } from './cursor.ts'
-import type { Decoder } from './decoder.ts'
 import { Feed } from './feed.ts'
 import { follow } from './follow.ts'
 import { Subscriber } from './subscriber.ts'
-import type { SubscribeOptions } from './subscriber.ts'
+import type { SubscribeOptions, SubscriberParts } from './subscriber.ts'
 import { COMMANDS, FOLLOW, KINDS, messageOf } from './pushes.ts'
 import type { Bytes, Cause, MessageHandler, SubscriptionKind } from '../types.ts'
 
@@ -56,11 +55,11 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
     name: Bytes,
     handler: MessageHandler<unknown> | undefined,
     options: SubscribeOptions,
-    decode: Decoder,
+    reading: Pick<SubscriberParts, 'decode' | 'isOwn'>,
   ): Subscriber {
     const bytes = bytesOf(name, kind === 'pattern' ? 'A pattern' : 'A channel')
     const key = byteString(bytes)
-    const { events, outages } = this.parts
+    const { environment, events, outages } = this.parts
     const subscriber: Subscriber = new Subscriber({
       kind,
       name: utf8Text(bytes),
@@ -73,7 +72,8 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
           ? outages.isPaused('history')
           : outages.isPaused('plain') || outages.isPaused(`plain:${key}`),
       cursor: cursorOf(options.from ?? 'now', Boolean(options.latest)),
-      decode,
+      ...reading,
+      environment,
       join: () => this.#join({ kind, bytes, key, id }, subscriber),
       leave: (error) => this.remove(id, subscriber, error),
       uncertainMs: () => this.#uncertainMs(id, subscriber),
