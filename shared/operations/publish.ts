@@ -1,4 +1,11 @@
-import { bytesOfString, hasLoneSurrogate, LONE_SURROGATE, utf8Length } from '../bytes.ts'
+import {
+  bytesOfString,
+  byteString,
+  hasLoneSurrogate,
+  LONE_SURROGATE,
+  utf8ByteString,
+  utf8Length,
+} from '../bytes.ts'
 import type { CommandArgument } from '../resp/command.ts'
 import { isError, type RespValue } from '../resp/types.ts'
 import { MAX_BATCH_MESSAGES, MAX_ID_BYTES, NOT_PUBLISHED } from '../retry-window.ts'
@@ -73,6 +80,7 @@ export const publish = operation({
     const commands = messages.map((message, at) =>
       commandOf(message, `messages[${at}].`, defaultId && `${defaultId}/${at}`),
     )
+    checkIds(messages)
     const replies = await sendAll(link, commands)
     if (replies.some(isError)) throw failureOf(commands, replies)
     const results = replies.map((reply) => ({ receivers: Number(reply) }))
@@ -101,6 +109,35 @@ export function checkMessage(message: unknown, at: number): void {
     if (utf8Length(value) > most) throw fail(`must be at most ${most} bytes`)
   }
   commandOf(message, `${path}.`, undefined)
+}
+
+/**
+ * Rejects a batch that uses one id for different messages, of which only the first would be published. The code is `BADREQUEST`, after
+ * which a library that has merged independent calls sends them apart.
+ *
+ * @throws {BackendError}
+ */
+export function checkIds(messages: readonly unknown[]): void {
+  const firstUses = new Map<string, number>()
+  const contentAt = (at: number): string[] => {
+    checkMessage(messages[at], at)
+    return commandOf(messages[at] as ValueOf<typeof MESSAGE>, '', undefined).map((word) =>
+      word instanceof Uint8Array ? byteString(word) : utf8ByteString(word),
+    )
+  }
+  for (const [at, message] of messages.entries()) {
+    const id = isFields(message) && message['id']
+    if (typeof id !== 'string') continue
+    const first = firstUses.get(id) ?? at
+    firstUses.set(id, first)
+    if (first === at) continue
+    const content = contentAt(first)
+    if (contentAt(at).every((word, index) => word === content[index])) continue
+    throw badArgument(
+      `messages[${at}].id`,
+      `is also the id of messages[${first}], which has another channel or payload. Give each message its own id`,
+    )
+  }
 }
 
 /** @param path Precedes the argument's name in errors. */

@@ -1,6 +1,6 @@
 import { BackendError, unknownOutcome } from '../../operations/error.ts'
 import type { CallOptions, Invoke } from '../../operations/methods.ts'
-import { checkMessage } from '../../operations/publish.ts'
+import { checkIds, checkMessage } from '../../operations/publish.ts'
 import type { ResultOf } from '../../operations/table.ts'
 import { checkCall } from '../checks.ts'
 import { monotonicMs } from '../clock.ts'
@@ -27,6 +27,7 @@ async function publishParts(
   const { signal, timeoutMs } = options
   const endMs = timeoutMs && monotonicMs() + timeoutMs
   const messages = input['messages'] as readonly Fields[]
+  checkIds(messages)
   const counts: (number | null)[] = []
   const failures: BackendError[] = []
   while (counts.length < messages.length) {

@@ -376,6 +376,11 @@ export function testOperations(setUp: () => Promise<Directives[]>): void {
     expect(await backend('publish', { channel, payload: 'x', id: channel })).toMatchObject({
       code: 'KEYREUSED',
     })
+    const clashing = ['x', 'y'].map((payload) => ({ channel, payload, id: `${channel}both` }))
+    expect(await backend('publish', { messages: clashing })).toMatchObject({
+      code: 'BADREQUEST',
+      message: expect.stringMatching(/messages\[1].*messages\[0]/),
+    })
     const late = { 'respcast-retry-age': '300000' }
     expect(await backend('publish', { channel, payload: 'x', id: 'late' }, late)).toMatchObject({
       code: 'UNKNOWN',

@@ -68,6 +68,35 @@ export function batchingSuite(dist?: string) {
     expect(await kept('room:heard')).toHaveLength(2 * (3 + 8))
   })
 
+  test('one id for different messages fails a publishBatch unsent, but only one of merged calls', async () => {
+    const { backend, statuses, kept } = await start()
+    const first = { channel: 'room:1', payload: 'é', id: 'a' }
+    for (const [between, change] of [
+      [0, { channel: 'room:2' }],
+      [300, { payload: 'y' }],
+    ]) {
+      const others = times(between, () => ({ channel: 'room:1', payload: 'x' }))
+      expect(
+        await outcomeOf(backend.publishBatch([first, ...others, { ...first, ...change }])),
+      ).toMatchObject({
+        code: 'BADREQUEST',
+        message: expect.stringContaining(
+          `messages[${between + 1}].id is also the id of messages[0]`,
+        ),
+      })
+    }
+    expect(statuses).toEqual([])
+    await backend.publishBatch([first, first, { ...first, payload: Buffer.from('é') }])
+    expect(await kept('room:1')).toEqual(['é'])
+    const merged = await Promise.all(
+      ['b', 'b', 'c', undefined].map((id, at) =>
+        outcomeOf(backend.publish('room:3', `${at}`, { id })),
+      ),
+    )
+    expect(merged.flatMap(({ code }) => code ?? [])).toEqual(['KEYREUSED'])
+    expect(await kept('room:3')).toHaveLength(3)
+  })
+
   test.each([
     ['the defaults', [], 20],
     ['no ids', ['--http-idempotency-window', '0'], 20],
