@@ -4,10 +4,12 @@ import type { Invoke } from '../../shared/operations/methods.ts'
 import { operationOf } from '../../shared/operations/table.ts'
 import type { CommandCatalog } from '../acl/catalog.ts'
 import { unrestrictedUser } from '../acl/rules.ts'
+import { toByteString } from '../base/byte-string.ts'
 import type { Timer } from '../base/clock.ts'
 import type { Scheduler } from '../base/scheduler.ts'
 import type { Startup } from '../base/startup.ts'
 import { CLOSES } from '../client/close.ts'
+import type { Followers } from '../history/followers.ts'
 import type { Admission } from '../transport/admission.ts'
 import { connectBackend, type ReceptionHost } from '../transport/reception.ts'
 import { CallerLink } from './link.ts'
@@ -29,6 +31,7 @@ const TIMEOUT_MS = 30_000
 /** The parts of the server that an application's calls use. */
 export interface InProcessHost extends ReceptionHost {
   readonly admission: Pick<Admission, 'closing'>
+  readonly followers: Pick<Followers, 'expectBurst'>
   readonly scheduler: Scheduler
   readonly startup: Pick<Startup, 'pending'>
   readonly table: { readonly catalog: CommandCatalog }
@@ -45,6 +48,10 @@ export function invokeInProcess(host: InProcessHost): Invoke {
     const limitMs = timeoutMs ?? TIMEOUT_MS + (operation.waitMs?.(input) ?? 0)
     signal?.throwIfAborted()
     if (host.admission.closing) throw stoppedError()
+    if (name === 'publish') {
+      for (const { channel = '' } of (input['messages'] ?? [input]) as { channel?: string }[])
+        host.followers.expectBurst(toByteString(channel))
+    }
     const caller = connectBackend(host, PEER)
     host.clients.setIdentity(caller.client, { user, ceilings: [], token: undefined })
     caller.client.authenticate()

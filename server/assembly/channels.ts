@@ -2,6 +2,7 @@ import { Client } from '../client/client.ts'
 import { CLOSES } from '../client/close.ts'
 import { OutageNotices } from '../client/outage-notice.ts'
 import { BlockedReads } from '../history/blocked-reads.ts'
+import { Bursts } from '../history/bursts.ts'
 import { createHistory } from '../history/create.ts'
 import { Followers } from '../history/followers.ts'
 import { SnapshotFile } from '../history/snapshot/snapshot-file.ts'
@@ -28,8 +29,11 @@ export function createChannels(host: Environment & Connections & Routing & Token
   })
   const snapshot = new SnapshotFile({ ...host, history, ids: broker.memoryIds })
   const blockedReads = new BlockedReads(history)
+  const bursts = new Bursts(clock)
+  host.clients.onClosed(({ output }) => bursts.end(output))
   const followers = new Followers({
     blockedReads,
+    bursts,
     clock,
     registry,
     scheduler,

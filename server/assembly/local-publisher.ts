@@ -20,7 +20,7 @@ export type LocalPublish = (
 ) => number | Promise<number>
 
 export function localPublisher(host: Environment & Routing & Channels): LocalPublish {
-  const { broker, counters, history, snapshot, startup } = host
+  const { broker, counters, followers, history, snapshot, startup } = host
   return function publish(space, channel, payload): ReturnType<LocalPublish> {
     if (
       snapshot.isFinal &&
@@ -43,6 +43,7 @@ export function localPublisher(host: Environment & Routing & Channels): LocalPub
       return answer
     }
     const message = { space, key: channel.toString('latin1'), payload: payloadOf(payload) }
+    followers.expectBurst(message.key)
     let settle: (answer: PublishAnswer) => void = () => {}
     const answer =
       broker.reservedError(space, message.key) ?? broker.publish(message, (later) => settle(later))

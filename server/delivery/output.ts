@@ -24,7 +24,7 @@ export interface Pacer {
   /** Queued bytes that the output limits disregard, because the pacer bounds them. */
   readonly exemptBytes: number
   /** Asked before the output joins a shared `xmessage` segment with so many bytes. If it declines, the pacer sends them later. */
-  admits(bytes: number): boolean
+  admits(bytes: number, segment: Segment): boolean
   /** The socket has taken everything that was written. */
   drained(): void
   /** Queues the position that the client can resume from, if it has moved. */
@@ -151,7 +151,7 @@ export class Output<Owner extends OutputOwner = OutputOwner> implements Writer {
     if (this.#isClosed) return
     const queue = this.#pushQueue()
     if (this.pacer !== undefined && segment.kind === 'xmessage' && !queue.isOpenAt(segment)) {
-      if (!this.pacer.admits(segment.length - start)) return
+      if (!this.pacer.admits(segment.length - start, segment)) return
     }
     queue.attach(segment, start)
     this.#wantFlush(false)

@@ -18,6 +18,9 @@ import type { RespcastHandle } from './handle.ts'
 
 type Method<Result> = (...args: unknown[]) => Promise<Result>
 
+/** A loop of awaited publishes never reaches the event loop by itself. After this many bytes, one waits until they are written. */
+const UNWRITTEN_BYTES = 65_536
+
 /** Builds `publish` and `spublish`. */
 export function publishMethods(
   core: HttpHost,
@@ -31,6 +34,13 @@ export function publishMethods(
     result.catch((error: Error) => peerLog.write('invalidText', () => ({ cause: error.message })))
     return result
   }
+  let unwrittenBytes = 0
+  const paced = (receivers: number, bytes: number): Promise<number> => {
+    if (receivers > 0) unwrittenBytes += bytes
+    if (unwrittenBytes < UNWRITTEN_BYTES) return Promise.resolve(receivers)
+    unwrittenBytes = 0
+    return new Promise((resolve) => core.flusher.whenRoom(() => resolve(receivers)))
+  }
   const direct = (
     name: keyof RespcastHandle,
     channel: unknown,
@@ -43,8 +53,9 @@ export function publishMethods(
     const run = (): Promise<number> => {
       const space = name === 'publish' ? 'channel' : 'shard'
       const receivers = core.publish(space, message.channel, message.payload)
-      if (typeof receivers === 'number') count = receivers
-      return Promise.resolve(receivers)
+      if (typeof receivers !== 'number') return receivers
+      count = receivers
+      return paced(receivers, message.channel.length + message.payload.length)
     }
     // The core's own rejection comes first, because it has another code.
     if (core.hasStopped()) return logged(run().then(() => Promise.reject(stoppedError())))

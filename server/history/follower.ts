@@ -3,13 +3,14 @@ import type { Scheduler } from '../base/scheduler.ts'
 import type { Pacer } from '../delivery/output.ts'
 import { Segment } from '../delivery/segment.ts'
 import type { Subscriber } from '../pubsub/subscriber.ts'
+import type { Bursts } from './bursts.ts'
 import { LIVE_SEGMENT_BYTES, type Feed } from './feed.ts'
 import { gapFrame, positionFrame } from './frames.ts'
 import { Backlog, ReplayStep, type Cursor } from './replay.ts'
 import type { SortedList } from '../base/sorted-list.ts'
 import type { HistoryStore } from './store.ts'
 
-/** The most that followed messages hold in a client's output, unless a single message is larger. */
+/** The most that followed messages hold in a client's output, except for a single larger message or a burst. */
 const MAX_QUEUED_BYTES = 524_288
 
 /** A socket that is blocked with more than this waiting is slow. */
@@ -26,6 +27,7 @@ export interface FollowerCounters {
 }
 
 export interface FollowerParts {
+  readonly bursts: Bursts
   readonly store: HistoryStore
   readonly scheduler: Scheduler
   readonly counters: FollowerCounters
@@ -114,11 +116,23 @@ export class Follower implements Pacer {
     this.checkpoint()
   }
 
-  admits(bytes: number): boolean {
+  admits(bytes: number, segment?: Segment): boolean {
     // The segment keeps growing after this check.
     if (this.#hasRoom(bytes + LIVE_SEGMENT_BYTES)) return true
+    if (segment && this.#admitsBurst(bytes, segment)) return true
     this.fallBehind()
     return false
+  }
+
+  #admitsBurst(bytes: number, segment: Segment): boolean {
+    const { output } = this.#subscriber
+    const { bursts } = this.#parts
+    const cursor = this.#cursors.get(segment.name)
+    // Once it has begun, any channel counts, because all of them fall behind together.
+    if (!bursts.has(output) && !(cursor && bursts.mayBegin(cursor, bytes))) return false
+    if (!bursts.admits(output, segment, Math.max(bytes, LIVE_SEGMENT_BYTES))) return false
+    this.exemptBytes = Math.max(this.exemptBytes, output.heldBytes + bytes + LIVE_SEGMENT_BYTES)
+    return true
   }
 
   /**
@@ -149,6 +163,8 @@ export class Follower implements Pacer {
 
   drained(): void {
     const { output } = this.#subscriber
+    if (output.heldBytes <= SLOW_BYTES && this.#parts.bursts.end(output))
+      this.exemptBytes = MAX_QUEUED_BYTES
     if (this.#cursors.size === 0 && output.heldBytes === 0) output.pacer = undefined
     if (this.#behind === undefined || this.#isStepDue) return
     this.#isStepDue = true

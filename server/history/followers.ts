@@ -5,6 +5,7 @@ import type { Turn } from '../delivery/turn.ts'
 import type { Registry } from '../pubsub/registry.ts'
 import type { Subscriber } from '../pubsub/subscriber.ts'
 import type { BlockedReads } from './blocked-reads.ts'
+import type { Bursts } from './bursts.ts'
 import { Feed, type FeedParts } from './feed.ts'
 import { Follower, type FollowerCounters, type FollowerParts } from './follower.ts'
 import type { FollowMode } from './frames.ts'
@@ -24,6 +25,7 @@ export interface FollowRequest extends FollowMode {
 interface FollowersParts {
   /** They are woken by the same events. */
   readonly blockedReads: BlockedReads
+  readonly bursts: Bursts
   readonly clock: Clock
   readonly registry: Registry
   readonly scheduler: Scheduler
@@ -46,6 +48,7 @@ export class Followers {
 
   constructor({
     blockedReads,
+    bursts,
     clock,
     registry,
     scheduler,
@@ -55,7 +58,13 @@ export class Followers {
   }: FollowersParts) {
     this.#registry = registry
     const holding = new SortedList<Feed>((a, b) => a.heldNumber - b.heldNumber)
-    this.#followerParts = { store, scheduler, holding, counters: this.counters }
+    this.#followerParts = {
+      bursts,
+      store,
+      scheduler,
+      holding,
+      counters: this.counters,
+    }
     this.#feedParts = {
       clock,
       holding,
@@ -133,6 +142,12 @@ export class Followers {
     const { store } = this.#followerParts
     const { after, epoch, forgiven } = bookmarkAt(start, store.log.read(channel, feed.rule), store)
     follower.add({ feed, isLatest, hasTime, after, epoch, forgiven })
+  }
+
+  /** Called before an embedding application publishes to a channel. */
+  expectBurst(channel: string): void {
+    const feed = this.#feeds.get(channel)
+    if (feed) this.#followerParts.bursts.expect(feed)
   }
 
   /** Starts the replay of the channels that were added. */

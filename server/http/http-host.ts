@@ -7,6 +7,7 @@ import type { Broker } from '../broker/broker.ts'
 import type { BrokerStatus } from '../broker/status.ts'
 import type { Health } from '../command/server/health.ts'
 import type { Config } from '../config/store.ts'
+import type { Flusher } from '../delivery/flusher.ts'
 import type { HistoryStore } from '../history/store.ts'
 import type { PublishHooks } from '../hook/hooks.ts'
 import type { Presence } from '../presence/presence.ts'
@@ -23,8 +24,9 @@ export interface HttpHost extends ReceptionHost, EventStreamHost {
   readonly history: Pick<HistoryStore, 'head' | 'rules' | 'want'>
   readonly hooks: Pick<PublishHooks, 'add' | 'addFallback' | 'keys'>
   readonly authenticator: MethodsHost['authenticator']
+  readonly followers: MethodsHost['followers']
   readonly presence: Pick<Presence, 'hasRule'>
-  readonly flusher: ReceptionHost['flusher']
+  readonly flusher: ReceptionHost['flusher'] & Pick<Flusher, 'whenRoom'>
   readonly config: Config
   readonly table: { readonly catalog: CommandCatalog }
   readonly scheduler: Scheduler
