@@ -24,6 +24,7 @@ export function createChannels(host: Environment & Connections & Routing & Token
   const history = createHistory({
     ...stored,
     log,
+    peerLog: host.peerLog,
     sharedClock: host.sharedClock,
     atEndOfTurn: (callback) => flusher.beforeWrites(callback),
   })

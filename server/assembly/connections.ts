@@ -1,10 +1,12 @@
 import type { Acl } from '../acl/create.ts'
 import type { Client } from '../client/client.ts'
 import { ClientTable } from '../client/clients.ts'
+import { CLOSES } from '../client/close.ts'
 import { ClientEviction } from '../client/eviction.ts'
 import { transportLimits } from '../client/limits.ts'
 import { applyUserChanges } from '../client/lost-subscriptions.ts'
 import { OutputGuard } from '../client/output-limits.ts'
+import { PublicLimits } from '../client/public-limits.ts'
 import { ReloadSlots } from '../client/reload-slots.ts'
 import { ReplyRates } from '../client/reply-rates.ts'
 import { SubscriptionRates } from '../client/subscription-rates.ts'
@@ -25,9 +27,12 @@ export function createConnections(host: Environment & Acl, arenas = new ArenaPoo
   clients.onClosed(({ origin: { id, address } }, cause) => {
     counters.countClose(cause.name)
     peerLog.write('clientClosed', () => ({ id, address, cause: cause.name }))
+    if (cause.name === CLOSES.messageTooLarge.name)
+      peerLog.write('commandTooLarge', () => ({ id, address, reason: cause.close?.reason }))
   })
   users.onChange((changes) => applyUserChanges(clients, changes))
-  const limited = { ...host, clients }
+  const publicLimits = new PublicLimits(host)
+  const limited = { ...host, clients, publicLimits }
   const guard = new OutputGuard(limited)
   const eviction = new ClientEviction(limited)
   const deliveryTurn = new Turn(arenas)
@@ -37,6 +42,7 @@ export function createConnections(host: Environment & Acl, arenas = new ArenaPoo
     deliveryTurn,
     eviction,
     guard,
+    publicLimits,
     admission: new Admission(limited),
     flusher: new Flusher<Client>({
       atEndOfTurn,
@@ -49,8 +55,8 @@ export function createConnections(host: Environment & Acl, arenas = new ArenaPoo
     }),
     limits: transportLimits(config),
     reloadSlots: new ReloadSlots(clock, host.random),
-    replyRates: new ReplyRates(clock, config, counters),
-    subscriptionRates: new SubscriptionRates(clock, config),
+    replyRates: new ReplyRates(clock, publicLimits, counters),
+    subscriptionRates: new SubscriptionRates(clock, publicLimits),
     turns: new RoundRobin({ atEndOfTurn, nowMs }),
   }
 }

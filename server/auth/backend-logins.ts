@@ -2,7 +2,7 @@ import { hashPassword } from '../acl/password.ts'
 import { networkOf } from '../base/addresses.ts'
 import type { Clock } from '../base/clock.ts'
 import { AddressRates } from '../client/peer-rates.ts'
-import type { Config } from '../config/store.ts'
+import type { PublicLimits } from '../client/public-limits.ts'
 
 /** How long a login is remembered, and how many are. The oldest is evicted. */
 const KNOWN_MS = 600_000
@@ -26,12 +26,12 @@ export interface LoginAttempt {
  * each call is a login.
  */
 export class BackendLogins {
-  readonly #host: { readonly clock: Clock; readonly config: Config }
+  readonly #host: { readonly clock: Clock; readonly publicLimits: PublicLimits }
   readonly #failures = new AddressRates()
   /** The last login of each network, and of each digest of a network and credentials. Oldest first. */
   readonly #known = new Map<string, number>()
 
-  constructor(host: { readonly clock: Clock; readonly config: Config }) {
+  constructor(host: { readonly clock: Clock; readonly publicLimits: PublicLimits }) {
     this.#host = host
   }
 
@@ -46,13 +46,18 @@ export class BackendLogins {
    * @returns Undefined if the address has failed too often.
    */
   begin(ip: string, { user, password }: Credentials): LoginAttempt | undefined {
-    const { clock, config } = this.#host
-    const perSecond = config.integer('http-connection-rate-per-ip')
+    const { clock, publicLimits } = this.#host
+    const perSecond = publicLimits.threshold('http-connection-rate-per-ip')
     if (perSecond === 0 || ip === '') return { end() {} }
     const network = networkOf(ip)
     const login = hashPassword(`${network} ${user}:${password}`)
     const isCounted = !this.#isKnown(login)
-    if (isCounted && !this.#failures.admits(ip, perSecond, clock.monotonicMs())) return undefined
+    if (
+      isCounted &&
+      !this.#failures.admits(ip, perSecond, clock.monotonicMs()) &&
+      publicLimits.exceeded('http-connection-rate-per-ip')
+    )
+      return undefined
     const end = (isLoggedIn: boolean): void => {
       if (!isLoggedIn) return void this.#known.delete(login)
       const nowMs = clock.monotonicMs()

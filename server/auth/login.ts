@@ -23,6 +23,7 @@ import { comesByHttp, type Client } from '../client/client.ts'
 import type { ClientTable } from '../client/clients.ts'
 import { CLOSES, closeWith, type CodedCause } from '../client/close.ts'
 import { describeClient } from '../client/describe.ts'
+import type { PublicLimits } from '../client/public-limits.ts'
 import { LoginFailures, type LoginFailure } from './login-failures.ts'
 import { RecentUsers } from './recent-users.ts'
 import { signedUser } from './signed-user.ts'
@@ -169,6 +170,7 @@ interface LoginHost {
     countLoginFailure(reason: LoginFailure): void
   }
   readonly peerLog: PeerLog
+  readonly publicLimits: PublicLimits
   readonly startup: Pick<Startup, 'pending'>
   readonly table: { readonly catalog: CommandCatalog }
   readonly tokens: TokenSessions
@@ -514,15 +516,16 @@ export class Login {
   }
 
   #isCrowded(client: Client, { userName }: CompiledGrant): boolean {
-    const { clients, config } = this.#parts
-    const most = config.integer('ws-max-connections-per-user')
+    const { clients, config, publicLimits } = this.#parts
+    const most = publicLimits.threshold('ws-max-connections-per-user')
     // Publishers over HTTP have rates instead.
     const counts = ({ isWeb, origin }: Client): boolean =>
       isWeb ? origin.transport !== 'http' : config.boolean('tcp-token-limits')
     if (most === 0 || !counts(client) || client.identity.user.name === userName) return false
     let count = 0
     for (const other of clients.ofUser(userName)) if (counts(other)) count++
-    return count >= most
+    const { address } = client.origin
+    return count >= most && publicLimits.exceeded('ws-max-connections-per-user', { address })
   }
 
   /** Refuses a token, and closes a WebSocket that is nobody. */

@@ -164,6 +164,17 @@ export const PEER_LINES = {
     level: 'warn',
     text: 'connections rejected: connection rate limit exceeded for one IP address (http-connection-rate-per-ip, tcp-connection-rate-per-ip)',
   },
+  limited: { level: 'warn', text: 'client throttled or rejected: it exceeds a limit' },
+  closedTooFast: { level: 'warn', text: 'client closed: it kept exceeding a rate limit' },
+  commandTooLarge: {
+    level: 'warn',
+    text: 'client closed: its input exceeds ws-max-payload or ws-max-arguments',
+  },
+  bodyTooLarge: { level: 'warn', text: 'request rejected: its body exceeds http-max-payload' },
+  tooLargeForHistory: {
+    level: 'warn',
+    text: 'message not kept: it exceeds the bytes of its history rule, so followers get a gap and late subscribers miss it',
+  },
   sharedAddress: {
     level: 'warn',
     text: 'many connections come from one address. If it is your proxy, its X-Forwarded-For is missing or not trusted, and users will get 429 at ws-max-connections-per-ip',

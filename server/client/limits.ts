@@ -1,5 +1,6 @@
 import type { Settings } from '../config/settings.ts'
 import { ParserPool } from '../resp/request-parser.ts'
+import { thresholdOf } from './public-limits.ts'
 import type { RateLimits } from './rates.ts'
 
 /** Limits on the subscriptions of one transport's clients. Infinity is no limit. */
@@ -33,7 +34,7 @@ interface ConnectionLimits {
 }
 
 interface Rates extends RateLimits {
-  /** Some rate is limited. */
+  /** Some rate is counted. */
   readonly anyRate: boolean
 }
 
@@ -114,10 +115,10 @@ export function transportLimits(settings: Settings): TransportLimits {
 /** Subscriptions always count, because they load the upstream. The other rates would cripple a service that publishes with a token. */
 function ratesOf(now: Settings, hasAll: boolean): Rates {
   const rates = {
-    commandsPerSecond: hasAll ? now.integer('ws-command-rate') : 0,
-    publishesPerSecond: hasAll ? now.integer('ws-publish-rate') : 0,
-    subscriptionsPerSecond: now.integer('ws-subscription-rate'),
-    inputBytesPerSecond: hasAll ? now.memory('ws-input-rate') : 0,
+    commandsPerSecond: hasAll ? thresholdOf(now, 'ws-command-rate') : 0,
+    publishesPerSecond: hasAll ? thresholdOf(now, 'ws-publish-rate') : 0,
+    subscriptionsPerSecond: thresholdOf(now, 'ws-subscription-rate'),
+    inputBytesPerSecond: hasAll ? thresholdOf(now, 'ws-input-rate') : 0,
   }
   return { ...rates, anyRate: Object.values(rates).some((rate) => rate > 0) }
 }

@@ -134,6 +134,7 @@ export class OutputGuard {
     peerLog.write('outputLimit', () => ({
       ...clientForLog(client, config, clock.monotonicMs()),
       bound,
+      directive: bound === 'unauthenticated' ? undefined : 'client-output-buffer-limit',
     }))
     client.close(closeWith(CLOSES.outputLimit, { text: `output buffer over its ${bound} limit` }))
   }

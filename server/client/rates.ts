@@ -1,6 +1,8 @@
 import { namesOf } from '../acl/authorize.ts'
 import type { CatalogEntry, ChannelUse } from '../acl/catalog.ts'
+import type { PeerFields } from '../base/log.ts'
 import type { Request } from '../resp/request.ts'
+import type { PublicLimits } from './public-limits.ts'
 
 /** Capacity of a bucket, in seconds of the rate. */
 const BURST_SECONDS = 2
@@ -30,6 +32,11 @@ export class RateLimiter {
     this.#atMs = nowMs
     return this.#tokens >= 0 ? 0 : (-this.#tokens / perSecond) * 1000
   }
+
+  /** Forgets all that was taken. */
+  refill(): void {
+    this.#tokens = Infinity
+  }
 }
 
 /** What one client may send in a second; 0 is no limit. */
@@ -46,6 +53,18 @@ const EXCESSES = ['commands', 'messages', 'subscriptions', 'bytes'] as const
 /** What a client sent too much of. */
 type Excess = (typeof EXCESSES)[number]
 
+/** The directive of each rate. */
+export const RATE_DIRECTIVES = {
+  commands: 'ws-command-rate',
+  messages: 'ws-publish-rate',
+  subscriptions: 'ws-subscription-rate',
+  bytes: 'ws-input-rate',
+} as const satisfies Record<Excess, string>
+
+/** Production only paces a pipeline. On loopback, it may therefore exceed the rates for this long in each period without a warning. */
+const PIPELINE_MS = 2_000
+const PIPELINE_PERIOD_MS = 30_000
+
 /** A command as the rates see it: its description says which of them it counts against. */
 interface RatedCommand {
   readonly acl: CatalogEntry
@@ -56,14 +75,25 @@ interface RatedCommand {
 export class ClientRates {
   /** Monotonic milliseconds since which it has been throttled without slowing down. */
   throttledSinceMs: number | undefined
+  #pipelinedMs: number | undefined
+  #excusedSinceMs: number | undefined
+  /** A throttled client exceeds its rate with each command, and is logged once. */
+  #reported: Set<Excess> | undefined
   readonly #limits: RateLimits
+  readonly #publicLimits: PublicLimits | undefined
+  readonly #peer: PeerFields | undefined
   readonly #commands: RateLimiter
   readonly #publishes: RateLimiter
   readonly #subscriptions: RateLimiter
   readonly #input: RateLimiter
 
-  /** @param limits May change. */
-  constructor(limits: RateLimits, nowMs: number) {
+  /**
+   * @param limits May change.
+   * @param publicLimits Without it, all rates are enforced and none is logged.
+   */
+  constructor(limits: RateLimits, nowMs: number, publicLimits?: PublicLimits, peer?: PeerFields) {
+    this.#publicLimits = publicLimits
+    this.#peer = peer
     this.#limits = limits
     this.#commands = new RateLimiter(limits.commandsPerSecond, nowMs)
     this.#publishes = new RateLimiter(limits.publishesPerSecond, nowMs)
@@ -89,6 +119,12 @@ export class ClientRates {
     this.#subscriptions.take(this.#limits.subscriptionsPerSecond, nowMs, count)
   }
 
+  /** Notes a message that continues a pipeline. The replies pace its sender, so throttling is enough to slow it down. */
+  notePipeline(nowMs: number): void {
+    this.throttledSinceMs = undefined
+    this.#pipelinedMs = nowMs
+  }
+
   /** Milliseconds until no rate is exceeded; 0 if none is. */
   waitMs(nowMs: number): number {
     return Math.max(
@@ -108,11 +144,34 @@ export class ClientRates {
 
   #waitMs(of: Excess, nowMs: number): number {
     const limits = this.#limits
-    if (of === 'commands') return this.#commands.take(limits.commandsPerSecond, nowMs, 0)
-    if (of === 'messages') return this.#publishes.take(limits.publishesPerSecond, nowMs, 0)
+    if (of === 'commands') return this.#check(of, this.#commands, limits.commandsPerSecond, nowMs)
+    if (of === 'messages') return this.#check(of, this.#publishes, limits.publishesPerSecond, nowMs)
     if (of === 'subscriptions') {
-      return this.#subscriptions.take(limits.subscriptionsPerSecond, nowMs, 0)
+      return this.#check(of, this.#subscriptions, limits.subscriptionsPerSecond, nowMs)
     }
-    return this.#input.take(limits.inputBytesPerSecond, nowMs, 0)
+    return this.#check(of, this.#input, limits.inputBytesPerSecond, nowMs)
+  }
+
+  #check(of: Excess, bucket: RateLimiter, perSecond: number, nowMs: number): number {
+    const waitMs = bucket.take(perSecond, nowMs, 0)
+    const publicLimits = this.#publicLimits
+    if (waitMs === 0 || publicLimits === undefined) return waitMs
+    const name = RATE_DIRECTIVES[of]
+    if (publicLimits.isEnforced(name)) {
+      this.#reported ??= new Set()
+      if (!this.#reported.has(of)) publicLimits.exceeded(name, this.#peer)
+      this.#reported.add(of)
+      return waitMs
+    }
+    if (of === 'subscriptions' || !this.#excusesPipeline(nowMs)) publicLimits.exceeded(name)
+    bucket.refill()
+    return 0
+  }
+
+  #excusesPipeline(nowMs: number): boolean {
+    if (nowMs - (this.#pipelinedMs ?? -Infinity) > PIPELINE_MS) return false
+    if (this.#excusedSinceMs === undefined || nowMs - this.#excusedSinceMs > PIPELINE_PERIOD_MS)
+      this.#excusedSinceMs = nowMs
+    return nowMs - this.#excusedSinceMs <= PIPELINE_MS
   }
 }

@@ -1,9 +1,9 @@
 import { networkOf, splitAddress } from '../base/addresses.ts'
 import type { Clock } from '../base/clock.ts'
-import type { Settings } from '../config/settings.ts'
 import { RequestedOutput } from '../delivery/requested-output.ts'
 import type { Client } from './client.ts'
 import { PeerRates } from './peer-rates.ts'
+import type { PublicLimits } from './public-limits.ts'
 
 /** A reply may hold a channel's whole history. Those above this size count against {@link MAX_UNSENT_BYTES} until they are sent. */
 const HUGE_REPLY_BYTES = 1_048_576
@@ -23,16 +23,16 @@ export function peerOf({ identity, origin }: Client): string {
  */
 export class ReplyRates {
   readonly #clock: Clock
-  readonly #limit: { readonly bytesPerSecond: number }
+  readonly #limits: PublicLimits
   readonly #counters: { replyWaits: number }
   readonly #peers = new PeerRates()
   /** Clients that got a huge reply, and their peers. */
   readonly #sending = new Map<Client, string>()
 
-  constructor(clock: Clock, settings: Settings, counters: { replyWaits: number }) {
+  constructor(clock: Clock, limits: PublicLimits, counters: { replyWaits: number }) {
     this.#counters = counters
     this.#clock = clock
-    this.#limit = settings.cached((now) => ({ bytesPerSecond: now.memory('reply-rate-per-user') }))
+    this.#limits = limits
   }
 
   /**
@@ -52,7 +52,7 @@ export class ReplyRates {
   }
 
   #take(client: Client, bytes: number): number {
-    const { bytesPerSecond } = this.#limit
+    const bytesPerSecond = this.#limits.threshold('reply-rate-per-user')
     if (bytesPerSecond === 0 || client.origin.listener === 'admin') return 0
     const nowMs = this.#clock.monotonicMs()
     const peer = peerOf(client)
@@ -61,7 +61,12 @@ export class ReplyRates {
       this.#peers.bucketOf(peer, bytesPerSecond, nowMs).take(bytesPerSecond, nowMs, bytes) ||
       (this.#unsentBytes(peer) < MAX_UNSENT_BYTES ? 0 : UNSENT_WAIT_MS)
     // Without bytes it is the question whether to wait.
-    if (waitMs > 0 && bytes === 0) this.#counters.replyWaits++
+    if (waitMs === 0 || bytes > 0) return waitMs
+    if (!this.#limits.exceeded('reply-rate-per-user', { address: client.origin.address })) {
+      this.#sending.clear()
+      return 0
+    }
+    this.#counters.replyWaits++
     return waitMs
   }
 

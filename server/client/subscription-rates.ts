@@ -1,8 +1,8 @@
 import type { Clock } from '../base/clock.ts'
-import type { Settings } from '../config/settings.ts'
 import { LONGEST_WAIT_MS } from '../delivery/requested-output.ts'
 import type { Client } from './client.ts'
 import { PeerRates } from './peer-rates.ts'
+import type { PublicLimits } from './public-limits.ts'
 import { peerOf } from './reply-rates.ts'
 
 /**
@@ -11,12 +11,12 @@ import { peerOf } from './reply-rates.ts'
  */
 export class SubscriptionRates {
   readonly #clock: Clock
-  readonly #settings: Settings
+  readonly #limits: PublicLimits
   readonly #peers = new PeerRates()
 
-  constructor(clock: Clock, settings: Settings) {
+  constructor(clock: Clock, limits: PublicLimits) {
     this.#clock = clock
-    this.#settings = settings
+    this.#limits = limits
   }
 
   /** Settles when a connection is within its own rates again. @returns Undefined if it is now. */
@@ -27,13 +27,16 @@ export class SubscriptionRates {
 
   /** Counts subscriptions if the rate allows any. @returns Otherwise a promise that settles when it is worth asking again. */
   take(client: Client, count: number): Promise<void> | undefined {
-    const perSecond = this.#settings.integer('ws-subscription-rate')
+    const perSecond = this.#limits.threshold('ws-subscription-rate')
     if (count === 0 || perSecond === 0 || client.origin.listener === 'admin') return undefined
     const nowMs = this.#clock.monotonicMs()
     const bucket = this.#peers.bucketOf(peerOf(client), perSecond, nowMs)
     const waitMs = bucket.take(perSecond, nowMs, 0)
     if (waitMs === 0) return void bucket.take(perSecond, nowMs, count)
-    return this.#wait(waitMs)
+    const { address } = client.origin
+    return this.#limits.exceeded('ws-subscription-rate', { address })
+      ? this.#wait(waitMs)
+      : undefined
   }
 
   #wait(waitMs: number): Promise<void> {

@@ -2,6 +2,7 @@ import type { Position } from '../../shared/position.ts'
 import type { Scheduler } from '../base/scheduler.ts'
 import type { Pacer } from '../delivery/output.ts'
 import { Segment } from '../delivery/segment.ts'
+import type { DeliveryOptions } from '../pubsub/entry.ts'
 import type { Subscriber } from '../pubsub/subscriber.ts'
 import type { Bursts } from './bursts.ts'
 import { LIVE_SEGMENT_BYTES, type Feed } from './feed.ts'
@@ -31,6 +32,7 @@ export interface FollowerParts {
   readonly store: HistoryStore
   readonly scheduler: Scheduler
   readonly counters: FollowerCounters
+  readonly options: DeliveryOptions
   /** See `FeedParts.holding`. */
   readonly holding: SortedList<Feed>
 }
@@ -109,6 +111,7 @@ export class Follower implements Pacer {
     rate?.charge(step.bytes)
     counters.gaps += step.gaps
     counters.replayedMessages += step.messages
+    for (const bytes of step.tooLarge) this.#parts.options.onTooLarge?.(bytes, 1)
     if (!isDone) return
     for (const cursor of behind.cursors()) cursor.feed.join(this.#subscriber, cursor)
     this.#clearBehind()

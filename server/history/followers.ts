@@ -64,6 +64,7 @@ export class Followers {
       scheduler,
       holding,
       counters: this.counters,
+      options: registry.options,
     }
     this.#feedParts = {
       clock,

@@ -1,5 +1,6 @@
 import type { Position } from '../../shared/position.ts'
 import type { Clock, Timer } from '../base/clock.ts'
+import type { PeerLog } from '../base/log.ts'
 import type { Scheduler } from '../base/scheduler.ts'
 import { addTo, deleteFrom } from '../base/set-map.ts'
 import type { Broker } from '../broker/broker.ts'
@@ -8,7 +9,7 @@ import type { Settings } from '../config/settings.ts'
 import { byteStringOf } from '../delivery/segment.ts'
 import type { Message } from '../pubsub/registry.ts'
 import { expireEverySecond, HistoryLog } from './log.ts'
-import { HistoryRules } from './rules.ts'
+import { HistoryRules, logTooLarge } from './rules.ts'
 import type { ChannelPage, HistoryStore, StoreListener } from './store.ts'
 import type { Recorded } from './tail.ts'
 
@@ -16,6 +17,7 @@ interface MemoryStoreParts {
   readonly broker: Pick<Broker, 'record'>
   readonly clock: Clock
   readonly config: Settings
+  readonly peerLog: PeerLog
   readonly scheduler: Scheduler
 }
 
@@ -105,6 +107,7 @@ export class MemoryHistoryStore implements HistoryStore {
     const position = { epoch: this.head.epoch, number: this.head.number + 1 }
     let followers = 0
     if (payload.length > rule.bytes) {
+      logTooLarge(this.#parts.peerLog, rule, payload.length)
       this.#listener?.skipped(key, position)
       this.log.skip(key, rule, position.number)
     } else {

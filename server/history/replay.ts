@@ -114,6 +114,8 @@ export class ReplayStep {
   readonly #readings = new Map<Cursor, Reading>()
   gaps = 0
   messages = 0
+  /** The sizes of the messages that exceed `ws-max-message-out`. */
+  readonly tooLarge: number[] = []
 
   constructor(store: HistoryStore, subscriber: Subscriber) {
     this.#store = store
@@ -197,6 +199,7 @@ export class ReplayStep {
       const isDue = next !== undefined && next.number <= source.number
       if (next === undefined) cursor.after = head.number
       else if (isDue && next.payload.length > maxMessageBytes) {
+        this.tooLarge.push(next.payload.length)
         this.#gap(cursor, head)
         reading.index = tail.length
       } else if (isDue) {

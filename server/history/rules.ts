@@ -1,3 +1,5 @@
+import { fromByteString } from '../base/byte-string.ts'
+import type { PeerLog } from '../base/log.ts'
 import { compileGlob, type Glob } from '../../shared/glob.ts'
 import { shown } from '../base/log.ts'
 import { readHistoryRule, type HistoryRule } from '../config/history-rules.ts'
@@ -35,4 +37,14 @@ export class HistoryRules {
   indexOf(rule: HistoryRule | undefined): number {
     return rule ? this.all.indexOf(rule) : this.all.length
   }
+}
+
+/** Logs a message that exceeds its rule's `bytes`. Its publisher gets no error, because plain subscribers receive it. */
+export function logTooLarge(log: PeerLog, rule: HistoryRule, payloadBytes: number): void {
+  log.write('tooLargeForHistory', () => ({
+    directive: 'history',
+    rule: fromByteString(rule.pattern),
+    limit: rule.bytes,
+    payloadBytes,
+  }))
 }

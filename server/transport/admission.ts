@@ -17,6 +17,7 @@ import type { Config } from '../config/store.ts'
 import type { PeerLog } from '../base/log.ts'
 import type { Scheduler } from '../base/scheduler.ts'
 import { AddressRates } from '../client/peer-rates.ts'
+import type { PublicLimits } from '../client/public-limits.ts'
 import { UpgradeBatches } from './upgrade-batches.ts'
 
 /** A connection before it is admitted. */
@@ -38,6 +39,7 @@ interface AdmissionServer {
   readonly config: Config
   readonly counters: Counters
   readonly peerLog: PeerLog
+  readonly publicLimits: PublicLimits
   readonly users: UserTable
 }
 
@@ -149,10 +151,12 @@ export class Admission {
    * @param ip Empty for a Unix socket, which has no limit.
    */
   isTooFast(kind: 'http' | 'tcp', ip: string): boolean {
-    const { clock, config } = this.#server
+    const { clock, publicLimits } = this.#server
     if (ip === '') return false
-    const perSecond = config.integer(`${kind}-connection-rate-per-ip`)
+    const name = `${kind}-connection-rate-per-ip` as const
+    const perSecond = publicLimits.threshold(name)
     if (this.#rates[kind].admits(ip, perSecond, clock.monotonicMs())) return false
+    if (!publicLimits.exceeded(name)) return false
     this.countTooFast(kind, ip)
     return true
   }
@@ -203,17 +207,19 @@ export class Admission {
     { transport, ip, isBackend }: Arrival,
     listener: ClientOrigin['listener'],
   ): Rejection | undefined {
-    const { clients, config, users } = this.#server
+    const { clients, config, publicLimits, users } = this.#server
     if (this.#closing || this.#closed.has(listener)) return 'shutdown'
     const isHopeless = !clients.anyLingers && this.#oldestWithoutLogin(listener) === undefined
     if (isHopeless && this.#isFull(listener, isBackend)) return 'maxclients'
     const isWeb = comesByHttp(transport)
-    const most = config.integer(isWeb ? 'ws-max-connections-per-ip' : 'tcp-max-connections-per-ip')
+    const name = isWeb ? 'ws-max-connections-per-ip' : 'tcp-max-connections-per-ip'
+    const most = publicLimits.threshold(name)
     if (
       most > 0 &&
       ip !== '' &&
       transport !== 'http' &&
-      (this.#byPlace.get(placeOf(transport, ip))?.clients ?? 0) >= most
+      (this.#byPlace.get(placeOf(transport, ip))?.clients ?? 0) >= most &&
+      publicLimits.exceeded(name)
     ) {
       return 'address'
     }

@@ -2,7 +2,8 @@ import type { Client } from '../client/client.ts'
 import { loginBytes, tokenSizeAdvice } from '../config/issuers.ts'
 import { CLOSES, closeWith } from '../client/close.ts'
 import type { TransportLimits } from '../client/limits.ts'
-import { ClientRates } from '../client/rates.ts'
+import type { PublicLimits } from '../client/public-limits.ts'
+import { ClientRates, RATE_DIRECTIVES } from '../client/rates.ts'
 import type { Login } from '../auth/login.ts'
 import type { Clock, Timer } from '../base/clock.ts'
 import type { Counters } from '../stats/counters.ts'
@@ -25,6 +26,7 @@ export interface ConnectionHost {
   readonly log: Logger
   readonly login: Login
   readonly peerLog: PeerLog
+  readonly publicLimits: PublicLimits
   readonly turns: RoundRobin
 }
 
@@ -227,9 +229,13 @@ export class Connection {
       client.rates = undefined
       return
     }
-    const { clock, limits } = this.#host
+    const { clock, limits, publicLimits } = this.#host
     const rates = client.isWebSocket ? limits.webSocketRates : limits.tcpTokenRates
-    if (rates.anyRate) client.rates = this.#rates ??= new ClientRates(rates, clock.monotonicMs())
+    if (!rates.anyRate) return
+    client.rates = this.#rates ??= new ClientRates(rates, clock.monotonicMs(), publicLimits, {
+      id: client.id,
+      address: client.origin.address,
+    })
   }
 
   /** The peer sends nothing more. Its requests are still answered. */
@@ -323,7 +329,11 @@ export class Connection {
     rates.throttledSinceMs ??= nowMs
     const throttledMs = client.isWebSocket ? nowMs - rates.throttledSinceMs : 0
     if (throttledMs > LONGEST_THROTTLE_MS) {
-      const text = `too many ${rates.worst(nowMs)}`
+      const excess = rates.worst(nowMs)
+      const directive = RATE_DIRECTIVES[excess]
+      const { id, address } = client.origin
+      this.#host.peerLog.write('closedTooFast', () => ({ directive, id, address }))
+      const text = `too many ${excess} (${directive})`
       client.close(closeWith(CLOSES.tooFast, { text, retryMs: LONGEST_THROTTLE_MS }))
       return true
     }

@@ -55,8 +55,7 @@ export function enterPipeline(client: Client, request: Request): ErrorLine | und
   if (request.count !== 6) return `ERR ${wrongArity('xpublish')}`
   if (request.text(2).toLowerCase() !== 'after') return SYNTAX_ERROR
   if (!own?.has(request.text(3))) return `${SKIPPED} not published: resend it without AFTER`
-  // The replies pace this sender, so throttling is enough to slow it down.
-  if (client.rates) client.rates.throttledSinceMs = undefined
+  client.rates?.notePipeline(client.lastHeardMs)
   return undefined
 }
 

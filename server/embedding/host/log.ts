@@ -13,7 +13,7 @@ const WARNING = 'RespcastWarning'
 const REPEAT_MS = 3_600_000
 
 /** The fields that tell problems with the same text apart. Clients choose some values, so their number is limited. */
-const SUBJECTS = ['directive', 'origin', 'role', 'fault', 'issuer', 'path']
+const SUBJECTS = ['directive', 'origin', 'role', 'fault', 'issuer', 'path', 'rule']
 const MAX_SUBJECTS = 10
 
 /** The directives to check when a token is rejected. */

@@ -1,12 +1,13 @@
 import { randomBytes } from 'node:crypto'
 import { parsePosition, formatPosition, type Position } from '../../../shared/position.ts'
 import type { Clock, Timer } from '../../base/clock.ts'
-import type { Logger } from '../../base/log.ts'
+import type { Logger, PeerLog } from '../../base/log.ts'
 import type { DataLine } from '../../upstream/data-line.ts'
 import { type DataLink, runScript } from '../../upstream/data-link.ts'
 import { byteStringOf, type Payload } from '../../delivery/segment.ts'
 import { RESERVED_PREFIX } from '../../upstream/names.ts'
 import { numbersOf } from '../../upstream/replies.ts'
+import { logTooLarge } from '../rules.ts'
 import { entryBody } from './codec.ts'
 import { SenderNotes } from './sender-notes.ts'
 import type { RecorderState } from './members.ts'
@@ -31,6 +32,7 @@ const MAX_UNWRITTEN_BYTES = 64 * 1_048_576
 export interface RecorderParts {
   readonly clock: Clock
   readonly log: Logger
+  readonly peerLog: PeerLog
   readonly line: Pick<DataLine, 'connect' | 'budget'>
   readonly names: HistoryNames
   readonly atEndOfTurn: (callback: () => void) => void
@@ -272,7 +274,7 @@ export class Recorder {
       const text = byteStringOf(payload)
       const sender = this.#notes.take(channel, text, atMs)
       body = entryBody(text, rule.hasSender ? sender : undefined)
-    }
+    } else logTooLarge(this.#parts.peerLog, rule, payload.length)
     this.#keep({ channel, rule: rules.indexOf(rule), body, atMs })
   }
 

@@ -4,7 +4,7 @@ import type { Position } from '../../../shared/position.ts'
 import type { RespValue } from '../../../shared/resp/types.ts'
 import type { Clock, Timer } from '../../base/clock.ts'
 import type { Eventually } from '../../base/eventually.ts'
-import type { Logger } from '../../base/log.ts'
+import type { Logger, PeerLog } from '../../base/log.ts'
 import type { Scheduler } from '../../base/scheduler.ts'
 import type { PendingNames } from '../../broker/broker.ts'
 import type { DataLine } from '../../upstream/data-line.ts'
@@ -65,6 +65,7 @@ export interface UpstreamStoreParts {
   readonly control: Pick<Control, 'self' | 'nodes' | 'refusal' | 'onFence'>
   readonly line: DataLine
   readonly log: Logger
+  readonly peerLog: PeerLog
   readonly registry: Registry
   readonly scheduler: Scheduler
   readonly sharedClock: Clock

@@ -160,7 +160,9 @@ export class ClientRoutes {
     const { body, respcastEntry: entry } = request
     if (entry === undefined) throw new Error('the request has not passed the hook')
     if (body === null) {
-      const message = `the request body exceeds ${entry.maxBodyBytes} bytes`
+      const message = `the request body exceeds ${entry.maxBodyBytes} bytes (http-max-payload)`
+      const { address } = entry.caller.client.origin
+      this.#core.peerLog.write('bodyTooLarge', () => ({ limit: entry.maxBodyBytes, address }))
       return this.#reject(route, request, reply, { status: 413, code: 'TOOLARGE', message })
     }
     const { caller } = entry
@@ -187,7 +189,11 @@ export class ClientRoutes {
   ): ReturnType<ClientRoute['serve']> | Failure {
     const { caller, reply, request } = exchange
     const { name: user } = caller.client.identity.user
-    const tooFast = this.#rates[route.kind]?.countUser(user, route.cost?.(input) ?? 1)
+    const tooFast = this.#rates[route.kind]?.countUser(
+      user,
+      route.cost?.(input) ?? 1,
+      caller.client.origin.address,
+    )
     if (tooFast) return tooFast
     const serve = (): ReturnType<ClientRoute['serve']> =>
       withoutTimeout(reply.raw, route.serve(input, exchange))

@@ -44,3 +44,33 @@ test("the plugin reports to the application's logger", async () => {
   await (await serve(app)).http.post('/publish/news', 'a', VITE)
   expect(lines.filter(({ origin }) => origin)).toMatchObject([VITE])
 })
+
+test.each([
+  ['http-publish-rate-per-user', {}, 'x', 200],
+  ['http-publish-rate-per-user', { 'http-publish-rate-per-user': 1 }, 'x', 429],
+  ['http-max-payload', {}, 'x'.repeat(600), 413],
+])(
+  '%s with %j is reported once by each kind of host',
+  async (name, directives, payload, status) => {
+    const { start, warnings } = workingFolder()
+    const { log, lines } = recordedLog()
+    const { server } = await start(directives)
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    const urls = [`http://127.0.0.1:${server.address().port}/respcast`]
+    for (const app of [hostApplication(), hostApplication({ loggerInstance: log })]) {
+      await embedIn(app, { directives })
+      await serve(app)
+      urls.push(`http://127.0.0.1:${app.server.address().port}`)
+    }
+    const body = JSON.stringify(Array.from({ length: 128 }, () => ({ channel: 'news', payload })))
+    const headers = { ...BEARER, 'content-type': 'application/json' }
+    for (const url of urls) {
+      const post = () => fetch(`${url}/publish`, { method: 'POST', headers, body })
+      for (let i = 0; i < 4; i++) await (await post()).text()
+      expect((await post()).status).toBe(status)
+    }
+    const option = `directives['${name}']`
+    expect(warnings().filter((text) => text.includes(option))).toHaveLength(2)
+    expect(lines.filter(({ options }) => options?.includes(option))).toHaveLength(1)
+  },
+)

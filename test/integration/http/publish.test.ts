@@ -104,7 +104,7 @@ describe('POST /publish/<channel>', () => {
       expect((await send(2_048)).status).toBe(200)
       const tooLarge = await send(2_049)
       expect(outcomeOf(tooLarge)).toEqual(
-        failed(413, 'TOOLARGE', 'the request body exceeds 2048 bytes'),
+        failed(413, 'TOOLARGE', 'the request body exceeds 2048 bytes (http-max-payload)'),
       )
       expect(tooLarge.headers.connection).toBe('close')
       server.core.config.set([['http-max-payload', '4kb']])

@@ -216,6 +216,8 @@ test('parts that serve peers write no line that is not sampled, but for their ow
   )
   expect(found.sort()).toEqual(
     [
+      // Once for each directive.
+      'client/public-limits.ts',
       // Only administrators cause these lines.
       'command/guards/audit.ts',
       // A drain begins and ends once.
