@@ -7,7 +7,7 @@ import {
   useRef,
   useState,
 } from 'react'
-import type { ReactNode } from 'react'
+import type { ReactElement, ReactNode } from 'react'
 import type { AnyClient } from '../store/channel-store.ts'
 import { userIn } from '../store/session-options.ts'
 import type { SessionOptions } from '../store/session-options.ts'
@@ -41,7 +41,7 @@ export type SessionProviderProps = SessionOptions & {
  * @example
  * <RespcastProvider url={process.env.RESPCAST_URL} authorize="/api/token" user={user?.id ?? null}>
  */
-export function RespcastProvider(props: ProviderProps | SessionProviderProps): ReactNode {
+export function RespcastProvider(props: ProviderProps | SessionProviderProps): ReactElement {
   return props.client || ('client' in props && !('url' in props))
     ? createElement(
         ClientContext.Provider,

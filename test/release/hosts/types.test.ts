@@ -58,3 +58,20 @@ test.each(['commonjs', 'node16', 'nodenext'])(
     expect((await run(folder, process.execPath, ['usage.cjs'])).stdout).toBe('true\n')
   },
 )
+
+test.each(['5.0.4', '5.9.3'])(
+  'the provider is a JSX component for @types/react 18.0 and TypeScript %s',
+  async (version) => {
+    const project = folderWith({
+      'page.tsx': `
+        import { RespcastProvider } from 'respcast/react'
+        export const page = <RespcastProvider url="/" authorize="/token" user="ann">text</RespcastProvider>
+      `,
+    })
+    await installPacked(project, [`typescript@${version}`, '@types/react@18.0.0'])
+    const flags =
+      '--strict --noEmit --skipLibCheck --jsx react-jsx --target es2022 --moduleResolution node page.tsx'
+    const { stdout } = await run(project, join(project, 'node_modules/.bin/tsc'), flags.split(' '))
+    expect(stdout).toBe('')
+  },
+)
