@@ -1,4 +1,5 @@
 import type { FastifyInstance } from 'fastify'
+import type { Family } from '../shared/backend/channels/family.ts'
 import { bindAddress, hostAndPort, isLoopback, leavesLoopback } from './base/addresses.ts'
 import { atEndOfTurn, systemClock, type Clock } from './base/clock.ts'
 import { TLS_DIRECTIVES, tlsListeners, type AuthDirective } from './config/listeners.ts'
@@ -42,6 +43,7 @@ interface GatewayParts {
   readonly anyPort?: boolean
   /** The application opens the HTTP listeners. */
   readonly withoutHttp?: boolean
+  readonly families?: readonly Family[] | undefined
   /** Sockets that listen already, and take the place of those that directives name. */
   readonly sockets?: InheritedSockets | undefined
   /** The limit of open files; the default asks the system. */
@@ -121,6 +123,7 @@ export class Gateway {
     const lowered = openFiles === undefined ? undefined : fitOpenFiles(config, openFiles)
     if (lowered !== undefined && (parts.worker?.index ?? 0) === 0) log.warn(lowered)
     this.core = createCore({
+      families: parts.families,
       config,
       log,
       clock: this.#clock,

@@ -1,3 +1,4 @@
+import type { Family } from '../../shared/backend/channels/family.ts'
 import type { Clock } from '../base/clock.ts'
 import { PeerLog, setLogLevel, type Logger } from '../base/log.ts'
 import { Scheduler } from '../base/scheduler.ts'
@@ -47,6 +48,8 @@ export interface CoreParts {
   readonly worker?: WorkerLink | undefined
   /** By default in `dir`. */
   readonly state?: StateFiles | undefined
+  /** The declared channels of an embedding application. */
+  readonly families?: readonly Family[] | undefined
 }
 
 export type Environment = ReturnType<typeof createEnvironment>
@@ -75,6 +78,7 @@ export function createEnvironment(parts: CoreParts) {
     log,
     random,
     worker,
+    families: parts.families,
     counters: new Counters(),
     ...state,
     node: new LocalNode(random, parts.nodeNumber),
