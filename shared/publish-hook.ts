@@ -1,5 +1,3 @@
-import type { Glob } from './glob.ts'
-
 /** A message of a token session, before it is published. */
 export interface PublishHookMessage {
   /** Decoded as UTF-8, like `payload` and `id`. */
@@ -21,6 +19,8 @@ export interface PublishHookMessage {
   readonly b64channel?: string
   readonly b64payload?: string
   readonly b64id?: string
+  /** Present if `payload` is the output of a declared schema. It names the template and the schema's library. */
+  readonly validated?: string
   /** Aborted when the call times out, or the server stops. */
   readonly signal: AbortSignal
 }
@@ -40,11 +40,3 @@ export interface PublishHookAnswer {
 export type PublishHook = (
   message: PublishHookMessage,
 ) => PublishHookAnswer | void | Promise<PublishHookAnswer | void>
-
-/** As a glob, `*` does not match the empty channel, but a token with `*` may publish there. */
-export function hookMatches(
-  hook: { readonly pattern: string; readonly glob: Glob },
-  channel: string,
-): boolean {
-  return hook.pattern === '*' || hook.glob.matches(channel)
-}

@@ -1,6 +1,5 @@
 import type { Family } from '../../shared/backend/channels/family.ts'
 import { withChannels } from '../../shared/backend/channels/payloads.ts'
-import { validating } from '../../shared/backend/channels/validating.ts'
 import { emitMethod } from '../../shared/backend/emit.ts'
 import { backendOf } from '../api/methods.ts'
 import { toByteString } from '../base/byte-string.ts'
@@ -19,7 +18,7 @@ export function handleOf(
   log: LineLog,
   families: readonly Family[] | undefined,
 ): RespcastMethods {
-  const checkPattern = hookPatternCheck(core.config)
+  const checkPattern = hookPatternCheck(core.config, families)
   const operations = backendOf(core, log, families)
   const peerLog = new PeerLog(log, core.clock)
   const report = (error: unknown): void =>
@@ -40,17 +39,10 @@ export function handleOf(
       }
       const warning = checkPattern(pattern)
       if (warning !== undefined) log.warn({ hook: pattern }, warning)
-      core.hooks.add(
-        toByteString(pattern),
-        IN_APPLICATION,
-        families ? validating(families, hook) : hook,
-      )
+      core.hooks.add(toByteString(pattern), IN_APPLICATION, hook)
     },
   }
   if (!families) return methods
-  const validate = validating(families, () => undefined)
-  for (const { glob, schema } of families)
-    if (schema) core.hooks.addFallback(toByteString(glob), IN_APPLICATION, validate)
   // The application states the type: see `Register`.
   return withChannels(methods, families, report) as RespcastMethods
 }

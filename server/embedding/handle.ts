@@ -48,8 +48,8 @@ export declare namespace RespcastHandle {
 /** The publishing methods of `app.respcast`, with `onPublish` and `position`. */
 export interface RespcastDecorator extends RespcastHandle {
   /**
-   * Has a function decide about each message that a token session publishes to the channels of a glob. The first matching hook applies;
-   * those of `publish-hook` come first.
+   * Has a function decide about each message that a token session publishes to the channels of a glob or of a declared template.
+   * The first matching hook applies; those of `publish-hook` come first.
    *
    * @throws TypeError The pattern is empty, or the hook is not a function.
    */

@@ -48,7 +48,12 @@ export async function mount(
 ): Promise<Mounted> {
   const config = checkedConfigOf(options, app)
   const log = options.log ?? problemLogOf(app, config)
-  logValueWarnings(config, options.log ?? visibleLogOf(app), [options.routes ?? ROUTE_NAMES])
+  logValueWarnings(
+    config,
+    options.log ?? visibleLogOf(app),
+    [options.routes ?? ROUTE_NAMES],
+    declaredIn(options),
+  )
   let state: StateFiles | undefined
   try {
     state = options.testing ? noStateFiles(log) : await claimStateFiles(config, log)
@@ -176,7 +181,7 @@ function gatewayFor(
   started: () => Promise<unknown>,
 ): Gateway {
   const anyPort = Boolean(options.anyPort) && !options.testing
-  const parts = { log, state, anyPort, withoutHttp: true }
+  const parts = { log, state, anyPort, withoutHttp: true, families: declaredIn(options) }
   if (config.source('http-bind').kind !== 'default') return new Gateway({ ...parts, config })
   try {
     return new Gateway({

@@ -1,7 +1,9 @@
 import { inspect } from 'node:util'
-import { compileGlob, type Glob } from '../../shared/glob.ts'
+import type { Family } from '../../shared/backend/channels/family.ts'
+import { validating } from '../../shared/backend/channels/validating.ts'
 import { HookHealth, UNPROCESSABLE, type HookCall } from '../../shared/hook-health.ts'
-import { fromByteString } from '../base/byte-string.ts'
+import { hookMatcher, type HookMatcher } from '../../shared/hook-pattern.ts'
+import { fromByteString, toByteString } from '../base/byte-string.ts'
 import type { Clock } from '../base/clock.ts'
 import { shown, type PeerFields, type PeerLog } from '../base/log.ts'
 import { kindOf } from './call-error.ts'
@@ -19,6 +21,8 @@ export type HookHandler = (message: PublishHookMessage) => unknown
 export interface HookParts {
   readonly clock: Clock
   peerLog: PeerLog
+  /** The declared channels, whose schemas come before every hook. */
+  readonly families: readonly Family[] | undefined
   /** May change. */
   readonly limits: CallLimits & { readonly timeoutMs: number; readonly hidesUserData: boolean }
 }
@@ -33,11 +37,11 @@ export interface HookRequest extends Pick<HookCall, 'user' | 'key'> {
   readonly message: () => Omit<PublishHookMessage, 'signal'> | undefined
 }
 
-/** One publish hook: its glob, its handler, its queue and its metrics. Each has its own queue, so that a slow one delays no other. */
+/** One publish hook: its pattern, its handler, its queue and its metrics. Each has its own queue, so that a slow one delays no other. */
 export class Hook {
   /** A byte string. */
   readonly pattern: string
-  readonly glob: Glob
+  readonly matches: HookMatcher
   /** The URL without its query, or {@link IN_APPLICATION}. */
   readonly target: string
   readonly calls: CallQueue
@@ -54,7 +58,8 @@ export class Hook {
     this.#parts = parts
     this.#handler = handler
     this.pattern = pattern
-    this.glob = compileGlob(pattern)
+    const templates = (parts.families ?? []).map(({ template }) => toByteString(template))
+    this.matches = hookMatcher(pattern, templates)
     this.target = target
     this.calls = new CallQueue(parts.limits)
   }
@@ -112,12 +117,18 @@ export class Hook {
   }
 
   async #call({ user, key, id, message }: HookRequest): Promise<Verdict> {
-    const { clock, limits } = this.#parts
+    const { clock, families, limits } = this.#parts
     const { timeoutMs } = limits
     const abort = new AbortController()
     const startMs = clock.monotonicMs()
     const call = { user, key, hasId: id !== undefined, startMs }
-    const isFunction = this.target === IN_APPLICATION
+    // A schema is the application's function too, even before an endpoint.
+    let isFunction = true
+    const handler: HookHandler = (valid) => {
+      isFunction = this.target === IN_APPLICATION
+      return this.#handler(valid)
+    }
+    const ask = families ? validating(families, handler) : handler
     let hasAnswered = false
     let giveUp: (error: Error) => void
     let hasTimedOut = false
@@ -133,7 +144,7 @@ export class Hook {
       if (fields === undefined) return failure('overloaded')
       const answer = await new Promise((resolve, reject) => {
         giveUp = reject
-        Promise.resolve(this.#handler({ ...fields, signal: abort.signal })).then(resolve, reject)
+        Promise.resolve(ask({ ...fields, signal: abort.signal })).then(resolve, reject)
       }).finally(() => {
         this.durations.count++
         this.durations.seconds += (clock.monotonicMs() - startMs) / 1000

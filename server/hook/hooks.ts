@@ -1,11 +1,11 @@
-import { hookMatches } from '../../shared/publish-hook.ts'
-import { fromByteString } from '../base/byte-string.ts'
+import type { Family } from '../../shared/backend/channels/family.ts'
+import { fromByteString, toByteString } from '../base/byte-string.ts'
 import type { Clock } from '../base/clock.ts'
 import { PeerLog, type LineLog } from '../base/log.ts'
 import { hookLinesOf, readHookKeys } from '../config/hook-settings.ts'
 import type { Config } from '../config/store.ts'
 import { HookEndpoint } from './endpoint.ts'
-import { Hook, type HookHandler, type HookParts } from './hook.ts'
+import { Hook, IN_APPLICATION, type HookHandler, type HookParts } from './hook.ts'
 
 /** An application that never gets ready, such as one that uses only the RESP port, holds up messages for this long. */
 const REGISTRATION_MS = 5_000
@@ -14,6 +14,7 @@ interface HooksParts {
   readonly clock: Clock
   readonly config: Config
   readonly peerLog: PeerLog
+  readonly families?: readonly Family[] | undefined
 }
 
 /** The publish hooks of a server: those of `publish-hook`, then those of `app.respcast.onPublish`. */
@@ -27,11 +28,11 @@ export class PublishHooks {
   readonly #parts: HookParts
   /** The {@link registration} is over, and the application may still be starting. */
   #isOverdue = false
-  /** The number of hooks at the end of the list that apply only if no other matches. */
+  /** The number of hooks at the end of the list that only validate, if no other matches. */
   #fallbacks = 0
 
   /** @throws RespcastError `ERR_CONFIG` if the secret is missing or invalid. */
-  constructor({ clock, config, peerLog }: HooksParts) {
+  constructor({ clock, config, families, peerLog }: HooksParts) {
     const limits = config.cached((now) => ({
       timeoutMs: now.integer('publish-hook-timeout'),
       maxCalls: now.integer('publish-hook-max-calls'),
@@ -39,7 +40,7 @@ export class PublishHooks {
       maxWaiting: now.integer('publish-hook-max-waiting'),
       hidesUserData: now.boolean('hide-user-data-from-log'),
     }))
-    this.#parts = { clock, peerLog, limits }
+    this.#parts = { clock, families, peerLog, limits }
     this.keys = readHookKeys(config)
     config.onReload(['publish-hook-secret-file'], readHookKeys, (next) => (this.keys = next))
     for (const { pattern, url } of hookLinesOf(config)) {
@@ -47,13 +48,18 @@ export class PublishHooks {
       this.#endpoints.push(endpoint)
       this.add(pattern, url.origin + url.pathname, (message) => endpoint.ask(message))
     }
+    for (const { glob, schema } of families ?? []) {
+      if (!schema) continue
+      this.#all.push(new Hook(this.#parts, toByteString(glob), IN_APPLICATION, () => undefined))
+      this.#fallbacks++
+    }
   }
 
   get all(): readonly Hook[] {
     return this.#all
   }
 
-  /** @param pattern A glob, as a byte string. */
+  /** @param pattern A glob or a declared template, as a byte string. */
   add(pattern: string, target: string, handler: HookHandler): void {
     const hook = new Hook(this.#parts, pattern, target, handler)
     this.#all.splice(this.#all.length - this.#fallbacks, 0, hook)
@@ -61,15 +67,9 @@ export class PublishHooks {
       this.#parts.peerLog.write('hookLate', () => ({ hook: fromByteString(pattern) }))
   }
 
-  /** Adds a hook that also comes after those that are added later. */
-  addFallback(pattern: string, target: string, handler: HookHandler): void {
-    this.#all.push(new Hook(this.#parts, pattern, target, handler))
-    this.#fallbacks++
-  }
-
   /** The first hook that matches a channel (byte string). */
   match(channel: string): Hook | undefined {
-    for (const hook of this.#all) if (hookMatches(hook, channel)) return hook
+    for (const hook of this.#all) if (hook.matches(channel)) return hook
     return undefined
   }
 

@@ -22,7 +22,7 @@ export interface HttpHost extends ReceptionHost, EventStreamHost {
   readonly brokerStatus: Pick<BrokerStatus, 'checkHazards' | 'lagMs'>
   readonly health: Pick<Health, 'problems'>
   readonly history: Pick<HistoryStore, 'head' | 'rules' | 'want'>
-  readonly hooks: Pick<PublishHooks, 'add' | 'addFallback' | 'keys'>
+  readonly hooks: Pick<PublishHooks, 'add' | 'keys'>
   readonly authenticator: MethodsHost['authenticator']
   readonly followers: MethodsHost['followers']
   readonly presence: Pick<Presence, 'hasRule'>

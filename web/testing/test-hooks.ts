@@ -1,13 +1,9 @@
 import { bytesOfString, byteString, utf8Bytes, utf8Text } from '../../shared/bytes.ts'
-import { compileGlob, type Glob } from '../../shared/glob.ts'
 import { readHookAnswer } from '../../shared/hook-answer.ts'
 import { kindOfError } from '../../shared/hook-failure.ts'
 import { HookHealth, UNPROCESSABLE } from '../../shared/hook-health.ts'
-import {
-  hookMatches,
-  type PublishHook,
-  type PublishHookMessage,
-} from '../../shared/publish-hook.ts'
+import { hookMatcher, type HookMatcher } from '../../shared/hook-pattern.ts'
+import type { PublishHook, PublishHookMessage } from '../../shared/publish-hook.ts'
 import { subjectOf } from '../../shared/subject.ts'
 import type { Command } from '../client/imitation/commands.ts'
 
@@ -21,7 +17,7 @@ const TIMEOUT_MS = 2000
 
 /** The publish hooks of a test server. */
 export class TestHooks {
-  readonly #hooks: { pattern: string; glob: Glob; hook: PublishHook; health: HookHealth }[] = []
+  readonly #hooks: { matches: HookMatcher; hook: PublishHook; health: HookHealth }[] = []
   /** The verdicts of XCHECK, by user and id. */
   readonly #checked = new Map<string, Verdict>()
   readonly #infoOf: (user: string) => unknown
@@ -32,8 +28,7 @@ export class TestHooks {
 
   add(pattern: string, hook: PublishHook): void {
     this.#hooks.push({
-      pattern,
-      glob: compileGlob(byteString(utf8Bytes(pattern))),
+      matches: hookMatcher(byteString(utf8Bytes(pattern))),
       hook,
       health: new HookHealth(),
     })
@@ -44,7 +39,7 @@ export class TestHooks {
     { name, channel, payload, id }: Command<'publish'>,
     user: string,
   ): Promise<Verdict> | undefined {
-    const { hook, health } = this.#hooks.find((entry) => hookMatches(entry, channel)) ?? {}
+    const { hook, health } = this.#hooks.find((entry) => entry.matches(channel)) ?? {}
     const isCheck = name === 'XCHECK'
     if (!hook || !health || (isCheck && !health.isInDoubt(user, Date.now()))) {
       if (isCheck) for (const entry of this.#hooks) entry.health.noteBlocked(user)

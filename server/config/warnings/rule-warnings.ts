@@ -1,5 +1,7 @@
+import type { Family } from '../../../shared/backend/channels/family.ts'
 import { hasLoneSurrogate, LONE_SURROGATE } from '../../../shared/bytes.ts'
 import { compileGlob, sampleOfGlob } from '../../../shared/glob.ts'
+import { templateOf } from '../../../shared/hook-pattern.ts'
 import { fromByteString, toByteString } from '../../base/byte-string.ts'
 import { shown } from '../../base/log.ts'
 import { isCovered } from './glob-coverage.ts'
@@ -23,12 +25,14 @@ const SHADOW_REMEDIES = {
 } as const
 
 /** Lists the channel globs that match nothing useful, and the `history`, `presence` and `publish-hook` lines that can never apply. */
-export function ruleWarnings(settings: Settings): ValueWarning[] {
+export function ruleWarnings(settings: Settings, families: readonly Family[] = []): ValueWarning[] {
   const ofRules = (['history', 'presence', 'publish-hook'] as const).flatMap((directive) =>
     rulesOf(settings, directive).flatMap((rule, at, rules) => {
+      const earlier = rules.slice(0, at)
       const text =
-        globProblem(rule, 'rule') ??
-        shadowProblem(rule, rules.slice(0, at), SHADOW_REMEDIES[directive])
+        directive === 'publish-hook'
+          ? hookProblem(rule, earlier, families, 'line')
+          : (globProblem(rule, 'rule') ?? shadowProblem(rule, earlier, SHADOW_REMEDIES[directive]))
       return text === undefined ? [] : { directive, text }
     }),
   )
@@ -36,18 +40,50 @@ export function ruleWarnings(settings: Settings): ValueWarning[] {
 }
 
 /** Returns a check for the pattern of each `onPublish` call, as if it were a further `publish-hook` line. The check returns a warning, if any. */
-export function hookPatternCheck(settings: Settings): (pattern: string) => string | undefined {
+export function hookPatternCheck(
+  settings: Settings,
+  families: readonly Family[] = [],
+): (pattern: string) => string | undefined {
   const rules = rulesOf(settings, 'publish-hook')
   return (pattern) => {
     const glob = toByteString(pattern)
     const rule = { glob, label: `onPublish(${quoted(glob)})` }
     if (hasLoneSurrogate(pattern)) return `${rule.label} ${LONE_SURROGATE}.`
-    const text =
-      globProblem(rule, 'rule', 'call') ??
-      shadowProblem(rule, rules, SHADOW_REMEDIES['publish-hook'])
+    const text = hookProblem(rule, rules, families, 'call')
     rules.push(rule)
     return text
   }
+}
+
+function hookProblem(
+  rule: Rule,
+  earlier: readonly Rule[],
+  families: readonly Family[],
+  howMany: string,
+): string | undefined {
+  const remedy = SHADOW_REMEDIES['publish-hook']
+  const templates = families.map(({ template }) => toByteString(template))
+  const template = templateOf(rule.glob, templates)
+  if (template !== undefined && template !== rule.glob) {
+    return (
+      `${rule.label} applies to the channels of ${quoted(template)}, except those with another hash tag. ` +
+      'Write the template as it is declared, or put a backslash before each brace that you mean literally.'
+    )
+  }
+  // A template takes only the names with its number of segments.
+  const segments = (glob: string): number => glob.split(':').length
+  const isBounded = template !== undefined || compileGlob(rule.glob).isLiteral
+  const asGlob = (each: Rule): Rule => {
+    const family = families[templates.indexOf(each.glob)]
+    return family && isBounded && segments(each.glob) === segments(rule.glob)
+      ? { ...each, glob: toByteString(family.glob) }
+      : each
+  }
+  const problem = template === undefined ? globProblem(rule, 'rule', howMany) : undefined
+  if (problem === undefined) return shadowProblem(asGlob(rule), earlier.map(asGlob), remedy)
+  return templates.length > 0 && rule.glob.includes('{')
+    ? `${problem} It is none of the declared templates: ${templates.map(quoted).join(', ')}.`
+    : problem
 }
 
 /** The lines of a directive that begins with a glob. */

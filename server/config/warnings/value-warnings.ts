@@ -1,3 +1,4 @@
+import type { Family } from '../../../shared/backend/channels/family.ts'
 import { fromByteString } from '../../base/byte-string.ts'
 import type { LineLog } from '../../base/log.ts'
 import { decodeTextFile } from '../../base/text-encoding.ts'
@@ -49,6 +50,7 @@ interface WrittenWord {
 export function valueWarnings(
   settings: Settings,
   routers: readonly Router[] = listenerRouters(settings),
+  families?: readonly Family[],
 ): ValueWarning[] {
   return [
     ...secretWarnings(settings),
@@ -57,7 +59,7 @@ export function valueWarnings(
     ...replacedLists(settings),
     ...unusedGroupRoles(settings),
     ...durationWarnings(settings),
-    ...ruleWarnings(settings),
+    ...ruleWarnings(settings, families),
     ...hookWarnings(settings),
     ...feedWarnings(settings),
     ...deploymentWarnings(settings),
@@ -86,8 +88,10 @@ export function logValueWarnings(
   settings: Settings,
   log: Pick<LineLog, 'warn'>,
   routers?: readonly Router[],
+  families?: readonly Family[],
 ): void {
-  for (const { directive, text } of valueWarnings(settings, routers)) log.warn({ directive }, text)
+  for (const { directive, text } of valueWarnings(settings, routers, families))
+    log.warn({ directive }, text)
 }
 
 /** The text and list values that were set, including the properties of named issuers, and the names in other lines. */

@@ -128,3 +128,17 @@ test('calls the hook again after a lost reply, and publishes once', async () => 
   expect([second?.id, server.published.length]).toEqual([first?.id, 1])
   expect(await publish('b')).toBe('REJECTED no')
 })
+
+test('a template matches its own channels, and hash tags keep their hooks', async () => {
+  const { server, client } = await start(() => {})
+  const hooks = {
+    'a:{id}': 'a:7',
+    'a:{id}:chat': 'a:7:chat',
+    'b:{eu}': 'b:{eu}',
+    'b:{us}': 'b:{us}',
+  }
+  for (const [pattern, channel] of Object.entries(hooks)) {
+    server.onPublish(pattern, () => ({ reject: pattern }))
+    await expect(client.publish(channel, '')).rejects.toThrow(`REJECTED ${pattern}`)
+  }
+})
