@@ -176,8 +176,10 @@ export class TestServer<Channels extends object = Record<string, unknown>> {
   }
 
   /**
-   * Has a hook decide about the messages of token sessions, as `app.respcast.onPublish` does. The first matching glob applies. A hook
-   * that throws, gives a malformed answer or takes two seconds fails with `TRYAGAIN`. In its message, `sub` is the user without `jwt:`,
+   * Has a hook decide about the messages of token sessions, as `app.respcast.onPublish` does. The first matching glob or
+   * template, such as `room:{id}`, applies. A parameter does not match another hash tag, such as `{eu}`.
+   *
+   * A hook that throws, gives a malformed answer or takes two seconds fails with `TRYAGAIN`. In its message, `sub` is the user without `jwt:`,
    * `issuer` is `test`, and `info` is what the option `info` returns.
    */
   onPublish(pattern: string, hook: PublishHook): void {

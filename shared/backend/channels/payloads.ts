@@ -10,7 +10,7 @@ import type { HookFunction } from '../hook-call.ts'
 import type { HookHandler, HookMethod, HookOptions } from '../hook.ts'
 import { andThen, encode, serialize, type Encoded, type Eventually } from './encode.ts'
 import { matchChannel, noFamilyText, type Family } from './family.ts'
-import { validating } from './validating.ts'
+import { reportingUnvalidated, validating } from './validating.ts'
 
 /**
  * Replaces the publishing methods of a backend, and keeps the others.
@@ -47,7 +47,7 @@ export function withChannels(
       reportUnawaited(publishBatch(...args), report),
     emit: emitMethod(publishEvent, report, (...args) => eventPayloads(families, ...args)),
     hook,
-    raw,
+    raw: { ...raw, hook: reportingUnvalidated(families, raw.hook) },
   }
 }
 
