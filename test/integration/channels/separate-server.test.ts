@@ -1,6 +1,7 @@
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseEnv } from 'node:util'
+import express from 'express'
 import { expect, test } from 'vitest'
 import { z } from 'zod'
 import { createBackend, defineChannels } from '../../../shared/backend/index.ts'
@@ -65,6 +66,34 @@ test('the library reports once what the server lacks, and its lines are enough',
   await backend.publish('org:1:orders', { id: 7 })
   await expect.poll(() => seen).toEqual([{ id: 7 }])
   expect(printed).toHaveLength(1)
+})
+
+test('a gateway on a platform validates through the hook of an Express application', async () => {
+  const printed = printedLines()
+  const app = express()
+  const origin = await listening(app)
+  const cwd = folderWith()
+  const flags = `--env --channels room:* --origin ${origin} --hook room:* ${origin}/api/publish`
+  const { output } = await respcast(open, ['init', ...flags.split(' ')], { cwd }).ended
+  const PORT = String(await freePort())
+  const env = { ...parseEnv(output), PORT }
+  await respcast(open, ['--platform', '--http-bind', '127.0.0.1'], { cwd, env }).says(
+    'ready to accept connections',
+  )
+  const url = `http://127.0.0.1:${PORT}`
+  const schema = z.number().transform((value) => value * 100)
+  const channels = defineChannels({ 'room:{id}': { schema, subscribe: yes, publish: yes } })
+  const backend = createBackend({ url, env, channels, timeoutMs: 60_000 })
+  app.post('/api/publish', backend.hook())
+  app.use(express.json())
+
+  const { client } = openPage(url, backend.tokenRoute({ user: () => 'ann' }))
+  const seen = []
+  await client.subscribe('room:1', ({ data }) => seen.push(data)).ready
+  await expect(client.publish('room:1', true)).rejects.toMatchObject({ prefix: 'REJECTED' })
+  await client.publish('room:1', 5)
+  await expect.poll(() => seen).toEqual([500])
+  expect(printed).toEqual([])
 })
 
 test.each([
