@@ -27,9 +27,12 @@ export function validating<Message extends PublishHookMessage>(
 }
 
 /** With the library, so that a `payload<Type>()` at the server does not stand in for a real schema at its endpoint. */
-function markOf({ template, schema }: Family): string | undefined {
-  const standard = schema?.['~standard']
-  return standard && ('vendor' in standard ? `${template} ${String(standard.vendor)}` : template)
+function markOf({ template, schema, events }: Family): string | undefined {
+  if (!schema) return undefined
+  const vendors = [schema, ...(events?.values() ?? [])].flatMap(({ '~standard': standard }) =>
+    'vendor' in standard ? String(standard.vendor) : [],
+  )
+  return [template, ...new Set(vendors)].join(' ')
 }
 
 /** Makes `raw.hook` report, once for each family, that it gets messages which their schema has not seen. */

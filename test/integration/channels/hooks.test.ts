@@ -113,6 +113,21 @@ test("a server that only types a channel leaves its endpoint's schema on", async
   expect(await post('room:1', 'true')).toContain('REJECTED')
 })
 
+const cents = z.number().transform((value) => value * 100)
+
+test.each([
+  ['has its schema too', cents],
+  ['only types it', payload()],
+])("an endpoint's event is transformed once if the server %s", async (_name, schema) => {
+  const [own, its] = [schema, cents].map((bid) =>
+    defineChannels({ 'room:{id}': { events: { bid }, history: true } }),
+  )
+  const { respcast, post } = await start(own, await lineTo(backendOf(its).hook()))
+  await post('room:1', '{"event":"bid","data":5}')
+  const { messages } = await respcast.history('room:1')
+  expect(messages.map((message) => JSON.parse(message.payload).data)).toEqual([500])
+})
+
 test("a schema's exception before an endpoint counts as user data", async () => {
   const validate = (value) => Promise.reject(new Error(value))
   const { post, warnings } = await start(declare({ '~standard': { version: 1, validate } }), {
