@@ -19,8 +19,6 @@ export interface PublishHookMessage {
   readonly b64channel?: string
   readonly b64payload?: string
   readonly b64id?: string
-  /** Present if `payload` is the output of a declared schema. It names the template and the schema's library. */
-  readonly validated?: string
   /** Aborted when the call times out, or the server stops. */
   readonly signal: AbortSignal
 }

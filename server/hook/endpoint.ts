@@ -72,7 +72,7 @@ export class HookEndpoint {
 
 /** Bytes that are not UTF-8 appear in base64 only. */
 function jsonOf(message: PublishHookMessage): string {
-  const { user, sub, issuer, info = null, b64channel, b64payload, b64id, validated } = message
+  const { user, sub, issuer, info = null, b64channel, b64payload, b64id } = message
   return JSON.stringify({
     ...(b64channel === undefined ? { channel: message.channel } : { b64channel }),
     ...(b64payload === undefined ? { payload: message.payload } : { b64payload }),
@@ -81,7 +81,6 @@ function jsonOf(message: PublishHookMessage): string {
     issuer,
     info,
     ...(b64id === undefined ? { id: message.id } : { b64id }),
-    validated,
   })
 }
 

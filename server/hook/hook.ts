@@ -124,11 +124,14 @@ export class Hook {
     const call = { user, key, hasId: id !== undefined, startMs }
     // A schema is the application's function too, even before an endpoint.
     let isFunction = true
-    const handler: HookHandler = (valid) => {
-      isFunction = this.target === IN_APPLICATION
-      return this.#handler(valid)
+    const ask: HookHandler = (sent) => {
+      const handler: HookHandler = (valid) => {
+        isFunction = this.target === IN_APPLICATION
+        // An endpoint may run the schema itself, and must not transform its output again.
+        return this.#handler(isFunction ? valid : sent)
+      }
+      return (families ? validating(families, handler) : handler)(sent)
     }
-    const ask = families ? validating(families, handler) : handler
     let hasAnswered = false
     let giveUp: (error: Error) => void
     let hasTimedOut = false

@@ -31,55 +31,58 @@ async function start(channels, directives) {
 }
 
 test.each([
-  ['onPublish', undefined],
-  ['any endpoint', plain],
-  ['hook() without channels', (decide) => backendOf().hook(decide)],
-  ['hook() with the same channels', (decide, channels) => backendOf(channels).hook(decide)],
-])('at every entrance, the schema runs once before %s', async (_name, endpointOf) => {
-  const toCents = vi.fn<(value: number) => number>((value) => value * 100)
-  const channels = declare(z.number().transform(toCents))
-  const seen = []
-  const decide = (message) => void seen.push(message.payload)
-  const port = await freePort()
-  const line = endpointOf && (await lineTo(endpointOf(decide, channels)))
-  const { respcast, origin, token, post } = await start(channels, { port, ...line })
-  if (!line) respcast.onPublish('room:*', decide)
-  const socket = await connectWebSocket(`${origin}/respcast/ws`, { token })
-  await socket.takeAccepted('jwt:ann')
-  const tcp = await connectRaw(port)
-  await tcp.assertReply(['AUTH', token], '+OK\r\n')
-  const entrances = [
-    (text) => post('room:1', text),
-    (text) => post('room:1', text, { 'idempotency-key': crypto.randomUUID() }),
-    (text) =>
-      post('', JSON.stringify([{ channel: 'room:1', payload: text }]), {
-        'content-type': 'application/json',
-      }),
-  ]
-  for (const client of [socket, tcp]) {
-    onTestFinished(() => client.destroy())
-    const ask = (...command) => {
-      client.command(...command)
-      return client.takeLine()
+  ['onPublish', undefined, '500'],
+  ['any endpoint', plain, '5'],
+  ['hook() without channels', (decide) => backendOf().hook(decide), '5'],
+  ['hook() with the same channels', (decide, channels) => backendOf(channels).hook(decide), '500'],
+])(
+  'at every entrance, a message is validated before %s, and transformed once',
+  async (_name, endpointOf, given) => {
+    const toCents = vi.fn<(value: number) => number>((value) => value * 100)
+    const channels = declare(z.number().transform(toCents))
+    const seen = []
+    const decide = (message) => void seen.push(message.payload)
+    const port = await freePort()
+    const line = endpointOf && (await lineTo(endpointOf(decide, channels)))
+    const { respcast, origin, token, post } = await start(channels, { port, ...line })
+    if (!line) respcast.onPublish('room:*', decide)
+    const socket = await connectWebSocket(`${origin}/respcast/ws`, { token })
+    await socket.takeAccepted('jwt:ann')
+    const tcp = await connectRaw(port)
+    await tcp.assertReply(['AUTH', token], '+OK\r\n')
+    const entrances = [
+      (text) => post('room:1', text),
+      (text) => post('room:1', text, { 'idempotency-key': crypto.randomUUID() }),
+      (text) =>
+        post('', JSON.stringify([{ channel: 'room:1', payload: text }]), {
+          'content-type': 'application/json',
+        }),
+    ]
+    for (const client of [socket, tcp]) {
+      onTestFinished(() => client.destroy())
+      const ask = (...command) => {
+        client.command(...command)
+        return client.takeLine()
+      }
+      await ask('MULTI')
+      expect(await ask('PUBLISH', 'room:1', 'true')).toMatch(/^-/)
+      expect(await ask('EXEC')).toMatch(/^-/)
+      entrances.push(
+        (text) => ask('PUBLISH', 'room:1', text),
+        (text) => ask('SPUBLISH', 'room:1', text),
+        (text) => ask('XPUBLISH', crypto.randomUUID(), 'room:1', text),
+      )
     }
-    await ask('MULTI')
-    expect(await ask('PUBLISH', 'room:1', 'true')).toMatch(/^-/)
-    expect(await ask('EXEC')).toMatch(/^-/)
-    entrances.push(
-      (text) => ask('PUBLISH', 'room:1', text),
-      (text) => ask('SPUBLISH', 'room:1', text),
-      (text) => ask('XPUBLISH', crypto.randomUUID(), 'room:1', text),
-    )
-  }
-  for (const send of entrances) {
-    expect(await send('true')).toContain('REJECTED')
-    await send('5')
-  }
-  expect(seen).toEqual(entrances.map(() => '500'))
-  expect(toCents).toHaveBeenCalledTimes(entrances.length)
-  const { messages } = await respcast.history('room:1')
-  expect(new Set(messages.map((message) => message.payload))).toEqual(new Set(['500']))
-})
+    for (const send of entrances) {
+      expect(await send('true')).toContain('REJECTED')
+      await send('5')
+    }
+    expect(seen).toEqual(entrances.map(() => given))
+    expect(new Set(toCents.mock.calls.map(([value]) => value))).toEqual(new Set([5]))
+    const { messages } = await respcast.history('room:1')
+    expect(new Set(messages.map((message) => message.payload))).toEqual(new Set(['500']))
+  },
+)
 
 test('XCHECK validates, and its XPUBLISH does not transform again', async () => {
   const toCents = vi.fn<(value: number) => number>((value) => value * 100)
@@ -105,9 +108,9 @@ test('XCHECK validates, and its XPUBLISH does not transform again', async () => 
   expect((await respcast.history('room:1')).messages).toMatchObject([{ payload: '500' }])
 })
 
-test("a server that only types a channel leaves its endpoint's schema on", async () => {
+test("an endpoint's stricter schema still applies", async () => {
   const { post } = await start(
-    declare(payload()),
+    declare(z.any()),
     await lineTo(backendOf(declare(z.number())).hook()),
   )
   expect(await post('room:1', 'true')).toContain('REJECTED')
