@@ -21,7 +21,8 @@ export function reportUnawaited<Value>(
     result.then(resolve, (error: unknown) => {
       reject(error)
       if (observed.isUsed) return
-      observed.catch(() => setTimeout(() => observed.isUsed || report(error)))
+      // The `then` of an `await` comes one microtask after the call.
+      observed.catch(() => observed.isUsed || report(error))
       observed.isUsed = false
     })
   })

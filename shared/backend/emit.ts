@@ -75,7 +75,7 @@ export function eventFor(
     throw badArgument('except', "must be one page's socketId")
   // Sorted, so that a repeat gives each channel the same publish id.
   const channels = [...new Set(names)].sort()
-  const id = channels.length > 1 ? String(options.id ?? crypto.randomUUID()) : undefined
+  const id = channels.length > 1 ? (options.id ?? crypto.randomUUID()) : undefined
   return { channels, message: { event, data, socket: socketOf(except), id } }
 }
 

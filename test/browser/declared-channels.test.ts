@@ -131,7 +131,9 @@ describeInChromium('declared channels', (browser) => {
           client.emit('cursors', 'moved', [${at}, at], { latest: true })))`)
       await site.respcast.publish('scene', Uint8Array.of(255))
       for (const [at, tab] of tabs.entries())
-        await inPage(tab, '[last, uncaught]').toEqual([{ [1 - at]: 499, scene: [255] }, []])
+        await expect
+          .poll(() => tab.evaluate('[last, uncaught]'))
+          .toEqual([{ [1 - at]: 499, scene: [255] }, []])
     })
 
     test(`each further channel costs one callback over ${name}`, async () => {

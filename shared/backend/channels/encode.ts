@@ -31,9 +31,9 @@ const asynchronous: Validate = async (schema, value) => {
 /** Continues at once unless a value is a promise, so that calls with synchronous schemas keep their order. */
 export function andThen<Value extends object, Result>(
   value: Eventually<Value>,
-  next: (value: Value) => Result,
+  use: (value: Value) => Result,
 ): Eventually<Result> {
-  return 'then' in value ? Promise.resolve(value).then(next) : next(value)
+  return 'then' in value ? Promise.resolve(value).then(use) : use(value)
 }
 
 /** Validates a page's message. @param text Undefined if it is not UTF-8. */

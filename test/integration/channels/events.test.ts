@@ -5,7 +5,7 @@ import { publishStore } from '../../../web/store/index.ts'
 import { printedLines, startApplication } from '../../support/declared.ts'
 
 const open = { subscribe: () => true, publish: () => true }
-const toCents = vi.fn((value) => value * 100)
+const toCents = vi.fn<(value: number) => number>((value) => value * 100)
 const Price = z.object({ price: z.number().transform(toCents) })
 const Dated = z.object({ at: z.date() })
 const Broken = z.number().refine(() => Promise.reject(new Error('no database')))
@@ -55,7 +55,7 @@ test("a replay skips the tab's own events, and the copies for other channels", a
   for (const _ of 'ab') await respcast.emit(names.reverse(), 'moved', 3, { id: 'once' })
   for (const name of names) await respcast.emit(name, 'moved', 4)
   await client.connect()
-  await expect.poll(() => seen.toSorted()).toEqual([2, 2, 3, 4, 4])
+  await expect.poll(() => seen.toSorted((a, b) => a - b)).toEqual([2, 2, 3, 4, 4])
 })
 
 test('an event passes its schema once, and calls that are not awaited keep their order', async () => {
@@ -88,7 +88,7 @@ test('a wrong event is rejected from a backend and from a page, and reaches no c
     [['moved', 1, { x: 2 }], 'option'],
   ]) {
     for (const sender of [respcast, client])
-      await expect(sender.emit('board:1', ...args)).rejects.toThrow(text)
+      await expect(sender.emit('board:1', ...Array.from(args))).rejects.toThrow(text)
   }
   for (const sender of [respcast, client])
     await expect(sender.publish('board:1', 1)).rejects.toThrow('use emit')
@@ -156,7 +156,7 @@ test.each([
   const printed = printedLines()
   const { respcast, page } = await startApplication(channels)
   const { client } = page()
-  const plain = vi.fn()
+  const plain = vi.fn<() => void>()
   client.subscribe(name, { schema })
   await client.subscribe(name, plain).ready
   for (const _ of 'ab') await respcast.publish(name, data)

@@ -141,5 +141,5 @@ test('a page without declared channels converts as JSON does, but empties nothin
   onTestFinished(() => client.close())
   await client.publish('a', [NaN, undefined, new Date(NaN)])
   await expect(client.publish('a', { tags: new Set('a') })).rejects.toThrow('got Set at tags')
-  expect(server.published.map(({ text }) => text())).toEqual(['[null,null,null]'])
+  expect(server.published.map((each) => each.text())).toEqual(['[null,null,null]'])
 })

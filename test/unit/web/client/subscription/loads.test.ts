@@ -69,7 +69,7 @@ describe.each(Object.keys(WAYS))('in a %s', (way) => {
 test('without named events, messages do not wait for onStale', async () => {
   const client = memoryClient(new TestServer().WebSocket)
   onTestFinished(() => client.close())
-  const handler = vi.fn()
+  const handler = vi.fn<() => void>()
   await client.subscribe('a', handler, { onStale: () => new Promise(() => {}) }).ready
   await client.publish('a', '')
   expect(handler).toHaveBeenCalledOnce()

@@ -13,7 +13,7 @@ test.each(['json', 'text', 'bytes'])(
   'with the codec %s, a message reaches only its own handler',
   async (codec) => {
     const { server, client } = start(codec)
-    const on = { message: vi.fn(), gap: vi.fn() }
+    const on = { message: vi.fn<() => void>(), gap: vi.fn<() => void>() }
     client.on('error', on.gap)
     client.subscribe('a', { on })
     await client.emit('a', 'message', 'own')
@@ -32,7 +32,7 @@ test.each(['json', 'text', 'bytes'])(
 
 test('the fields of a listener instance are no handlers', async () => {
   const { server, client } = start('json')
-  const on = Object.assign(Object.create({ gap() {} }), { reload: vi.fn() })
+  const on = Object.assign(Object.create({ gap() {} }), { reload: vi.fn<() => void>() })
   const subscription = client.subscribe('a', { on })
   await subscription.ready
   await client.publish('a', { event: 'reload' })
