@@ -232,7 +232,7 @@ export default {
       files: [
         'web/*/vite.config.ts',
         'web/examples/*/{server,model}.js',
-        'web/examples/orders/*.ts',
+        'web/examples/{board,orders}/*.ts',
         'web/examples/common/*.js',
         'web/examples/next/demo/*.js',
       ],

@@ -10,9 +10,9 @@ import { ignoreDuplicateSignals, stopWithParent } from './npm-signals.mjs'
 const PROGRAMS = new Map([
   ['server', { file: 'dist/server/main.js', steps: STEPS.map(({ name }) => name) }],
   ['answer', { file: 'web/examples/streamed-answer/server.js', steps: ['server', 'bindings'] }],
+  ['board', { file: 'web/examples/board/server.ts', steps: ['server', 'bindings'] }],
   ['chat', { file: 'web/examples/chat/server.js', steps: ['server', 'bindings'] }],
   ['orders', { file: 'web/examples/orders/server.ts', steps: ['server', 'bindings'] }],
-  ['prices', { file: 'web/examples/price-board/server.js', steps: ['server', 'client'] }],
 ])
 
 const program = PROGRAMS.get(process.argv[2] ?? '')

@@ -41,9 +41,13 @@ export async function launchSuspendingChromium(): Promise<{
 
 /** Starts a Chromium that several processes share. Close it, whatever happens. */
 export async function serveChromium(): Promise<BrowserServer> {
-  // The headless shell has the same engine, and opens a page without building a browser window.
+  return chromium.launchServer(shellOptions())
+}
+
+/** Prefers the headless shell, which has the same engine, and opens a page without building a browser window. */
+export function shellOptions(): LaunchOptions {
   const shell = process.env['CHROMIUM_PATH'] ? undefined : findProgram('chromium-headless-shell')
-  return chromium.launchServer({ ...chromiumOptions(), ...(shell && { executablePath: shell }) })
+  return { ...chromiumOptions(), ...(shell && { executablePath: shell }) }
 }
 
 /** Chromium reads only the last `--disable-features`, so this list repeats Playwright's. */

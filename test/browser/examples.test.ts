@@ -1,9 +1,7 @@
 import { join } from 'node:path'
-import type { Page } from 'playwright-core'
 import { expect, onTestFinished, test } from 'vitest'
 import { connectRaw } from '../support/resp-client.ts'
 import { startServer, TEST_AUDIENCE, TEST_ISSUER, TEST_SECRET } from '../support/server.ts'
-import { SlowLink } from '../support/topologies/slow-link.ts'
 import { TcpProxy } from '../support/topologies/tcp-proxy.ts'
 import { untilEnd } from '../support/until-end.ts'
 import {
@@ -15,9 +13,8 @@ import {
   shown,
   startAnswer,
 } from './answer-page.ts'
-import { numberOf, oldestShown } from './board-page.ts'
 import { describeInChromium } from './chromium.ts'
-import { EXAMPLES, openPage, PATIENCE, screenshot, startExample } from './example.ts'
+import { EXAMPLES, openPage, PATIENCE, screenshot } from './example.ts'
 
 /** Starts a server that includes the examples' rules and has the rate limits of a public interface. */
 async function startDeployment() {
@@ -36,7 +33,6 @@ async function startDeployment() {
   const variables = {
     RESPCAST_URL: server.url,
     RESPCAST_PASSWORD: 'secret',
-    REDIS_URL: `redis://127.0.0.1:${respPort}`,
     RESPCAST_JWT_SECRET: TEST_SECRET.toString(),
     RESPCAST_JWT_ISSUER: TEST_ISSUER,
     RESPCAST_JWT_AUDIENCE: TEST_AUDIENCE,
@@ -156,53 +152,5 @@ describeInChromium('the streamed answer in Chromium', (browser) => {
     expect(await page.locator('.assistant', { hasText: 'twice' }).count()).toBe(0)
     streamRest()
     await expectWholeAnswer(page)
-  })
-})
-
-describeInChromium('the price board in Chromium', (browser) => {
-  async function expectToCatchUp(page: Page, respPort: number): Promise<void> {
-    const newest = numberOf(await command(respPort, 'XPOSITION'))
-    expect(newest).toBeGreaterThanOrEqual(200)
-    await expect.poll(() => oldestShown(page), PATIENCE).toBeGreaterThan(newest)
-  }
-
-  test('shows all 200 prices without waiting for an update, on an existing deployment', async () => {
-    const { respPort, variables } = await startDeployment()
-    const publishing = await untilEnd(TcpProxy.start(respPort))
-    const { port } = await startExample('price-board', {
-      ...variables,
-      REDIS_URL: `redis://127.0.0.1:${publishing.port}`,
-    })
-    publishing.hold('up')
-
-    const { page, complaints } = await openPage(browser(), port)
-    await expect.poll(() => oldestShown(page), PATIENCE).toBeGreaterThan(0)
-    const prices = await page.locator('.price').allTextContents()
-    expect(prices.filter((price) => /^\d+\.\d\d$/.test(price))).toHaveLength(200)
-    expect(complaints).toEqual([])
-  })
-
-  test('stays current on a 30 kB/s link, and catches up after a network drop', async () => {
-    const { port, respPort } = await startExample('price-board')
-    const link = await SlowLink.start(port, 30_000)
-    onTestFinished(() => link.stop())
-    const proxy = await untilEnd(TcpProxy.start(link.port))
-    const { page } = await openPage(browser(), proxy.port)
-    await expect.poll(() => oldestShown(page), PATIENCE).toBeGreaterThan(0)
-
-    // Without conflation, the queue would grow by over twice the bytes that pass.
-    const end = link.passedBytes + 120_000
-    await expect.poll(() => link.passedBytes, PATIENCE).toBeGreaterThan(end)
-    const oneUpdateOfAllSymbols = 200 * 110
-    // The link runs in this process, so a stall here leaves a backlog that takes a while to drain.
-    await expect.poll(() => link.queuedBytes, PATIENCE).toBeLessThan(2 * oneUpdateOfAllSymbols)
-    await expectToCatchUp(page, respPort)
-    await screenshot(page, 'board-throttled')
-
-    await proxy.stop()
-    await page.locator('#status:not([data-status=online])').waitFor()
-    await screenshot(page, 'board-dropped')
-    await proxy.accept()
-    await expectToCatchUp(page, respPort)
   })
 })

@@ -151,8 +151,8 @@ test.each([
   await expect(compile(folder, ['usage.ts'])).resolves.toBeUndefined()
 })
 
-test('the orders example compiles', async () => {
-  await expect(runCompiler(join(ROOT, 'web/examples/orders'), ['-p', '.'])).resolves.toBeUndefined()
+test.each(['board', 'orders'])('the %s example compiles', async (name) => {
+  await expect(runCompiler(join(ROOT, 'web/examples', name), ['-p', '.'])).resolves.toBeUndefined()
 })
 
 /** The reader's own files, for each guide. */

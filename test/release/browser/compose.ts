@@ -53,7 +53,6 @@ export async function startCompose(flags: readonly string[] = []) {
   onTestFinished(() => balancer.stop())
   for (const gateway of [first, second]) balancer.add(gateway)
   return {
-    upstream: upstream.node,
     balancer,
     /** The older gateway: it writes the history, and gets the first connection. */
     first,
@@ -63,7 +62,6 @@ export async function startCompose(flags: readonly string[] = []) {
       RESPCAST_URL: `http://127.0.0.1:${second.port}`,
       RESPCAST_PUBLIC_URL: `http://127.0.0.1:${balancer.port}`,
       RESPCAST_PASSWORD: PASSWORD,
-      REDIS_URL: upstream.url,
       RESPCAST_JWT_SECRET: TEST_SECRET.toString(),
       RESPCAST_JWT_ISSUER: 'https://accounts.example.com',
       RESPCAST_JWT_AUDIENCE: 'chat',

@@ -15,16 +15,7 @@ import { TSC } from '../../support/tsc.ts'
 import { installPacked } from './install-packed.ts'
 
 const PACKAGES = [
-  ...[
-    '@redis/client',
-    'react',
-    'react-dom',
-    'valibot',
-    'vite',
-    'express',
-    'zod',
-    '@tanstack/react-query',
-  ],
+  ...['react', 'react-dom', 'valibot', 'vite', 'express', 'zod', '@tanstack/react-query'],
   ...['@types/express', '@types/node', '@types/react', '@types/react-dom'],
 ]
 

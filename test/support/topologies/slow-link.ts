@@ -12,8 +12,6 @@ export class SlowLink {
   readonly #sockets = new Set<Socket>()
   readonly #queue: { readonly client: Socket; bytes: Buffer }[] = []
   readonly #timer: NodeJS.Timeout
-  /** Bytes delivered to clients. */
-  passedBytes = 0
 
   private constructor(target: number, bytesPerSecond: number) {
     this.#server = createServer({ noDelay: true }, (client) => this.#accept(client, target))
@@ -35,11 +33,6 @@ export class SlowLink {
   get port(): number {
     const address = this.#server.address()
     return typeof address === 'object' && address !== null ? address.port : 0
-  }
-
-  /** Bytes that the server has sent and no client has received yet. */
-  get queuedBytes(): number {
-    return this.#queue.reduce((sum, { bytes }) => sum + bytes.length, 0)
   }
 
   async stop(): Promise<void> {
@@ -74,7 +67,6 @@ export class SlowLink {
       head.bytes = head.bytes.subarray(piece.length)
       if (head.bytes.length === 0) this.#queue.shift()
       budget -= piece.length
-      this.passedBytes += piece.length
     }
   }
 }
