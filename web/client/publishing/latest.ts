@@ -17,11 +17,14 @@ const BURST_MS = 50
 /** Other messages count against the rate, but delay these by at most this long. */
 const MAX_DEBT_MS = 1000
 
-/** A sent message cannot be replaced, so few are in flight. These fill a round trip of 200 ms. */
 const MAX_IN_FLIGHT = 8
 
-/** A reply that is this late shows a queue: a slow network or hook, or other tabs on the connection. Sending then pauses as long. */
-const QUEUED_MS = 150
+/**
+ * Once in each period, sending pauses until a queue has drained. That shows the true round trip, and ends the throttling of tabs that share
+ * a connection before the server closes it. By the wall clock, all tabs pause together.
+ */
+const DRAIN_PERIOD_MS = 3000
+const MAX_DRAIN_MS = 300
 
 const RETRY_MS = 1000
 const MAX_KEYS = 1000
@@ -49,7 +52,9 @@ export class LatestQueue {
   #link: Link | undefined
   #inFlight = 0
   #dueMs = -Infinity
+  /** The shortest of this period. */
   #roundTripMs = Infinity
+  #period = 0
   #timer: ClientTimer | undefined
 
   constructor(clock: ClientClock, online: () => Link | undefined, send: Send) {
@@ -108,10 +113,13 @@ export class LatestQueue {
       // The answer has the server's rate.
       link.call(['PING', RETRY_PING]).catch(() => undefined)
     }
+    // A sent message cannot be replaced, so more than fill a round trip would only wait behind a slow network or hook.
+    const filling = Math.ceil(this.#roundTripMs / this.#intervalMs) || 1
+    const window = Math.min(filling, MAX_IN_FLIGHT, link.pipeline.messages)
     let waitMs = 0
     for (const message of this.#newest.values()) {
       if (message.isInFlight) continue
-      const hasRoom = this.#inFlight < Math.min(MAX_IN_FLIGHT, link.pipeline.messages)
+      const hasRoom = this.#inFlight < window
       // During a login, the message could run as another user.
       if (link.isLoggingIn) waitMs = BURST_MS
       else if (message.isUrgent || (hasRoom && this.#dueMs <= this.#nowMs)) void this.#run(message)
@@ -131,26 +139,35 @@ export class LatestQueue {
     this.#charge(message.payload)
     try {
       message.resolve(await this.#send(message.channel, message.payload))
-      const tookMs = this.#nowMs - sentMs
-      // It rises slowly, because the network can change.
-      this.#roundTripMs = Math.min(tookMs, this.#roundTripMs + 1)
-      if (tookMs > this.#roundTripMs + QUEUED_MS) this.#pause(QUEUED_MS)
+      this.#measured(this.#nowMs - sentMs)
     } catch (error) {
       if (error instanceof ReplyError ? error.isTemporary : error instanceof ConnectionError) {
         message.isInFlight = message.isUrgent = false
         if (this.#newest.get(message.key) !== message) message.resolve(0)
-        this.#pause(error instanceof ReplyError ? RETRY_MS : QUEUED_MS)
+        this.#pause(error instanceof ReplyError ? RETRY_MS : BURST_MS)
       } else message.reject(error)
     }
     this.#inFlight--
     this.advance()
   }
 
-  #charge({ length }: Uint8Array): void {
-    // A pipeline is half a second of the server's rate. One of a single message says nothing about it.
+  #measured(tookMs: number): void {
+    const period = Math.floor(this.#clock.wallMs() / DRAIN_PERIOD_MS)
+    this.#roundTripMs = Math.min(tookMs, this.#roundTripMs)
+    if (period === this.#period) return
+    this.#period = period
+    this.#pause(Math.min(2 * (tookMs - this.#roundTripMs), MAX_DRAIN_MS))
+    this.#roundTripMs = tookMs
+  }
+
+  /** A pipeline is half a second of the server's rate. One of a single message says nothing about it. */
+  get #intervalMs(): number {
     const { messages = 1 } = this.#link?.pipeline ?? {}
-    const rate = messages > 1 ? Math.min(2 * messages, MAX_MESSAGES) : MAX_MESSAGES
-    const costMs = (1000 * Math.max(1 / rate, length / MAX_BYTES)) / USED_SHARE
+    return 1000 / USED_SHARE / Math.min(messages > 1 ? 2 * messages : Infinity, MAX_MESSAGES)
+  }
+
+  #charge({ length }: Uint8Array): void {
+    const costMs = Math.max(this.#intervalMs, (1000 * length) / MAX_BYTES / USED_SHARE)
     const nowMs = this.#nowMs
     this.#dueMs = Math.min(Math.max(this.#dueMs, nowMs - BURST_MS) + costMs, nowMs + MAX_DEBT_MS)
   }

@@ -15,7 +15,7 @@ async function start({ rate = 50, eachMs = 0, errors = [] } = {}) {
     socket.sent = () => {
       for (const [command, ...args] of socket.commands()) {
         const nowMs = clock.monotonicMs()
-        if (command !== 'PING') sent.push({ ...JSON.parse(args.at(-1)), isQueued: freeMs > nowMs })
+        if (command !== 'PING') sent.push({ ...JSON.parse(args.at(-1)), queuedMs: freeMs - nowMs })
         freeMs = Math.max(freeMs, nowMs) + eachMs
         clock.after(freeMs - nowMs + 60, () => {
           if (command === 'PING') socket.push('pipeline', rate / 2, 65_536)
@@ -72,7 +72,8 @@ test('other messages count against the rate', async () => {
 test('lets a queue at the server drain, as when other tabs use up the rate', async () => {
   const { client, sent, frames } = await start({ eachMs: 40 })
   await frames(1200, (frame) => void client.emit('a', 'drag', frame, LATEST))
-  expect(sent.map(({ isQueued }) => Number(isQueued)).join('')).not.toMatch(/1{100}/)
+  expect(sent.map(({ queuedMs }) => Number(queuedMs > 0)).join('')).not.toMatch(/1{100}/)
+  expect(Math.max(...sent.slice(100).map(({ queuedMs }) => queuedMs))).toBeLessThanOrEqual(3 * 40)
 })
 
 test.each([true, false])('an ordinary event follows the waiting one (retry: %s)', async (retry) => {
