@@ -21,6 +21,12 @@ const PUBLISH_RATES: readonly LimitName[] = [
   'http-publish-rate-per-ip',
 ]
 
+function adviceFor(name: LimitName): string | undefined {
+  return PUBLISH_RATES.includes(name)
+    ? 'Publish frequent updates, such as cursors, with { latest: true }'
+    : undefined
+}
+
 /** The value that traffic is counted against: the one in effect, or the public one if only loopback disables it. 0 is none. */
 export function thresholdOf(settings: Settings, name: LimitName): number {
   const value = Number(settings.value(name))
@@ -71,7 +77,12 @@ export class PublicLimits {
       return false
     }
     if (peer)
-      peerLog.write('limited', () => ({ directive: name, limit: config.limit(name), ...peer }))
+      peerLog.write('limited', () => ({
+        directive: name,
+        limit: config.limit(name),
+        advice: adviceFor(name),
+        ...peer,
+      }))
     return true
   }
 
@@ -79,9 +90,7 @@ export class PublicLimits {
     this.#warned.add(name)
     const { beyondLoopback, unit } = findDirective(name) ?? {}
     const value = unit?.endsWith('per second') ? `${beyondLoopback} per second` : beyondLoopback
-    const advice = PUBLISH_RATES.includes(name)
-      ? 'Publish frequent updates, such as cursors, with { latest: true }'
-      : 'Stay within it'
+    const advice = adviceFor(name) ?? 'Stay within it'
     this.#host.log.warn(
       { directive: name, limit: PUBLIC_VALUES.get(name) },
       `production would limit this traffic: ${name} is off on loopback, but ${value} on a public interface or behind a proxy. ${advice}, or set the directive`,
