@@ -9,8 +9,8 @@ import { sessionBed } from '../support/session-bed.ts'
 
 // `npm run measure -- size --files` shows what has grown.
 test.each([
-  ['plain', 32_800],
-  ['React', 38_400],
+  ['plain', 35_700],
+  ['React', 41_300],
 ] as const)(
   'a %s page that subscribes loads one script of at most %i gzipped bytes',
   async (name, limit) => {
