@@ -459,9 +459,10 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     const handler = withEvents(given as MessageHandler<unknown> | undefined, options.on)
     const decode = decoderOf(this.#decoding, options.schema, options.codec)
     const isOwn = (raw: Message): boolean => this.#sender?.isOwn(raw) === true
+    const isSending = (channel: string): boolean => this.#sender?.isSending(channel) === true
     const marked = handler === given ? options : { ...options, hasEvents: true }
     const add = (one: Bytes, take: typeof handler, own: SubscribeOptions) =>
-      this.#subscriptions.add(kind, one, take, own, { decode, isOwn })
+      this.#subscriptions.add(kind, one, take, own, { decode, isOwn, isSending })
     return kind === 'channel' && Array.isArray(name)
       ? subscribeToList(add, name, handler, marked)
       : add(name as Bytes, handler, marked)

@@ -89,6 +89,11 @@ export class Outbox {
     this.#flights = new Flights(() => this.#nowMs + settings.replyTimeoutMs)
   }
 
+  /** The channel of each message. */
+  get channels(): Uint8Array[] {
+    return Array.from(this.#messages, ({ channel }) => channel)
+  }
+
   /**
    * Queues a message for the next {@link Outbox.advance}.
    *

@@ -72,6 +72,11 @@ export class Sender {
     return id !== undefined && raw.text().includes(id) && eventIn(raw)?.socket === id
   }
 
+  /** Reports whether the outbox has a message for a channel. */
+  isSending(channel: string): boolean {
+    return this.#outbox.channels.some((each) => utf8Text(each) === channel)
+  }
+
   publish(channel: Bytes, data: unknown, options?: PublishOptions): Promise<number> {
     const result = this.#route(channel, (name) => this.#encode(name, data), options)
     return options?.latest ? this.#reported(result) : result

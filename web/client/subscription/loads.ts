@@ -13,6 +13,8 @@ interface LoadsParts {
   readonly environment: Environment
   /** Calls `onStale`. */
   load(): unknown
+  /** Reports whether an event of this page is on its way. The load may lack it, and the page will skip it. */
+  isSending(): boolean
   /** Delays the subscription's later messages. */
   hold(until: Promise<void>): void
   /** Asks for another {@link Loads.run}, once the subscription is live. */
@@ -39,7 +41,7 @@ export class Loads {
     if (this.#running) return this.outdate()
     this.#timer?.cancel()
     this.#running = new AbortController()
-    this.#isOutdated = false
+    this.#isOutdated = this.#parts.isSending()
     this.#parts.hold(this.#attempt(this.#running.signal))
   }
 
@@ -71,7 +73,7 @@ export class Loads {
     }
     if (signal.aborted) return
     this.#running = undefined
-    if (!this.#isOutdated) return void (this.#repeats = 0)
+    if (!this.#isOutdated && !parts.isSending()) return void (this.#repeats = 0)
     const ceilingMs = Math.min(FIRST_CEILING_MS * 2 ** this.#repeats++, LAST_CEILING_MS)
     this.#timer = clock.after(
       narrowJitter(ceilingMs, () => parts.environment.random()),

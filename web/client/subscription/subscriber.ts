@@ -65,6 +65,8 @@ export interface SubscriberParts extends HandleParts {
   readonly decode: Decoder
   /** Reports whether this client has sent or caused a message, and so skips it. */
   readonly isOwn: (raw: Message) => boolean
+  /** Reports whether this client's outbox has a message for a channel. */
+  readonly isSending: (channel: string) => boolean
   readonly environment: Environment
   readonly cursor: Cursor
   readonly outages: Outages
@@ -123,6 +125,7 @@ export class Subscriber extends Handle implements Untyped {
       this.#loads = new Loads({
         environment: parts.environment,
         load: options.onStale,
+        isSending: () => parts.isSending(this.name),
         hold: (until) => this.#sequence.run(until, this.#delivered, () => this.#noteRoom()),
         again: () => this.reload(),
         report: (error) => parts.events.report(error),

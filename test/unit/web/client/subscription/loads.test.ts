@@ -33,12 +33,24 @@ describe.each(Object.keys(WAYS))('in a %s', (way) => {
     })
     await pass(0)
     const add = (row, except) => server.emit('a', 'added', rows[rows.push(row) - 1], { except })
-    return { client, loads, errors, page, add, end }
+    return { server, rows, client, loads, errors, page, add, end }
   }
 
   test.each([
     ['an event overtakes the response', ({ add }) => add(1), 1, 0],
     ["the page's own change does", ({ add, client }) => add(1, client.socketId), 2, 0],
+    [
+      "the page's own event is stored after the response",
+      ({ server, client, rows, loads }) => {
+        server.onPublish('a', () =>
+          new Promise((resolve) => setTimeout(resolve, 100)).then(() => void rows.push(1)),
+        )
+        void client.emit('a', 'added', 1)
+        loads[0].resolve()
+      },
+      2,
+      0,
+    ],
     ['the load fails', ({ add, loads }) => loads[0].reject(add(1)), 2, 1],
     ['the response comes after the timeout', ({ add }) => add(1) && pass(35_000), 3, 1],
   ])('the page ends equal to the database if %s', async (_name, disturb, count, failures) => {
