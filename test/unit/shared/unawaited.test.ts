@@ -6,7 +6,7 @@ test.each([
   ['ignored', async (promise) => void promise, 'reported'],
   ['awaited', async (promise) => void (await promise), 'thrown'],
   ['returned', async (promise) => promise, 'thrown'],
-  ['combined', (promise) => Promise.all([promise]), 'thrown'],
+  ['combined', (promise) => Promise.all([promise, setImmediate()]), 'thrown'],
   ['chained', (promise) => promise.finally(() => {}), 'thrown'],
 ])('a failure that is %s has one outcome, whether early or late', async (_name, use, outcome) => {
   const fail = () => Promise.reject(new Error('failed'))
