@@ -48,7 +48,12 @@ class Model {
         const openedMs = this.told.story.nowMs
         const teller = this.told.session(sub, place)
         for (const channel of CHANNELS) teller.join(channel)
-        return { teller, identity: { sub, role: 'r', openedMs }, place, queue: [] }
+        return {
+          teller,
+          identity: { sub, role: 'r', openedMs, loggedInMs: openedMs },
+          place,
+          queue: [],
+        }
       }),
     )
     this.told.story.wait(1_000)

@@ -297,7 +297,7 @@ function checkAcknowledged(
         report('C1', `${describe(delivery)}, sent after ${told(order)}`)
     }
     for (const order of kills.get(identity.sub) ?? []) {
-      if (identity.openedMs > order.sent.ms - 10 * SLACK_MS) continue
+      if (identity.loggedInMs > order.sent.ms - 10 * SLACK_MS) continue
       if (applies(order)) report('C1', `${describe(delivery)}, sent after ${told(order)}`)
     }
     const possible = edits.get(identity.role) ?? []

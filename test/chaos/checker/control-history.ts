@@ -6,6 +6,8 @@ export interface TokenIdentity {
   readonly role: string
   /** Its connection was there at that time, in Unix milliseconds. */
   readonly openedMs: number
+  /** It was logged in at that time. A starting gateway holds the login of an open WebSocket, and a kill by subject spares it until then. */
+  readonly loggedInMs: number
 }
 
 /** An admin command, or an edit of an ACL file. Revocations hold until they are lifted or their TTL ends. */

@@ -61,7 +61,7 @@ export class InForce {
     wanted: Wanted,
     isLifted: (label: string) => boolean = () => false,
   ): string | undefined {
-    const { sub, openedMs } = identity
+    const { sub, loggedInMs } = identity
     const values =
       this.#bySub.get(sub) ??
       new Map([...this.#values].filter(([, value]) => mayConcern(value, sub)))
@@ -71,7 +71,7 @@ export class InForce {
       if (!('label' in value) || !isLifted(value.label)) return key
     }
     const killedMs = this.#kills.get(sub) ?? Number.NEGATIVE_INFINITY
-    return openedMs < killedMs - KILL_SLACK_MS ? `kill of ${sub} at ${killedMs}` : undefined
+    return loggedInMs < killedMs - KILL_SLACK_MS ? `kill of ${sub} at ${killedMs}` : undefined
   }
 }
 

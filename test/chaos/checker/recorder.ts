@@ -107,7 +107,7 @@ export class RecordedClient {
     recorder: Recorder,
     wire: Wire,
     log: ClientLog,
-    hello: readonly string[] = ['HELLO', '3'],
+    hello?: readonly string[],
     heard?: (reply: RespValue) => void,
   ) {
     this.#recorder = recorder
@@ -124,9 +124,7 @@ export class RecordedClient {
         this.#wake()
       },
     })
-    if (log.transport !== 'resp3') return
-    log.sendsAnything(heard)
-    wire.send(encodeCommand(...hello))
+    if (log.transport === 'resp3') this.hello(heard, hello)
   }
 
   /** @param name Of this connection: no other may have it. @throws Error The place cannot be reached. */
@@ -172,6 +170,12 @@ export class RecordedClient {
   /** Reports whether the last subscription to this name was refused, or taken away. */
   isRefused(kind: SubscriptionKind, name: string): boolean {
     return this.#log.isRefused(kind, name)
+  }
+
+  /** On a WebSocket, the reply shows that the token of the upgrade has logged in. */
+  hello(heard?: (reply: RespValue) => void, words: readonly string[] = ['HELLO', '3']): void {
+    this.#log.sendsAnything(heard)
+    this.#wire.send(encodeCommand(...words))
   }
 
   subscribe(kind: SubscriptionKind, ...names: readonly string[]): void {

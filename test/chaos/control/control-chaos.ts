@@ -415,7 +415,12 @@ class Run {
         try {
           const connection = tries === 1 ? name : `${name}.${tries}`
           const client = await RecordedClient.logIn(this.recorder, place, connection, token)
-          this.identities.set(connection, { sub, role, openedMs: Date.now() })
+          this.identities.set(connection, {
+            sub,
+            role,
+            openedMs: Date.now(),
+            loggedInMs: Date.now(),
+          })
           return client
         } catch (error) {
           if (tries === MOST_TRIES) throw error
@@ -520,12 +525,15 @@ class Run {
     const mint = (): Promise<string> => gateway.mint(sub, { roles: [role] })
     return async (place: Place, name: string): Promise<RecordedClient> => {
       // Until then nobody can say that it is older than an order.
-      this.identities.set(name, { sub, role, openedMs: Number.POSITIVE_INFINITY })
+      const identity = { sub, role, openedMs: Infinity, loggedInMs: Infinity }
+      this.identities.set(name, identity)
       const client =
         transport === 'websocket'
           ? await RecordedClient.connect(this.recorder, { ...place, mint }, transport, name)
           : await RecordedClient.logIn(this.recorder, place, name, await mint())
-      this.identities.set(name, { sub, role, openedMs: Date.now() })
+      identity.openedMs = Date.now()
+      if (transport === 'websocket') client.hello(() => (identity.loggedInMs = Date.now()))
+      else identity.loggedInMs = identity.openedMs
       return client
     }
   }

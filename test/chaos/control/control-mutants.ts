@@ -89,6 +89,15 @@ export const CONTROL_MUTANTS: readonly ControlMutant[] = [
     kinds: ['role'],
   },
   {
+    name: 'a kill reaches the WebSockets of other gateways',
+    file: 'server/client/shared-kills.ts',
+    search: 'killClients(this.#clients, order, ',
+    replace: "killClients(this.#clients, { ...order, transport: 'tcp' }, ",
+    faults: [],
+    kinds: ['kill'],
+    restMs: 10,
+  },
+  {
     name: 'a commit reaches the other gateways',
     file: 'server/control/follower.ts',
     search: 'const applied = this.#putInForce(ledger.newer(registers), change)',

@@ -45,8 +45,16 @@ export class ControlStory {
   session(sub: string, place = 'g1', role = 'r', transport?: Session['transport']): Teller {
     const moment = this.story.moment()
     const name = `${sub}@${place}#${moment.tick}`
-    this.#identities.set(name, { sub, role, openedMs: moment.ms })
+    this.#identities.set(name, { sub, role, openedMs: moment.ms, loggedInMs: moment.ms })
     return this.story.session(name, place, transport)
+  }
+
+  /** A session whose connection has waited for its login until now. */
+  heldSession(sub: string, heldMs: number): Teller {
+    const { tick, ms } = this.story.moment()
+    const name = `${sub}@g1#${tick}`
+    this.#identities.set(name, { sub, role: 'r', openedMs: ms - heldMs, loggedInMs: ms })
+    return this.story.session(name, 'g1')
   }
 
   /** A client of the upstream, which gets entries among its messages. */

@@ -143,6 +143,22 @@ describe('C1 by the place among the messages', () => {
     told.forget(told.story.nowMs - 10, told.story.nowMs)
     expect(broken(told)).toEqual([])
   })
+
+  test('a kill reaches a held connection only if it had logged in', () => {
+    const told = new ControlStory()
+    const native = told.native('news')
+    const before = told.heldSession('eve', 3_000).join('news')
+    told.story.wait(1_000)
+    native.control(told.killing('eve'))
+    told.ordered({ type: 'kill', sub: 'eve' })
+    const after = told.heldSession('eve', 3_000).join('news')
+    const message = told.story.publish('news', 2)
+    native.get(message)
+    after.get(message)
+    expect(broken(told)).toEqual([])
+    before.get(message)
+    expect(broken(told)).toEqual(['C1'])
+  })
 })
 
 describe('C1 by answers', () => {
