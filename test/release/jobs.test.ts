@@ -34,6 +34,7 @@ function repository() {
     })
     return {
       status,
+      stdout,
       stderr,
       ran: stdout.match(/(?<=^== ).*/gm) ?? [],
       last: stdout.split('\n').at(-2),
@@ -51,6 +52,14 @@ test('a run continues after a failure, and the next one repeats only that job', 
   })
   expect(release()).toMatchObject({ status: 0, ran: ['first'], last: '5 passed, 0 failed' })
   expect(release()).toMatchObject({ status: 0, ran: [], last: '5 passed, 0 failed' })
+})
+
+test('a run names its failed tests again after the last job', () => {
+  const { stdout } = repository().release(
+    [],
+    String.raw`printf '\033[41m FAIL \033[49m a.test.ts > adds\n'; false`,
+  )
+  expect(stdout.split('== second')[1]).toContain('\n FAIL  a.test.ts > adds\n')
 })
 
 test('a pass holds only for its commit, without changes before or during the job', () => {
