@@ -155,12 +155,11 @@ function checkPatterns(intervals: readonly Interval[], globs: Globs, report: Rep
   }
 }
 
-/** P2. */
-function checkOrder(
+/** Returns a function that reports whether a message is in the order that all subscribers of its channel see. */
+function orderedIn(
   history: History,
   sightings: ReadonlyMap<Message, Sighting>,
-  report: Reporter,
-): void {
+): (message: Message) => boolean {
   const isCluster = history.topology === 'cluster'
   // What the old owner took is on the bus beside what the new one takes, and a gateway cannot tell which is which.
   const isBetweenOwners = (message: Message): boolean => {
@@ -176,8 +175,18 @@ function checkOrder(
   }
   const between = new Set(history.messages.filter(isBetweenOwners))
   // The bus keeps no order between what different nodes were told: natively published messages go to any of them.
-  const counts = (message: Message): boolean =>
+  return (message) =>
     !isCluster || message.space === 'shard' || (message.place !== NATIVE && !between.has(message))
+}
+
+/** P2. */
+function checkOrder(
+  history: History,
+  sightings: ReadonlyMap<Message, Sighting>,
+  report: Reporter,
+): void {
+  const isCluster = history.topology === 'cluster'
+  const counts = orderedIn(history, sightings)
   const groupOf = ({ space, channel }: Message): string => (isCluster ? `${space} ${channel}` : '')
   const groups = new Map<string, { messages: Message[]; sequences: Map<Session, Message[]> }>()
   const group = (message: Message) => {
@@ -275,6 +284,14 @@ function checkLosses(
   }
   const told = new Map([...witnesses].map(([place, gaps]) => [place, new Spans(gaps)]))
   const disturbed = new Spans(history.disturbed)
+  const isOrdered = orderedIn(history, sightings)
+  const lineOf = (message: Message): string => {
+    if (history.topology !== 'cluster') return ''
+    // In a cluster there is one order for each channel alone.
+    if (isOrdered(message)) return message.channel
+    // A native publisher stays at one node, so its own messages keep their order.
+    return message.place === NATIVE ? `${message.channel} ${message.publisher}` : idOf(message)
+  }
   for (const interval of intervals) {
     const { session, kind, name, joined, received } = interval
     if (!joined) continue
@@ -282,8 +299,6 @@ function checkLosses(
       (gap) => gap.name === undefined || gap.name === name,
     )
     const ownSpans = new Spans(own)
-    // In a cluster there is one order for each channel alone.
-    const lineOf = ({ channel }: Message): string => (history.topology === 'cluster' ? channel : '')
     const latest = latestOf(interval, lineOf)
     const space = kind === 'shard' ? 'shard' : 'channel'
     const lists =

@@ -423,6 +423,28 @@ describe('P3: losses', () => {
     }
   })
 
+  test.each([
+    ['channel', 'p at g0', 'q at upstream', 'sport', []],
+    ['channel', 'p at upstream', 'q at g0', 'sport', []],
+    ['channel', 'p at upstream', 'q at upstream', 'sport', []],
+    ['channel', 'p at g0', 'q at g1', 'news', []],
+    ['channel', 'p at g0', 'q at g1', 'sport', ['P3']],
+    ['channel', 'p at upstream', 'p at upstream', 'sport', ['P3']],
+    ['shard', 'p at g0', 'q at upstream', 'news', ['P3']],
+  ])(
+    'in a cluster, only an ordered message shows a loss before leaving a %s: %s, then %s, while %s moves',
+    (space, first, second, moved, expected) => {
+      const story = new Story('cluster')
+      const client = story.session('a').join('news', space)
+      story.replace(moved, 100)
+      const publish = (by) => story.answer(story.send('news', ...by.split(' at '), space), 1)
+      publish(first)
+      client.get(publish(second))
+      client.leave('news', space)
+      expect(broken(story)).toEqual(expected)
+    },
+  )
+
   test('a subscription ends without having been left, or is confirmed without having been asked for', () => {
     const lost = new Story()
     lost.session('a').join('news').left('news')
