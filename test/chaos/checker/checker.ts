@@ -69,8 +69,9 @@ export function check(history: History): Verdict {
       report('P1', `${idOf(message)} arrives, but its publisher was told that it is not published`)
   }
   checkPatterns(intervals, globs, report)
-  checkOrder(history, sightings, report)
-  const losses = checkLosses(history, intervals, sightings, globs, report)
+  const isOrdered = orderedIn(history, sightings)
+  checkOrder(history, isOrdered, report)
+  const losses = checkLosses(history, intervals, sightings, isOrdered, globs, report)
   const exactNumbers = checkNumbers(history, intervals, sightings, globs, report)
   const gaps = history.sessions.flatMap(gapsOf)
   return {
@@ -182,11 +183,10 @@ function orderedIn(
 /** P2. */
 function checkOrder(
   history: History,
-  sightings: ReadonlyMap<Message, Sighting>,
+  counts: (message: Message) => boolean,
   report: Reporter,
 ): void {
   const isCluster = history.topology === 'cluster'
-  const counts = orderedIn(history, sightings)
   const groupOf = ({ space, channel }: Message): string => (isCluster ? `${space} ${channel}` : '')
   const groups = new Map<string, { messages: Message[]; sequences: Map<Session, Message[]> }>()
   const group = (message: Message) => {
@@ -256,6 +256,7 @@ function checkLosses(
   history: History,
   intervals: readonly Interval[],
   sightings: ReadonlyMap<Message, Sighting>,
+  isOrdered: (message: Message) => boolean,
   globs: Globs,
   report: Reporter,
 ): Pick<Verdict['figures'], 'missedInGaps' | 'missedAtEnd' | 'lostUpstream'> {
@@ -284,7 +285,6 @@ function checkLosses(
   }
   const told = new Map([...witnesses].map(([place, gaps]) => [place, new Spans(gaps)]))
   const disturbed = new Spans(history.disturbed)
-  const isOrdered = orderedIn(history, sightings)
   const lineOf = (message: Message): string => {
     if (history.topology !== 'cluster') return ''
     // In a cluster there is one order for each channel alone.

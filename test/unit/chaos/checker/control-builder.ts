@@ -51,10 +51,10 @@ export class ControlStory {
 
   /** A session whose connection has waited for its login until now. */
   heldSession(sub: string, heldMs: number): Teller {
-    const { tick, ms } = this.story.moment()
-    const name = `${sub}@g1#${tick}`
-    this.#identities.set(name, { sub, role: 'r', openedMs: ms - heldMs, loggedInMs: ms })
-    return this.story.session(name, 'g1')
+    const teller = this.session(sub)
+    const identity = this.#identities.get(teller.name) as TokenIdentity
+    this.#identities.set(teller.name, { ...identity, openedMs: identity.openedMs - heldMs })
+    return teller
   }
 
   /** A client of the upstream, which gets entries among its messages. */
