@@ -427,15 +427,16 @@ export class Login {
   #judgement(client: Client, token: string, result: Authentication): Judgement {
     if ('refused' in result) {
       this.#logRefused(client, result.refused)
-      const { code, reply, exceededLimit } = result.refused
+      const { code, reply, exceededLimit, malformedClaim } = result.refused
       if (code === 'keys-unavailable') {
         this.#parts.counters.countLoginFailure(`token-${code}`)
         return { refusal: REFUSALS.keysUnavailable }
       }
       const user = signedUser(this.#parts.authenticator, token, result.refused)
       if (user !== undefined) this.recentUsers.noteRejection(user, `token-${code}`)
-      if (exceededLimit !== undefined) {
-        const text = `${CLOSES.invalidToken.text}: ${exceededLimit}`
+      const mistake = exceededLimit ?? malformedClaim
+      if (mistake !== undefined) {
+        const text = `${CLOSES.invalidToken.text}: ${mistake}`
         const cause = closeWith(CLOSES.invalidToken, { text })
         return { refusal: { reply, cause, reason: `token-${code}` } }
       }

@@ -547,7 +547,10 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     if (state.status !== 'denied') return
     const error = errorOf(state)
     // A client must not stop in silence.
-    if (this.#events.emit('error', error) || isHeard) return
+    if (this.#events.emit('error', error)) return
+    // A status display does not say what is wrong with the tokens of the application's own route.
+    const { authorize, owner } = this.#settings
+    if (isHeard && !((authorize ?? owner) && state.cause.name === 'unauthorized')) return
     if (bindings.length === 0) return console.error(error)
     void areHandled(bindings).then((isHandled) => isHandled || console.error(error))
   }

@@ -21,6 +21,8 @@ export interface TokenRefusal {
   readonly reply: TokenReply
   /** Set for a {@link TokenLimitFault}: the end of the reply. */
   readonly exceededLimit?: string
+  /** Set if a well-signed token has a claim of the wrong form, which its holder can read anyway: the end of a WebSocket's close reason. */
+  readonly malformedClaim?: string
   /** A clause for the log alone; never holds the token, may hold names out of it. */
   readonly detail: string
   /** Key id the token names as a byte string, once its header could be read. */
@@ -72,6 +74,7 @@ export function refuse(
           exceededLimit: error.exceededLimit,
         }
       : { reply: replyOf(code) }),
+    ...(names.key && (code === 'claim' || code === 'grants') && { malformedClaim: message }),
     detail: message,
     ...(names.kid === undefined ? {} : { kid: names.kid }),
     ...(names.jti === undefined ? {} : { jti: names.jti }),

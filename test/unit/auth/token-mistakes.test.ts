@@ -109,6 +109,32 @@ describe('A token over a limit', () => {
   })
 })
 
+describe.each([
+  [{ sub: 42 }, "'sub' claim must be a string"],
+  [{ sub: null }, "'sub' claim must be a string"],
+  [{ iat: '1700000000' }, "'iat' claim must be a Unix time in seconds"],
+  [{ respcast_settle: 1 }, "'respcast_settle' claim must be true or false"],
+  // A nil slice of Go, and an array of PHP with a gap in its keys.
+  [{ respcast: { subscribe: null } }, 'subscribe in the grants claim must be an array'],
+  [{ respcast: { presence: { 1: 'a' } } }, 'presence in the grants claim must be an array'],
+  [{ respcast: { subscibe: [] } }, 'unknown key "subscibe" in the grants claim'],
+])('A token with the malformed claim %j', (claims, reason) => {
+  const closeOf = async (secret) => {
+    const token = compact({ alg: 'HS256' }, payload(claims), hmac(secret))
+    const { logIn } = start()
+    expect((await logIn(token)).reply).toBe('-WRONGPASS invalid token\r\n')
+    return (await logIn(token, 'websocket')).client.sink.ends[0].reason
+  }
+
+  test('closes a WebSocket with the name of the claim', async () => {
+    expect(await closeOf()).toContain(`unauthorized||invalid token: ${reason}`)
+  })
+
+  test('reveals nothing with a wrong signature', async () => {
+    expect(await closeOf(Buffer.alloc(32))).toBe('unauthorized||invalid token')
+  })
+})
+
 describe('After a logout, as docs/revocation.md lists it', () => {
   test.each([
     ['by default', {}, [], 5, 6],
