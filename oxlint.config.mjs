@@ -222,6 +222,7 @@ export default {
         'web/ai-react/**',
         'web/answers/**',
         'web/store/**',
+        'web/element/**',
         'web/testing/**',
         'web/console/**',
         'web/examples/**',

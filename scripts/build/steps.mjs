@@ -84,7 +84,7 @@ export const STEPS = [
   },
   {
     name: 'client',
-    inputs: sources('web/client', 'web/store', PRUNE),
+    inputs: sources('web/client', 'web/store', 'web/element', PRUNE),
     outputs: ['dist/client', 'dist/store'],
     commands: [vite('web/client'), tsc('web/client/tsconfig.json'), prune('dist/client')],
   },

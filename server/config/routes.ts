@@ -50,6 +50,7 @@ const PAGE_FILES = ['/', '/index.html', '/assets/index.js']
 const CLIENT_FILES = [
   'client',
   'client.global',
+  'element',
   'tabs',
   'tabs-worker',
   'fallback',

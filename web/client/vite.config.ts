@@ -3,15 +3,26 @@ import type { Plugin, UserConfig } from 'vite'
 import { checks } from '../../scripts/build/checks.mjs'
 import { reportSizes } from '../package/report-sizes.ts'
 
+/** The parts that are loaded on demand, as they are imported. */
+const PARTS = ['./tabs.ts', './fallback.ts', './debug.ts']
+
 /** Keeps the parts that are loaded on demand files of their own, beside the library. */
 function separateParts(): Plugin {
   return {
     name: 'separate-parts',
     enforce: 'pre',
     resolveId: (id) =>
-      ['./tabs.ts', './fallback.ts', './debug.ts'].includes(id)
-        ? { id: id.replace('.ts', '.js'), external: true }
-        : undefined,
+      PARTS.includes(id) ? { id: id.replace('.ts', '.js'), external: true } : undefined,
+  }
+}
+
+/** Leaves those parts out, for a file that has no option to load them. */
+function withoutParts(): Plugin {
+  return {
+    name: 'without-parts',
+    enforce: 'pre',
+    resolveId: (id) => (PARTS.includes(id) ? '\0part' : undefined),
+    load: (id) => (id === '\0part' ? 'export {}' : undefined),
   }
 }
 
@@ -105,12 +116,46 @@ function alsoBuildGlobal(): Plugin {
 }
 
 /**
+ * Builds `element.js` as one file with the client in it, because asset pipelines rename files. It has no source map, because
+ * Django's `collectstatic` fails if a named one is missing.
+ */
+function alsoBuildElement(): Plugin {
+  return {
+    name: 'also-build-element',
+    async closeBundle() {
+      await build({
+        ...shared,
+        configFile: false,
+        plugins: [reportSizes(), withoutParts()],
+        build: {
+          ...output,
+          sourcemap: false,
+          lib: { entry: '../element/index.ts', formats: ['es'], fileName: () => 'element.js' },
+          rolldownOptions: {
+            checks,
+            // The manifest's `sideEffects` describes dist/, and would declare all sources free of them.
+            treeshake: { moduleSideEffects: (id) => id.endsWith('/element/index.ts') },
+            output: { ...minified, codeSplitting: false },
+          },
+        },
+      })
+    },
+  }
+}
+
+/**
  * The client library, and the stores of the bindings. They are built together, so that a page has one copy of each module that both
  * use: a second copy of a class fails `instanceof`.
  */
 export default defineConfig({
   ...shared,
-  plugins: [reportSizes(), separateParts(), alsoBuildGlobal(), alsoBuildParts()],
+  plugins: [
+    reportSizes(),
+    separateParts(),
+    alsoBuildGlobal(),
+    alsoBuildElement(),
+    alsoBuildParts(),
+  ],
   build: {
     ...output,
     outDir: '../../dist',

@@ -9,6 +9,11 @@ const TIMEOUT_MS = 30_000
 const FIRST_CEILING_MS = 2000
 const LAST_CEILING_MS = 60_000
 
+/** The wait before a load is repeated. @param repeats 0 before the first repeat. */
+export function repeatDelayMs(repeats: number, random: () => number): number {
+  return narrowJitter(Math.min(FIRST_CEILING_MS * 2 ** repeats, LAST_CEILING_MS), random)
+}
+
 interface LoadsParts {
   readonly environment: Environment
   /** Calls `onStale`. */
@@ -74,9 +79,8 @@ export class Loads {
     if (signal.aborted) return
     this.#running = undefined
     if (!this.#isOutdated && !parts.isSending()) return void (this.#repeats = 0)
-    const ceilingMs = Math.min(FIRST_CEILING_MS * 2 ** this.#repeats++, LAST_CEILING_MS)
     this.#timer = clock.after(
-      narrowJitter(ceilingMs, () => parts.environment.random()),
+      repeatDelayMs(this.#repeats++, () => parts.environment.random()),
       () => parts.again(),
     )
   }

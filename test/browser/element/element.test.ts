@@ -1,0 +1,138 @@
+import { SignJWT } from 'jose'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { describeInChromium } from '../chromium.ts'
+import { META, pageWith, startSite } from './site.ts'
+
+const ELEMENT = '<respcast-channel name="team:7"></respcast-channel>'
+const TYPES = ['stale', 'message', 'event:moved', 'event:stale', 'event:click']
+
+/** Records events at the document, in `seen`. */
+const record = (page) =>
+  page.addInitScript(`globalThis.seen = []
+    for (const type of ${JSON.stringify(TYPES)})
+      document.addEventListener('respcast:' + type, ({ detail }) => seen.push([type, detail]))
+    document.addEventListener('click', () => seen.push('click'))`)
+
+const withMeta = (attributes) => META.replace('>', ` ${attributes}>`)
+
+describeInChromium('<respcast-channel>', (browser) => {
+  test('dispatches staleness, messages and named events, and inserts nothing', async () => {
+    const site = await startSite(
+      browser(),
+      { '/': () => pageWith(ELEMENT) },
+      { policy: "require-trusted-types-for 'script'" },
+    )
+    await record(site.page)
+    await site.open()
+    await site.expectStatus('live')
+    const events = ['moved', 'stale', 'click'].map((event) => ({ event, data: { id: 3 } }))
+    for (const payload of [
+      '<img src=x>',
+      '',
+      '"<b>"',
+      ...events.map((each) => JSON.stringify(each)),
+    ])
+      await site.publish(payload)
+    await expect
+      .poll(() => site.page.evaluate('seen'))
+      .toEqual([
+        ['stale', null],
+        ['message', '<img src=x>'],
+        ['message', ''],
+        ['message', '<b>'],
+        ...events.flatMap((each) => [
+          ['message', each],
+          [`event:${each.event}`, each.data],
+        ]),
+      ])
+    expect([await site.page.innerHTML('respcast-channel'), site.printed]).toEqual(['', []])
+  })
+
+  test('shares one connection, and subscribes only while it is in the document', async () => {
+    const body = ELEMENT + ELEMENT.replace(':7', ':8') + ELEMENT
+    const meta = withMeta('data-prefix="app:"')
+    const site = await startSite(browser(), { '/': () => pageWith(body, { meta }) })
+    const sockets = []
+    site.page.on('websocket', (socket) => sockets.push(socket))
+    await site.open()
+    const receivers = () => Promise.all([7, 8, 9].map((id) => site.publish('', `app:team:${id}`)))
+    await expect.poll(receivers).toEqual([1, 1, 0])
+    expect(site.count('/token')).toBe(1)
+    await site.page.evaluate(`const [first, second] = document.querySelectorAll('respcast-channel')
+      first.remove()
+      second.setAttribute('name', 'team:9')`)
+    await expect.poll(receivers).toEqual([1, 0, 1])
+    await site.page.evaluate('document.body.replaceChildren()')
+    await expect.poll(receivers).toEqual([0, 0, 0])
+    expect(sockets).toHaveLength(1)
+  })
+
+  test('shows a removal, a return and a logout, and keeps its attributes', async () => {
+    const site = await startSite(browser(), { '/': () => pageWith(ELEMENT) })
+    const error = () => site.page.getAttribute('respcast-channel', 'error')
+    await record(site.page)
+    await site.open()
+    await site.expectStatus('live')
+    site.closed.add('7')
+    await site.respcast.recheck('ann')
+    await site.expectStatus('denied')
+    expect(await error()).toBe('You do not have access.')
+    site.closed.clear()
+    await site.respcast.recheck('ann')
+    await site.expectStatus('live')
+    expect(await error()).toBeNull()
+    await expect.poll(() => site.page.evaluate('seen.length')).toBe(2)
+    await site.page.evaluate("document.querySelector('respcast-channel').removeAttribute('status')")
+    await site.expectStatus('live')
+    site.user = null
+    await site.respcast.recheck('ann')
+    await expect.poll(error).toBe('You are not signed in.')
+    await site.expectStatus('denied')
+  })
+
+  test('sends the current value of the CSRF cookie', async () => {
+    const meta = withMeta('data-csrf-cookie="XSRF-TOKEN" data-csrf-header="X-XSRF-TOKEN"')
+    const site = await startSite(browser(), { '/': () => pageWith(ELEMENT, { meta }) })
+    const sent = () => site.requests.findLast(({ url }) => url === '/token').headers['x-xsrf-token']
+    await site.page.addInitScript(
+      "document.cookie = 'OTHER-XSRF-TOKEN=no'; document.cookie = 'XSRF-TOKEN=old%3D'",
+    )
+    await site.open()
+    await site.expectStatus('live')
+    expect(sent()).toBe('old=')
+    await site.page.evaluate("document.cookie = 'XSRF-TOKEN=new'")
+    await site.respcast.recheck('ann')
+    await expect.poll(sent).toBe('new')
+  })
+
+  test('names the claim of a token whose subject is a number', async () => {
+    const secret = 'x'.repeat(32)
+    vi.stubEnv('RESPCAST_JWT_SECRET', secret)
+    onTestFinished(() => void vi.unstubAllEnvs())
+    const token = await new SignJWT({ iss: 'respcast', aud: 'respcast', sub: 42 })
+      .setProtectedHeader({ alg: 'HS256' })
+      .setExpirationTime('15m')
+      .sign(Buffer.from(secret))
+    const site = await startSite(browser(), {
+      '/': () => pageWith(ELEMENT, { meta: META.replace('/token', '/numeric') }),
+      '/numeric': () => token,
+    })
+    await site.open()
+    await site.expectStatus('denied')
+    await expect.poll(() => site.printed.join('\n')).toContain("'sub' claim must be a string")
+  })
+
+  test.each([
+    ['no meta tag', ELEMENT, '', 'needs <meta name="respcast"'],
+    ['no name', '<respcast-channel></respcast-channel>', META, 'needs a name'],
+    ['no Turbo', ELEMENT.replace('>', ' turbo>'), META, 'needs Turbo'],
+    ['half of the CSRF setup', ELEMENT, withMeta('data-csrf-cookie="a"'), 'data-csrf-header'],
+    ['another user', ELEMENT, withMeta('data-user="bob"'), 'User mismatch'],
+    ['an unknown channel', ELEMENT.replace('team', 'teem'), META, '"teem:7" is denied'],
+  ])('is denied with %s, and the console says why', async (_name, body, meta, cause) => {
+    const site = await startSite(browser(), { '/': () => pageWith(body, { meta }) })
+    await site.open()
+    await site.expectStatus('denied')
+    await expect.poll(() => site.printed.join('\n')).toContain(cause)
+  })
+})

@@ -1,0 +1,105 @@
+import { describe, expect, test } from 'vitest'
+import { describeInChromium } from '../chromium.ts'
+import { gate, pageWith, startSite } from './site.ts'
+
+const list = (rows) => `<ul>${rows.map((row) => `<li>${row}</li>`).join('')}</ul>`
+
+describeInChromium('<respcast-channel> with htmx', (browser) => {
+  describe.each([
+    ['htmx-2', 'innerHTML'],
+    ['htmx-2', 'outerHTML'],
+    ['htmx-4', 'innerHTML'],
+    ['htmx-4', 'outerHTML'],
+  ])('%s and %s', (library, swap) => {
+    const element = (rows) => `<respcast-channel name="team:7" hx-get="/rows" hx-swap="${swap}"
+      hx-trigger="respcast:stale, respcast:message">${list(rows)}</respcast-channel>`
+    const fragment = swap === 'outerHTML' ? element : list
+
+    /** The page was rendered before its first row was added. */
+    async function start(body = element([])) {
+      const site = await startSite(browser(), {
+        '/': () => pageWith(body, { libraries: [library] }),
+        '/rows': () => site.answer(fragment(site.rows)),
+        '/element': () => element([]),
+      })
+      site.answer = (html) => html
+      site.rows.push('early')
+      await site.open()
+      return Object.assign(site, { add: (row) => (site.rows.push(row), site.publish('')) })
+    }
+
+    test('shows a row from before the subscription, and does not reload in a loop', async () => {
+      const site = await start()
+      await site.expectRows()
+      await site.page.waitForTimeout(500)
+      expect(site.count('/rows')).toBe(1)
+      await site.add('later')
+      await site.expectRows()
+      await site.page.waitForTimeout(500)
+      expect(site.count('/rows')).toBeLessThanOrEqual(3)
+      expect(site.printed).toEqual([])
+    })
+
+    test('keeps the rows that are added during a slow reload', async () => {
+      const site = await start()
+      await site.expectRows()
+      const slow = gate()
+      site.answer = slow.pass
+      await site.add('first')
+      await slow.reached
+      for (const row of ['second', 'third']) await site.add(row)
+      await site.page.waitForTimeout(100)
+      slow.open()
+      await site.expectRows()
+    })
+
+    test.each([
+      ['502', { status: 502, body: 'Bad Gateway' }],
+      ['a lost connection', undefined],
+    ])('repeats a reload after %s', async (_name, failure) => {
+      const site = await start()
+      await site.expectRows()
+      await site.page.route(
+        '**/rows*',
+        (route) => (failure ? route.fulfill(failure) : route.abort()),
+        { times: 1 },
+      )
+      await site.add('during a deploy')
+      await site.expectRows()
+    })
+
+    test('loads in content that htmx adds while the channel is live', async () => {
+      const site = await start(`<respcast-channel name="team:7"></respcast-channel>
+        <button hx-get="/element" hx-swap="outerHTML">More</button>`)
+      await site.expectStatus('live')
+      await site.page.click('button')
+      await site.expectRows()
+    })
+
+    test("keeps the tab's own row, whose event it skips, against an older reload", async () => {
+      const site = await start(`${element([])}
+        <button hx-post="/add" hx-target="ul" hx-swap="beforeend">Add</button>`)
+      site.routes['/add'] = async ({ headers }) => {
+        site.rows.push('own')
+        await site.publish(JSON.stringify({ event: 'added', socket: headers['x-socket-id'] }))
+        return '<li>own</li>'
+      }
+      await site.expectRows()
+      await site.page.waitForTimeout(500)
+      const before = site.count('/rows')
+      await site.page.click('button')
+      await site.expectRows()
+      await site.page.waitForTimeout(200)
+      expect(site.count('/rows')).toBe(before)
+
+      const slow = gate()
+      site.answer = slow.pass
+      await site.add('other')
+      await slow.reached
+      await site.page.click('button')
+      await expect.poll(() => site.page.getByText('own').count()).toBe(2)
+      slow.open()
+      await site.expectRows()
+    })
+  })
+})

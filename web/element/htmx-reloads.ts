@@ -1,0 +1,71 @@
+import { repeatDelayMs } from '../client/subscription/loads.ts'
+import { onHtmxRequest } from './htmx.ts'
+
+interface ReloadParts {
+  /** Reports whether the element has dispatched an event. */
+  isOwn(event: Event | undefined): boolean
+  /** The element's content may be older than its last event. */
+  outdated(): void
+  /** Asks for another reload. */
+  again(): void
+  readonly signal: AbortSignal
+}
+
+/**
+ * Watches the htmx requests that an element's events trigger, and asks for another one when the page could stay behind:
+ *
+ * - A reload has failed, as during a deploy of the application.
+ * - A reload has overlapped a write that returned HTML. The older response may have come last, and with `toOthers()` no message follows.
+ *
+ * @returns A function that reports whether a reload is in flight.
+ */
+export function watchHtmxReloads({ isOwn, outdated, again, signal }: ReloadParts): () => boolean {
+  const reloads = new Set<unknown>()
+  /** The writes in flight, each with whether a reload has overlapped it. */
+  const writes = new Map<unknown, boolean>()
+  let repeats = 0
+  let timer: ReturnType<typeof setTimeout> | undefined
+  signal.addEventListener('abort', () => clearTimeout(timer))
+
+  onHtmxRequest(
+    'start',
+    ({ id, trigger, isWrite }) => {
+      if (isOwn(trigger)) {
+        reloads.add(id)
+        for (const write of writes.keys()) writes.set(write, true)
+      } else if (isWrite) writes.set(id, reloads.size > 0)
+    },
+    signal,
+  )
+
+  onHtmxRequest(
+    'response',
+    ({ id, status }, event) => {
+      if (reloads.has(id) && isTemporary(status)) event.preventDefault()
+    },
+    signal,
+  )
+
+  onHtmxRequest(
+    'end',
+    ({ id, status }) => {
+      const isOverlapped = writes.get(id)
+      writes.delete(id)
+      if (isOverlapped && status !== 204) {
+        outdated()
+        again()
+      }
+      if (!reloads.delete(id)) return
+      if (!isTemporary(status)) return void (repeats = 0)
+      outdated()
+      clearTimeout(timer)
+      timer = setTimeout(again, repeatDelayMs(repeats++, Math.random))
+    },
+    signal,
+  )
+  return () => reloads.size > 0
+}
+
+function isTemporary(status: number): boolean {
+  return status >= 500 || [0, 408, 429].includes(status)
+}

@@ -1,0 +1,10 @@
+// The entry point of `element.js`.
+
+import { ChannelElement } from './channel-element.ts'
+import { addSocketIdToRequests } from './socket-id.ts'
+
+// A page may load the script again under another name, as after a deploy.
+if (!customElements.get('respcast-channel')) {
+  customElements.define('respcast-channel', ChannelElement)
+  addSocketIdToRequests()
+}
