@@ -3,11 +3,11 @@ import { onHtmxRequest } from './htmx.ts'
 
 interface ReloadParts {
   /** Reports whether the element has dispatched an event. */
-  isOwn(event: Event | undefined): boolean
+  readonly isOwn: (event: Event | undefined) => boolean
   /** The element's content may be older than its last event. */
-  outdated(): void
+  readonly outdated: () => void
   /** Asks for another reload. */
-  again(): void
+  readonly again: () => void
   readonly signal: AbortSignal
 }
 

@@ -24,7 +24,7 @@ describeInChromium('<respcast-channel>', (browser) => {
     )
     await record(site.page)
     await site.open()
-    await site.expectStatus('live')
+    await site.assertStatus('live')
     const events = ['moved', 'stale', 'click'].map((event) => ({ event, data: { id: 3 } }))
     for (const payload of [
       '<img src=x>',
@@ -72,22 +72,22 @@ describeInChromium('<respcast-channel>', (browser) => {
     const error = () => site.page.getAttribute('respcast-channel', 'error')
     await record(site.page)
     await site.open()
-    await site.expectStatus('live')
+    await site.assertStatus('live')
     site.closed.add('7')
     await site.respcast.recheck('ann')
-    await site.expectStatus('denied')
+    await site.assertStatus('denied')
     expect(await error()).toBe('You do not have access.')
     site.closed.clear()
     await site.respcast.recheck('ann')
-    await site.expectStatus('live')
+    await site.assertStatus('live')
     expect(await error()).toBeNull()
     await expect.poll(() => site.page.evaluate('seen.length')).toBe(2)
     await site.page.evaluate("document.querySelector('respcast-channel').removeAttribute('status')")
-    await site.expectStatus('live')
+    await site.assertStatus('live')
     site.user = null
     await site.respcast.recheck('ann')
     await expect.poll(error).toBe('You are not signed in.')
-    await site.expectStatus('denied')
+    await site.assertStatus('denied')
   })
 
   test('sends the current value of the CSRF cookie', async () => {
@@ -98,7 +98,7 @@ describeInChromium('<respcast-channel>', (browser) => {
       "document.cookie = 'OTHER-XSRF-TOKEN=no'; document.cookie = 'XSRF-TOKEN=old%3D'",
     )
     await site.open()
-    await site.expectStatus('live')
+    await site.assertStatus('live')
     expect(sent()).toBe('old=')
     await site.page.evaluate("document.cookie = 'XSRF-TOKEN=new'")
     await site.respcast.recheck('ann')
@@ -118,7 +118,7 @@ describeInChromium('<respcast-channel>', (browser) => {
       '/numeric': () => token,
     })
     await site.open()
-    await site.expectStatus('denied')
+    await site.assertStatus('denied')
     await expect.poll(() => site.printed.join('\n')).toContain("'sub' claim must be a string")
   })
 
@@ -132,7 +132,7 @@ describeInChromium('<respcast-channel>', (browser) => {
   ])('is denied with %s, and the console says why', async (_name, body, meta, cause) => {
     const site = await startSite(browser(), { '/': () => pageWith(body, { meta }) })
     await site.open()
-    await site.expectStatus('denied')
+    await site.assertStatus('denied')
     await expect.poll(() => site.printed.join('\n')).toContain(cause)
   })
 })

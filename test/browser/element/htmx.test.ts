@@ -30,11 +30,11 @@ describeInChromium('<respcast-channel> with htmx', (browser) => {
 
     test('shows a row from before the subscription, and does not reload in a loop', async () => {
       const site = await start()
-      await site.expectRows()
+      await site.assertRows()
       await site.page.waitForTimeout(500)
       expect(site.count('/rows')).toBe(1)
       await site.add('later')
-      await site.expectRows()
+      await site.assertRows()
       await site.page.waitForTimeout(500)
       expect(site.count('/rows')).toBeLessThanOrEqual(3)
       expect(site.printed).toEqual([])
@@ -42,7 +42,7 @@ describeInChromium('<respcast-channel> with htmx', (browser) => {
 
     test('keeps the rows that are added during a slow reload', async () => {
       const site = await start()
-      await site.expectRows()
+      await site.assertRows()
       const slow = gate()
       site.answer = slow.pass
       await site.add('first')
@@ -50,7 +50,7 @@ describeInChromium('<respcast-channel> with htmx', (browser) => {
       for (const row of ['second', 'third']) await site.add(row)
       await site.page.waitForTimeout(100)
       slow.open()
-      await site.expectRows()
+      await site.assertRows()
     })
 
     test.each([
@@ -58,22 +58,22 @@ describeInChromium('<respcast-channel> with htmx', (browser) => {
       ['a lost connection', undefined],
     ])('repeats a reload after %s', async (_name, failure) => {
       const site = await start()
-      await site.expectRows()
+      await site.assertRows()
       await site.page.route(
         '**/rows*',
         (route) => (failure ? route.fulfill(failure) : route.abort()),
         { times: 1 },
       )
       await site.add('during a deploy')
-      await site.expectRows()
+      await site.assertRows()
     })
 
     test('loads in content that htmx adds while the channel is live', async () => {
       const site = await start(`<respcast-channel name="team:7"></respcast-channel>
         <button hx-get="/element" hx-swap="outerHTML">More</button>`)
-      await site.expectStatus('live')
+      await site.assertStatus('live')
       await site.page.click('button')
-      await site.expectRows()
+      await site.assertRows()
     })
 
     test("keeps the tab's own row, whose event it skips, against an older reload", async () => {
@@ -84,11 +84,11 @@ describeInChromium('<respcast-channel> with htmx', (browser) => {
         await site.publish(JSON.stringify({ event: 'added', socket: headers['x-socket-id'] }))
         return '<li>own</li>'
       }
-      await site.expectRows()
+      await site.assertRows()
       await site.page.waitForTimeout(500)
       const before = site.count('/rows')
       await site.page.click('button')
-      await site.expectRows()
+      await site.assertRows()
       await site.page.waitForTimeout(200)
       expect(site.count('/rows')).toBe(before)
 
@@ -99,7 +99,7 @@ describeInChromium('<respcast-channel> with htmx', (browser) => {
       await site.page.click('button')
       await expect.poll(() => site.page.getByText('own').count()).toBe(2)
       slow.open()
-      await site.expectRows()
+      await site.assertRows()
     })
   })
 })

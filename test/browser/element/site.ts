@@ -15,7 +15,7 @@ const SCRIPTS = {
 export const META = '<meta name="respcast" content="/respcast" data-authorize="/token">'
 
 /** A page with the element's script, and after it those of `libraries`. */
-export const pageWith = (body, { libraries = [], meta = META } = {}) => `<!doctype html>
+export const pageWith = (body, { libraries = [] as string[], meta = META } = {}) => `<!doctype html>
   <head>${meta}<script type="module" src="/element.js"></script>
   ${libraries.map((name) => `<script defer src="/${name}.js"></script>`).join('')}</head>
   <body>${body}</body>`
@@ -32,7 +32,7 @@ export async function startSite(browser, routes, { policy = '' } = {}) {
     {},
     { user: () => site.user },
   )
-  server.on('request', async (request, response) => {
+  async function serve(request, response) {
     // htmx 4 sends the element's name as a parameter.
     const [url] = request.url.split('?')
     site.requests.push({ url, headers: request.headers })
@@ -46,7 +46,8 @@ export async function startSite(browser, routes, { policy = '' } = {}) {
       'content-security-policy': `default-src 'self'; style-src 'unsafe-inline'; ${policy}`,
     })
     response.end(typeof answer === 'string' ? answer : body)
-  })
+  }
+  server.on('request', (request, response) => void serve(request, response))
   const context = await browser.newContext()
   onTestFinished(() => context.close())
   const page = await context.newPage()
@@ -58,9 +59,9 @@ export async function startSite(browser, routes, { policy = '' } = {}) {
     open: (path = '/') => page.goto(origin + path),
     publish: (payload, channel = 'team:7') => respcast.raw.publish(channel, payload),
     count: (url) => site.requests.filter((request) => request.url === url).length,
-    expectStatus: (status) =>
+    assertStatus: (status) =>
       expect.poll(() => page.getAttribute('respcast-channel', 'status')).toBe(status),
-    expectRows: () => expect.poll(() => page.locator('li').allTextContents()).toEqual(site.rows),
+    assertRows: () => expect.poll(() => page.locator('li').allTextContents()).toEqual(site.rows),
   })
 }
 

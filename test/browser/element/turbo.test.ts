@@ -37,10 +37,10 @@ describeInChromium('<respcast-channel> with Turbo', (browser) => {
     await site.add('newer')
     await site.page.waitForTimeout(100)
     slow.open()
-    await site.expectRows()
+    await site.assertRows()
     site.rows.push('plain')
     await site.publish(stream('append', item('plain')))
-    await site.expectRows()
+    await site.assertRows()
     expect([site.count('/rows'), site.printed]).toEqual([1, []])
   })
 
@@ -52,12 +52,12 @@ describeInChromium('<respcast-channel> with Turbo', (browser) => {
     await expect.poll(() => site.printed.join('\n')).toContain(cause)
     site.rows.push('unpublished')
     site.answer = (each) => each
-    await site.expectRows()
+    await site.assertRows()
   })
 
   test('gives Turbo nothing without the attribute', async () => {
     const site = await start({ attribute: '' })
-    await site.expectStatus('live')
+    await site.assertStatus('live')
     await site.page.evaluate(`globalThis.arrived = new Promise((resolve) =>
       document.addEventListener('respcast:message', () => setTimeout(resolve, 100))), 0`)
     await site.add('unwanted')
@@ -78,8 +78,8 @@ describeInChromium('<respcast-channel> with Turbo', (browser) => {
       expect(site.count('/')).toBe(2)
       site.rows.push('refreshed')
       await site.publish(JSON.stringify(refresh))
-      await site.expectRows()
-      await site.expectStatus('live')
+      await site.assertRows()
+      await site.assertStatus('live')
     },
   )
 
@@ -89,10 +89,10 @@ describeInChromium('<respcast-channel> with Turbo', (browser) => {
     await site.page.click('a')
     await expect.poll(() => site.count('/rows')).toBe(2)
     await site.add('while away')
-    await site.expectRows()
+    await site.assertRows()
     await site.page.goBack()
     await expect.poll(() => site.count('/rows')).toBe(3)
-    await site.expectRows()
+    await site.assertRows()
   })
 
   test('connects as the user of the next page', async () => {
@@ -103,6 +103,6 @@ describeInChromium('<respcast-channel> with Turbo', (browser) => {
     site.user = 'bob'
     await site.page.click('a')
     await expect.poll(user).toBe('jwt:bob')
-    await site.expectStatus('live')
+    await site.assertStatus('live')
   })
 })
