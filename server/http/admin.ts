@@ -9,7 +9,8 @@ import { ClientRoutes } from './client-routes/client-routes.ts'
 import type { HttpHost } from './http-host.ts'
 import { refusalOfMetrics } from './metrics-access.ts'
 import { serveOpenApi } from './openapi.ts'
-import { createHttpServer, serveConsole } from './server.ts'
+import { serveConsole } from './built-files.ts'
+import { createHttpServer } from './server.ts'
 import { openWebSocketRoute } from './websocket-route.ts'
 
 /** The source of `/metrics`. */

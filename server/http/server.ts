@@ -1,6 +1,4 @@
-import { existsSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
-import { fileURLToPath } from 'node:url'
 import fastify, {
   type FastifyError,
   type FastifyInstance,
@@ -134,8 +132,6 @@ export function createHttpServer(
         .header('retry-after', '5')
         .send({ error: 'server at capacity, try again later' })
     }
-    // A path such as `//metrics` names no file, so it is answered like any other unknown one.
-    if (error.code === 'FST_STATIC_FORBIDDEN_PATH') return reply.callNotFound()
     const status = error.statusCode ?? 500
     if (status >= 500) core.log.error({ err: error }, 'HTTP request failed')
     return reply.code(status).send({ error: status >= 500 ? 'internal error' : 'bad request' })
@@ -197,66 +193,4 @@ function endRefusedUpgrades(app: FastifyInstance): void {
     if (upgrades.has(request.raw)) request.raw.socket.destroySoon()
     done()
   })
-}
-
-/** Loads @fastify/static when a listener opens, so that applications with the plugin do not pay for it. */
-const loadStatic = async () => (await import('@fastify/static')).default
-
-/**
- * Serves folders of the build below one prefix, if they were built.
- *
- * @param headers Of each file.
- */
-export async function serveFolders(
-  app: FastifyInstance,
-  names: readonly string[],
-  prefix: string,
-  headers: Readonly<Record<string, string>> = {},
-): Promise<void> {
-  const root = names.flatMap((name) => builtFolder(name) ?? [])
-  // Only one of the folders of a listener can have `reply.sendFile`, and none needs it.
-  if (root.length === 0) return
-  await app.register(await loadStatic(), {
-    root,
-    prefix,
-    decorateReply: false,
-    setHeaders: (reply) => void reply.headers(headers),
-  })
-}
-
-/**
- * Serves the console at `/`, if it was built, from the files that the build has compressed. The names of assets hold a hash of
- * their content, so browsers keep them for good, and load only the page again.
- */
-export async function serveConsole(app: FastifyInstance): Promise<void> {
-  const root = builtFolder('console')
-  if (root === undefined) return
-  await app.register(await loadStatic(), {
-    root,
-    decorateReply: false,
-    preCompressed: true,
-    setHeaders: (reply, path) => {
-      const isHashed = /[/\\]assets[/\\][^/\\]+$/.test(path)
-      void reply.header(
-        'cache-control',
-        isHashed ? 'public, max-age=31536000, immutable' : 'no-cache',
-      )
-    },
-    // Both come from size and time of a file, which may be the same in two releases of a package.
-    etag: false,
-    lastModified: false,
-  })
-}
-
-/**
- * Returns the path of a folder of the build, seen from the sources or from `dist/`; undefined where it was not built.
- *
- * @param name `page`, `client`, `console`.
- */
-export function builtFolder(name: string): string | undefined {
-  for (const path of [`../../${name}`, `../../dist/${name}`]) {
-    const folder = fileURLToPath(new URL(path, import.meta.url))
-    if (folder.includes('dist') && existsSync(folder)) return folder
-  }
-  return undefined
 }

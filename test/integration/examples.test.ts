@@ -43,6 +43,7 @@ test('the client library may be loaded by pages of every origin, and nothing els
   const names = [
     'client.js',
     'client.global.js',
+    'element.js',
     'tabs.js',
     'tabs-worker.js',
     'fallback.js',

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { builtFolder } from '../../../server/http/server.ts'
+import { builtFolder } from '../../../server/http/built-files.ts'
 import { ROOT } from '../../support/process.ts'
 
 test('a folder of the build is found from the sources', () => {

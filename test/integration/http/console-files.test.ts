@@ -1,3 +1,5 @@
+import { once } from 'node:events'
+import { get as httpGet } from 'node:http'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { startServer, type TestGateway } from '../../support/server.ts'
 
@@ -35,4 +37,29 @@ test.each(['br', 'gzip'])(
 test('a missing asset is not cached', async () => {
   const { status, headers } = await get('assets/gone-12345678.js', 'br')
   expect([status, headers.get('cache-control')]).toEqual([404, null])
+})
+
+test.each([
+  '/client/../server/main.js',
+  '/client/..%2fserver%2fmain.js',
+  '/client/%2e%2e/server/main.js',
+  '/client/..%5cserver%5cmain.js',
+  '/client/client.js%00',
+  '/client/client.js/x',
+  '/client/client.js.',
+  '/client//client.js',
+  '/client/types',
+  `/client/${'x'.repeat(300)}`,
+])('%s is not found', async (path) => {
+  const request = httpGet({ host: '127.0.0.1', port: server.httpPort, path })
+  const [response] = await once(request, 'response')
+  expect(response.resume().statusCode).toBe(404)
+})
+
+test('the client library can be revalidated, and has the type of a script', async () => {
+  const url = `${server.url}/client/client.js`
+  const { headers } = await fetch(url, { method: 'HEAD' })
+  expect(headers.get('content-type')).toMatch(/javascript; charset=utf-8$/)
+  const again = { 'if-none-match': headers.get('etag'), 'cache-control': 'max-age=0' }
+  expect((await fetch(url, { headers: again })).status).toBe(304)
 })

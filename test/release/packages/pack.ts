@@ -16,11 +16,10 @@ declare module 'vitest' {
 export default async function setup(project: TestProject): Promise<() => void> {
   const folder = mkdtempSync(join(tmpdir(), 'respcast-tarballs-'))
   const pack = async (source: string): Promise<string> => {
-    const args = ['pack', '--silent', '--ignore-scripts', '--pack-destination', folder]
+    const args = ['pack', '--silent', '--pack-destination', folder]
     return join(folder, (await run(source, 'npm', args)).stdout.trim())
   }
-  await run(ROOT, 'npm', ['run', 'prepack'])
-  const [server, client] = await Promise.all([pack(ROOT), pack(join(ROOT, 'dist/package'))])
+  const [server, client] = [await pack(ROOT), await pack(join(ROOT, 'dist/package'))]
   project.provide('tarballs', { server, client })
   return () => rmSync(folder, { recursive: true })
 }

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import fastifyStatic from '@fastify/static'
+import send from '@fastify/send'
 import fastify from 'fastify'
 import plugin from 'respcast'
 import { createBackend } from 'respcast/backend'
@@ -19,7 +19,11 @@ export async function createApp(folder, channels) {
   const { url, respcast } = env.RESPCAST_URL
     ? existingDeployment(channels)
     : await startRespcast(app, channels)
-  await app.register(fastifyStatic, { root: join(folder, 'public') })
+  app.get('/*', async (request, reply) => {
+    const [path] = request.url.split('?')
+    const file = await send(request.raw, path, { root: join(folder, 'public') })
+    return reply.code(file.statusCode).headers(file.headers).send(file.stream)
+  })
   app.get('/config.json', () => ({ url }))
   return { app, respcast }
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { builtFolder } from '../../../server/http/server.ts'
+import { builtFolder } from '../../../server/http/built-files.ts'
 
 test('a folder that was not built is not served', () => {
   expect(builtFolder('no-such-page')).toBeUndefined()
