@@ -1,3 +1,4 @@
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { onTestFinished } from 'vitest'
 import { Balancer } from '../../chaos/restart/balancer.ts'
@@ -9,24 +10,35 @@ import { waitUntil } from '../../support/topologies/ask-node.ts'
 import { startStandalone } from '../../support/topologies/standalone.ts'
 
 const PASSWORD = 'the-password-of-this-test'
-const BACKEND = `backend on >${PASSWORD} &* +publish +xposition +xrevrange +xread +token|revoke|channel +token|explain`
 
-/** Starts a gateway from deploy/compose's configuration. Only addresses and paths differ, and it has the examples' rules and backend. */
+const read = (name) => readFileSync(join(ROOT, 'deploy/compose', name), 'utf8')
+
+/** The variables of a gateway in compose.yml. */
+const composeVariables = () =>
+  Object.fromEntries(
+    [...read('compose.yml').matchAll(/^ +(RESPCAST_CONF_\w+): (.+)$/gm)].map(([, name, value]) => [
+      name,
+      value.replace(/\$\{RESPCAST_PASSWORD.*?\}/, PASSWORD),
+    ]),
+  )
+
+/** Starts a gateway from deploy/compose's configuration. Only addresses and paths differ, and it has the examples' rules. */
 async function startGateway(upstream: string, origin: string, flags: readonly string[]) {
   const [respPort, port, adminPort] = [await freePort(), await freePort(), await freePort()]
   const dir = folderWith({ 'jwt-secret': TEST_SECRET.toString() })
+  const file = join(dir, 'respcast.conf')
+  writeFileSync(file, read('respcast.conf').replaceAll('/run/secrets', dir))
   const { child, ended } = respcast(
     { onEnd: onTestFinished },
     [
-      join(ROOT, 'deploy/compose/respcast.conf'),
+      file,
       ...['--include', join(ROOT, 'web/examples/history.conf'), '--ws-allowed-origins', origin],
-      ...['--dir', dir, '--jwt-secret-file', join(dir, 'jwt-secret'), '--upstream', upstream],
+      ...['--dir', dir, '--upstream', upstream],
       ...['--bind', '127.0.0.1', '--http-bind', '127.0.0.1'],
       ...['--port', `${respPort}`, '--http-port', `${port}`, '--admin-port', `${adminPort}`],
-      ...['--http-api', 'yes', '--user', ...BACKEND.split(' ')],
       ...flags,
     ],
-    { env: { RESPCAST_CONF_REQUIREPASS: PASSWORD } },
+    { env: composeVariables() },
   )
   const isReady = async (): Promise<boolean> => {
     const response = await fetch(`http://127.0.0.1:${adminPort}/readyz`)
