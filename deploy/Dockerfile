@@ -1,10 +1,13 @@
-# docker build -f deploy/Dockerfile -t respcast .
+# In a clone, or in the unpacked tarball: docker build -f deploy/Dockerfile -t respcast .
 FROM node:24-bookworm-slim AS build
 WORKDIR /src
-COPY package.json package-lock.json ./
-RUN npm ci --ignore-scripts
+# The tarball is already built, and has no lockfile.
+COPY package*.json ./
+RUN if [ -f package-lock.json ]; then npm ci --ignore-scripts; \
+  else npm pkg delete devDependencies && npm install --ignore-scripts --no-package-lock; fi
 COPY . .
-RUN npm run build && npm prune --omit=dev --ignore-scripts && rm -rf dist/cjs dist/package
+RUN if [ -d server ]; then npm run build && npm prune --omit=dev --ignore-scripts; fi \
+  && rm -rf dist/cjs dist/package
 
 FROM node:24-bookworm-slim
 # jemalloc returns memory after a flood, which glibc's allocator keeps.
@@ -18,12 +21,14 @@ WORKDIR /opt/respcast
 COPY --from=build /src/package.json /src/LICENSE ./
 COPY --from=build /src/node_modules ./node_modules
 COPY --from=build /src/dist ./dist
+COPY --from=build /src/deploy/entrypoint.sh /usr/local/bin/respcast
+# The files have the modes of the build context, which may be private or come from Windows.
+RUN chmod 755 /usr/local/bin/respcast && find . -path ./node_modules -prune -o ! -perm -o=r -exec chmod a+rX {} +
 USER 10001:10001
 VOLUME /var/lib/respcast
 EXPOSE 6380 8080 8081
 # Swarm and some platforms replace an unhealthy container, so an outage of the upstream must not count.
 HEALTHCHECK --interval=10s --timeout=4s --start-period=10s --retries=2 \
-  CMD ["node", "dist/server/main.js", "healthcheck", "--healthz", "/etc/respcast/respcast.conf"]
-# Caps the young generation of V8, which otherwise grows during a burst of connections.
-ENTRYPOINT ["node", "--max-semi-space-size=8", "dist/server/main.js"]
-CMD ["/etc/respcast/respcast.conf"]
+  CMD ["respcast", "healthcheck", "--healthz"]
+ENTRYPOINT ["respcast"]
+CMD []

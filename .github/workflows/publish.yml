@@ -51,13 +51,17 @@ jobs:
       - run: npm pack
       - run: npm pack ./dist/package
       - run: node scripts/print-sbom.mjs > respcast.spdx.json
-      - run: sha256sum respcast-*.tgz respcast.spdx.json > SHA256SUMS
+      - run: tar -xzf respcast-[0-9]*.tgz -C "$RUNNER_TEMP"
+      - run: docker build -f "$RUNNER_TEMP/package/deploy/Dockerfile" -t respcast "$RUNNER_TEMP/package"
+      - run: docker run --rm respcast version
+      - run: docker save --output respcast-image.tar respcast && gzip respcast-image.tar
+      - run: sha256sum respcast-*.tgz respcast-image.tar.gz respcast.spdx.json > SHA256SUMS
       # npm refuses a prerelease without a tag of its own.
       - if: contains(github.ref_name, '-')
         run: npm config set tag next
       # First the client, which has no dependencies: the README names both.
       - run: npm publish --provenance --access public ./respcast-client-*.tgz
       - run: npm publish --provenance --access public ./respcast-[0-9]*.tgz
-      - run: gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes respcast-*.tgz respcast.spdx.json SHA256SUMS
+      - run: gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes respcast-*.tgz respcast-image.tar.gz respcast.spdx.json SHA256SUMS
         env:
           GH_TOKEN: ${{ github.token }}

@@ -29,8 +29,8 @@ jobs:
     runs-on: ubuntu-24.04
     container:
       image: node:20-bookworm
-      # Reaps the processes that the tests kill.
-      options: --init
+      # --init reaps the processes that the tests kill. Buildah and debootstrap have to mount.
+      options: --init ${{ matrix.job == 'image' && '--privileged' || '' }}
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@v4

@@ -58,6 +58,11 @@ describe('the workflow that publishes', () => {
     expect([...text.matchAll(/secrets\.\w+/g)]).toEqual([])
   })
 
+  test('builds the image before it publishes anything', () => {
+    const steps = commandsOf(readWorkflow().jobs.publish).join('\n')
+    expect(steps).toMatch(/^docker build [^]*^npm publish [^]*^gh release .*respcast-image/m)
+  })
+
   test('writes a bill of materials with what the server installs, and nothing that only builds it', () => {
     const commands = commandsOf(readWorkflow().jobs.publish)
     const [line = ''] = commands.filter((command) => command.endsWith('> respcast.spdx.json'))

@@ -1,15 +1,14 @@
 import { execFileSync, spawnSync } from 'node:child_process'
-import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { trustOf } from '../../../server/base/addresses.ts'
 import { checkConfiguration } from '../../../server/cli/check.ts'
 import { isHostAllowed } from '../../../server/http/admin.ts'
-import { endProgram, runProgram } from '../../support/run-program.ts'
+import { runProgram } from '../../support/run-program.ts'
 import { JEMALLOC } from '../../support/allocator.ts'
 import { folderWith } from '../../support/folder.ts'
 import { freePort } from '../../support/free-port.ts'
-import { eventually } from '../../support/opened.ts'
 import { ROOT } from '../../support/process.ts'
 import { connectRaw, connectWebSocket } from '../../support/resp-client.ts'
 import { waitUntil } from '../../support/topologies/ask-node.ts'
@@ -51,10 +50,10 @@ function drainSeconds(configuration: string): number {
 /** Checks a configuration as the server would read it, with its files in a folder. */
 async function check(configuration: string): Promise<void> {
   const folder = folderWith({
-    'respcast.conf': configuration,
     'jwt-secret': SECRET,
     'metrics-token': 'a-token-of-the-scraper-with-some-length',
   })
+  writeFileSync(join(folder, 'respcast.conf'), configuration.replaceAll('/run/secrets', folder))
   vi.stubEnv('RESPCAST_CONF_REQUIREPASS', 'long-and-random')
   const files = ['jwt-secret', 'metrics-token'].flatMap((name) =>
     configuration.includes(`${name}-file`) ? [`--${name}-file`, join(folder, name)] : [],
@@ -74,10 +73,6 @@ test.each(['Dockerfile', 'systemd/respcast.service', 'systemd/respcast@.service'
 
 describe('deploy/Dockerfile', () => {
   const dockerfile = read('Dockerfile')
-  const words = (instruction: string): string[] =>
-    JSON.parse(
-      new RegExp(`^${instruction} (\\[.*\\])$`, 'm').exec(dockerfile)?.[1] ?? '[]',
-    ) as string[]
 
   test('is made of pinned images, and runs as nobody in particular', () => {
     const images = [...dockerfile.matchAll(/^FROM (\S+)/gm)].map(([, image]) => image)
@@ -85,45 +80,6 @@ describe('deploy/Dockerfile', () => {
     expect(dockerfile).toMatch(/^USER 10001:10001$/m)
     const ignored = readFileSync(join(ROOT, '.dockerignore'), 'utf8').split('\n')
     expect(ignored).toEqual(expect.arrayContaining(['node_modules', 'dist', '.git']))
-  })
-
-  test('copies what serves, and what answers its health check', { timeout: 60_000 }, async () => {
-    const image = folderWith()
-    const copies = [...dockerfile.matchAll(/^COPY --from=build (.+) (\S+)$/gm)]
-    for (const [, sources = '', target = ''] of copies) {
-      for (const name of sources.split(' ').map((path) => basename(path))) {
-        const to = target.endsWith('/') ? join(image, target, name) : join(image, target)
-        if (name === 'node_modules') symlinkSync(join(ROOT, name), to)
-        else cpSync(join(ROOT, name), to, { recursive: true })
-      }
-    }
-    expect(readdirSync(image).toSorted()).toEqual([
-      'LICENSE',
-      'dist',
-      'node_modules',
-      'package.json',
-    ])
-    const [resp, http, admin] = [await freePort(), await freePort(), await freePort()]
-    const file = join(
-      folderWith({
-        'respcast.conf': `port ${resp}\nhttp-port ${http}\nadmin-port ${admin}\ndir ${folderWith()}\n`,
-      }),
-      'respcast.conf',
-    )
-    const inImage = (parts: string[]): string[] =>
-      parts.map((part) => (part === '/etc/respcast/respcast.conf' ? file : part))
-    const start = [...words('ENTRYPOINT'), ...inImage(words('CMD'))]
-    expect(start).toEqual(['node', '--max-semi-space-size=8', 'dist/server/main.js', file])
-    const server = runProgram('/bin/sh', ['-c', `cd ${image} && exec ${start.join(' ')}`])
-    onTestFinished(() => endProgram(server))
-    await eventually('it is ready', () => server.output().includes('ready to accept connections'))
-    const [, health = '[]'] = /^HEALTHCHECK [^]*?CMD (\[.*\])$/m.exec(dockerfile) ?? []
-    const [program = '', ...args] = inImage(JSON.parse(health) as string[])
-    const { status, stdout } = spawnSync(program, args, { cwd: image, encoding: 'utf8' })
-    expect({ status, stdout }).toEqual({
-      status: 0,
-      stdout: expect.stringContaining('"healthy"') as string,
-    })
   })
 })
 
