@@ -86,6 +86,12 @@ const FROM_TARBALLS = {
 const RELEASE_PROJECTS = [
   project('release:docs', ['release/docs', 'release/source']),
   project('release:languages', ['release/languages', 'release/frameworks']),
+  project('release:backends', ['release/backends'], {
+    ...IN_CHROMIUM,
+    testTimeout: 240_000,
+    ...alone(2, 2),
+  }),
+  project('release:image', ['release/image'], { ...FROM_TARBALLS, hookTimeout: 900_000 }),
   project('release:compatibility', ['release/compatibility']),
   project('release:access', ['release/access']),
   project('release:browser', ['release/browser'], { ...IN_CHROMIUM, ...alone(2, 2) }),

@@ -138,13 +138,49 @@ const others = [
   ...['django', 'flask', 'jwt', 'redis', 'yaml'].map((module) =>
     python(module, `python3-${module}`),
   ),
-  { name: "Ruby's jwt", isPresent: () => runs('ruby', '-rjwt', '-e', ''), debian: 'ruby ruby-jwt' },
-  program('php', 'php-cli'),
   program('javac', 'default-jdk-headless'),
   program('go', 'golang-go'),
-  file('/usr/share/gocode/src/github.com/golang-jwt/jwt/v5', 'golang-github-golang-jwt-jwt-v5-dev'),
   jemalloc,
   ...['actionlint', 'docker-compose', 'traefik'].map(conda),
+]
+
+const gem = (name, debian = `ruby-${name}`) => ({
+  name: `Ruby's ${name}`,
+  isPresent: () => runs('ruby', '-e', `gem '${name}'`),
+  debian,
+})
+const phpExtension = (name, debian) => ({
+  name: `PHP's ${name}`,
+  isPresent: () => runs('php', '--ri', name),
+  debian,
+})
+const jar = (name, debian) => file(`/usr/share/java/${name}.jar`, debian)
+
+const backends = [
+  chromium,
+  upstream,
+  program('nginx', 'nginx-light'),
+  // Debian 12 has Django 3.2.
+  { ...conda('celery'), conda: 'celery+django+pyjwt+redis-py+requests' },
+  ...['rails', 'jwt', 'redis', 'sidekiq', 'sqlite3'].map((name) => gem(name)),
+  program('puma'),
+  file('/usr/share/php/Illuminate/Foundation', 'php-cli php-laravel-framework'),
+  file('/usr/share/php/GuzzleHttp/Client.php', 'php-guzzlehttp-guzzle'),
+  phpExtension('redis', 'php-redis'),
+  phpExtension('pdo_sqlite', 'php-sqlite3'),
+  program('go', 'golang-go'),
+  file('/usr/share/gocode/src/github.com/golang-jwt/jwt/v5', 'golang-github-golang-jwt-jwt-v5-dev'),
+  program('javac', 'default-jdk-headless'),
+  jar('spring3-web.servlet', 'libspring-web-servlet-java'),
+  jar('jackson-databind', 'libjackson2-databind-java'),
+  jar('tomcat9-catalina', 'libtomcat9-java'),
+]
+
+const image = [
+  upstream,
+  ...['buildah', 'debootstrap', 'git'].map((name) => program(name)),
+  program('nginx', 'nginx-light'),
+  conda('docker-compose'),
 ]
 
 /** By tier, or by the project or job that needs less than its tier. */
@@ -153,7 +189,9 @@ const TOOLS = {
   'fleet:access': [upstream],
   'fleet:gateways': [upstream],
   browser: [chromium, program('python3')],
-  release: [...engines, ...others, postgres],
+  release: [...engines, ...others, postgres, ...backends, ...image],
+  'release:backends': backends,
+  'release:image': image,
   'release:docs': others,
   'release:tools': [...others, postgres],
   'release:languages': others,
@@ -186,7 +224,8 @@ export function describeMissingTools(project) {
     {
       source: 'conda',
       label: 'conda-forge',
-      commandFor: (packages) => `micromamba install -c conda-forge ${packages}`,
+      commandFor: (packages) =>
+        `micromamba install -c conda-forge ${packages.replaceAll('+', ' ')}`,
     },
     { source: 'brew', label: 'Homebrew', commandFor: (packages) => `brew install ${packages}` },
   ].flatMap(({ source, label, commandFor }) => {

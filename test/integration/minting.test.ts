@@ -47,18 +47,12 @@ async function compiled(folder: string, file: string): Promise<string> {
 describe('docs/minting.md', () => {
   test('has no program that no test runs', () => {
     const tested = [
+      'token.go',
+      'TokenController.java',
       'express.mjs',
       'app/token/route.ts',
       'mint.ts',
       'mint-es256.ts',
-      'token_route.py',
-      'views.py',
-      'app/models/respcast_token.rb',
-      'app/controllers/tokens_controller.rb',
-      'app/Support/RespcastToken.php',
-      'routes/web.php',
-      'token.go',
-      'TokenController.java',
     ]
     const files = namedBlocks(PAGE).map(({ file }) => file)
     expect(files).toEqual(tested)

@@ -1,0 +1,4 @@
+class Team < ApplicationRecord
+  has_many :memberships
+  has_many :tasks
+end

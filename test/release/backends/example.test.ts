@@ -1,0 +1,30 @@
+import { cpSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { folderWith } from '../../support/folder.ts'
+import { namedBlocks } from '../../support/named-blocks.ts'
+import { run } from '../../support/packaged.ts'
+import { EXAMPLE, python } from './backends.ts'
+import { GUIDE } from './guide.ts'
+
+const unindented = (text) => text.replaceAll(/^ +/gm, '')
+
+test.each(namedBlocks(GUIDE).filter(({ file }) => /^teams\/|^compose/.test(file)))(
+  "the guide's $file is that of the example",
+  ({ language, file, text }) => {
+    const whole = readFileSync(join(EXAMPLE, file), 'utf8')
+    if (['html', 'css'].includes(language)) expect(unindented(whole)).toContain(unindented(text))
+    else expect(text).toBe(whole)
+  },
+)
+
+test("the guide's test passes without a server, and fails for a route that grants everything", async () => {
+  const folder = folderWith()
+  cpSync(EXAMPLE, folder, { recursive: true })
+  const env = { REDIS_URL: 'redis://127.0.0.1:1', RESPCAST_JWT_SECRET: 'x'.repeat(32) }
+  const runTests = () => run(folder, python(), ['-B', 'manage.py', 'test'], env)
+  expect((await runTests()).stderr).toContain('Ran 1 test')
+  const route = join(folder, 'teams/tokens.py')
+  writeFileSync(route, readFileSync(route, 'utf8').replace('.intersection(', '.union('))
+  await expect(runTests()).rejects.toThrow('AssertionError')
+})

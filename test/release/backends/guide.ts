@@ -1,0 +1,23 @@
+import { splitWords } from '../../../shared/words.ts'
+import { namedBlock } from '../../support/named-blocks.ts'
+
+export const GUIDE = 'docs/django-rails-laravel.md'
+
+/** The commands of one of the guide's shell blocks, each on one line. */
+export const commandsOf = (name) =>
+  namedBlock(GUIDE, name)
+    .replaceAll(/\\\n\s*/g, '')
+    .trim()
+    .split('\n')
+
+/** The arguments of the guide's `init`, for other channels and another origin. */
+export function initArguments(channels, origin) {
+  const words = splitWords(commandsOf('setup')[0].replace(/ > .*/, ''))
+  return words
+    .slice(words.indexOf('init'))
+    .map((word) => ({ 'team:*': channels, 'http://localhost:8000': origin })[word] ?? word)
+}
+
+/** A value of the guide's Compose file. */
+export const composeValue = (key) =>
+  new RegExp(`^ +${key}: (.+)$`, 'm').exec(namedBlock(GUIDE, 'compose.yml'))[1]

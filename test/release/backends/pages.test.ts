@@ -1,0 +1,221 @@
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { describeInChromium } from '../../browser/chromium.ts'
+import { screenshot } from '../../browser/example.ts'
+import { FRAMEWORKS, query } from './backends.ts'
+import { PATIENCE, startStack } from './stack.ts'
+
+const poll = (read) => expect.poll(read, { ...PATIENCE, interval: 250 })
+const expectStatus = (page, status) =>
+  poll(() => page.getAttribute('respcast-channel', 'status')).toBe(status)
+const press = (page, name) => page.getByRole('button', { name }).click()
+
+async function add(page, title) {
+  await page.fill('[name=title]', title)
+  const answered = page.waitForResponse(
+    (response) => response.request().method() === 'POST' && /tasks/.test(response.url()),
+  )
+  await press(page, 'Add')
+  expect((await answered).ok()).toBe(true)
+}
+
+describeInChromium('the guide in a browser', (browser) => {
+  describe.each(Object.entries(FRAMEWORKS))('%s', (name, backend) => {
+    async function start(options) {
+      const stack = await startStack(backend, options)
+      const rows = () => query(stack.folder, `select title, percent from ${backend.tasks}`)
+
+      /** A tab at a round trip of 60 ms. */
+      async function openTab(context, path = '/teams/1/') {
+        const page = await context.newPage()
+        const session = await context.newCDPSession(page)
+        await session.send('Network.enable')
+        const unlimited = { downloadThroughput: -1, uploadThroughput: -1 }
+        await session.send('Network.emulateNetworkConditions', {
+          offline: false,
+          latency: 60,
+          ...unlimited,
+        })
+        await page.goto(stack.origin + path)
+        return page
+      }
+
+      async function logIn(user, context) {
+        const page = await openTab(context ?? (await newWindow()), '/login/')
+        for (const field of ['username', 'password']) await page.fill(`[name=${field}]`, user)
+        await press(page, 'Log in')
+        await expectStatus(page, 'live')
+        return page
+      }
+
+      /** Waits until the worker has finished, and each page shows the rows of the database. */
+      async function assertEqual(pages, titles) {
+        const done = titles.map((title) => [title, 100])
+        await poll(rows).toEqual(done)
+        for (const page of pages) await poll(() => shown(page)).toEqual(done)
+      }
+
+      /** Stores a row, and publishes nothing. */
+      const insert = (title) =>
+        query(
+          stack.folder,
+          `insert into ${backend.tasks} (team_id, title, percent) values (1, '${title}', 100)`,
+        )
+
+      return { ...stack, openTab, logIn, assertEqual, insert }
+    }
+
+    async function newWindow() {
+      const context = await browser().newContext({ viewport: { width: 720, height: 340 } })
+      onTestFinished(() => context.close())
+      return context
+    }
+
+    const shown = (page) =>
+      page.$$eval('li', (items) =>
+        items.map((item) => [item.textContent.trim(), item.querySelector('progress').value]),
+      )
+
+    test("shows a private list and a worker's progress, until a removal or a logout", async () => {
+      const site = await start()
+      const [ann, bob] = [await site.logIn('ann'), await site.logIn('bob')]
+      const secondTab = await site.openTab(ann.context())
+      expect((await ann.request.get(`${site.origin}/teams/2/`)).status()).toBe(404)
+      await bob.evaluate(`globalThis.percents = new Set()
+        new MutationObserver(() => percents.add(document.querySelector('progress')?.value))
+          .observe(document.body, { childList: true, subtree: true })`)
+      const titles = ['Order <b>flour</b>', 'Print the menu']
+      await add(ann, titles[0])
+      await site.assertEqual([ann, bob, secondTab], titles.slice(0, 1))
+      expect(await bob.evaluate('[...percents].some((value) => value > 0 && value < 100)')).toBe(
+        true,
+      )
+      await add(ann, titles[1])
+      await poll(async () => (await shown(ann))[1]?.[1]).toBeGreaterThan(0)
+      await screenshot(ann, `${name}-live`)
+
+      await press(ann, 'Remove bob')
+      await expectStatus(bob, 'denied')
+      await screenshot(bob, `${name}-removed`)
+      await add(ann, 'Secret')
+      await site.assertEqual([ann, secondTab], [...titles, 'Secret'])
+      expect(await bob.content()).not.toContain('Secret')
+
+      await press(ann, 'Log out')
+      await poll(() => secondTab.getAttribute('respcast-channel', 'error')).toBe(
+        'You are not signed in.',
+      )
+      await screenshot(secondTab, `${name}-logged-out`)
+    })
+
+    test('shows a row from between rendering and subscribing, and one that overtakes the reload', async () => {
+      const site = await start()
+      const ann = await site.logIn('ann')
+      const context = (await site.logIn('bob')).context()
+      await context.route(
+        '**/token',
+        (route) => site.insert('early').then(() => route.continue()),
+        { times: 1 },
+      )
+      await context.pages()[0].close()
+      await context.route(
+        '**/tasks*{,/}',
+        async (route) => {
+          const response = await route.fetch()
+          await add(ann, 'newer')
+          await poll(async () => (await shown(ann)).at(-1)).toEqual(['newer', 100])
+          await route.fulfill({ response })
+        },
+        { times: 1 },
+      )
+      await site.assertEqual([await site.openTab(context)], ['early', 'newer'])
+    })
+
+    test('renews its token, also after a login in another tab and after it has expired', async () => {
+      const site = await start({ lifetime: 6 })
+      const [ann, bob] = [await site.logIn('ann'), await site.logIn('bob')]
+      // This replaces the CSRF token.
+      await (await site.logIn('bob', bob.context())).close()
+      const renewed = await bob.waitForResponse('**/token')
+      expect(renewed.status()).toBe(200)
+
+      await bob.route('**/token', (route) => route.abort())
+      await expectStatus(bob, 'pending')
+      await add(ann, 'while expired')
+      await site.assertEqual([ann], ['while expired'])
+      expect(await shown(bob)).toEqual([])
+      await bob.unrouteAll()
+      await site.assertEqual([bob], ['while expired'])
+      await expectStatus(bob, 'live')
+    })
+
+    test('follows restarts of Respcast, Valkey and the application', async () => {
+      const site = await start()
+      const [ann, bob] = [await site.logIn('ann'), await site.logIn('bob')]
+      const bobsTab = await site.openTab(bob.context())
+      const pages = [ann]
+      await site.without('respcast', async () => {
+        await expectStatus(ann, 'pending')
+        pages.push(await site.openTab(ann.context()))
+        await add(ann, 'without Respcast')
+        await press(bob, 'Log out')
+        await bob.getByRole('button', { name: 'Log in' }).waitFor()
+      })
+      await site.assertEqual(pages, ['without Respcast'])
+      await expectStatus(bobsTab, 'denied')
+      await poll(async () => (await site.api.revocations('2')).revocations).not.toEqual([])
+
+      // The pages are live again before the application answers their reload.
+      await site.without('web', async () => {
+        await site.valkey.kill()
+        await site.insert('without Valkey')
+        await expectStatus(ann, 'pending')
+        const failed = ann.waitForResponse((response) => /tasks/.test(response.url()), PATIENCE)
+        await site.valkey.start()
+        expect((await failed).status()).toBe(502)
+      })
+      await site.assertEqual(pages, ['without Respcast', 'without Valkey'])
+    })
+
+    test('shares Valkey with the cache, and rechecks nobody for a rollback', async () => {
+      const site = await start()
+      const ann = await site.logIn('ann')
+      await site.runCode(backend.code.rollBackRemoval)
+      await add(ann, 'kept')
+      await site.assertEqual([ann], ['kept'])
+      await site.api.ban('2')
+      const state = async () => ({
+        revoked: (await site.api.revocations()).revocations.map(({ target }) => target),
+        oldest: (await site.api.history(backend.channel(1))).messages.at(-1).position,
+      })
+      const before = await state()
+      expect(before.revoked).toEqual(['2'])
+
+      await site.valkey.ask('CONFIG', 'SET', 'maxmemory', '16mb')
+      for (let at = 0; at < 300; at++)
+        await site.valkey.ask('SET', `cached:${at}`, 'x'.repeat(100_000), 'EX', '300')
+      expect(await site.valkey.ask('EXISTS', 'cached:0', 'cached:1', 'cached:2')).toBeLessThan(3)
+      await site.runCode(backend.code.clearCache)
+      expect(await site.valkey.ask('EXISTS', 'cached:299')).toBe(0)
+      await add(ann, 'after the flush')
+      await site.assertEqual([ann], ['kept', 'after the flush'])
+      expect(await state()).toEqual(before)
+    })
+
+    if (name !== 'Laravel') return
+
+    test('skips the tab that made a change with toOthers()', async () => {
+      const site = await start()
+      const ann = await site.logIn('ann')
+      const tabs = [ann, await site.openTab(ann.context())]
+      for (const tab of tabs) {
+        await expectStatus(tab, 'live')
+        await tab.evaluate(`globalThis.events = 0
+          document.addEventListener('respcast:event:App\\\\Events\\\\TaskChanged', () => events++)`)
+      }
+      await add(ann, 'own')
+      await site.assertEqual(tabs, ['own'])
+      // The worker's five steps reach both.
+      await poll(() => Promise.all(tabs.map((tab) => tab.evaluate('events')))).toEqual([5, 6])
+    })
+  })
+})

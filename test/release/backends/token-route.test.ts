@@ -1,0 +1,115 @@
+import { decodeJwt } from 'jose'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { connectBrowser } from '../../support/browser-client.ts'
+import { BACKENDS } from './backends.ts'
+import { PATIENCE, startStack } from './stack.ts'
+
+/** A visitor with cookies, who sends the CSRF header as the element does. */
+async function visit({ origin }, { csrf }, username) {
+  const cookies = new Map()
+  async function send(path, init = {}) {
+    const cookie = [...cookies].map((pair) => pair.join('=')).join('; ')
+    const protection = csrf && { [csrf[1]]: decodeURIComponent(cookies.get(csrf[0])) }
+    const headers = { cookie, ...protection, ...init.headers }
+    const response = await fetch(origin + path, { redirect: 'manual', ...init, headers })
+    for (const line of response.headers.getSetCookie())
+      cookies.set(.../^([^=]+)=([^;]*)/.exec(line).slice(1))
+    return response
+  }
+  await send('/login/')
+  if (username) {
+    const body = new URLSearchParams({ username, password: username })
+    await send('/login/', { method: 'POST', body })
+    await send('/teams/1/')
+  }
+  const post = (body) =>
+    send('/token', { method: 'POST', headers: { 'content-type': 'application/json' }, body })
+  return {
+    send,
+    post,
+    token: async (channels) => (await post(JSON.stringify({ channels }))).text(),
+  }
+}
+
+function connect({ origin }, options) {
+  const client = connectBrowser(`${origin.replace('http', 'ws')}/respcast/ws`, options)
+  for (const name of ['denied', 'error']) client.on(name, () => undefined)
+  onTestFinished(() => client.close())
+  return client
+}
+
+describe.each(Object.entries(BACKENDS))('the token route of %s', (_name, backend) => {
+  const [own, other] = [1, 2].map(backend.channel)
+
+  test('follows the contract', async () => {
+    const stack = await startStack(backend)
+    const [guest, ann] = [await visit(stack, backend), await visit(stack, backend, 'ann')]
+    expect((await guest.post('{"channels":[]}')).status).toBe(401)
+    expect((await ann.send('/token')).status).toBeOneOf([401, 404, 405])
+    for (const body of ['', '{', '{}', '[]', '{"channels":null}', '{"channels":7}'])
+      expect([body, (await ann.post(body)).status]).toEqual([body, 400])
+
+    const hostile = [other, backend.channel('*'), '*', `${own} `, `${own}\n`, '', 'x'.repeat(300)]
+    const many = Array.from({ length: 999 }, (_, at) => backend.channel(at + 2))
+    const fractions = []
+    for (const [wanted, granted] of [
+      [[own], [own]],
+      [[], []],
+      [[other], []],
+      [[...hostile, own], [own]],
+      [[own, ...many], [own]],
+      // Laravel would publish these under other names.
+      [['team.1', 'private-team.1', 'laravel_database_team.1'], []],
+    ]) {
+      const startMs = Date.now()
+      const response = await ann.post(JSON.stringify({ channels: wanted }))
+      expect(response.headers.get('cache-control')).toContain('no-store')
+      expect(response.headers.get('content-type')).toMatch(/^text\/plain/)
+      const token = await response.text()
+      const { iat, ...claims } = decodeJwt(token)
+      expect(claims).toEqual({
+        iss: 'respcast',
+        aud: 'respcast',
+        sub: '1',
+        exp: Math.floor(iat) + 900,
+        respcast: { subscribe: granted, presence: granted, literal: true },
+        respcast_settle: true,
+      })
+      expect(Math.round(iat * 1000)).toBeGreaterThanOrEqual(startMs)
+      fractions.push(iat % 1)
+      await connect(stack, { token }).connect()
+    }
+    expect(fractions.some(Boolean)).toBe(true)
+  })
+
+  test('gives presence, follows a recheck with one token, and retries a removal', async () => {
+    const stack = await startStack(backend)
+    const [ann, bob] = [await visit(stack, backend, 'ann'), await visit(stack, backend, 'bob')]
+    const tokens = []
+    const client = connect(stack, {
+      authorize: async ({ channels }) => (tokens.push(await bob.token(channels)), tokens.at(-1)),
+    })
+    const subscriptions = [own, other].map((name) => client.subscribe(name, () => undefined))
+    const statuses = () => subscriptions.map(({ status }) => status).join()
+    const room = client.presence(own)
+    await expect.poll(statuses).toBe('live,denied')
+    await expect.poll(() => [...(room.members?.keys() ?? [])]).toEqual(['jwt:2'])
+
+    await stack.api.recheck('2')
+    await expect.poll(() => tokens.length > 1 && statuses()).toBe('live,denied')
+    expect(tokens).toHaveLength(2)
+
+    const kept = await bob.token([own])
+    await stack.without('respcast', async () => {
+      const { status } = await ann.send('/teams/1/remove/2/', { method: 'POST' })
+      expect(status).toBeLessThan(400)
+    })
+    // A modified client keeps its token, so only the job can end it.
+    const outcome = () =>
+      connect(stack, { token: kept })
+        .connect()
+        .then(() => 'online', String)
+    await expect.poll(outcome, { ...PATIENCE, interval: 1000 }).toContain('revoked')
+    await expect.poll(statuses, PATIENCE).toBe('denied,denied')
+  })
+})

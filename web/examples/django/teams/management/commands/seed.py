@@ -1,0 +1,14 @@
+from django.contrib.auth.models import User
+from django.core.management.base import BaseCommand
+
+from teams.models import Membership, Team
+
+
+class Command(BaseCommand):
+    help = "Creates two teams, and ann and bob in the first. A password is its name."
+
+    def handle(self, **options):
+        team = Team.objects.create(name="Kitchen")
+        Team.objects.create(name="Garden")
+        users = [User.objects.create_user(n, password=n) for n in ["ann", "bob"]]
+        Membership.objects.bulk_create(Membership(team=team, user=u) for u in users)

@@ -1,0 +1,37 @@
+import json
+import os
+import time
+
+import jwt
+from django.http import HttpResponse
+from django.views.decorators.cache import never_cache
+from django.views.decorators.http import require_POST
+
+
+def channels_of(user):
+    teams = user.membership_set.values_list("team_id", flat=True)
+    return [f"team:{pk}" for pk in teams]
+
+
+@never_cache
+@require_POST
+def token(request):
+    issued = time.time()  # before any lookup, so that a recheck covers this token
+    if not request.user.is_authenticated:
+        return HttpResponse(status=401)
+    try:
+        wanted = set(json.loads(request.body)["channels"])
+    except (ValueError, KeyError, TypeError):
+        return HttpResponse("channels must be a list of names", status=400)
+    granted = list(wanted.intersection(channels_of(request.user)))[:256]
+    claims = {
+        "iss": "respcast",
+        "aud": "respcast",
+        "sub": str(request.user.pk),
+        "iat": issued,
+        "exp": int(issued) + 900,
+        "respcast": {"subscribe": granted, "presence": granted, "literal": True},
+        "respcast_settle": True,
+    }
+    secret = os.environ["RESPCAST_JWT_SECRET"]
+    return HttpResponse(jwt.encode(claims, secret), content_type="text/plain")

@@ -1,0 +1,34 @@
+from django.contrib.auth.decorators import login_required
+from django.db import transaction
+from django.http import HttpResponse
+from django.shortcuts import get_object_or_404, redirect, render
+from django.views.decorators.http import require_POST
+
+from .models import Team
+from .work import work
+
+
+def team_of(request, pk):
+    return get_object_or_404(Team, pk=pk, membership__user=request.user)
+
+
+@login_required
+def team(request, pk):
+    return render(request, "team.html", {"team": team_of(request, pk)})
+
+
+@login_required
+def tasks(request, pk):
+    team = team_of(request, pk)
+    if request.method != "POST":
+        return render(request, "tasks.html", {"team": team})
+    task = team.task_set.create(title=request.POST["title"][:200])
+    transaction.on_commit(lambda: work.delay(task.pk))
+    return HttpResponse(status=204)
+
+
+@login_required
+@require_POST
+def remove(request, pk, user_id):
+    team_of(request, pk).membership_set.filter(user_id=user_id).delete()
+    return redirect("team", pk)
