@@ -94,6 +94,7 @@ export class ChannelElement extends HTMLElement {
     signal.addEventListener('abort', store.subscribe(show))
     show()
     this.#isReloading = watchHtmxReloads({
+      element: this,
       isOwn: (event) => event !== undefined && this.#dispatched.has(event),
       outdated: () => (this.#reloadedAt = undefined),
       again: () => this.#dispatch('stale'),

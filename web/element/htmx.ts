@@ -72,6 +72,13 @@ function requestOf({ ctx, requestConfig, xhr }: Detail): HtmxRequest {
   }
 }
 
+/** The interval of `throttle` in an element's triggers, or 0. */
+export function throttleMsOf(element: Element): number {
+  const triggers = element.getAttribute('hx-trigger') ?? element.getAttribute('data-hx-trigger')
+  const [, amount = 0, unit] = /\bthrottle:([\d.]+)(s|m\b)?/.exec(triggers ?? '') ?? []
+  return Number(amount) * (unit === 's' ? 1000 : unit === 'm' ? 60_000 : 1)
+}
+
 /** Resolves once htmx listens to the triggers of new content, which it does a moment after it has inserted it. */
 export async function htmxSettled(element: Element): Promise<void> {
   while (element.isConnected && element.closest('.htmx-added')) await sleep(SETTLE_MS)

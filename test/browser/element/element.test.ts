@@ -67,7 +67,7 @@ describeInChromium('<respcast-channel>', (browser) => {
     expect(sockets).toHaveLength(1)
   })
 
-  test('shows a removal, a return and a logout, and keeps its attributes', async () => {
+  test('shows a removal and a logout, returns from both, and keeps its attributes', async () => {
     const site = await startSite(browser(), { '/': () => pageWith(ELEMENT) })
     const error = () => site.page.getAttribute('respcast-channel', 'error')
     await record(site.page)
@@ -88,6 +88,10 @@ describeInChromium('<respcast-channel>', (browser) => {
     await site.respcast.recheck('ann')
     await expect.poll(error).toBe('You are not signed in.')
     await site.assertStatus('denied')
+    site.user = 'ann'
+    const focus = () => site.page.evaluate("dispatchEvent(new Event('focus'))").then(error)
+    await expect.poll(focus).toBeNull()
+    await site.assertStatus('live')
   })
 
   test('sends the current value of the CSRF cookie', async () => {

@@ -68,6 +68,15 @@ describeInChromium('<respcast-channel> with htmx', (browser) => {
       await site.assertRows()
     })
 
+    test('shows the last message of a burst that throttle cuts short', async () => {
+      const site = await start(element([]).replace(':message', ':message throttle:0.5s'))
+      await site.assertRows()
+      await site.add('first')
+      await site.assertRows()
+      await site.add('last')
+      await site.assertRows()
+    })
+
     test('loads in content that htmx adds while the channel is live', async () => {
       const site = await start(`<respcast-channel name="team:7"></respcast-channel>
         <button hx-get="/element" hx-swap="outerHTML">More</button>`)
