@@ -3,16 +3,24 @@ import java.util.concurrent.ConcurrentHashMap;
 import javax.servlet.ServletException;
 import javax.servlet.http.*;
 import org.apache.catalina.startup.Tomcat;
+import org.springframework.http.converter.json.MappingJackson2HttpMessageConverter;
 import org.springframework.web.bind.annotation.*;
 import org.springframework.web.context.support.AnnotationConfigWebApplicationContext;
 import org.springframework.web.servlet.DispatcherServlet;
-import org.springframework.web.servlet.config.annotation.WebMvcConfigurationSupport;
+import org.springframework.web.servlet.mvc.method.annotation.*;
 
 class Teams {
     final Set<String> removed = ConcurrentHashMap.newKeySet();
 
     Set<String> channelsOf(String user) {
         return removed.contains(user) ? Set.of() : Set.of("team:1");
+    }
+}
+
+/** In place of `@EnableWebMvc`, whose proxies do not work in Debian's Spring on Java 17. */
+class JsonAdapter extends RequestMappingHandlerAdapter {
+    JsonAdapter() {
+        getMessageConverters().add(new MappingJackson2HttpMessageConverter());
     }
 }
 
@@ -51,7 +59,8 @@ public class Main {
 
     public static void main(String[] args) throws Exception {
         var beans = new AnnotationConfigWebApplicationContext();
-        beans.register(WebMvcConfigurationSupport.class, Teams.class, TokenController.class, Main.class);
+        beans.register(RequestMappingHandlerMapping.class, JsonAdapter.class);
+        beans.register(Teams.class, TokenController.class, Main.class);
         var servlet = new DispatcherServlet(beans) {
             @Override
             protected void service(HttpServletRequest request, HttpServletResponse response)
