@@ -186,7 +186,7 @@ export const PEER_LINES = {
   handshakeFailed: { level: 'debug', text: 'TLS handshake failed' },
   originRefused: {
     level: 'warn',
-    text: 'origin rejected; add it to ws-allowed-origins to allow it',
+    text: 'origin rejected; add it to ws-allowed-origins, or with --platform to RESPCAST_ORIGINS',
   },
   adminOriginRefused: {
     level: 'warn',

@@ -25,6 +25,6 @@ test("the guide's test passes without a server, and fails for a route that grant
   const runTests = () => run(folder, python(), ['-B', 'manage.py', 'test'], env)
   expect((await runTests()).stderr).toContain('Ran 1 test')
   const route = join(folder, 'teams/tokens.py')
-  writeFileSync(route, readFileSync(route, 'utf8').replace('.intersection(', '.union('))
+  writeFileSync(route, readFileSync(route, 'utf8').replace('wanted &', 'wanted |'))
   await expect(runTests()).rejects.toThrow('AssertionError')
 })

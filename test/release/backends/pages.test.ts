@@ -5,7 +5,7 @@ import { FRAMEWORKS, query } from './backends.ts'
 import { PATIENCE, startStack } from './stack.ts'
 
 const poll = (read) => expect.poll(read, { ...PATIENCE, interval: 250 })
-const expectStatus = (page, status) =>
+const assertStatus = (page, status) =>
   poll(() => page.getAttribute('respcast-channel', 'status')).toBe(status)
 const press = (page, name) => page.getByRole('button', { name }).click()
 
@@ -43,7 +43,7 @@ describeInChromium('the guide in a browser', (browser) => {
         const page = await openTab(context ?? (await newWindow()), '/login/')
         for (const field of ['username', 'password']) await page.fill(`[name=${field}]`, user)
         await press(page, 'Log in')
-        await expectStatus(page, 'live')
+        await assertStatus(page, 'live')
         return page
       }
 
@@ -94,7 +94,7 @@ describeInChromium('the guide in a browser', (browser) => {
       await screenshot(ann, `${name}-live`)
 
       await press(ann, 'Remove bob')
-      await expectStatus(bob, 'denied')
+      await assertStatus(bob, 'denied')
       await screenshot(bob, `${name}-removed`)
       await add(ann, 'Secret')
       await site.assertEqual([ann, secondTab], [...titles, 'Secret'])
@@ -139,13 +139,13 @@ describeInChromium('the guide in a browser', (browser) => {
       expect(renewed.status()).toBe(200)
 
       await bob.route('**/token', (route) => route.abort())
-      await expectStatus(bob, 'pending')
+      await assertStatus(bob, 'pending')
       await add(ann, 'while expired')
       await site.assertEqual([ann], ['while expired'])
       expect(await shown(bob)).toEqual([])
       await bob.unrouteAll()
       await site.assertEqual([bob], ['while expired'])
-      await expectStatus(bob, 'live')
+      await assertStatus(bob, 'live')
     })
 
     test('follows restarts of Respcast, Valkey and the application', async () => {
@@ -154,21 +154,21 @@ describeInChromium('the guide in a browser', (browser) => {
       const bobsTab = await site.openTab(bob.context())
       const pages = [ann]
       await site.without('respcast', async () => {
-        await expectStatus(ann, 'pending')
+        await assertStatus(ann, 'pending')
         pages.push(await site.openTab(ann.context()))
         await add(ann, 'without Respcast')
         await press(bob, 'Log out')
         await bob.getByRole('button', { name: 'Log in' }).waitFor()
       })
       await site.assertEqual(pages, ['without Respcast'])
-      await expectStatus(bobsTab, 'denied')
+      await assertStatus(bobsTab, 'denied')
       await poll(async () => (await site.api.revocations('2')).revocations).not.toEqual([])
 
       // The pages are live again before the application answers their reload.
       await site.without('web', async () => {
         await site.valkey.kill()
         await site.insert('without Valkey')
-        await expectStatus(ann, 'pending')
+        await assertStatus(ann, 'pending')
         const failed = ann.waitForResponse((response) => /tasks/.test(response.url()), PATIENCE)
         await site.valkey.start()
         expect((await failed).status()).toBe(502)
@@ -201,6 +201,22 @@ describeInChromium('the guide in a browser', (browser) => {
       expect(await state()).toEqual(before)
     })
 
+    if (name === 'Django') {
+      test.each([
+        ['deactivated', 'user.is_active = False; user.save()'],
+        ['deleted', 'user.delete()'],
+      ])('stops the pages of a user who is %s', async (_how, code) => {
+        const site = await start()
+        const bob = await site.logIn('bob')
+        // Without a signal, so that only the user's own one can cause the recheck.
+        await query(site.folder, 'delete from teams_membership')
+        await site.runCode(`from django.db import transaction
+user = User.objects.get(pk=2)
+with transaction.atomic(): ${code}`)
+        await assertStatus(bob, 'denied')
+      })
+    }
+
     if (name !== 'Laravel') return
 
     test('skips the tab that made a change with toOthers()', async () => {
@@ -208,7 +224,7 @@ describeInChromium('the guide in a browser', (browser) => {
       const ann = await site.logIn('ann')
       const tabs = [ann, await site.openTab(ann.context())]
       for (const tab of tabs) {
-        await expectStatus(tab, 'live')
+        await assertStatus(tab, 'live')
         await tab.evaluate(`globalThis.events = 0
           document.addEventListener('respcast:event:App\\\\Events\\\\TaskChanged', () => events++)`)
       }

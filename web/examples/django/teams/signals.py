@@ -1,6 +1,7 @@
 import os
 
 import redis
+from django.conf import settings
 from django.contrib.auth.signals import user_logged_out
 from django.db import transaction
 from django.db.models.signals import post_delete, post_save
@@ -12,18 +13,31 @@ from .tasks import recheck
 client = redis.from_url(os.environ["REDIS_URL"], socket_timeout=1)
 
 
+def publish(channel):
+    transaction.on_commit(lambda: client.publish(channel, ""), robust=True)
+
+
+def access_changed(user_id):
+    transaction.on_commit(lambda: recheck.delay(user_id), robust=True)
+
+
 @receiver([post_save, post_delete], sender=Task)
 def task_changed(instance, **kwargs):
-    channel = f"team:{instance.team_id}"
-    transaction.on_commit(lambda: client.publish(channel, ""), robust=True)
+    publish(f"team:{instance.team_id}")
 
 
 @receiver([post_save, post_delete], sender=Membership)
 def membership_changed(instance, **kwargs):
-    transaction.on_commit(lambda: recheck.delay(instance.user_id), robust=True)
+    access_changed(instance.user_id)
+
+
+@receiver([post_save, post_delete], sender=settings.AUTH_USER_MODEL)
+def user_changed(instance, update_fields=None, **kwargs):
+    if update_fields != {"last_login"}:
+        access_changed(instance.pk)
 
 
 @receiver(user_logged_out)
 def logged_out(user, **kwargs):
     if user:
-        transaction.on_commit(lambda: recheck.delay(user.pk), robust=True)
+        access_changed(user.pk)

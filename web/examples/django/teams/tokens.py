@@ -8,9 +8,9 @@ from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_POST
 
 
-def channels_of(user):
+def allowed(user, wanted):
     teams = user.membership_set.values_list("team_id", flat=True)
-    return [f"team:{pk}" for pk in teams]
+    return wanted & {f"team:{pk}" for pk in teams}
 
 
 @never_cache
@@ -20,10 +20,10 @@ def token(request):
     if not request.user.is_authenticated:
         return HttpResponse(status=401)
     try:
-        wanted = set(json.loads(request.body)["channels"])
+        wanted = set(map(str, json.loads(request.body)["channels"]))
     except (ValueError, KeyError, TypeError):
         return HttpResponse("channels must be a list of names", status=400)
-    granted = list(wanted.intersection(channels_of(request.user)))[:256]
+    granted = sorted(allowed(request.user, wanted))[:256]
     claims = {
         "iss": "respcast",
         "aud": "respcast",

@@ -1,4 +1,5 @@
 from django.contrib.auth.decorators import login_required
+from django.core.exceptions import PermissionDenied
 from django.db import transaction
 from django.http import HttpResponse
 from django.shortcuts import get_object_or_404, redirect, render
@@ -9,6 +10,8 @@ from .work import work
 
 
 def team_of(request, pk):
+    if not request.user.is_authenticated:
+        raise PermissionDenied
     return get_object_or_404(Team, pk=pk, membership__user=request.user)
 
 
@@ -17,7 +20,6 @@ def team(request, pk):
     return render(request, "team.html", {"team": team_of(request, pk)})
 
 
-@login_required
 def tasks(request, pk):
     team = team_of(request, pk)
     if request.method != "POST":
@@ -27,7 +29,6 @@ def tasks(request, pk):
     return HttpResponse(status=204)
 
 
-@login_required
 @require_POST
 def remove(request, pk, user_id):
     team_of(request, pk).membership_set.filter(user_id=user_id).delete()

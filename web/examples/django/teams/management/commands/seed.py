@@ -1,3 +1,4 @@
+from django.contrib.auth.hashers import make_password
 from django.contrib.auth.models import User
 from django.core.management.base import BaseCommand
 
@@ -10,5 +11,7 @@ class Command(BaseCommand):
     def handle(self, **options):
         team = Team.objects.create(name="Kitchen")
         Team.objects.create(name="Garden")
-        users = [User.objects.create_user(n, password=n) for n in ["ann", "bob"]]
+        users = User.objects.bulk_create(
+            User(username=name, password=make_password(name)) for name in ["ann", "bob"]
+        )
         Membership.objects.bulk_create(Membership(team=team, user=u) for u in users)
