@@ -4,6 +4,7 @@ import { expect, test } from 'vitest'
 import { folderWith } from '../../support/folder.ts'
 import { namedBlocks } from '../../support/named-blocks.ts'
 import { run } from '../../support/packaged.ts'
+import { ROOT } from '../../support/process.ts'
 import { EXAMPLE, python } from './backends.ts'
 import { GUIDE } from './guide.ts'
 
@@ -27,4 +28,21 @@ test("the guide's test passes without a server, and fails for a route that grant
   const route = join(folder, 'teams/tokens.py')
   writeFileSync(route, readFileSync(route, 'utf8').replace('wanted &', 'wanted |'))
   await expect(runTests()).rejects.toThrow('AssertionError')
+})
+
+test('the README leads to the guide', () => {
+  expect(readFileSync(join(ROOT, 'README.md'), 'utf8')).toContain(`](${GUIDE})`)
+})
+
+test("the element's script passes collectstatic, which fails for a missing source map", async () => {
+  const folder = folderWith({
+    'production.py': `from teams.settings import *
+STATIC_ROOT = "collected"
+STORAGES = {"staticfiles": {"BACKEND": "django.contrib.staticfiles.storage.ManifestStaticFilesStorage"}}`,
+  })
+  cpSync(EXAMPLE, folder, { recursive: true })
+  cpSync(join(ROOT, 'dist/client/element.js'), join(folder, 'teams/static/respcast.js'))
+  const args = ['manage.py', 'collectstatic', '--noinput', '--settings=production']
+  const { stdout } = await run(folder, python(), args, { REDIS_URL: 'redis://127.0.0.1:1' })
+  expect(stdout).toContain('post-processed')
 })
