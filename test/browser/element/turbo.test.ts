@@ -76,6 +76,8 @@ describeInChromium('<respcast-channel> with Turbo', (browser) => {
       await expect.poll(() => site.count('/')).toBe(2)
       await site.page.waitForTimeout(700)
       expect(site.count('/')).toBe(2)
+      // Turbo ignores a refresh during a visit.
+      await site.page.waitForFunction(() => !globalThis.Turbo.navigator.currentVisit)
       site.rows.push('refreshed')
       await site.publish(JSON.stringify(refresh))
       await site.assertRows()
