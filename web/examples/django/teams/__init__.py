@@ -1,3 +1,8 @@
-from .celery import app as celery_app
+import os
 
-__all__ = ["celery_app"]
+from celery import Celery
+
+os.environ.setdefault("DJANGO_SETTINGS_MODULE", "teams.settings")
+
+app = Celery("teams", broker=os.environ["REDIS_URL"], include=["teams.work"])
+app.autodiscover_tasks()
