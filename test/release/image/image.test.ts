@@ -136,14 +136,19 @@ describe.each(['clone', 'tarball'])('the image from the %s', (source) => {
   test('writes the files of init, and serves with a mounted file', async () => {
     const [state, port] = [folderWith(), await freePort()]
     chmodSync(state, 0o777)
-    const volume = ['--volume', `${state}:/var/lib/respcast`]
-    await docker('run', ...volume, 'respcast', 'init', '/var/lib/respcast', '--channels', 'team:*')
-    const ports = `port 0\nhttp-port ${port}\nadmin-port ${await freePort()}`
+    // Not at the image's VOLUME, where Buildah picks either mount at random.
+    const volume = ['--volume', `${state}:/srv`]
+    await docker('run', ...volume, 'respcast', 'init', '/srv', '--channels', 'team:*')
     const file = join(folderWith(), 'respcast.conf')
-    writeFileSync(
-      file,
-      `include /var/lib/respcast/respcast.conf\ndir /var/lib/respcast\n${ports}\n`,
-    )
+    const lines = [
+      ...[
+        'include /srv/respcast.conf',
+        'aclfile /srv/users.acl',
+        'jwt-secret-file /srv/jwt-secret',
+      ],
+      ...['dir /var/lib/respcast', 'port 0', `http-port ${port}`, `admin-port ${await freePort()}`],
+    ]
+    writeFileSync(file, lines.join('\n'))
     const stop = await serve([...volume, '--volume', `${file}:/etc/respcast/respcast.conf:ro`])
     const variables = parseEnv(readFileSync(join(state, 'backend.env'), 'utf8'))
     const url = `http://127.0.0.1:${port}`
