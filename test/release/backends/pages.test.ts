@@ -19,64 +19,64 @@ async function add(page, title) {
 }
 
 describeInChromium('the guide in a browser', (browser) => {
-  describe.each(Object.entries(FRAMEWORKS))('%s', (name, backend) => {
-    async function start(options) {
-      const stack = await startStack(backend, options)
-      const rows = () => query(stack.folder, `select title, percent from ${backend.tasks}`)
+  async function start(backend, options) {
+    const stack = await startStack(backend, options)
+    const rows = () => query(stack.folder, `select title, percent from ${backend.tasks}`)
 
-      /** A tab at a round trip of 60 ms. */
-      async function openTab(context, path = '/teams/1/') {
-        const page = await context.newPage()
-        const session = await context.newCDPSession(page)
-        await session.send('Network.enable')
-        const unlimited = { downloadThroughput: -1, uploadThroughput: -1 }
-        await session.send('Network.emulateNetworkConditions', {
-          offline: false,
-          latency: 60,
-          ...unlimited,
-        })
-        await page.goto(stack.origin + path)
-        return page
-      }
-
-      async function logIn(user, context) {
-        const page = await openTab(context ?? (await newWindow()), '/login/')
-        for (const field of ['username', 'password']) await page.fill(`[name=${field}]`, user)
-        await press(page, 'Log in')
-        await assertStatus(page, 'live')
-        return page
-      }
-
-      /** Waits until the worker has finished, and each page shows the rows of the database. */
-      async function assertEqual(pages, titles) {
-        const done = titles.map((title) => [title, 100])
-        await poll(rows).toEqual(done)
-        for (const page of pages) await poll(() => shown(page)).toEqual(done)
-      }
-
-      /** Stores a row, and publishes nothing. */
-      const insert = (title) =>
-        query(
-          stack.folder,
-          `insert into ${backend.tasks} (team_id, title, percent) values (1, '${title}', 100)`,
-        )
-
-      return { ...stack, openTab, logIn, assertEqual, insert }
+    /** A tab at a round trip of 60 ms. */
+    async function openTab(context, path = '/teams/1/') {
+      const page = await context.newPage()
+      const session = await context.newCDPSession(page)
+      await session.send('Network.enable')
+      const unlimited = { downloadThroughput: -1, uploadThroughput: -1 }
+      await session.send('Network.emulateNetworkConditions', {
+        offline: false,
+        latency: 60,
+        ...unlimited,
+      })
+      await page.goto(stack.origin + path)
+      return page
     }
 
-    async function newWindow() {
-      const context = await browser().newContext({ viewport: { width: 720, height: 340 } })
-      onTestFinished(() => context.close())
-      return context
+    async function logIn(user, context) {
+      const page = await openTab(context ?? (await newWindow()), '/login/')
+      for (const field of ['username', 'password']) await page.fill(`[name=${field}]`, user)
+      await press(page, 'Log in')
+      await assertStatus(page, 'live')
+      return page
     }
 
-    const shown = (page) =>
-      page.$$eval('li', (items) =>
-        items.map((item) => [item.textContent.trim(), item.querySelector('progress').value]),
+    /** Waits until the worker has finished, and each page shows the rows of the database. */
+    async function assertEqual(pages, titles) {
+      const done = titles.map((title) => [title, 100])
+      await poll(rows).toEqual(done)
+      for (const page of pages) await poll(() => shown(page)).toEqual(done)
+    }
+
+    /** Stores a row, and publishes nothing. */
+    const insert = (title) =>
+      query(
+        stack.folder,
+        `insert into ${backend.tasks} (team_id, title, percent) values (1, '${title}', 100)`,
       )
 
+    return { ...stack, openTab, logIn, assertEqual, insert }
+  }
+
+  async function newWindow() {
+    const context = await browser().newContext({ viewport: { width: 720, height: 340 } })
+    onTestFinished(() => context.close())
+    return context
+  }
+
+  const shown = (page) =>
+    page.$$eval('li', (items) =>
+      items.map((item) => [item.textContent.trim(), item.querySelector('progress').value]),
+    )
+
+  describe.each(Object.entries(FRAMEWORKS))('%s', (name, backend) => {
     test("shows a private list and a worker's progress, until a removal or a logout", async () => {
-      const site = await start()
+      const site = await start(backend)
       const [ann, bob] = [await site.logIn('ann'), await site.logIn('bob')]
       const secondTab = await site.openTab(ann.context())
       expect((await ann.request.get(`${site.origin}/teams/2/`)).status()).toBe(404)
@@ -108,7 +108,7 @@ describeInChromium('the guide in a browser', (browser) => {
     })
 
     test('shows a row from between rendering and subscribing, and one that overtakes the reload', async () => {
-      const site = await start()
+      const site = await start(backend)
       const ann = await site.logIn('ann')
       const context = (await site.logIn('bob')).context()
       await context.route(
@@ -131,7 +131,7 @@ describeInChromium('the guide in a browser', (browser) => {
     })
 
     test('renews its token, also after a login in another tab and after it has expired', async () => {
-      const site = await start({ lifetime: 6 })
+      const site = await start(backend, { lifetime: 6 })
       const [ann, bob] = [await site.logIn('ann'), await site.logIn('bob')]
       // This replaces the CSRF token.
       await (await site.logIn('bob', bob.context())).close()
@@ -149,7 +149,7 @@ describeInChromium('the guide in a browser', (browser) => {
     })
 
     test('follows restarts of Respcast, Valkey and the application', async () => {
-      const site = await start()
+      const site = await start(backend)
       const [ann, bob] = [await site.logIn('ann'), await site.logIn('bob')]
       const bobsTab = await site.openTab(bob.context())
       const pages = [ann]
@@ -177,7 +177,7 @@ describeInChromium('the guide in a browser', (browser) => {
     })
 
     test('shares Valkey with the cache, and rechecks nobody for a rollback', async () => {
-      const site = await start()
+      const site = await start(backend)
       const ann = await site.logIn('ann')
       await site.runCode(backend.code.rollBackRemoval)
       await add(ann, 'kept')
@@ -200,38 +200,34 @@ describeInChromium('the guide in a browser', (browser) => {
       await site.assertEqual([ann], ['kept', 'after the flush'])
       expect(await state()).toEqual(before)
     })
+  })
 
-    if (name === 'Django') {
-      test.each([
-        ['deactivated', 'user.is_active = False; user.save()'],
-        ['deleted', 'user.delete()'],
-      ])('stops the pages of a user who is %s', async (_how, code) => {
-        const site = await start()
-        const bob = await site.logIn('bob')
-        // Without a signal, so that only the user's own one can cause the recheck.
-        await query(site.folder, 'delete from teams_membership')
-        await site.runCode(`from django.db import transaction
+  test.each([
+    ['deactivated', 'user.is_active = False; user.save()'],
+    ['deleted', 'user.delete()'],
+  ])('Django stops the pages of a user who is %s', async (_how, code) => {
+    const site = await start(FRAMEWORKS.Django)
+    const bob = await site.logIn('bob')
+    // Without a signal, so that only the user's own one can cause the recheck.
+    await query(site.folder, 'delete from teams_membership')
+    await site.runCode(`from django.db import transaction
 user = User.objects.get(pk=2)
 with transaction.atomic(): ${code}`)
-        await assertStatus(bob, 'denied')
-      })
-    }
+    await assertStatus(bob, 'denied')
+  })
 
-    if (name !== 'Laravel') return
-
-    test('skips the tab that made a change with toOthers()', async () => {
-      const site = await start()
-      const ann = await site.logIn('ann')
-      const tabs = [ann, await site.openTab(ann.context())]
-      for (const tab of tabs) {
-        await assertStatus(tab, 'live')
-        await tab.evaluate(`globalThis.events = 0
+  test('Laravel skips the tab that made a change with toOthers()', async () => {
+    const site = await start(FRAMEWORKS.Laravel)
+    const ann = await site.logIn('ann')
+    const tabs = [ann, await site.openTab(ann.context())]
+    for (const tab of tabs) {
+      await assertStatus(tab, 'live')
+      await tab.evaluate(`globalThis.events = 0
           document.addEventListener('respcast:event:App\\\\Events\\\\TaskChanged', () => events++)`)
-      }
-      await add(ann, 'own')
-      await site.assertEqual(tabs, ['own'])
-      // The worker's five steps reach both.
-      await poll(() => Promise.all(tabs.map((tab) => tab.evaluate('events')))).toEqual([5, 6])
-    })
+    }
+    await add(ann, 'own')
+    await site.assertEqual(tabs, ['own'])
+    // The worker's five steps reach both.
+    await poll(() => Promise.all(tabs.map((tab) => tab.evaluate('events')))).toEqual([5, 6])
   })
 })
