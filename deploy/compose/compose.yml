@@ -17,7 +17,7 @@ x-gateway: &gateway
     nofile: 65536
   environment:
     RESPCAST_CONF_REQUIREPASS: ${RESPCAST_PASSWORD:?set RESPCAST_PASSWORD}
-    RESPCAST_CONF_USER: backend on >${RESPCAST_PASSWORD} allchannels +@all
+    RESPCAST_CONF_USER: backend on ">${RESPCAST_PASSWORD}" allchannels +@all
   secrets:
     - jwt-secret
   networks:

@@ -9,7 +9,7 @@ import { TEST_SECRET } from '../../support/server.ts'
 import { waitUntil } from '../../support/topologies/ask-node.ts'
 import { startStandalone } from '../../support/topologies/standalone.ts'
 
-const PASSWORD = 'the-password-of-this-test'
+const PASSWORD = 'the password of this test'
 
 const read = (name) => readFileSync(join(ROOT, 'deploy/compose', name), 'utf8')
 
