@@ -135,9 +135,7 @@ const others = [
   program('cc', 'gcc libc6-dev'),
   file('/usr/include/hiredis/hiredis.h', 'libhiredis-dev'),
   file('/usr/include/openssl/ssl.h', 'libssl-dev'),
-  ...['django', 'flask', 'jwt', 'redis', 'yaml'].map((module) =>
-    python(module, `python3-${module}`),
-  ),
+  ...['flask', 'redis', 'yaml'].map((module) => python(module, `python3-${module}`)),
   program('javac', 'default-jdk-headless'),
   program('go', 'golang-go'),
   jemalloc,
