@@ -261,7 +261,7 @@ export default {
     {
       files: [
         'server/base/clock.ts',
-        'shared/backend/clock.ts',
+        'shared/base/clock.ts',
         'web/client/browser-environment.ts',
       ],
       rules: { 'no-restricted-globals': 'off', 'no-restricted-properties': 'off' },

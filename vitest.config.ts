@@ -57,7 +57,7 @@ const ISOLATED = [
   // It counts the long polls of the process.
   'test/unit/web/answers/changes.test.ts',
   // It fills the budget of the process.
-  'test/unit/shared/backend/channels/callback-budget.test.ts',
+  'test/unit/library/channels/callback-budget.test.ts',
 ]
 
 /** Each further worker would only load and optimize the same modules again. */

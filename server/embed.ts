@@ -4,7 +4,11 @@ import { failStart } from './embedding/host/pm2.ts'
 import { mount } from './embedding/mount.ts'
 import type { EmbedOptions } from './embedding/options.ts'
 
-export type { PublishHook, PublishHookAnswer, PublishHookMessage } from '../shared/publish-hook.ts'
+export type {
+  PublishHook,
+  PublishHookAnswer,
+  PublishHookMessage,
+} from '../shared/protocol/hook/publish-hook.ts'
 export { BackendError } from '../shared/operations/error.ts'
 export { RespcastError } from './base/errors.ts'
 export type {

@@ -1,5 +1,5 @@
 import type { FastifyInstance } from 'fastify'
-import type { Family } from '../shared/backend/channels/family.ts'
+import type { Family } from './library/channels/family.ts'
 import { bindAddress, hostAndPort, isLoopback, leavesLoopback } from './base/addresses.ts'
 import { atEndOfTurn, systemClock, type Clock } from './base/clock.ts'
 import { TLS_DIRECTIVES, tlsListeners, type AuthDirective } from './config/listeners.ts'

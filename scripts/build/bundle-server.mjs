@@ -33,7 +33,7 @@ await build({
         main: 'server/main.ts',
         embed: 'server/embed.ts',
         'token/minter': 'server/token/minter.ts',
-        backend: 'shared/backend/index.ts',
+        backend: 'server/library/index.ts',
       },
       // The manifest's `sideEffects` describes dist/, and would declare all sources free of them.
       treeshake: { moduleSideEffects: () => true },

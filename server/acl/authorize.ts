@@ -1,4 +1,4 @@
-import { compileGlob } from '../../shared/glob.ts'
+import { compileGlob } from '../../shared/base/glob.ts'
 import type { Overlay } from '../pubsub/subscriber.ts'
 import type { Request } from '../resp/request.ts'
 import type { CatalogEntry } from './catalog.ts'

@@ -1,4 +1,4 @@
-import { quoteText } from '../../shared/words.ts'
+import { quoteText } from '../../shared/base/words.ts'
 import type { KeyRule, Selector, User } from './user.ts'
 
 /**

@@ -1,5 +1,5 @@
-import { escapeGlob } from '../../shared/glob.ts'
-import { quoteWord } from '../../shared/words.ts'
+import { escapeGlob } from '../../shared/base/glob.ts'
+import { quoteWord } from '../../shared/base/words.ts'
 
 /** The rule that allows one channel, or one pattern. A rule cannot contain whitespace: what follows it would be read as another rule. */
 export function ruleForChannel(name: string, isPattern: boolean): string {

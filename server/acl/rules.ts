@@ -1,5 +1,5 @@
-import { compileGlob } from '../../shared/glob.ts'
-import { splitWords } from '../../shared/words.ts'
+import { compileGlob } from '../../shared/base/glob.ts'
+import { splitWords } from '../../shared/base/words.ts'
 import { addTo } from '../base/set-map.ts'
 import type { CatalogEntry, CommandCatalog } from './catalog.ts'
 import { isCategory } from './categories.ts'

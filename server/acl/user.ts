@@ -1,4 +1,4 @@
-import type { Glob } from '../../shared/glob.ts'
+import type { Glob } from '../../shared/base/glob.ts'
 
 /** A channel rule `&pattern`. */
 export interface ChannelRule {

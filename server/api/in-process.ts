@@ -1,4 +1,4 @@
-import { checkCall } from '../../shared/backend/checks.ts'
+import { checkCall } from '../library/checks.ts'
 import { BackendError } from '../../shared/operations/error.ts'
 import type { Invoke } from '../../shared/operations/methods.ts'
 import { operationOf } from '../../shared/operations/table.ts'

@@ -1,6 +1,6 @@
 import { sendAll, type Link } from '../../shared/operations/operation.ts'
-import type { CommandArgument } from '../../shared/resp/command.ts'
-import { isError, type RespValue } from '../../shared/resp/types.ts'
+import type { CommandArgument } from '../../shared/protocol/resp/command.ts'
+import { isError, type RespValue } from '../../shared/protocol/resp/types.ts'
 import { CHANNEL_DENIED } from '../acl/authorize.ts'
 import { remedyFor, ruleForChannel } from '../acl/remedy.ts'
 import { toByteString } from '../base/byte-string.ts'

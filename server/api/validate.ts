@@ -1,5 +1,5 @@
 import type { ErrorObject, Options } from '@fastify/ajv-compiler'
-import { hasLoneSurrogate, LONE_SURROGATE } from '../../shared/bytes.ts'
+import { hasLoneSurrogate, LONE_SURROGATE } from '../../shared/base/bytes.ts'
 import { badArgument, type BackendError } from '../../shared/operations/error.ts'
 import { isFields } from '../../shared/operations/normalize.ts'
 import type { JsonSchema } from '../../shared/operations/schema.ts'

@@ -1,4 +1,4 @@
-import type { Family } from '../../shared/backend/channels/family.ts'
+import type { Family } from '../library/channels/family.ts'
 import type { Clock } from '../base/clock.ts'
 import { PeerLog, setLogLevel, type Logger } from '../base/log.ts'
 import { Scheduler } from '../base/scheduler.ts'

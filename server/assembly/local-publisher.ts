@@ -1,4 +1,4 @@
-import { causeOfReply } from '../../shared/error-cause.ts'
+import { causeOfReply } from '../../shared/protocol/error-cause.ts'
 import { RespcastError } from '../base/errors.ts'
 import type { PublishAnswer } from '../broker/broker.ts'
 import { payloadOf } from '../delivery/segment.ts'

@@ -1,4 +1,4 @@
-import type { RespValue } from '../../shared/resp/types.ts'
+import type { RespValue } from '../../shared/protocol/resp/types.ts'
 import type { Timer } from '../base/clock.ts'
 import { sweepAbandoned } from '../history/upstream/abandoned.ts'
 import { SWEEP_ABANDONED } from '../presence/upstream/scripts.ts'

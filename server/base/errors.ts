@@ -1,4 +1,4 @@
-import type { ErrorCause } from '../../shared/error-cause.ts'
+import type { ErrorCause } from '../../shared/protocol/error-cause.ts'
 
 /**
  * Every error that this server throws, by code. docs/errors.md lists each with its remedy, and a test compares the two.

@@ -1,6 +1,6 @@
 import { pino, stdTimeFunctions, type DestinationStream, type Logger as PinoLogger } from 'pino'
-import { utf8Length } from '../../shared/bytes.ts'
-import { escapeInvisible } from '../../shared/words.ts'
+import { utf8Length } from '../../shared/base/bytes.ts'
+import { escapeInvisible } from '../../shared/base/words.ts'
 import type { Clock } from './clock.ts'
 import { LogFile, LogWriter, standardStream } from './log-file.ts'
 

@@ -1,4 +1,4 @@
-import { hasLoneSurrogate } from '../../shared/bytes.ts'
+import { hasLoneSurrogate } from '../../shared/base/bytes.ts'
 
 /** An encoding that editors and shells save text in. `UTF-8` also stands for any bytes that are none of the others. */
 export type Encoding = 'UTF-8' | 'UTF-16LE' | 'UTF-16BE' | 'UTF-32LE' | 'UTF-32BE'

@@ -1,4 +1,4 @@
-import { hasInvisible } from '../../shared/words.ts'
+import { hasInvisible } from '../../shared/base/words.ts'
 import { detectEncoding, toUtf8 } from './text-encoding.ts'
 
 /** Control characters and invalid UTF-8: the bytes are a binary secret, in which anything may occur. */

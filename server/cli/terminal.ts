@@ -1,7 +1,7 @@
 // Formats text from users, so that it cannot control a terminal or forge a line.
 
 import type { Display } from '../../shared/operations/operation.ts'
-import { escapeInvisible } from '../../shared/words.ts'
+import { escapeInvisible } from '../../shared/base/words.ts'
 import { asciiJson } from '../base/ascii-json.ts'
 
 /** A longer cell shifts its own row, instead of padding all others. */

@@ -1,4 +1,4 @@
-import { escapeInvisible } from '../../shared/words.ts'
+import { escapeInvisible } from '../../shared/base/words.ts'
 import { fromByteString } from '../base/byte-string.ts'
 import type { ChannelAction, Removal } from '../token/explain/effective.ts'
 import type { TokenReview } from '../token/explain/explain.ts'

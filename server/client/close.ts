@@ -1,5 +1,10 @@
-import { CLOSE_CODES, closeNamed, closeReason, type CloseName } from '../../shared/close-codes.ts'
-import { REVOCATION_TEXTS } from '../../shared/revocation-texts.ts'
+import {
+  CLOSE_CODES,
+  closeNamed,
+  closeReason,
+  type CloseName,
+} from '../../shared/protocol/close-codes.ts'
+import { REVOCATION_TEXTS } from '../../shared/protocol/revocation-texts.ts'
 import type { OutputEnd } from '../delivery/output.ts'
 import type { WebSocketClose } from '../delivery/sink.ts'
 
@@ -9,7 +14,7 @@ export interface CloseCause extends OutputEnd {
   readonly name: string
 }
 
-/** A close with a code of shared/close-codes.ts, which decides the reaction of browsers. */
+/** A close with a code of shared/protocol/close-codes.ts, which decides the reaction of browsers. */
 export interface CodedCause extends CloseCause {
   readonly name: CloseName
   readonly close: WebSocketClose

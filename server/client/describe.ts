@@ -1,4 +1,4 @@
-import { escapeInvisible, hexEscape } from '../../shared/words.ts'
+import { escapeInvisible, hexEscape } from '../../shared/base/words.ts'
 import type { Settings } from '../config/settings.ts'
 import type { PeerFields } from '../base/log.ts'
 import { backlogChannel } from './backlog.ts'

@@ -1,5 +1,5 @@
-import type { PausedScope } from '../../shared/outage-pushes.ts'
-import { formatPosition } from '../../shared/position.ts'
+import type { PausedScope } from '../../shared/protocol/outage-pushes.ts'
+import { formatPosition } from '../../shared/protocol/position.ts'
 import type { Clock, Timer } from '../base/clock.ts'
 import type { Scheduler } from '../base/scheduler.ts'
 import type { Broker, Interruption } from '../broker/broker.ts'

@@ -1,4 +1,4 @@
-import { parseId } from '../../shared/id.ts'
+import { parseId } from '../../shared/base/id.ts'
 import type { Client } from '../client/client.ts'
 import type { ErrorLine } from '../resp/reply-writer.ts'
 import type { Request } from '../resp/request.ts'

@@ -1,4 +1,4 @@
-import { SKIPPED } from '../../shared/try.ts'
+import { SKIPPED } from '../../shared/protocol/try.ts'
 import { execDenialText } from '../acl/authorize.ts'
 import type { Client } from '../client/client.ts'
 import { RespcastError } from '../base/errors.ts'

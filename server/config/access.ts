@@ -1,5 +1,5 @@
-import { compileGlob } from '../../shared/glob.ts'
-import { quoteWord, splitWords } from '../../shared/words.ts'
+import { compileGlob } from '../../shared/base/glob.ts'
+import { quoteWord, splitWords } from '../../shared/base/words.ts'
 import { hasTrailingComment, unquotedHashes } from './comments.ts'
 import { directiveNames, findDirective, type Directive } from './directives.ts'
 import { settingOf, valueOf } from './settings.ts'

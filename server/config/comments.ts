@@ -1,4 +1,4 @@
-import { splitWords } from '../../shared/words.ts'
+import { splitWords } from '../../shared/base/words.ts'
 import type { Directive } from './directives.ts'
 import { parseValue, takesWords } from './values.ts'
 

@@ -1,4 +1,4 @@
-import { splitWords } from '../../shared/words.ts'
+import { splitWords } from '../../shared/base/words.ts'
 import { toByteString } from '../base/byte-string.ts'
 import { COMMENT_REMEDY, unquotedHashes } from './comments.ts'
 import { findDirective } from './directives.ts'

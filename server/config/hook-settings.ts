@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { HOOK_SECRET, HOOK_SECRET_RULE, hookKeysOf } from '../../shared/hook-secret.ts'
+import { HOOK_SECRET, HOOK_SECRET_RULE, hookKeysOf } from '../../shared/protocol/hook/secret.ts'
 import { RespcastError } from '../base/errors.ts'
 import { shown } from '../base/log.ts'
 import { decodeTextFile } from '../base/text-encoding.ts'

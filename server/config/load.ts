@@ -19,7 +19,7 @@ import type { Setting, SettingMap } from './settings.ts'
 import { loginOf } from './upstream-url.ts'
 import { parseValue, TRAILING_COMMENT } from './values.ts'
 import { normalizeWords } from './words.ts'
-import { quoteWord } from '../../shared/words.ts'
+import { quoteWord } from '../../shared/base/words.ts'
 
 /** Sources of a configuration. */
 export interface LoadInput {

@@ -1,5 +1,5 @@
-import { optionNames } from '../../shared/options.ts'
-import { quoteWord } from '../../shared/words.ts'
+import { optionNames } from '../../shared/base/options.ts'
+import { quoteWord } from '../../shared/base/words.ts'
 import { toByteString } from '../base/byte-string.ts'
 import { loneHashes } from './comments.ts'
 import { findDirective, type Directive } from './directives.ts'

@@ -9,7 +9,7 @@ import type { Setting, SettingMap } from './settings.ts'
 import { BUFFER_CLASSES, parseValue } from './values.ts'
 import type { BufferClass, BufferLimits } from './values.ts'
 import { normalizeWords } from './words.ts'
-import { quoteText, quoteWord, splitWords } from '../../shared/words.ts'
+import { quoteText, quoteWord, splitWords } from '../../shared/base/words.ts'
 
 /** Lines or users between two points at which a rewrite can yield. */
 const LINES_PER_STEP = 32

@@ -1,4 +1,4 @@
-import { compileGlob } from '../../shared/glob.ts'
+import { compileGlob } from '../../shared/base/glob.ts'
 import { ANY_ORIGIN, originRules, SAME_ORIGIN } from './origins.ts'
 import { shown } from '../base/log.ts'
 import { MAX_HISTORY_RULES } from './history-rules.ts'

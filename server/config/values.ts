@@ -1,7 +1,7 @@
 import { isCount } from './checks.ts'
 import { unitHint, withoutUnits } from './durations.ts'
 import { INT_MAX, ULONG_MAX, type Bound, type DirectiveType, type Spec } from './spec.ts'
-import { quoteWord } from '../../shared/words.ts'
+import { quoteWord } from '../../shared/base/words.ts'
 
 /** Classes of clients whose output has limits of their own, in the order of CONFIG GET. */
 export const BUFFER_CLASSES = ['normal', 'replica', 'pubsub', 'websocket'] as const

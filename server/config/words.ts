@@ -1,4 +1,4 @@
-import { splitWords } from '../../shared/words.ts'
+import { splitWords } from '../../shared/base/words.ts'
 import { unwrap } from '../base/text-mistakes.ts'
 import { loneHashes } from './comments.ts'
 import { findDirective, type Directive } from './directives.ts'

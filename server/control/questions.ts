@@ -1,4 +1,4 @@
-import { compileGlob } from '../../shared/glob.ts'
+import { compileGlob } from '../../shared/base/glob.ts'
 import type { Clock } from '../base/clock.ts'
 import type { PublishSpace } from '../pubsub/registry.ts'
 import type { Space } from '../pubsub/subscriber.ts'

@@ -1,6 +1,6 @@
 import { createHash, randomBytes } from 'node:crypto'
-import { errorPrefix } from '../../shared/error-prefix.ts'
-import { isError, type RespValue } from '../../shared/resp/types.ts'
+import { errorPrefix } from '../../shared/protocol/error-prefix.ts'
+import { isError, type RespValue } from '../../shared/protocol/resp/types.ts'
 import type { ControlLine } from '../upstream/control-line.ts'
 import {
   causeOf,

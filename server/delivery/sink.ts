@@ -1,4 +1,4 @@
-/** The close of a WebSocket: a code of shared/close-codes.ts and its reason. */
+/** The close of a WebSocket: a code of shared/protocol/close-codes.ts and its reason. */
 export interface WebSocketClose {
   readonly code: number
   readonly reason: string

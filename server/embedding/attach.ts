@@ -1,6 +1,6 @@
 import { Server } from 'node:http'
 import { Server as HttpsServer } from 'node:https'
-import type { AnyChannels, WithChannels } from '../../shared/backend/channels/types.ts'
+import type { AnyChannels, WithChannels } from '../library/channels/types.ts'
 import { sleep } from '../base/clock.ts'
 import { RespcastError } from '../base/errors.ts'
 import type { Shutdown } from '../shutdown.ts'

@@ -1,7 +1,7 @@
 // The configuration that the option `channels` stands for.
 
-import { familiesOf, type Family } from '../../shared/backend/channels/family.ts'
-import { historyRules } from '../../shared/backend/channels/rules.ts'
+import { familiesOf, type Family } from '../library/channels/family.ts'
+import { historyRules } from '../library/channels/rules.ts'
 import { toByteString } from '../base/byte-string.ts'
 import { RespcastError } from '../base/errors.ts'
 import type { Sources } from '../config/load.ts'

@@ -1,12 +1,12 @@
 // Programs rely on more than the operations offer when they pass only text or bytes: a synchronous publish, any bytes as the channel, and
 // the `ERR_` codes. Such calls go directly to the core, and all others to the operation.
 
-import { bytesIn, hasLoneSurrogate, LONE_SURROGATE, wellFormed } from '../../shared/bytes.ts'
-import { causeOfReply } from '../../shared/error-cause.ts'
+import { bytesIn, hasLoneSurrogate, LONE_SURROGATE, wellFormed } from '../../shared/base/bytes.ts'
+import { causeOfReply } from '../../shared/protocol/error-cause.ts'
 import { BackendError, badArgument } from '../../shared/operations/error.ts'
 import type { OperationMethods } from '../../shared/operations/methods.ts'
 import { isFields } from '../../shared/operations/normalize.ts'
-import { formatPosition } from '../../shared/position.ts'
+import { formatPosition } from '../../shared/protocol/position.ts'
 import { stoppedError } from '../api/in-process.ts'
 import { RespcastError } from '../base/errors.ts'
 import type { PeerLog } from '../base/log.ts'

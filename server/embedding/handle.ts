@@ -1,7 +1,7 @@
-import type { AnyChannels, WithChannels } from '../../shared/backend/channels/types.ts'
-import type { Backend } from '../../shared/backend/index.ts'
+import type { AnyChannels, WithChannels } from '../library/channels/types.ts'
+import type { Backend } from '../library/index.ts'
 import type { PublishOptions } from '../../shared/operations/methods.ts'
-import type { PublishHook } from '../../shared/publish-hook.ts'
+import type { PublishHook } from '../../shared/protocol/hook/publish-hook.ts'
 
 /** The `this` type of an overload that applies only where the caller expects a number. */
 type OnlyAsNumber<Expected> = [Expected] extends [number | undefined] ? unknown : never

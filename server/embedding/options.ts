@@ -1,4 +1,4 @@
-import type { AnyChannels } from '../../shared/backend/channels/types.ts'
+import type { AnyChannels } from '../library/channels/types.ts'
 import type { Logger } from '../base/log.ts'
 import type { DirectiveValue } from '../config/options.ts'
 import type { RespcastRoute } from '../http/route-names.ts'

@@ -1,5 +1,5 @@
 import { fastifyPlugin } from 'fastify-plugin'
-import type { Family } from '../../shared/backend/channels/family.ts'
+import type { Family } from '../library/channels/family.ts'
 import type { LineLog } from '../base/log.ts'
 import type { KeepAlive } from '../transport/keep-alive.ts'
 import { ClientRoutes } from '../http/client-routes/client-routes.ts'

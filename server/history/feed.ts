@@ -1,4 +1,4 @@
-import type { Position } from '../../shared/position.ts'
+import type { Position } from '../../shared/protocol/position.ts'
 import type { Clock, Timer } from '../base/clock.ts'
 import type { HistoryRule } from '../config/history-rules.ts'
 import type { Payload, Segment } from '../delivery/segment.ts'

@@ -1,4 +1,4 @@
-import type { Position } from '../../shared/position.ts'
+import type { Position } from '../../shared/protocol/position.ts'
 import type { Scheduler } from '../base/scheduler.ts'
 import type { Pacer } from '../delivery/output.ts'
 import { Segment } from '../delivery/segment.ts'

@@ -1,4 +1,4 @@
-import { formatPosition, type Position } from '../../shared/position.ts'
+import { formatPosition, type Position } from '../../shared/protocol/position.ts'
 import { jsonField } from '../delivery/event.ts'
 import type { Encoding } from '../pubsub/subscriber.ts'
 import { bulkText, encodePush } from '../resp/push.ts'

@@ -1,4 +1,4 @@
-import { comparePositions } from '../../shared/position.ts'
+import { comparePositions } from '../../shared/protocol/position.ts'
 import { hasGap, type Cursor } from './replay.ts'
 import type { HistoryStore } from './store.ts'
 

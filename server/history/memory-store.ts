@@ -1,4 +1,4 @@
-import type { Position } from '../../shared/position.ts'
+import type { Position } from '../../shared/protocol/position.ts'
 import type { Clock, Timer } from '../base/clock.ts'
 import type { PeerLog } from '../base/log.ts'
 import type { Scheduler } from '../base/scheduler.ts'

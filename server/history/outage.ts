@@ -1,4 +1,4 @@
-import type { Position } from '../../shared/position.ts'
+import type { Position } from '../../shared/protocol/position.ts'
 
 /** The backend library retries a publish for longer than this, so outages that end so close together need only one reload. */
 const SAME_OUTAGE_MS = 4_000

@@ -1,4 +1,4 @@
-import { compareToEdge, type Edge } from '../../shared/range-bound.ts'
+import { compareToEdge, type Edge } from '../../shared/protocol/range-bound.ts'
 import type { Recorded, Tail } from './tail.ts'
 
 /** The arguments of XRANGE and XREVRANGE. Both ends are inclusive. */

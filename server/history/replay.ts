@@ -1,4 +1,4 @@
-import { comparePositions, type Position } from '../../shared/position.ts'
+import { comparePositions, type Position } from '../../shared/protocol/position.ts'
 import { Segment } from '../delivery/segment.ts'
 import type { Subscriber } from '../pubsub/subscriber.ts'
 import type { Feed } from './feed.ts'

@@ -1,6 +1,6 @@
 import { fromByteString } from '../base/byte-string.ts'
 import type { PeerLog } from '../base/log.ts'
-import { compileGlob, type Glob } from '../../shared/glob.ts'
+import { compileGlob, type Glob } from '../../shared/base/glob.ts'
 import { shown } from '../base/log.ts'
 import { readHistoryRule, type HistoryRule } from '../config/history-rules.ts'
 import type { Settings } from '../config/settings.ts'

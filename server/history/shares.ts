@@ -1,5 +1,5 @@
-import { EVENT_PREFIX } from '../../shared/event-channels.ts'
-import { compileGlob } from '../../shared/glob.ts'
+import { EVENT_PREFIX } from '../../shared/protocol/event-channels.ts'
+import { compileGlob } from '../../shared/base/glob.ts'
 import type { HistoryRule } from '../config/history-rules.ts'
 import type { Tail } from './tail.ts'
 

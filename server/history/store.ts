@@ -1,4 +1,4 @@
-import type { Position } from '../../shared/position.ts'
+import type { Position } from '../../shared/protocol/position.ts'
 import type { Eventually } from '../base/eventually.ts'
 import type { PendingNames } from '../broker/broker.ts'
 import type { HistoryRule } from '../config/history-rules.ts'

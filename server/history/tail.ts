@@ -1,4 +1,4 @@
-import type { Position } from '../../shared/position.ts'
+import type { Position } from '../../shared/protocol/position.ts'
 import type { HistoryRule } from '../config/history-rules.ts'
 import type { RuleSlot, Slot } from './shares.ts'
 import { firstIndex } from '../base/sorted-list.ts'

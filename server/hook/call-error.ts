@@ -1,4 +1,4 @@
-import { kindOfError, type FailureKind } from '../../shared/hook-failure.ts'
+import { kindOfError, type FailureKind } from '../../shared/protocol/hook/failure.ts'
 
 /** Any other status may come from a proxy or a deployment, and counts as silence. */
 const STATUSES: readonly (readonly [FailureKind, readonly number[]])[] = [

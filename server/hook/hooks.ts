@@ -1,4 +1,4 @@
-import type { Family } from '../../shared/backend/channels/family.ts'
+import type { Family } from '../library/channels/family.ts'
 import { fromByteString, toByteString } from '../base/byte-string.ts'
 import type { Clock } from '../base/clock.ts'
 import { PeerLog, type LineLog } from '../base/log.ts'

@@ -1,4 +1,4 @@
-import { readHookAnswer } from '../../shared/hook-answer.ts'
+import { readHookAnswer } from '../../shared/protocol/hook/answer.ts'
 import { toByteString } from '../base/byte-string.ts'
 import { shown } from '../base/log.ts'
 import { NOT_PUBLISHED } from '../broker/answer.ts'

@@ -1,6 +1,6 @@
 import type { FastifyReply, FastifyRequest } from 'fastify'
-import { REASON_HEADER } from '../../shared/rejection-reason.ts'
-import { RETRY_WINDOW_HEADER } from '../../shared/retry-window.ts'
+import { REASON_HEADER } from '../../shared/protocol/rejection-reason.ts'
+import { RETRY_WINDOW_HEADER } from '../../shared/protocol/retry-window.ts'
 import type { HttpHost } from './http-host.ts'
 import { refusalOfPlace, type Entrance } from './entrance.ts'
 import { fail, failureOf } from './failure.ts'

@@ -1,4 +1,4 @@
-import { readSubprotocols } from '../../shared/subprotocol.ts'
+import { readSubprotocols } from '../../shared/protocol/subprotocol.ts'
 
 /** Parts of an upgrade request that may hold a token. */
 export interface UpgradeHeaders {

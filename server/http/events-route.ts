@@ -1,5 +1,5 @@
 import { Socket } from 'node:net'
-import { isError } from '../../shared/resp/types.ts'
+import { isError } from '../../shared/protocol/resp/types.ts'
 import type { Caller } from '../transport/caller.ts'
 import { EventSink } from '../transport/event-sink.ts'
 import { EventStream, type EventStreamHost } from '../transport/event-stream.ts'

@@ -1,6 +1,6 @@
 import type { FastifyReply } from 'fastify'
-import { REASON_HEADER, REJECTION_REASONS } from '../../shared/rejection-reason.ts'
-import { isTemporaryError } from '../../shared/temporary-error.ts'
+import { REASON_HEADER, REJECTION_REASONS } from '../../shared/protocol/rejection-reason.ts'
+import { isTemporaryError } from '../../shared/protocol/temporary-error.ts'
 import { fromByteString, toByteString } from '../base/byte-string.ts'
 import type { HttpHost } from './http-host.ts'
 import { isTooManyNames, KNOWN_ERRORS } from '../resp/known-errors.ts'

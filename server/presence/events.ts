@@ -7,7 +7,7 @@ import type { Settings } from '../config/settings.ts'
 import { jsonField } from '../delivery/event.ts'
 import { payloadOf } from '../delivery/segment.ts'
 import type { ErrorLine } from '../resp/reply-writer.ts'
-import { EVENT_FEED, EVENT_PREFIX } from '../../shared/event-channels.ts'
+import { EVENT_FEED, EVENT_PREFIX } from '../../shared/protocol/event-channels.ts'
 import type { SessionChange } from '../token/session/sessions.ts'
 
 /** A denied event is sent again this often, because an unready gateway may get no other event to find out with. */

@@ -1,4 +1,4 @@
-import { compileGlob } from '../../shared/glob.ts'
+import { compileGlob } from '../../shared/base/glob.ts'
 import type { CommandCatalog } from '../acl/catalog.ts'
 import type { Clock, Timer } from '../base/clock.ts'
 import type { Progress, Scheduler } from '../base/scheduler.ts'

@@ -1,4 +1,4 @@
-import { compileGlob, type Glob } from '../../shared/glob.ts'
+import { compileGlob, type Glob } from '../../shared/base/glob.ts'
 import type { Broker } from '../broker/broker.ts'
 import type { DataLine } from '../upstream/data-line.ts'
 import type { Control } from '../control/control.ts'

@@ -1,4 +1,4 @@
-import { MAX_STATE_BYTES, MAX_STATE_TTL_MS } from '../../shared/state-limits.ts'
+import { MAX_STATE_BYTES, MAX_STATE_TTL_MS } from '../../shared/protocol/state-limits.ts'
 import type { Eventually } from '../base/eventually.ts'
 import type { ErrorLine } from '../resp/reply-writer.ts'
 

@@ -1,6 +1,6 @@
-import { compileGlob, type Glob } from '../../shared/glob.ts'
+import { compileGlob, type Glob } from '../../shared/base/glob.ts'
 import { Entry } from './entry.ts'
-import type { StepMeter } from '../../shared/glob-automaton.ts'
+import type { StepMeter } from '../../shared/base/glob-automaton.ts'
 import type { Overlay, PatternBudget, Subscriber } from './subscriber.ts'
 
 /** Number of channels that one generation of the cache holds, and of patterns that it names. */

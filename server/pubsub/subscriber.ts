@@ -1,4 +1,4 @@
-import type { Glob } from '../../shared/glob.ts'
+import type { Glob } from '../../shared/base/glob.ts'
 import type { Protocol } from '../resp/reply-writer.ts'
 import type { Output } from '../delivery/output.ts'
 

@@ -1,4 +1,4 @@
-import { splitWords } from '../../shared/words.ts'
+import { splitWords } from '../../shared/base/words.ts'
 import { ProtocolError } from './protocol-error.ts'
 
 /** Bytes of a line that are examined. */

@@ -1,4 +1,4 @@
-import { escapeInvisible, hexEscape } from '../../shared/words.ts'
+import { escapeInvisible, hexEscape } from '../../shared/base/words.ts'
 import { fromByteString, toByteString } from '../base/byte-string.ts'
 import type { Hook } from '../hook/hook.ts'
 import type { PublishHooks } from '../hook/hooks.ts'

@@ -1,5 +1,5 @@
-import { RespReader } from '../../shared/resp/reader.ts'
-import { isPush, type RespValue } from '../../shared/resp/types.ts'
+import { RespReader } from '../../shared/protocol/resp/reader.ts'
+import { isPush, type RespValue } from '../../shared/protocol/resp/types.ts'
 import type { Scheduler } from '../base/scheduler.ts'
 import type { Client } from '../client/client.ts'
 import { CLOSES } from '../client/close.ts'

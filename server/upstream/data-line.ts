@@ -1,4 +1,4 @@
-import type { RespValue } from '../../shared/resp/types.ts'
+import type { RespValue } from '../../shared/protocol/resp/types.ts'
 import type { Message } from '../pubsub/registry.ts'
 import type { DataLink, DataLinkUser } from './data-link.ts'
 import type { MemoryBudget } from './memory-budget.ts'

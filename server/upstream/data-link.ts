@@ -1,4 +1,4 @@
-import { isError, type RespValue } from '../../shared/resp/types.ts'
+import { isError, type RespValue } from '../../shared/protocol/resp/types.ts'
 import type { Timer } from '../base/clock.ts'
 import { shown } from '../base/log.ts'
 import { KeyedConnection, type KeyedHost } from './keyed.ts'

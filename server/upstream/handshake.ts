@@ -1,4 +1,4 @@
-import { isError, type RespValue } from '../../shared/resp/types.ts'
+import { isError, type RespValue } from '../../shared/protocol/resp/types.ts'
 import { shown } from '../base/log.ts'
 import type { Argument } from './command-buffer.ts'
 import { nodeText, type Node } from './node.ts'

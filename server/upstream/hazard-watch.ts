@@ -1,4 +1,4 @@
-import { isError, type RespValue } from '../../shared/resp/types.ts'
+import { isError, type RespValue } from '../../shared/protocol/resp/types.ts'
 import type { Timer } from '../base/clock.ts'
 import type { Connection, LinkHost } from './connection.ts'
 import { hazardsOf, type Hazard, type NodeState, type Tenant } from './hazards.ts'

@@ -1,4 +1,4 @@
-import { isError, type RespPush, type RespValue } from '../../shared/resp/types.ts'
+import { isError, type RespPush, type RespValue } from '../../shared/protocol/resp/types.ts'
 import type { Argument } from './command-buffer.ts'
 import { Connection, type ConnectionUser, type LinkHost, type LinkState } from './connection.ts'
 import { isSameNode, nodeText, type Node } from './node.ts'

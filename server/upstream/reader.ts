@@ -1,6 +1,6 @@
-import { RespProtocolError } from '../../shared/resp/error.ts'
-import { RespReader } from '../../shared/resp/reader.ts'
-import type { RespValue } from '../../shared/resp/types.ts'
+import { RespProtocolError } from '../../shared/protocol/resp/error.ts'
+import { RespReader } from '../../shared/protocol/resp/reader.ts'
+import type { RespValue } from '../../shared/protocol/resp/types.ts'
 import type { Payload } from '../delivery/segment.ts'
 import type { Space } from '../pubsub/subscriber.ts'
 

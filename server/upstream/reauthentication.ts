@@ -1,5 +1,5 @@
-import { errorPrefix } from '../../shared/error-prefix.ts'
-import { isError, type RespValue } from '../../shared/resp/types.ts'
+import { errorPrefix } from '../../shared/protocol/error-prefix.ts'
+import { isError, type RespValue } from '../../shared/protocol/resp/types.ts'
 import type { Clock } from '../base/clock.ts'
 import type { Argument } from './command-buffer.ts'
 import type { Credentials } from './settings.ts'

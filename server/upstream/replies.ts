@@ -1,5 +1,5 @@
-import { byteString } from '../../shared/bytes.ts'
-import { isTagged, type RespValue } from '../../shared/resp/types.ts'
+import { byteString } from '../../shared/base/bytes.ts'
+import { isTagged, type RespValue } from '../../shared/protocol/resp/types.ts'
 
 /** The fields of a map, such as the reply to HELLO 3; none for any other reply. */
 export function fieldsOf(reply: RespValue): Map<string, string> {

@@ -1,4 +1,4 @@
-import type { RespValue } from '../../shared/resp/types.ts'
+import type { RespValue } from '../../shared/protocol/resp/types.ts'
 
 /** Takes the reply of one command. */
 export interface Reply {

@@ -1,4 +1,4 @@
-import { isError, type RespError, type RespValue } from '../../shared/resp/types.ts'
+import { isError, type RespError, type RespValue } from '../../shared/protocol/resp/types.ts'
 import { shown } from '../base/log.ts'
 import { PeriodicJob } from '../base/periodic-job.ts'
 import { Connection, type LinkHost, type LinkState } from './connection.ts'

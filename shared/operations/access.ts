@@ -1,7 +1,7 @@
-import * as task from '../access-tasks.ts'
-import { CONFIRM_MS } from '../fleet.ts'
-import { textOf } from '../resp/shape.ts'
-import type { RespValue } from '../resp/types.ts'
+import * as task from './access-tasks.ts'
+import { CONFIRM_MS } from '../protocol/fleet.ts'
+import { textOf } from '../protocol/resp/shape.ts'
+import type { RespValue } from '../protocol/resp/types.ts'
 import { PATTERN, patternWarning, rejectEvidentPattern, TARGET } from './channel-target.ts'
 import {
   confirmed,

@@ -1,6 +1,6 @@
 // The channel of a task is a literal name by default. These checks catch a pattern that was passed as one.
 
-import * as task from '../access-tasks.ts'
+import * as task from './access-tasks.ts'
 import { previewed } from './confirmed.ts'
 import { badArgument } from './error.ts'
 import { CHANNEL } from './fields.ts'

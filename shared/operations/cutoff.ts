@@ -1,4 +1,4 @@
-import type { CutoffOptions, TaskCommand } from '../access-tasks.ts'
+import type { CutoffOptions, TaskCommand } from './access-tasks.ts'
 import { previewed } from './confirmed.ts'
 import type { Link } from './operation.ts'
 

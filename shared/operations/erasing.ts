@@ -1,5 +1,5 @@
-import { CONFIRM_MS } from '../fleet.ts'
-import { subjectOf } from '../subject.ts'
+import { CONFIRM_MS } from '../protocol/fleet.ts'
+import { subjectOf } from '../protocol/subject.ts'
 import { BackendError } from './error.ts'
 import { CHANNEL, counted, DRY_RUN, MAX_NAME_BYTES, POSITION, USER } from './fields.ts'
 import { keptChannels, PAGE } from './listing.ts'

@@ -1,6 +1,6 @@
-import type { ErrorCause } from '../error-cause.ts'
-import { errorPrefix } from '../error-prefix.ts'
-import { isTemporaryError } from '../temporary-error.ts'
+import type { ErrorCause } from '../protocol/error-cause.ts'
+import { errorPrefix } from '../protocol/error-prefix.ts'
+import { isTemporaryError } from '../protocol/temporary-error.ts'
 import { boolean, integer, list, object, orNull, string, type ValueOf } from './schema.ts'
 
 const CAUSE = {

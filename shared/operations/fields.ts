@@ -1,8 +1,8 @@
 // Arguments and result fields that several operations have.
 
-import { byteString, utf8Text } from '../bytes.ts'
-import { strictText } from '../resp/shape.ts'
-import { DEFAULT_ISSUER, subjectOf, userOf } from '../subject.ts'
+import { byteString, utf8Text } from '../base/bytes.ts'
+import { strictText } from '../protocol/resp/shape.ts'
+import { DEFAULT_ISSUER, subjectOf, userOf } from '../protocol/subject.ts'
 import { boolean, string, text } from './schema.ts'
 
 /** The limit of names and notes, which is that of revocations. */

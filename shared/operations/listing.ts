@@ -1,6 +1,6 @@
-import { byteString } from '../bytes.ts'
-import { bytesOf, listOf, pairsOf, textOf } from '../resp/shape.ts'
-import { isError, type RespValue } from '../resp/types.ts'
+import { byteString } from '../base/bytes.ts'
+import { bytesOf, listOf, pairsOf, textOf } from '../protocol/resp/shape.ts'
+import { isError, type RespValue } from '../protocol/resp/types.ts'
 import {
   CHANNEL,
   counted,

@@ -1,6 +1,6 @@
-import { byteString, bytesIn } from '../bytes.ts'
-import { optionNames } from '../options.ts'
-import { strictText } from '../resp/shape.ts'
+import { byteString, bytesIn } from '../base/bytes.ts'
+import { optionNames } from '../base/options.ts'
+import { strictText } from '../protocol/resp/shape.ts'
 import { badArgument } from './error.ts'
 import type { JsonSchema } from './schema.ts'
 

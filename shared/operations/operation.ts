@@ -1,5 +1,5 @@
-import type { CommandArgument } from '../resp/command.ts'
-import { isError, type RespValue } from '../resp/types.ts'
+import type { CommandArgument } from '../protocol/resp/command.ts'
+import { isError, type RespValue } from '../protocol/resp/types.ts'
 import { BackendError, fieldsOfLine } from './error.ts'
 import type { Schema } from './schema.ts'
 

@@ -1,9 +1,9 @@
 // Reads history in pages, so that no step grows with the backlog.
 
-import { comparePositions, parsePosition, type Position } from '../position.ts'
-import { ENTRY_BYTES, MAX_REPLY_MB, replyTooLarge } from '../resp/reply-size.ts'
-import { listOf, pairsOf, textOf } from '../resp/shape.ts'
-import { isError, isTagged, type RespValue } from '../resp/types.ts'
+import { comparePositions, parsePosition, type Position } from '../protocol/position.ts'
+import { ENTRY_BYTES, MAX_REPLY_MB, replyTooLarge } from '../protocol/resp/reply-size.ts'
+import { listOf, pairsOf, textOf } from '../protocol/resp/shape.ts'
+import { isError, isTagged, type RespValue } from '../protocol/resp/types.ts'
 import { BackendError, fieldsOfLine } from './error.ts'
 import { messageOf, type KeptMessage } from './message.ts'
 import { accepted, call, forEach, option, type Link } from './operation.ts'

@@ -5,10 +5,10 @@ import {
   LONE_SURROGATE,
   utf8ByteString,
   utf8Length,
-} from '../bytes.ts'
-import type { CommandArgument } from '../resp/command.ts'
-import { isError, type RespValue } from '../resp/types.ts'
-import { MAX_BATCH_MESSAGES, MAX_ID_BYTES, NOT_PUBLISHED } from '../retry-window.ts'
+} from '../base/bytes.ts'
+import type { CommandArgument } from '../protocol/resp/command.ts'
+import { isError, type RespValue } from '../protocol/resp/types.ts'
+import { MAX_BATCH_MESSAGES, MAX_ID_BYTES, NOT_PUBLISHED } from '../protocol/retry-window.ts'
 import {
   BackendError,
   badArgument,

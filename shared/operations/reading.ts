@@ -1,4 +1,4 @@
-import { textOf } from '../resp/shape.ts'
+import { textOf } from '../protocol/resp/shape.ts'
 import { CHANNEL, POSITION, shownTime } from './fields.ts'
 import { MESSAGE, messagesOf, type KeptMessage } from './message.ts'
 import { call, operation, type Display } from './operation.ts'

@@ -1,8 +1,8 @@
 // What `explain` reports about a session's subscriptions.
 
-import { utf8Text } from '../bytes.ts'
-import type { RespValue } from '../resp/types.ts'
-import { subscribedNames } from '../subscriptions.ts'
+import { utf8Text } from '../base/bytes.ts'
+import type { RespValue } from '../protocol/resp/types.ts'
+import { subscribedNames } from '../protocol/subscriptions.ts'
 import { MAX_NAME_BYTES } from './fields.ts'
 import { integer, list, object, string, type ValueOf } from './schema.ts'
 

@@ -1,5 +1,5 @@
-import { utf8ByteString } from '../bytes.ts'
-import { escapeGlob } from '../glob.ts'
+import { utf8ByteString } from '../base/bytes.ts'
+import { escapeGlob } from '../base/glob.ts'
 import { isJsonObject, lookUp, plainName } from './text.ts'
 import type { JsonObject } from './text.ts'
 import type { PayloadRules } from './rules.ts'

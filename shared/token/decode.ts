@@ -1,4 +1,4 @@
-import { bytesOfString, byteString } from '../bytes.ts'
+import { bytesOfString, byteString } from '../base/bytes.ts'
 
 /** Encodes without padding. */
 export function base64url(bytes: Uint8Array): string {

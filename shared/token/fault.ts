@@ -1,4 +1,4 @@
-import { escapeInvisible } from '../words.ts'
+import { escapeInvisible } from '../base/words.ts'
 
 /** The default of `jwt-max-token-size`, in bytes. */
 export const MAX_TOKEN_BYTES = 8192

@@ -1,4 +1,4 @@
-import { utf8Length } from '../bytes.ts'
+import { utf8Length } from '../base/bytes.ts'
 import { TokenFault } from './fault.ts'
 import type { JsonObject } from './text.ts'
 

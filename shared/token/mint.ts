@@ -1,4 +1,4 @@
-import { utf8Bytes } from '../bytes.ts'
+import { utf8Bytes } from '../base/bytes.ts'
 import { countPatterns, MAX_PATTERNS, placeholderText, type ClaimedGrant } from './claims.ts'
 import { MAX_TOKEN_BYTES, TokenFault } from './fault.ts'
 import { readHeader } from './header.ts'

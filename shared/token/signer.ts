@@ -1,6 +1,6 @@
 // Signs every JWT of this project. It uses only Web Crypto, so that the backend library runs anywhere.
 
-import { utf8Bytes } from '../bytes.ts'
+import { utf8Bytes } from '../base/bytes.ts'
 import { KEY_PAIR_ALGORITHMS } from './algorithms.ts'
 import { base64url, fromBase64url } from './decode.ts'
 import { headerOf, MintFault, type Signer } from './mint.ts'

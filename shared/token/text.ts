@@ -1,5 +1,5 @@
-import { hasInvisible } from '../words.ts'
-import { utf8ByteString } from '../bytes.ts'
+import { hasInvisible } from '../base/words.ts'
+import { utf8ByteString } from '../base/bytes.ts'
 
 /**
  * White space and separators of Unicode, which no name in a token may contain, and no {@link hasInvisible} characters either:

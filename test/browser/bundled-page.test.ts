@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { defineChannels } from '../../shared/backend/index.ts'
+import { defineChannels } from '../../server/library/index.ts'
 import { bundlePage } from '../support/bundled-page.ts'
 import { startApplication } from '../support/declared.ts'
 import { describeInChromium } from './chromium.ts'

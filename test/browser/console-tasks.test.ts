@@ -1,7 +1,7 @@
 import { text } from 'node:stream/consumers'
 import type { Locator, Page } from 'playwright-core'
 import { afterEach, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest'
-import { hasInvisible } from '../../shared/words.ts'
+import { hasInvisible } from '../../shared/base/words.ts'
 import { Bed } from './bed.ts'
 import { describeInChromium, resetPage } from './chromium.ts'
 import { ADMIN, ConsolePage, MEMBER, openConsole } from './console-page.ts'

@@ -2,7 +2,7 @@ import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { attach } from '../../server/embed.ts'
-import { defineChannels } from '../../shared/backend/index.ts'
+import { defineChannels } from '../../server/library/index.ts'
 import { workingFolder } from '../support/attached.ts'
 import {
   embed,

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test, vi } from 'vitest'
-import { createBackend } from '../../shared/backend/index.ts'
+import { createBackend } from '../../server/library/index.ts'
 import { answerRoutes } from '../../web/answers/index.ts'
 import { historyOf } from './support/channels.ts'
 import { publishOnce } from './support/publish-ids.ts'

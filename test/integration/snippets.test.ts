@@ -81,7 +81,7 @@ const CONFIG = {
     types: ['node'],
     paths: {
       respcast: [join(ROOT, 'dist/server/embed.d.ts')],
-      'respcast/backend': [join(ROOT, 'dist/shared/backend/index.d.ts')],
+      'respcast/backend': [join(ROOT, 'dist/server/library/index.d.ts')],
       'respcast/token': [join(ROOT, 'dist/server/token/minter.d.ts')],
       'respcast/client': [join(ROOT, 'web/client/index.ts')],
       'respcast/react': [join(ROOT, 'web/react/index.ts')],

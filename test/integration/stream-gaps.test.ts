@@ -1,5 +1,5 @@
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { formatPosition } from '../../shared/position.ts'
+import { formatPosition } from '../../shared/protocol/position.ts'
 import { readStream } from '../../web/stream/index.ts'
 import { KEPT, startStage } from '../property/client-model/stage.ts'
 import { connectPages, PAGE_TRANSPORTS } from '../support/fallback-client.ts'

@@ -1,7 +1,7 @@
 /** The client's outbox and the server's hook together, on a simulated clock. */
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { StatusError } from '../../server/hook/call-error.ts'
-import { UNPROCESSABLE } from '../../shared/hook-health.ts'
+import { UNPROCESSABLE } from '../../shared/protocol/hook/health.ts'
 import { connect, type OpenSocket } from '../../web/client/index.ts'
 import { ENVIRONMENT } from '../support/browser-client.ts'
 import { Dice } from '../support/dice.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { RespReader } from '../../shared/resp/reader.ts'
-import { isPush } from '../../shared/resp/types.ts'
+import { RespReader } from '../../shared/protocol/resp/reader.ts'
+import { isPush } from '../../shared/protocol/resp/types.ts'
 import { Dice } from '../support/dice.ts'
 import { wordsOf } from '../support/history-bed.ts'
 import { PresenceView } from '../support/presence-view.ts'

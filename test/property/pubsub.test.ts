@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { CLOSES } from '../../server/client/close.ts'
-import { compileGlob } from '../../shared/glob.ts'
+import { compileGlob } from '../../shared/base/glob.ts'
 import { scaled } from '../support/scale.ts'
 import { TestCore, type TestClient } from '../support/test-core.ts'
 

@@ -1,11 +1,11 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { utf8Bytes, utf8Length } from '../../shared/bytes.ts'
-import { encodeCommand } from '../../shared/resp/command.ts'
-import { RespProtocolError } from '../../shared/resp/error.ts'
-import { RespReader } from '../../shared/resp/reader.ts'
-import type { RespMap, RespValue } from '../../shared/resp/types.ts'
-import { encodeValue } from '../../shared/resp/writer.ts'
+import { utf8Bytes, utf8Length } from '../../shared/base/bytes.ts'
+import { encodeCommand } from '../../shared/protocol/resp/command.ts'
+import { RespProtocolError } from '../../shared/protocol/resp/error.ts'
+import { RespReader } from '../../shared/protocol/resp/reader.ts'
+import type { RespMap, RespValue } from '../../shared/protocol/resp/types.ts'
+import { encodeValue } from '../../shared/protocol/resp/writer.ts'
 import { scaled } from '../support/scale.ts'
 
 const line = fc.string({ unit: 'grapheme', maxLength: 12 }).filter((text) => !/[\r\n]/.test(text))

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { calculateJwkThumbprint } from 'jose'
 import { afterAll, expect } from 'vitest'
-import { compileGlob } from '../../shared/glob.ts'
+import { compileGlob } from '../../shared/base/glob.ts'
 import type { Client } from '../../server/client/client.ts'
 import type { Revocation } from '../../server/token/revoke/revocation.ts'
 import { payloadOf } from '../../server/delivery/segment.ts'

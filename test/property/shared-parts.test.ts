@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { IDS_PER_NODE } from '../../shared/id.ts'
+import { IDS_PER_NODE } from '../../shared/base/id.ts'
 import { asciiJson } from '../../server/base/ascii-json.ts'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'

@@ -8,7 +8,7 @@ import {
   fixedText,
   parseRolePattern,
 } from '../../server/token/grant/placeholders.ts'
-import { compileGlob } from '../../shared/glob.ts'
+import { compileGlob } from '../../shared/base/glob.ts'
 import { literal, may, NAMES, reaches, steps, type Step } from '../support/naive-pattern.ts'
 import { scaled } from '../support/scale.ts'
 import {

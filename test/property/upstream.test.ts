@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { compileGlob } from '../../shared/glob.ts'
+import { compileGlob } from '../../shared/base/glob.ts'
 import type { Space } from '../../server/pubsub/subscriber.ts'
 import { messagesOf, ModelGateway } from '../support/model-upstream.ts'
 import { seededRandom } from '../support/random.ts'

@@ -1,5 +1,5 @@
-import { RespReader } from '../../shared/resp/reader.ts'
-import { isTagged, type RespValue } from '../../shared/resp/types.ts'
+import { RespReader } from '../../shared/protocol/resp/reader.ts'
+import { isTagged, type RespValue } from '../../shared/protocol/resp/types.ts'
 import type { RawClient } from './resp-client.ts'
 
 /** A reply without the difference between kinds of strings: maps are objects without a prototype, errors begin with `-`. */

@@ -1,5 +1,5 @@
-import { defineChannels } from '../../shared/backend/channels/define.ts'
-import { createBackend } from '../../shared/backend/index.ts'
+import { defineChannels } from '../../server/library/channels/define.ts'
+import { createBackend } from '../../server/library/index.ts'
 import { folderWith } from './folder.ts'
 import { freePort } from './free-port.ts'
 import { VARIABLES } from './platform/variables.ts'

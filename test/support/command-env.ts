@@ -1,5 +1,5 @@
 import { vi } from 'vitest'
-import { splitWords } from '../../shared/words.ts'
+import { splitWords } from '../../shared/base/words.ts'
 import { commandHere, type Outcome } from './process.ts'
 import { TEST_AUDIENCE, TEST_ISSUER, TEST_SECRET } from './server.ts'
 

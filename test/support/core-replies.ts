@@ -1,5 +1,5 @@
-import { RespReader } from '../../shared/resp/reader.ts'
-import type { RespValue } from '../../shared/resp/types.ts'
+import { RespReader } from '../../shared/protocol/resp/reader.ts'
+import type { RespValue } from '../../shared/protocol/resp/types.ts'
 import type { TestClient, TestCore } from './test-core.ts'
 
 /** Runs a command as the default user over RESP3, and parses its reply. Arguments are sent as UTF-8. */

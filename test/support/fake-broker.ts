@@ -3,7 +3,7 @@ import { payloadOf, type Payload } from '../../server/delivery/segment.ts'
 import type { PublishSpace, Message } from '../../server/pubsub/registry.ts'
 import type { Space } from '../../server/pubsub/subscriber.ts'
 import type { ErrorLine } from '../../server/resp/reply-writer.ts'
-import { compileGlob } from '../../shared/glob.ts'
+import { compileGlob } from '../../shared/base/glob.ts'
 import { LOCAL_STATUS } from '../../server/broker/status.ts'
 import {
   Broker,

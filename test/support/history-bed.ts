@@ -1,6 +1,6 @@
-import { byteString } from '../../shared/bytes.ts'
-import { RespReader } from '../../shared/resp/reader.ts'
-import { isError, isPush, isTagged, type RespValue } from '../../shared/resp/types.ts'
+import { byteString } from '../../shared/base/bytes.ts'
+import { RespReader } from '../../shared/protocol/resp/reader.ts'
+import { isError, isPush, isTagged, type RespValue } from '../../shared/protocol/resp/types.ts'
 import type { Directives } from './settings.ts'
 import { TestCore, type ConnectOptions, type TestClient } from './test-core.ts'
 

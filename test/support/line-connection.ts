@@ -1,6 +1,6 @@
 import { onTestFinished } from 'vitest'
-import { RespReader } from '../../shared/resp/reader.ts'
-import { isPush } from '../../shared/resp/types.ts'
+import { RespReader } from '../../shared/protocol/resp/reader.ts'
+import { isPush } from '../../shared/protocol/resp/types.ts'
 import { wordsOf } from './history-bed.ts'
 import { PresenceView } from './presence-view.ts'
 import { connectRaw, type RawClient } from './resp-client.ts'

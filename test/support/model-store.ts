@@ -1,6 +1,6 @@
 import type { Reply } from '../../server/upstream/reply-queue.ts'
-import { compileGlob } from '../../shared/glob.ts'
-import type { CommandArgument } from '../../shared/resp/command.ts'
+import { compileGlob } from '../../shared/base/glob.ts'
+import type { CommandArgument } from '../../shared/protocol/resp/command.ts'
 import {
   decodeNode,
   encodeEntry,

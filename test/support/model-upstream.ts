@@ -1,4 +1,4 @@
-import { compileGlob, type Glob } from '../../shared/glob.ts'
+import { compileGlob, type Glob } from '../../shared/base/glob.ts'
 import { payloadOf } from '../../server/delivery/segment.ts'
 import { PeerLog, silentLog, type Logger } from '../../server/base/log.ts'
 import type { PublishSpace } from '../../server/pubsub/registry.ts'

@@ -1,5 +1,5 @@
-import { byteString } from '../../shared/bytes.ts'
-import type { RespMap, RespValue } from '../../shared/resp/types.ts'
+import { byteString } from '../../shared/base/bytes.ts'
+import type { RespMap, RespValue } from '../../shared/protocol/resp/types.ts'
 
 const text = (value: RespValue | undefined) =>
   value instanceof Uint8Array ? byteString(value) : null

@@ -1,7 +1,7 @@
 import type { ChatTransport, UIMessage } from 'ai'
 import { useEffect } from 'react'
-import { sleep } from '../../shared/backend/clock.ts'
-import { fullJitter } from '../../shared/backoff.ts'
+import { sleep } from '../../shared/base/clock.ts'
+import { fullJitter } from '../../shared/base/backoff.ts'
 import { hasCode } from '../ai/errors.ts'
 import type { RespcastChatTransport } from '../ai/index.ts'
 

@@ -1,4 +1,4 @@
-import { monotonicMs, sleep } from '../../shared/backend/clock.ts'
+import { monotonicMs, sleep } from '../../shared/base/clock.ts'
 import { StreamError } from '../stream/index.ts'
 import { cancellation, disconnection, hasCode } from './errors.ts'
 import { lastCalls } from './parts.ts'

@@ -5,7 +5,7 @@ import type {
   PrepareSendMessagesRequest,
   UIMessage,
 } from 'ai'
-import { boundTo } from '../../shared/options.ts'
+import { boundTo } from '../../shared/base/options.ts'
 import { StreamError } from '../stream/index.ts'
 import { errorTextOf } from './error-text.ts'
 import { PARTIAL } from './protocol.ts'

@@ -1,5 +1,5 @@
 import type { UIMessage } from 'ai'
-import { utf8Length } from '../../shared/bytes.ts'
+import { utf8Length } from '../../shared/base/bytes.ts'
 import { callsOf, hasResult, isTool, mapCalls, sizeOf } from './parts.ts'
 import type { Part, ToolPart } from './parts.ts'
 import { isMarked } from './protocol.ts'

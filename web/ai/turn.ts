@@ -1,4 +1,4 @@
-import { sleep } from '../../shared/backend/clock.ts'
+import { sleep } from '../../shared/base/clock.ts'
 
 /** How long a cancelled answer may take to deliver its last chunks. Its producer may have crashed. */
 const LAST_CHUNKS_MS = 2000

@@ -1,5 +1,5 @@
-import { sleep } from '../../shared/backend/clock.ts'
-import { isRequestScoped } from '../../shared/backend/requests/runtime.ts'
+import { sleep } from '../../shared/base/clock.ts'
+import { isRequestScoped } from '../../server/library/requests/runtime.ts'
 import type { BackendError } from '../../shared/operations/error.ts'
 import type { OperationMethods } from '../../shared/operations/methods.ts'
 import { systemClock } from '../client/browser-environment.ts'

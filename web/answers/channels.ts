@@ -1,4 +1,4 @@
-import { hasLoneSurrogate, utf8Bytes } from '../../shared/bytes.ts'
+import { hasLoneSurrogate, utf8Bytes } from '../../shared/base/bytes.ts'
 
 /** Names that need no escaping in a glob or an ACL rule, and cannot leave their segment. */
 const PLAIN = /^[\p{L}\p{N}_.@|+=~-]+$/u

@@ -1,5 +1,5 @@
-import { readBody } from '../../shared/backend/body.ts'
-import { utf8Text } from '../../shared/bytes.ts'
+import { readBody } from '../../server/library/body.ts'
+import { utf8Text } from '../../shared/base/bytes.ts'
 import { checkText, checkValue } from './body-limits.ts'
 import { chatIdOf } from './question.ts'
 import { Rejection, tooLarge } from './rejection.ts'

@@ -1,5 +1,5 @@
 import type { UIMessage, UIMessageChunk } from 'ai'
-import { sleep } from '../../shared/backend/clock.ts'
+import { sleep } from '../../shared/base/clock.ts'
 import { chunkOf, identifier } from '../ai/chunks.ts'
 import { cancellation } from '../ai/errors.ts'
 import { PARTIAL } from '../ai/protocol.ts'

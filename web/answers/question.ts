@@ -1,5 +1,5 @@
 import type { UIMessage } from 'ai'
-import { isRecord } from '../../shared/backend/checks.ts'
+import { isRecord } from '../../server/library/checks.ts'
 import { hasResult, isTool, sizeOf } from '../ai/parts.ts'
 import { isMessage } from './application.ts'
 import { MAX_KEY_LENGTH } from './body-limits.ts'

@@ -1,5 +1,5 @@
-import type { CommandArgument } from '../../shared/resp/command.ts'
-import { bytesIn, utf8Bytes, utf8Text, wellFormed } from '../../shared/bytes.ts'
+import type { CommandArgument } from '../../shared/protocol/resp/command.ts'
+import { bytesIn, utf8Bytes, utf8Text, wellFormed } from '../../shared/base/bytes.ts'
 import type { Codec } from './codec.ts'
 
 /**

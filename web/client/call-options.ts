@@ -1,4 +1,4 @@
-import { checkNumbers } from '../../shared/options.ts'
+import { checkNumbers } from '../../shared/base/options.ts'
 import type { ClientClock, ClientTimer } from './environment.ts'
 import { ConnectionError } from './errors.ts'
 

@@ -1,5 +1,11 @@
-import type { DataIn, Declared, Globbed, InputIn, NameIn } from '../../shared/channel-types.ts'
-import type { AsJson } from '../../shared/json.ts'
+import type {
+  DataIn,
+  Declared,
+  Globbed,
+  InputIn,
+  NameIn,
+} from '../../shared/protocol/channel-types.ts'
+import type { AsJson } from '../../shared/base/json.ts'
 import type { Binary, Bytes } from './types.ts'
 
 /**

@@ -1,9 +1,9 @@
-import { UNKNOWN_OUTCOME } from '../../shared/error-cause.ts'
-import { byteString } from '../../shared/bytes.ts'
-import type { NameHint } from '../../shared/channel-types.ts'
-import type { EmitArguments, EventsIn } from '../../shared/named-events.ts'
-import { checkNumbers } from '../../shared/options.ts'
-import type { RespValue } from '../../shared/resp/types.ts'
+import { UNKNOWN_OUTCOME } from '../../shared/protocol/error-cause.ts'
+import { byteString } from '../../shared/base/bytes.ts'
+import type { NameHint } from '../../shared/protocol/channel-types.ts'
+import type { EmitArguments, EventsIn } from '../../shared/protocol/named-events.ts'
+import { checkNumbers } from '../../shared/base/options.ts'
+import type { RespValue } from '../../shared/protocol/resp/types.ts'
 import { argumentOf, bytesOf, warnIfPattern } from './arguments.ts'
 import { bindMembers } from './bind-members.ts'
 import type { DataIn, NameIn, PatternDataIn, Publishable, SentIn } from './channels.ts'
@@ -24,7 +24,7 @@ import { Outages } from './registry/outages.ts'
 import type { RegistryParts } from './registry/registry.ts'
 import type { Renewals } from './registry/renewals.ts'
 import { checkCall } from './reserved-commands.ts'
-import type { Schema } from '../../shared/standard-schema.ts'
+import type { Schema } from '../../shared/base/standard-schema.ts'
 import { startPulse } from './connection/pulse.ts'
 import { routeErrorPrinter } from './connection/token-route.ts'
 import { readBack, readPage } from './subscription/history.ts'
@@ -329,7 +329,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
   /**
    * Sends any other command. Options may follow its arguments.
    *
-   * @returns The reply, as shared/resp/types.ts describes it.
+   * @returns The reply, as shared/protocol/resp/types.ts describes it.
    * @throws {TypeError} For arguments that are neither strings nor bytes.
    * @throws {RespcastError} As `publish`, and `ERR_COMMAND` for commands that would change the state of the connection, or block it.
    */

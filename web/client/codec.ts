@@ -1,4 +1,4 @@
-import { utf8Text } from '../../shared/bytes.ts'
+import { utf8Text } from '../../shared/base/bytes.ts'
 import type { Bytes } from './types.ts'
 
 /** Converts payloads to data and back. */

@@ -1,6 +1,6 @@
-import { causeOfReply, type ErrorCause } from '../../shared/error-cause.ts'
-import { isTemporaryError } from '../../shared/temporary-error.ts'
-import type { SchemaIssue } from '../../shared/standard-schema.ts'
+import { causeOfReply, type ErrorCause } from '../../shared/protocol/error-cause.ts'
+import { isTemporaryError } from '../../shared/protocol/temporary-error.ts'
+import type { SchemaIssue } from '../../shared/base/standard-schema.ts'
 
 /**
  * - `ERR_NOT_ONLINE`: nothing was sent, since there is no connection; only a publish with `retry` waits for a later one.

@@ -71,8 +71,8 @@ export function connect(
   return new RespcastClient(address, settings, environment)
 }
 
-export type { AsJson } from '../../shared/json.ts'
-export type { NamedEvent } from '../../shared/named-events.ts'
+export type { AsJson } from '../../shared/base/json.ts'
+export type { NamedEvent } from '../../shared/protocol/named-events.ts'
 export type { CallOptions } from './call-options.ts'
 export type { ChannelMap, DataIn, NameIn, PatternDataIn, Publishable } from './channels.ts'
 export type { RespcastClient } from './client.ts'
@@ -98,12 +98,12 @@ export {
   SignedOutError,
 } from './errors.ts'
 export { TokenRouteError } from './connection/token-route.ts'
-export { RespProtocolError } from '../../shared/resp/error.ts'
+export { RespProtocolError } from '../../shared/protocol/resp/error.ts'
 export type { RespcastErrorCode } from './errors.ts'
-export { comparePositions } from './positions.ts'
+export { comparePositions } from '../../shared/protocol/position-text.ts'
 export type * from './presence/types.ts'
 export type { PublishOptions } from './publishing/message.ts'
-export type { Schema, SchemaIssue, SchemaResult } from '../../shared/standard-schema.ts'
+export type { Schema, SchemaIssue, SchemaResult } from '../../shared/base/standard-schema.ts'
 export type { From } from './subscription/cursor.ts'
 export type { HistoryOptions } from './subscription/history.ts'
 export type { SubscriptionList } from './subscription/list.ts'
@@ -122,4 +122,4 @@ export type {
 export type { SubscribeOptions, SubscriptionListeners } from './subscription/subscriber.ts'
 export type { TokenHeaders, TokenProvider, TokenReason } from './connection/token-provider.ts'
 export type * from './types.ts'
-export type * from '../../shared/resp/types.ts'
+export type * from '../../shared/protocol/resp/types.ts'

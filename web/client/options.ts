@@ -1,4 +1,4 @@
-import { boundTo, checkNumbers } from '../../shared/options.ts'
+import { boundTo, checkNumbers } from '../../shared/base/options.ts'
 import type { AnyCodec, CodecName } from './codec.ts'
 import { isJwt, routeProvider } from './connection/token-route.ts'
 import type { TokenHeaders, TokenProvider } from './connection/token-provider.ts'

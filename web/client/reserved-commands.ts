@@ -1,4 +1,4 @@
-import { utf8Text } from '../../shared/bytes.ts'
+import { utf8Text } from '../../shared/base/bytes.ts'
 import { RespcastError } from './errors.ts'
 
 /** Commands that would change the state of the connection. */

@@ -154,7 +154,7 @@ export interface Cause {
   /** The WebSocket close code, if there was a close. */
   readonly code: number | undefined
   /**
-   * A name of shared/close-codes.ts (`permissions-changed`, `draining`, ...), or one of the client's own: `lost`, `timeout`,
+   * A name of shared/protocol/close-codes.ts (`permissions-changed`, `draining`, ...), or one of the client's own: `lost`, `timeout`,
    * `protocol-error`, `bad-address`, `token-failed`, `signed-out`, `wrong-password`, `login-refused`, `lazy`,
    * `suspended`, `disconnected`, `closed`, `other-user`; under a provider also `user-unknown`, `unmounted`.
    */

@@ -1,5 +1,5 @@
-import { isTagged } from '../../shared/resp/types.ts'
-import type { RespValue } from '../../shared/resp/types.ts'
+import { isTagged } from '../../shared/protocol/resp/types.ts'
+import type { RespValue } from '../../shared/protocol/resp/types.ts'
 import { textOf } from './subscription/pushes.ts'
 import type { Verdict } from './types.ts'
 

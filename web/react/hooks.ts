@@ -10,7 +10,7 @@ import {
 import type { DataIn, NameIn, Publishable } from '../client/channels.ts'
 import type { RespcastClient } from '../client/client.ts'
 import type { AnyCodec, CodecName, DataOf } from '../client/codec.ts'
-import type { Schema } from '../../shared/standard-schema.ts'
+import type { Schema } from '../../shared/base/standard-schema.ts'
 import type { Binary, Bytes, ConnectionState, Message, RecordedMessage } from '../client/types.ts'
 import {
   ChannelStore,

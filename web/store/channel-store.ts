@@ -4,7 +4,7 @@ import { codecOf } from '../client/codec.ts'
 import type { AnyCodec, CodecName } from '../client/codec.ts'
 import { elapsedMs } from '../client/elapsed.ts'
 import type { BindingOptions } from '../client/registry/handle.ts'
-import type { Schema } from '../../shared/standard-schema.ts'
+import type { Schema } from '../../shared/base/standard-schema.ts'
 import type { From } from '../client/subscription/cursor.ts'
 import type {
   SubscribeOptions,

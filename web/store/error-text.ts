@@ -1,4 +1,4 @@
-import { REVOCATION_TEXTS } from '../../shared/revocation-texts.ts'
+import { REVOCATION_TEXTS } from '../../shared/protocol/revocation-texts.ts'
 import { reasonIn, type RespcastError } from '../client/errors.ts'
 import type { ConnectionState, Denial } from '../client/types.ts'
 

@@ -1,5 +1,5 @@
-import { parsePosition } from '../../shared/position.ts'
-import type { Position } from '../../shared/position.ts'
+import { parsePosition } from '../../shared/protocol/position.ts'
+import type { Position } from '../../shared/protocol/position.ts'
 import { isAfter } from '../client/subscription/cursor.ts'
 import type { From } from '../client/subscription/cursor.ts'
 

@@ -1,5 +1,5 @@
-import { utf8Text } from '../../shared/bytes.ts'
-import type { EmitArguments } from '../../shared/named-events.ts'
+import { utf8Text } from '../../shared/base/bytes.ts'
+import type { EmitArguments } from '../../shared/protocol/named-events.ts'
 import { bytesOf } from '../client/arguments.ts'
 import type { RespcastClient } from '../client/client.ts'
 import { reasonIn, type RespcastError } from '../client/errors.ts'

@@ -1,5 +1,5 @@
-import type { Declared, ExactName, NameHint, NameIn } from '../../shared/channel-types.ts'
-import type { EventsIn } from '../../shared/named-events.ts'
+import type { Declared, ExactName, NameHint, NameIn } from '../../shared/protocol/channel-types.ts'
+import type { EventsIn } from '../../shared/protocol/named-events.ts'
 import type { DataIn, SentIn } from '../client/channels.ts'
 import type { RespcastClient } from '../client/client.ts'
 import type { Binary, Bytes } from '../client/types.ts'

@@ -1,4 +1,4 @@
-import { subjectOf } from '../../shared/subject.ts'
+import { subjectOf } from '../../shared/protocol/subject.ts'
 import { claimsOf } from '../../shared/token/decode.ts'
 import { pathAdvice, proxyAdvice, socketUrl } from '../client/connection/socket-url.ts'
 import { isGuestToken } from '../client/connection/token-answer.ts'

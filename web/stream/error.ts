@@ -1,4 +1,4 @@
-import type { ErrorCause } from '../../shared/error-cause.ts'
+import type { ErrorCause } from '../../shared/protocol/error-cause.ts'
 
 /**
  * - `ERR_STREAM_ABORTED`: the producer's signal was aborted.

@@ -1,4 +1,4 @@
-import { CONVERSIONS, jsonOf } from '../../shared/json.ts'
+import { CONVERSIONS, jsonOf } from '../../shared/base/json.ts'
 import { StreamError } from './error.ts'
 
 /** One message of a stream. docs/streams.md specifies the format. */

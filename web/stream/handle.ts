@@ -1,5 +1,5 @@
-import { hasLoneSurrogate, LONE_SURROGATE } from '../../shared/bytes.ts'
-import { parsePosition } from '../../shared/position.ts'
+import { hasLoneSurrogate, LONE_SURROGATE } from '../../shared/base/bytes.ts'
+import { parsePosition } from '../../shared/protocol/position.ts'
 import { StreamError } from './error.ts'
 
 /** Identifies a stream. It is plain JSON, and grants no access. */

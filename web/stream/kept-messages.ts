@@ -1,4 +1,4 @@
-import { parsePosition } from '../../shared/position.ts'
+import { parsePosition } from '../../shared/protocol/position.ts'
 import type {
   MessageHandler,
   ReplyError,
@@ -6,7 +6,7 @@ import type {
   SubscribeOptions,
   Subscription,
 } from '../client/index.ts'
-import { comparePositions } from '../client/positions.ts'
+import { comparePositions } from '../../shared/protocol/position-text.ts'
 import { entriesOf } from '../client/subscription/history.ts'
 import type { StreamHandle } from './handle.ts'
 

@@ -1,4 +1,4 @@
-import { comparePositions, parsePosition } from '../../shared/position.ts'
+import { comparePositions, parsePosition } from '../../shared/protocol/position.ts'
 import { StreamError } from './error.ts'
 import type { StreamHandle } from './handle.ts'
 import { sleep } from './sleep.ts'

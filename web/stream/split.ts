@@ -1,4 +1,4 @@
-import { utf8Bytes } from '../../shared/bytes.ts'
+import { utf8Bytes } from '../../shared/base/bytes.ts'
 
 /** Leaves room for a frame's other fields and its channel within the default `http-max-payload`. */
 const MAX_BYTES = 60_000

@@ -258,9 +258,9 @@ export function connection(client: MaybeStore<AnyClient>): ReadableStore<Connect
 }
 
 export { respcast } from './provider.ts'
-export type { AsJson } from '../../shared/json.ts'
+export type { AsJson } from '../../shared/base/json.ts'
 export type { SubscriptionListOptions } from '../store/subscription-group.ts'
-export type { Snapshot } from '../../shared/snapshot.ts'
+export type { Snapshot } from '../../shared/protocol/snapshot.ts'
 export {
   ClosedError,
   ConnectionError,

@@ -5,4 +5,4 @@ export type {
   PublishHook as TestHook,
   PublishHookAnswer as TestHookAnswer,
   PublishHookMessage as TestHookMessage,
-} from '../../shared/publish-hook.ts'
+} from '../../shared/protocol/hook/publish-hook.ts'

@@ -1,18 +1,18 @@
-import { byteString, utf8Bytes } from '../../shared/bytes.ts'
-import { compileGlob, type Glob } from '../../shared/glob.ts'
-import { RANGE_GAP, TIME_GAP, WRONG_TIME_UNIT } from '../../shared/position-errors.ts'
-import type { Position } from '../../shared/position.ts'
+import { byteString, utf8Bytes } from '../../shared/base/bytes.ts'
+import { compileGlob, type Glob } from '../../shared/base/glob.ts'
+import { RANGE_GAP, TIME_GAP, WRONG_TIME_UNIT } from '../../shared/protocol/position-errors.ts'
+import type { Position } from '../../shared/protocol/position.ts'
 import {
   compareToEdge,
   edgeOf,
   hasWrongUnit,
   mayBeTime,
   parseBound,
-} from '../../shared/range-bound.ts'
-import type { Bound, Kept } from '../../shared/range-bound.ts'
+} from '../../shared/protocol/range-bound.ts'
+import type { Bound, Kept } from '../../shared/protocol/range-bound.ts'
 import { INVALID_ID } from '../client/imitation/commands.ts'
 import type { Cursor } from '../client/subscription/cursor.ts'
-import { checkNumbers, optionNames } from '../../shared/options.ts'
+import { checkNumbers, optionNames } from '../../shared/base/options.ts'
 
 /** A history rule of a `TestServer`. */
 export interface TestHistoryRule {

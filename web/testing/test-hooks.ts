@@ -1,10 +1,10 @@
-import { bytesOfString, byteString, utf8Bytes, utf8Text } from '../../shared/bytes.ts'
-import { readHookAnswer } from '../../shared/hook-answer.ts'
-import { kindOfError } from '../../shared/hook-failure.ts'
-import { HookHealth, UNPROCESSABLE } from '../../shared/hook-health.ts'
-import { hookMatcher, type HookMatcher } from '../../shared/hook-pattern.ts'
-import type { PublishHook, PublishHookMessage } from '../../shared/publish-hook.ts'
-import { subjectOf } from '../../shared/subject.ts'
+import { bytesOfString, byteString, utf8Bytes, utf8Text } from '../../shared/base/bytes.ts'
+import { readHookAnswer } from '../../shared/protocol/hook/answer.ts'
+import { kindOfError } from '../../shared/protocol/hook/failure.ts'
+import { HookHealth, UNPROCESSABLE } from '../../shared/protocol/hook/health.ts'
+import { hookMatcher, type HookMatcher } from '../../shared/protocol/hook/pattern.ts'
+import type { PublishHook, PublishHookMessage } from '../../shared/protocol/hook/publish-hook.ts'
+import { subjectOf } from '../../shared/protocol/subject.ts'
 import type { Command } from '../client/imitation/commands.ts'
 
 /** The payload to publish, or the reply if nothing is published: 0, or an error line. */

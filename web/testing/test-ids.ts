@@ -1,4 +1,4 @@
-import { byteString } from '../../shared/bytes.ts'
+import { byteString } from '../../shared/base/bytes.ts'
 import type { Command } from '../client/imitation/commands.ts'
 
 /** The ids of XPUBLISH that a test server has seen. It forgets none. */

@@ -1,6 +1,6 @@
-import { bytesOfString, byteString, utf8Bytes } from '../../shared/bytes.ts'
-import { compileGlob, type Glob } from '../../shared/glob.ts'
-import type { RespValue } from '../../shared/resp/types.ts'
+import { bytesOfString, byteString, utf8Bytes } from '../../shared/base/bytes.ts'
+import { compileGlob, type Glob } from '../../shared/base/glob.ts'
+import type { RespValue } from '../../shared/protocol/resp/types.ts'
 import type { Command } from '../client/imitation/commands.ts'
 
 interface State {

@@ -1,14 +1,18 @@
-import { encodeUndeclared, eventFor, type EmitOptions } from '../../shared/backend/emit.ts'
-import type { NameHint, NameIn } from '../../shared/channel-types.ts'
-import { isNamedEvent, type EmitArguments, type EventsIn } from '../../shared/named-events.ts'
+import { encodeUndeclared, eventFor, type EmitOptions } from '../../server/library/emit.ts'
+import type { NameHint, NameIn } from '../../shared/protocol/channel-types.ts'
+import {
+  isNamedEvent,
+  type EmitArguments,
+  type EventsIn,
+} from '../../shared/protocol/named-events.ts'
 import { parseJsonObject } from '../../shared/token/text.ts'
-import { bytesIn, byteString, utf8Bytes, utf8Text, wellFormed } from '../../shared/bytes.ts'
-import { closeReason } from '../../shared/close-codes.ts'
-import { compileGlob, type Glob } from '../../shared/glob.ts'
-import { checkNumbers } from '../../shared/options.ts'
-import { formatPosition } from '../../shared/position.ts'
-import type { PublishHook } from '../../shared/publish-hook.ts'
-import type { CommandArgument } from '../../shared/resp/command.ts'
+import { bytesIn, byteString, utf8Bytes, utf8Text, wellFormed } from '../../shared/base/bytes.ts'
+import { closeReason } from '../../shared/protocol/close-codes.ts'
+import { compileGlob, type Glob } from '../../shared/base/glob.ts'
+import { checkNumbers } from '../../shared/base/options.ts'
+import { formatPosition } from '../../shared/protocol/position.ts'
+import type { PublishHook } from '../../shared/protocol/hook/publish-hook.ts'
+import type { CommandArgument } from '../../shared/protocol/resp/command.ts'
 import type { WebSocketConstructor } from '../client/options.ts'
 import type { SubscriptionKind } from '../client/types.ts'
 import { TestHistory, type TestHistoryRule } from './test-history.ts'

@@ -308,9 +308,9 @@ export function useConnection(): Readonly<ShallowRef<ConnectionState>> {
 }
 
 export { RespcastProvider } from './provider.ts'
-export type { AsJson } from '../../shared/json.ts'
+export type { AsJson } from '../../shared/base/json.ts'
 export type { SubscriptionListOptions } from '../store/subscription-group.ts'
-export type { Snapshot } from '../../shared/snapshot.ts'
+export type { Snapshot } from '../../shared/protocol/snapshot.ts'
 export {
   ClosedError,
   ConnectionError,

@@ -1,4 +1,4 @@
-import type { RespValue } from '../../../shared/resp/types.ts'
+import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { fieldsOf } from '../../upstream/replies.ts'
 
 /** Bytes that the upstream should let a gateway have waiting, at least: a second of messages at full speed. */

@@ -1,4 +1,4 @@
-import type { RespValue } from '../../../shared/resp/types.ts'
+import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import type { PublishSpace } from '../../pubsub/registry.ts'
 import type { SentPayload } from '../../upstream/command-buffer.ts'
 import type { Reply } from '../../upstream/reply-queue.ts'

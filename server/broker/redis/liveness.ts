@@ -1,4 +1,4 @@
-import { isError, type RespValue } from '../../../shared/resp/types.ts'
+import { isError, type RespValue } from '../../../shared/protocol/resp/types.ts'
 import type { Timer } from '../../base/clock.ts'
 import { textOf, isTransient } from '../../upstream/replies.ts'
 import { onAnswer } from '../../upstream/reply-queue.ts'

@@ -1,4 +1,4 @@
-import { isError, type RespValue } from '../../../shared/resp/types.ts'
+import { isError, type RespValue } from '../../../shared/protocol/resp/types.ts'
 import { shown, type Logger } from '../../base/log.ts'
 import type { PublishSpace } from '../../pubsub/registry.ts'
 import type { Asked, UpstreamSubscriptions } from '../../upstream/control-line.ts'

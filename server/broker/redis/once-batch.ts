@@ -1,5 +1,5 @@
-import { isError, type RespValue } from '../../../shared/resp/types.ts'
-import { MAX_BATCH_MESSAGES } from '../../../shared/retry-window.ts'
+import { isError, type RespValue } from '../../../shared/protocol/resp/types.ts'
+import { MAX_BATCH_MESSAGES } from '../../../shared/protocol/retry-window.ts'
 import { byteStringOf } from '../../delivery/segment.ts'
 import type { Message } from '../../pubsub/registry.ts'
 import { itemsOf, numbersOf } from '../../upstream/replies.ts'

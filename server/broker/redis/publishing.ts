@@ -1,4 +1,4 @@
-import { isError, type RespValue } from '../../../shared/resp/types.ts'
+import { isError, type RespValue } from '../../../shared/protocol/resp/types.ts'
 import { payloadOf, type Payload } from '../../delivery/segment.ts'
 import type { PublishSpace, Message } from '../../pubsub/registry.ts'
 import { causeOf, isMissingScript, isMoved, isTransient } from '../../upstream/replies.ts'

@@ -1,4 +1,4 @@
-import type { RespValue } from '../../../shared/resp/types.ts'
+import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { fieldsOf, infoFields, textOf } from '../../upstream/replies.ts'
 
 /** A command that reveals the replication role of a node. */

@@ -1,4 +1,4 @@
-import type { RespValue } from '../../../shared/resp/types.ts'
+import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { fieldsOf } from '../../upstream/replies.ts'
 
 /** Settings of the upstream that bound a message. It closes the connection for a larger one, usually without a reply. */

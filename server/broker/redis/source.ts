@@ -1,4 +1,4 @@
-import { compileGlob, escapeGlob } from '../../../shared/glob.ts'
+import { compileGlob, escapeGlob } from '../../../shared/base/glob.ts'
 import type { Space } from '../../pubsub/subscriber.ts'
 import type { Connection } from '../../upstream/connection.ts'
 

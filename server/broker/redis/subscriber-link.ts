@@ -1,5 +1,5 @@
-import { keySlot } from '../../../shared/key-slot.ts'
-import { isError, isPush, type RespValue } from '../../../shared/resp/types.ts'
+import { keySlot } from '../../base/key-slot.ts'
+import { isError, isPush, type RespValue } from '../../../shared/protocol/resp/types.ts'
 import type { Space } from '../../pubsub/subscriber.ts'
 import type { NodeFacts } from '../../upstream/handshake.ts'
 import type { ReadPayload } from '../../upstream/reader.ts'

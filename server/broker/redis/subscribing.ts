@@ -1,4 +1,4 @@
-import { isError, type RespValue } from '../../../shared/resp/types.ts'
+import { isError, type RespValue } from '../../../shared/protocol/resp/types.ts'
 import type { Message } from '../../pubsub/registry.ts'
 import type { Space } from '../../pubsub/subscriber.ts'
 import { RESERVED_PREFIX } from '../../upstream/names.ts'

@@ -1,6 +1,6 @@
-import { RespReader } from '../../../shared/resp/reader.ts'
-import { textOf } from '../../../shared/resp/shape.ts'
-import { isPush, type RespValue } from '../../../shared/resp/types.ts'
+import { RespReader } from '../../../shared/protocol/resp/reader.ts'
+import { textOf } from '../../../shared/protocol/resp/shape.ts'
+import { isPush, type RespValue } from '../../../shared/protocol/resp/types.ts'
 import { SEQUENCE_DIGITS } from './options.ts'
 
 const BULK = String.raw`\$\d+\r\n[^\r]*\r\n`

@@ -1,8 +1,8 @@
 // Checks the login, the permissions and the history rule before any load is generated.
 
 import { randomBytes } from 'node:crypto'
-import { errorPrefix } from '../../../shared/error-prefix.ts'
-import { isError } from '../../../shared/resp/types.ts'
+import { errorPrefix } from '../../../shared/protocol/error-prefix.ts'
+import { isError } from '../../../shared/protocol/resp/types.ts'
 import { HistoryRules } from '../../history/rules.ts'
 import { nodeText } from '../../upstream/node.ts'
 import { readPasswordFile } from '../../upstream/settings.ts'

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { performance } from 'node:perf_hooks'
-import { isError } from '../../../shared/resp/types.ts'
+import { isError } from '../../../shared/protocol/resp/types.ts'
 import { sleep, systemClock } from '../../base/clock.ts'
 import { Connection } from '../remote/connection.ts'
 import { missingRules } from './failures.ts'

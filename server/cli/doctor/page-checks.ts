@@ -1,11 +1,11 @@
 // The checks that connect as a page does.
 
 import { randomBytes } from 'node:crypto'
-import { escapeGlob } from '../../../shared/glob.ts'
+import { escapeGlob } from '../../../shared/base/glob.ts'
 import { BackendError } from '../../../shared/operations/error.ts'
 import { call } from '../../../shared/operations/operation.ts'
-import { textOf } from '../../../shared/resp/shape.ts'
-import { isPush } from '../../../shared/resp/types.ts'
+import { textOf } from '../../../shared/protocol/resp/shape.ts'
+import { isPush } from '../../../shared/protocol/resp/types.ts'
 import { systemClock } from '../../base/clock.ts'
 import { invoke, type Api } from '../remote/api.ts'
 import { Connection, TIMEOUT_MS } from '../remote/connection.ts'

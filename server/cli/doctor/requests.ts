@@ -1,7 +1,7 @@
 // The HTTP requests that are not operations. They are not retried, which would hide a failure.
 
-import { networkFailure, outcomeOf } from '../../../shared/backend/outcome.ts'
-import { connectionOf } from '../../../shared/backend/settings.ts'
+import { networkFailure, outcomeOf } from '../../library/outcome.ts'
+import { connectionOf } from '../../library/settings.ts'
 import { BackendError } from '../../../shared/operations/error.ts'
 import { systemClock } from '../../base/clock.ts'
 import type { Facts } from '../../http/api/facts.ts'

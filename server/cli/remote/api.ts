@@ -1,5 +1,5 @@
-import { connectionOf } from '../../../shared/backend/settings.ts'
-import { Transport } from '../../../shared/backend/transport.ts'
+import { connectionOf } from '../../library/settings.ts'
+import { Transport } from '../../library/transport.ts'
 import { normalized } from '../../../shared/operations/normalize.ts'
 import { operationOf, type OperationName, type ResultOf } from '../../../shared/operations/table.ts'
 import { TIMEOUT_MS } from './connection.ts'

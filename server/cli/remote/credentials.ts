@@ -2,7 +2,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { resolve } from 'node:path'
-import { createBackend } from '../../../shared/backend/index.ts'
+import { createBackend } from '../../library/index.ts'
 import { BackendError } from '../../../shared/operations/error.ts'
 import { fromByteString } from '../../base/byte-string.ts'
 import { readPasswordFile } from '../../upstream/settings.ts'

@@ -1,6 +1,6 @@
-import { escapeGlob } from '../../../shared/glob.ts'
+import { escapeGlob } from '../../../shared/base/glob.ts'
 import { call, type Link } from '../../../shared/operations/operation.ts'
-import { isError } from '../../../shared/resp/types.ts'
+import { isError } from '../../../shared/protocol/resp/types.ts'
 
 /**
  * Subscribes a token user to one channel. It tries a pattern first, because pattern subscribers are not members of a room.

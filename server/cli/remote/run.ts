@@ -1,6 +1,6 @@
 import { resolve } from 'node:path'
 import { BackendError } from '../../../shared/operations/error.ts'
-import { ShapeError } from '../../../shared/resp/shape.ts'
+import { ShapeError } from '../../../shared/protocol/resp/shape.ts'
 import { RespcastError } from '../../base/errors.ts'
 import { hasSwitch } from '../flags.ts'
 import { isFile } from '../server-arguments.ts'

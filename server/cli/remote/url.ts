@@ -1,6 +1,6 @@
 // Decides whether a command acts at a URL or over RESP.
 
-import { connectionOf } from '../../../shared/backend/settings.ts'
+import { connectionOf } from '../../library/settings.ts'
 import { BackendError, badArgument } from '../../../shared/operations/error.ts'
 import { isLoopback } from '../../base/addresses.ts'
 import type { Invocation } from './arguments.ts'

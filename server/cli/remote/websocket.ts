@@ -1,6 +1,6 @@
 import { WebSocket } from 'ws'
-import { parseCloseReason } from '../../../shared/close-codes.ts'
-import { offerSubprotocols } from '../../../shared/subprotocol.ts'
+import { parseCloseReason } from '../../../shared/protocol/close-codes.ts'
+import { offerSubprotocols } from '../../../shared/protocol/subprotocol.ts'
 import type { Wire, WireListener } from './wire.ts'
 
 /** A server's WebSocket, and the login there. */

@@ -1,4 +1,4 @@
-import { EVENT_FEED } from '../../../shared/event-channels.ts'
+import { EVENT_FEED } from '../../../shared/protocol/event-channels.ts'
 import { largePageLines } from '../../../shared/token/status.ts'
 import { CEILING } from '../../config/starter/users.ts'
 import type { InitOptions } from './options.ts'

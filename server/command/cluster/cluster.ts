@@ -1,5 +1,5 @@
 import * as arg from '../argument.ts'
-import { keySlot, SLOT_COUNT } from '../../../shared/key-slot.ts'
+import { keySlot, SLOT_COUNT } from '../../base/key-slot.ts'
 import type { Request } from '../../resp/request.ts'
 import { parseInteger } from '../arguments.ts'
 import { CONTAINER, helpOf } from '../container.ts'

@@ -1,4 +1,4 @@
-import { keySlot } from '../../../shared/key-slot.ts'
+import { keySlot } from '../../base/key-slot.ts'
 import type { Client } from '../../client/client.ts'
 import type { Request } from '../../resp/request.ts'
 import type { Command } from '../table.ts'

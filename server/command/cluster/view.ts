@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { SLOT_COUNT } from '../../../shared/key-slot.ts'
+import { SLOT_COUNT } from '../../base/key-slot.ts'
 import { splitAddress } from '../../base/addresses.ts'
 import type { Client } from '../../client/client.ts'
 import type { Settings } from '../../config/settings.ts'

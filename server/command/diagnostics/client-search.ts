@@ -1,4 +1,4 @@
-import { showId } from '../../../shared/id.ts'
+import { showId } from '../../../shared/base/id.ts'
 import type { Client } from '../../client/client.ts'
 import { clientSummary, SUMMARY_FIELDS } from '../../client/describe.ts'
 import { ReplyWriter, type ErrorLine } from '../../resp/reply-writer.ts'

@@ -1,6 +1,11 @@
-import { WRONG_TIME_UNIT } from '../../../shared/position-errors.ts'
-import { formatPosition, parsePosition } from '../../../shared/position.ts'
-import { compareToEdge, edgeOf, hasWrongUnit, type Bound } from '../../../shared/range-bound.ts'
+import { WRONG_TIME_UNIT } from '../../../shared/protocol/position-errors.ts'
+import { formatPosition, parsePosition } from '../../../shared/protocol/position.ts'
+import {
+  compareToEdge,
+  edgeOf,
+  hasWrongUnit,
+  type Bound,
+} from '../../../shared/protocol/range-bound.ts'
 import type { HistoryRule } from '../../config/history-rules.ts'
 import { NEWEST } from '../../history/store.ts'
 import type { Recorded } from '../../history/tail.ts'

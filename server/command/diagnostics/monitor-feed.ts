@@ -1,4 +1,4 @@
-import { quoteText } from '../../../shared/words.ts'
+import { quoteText } from '../../../shared/base/words.ts'
 import type { Client } from '../../client/client.ts'
 import type { ClientTable } from '../../client/clients.ts'
 import type { Clock } from '../../base/clock.ts'

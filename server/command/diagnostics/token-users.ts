@@ -1,4 +1,4 @@
-import { DEFAULT_ISSUER, subjectOf, userOf } from '../../../shared/subject.ts'
+import { DEFAULT_ISSUER, subjectOf, userOf } from '../../../shared/protocol/subject.ts'
 import { factsOf, type TokenFacts } from '../../auth/recent-users.ts'
 import { fromByteString } from '../../base/byte-string.ts'
 import { issuersOf } from '../../config/issuers.ts'

@@ -1,4 +1,4 @@
-import { escapeInvisible } from '../../../shared/words.ts'
+import { escapeInvisible } from '../../../shared/base/words.ts'
 import type { CommandEntry } from '../../audit/command-log.ts'
 import { fromByteString } from '../../base/byte-string.ts'
 import { shown } from '../../base/log.ts'

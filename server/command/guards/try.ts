@@ -1,4 +1,4 @@
-import { NO_HISTORY, TRY } from '../../../shared/try.ts'
+import { NO_HISTORY, TRY } from '../../../shared/protocol/try.ts'
 import { namesOf } from '../../acl/authorize.ts'
 import type { Client } from '../../client/client.ts'
 import type { Request } from '../../resp/request.ts'

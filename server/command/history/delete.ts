@@ -1,4 +1,4 @@
-import { parsePosition, type Position } from '../../../shared/position.ts'
+import { parsePosition, type Position } from '../../../shared/protocol/position.ts'
 import type { Handler } from '../context.ts'
 import { answerWhenKnown } from '../when-known.ts'
 import { INVALID_ID } from './follow-arguments.ts'

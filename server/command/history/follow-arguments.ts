@@ -1,4 +1,4 @@
-import { parsePosition } from '../../../shared/position.ts'
+import { parsePosition } from '../../../shared/protocol/position.ts'
 import type { Start } from '../../history/store.ts'
 import type { ErrorLine } from '../../resp/reply-writer.ts'
 import { ArgumentList, type Request } from '../../resp/request.ts'

@@ -1,5 +1,5 @@
-import { NOT_A_POSITION } from '../../../shared/position-errors.ts'
-import { comparePositions, isUnixTime, type Position } from '../../../shared/position.ts'
+import { NOT_A_POSITION } from '../../../shared/protocol/position-errors.ts'
+import { comparePositions, isUnixTime, type Position } from '../../../shared/protocol/position.ts'
 import type { HistoryRule } from '../../config/history-rules.ts'
 import type { FollowRequest } from '../../history/followers.ts'
 import { noRuleError } from '../../history/rules.ts'

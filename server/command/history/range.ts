@@ -1,12 +1,12 @@
-import { RANGE_GAP, TIME_GAP, WRONG_TIME_UNIT } from '../../../shared/position-errors.ts'
-import { formatPosition, type Position } from '../../../shared/position.ts'
+import { RANGE_GAP, TIME_GAP, WRONG_TIME_UNIT } from '../../../shared/protocol/position-errors.ts'
+import { formatPosition, type Position } from '../../../shared/protocol/position.ts'
 import {
   edgeOf,
   hasWrongUnit,
   mayBeTime,
   parseBound,
   type Bound,
-} from '../../../shared/range-bound.ts'
+} from '../../../shared/protocol/range-bound.ts'
 import { readRange, type RangeQuery } from '../../history/range.ts'
 import { replyBytesOf } from '../../history/read.ts'
 import { bookmarkAt, hasGap } from '../../history/replay.ts'

@@ -1,4 +1,4 @@
-import { formatPosition } from '../../../shared/position.ts'
+import { formatPosition } from '../../../shared/protocol/position.ts'
 import { NEWEST } from '../../history/store.ts'
 import type { Handler } from '../context.ts'
 import { answerWhenKnown } from '../when-known.ts'

@@ -1,4 +1,4 @@
-import { compileGlob } from '../../../shared/glob.ts'
+import { compileGlob } from '../../../shared/base/glob.ts'
 import { authorize } from '../../acl/authorize.ts'
 import type { ErrorLine } from '../../resp/reply-writer.ts'
 import { ArgumentList, type Request } from '../../resp/request.ts'

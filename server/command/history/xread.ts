@@ -1,5 +1,5 @@
-import { formatPosition, type Position } from '../../../shared/position.ts'
-import { MAX_REPLY_MB, replyTooLarge } from '../../../shared/resp/reply-size.ts'
+import { formatPosition, type Position } from '../../../shared/protocol/position.ts'
+import { MAX_REPLY_MB, replyTooLarge } from '../../../shared/protocol/resp/reply-size.ts'
 import type { HistoryRule } from '../../config/history-rules.ts'
 import {
   extentOf,

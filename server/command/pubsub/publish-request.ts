@@ -1,4 +1,4 @@
-import { MAX_ID_BYTES } from '../../../shared/retry-window.ts'
+import { MAX_ID_BYTES } from '../../../shared/protocol/retry-window.ts'
 import type { Broker } from '../../broker/broker.ts'
 import type { Settings } from '../../config/settings.ts'
 import type { Verdict } from '../../hook/verdict.ts'

@@ -1,6 +1,6 @@
 import * as arg from '../argument.ts'
-import { compileGlob } from '../../../shared/glob.ts'
-import { ENTRY_BYTES } from '../../../shared/resp/reply-size.ts'
+import { compileGlob } from '../../../shared/base/glob.ts'
+import { ENTRY_BYTES } from '../../../shared/protocol/resp/reply-size.ts'
 import type { Control } from '../../control/control.ts'
 import type { PublishSpace } from '../../pubsub/registry.ts'
 import type { ReplyWriter } from '../../resp/reply-writer.ts'

@@ -1,6 +1,6 @@
 import * as arg from '../argument.ts'
 import type { Argument } from '../argument.ts'
-import { compileGlob } from '../../../shared/glob.ts'
+import { compileGlob } from '../../../shared/base/glob.ts'
 import { isCategory } from '../../acl/categories.ts'
 import type { ReplyWriter } from '../../resp/reply-writer.ts'
 import type { Request } from '../../resp/request.ts'

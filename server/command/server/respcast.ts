@@ -1,5 +1,5 @@
 import * as arg from '../argument.ts'
-import { ENTRY_BYTES } from '../../../shared/resp/reply-size.ts'
+import { ENTRY_BYTES } from '../../../shared/protocol/resp/reply-size.ts'
 import { hasCommand } from '../../acl/user.ts'
 import { CLOSES } from '../../client/close.ts'
 import type { KnownNode, NodeRecord } from '../../control/membership/node.ts'

@@ -1,4 +1,4 @@
-import { showId } from '../../../shared/id.ts'
+import { showId } from '../../../shared/base/id.ts'
 import { authorize } from '../../acl/authorize.ts'
 import { issuersOf } from '../../config/issuers.ts'
 import type { ErrorLine } from '../../resp/reply-writer.ts'

@@ -3,7 +3,7 @@ import { FILTERS, type RevocationFilter } from '../../token/revoke/filter.ts'
 import { byAge, type ListPosition, type Revocation } from '../../token/revoke/revocation.ts'
 import type { RevocationTable } from '../../token/revoke/table.ts'
 import { readShownName } from '../../token/revoke/user-pair.ts'
-import { MAX_REVOCATION_PAGE } from '../../../shared/access-tasks.ts'
+import { MAX_REVOCATION_PAGE } from '../../../shared/operations/access-tasks.ts'
 import { parseInteger } from '../arguments.ts'
 
 const BAD_FILTER =

@@ -1,4 +1,4 @@
-import { userOf } from '../../../shared/subject.ts'
+import { userOf } from '../../../shared/protocol/subject.ts'
 import { toByteString } from '../../base/byte-string.ts'
 import type { ReplyWriter } from '../../resp/reply-writer.ts'
 import type { Request } from '../../resp/request.ts'

@@ -1,4 +1,4 @@
-import { EVENT_PREFIX } from '../../../shared/event-channels.ts'
+import { EVENT_PREFIX } from '../../../shared/protocol/event-channels.ts'
 import { readList } from '../lists.ts'
 import { isCovered } from '../warnings/glob-coverage.ts'
 

@@ -1,5 +1,5 @@
-import { EVENT_FEED, EVENT_PREFIX } from '../../../shared/event-channels.ts'
-import { compileGlob } from '../../../shared/glob.ts'
+import { EVENT_FEED, EVENT_PREFIX } from '../../../shared/protocol/event-channels.ts'
+import { compileGlob } from '../../../shared/base/glob.ts'
 import type { Settings } from '../settings.ts'
 import { rulesOf } from './rule-warnings.ts'
 import type { ValueWarning } from './warning.ts'

@@ -1,4 +1,4 @@
-import { compileGlob, readGlob } from '../../../shared/glob.ts'
+import { compileGlob, readGlob } from '../../../shared/base/glob.ts'
 
 /** One position of a glob: a star, or the bytes that it accepts. */
 type Token = 'star' | readonly boolean[]

@@ -1,4 +1,4 @@
-import type { Family } from '../../../shared/backend/channels/family.ts'
+import type { Family } from '../../library/channels/family.ts'
 import { fromByteString } from '../../base/byte-string.ts'
 import type { LineLog } from '../../base/log.ts'
 import { decodeTextFile } from '../../base/text-encoding.ts'

@@ -1,4 +1,4 @@
-import { hasInvisible } from '../../../shared/words.ts'
+import { hasInvisible } from '../../../shared/base/words.ts'
 
 /** A pattern, and the clause that describes what it finds. */
 type Mistakes = readonly (readonly [RegExp, string])[]

@@ -1,4 +1,4 @@
-import { IDS_PER_NODE } from '../../../shared/id.ts'
+import { IDS_PER_NODE } from '../../../shared/base/id.ts'
 
 /**
  * Picks where the id counters of a process start. Gateway numbers are reused, and handed out again after the upstream has lost its state,

@@ -1,5 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs'
-import { IDS_PER_NODE } from '../../../shared/id.ts'
+import { IDS_PER_NODE } from '../../../shared/base/id.ts'
 import { fromByteString } from '../../base/byte-string.ts'
 import { MultiMap } from '../../base/set-map.ts'
 import { createFileNow } from '../../storage/files.ts'

@@ -1,7 +1,7 @@
 /** The history snapshot: a line with the format version, then blocks of whole records. The first record is the summary. */
 
 import { open, stat, type FileHandle } from 'node:fs/promises'
-import type { Position } from '../../../shared/position.ts'
+import type { Position } from '../../../shared/protocol/position.ts'
 import type { SavedId } from '../../broker/once/memory-ids.ts'
 import { BlockWriter, damaged, readBlocks, type BlockReader } from '../../storage/blocks.ts'
 import type { LockStamp } from '../../storage/lock-stamp.ts'

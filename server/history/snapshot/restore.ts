@@ -1,5 +1,5 @@
 import { randomInt } from 'node:crypto'
-import type { Position } from '../../../shared/position.ts'
+import type { Position } from '../../../shared/protocol/position.ts'
 import type { Clock } from '../../base/clock.ts'
 import type { SavedId } from '../../broker/once/memory-ids.ts'
 import { isCovered } from '../../config/warnings/glob-coverage.ts'

@@ -1,6 +1,6 @@
 import { existsSync, renameSync } from 'node:fs'
 import * as files from 'node:fs/promises'
-import { EVENT_PREFIX } from '../../../shared/event-channels.ts'
+import { EVENT_PREFIX } from '../../../shared/protocol/event-channels.ts'
 import type { Clock } from '../../base/clock.ts'
 import type { PlainLog } from '../../base/log.ts'
 import type { MemoryIds } from '../../broker/once/memory-ids.ts'

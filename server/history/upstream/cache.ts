@@ -1,5 +1,5 @@
-import { comparePositions, type Position } from '../../../shared/position.ts'
-import type { RespValue } from '../../../shared/resp/types.ts'
+import { comparePositions, type Position } from '../../../shared/protocol/position.ts'
+import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import type { Clock } from '../../base/clock.ts'
 import type { Scheduler } from '../../base/scheduler.ts'
 import type { PendingNames } from '../../broker/broker.ts'

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import type { Position } from '../../../shared/position.ts'
+import type { Position } from '../../../shared/protocol/position.ts'
 import { byteStringOf } from '../../delivery/segment.ts'
 import type { Message } from '../../pubsub/registry.ts'
 import type { Removal } from '../store.ts'

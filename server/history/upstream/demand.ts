@@ -1,5 +1,5 @@
-import type { Position } from '../../../shared/position.ts'
-import { compareToEdge, type Edge } from '../../../shared/range-bound.ts'
+import type { Position } from '../../../shared/protocol/position.ts'
+import { compareToEdge, type Edge } from '../../../shared/protocol/range-bound.ts'
 import { RangeResult, searchRange, type RangeQuery } from '../range.ts'
 import type { Extent, FollowExtent, Removal } from '../store.ts'
 import type { Recorded, Tail } from '../tail.ts'

@@ -1,4 +1,4 @@
-import type { RespValue } from '../../../shared/resp/types.ts'
+import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { textOf, itemsOf } from '../../upstream/replies.ts'
 import type { Outage } from '../outage.ts'
 

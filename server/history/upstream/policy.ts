@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { compileGlob, escapeGlob } from '../../../shared/glob.ts'
+import { compileGlob, escapeGlob } from '../../../shared/base/glob.ts'
 import { readHistoryRule } from '../../config/history-rules.ts'
 import type { Settings } from '../../config/settings.ts'
 import { HistoryRules } from '../rules.ts'

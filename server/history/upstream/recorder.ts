@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { parsePosition, formatPosition, type Position } from '../../../shared/position.ts'
+import { parsePosition, formatPosition, type Position } from '../../../shared/protocol/position.ts'
 import type { Clock, Timer } from '../../base/clock.ts'
 import type { Logger, PeerLog } from '../../base/log.ts'
 import type { DataLine } from '../../upstream/data-line.ts'

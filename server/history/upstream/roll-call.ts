@@ -1,4 +1,4 @@
-import { formatPosition, parsePosition, type Position } from '../../../shared/position.ts'
+import { formatPosition, parsePosition, type Position } from '../../../shared/protocol/position.ts'
 import type { Clock } from '../../base/clock.ts'
 import type { Control } from '../../control/control.ts'
 import type { DataLink } from '../../upstream/data-link.ts'

@@ -1,4 +1,4 @@
-import { EVENT_PREFIX } from '../../../shared/event-channels.ts'
+import { EVENT_PREFIX } from '../../../shared/protocol/event-channels.ts'
 
 /** Bounds on the work of one call. */
 const TALLIED_CHANNELS = 500

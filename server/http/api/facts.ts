@@ -1,5 +1,5 @@
-import { textOf } from '../../../shared/resp/shape.ts'
-import { isError } from '../../../shared/resp/types.ts'
+import { textOf } from '../../../shared/protocol/resp/shape.ts'
+import { isError } from '../../../shared/protocol/resp/types.ts'
 import { plainAddress } from '../../base/addresses.ts'
 import { secretWarnings } from '../../config/warnings/secret-warnings.ts'
 import { ArgumentList } from '../../resp/request.ts'

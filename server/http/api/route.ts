@@ -6,7 +6,7 @@ import {
   operationOf,
   type OperationName,
 } from '../../../shared/operations/table.ts'
-import { RETRY_AGE_HEADER } from '../../../shared/retry-window.ts'
+import { RETRY_AGE_HEADER } from '../../../shared/protocol/retry-window.ts'
 import { CallerLink } from '../../api/link.ts'
 import { runOperation } from '../../api/run.ts'
 import { retryWindowMs } from '../../command/pubsub/publish-request.ts'

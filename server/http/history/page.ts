@@ -1,5 +1,5 @@
-import { byteString } from '../../../shared/bytes.ts'
-import { isError, type RespValue } from '../../../shared/resp/types.ts'
+import { byteString } from '../../../shared/base/bytes.ts'
+import { isError, type RespValue } from '../../../shared/protocol/resp/types.ts'
 import type { Scheduler } from '../../base/scheduler.ts'
 import { jsonField } from '../../delivery/event.ts'
 import type { Caller } from '../../transport/caller.ts'

@@ -1,4 +1,4 @@
-import { isError } from '../../../shared/resp/types.ts'
+import { isError } from '../../../shared/protocol/resp/types.ts'
 import { isStateTtl, STATE_TTL_RANGE } from '../../presence/store.ts'
 import { messageOf, urlOf } from '../channel-path.ts'
 import type { ClientRoute } from '../client-routes/route.ts'

@@ -1,4 +1,4 @@
-import { isError } from '../../../shared/resp/types.ts'
+import { isError } from '../../../shared/protocol/resp/types.ts'
 import { NOT_PUBLISHED, UNKNOWN, type PublishAnswer } from '../../broker/answer.ts'
 import type { ArgumentList } from '../../resp/request.ts'
 import { MAY_HAVE_RUN, NOT_RUN, type Caller } from '../../transport/caller.ts'

@@ -1,5 +1,5 @@
-import { MAX_BATCH_MESSAGES } from '../../../shared/retry-window.ts'
-import { hasLoneSurrogate, isBase64, LONE_SURROGATE } from '../../../shared/bytes.ts'
+import { MAX_BATCH_MESSAGES } from '../../../shared/protocol/retry-window.ts'
+import { hasLoneSurrogate, isBase64, LONE_SURROGATE } from '../../../shared/base/bytes.ts'
 import { percentDecoded } from '../percent.ts'
 
 /** A message to be published. */

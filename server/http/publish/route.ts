@@ -1,5 +1,5 @@
-import { OTHER_USER, USER_HEADER } from '../../../shared/expected-user.ts'
-import { MAX_ID_BYTES, RETRY_WINDOW_HEADER } from '../../../shared/retry-window.ts'
+import { OTHER_USER, USER_HEADER } from '../../../shared/protocol/expected-user.ts'
+import { MAX_ID_BYTES, RETRY_WINDOW_HEADER } from '../../../shared/protocol/retry-window.ts'
 import type { PublishAnswer } from '../../broker/broker.ts'
 import { digestOf, KEY_REUSED } from '../../broker/once/once.ts'
 import { PublishRequest, retryWindowMs } from '../../command/pubsub/publish-request.ts'

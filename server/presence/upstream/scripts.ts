@@ -1,4 +1,4 @@
-import { EVENT_FEED, EVENT_PREFIX } from '../../../shared/event-channels.ts'
+import { EVENT_FEED, EVENT_PREFIX } from '../../../shared/protocol/event-channels.ts'
 import { findDenied } from '../../upstream/requirements.ts'
 import { scriptOf } from '../../upstream/script.ts'
 import { JSON_FIELD } from './json-field.ts'

@@ -1,4 +1,4 @@
-import { formatPosition } from '../../../shared/position.ts'
+import { formatPosition } from '../../../shared/protocol/position.ts'
 import { RECORDER_STATES, workingRecorders, type Member } from '../../history/upstream/members.ts'
 import { usageOf } from '../../history/usage.ts'
 import type { Measured, Measurement } from './measurement.ts'

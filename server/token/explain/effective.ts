@@ -1,4 +1,4 @@
-import { compileGlob } from '../../../shared/glob.ts'
+import { compileGlob } from '../../../shared/base/glob.ts'
 import { allowsChannel, type Identity } from '../../acl/authorize.ts'
 import type { CommandCatalog } from '../../acl/catalog.ts'
 import { hasCommand, type Selector, type User } from '../../acl/user.ts'

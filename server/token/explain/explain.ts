@@ -1,4 +1,4 @@
-import { escapeInvisible } from '../../../shared/words.ts'
+import { escapeInvisible } from '../../../shared/base/words.ts'
 import {
   allowingSelector,
   authorize,

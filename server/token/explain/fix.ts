@@ -1,5 +1,5 @@
 import type { FaultCode } from '../../../shared/token/fault.ts'
-import { EVENT_PREFIX } from '../../../shared/event-channels.ts'
+import { EVENT_PREFIX } from '../../../shared/protocol/event-channels.ts'
 import {
   allowingSelector,
   allowsChannel,

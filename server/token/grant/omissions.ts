@@ -1,4 +1,4 @@
-import { compileGlob } from '../../../shared/glob.ts'
+import { compileGlob } from '../../../shared/base/glob.ts'
 import { parseRolePattern, type OmissionCause } from './placeholders.ts'
 
 /** A channel rule of a role that a token does not get, or not for all its values. Names are byte strings. */

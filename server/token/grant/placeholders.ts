@@ -1,7 +1,7 @@
 import { MAX_PATTERN_BYTES, MAX_PATTERNS, placeholderText } from '../../../shared/token/claims.ts'
 import { lookUp } from '../../../shared/token/text.ts'
 import type { JsonObject } from '../../../shared/token/text.ts'
-import { escapeGlob, readGlob } from '../../../shared/glob.ts'
+import { escapeGlob, readGlob } from '../../../shared/base/glob.ts'
 import { fromByteString } from '../../base/byte-string.ts'
 
 /** A placeholder, by the source of its value. */

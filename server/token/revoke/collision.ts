@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { IDS_PER_NODE } from '../../../shared/id.ts'
+import { IDS_PER_NODE } from '../../../shared/base/id.ts'
 import { asciiJson } from '../../base/ascii-json.ts'
 import { idOffset } from '../../control/membership/node.ts'
 import type { Revocation } from './revocation.ts'

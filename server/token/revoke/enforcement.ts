@@ -1,4 +1,4 @@
-import { compileGlob } from '../../../shared/glob.ts'
+import { compileGlob } from '../../../shared/base/glob.ts'
 import type { ChannelRule } from '../../acl/user.ts'
 import type { Client } from '../../client/client.ts'
 import { CLOSES, closeWith, type CodedCause } from '../../client/close.ts'

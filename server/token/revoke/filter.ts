@@ -1,5 +1,5 @@
-import { parseId } from '../../../shared/id.ts'
-import { userOf } from '../../../shared/subject.ts'
+import { parseId } from '../../../shared/base/id.ts'
+import { userOf } from '../../../shared/protocol/subject.ts'
 import { fromByteString } from '../../base/byte-string.ts'
 import { isPattern, targetTest } from './channels.ts'
 import { issuerLabel, REVOCATION_KINDS, type Revocation } from './revocation.ts'

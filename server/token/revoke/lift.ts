@@ -1,4 +1,4 @@
-import { compileGlob } from '../../../shared/glob.ts'
+import { compileGlob } from '../../../shared/base/glob.ts'
 import { targetTest } from './channels.ts'
 import type { Revocation, RevocationOrder } from './revocation.ts'
 

@@ -1,4 +1,4 @@
-import { MAX_TTL_SECONDS } from '../../../shared/access-tasks.ts'
+import { MAX_TTL_SECONDS } from '../../../shared/operations/access-tasks.ts'
 import { fromByteString } from '../../base/byte-string.ts'
 import { isOfKey, issuerLabel, PURPOSE_CODES, purposeOf, REVOCATION_KINDS } from './revocation.ts'
 import type {

@@ -1,5 +1,5 @@
-import { REVOCATION_TEXTS } from '../../../shared/revocation-texts.ts'
-import { DEFAULT_ISSUER } from '../../../shared/subject.ts'
+import { REVOCATION_TEXTS } from '../../../shared/protocol/revocation-texts.ts'
+import { DEFAULT_ISSUER } from '../../../shared/protocol/subject.ts'
 import type { CompiledGrant } from '../grant/grants.ts'
 import type { KeyNames } from '../verify/keys.ts'
 

@@ -1,7 +1,7 @@
 // An application may revoke before its change is visible: inside a transaction, or ahead of a replica. The next token is then decided on
 // old data, so it is provisional. This follows from the stored records alone, and so holds on every gateway and after a restart.
 
-import { compileGlob, type Glob } from '../../../shared/glob.ts'
+import { compileGlob, type Glob } from '../../../shared/base/glob.ts'
 import { SortedList } from '../../base/sorted-list.ts'
 import type { CompiledGrant } from '../grant/grants.ts'
 import { isPattern } from './channels.ts'

@@ -1,4 +1,4 @@
-import { IDS_PER_NODE } from '../../../shared/id.ts'
+import { IDS_PER_NODE } from '../../../shared/base/id.ts'
 import { asciiJson } from '../../base/ascii-json.ts'
 import type { CommitRequest } from '../../control/control.ts'
 import type { Change, SharedPart } from '../../control/part.ts'

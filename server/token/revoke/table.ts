@@ -1,4 +1,4 @@
-import { IDS_PER_NODE } from '../../../shared/id.ts'
+import { IDS_PER_NODE } from '../../../shared/base/id.ts'
 import type { Clock } from '../../base/clock.ts'
 import { PeriodicJob } from '../../base/periodic-job.ts'
 import type { Progress, Scheduler } from '../../base/scheduler.ts'

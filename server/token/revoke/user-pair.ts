@@ -3,7 +3,7 @@
 // enforce. The two are listed and lifted as one.
 
 import { unescapeName } from '../../client/describe.ts'
-import { subjectOf } from '../../../shared/subject.ts'
+import { subjectOf } from '../../../shared/protocol/subject.ts'
 import type { Revocation, RevocationOrder } from './revocation.ts'
 
 /** Looks up a revocation by its id. */

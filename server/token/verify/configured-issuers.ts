@@ -1,6 +1,6 @@
 import { KEY_PAIR_ALGORITHMS } from '../../../shared/token/algorithms.ts'
 import type { ClaimsFormat } from '../../../shared/token/rules.ts'
-import { compileGlob } from '../../../shared/glob.ts'
+import { compileGlob } from '../../../shared/base/glob.ts'
 import { fromByteString } from '../../base/byte-string.ts'
 import { issuersOf, type IssuerSettings } from '../../config/issuers.ts'
 import type { Settings } from '../../config/settings.ts'

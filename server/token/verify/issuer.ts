@@ -1,4 +1,4 @@
-import type { Glob } from '../../../shared/glob.ts'
+import type { Glob } from '../../../shared/base/glob.ts'
 import { KEY_PAIR_ALGORITHMS, SECRET_ALGORITHMS } from '../../../shared/token/algorithms.ts'
 import type { PayloadRules } from '../../../shared/token/rules.ts'
 import { MIN_SECRET_BYTES } from '../../../shared/token/secret.ts'

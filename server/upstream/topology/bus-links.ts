@@ -1,4 +1,4 @@
-import { isError, type RespValue } from '../../../shared/resp/types.ts'
+import { isError, type RespValue } from '../../../shared/protocol/resp/types.ts'
 import type { Clock } from '../../base/clock.ts'
 import type { Connection } from '../connection.ts'
 import { fieldsOf, isTransient, itemsOf } from '../replies.ts'

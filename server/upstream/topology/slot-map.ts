@@ -1,5 +1,5 @@
-import { SLOT_COUNT } from '../../../shared/key-slot.ts'
-import type { RespValue } from '../../../shared/resp/types.ts'
+import { SLOT_COUNT } from '../../base/key-slot.ts'
+import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { isSameNode, nodeText, type Node } from '../node.ts'
 import { textOf } from '../replies.ts'
 

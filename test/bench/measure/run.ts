@@ -5,7 +5,7 @@
  */
 import { passwordLogsIn } from '../../../server/acl/password.ts'
 import { RequestParser } from '../../../server/resp/request-parser.ts'
-import { compileGlob } from '../../../shared/glob.ts'
+import { compileGlob } from '../../../shared/base/glob.ts'
 import { TCP_LIMITS } from '../../support/parse-requests.ts'
 import { command, TestCore } from '../../support/test-core.ts'
 import { userOf } from '../../support/tokens.ts'

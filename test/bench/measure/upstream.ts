@@ -2,7 +2,7 @@
  * Prints results about an upstream, on real servers of this machine: `npm run measure -- upstream [TEXT]`, those whose
  * name has TEXT. Everything runs on loopback, and shares the cores.
  */
-import { keySlot } from '../../../shared/key-slot.ts'
+import { keySlot } from '../../../server/base/key-slot.ts'
 import { connectRaw, type RawClient } from '../../support/resp-client.ts'
 import { waitUntil } from '../../support/topologies/ask-node.ts'
 import { startCluster } from '../../support/topologies/cluster.ts'

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import type { Backend } from '../../../shared/backend/index.ts'
+import type { Backend } from '../../../server/library/index.ts'
 import { freePort } from '../../support/free-port.ts'
 import { askNode, textOf } from '../../support/topologies/ask-node.ts'
 import { BACKEND_DIRECTIVES } from '../backend/callers.ts'

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { WebSocket } from 'ws'
-import type { RespValue } from '../../../shared/resp/types.ts'
+import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { askNode, textOf } from '../../support/topologies/ask-node.ts'
 import type { BenchServer } from '../servers.ts'
 import { markdownTable } from '../table.ts'

@@ -1,6 +1,6 @@
 /** What a returning client sends to each kind of server, and what it waits for. */
 import { randomUUID } from 'node:crypto'
-import { offerSubprotocols } from '../../../shared/subprotocol.ts'
+import { offerSubprotocols } from '../../../shared/protocol/subprotocol.ts'
 import { clientFrame } from '../../support/raw-upgrade.ts'
 import { encodeCommand } from '../../support/resp-client.ts'
 import { benchToken } from '../tokens.ts'

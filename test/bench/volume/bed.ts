@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { Backend } from '../../../shared/backend/index.ts'
+import type { Backend } from '../../../server/library/index.ts'
 import { freePort } from '../../support/free-port.ts'
 import { SECRET } from '../../support/tokens.ts'
 import { waitUntil } from '../../support/topologies/ask-node.ts'

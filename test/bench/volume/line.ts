@@ -1,7 +1,7 @@
 import { connect, type Socket } from 'node:net'
-import { encodeCommand, type CommandArgument } from '../../../shared/resp/command.ts'
-import { RespReader } from '../../../shared/resp/reader.ts'
-import { isError, isPush, type RespValue } from '../../../shared/resp/types.ts'
+import { encodeCommand, type CommandArgument } from '../../../shared/protocol/resp/command.ts'
+import { RespReader } from '../../../shared/protocol/resp/reader.ts'
+import { isError, isPush, type RespValue } from '../../../shared/protocol/resp/types.ts'
 
 const PIPELINE = 500
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { listOf } from '../../../shared/resp/shape.ts'
+import { listOf } from '../../../shared/protocol/resp/shape.ts'
 import { waitUntil } from '../../support/topologies/ask-node.ts'
 import { request, type Bed } from './bed.ts'
 import type { Row } from './measure.ts'

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { listOf, textOf } from '../../../shared/resp/shape.ts'
+import { listOf, textOf } from '../../../shared/protocol/resp/shape.ts'
 import { waitUntil } from '../../support/topologies/ask-node.ts'
 import { request, type Bed } from './bed.ts'
 import { times } from './line.ts'

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { expect, onTestFinished } from 'vitest'
 import { WebSocket } from 'ws'
-import { RETRY_PING } from '../../../shared/retry-window.ts'
+import { RETRY_PING } from '../../../shared/protocol/retry-window.ts'
 import { PATIENCE } from '../example.ts'
 
 const [CARDS, POINTERS] = ['board:launch:cards', 'board:launch:pointers']

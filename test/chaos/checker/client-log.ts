@@ -1,5 +1,5 @@
-import { RespReader } from '../../../shared/resp/reader.ts'
-import { isError, isPush, type RespValue } from '../../../shared/resp/types.ts'
+import { RespReader } from '../../../shared/protocol/resp/reader.ts'
+import { isError, isPush, type RespValue } from '../../../shared/protocol/resp/types.ts'
 import { encodeCommand } from '../../support/resp-client.ts'
 import {
   CONTROL_PREFIX,

@@ -1,4 +1,4 @@
-import { compileGlob } from '../../../shared/glob.ts'
+import { compileGlob } from '../../../shared/base/glob.ts'
 import type { Commit, RegisterValue, TokenIdentity } from './control-history.ts'
 import type { SubscriptionKind } from './history.ts'
 

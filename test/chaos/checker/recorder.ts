@@ -1,4 +1,4 @@
-import { isError, type RespValue } from '../../../shared/resp/types.ts'
+import { isError, type RespValue } from '../../../shared/protocol/resp/types.ts'
 import { encodeCommand } from '../../support/resp-client.ts'
 import { ClientLog, type SessionLog } from './client-log.ts'
 import {

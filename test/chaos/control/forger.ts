@@ -4,7 +4,7 @@ import type { Register } from '../../../server/control/register.ts'
 import type { Dice } from '../../support/dice.ts'
 import { textOf, waitUntil } from '../../support/topologies/ask-node.ts'
 import type { Node } from '../../support/topologies/node.ts'
-import type { RespValue } from '../../../shared/resp/types.ts'
+import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { KEYS } from './keys.ts'
 
 const FORGED_MAC = 'f'.repeat(64)

@@ -1,5 +1,5 @@
-import { isPush, type RespValue } from '../../../shared/resp/types.ts'
-import { RespReader } from '../../../shared/resp/reader.ts'
+import { isPush, type RespValue } from '../../../shared/protocol/resp/types.ts'
+import { RespReader } from '../../../shared/protocol/resp/reader.ts'
 import type { OrderOutcome } from '../checker/control-history.ts'
 import { connectTcp, type Wire } from '../checker/wire.ts'
 import { plain, shownPlain, type Plain, type PlainMap } from '../../support/ask.ts'

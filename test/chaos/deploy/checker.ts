@@ -1,4 +1,4 @@
-import { comparePositions } from '../../../web/client/positions.ts'
+import { comparePositions } from '../../../shared/protocol/position-text.ts'
 import { check as checkPublished, type Published } from '../publish/checker.ts'
 import { APPROVED } from './moderation.mjs'
 

@@ -1,4 +1,8 @@
-import { comparePositions, formatPosition, type Position } from '../../../shared/position.ts'
+import {
+  comparePositions,
+  formatPosition,
+  type Position,
+} from '../../../shared/protocol/position.ts'
 import type { Delivery, Followed, PlainConnection, Publish, Trace } from './trace.ts'
 
 /** The guarantees of history and of planned operations that a run checks. */

@@ -1,6 +1,6 @@
 import { setTimeout as wait } from 'node:timers/promises'
-import { keySlot } from '../../../shared/key-slot.ts'
-import type { RespValue } from '../../../shared/resp/types.ts'
+import { keySlot } from '../../../server/base/key-slot.ts'
+import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { textOf, waitUntil } from '../../support/topologies/ask-node.ts'
 import type { GatewayProcess } from '../../support/topologies/gateway.ts'
 import type { Node } from '../../support/topologies/node.ts'

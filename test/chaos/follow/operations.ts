@@ -1,6 +1,6 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
-import type { RespValue } from '../../../shared/resp/types.ts'
+import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { askNode, textOf, waitUntil } from '../../support/topologies/ask-node.ts'
 import type { GatewayProcess, Setup } from '../../support/topologies/gateway.ts'
 import { replaced, settled } from '../faults.ts'

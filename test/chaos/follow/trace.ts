@@ -1,4 +1,4 @@
-import type { Position } from '../../../shared/position.ts'
+import type { Position } from '../../../shared/protocol/position.ts'
 import type { Violation } from './checker.ts'
 
 /** The time of all records: Unix milliseconds that never go back. */

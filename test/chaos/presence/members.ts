@@ -1,5 +1,5 @@
 import { setTimeout as wait } from 'node:timers/promises'
-import { isError } from '../../../shared/resp/types.ts'
+import { isError } from '../../../shared/protocol/resp/types.ts'
 import type { Dice } from '../../support/dice.ts'
 import { askNode } from '../../support/topologies/ask-node.ts'
 import type { GatewayProcess } from '../../support/topologies/gateway.ts'

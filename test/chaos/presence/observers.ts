@@ -1,4 +1,4 @@
-import { isError, type RespValue } from '../../../shared/resp/types.ts'
+import { isError, type RespValue } from '../../../shared/protocol/resp/types.ts'
 import { PresenceView } from '../../support/presence-view.ts'
 import { askNode, textOf } from '../../support/topologies/ask-node.ts'
 import type { GatewayProcess } from '../../support/topologies/gateway.ts'

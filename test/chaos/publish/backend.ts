@@ -1,5 +1,5 @@
-import { createBackend, type Backend, type BackendOptions } from '../../../shared/backend/index.ts'
-import { MAX_BATCH_MESSAGES } from '../../../shared/retry-window.ts'
+import { createBackend, type Backend, type BackendOptions } from '../../../server/library/index.ts'
+import { MAX_BATCH_MESSAGES } from '../../../shared/protocol/retry-window.ts'
 import { BACKEND_ENV } from '../../support/backend-library.ts'
 import type { Dice } from '../../support/dice.ts'
 import type { Published } from './checker.ts'

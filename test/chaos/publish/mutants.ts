@@ -23,7 +23,7 @@ export const PUBLISH_MUTANTS = [
   },
   {
     name: 'every failure is an outage',
-    file: 'shared/hook-health.ts',
+    file: 'shared/protocol/hook/health.ts',
     search: 'return isFinal',
     replace: 'return false',
     breaks: 'retries succeed',
@@ -44,7 +44,7 @@ export const PUBLISH_MUTANTS = [
   },
   {
     name: 'a member that is null is malformed',
-    file: 'shared/hook-answer.ts',
+    file: 'shared/protocol/hook/answer.ts',
     search: 'return value === null || ',
     replace: 'return ',
     breaks: 'retries succeed',

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Redis } from 'ioredis'
-import { MAX_BATCH_MESSAGES } from '../../../shared/retry-window.ts'
+import { MAX_BATCH_MESSAGES } from '../../../shared/protocol/retry-window.ts'
 import { Dice } from '../../support/dice.ts'
 import { waitUntil } from '../../support/topologies/ask-node.ts'
 import { StreamingBackend } from './backend.ts'

@@ -1,5 +1,5 @@
 import { WebSocket } from 'ws'
-import { UNPROCESSABLE } from '../../../shared/hook-health.ts'
+import { UNPROCESSABLE } from '../../../shared/protocol/hook/health.ts'
 import { adaptWebSocket } from '../../../web/client/connection/web-socket.ts'
 import { connect, type RespcastClient, type RespcastError } from '../../../web/client/index.ts'
 import { ENVIRONMENT } from '../../support/browser-client.ts'

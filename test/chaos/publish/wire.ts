@@ -1,7 +1,7 @@
 import type { WebSocket } from 'ws'
 import type { ErrorFields } from '../../../shared/operations/error.ts'
-import { RespReader } from '../../../shared/resp/reader.ts'
-import { isError, isPush, type RespValue } from '../../../shared/resp/types.ts'
+import { RespReader } from '../../../shared/protocol/resp/reader.ts'
+import { isError, isPush, type RespValue } from '../../../shared/protocol/resp/types.ts'
 import { textOf } from '../../support/topologies/ask-node.ts'
 
 const PAYLOAD = /<\d+ \d+>/g

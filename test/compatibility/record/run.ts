@@ -36,7 +36,7 @@ try {
     hasPublishIds: existsSync(join(root, 'server/broker/once')),
     hasStreams: existsSync(join(root, 'web/stream')),
     hasApi: existsSync(join(root, 'shared/operations')),
-    hasRecheck: existsSync(join(root, 'shared/backend/channels')),
+    hasRecheck: existsSync(join(root, 'server/library/channels')),
   }
   const recording = { root, scratch, ...features, target: join(RELEASES_DIR, name) }
   for (const part of ['standalone', 'gateway', 'snapshot', 'embedded', 'programs']) {

@@ -1,6 +1,6 @@
 import { createServer } from 'node:http'
 import type { attach } from '../../../server/embed.ts'
-import type { defineChannels } from '../../../shared/backend/index.ts'
+import type { defineChannels } from '../../../server/library/index.ts'
 
 /** The state of an embedded server, below its working folder. */
 export const EMBEDDED_FOLDER = '.respcast/embedded'

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { RespReader } from '../../../shared/resp/reader.ts'
+import { RespReader } from '../../../shared/protocol/resp/reader.ts'
 import { plain, type Plain } from '../../support/ask.ts'
 import { freePort } from '../../support/free-port.ts'
 import { connectRaw, type RawClient } from '../../support/resp-client.ts'

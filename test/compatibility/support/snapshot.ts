@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import type { UIMessage } from 'ai'
-import type { createBackend } from '../../../shared/backend/index.ts'
+import type { createBackend } from '../../../server/library/index.ts'
 import type { answerRoutes } from '../../../web/answers/index.ts'
 import type { PlainMap } from '../../support/ask.ts'
 import type { RecordedChannels } from './channels.ts'

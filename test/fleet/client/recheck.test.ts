@@ -1,6 +1,6 @@
 /** The backend calls one gateway, and the page is on another. */
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { escapeGlob } from '../../../shared/glob.ts'
+import { escapeGlob } from '../../../shared/base/glob.ts'
 import { settled, startApiServer, startRooms } from '../../support/rooms-application.ts'
 import { startStandalone } from '../../support/topologies/standalone.ts'
 

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFailed, test } from 'vitest'
-import type { RespValue } from '../../../shared/resp/types.ts'
+import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { connectWebSocket, type RawWebSocket } from '../../support/resp-client.ts'
 import { waitUntil, askNode, textOf } from '../../support/topologies/ask-node.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'

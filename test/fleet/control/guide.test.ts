@@ -1,6 +1,6 @@
 import { runInNewContext } from 'node:vm'
 import { describe, expect, test } from 'vitest'
-import { createBackend } from '../../../shared/backend/index.ts'
+import { createBackend } from '../../../server/library/index.ts'
 import { blockUnder } from '../../support/doc-block.ts'
 import { DEFAULT_USER } from '../../support/opened.ts'
 import { RealFleet, tokenOf } from '../../support/real-fleet.ts'

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import type { RespValue } from '../../../shared/resp/types.ts'
+import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { opener } from '../../support/opened.ts'
 import { connectRaw, type RawClient } from '../../support/resp-client.ts'
 import { askNode, textOf, waitUntil } from '../../support/topologies/ask-node.ts'

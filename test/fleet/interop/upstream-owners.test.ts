@@ -7,7 +7,7 @@ import { parseUpstream, type UpstreamAddress } from '../../../server/upstream/ad
 import { nodeText } from '../../../server/upstream/node.ts'
 import { sentinelsOf } from '../../../server/upstream/topology/sentinel.ts'
 import { readSlots } from '../../../server/upstream/topology/slot-map.ts'
-import { keySlot, SLOT_COUNT } from '../../../shared/key-slot.ts'
+import { keySlot, SLOT_COUNT } from '../../../server/base/key-slot.ts'
 import { settingsOf } from '../../support/settings.ts'
 import { startStableCluster, type Cluster } from '../../support/topologies/cluster.ts'
 import type { Node } from '../../support/topologies/node.ts'

@@ -1,5 +1,5 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
-import type { RespValue } from '../../../shared/resp/types.ts'
+import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { askNode, waitUntil } from '../../support/topologies/ask-node.ts'
 import { startStableCluster } from '../../support/topologies/cluster.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'

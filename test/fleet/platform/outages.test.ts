@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
-import { createBackend, defineChannels } from '../../../shared/backend/index.ts'
+import { createBackend, defineChannels } from '../../../server/library/index.ts'
 import { tokenRequest } from '../../support/declared.ts'
 import { connectPages } from '../../support/fallback-client.ts'
 import { folderWith } from '../../support/folder.ts'

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { keySlot } from '../../../shared/key-slot.ts'
+import { keySlot } from '../../../server/base/key-slot.ts'
 import { LineConnection } from '../../support/line-connection.ts'
 import { eventually, RealFleet, tokenOf, type Member } from '../../support/real-fleet.ts'
 import { textOf } from '../../support/topologies/ask-node.ts'

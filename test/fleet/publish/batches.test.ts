@@ -5,7 +5,7 @@ import { NOT_PUBLISHED, UNKNOWN, type PublishAnswer } from '../../../server/brok
 import { PUBLISH_DENIED } from '../../../server/broker/broker.ts'
 import { digestOf, idLimitsOf, KEY_REUSED, type Once } from '../../../server/broker/once/once.ts'
 import { payloadOf } from '../../../server/delivery/segment.ts'
-import { keySlot } from '../../../shared/key-slot.ts'
+import { keySlot } from '../../../server/base/key-slot.ts'
 import { gatewayOn } from '../../support/gateway-on.ts'
 import { LineConnection } from '../../support/line-connection.ts'
 import { eventually } from '../../support/real-fleet.ts'

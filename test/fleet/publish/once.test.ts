@@ -1,7 +1,7 @@
 /** XPUBLISH and Idempotency-Key across gateways. */
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { PUBLISH_DENIED } from '../../../server/broker/broker.ts'
-import { keySlot } from '../../../shared/key-slot.ts'
+import { keySlot } from '../../../server/base/key-slot.ts'
 import { callerAt, gatewayOn, type Caller } from '../../support/gateway-on.ts'
 import { HttpClient } from '../../support/http-client.ts'
 import { LineConnection } from '../../support/line-connection.ts'

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { keySlot } from '../../../shared/key-slot.ts'
+import { keySlot } from '../../../server/base/key-slot.ts'
 import { opener } from '../../support/opened.ts'
 import { connectRaw, connectWebSocket, push, type RawClient } from '../../support/resp-client.ts'
 import { waitUntil } from '../../support/topologies/ask-node.ts'

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { keySlot } from '../../../shared/key-slot.ts'
-import type { RespValue } from '../../../shared/resp/types.ts'
+import { keySlot } from '../../../server/base/key-slot.ts'
+import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { atEndOfTurn, systemClock } from '../../../server/base/clock.ts'
 import { PeerLog, silentLog } from '../../../server/base/log.ts'
 import type { Broker } from '../../../server/broker/broker.ts'

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { parsePosition } from '../../../shared/position.ts'
+import { parsePosition } from '../../../shared/protocol/position.ts'
 import { connectBrowser } from '../../support/browser-client.ts'
 import { eventually, RealFleet, tokenOf } from '../../support/real-fleet.ts'
 import { askNode } from '../../support/topologies/ask-node.ts'

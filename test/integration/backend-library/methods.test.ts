@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import type { Backend, Gap, KeptMessage } from '../../../shared/backend/index.ts'
+import type { Backend, Gap, KeptMessage } from '../../../server/library/index.ts'
 import { publishStream } from '../../../web/stream/index.ts'
 import { backendAt, backendDirectives, listening } from '../../support/backend-library.ts'
 import { folderWith } from '../../support/folder.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { createBackend } from '../../../shared/backend/index.ts'
+import { createBackend } from '../../../server/library/index.ts'
 import { backendUser, PASSWORD } from '../../support/command-env.ts'
 import { opener } from '../../support/opened.ts'
 

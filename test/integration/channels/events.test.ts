@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest'
 import { z } from 'zod'
-import { createBackend, defineChannels, payload } from '../../../shared/backend/index.ts'
+import { createBackend, defineChannels, payload } from '../../../server/library/index.ts'
 import { publishStore } from '../../../web/store/index.ts'
 import { printedLines, startApplication } from '../../support/declared.ts'
 

@@ -1,5 +1,5 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import { defineChannels } from '../../../shared/backend/index.ts'
+import { defineChannels } from '../../../server/library/index.ts'
 import { Link } from '../../../web/client/connection/link.ts'
 import {
   channelStore,

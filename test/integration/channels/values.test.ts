@@ -1,7 +1,7 @@
 import { runInNewContext } from 'node:vm'
 import { expect, onTestFinished, test } from 'vitest'
 import { z } from 'zod'
-import { createBackend, defineChannels, payload } from '../../../shared/backend/index.ts'
+import { createBackend, defineChannels, payload } from '../../../server/library/index.ts'
 import { publishStore } from '../../../web/store/index.ts'
 import { TestServer } from '../../../web/testing/index.ts'
 import { printedLines, startApplication } from '../../support/declared.ts'

@@ -1,7 +1,7 @@
 /** The client library's `retry` with a real server. */
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { UNPROCESSABLE } from '../../../shared/hook-health.ts'
-import type { PublishHook } from '../../../shared/publish-hook.ts'
+import { UNPROCESSABLE } from '../../../shared/protocol/hook/health.ts'
+import type { PublishHook } from '../../../shared/protocol/hook/publish-hook.ts'
 import { opener as eventsOpener } from '../../../web/client/fallback/event-socket.ts'
 import { connect, type ConnectOptions, type OpenSocket } from '../../../web/client/index.ts'
 import { connectBrowser, ENVIRONMENT } from '../../support/browser-client.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { RespReader } from '../../../shared/resp/reader.ts'
+import { RespReader } from '../../../shared/protocol/resp/reader.ts'
 import { encodeCommand, push, type RawClient } from '../../support/resp-client.ts'
 import type { TestGateway } from '../../support/server.ts'
 import { nextTurn, opener, type Transport, sharedServer } from '../../support/opened.ts'

@@ -3,7 +3,7 @@ import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { attach } from '../../../server/embed.ts'
-import { defineChannels } from '../../../shared/backend/index.ts'
+import { defineChannels } from '../../../server/library/index.ts'
 import { folderWith } from '../../support/folder.ts'
 
 const channels = defineChannels({ news: { subscribe: () => true } })

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { systemClock, type Clock } from '../../../server/base/clock.ts'
-import { formatPosition } from '../../../shared/position.ts'
+import { formatPosition } from '../../../shared/protocol/position.ts'
 import { openEvents, type EventSource } from '../../support/event-source.ts'
 import { FakeClock } from '../../support/fake-clock.ts'
 import { HttpClient } from '../../support/http-client.ts'

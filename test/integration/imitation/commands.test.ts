@@ -1,8 +1,8 @@
 /** The server and its imitations give the same answers to the same commands. */
 import { describe, expect, test } from 'vitest'
-import { bytesOfString, byteString } from '../../../shared/bytes.ts'
-import { isError, type RespValue } from '../../../shared/resp/types.ts'
-import { offerSubprotocols } from '../../../shared/subprotocol.ts'
+import { bytesOfString, byteString } from '../../../shared/base/bytes.ts'
+import { isError, type RespValue } from '../../../shared/protocol/resp/types.ts'
+import { offerSubprotocols } from '../../../shared/protocol/subprotocol.ts'
 import { environmentOf } from '../../../web/client/browser-environment.ts'
 import { Link } from '../../../web/client/connection/link.ts'
 import type { OpenSocket } from '../../../web/client/environment.ts'

@@ -1,4 +1,8 @@
-import { NOT_A_POSITION, TIME_GAP, WRONG_TIME_UNIT } from '../../../shared/position-errors.ts'
+import {
+  NOT_A_POSITION,
+  TIME_GAP,
+  WRONG_TIME_UNIT,
+} from '../../../shared/protocol/position-errors.ts'
 import type { Commands } from '../../../web/client/imitation/commands.ts'
 
 /**

@@ -2,7 +2,7 @@
 
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { Settling } from '../../../server/token/revoke/settling.ts'
-import { CallbackBudget } from '../../../shared/backend/channels/callback-budget.ts'
+import { CallbackBudget } from '../../../server/library/channels/callback-budget.ts'
 import { Renewals } from '../../../web/client/registry/renewals.ts'
 import { scaled } from '../../support/scale.ts'
 import { finished, pass, sleep, World } from './world.ts'

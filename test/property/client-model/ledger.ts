@@ -1,4 +1,4 @@
-import { parsePosition, type Position } from '../../../shared/position.ts'
+import { parsePosition, type Position } from '../../../shared/protocol/position.ts'
 import type { Gap } from '../../../web/client/index.ts'
 
 /** The truth about one channel. A message is its number. */

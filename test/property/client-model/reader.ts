@@ -1,4 +1,4 @@
-import { parsePosition } from '../../../shared/position.ts'
+import { parsePosition } from '../../../shared/protocol/position.ts'
 import type { From, Message, Schema, Subscription } from '../../../web/client/index.ts'
 import { Ledger, type Channel, type Timeline } from './ledger.ts'
 import type { Page } from './page.ts'

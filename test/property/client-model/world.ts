@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import { formatPosition } from '../../../shared/position.ts'
+import { formatPosition } from '../../../shared/protocol/position.ts'
 import type { From, OpenSocket, PresenceRoom } from '../../../web/client/index.ts'
 import { ENVIRONMENT } from '../../support/browser-client.ts'
 import { Channel, type Timeline } from './ledger.ts'

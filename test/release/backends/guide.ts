@@ -1,4 +1,4 @@
-import { splitWords } from '../../../shared/words.ts'
+import { splitWords } from '../../../shared/base/words.ts'
 import { namedBlock } from '../../support/named-blocks.ts'
 
 export const GUIDE = 'docs/django-rails-laravel.md'

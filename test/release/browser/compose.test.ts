@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { createBackend } from '../../../shared/backend/index.ts'
+import { createBackend } from '../../../server/library/index.ts'
 import { connectBrowser } from '../../support/browser-client.ts'
 import { startCompose } from './compose.ts'
 

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { hashPassword } from '../../../server/acl/password.ts'
-import { showId, parseId } from '../../../shared/id.ts'
+import { showId, parseId } from '../../../shared/base/id.ts'
 import { plain } from '../../support/ask.ts'
 import { connectWebSocket } from '../../support/resp-client.ts'
 import { askNode, textOf } from '../../support/topologies/ask-node.ts'

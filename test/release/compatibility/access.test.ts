@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { DEFAULT_CONCURRENCY } from '../../../shared/backend/channels/callback-budget.ts'
+import { DEFAULT_CONCURRENCY } from '../../../server/library/channels/callback-budget.ts'
 import { buildServer } from '../../compatibility/support/commits.ts'
 import { upstreamForTest } from '../../compatibility/support/upstream.ts'
 import { BACKEND_ENV } from '../../support/backend-library.ts'
@@ -17,6 +17,7 @@ const MIXES = AGES.flatMap((client) =>
 )
 
 const roots = { old: folderWith({}, afterAll), new: ROOT }
+const LIBRARY = { old: 'shared/backend/index.ts', new: 'server/library/index.ts' }
 const parts = {}
 
 beforeAll(async () => {
@@ -24,7 +25,7 @@ beforeAll(async () => {
   for (const [age, root] of Object.entries(roots)) {
     parts[age] = {
       client: await import(join(root, 'web/client/index.ts')),
-      library: await import(join(root, 'shared/backend/index.ts')),
+      library: await import(join(root, LIBRARY[age])),
       server: await startApiServer({ dist: join(root, 'dist') }),
     }
   }

@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { ERROR_CODES } from '../../../server/base/errors.ts'
-import { CLOSE_CODES } from '../../../shared/close-codes.ts'
+import { CLOSE_CODES } from '../../../shared/protocol/close-codes.ts'
 import { ROOT } from '../../support/process.ts'
 
 function read(path: string): string {
@@ -25,7 +25,7 @@ describe('docs/errors.md', () => {
   test('has one row for each code that the server, the reader and the browser client throw, and no other', () => {
     const codes = [
       ...Object.keys(ERROR_CODES),
-      ...codesOf('shared/resp/error.ts'),
+      ...codesOf('shared/protocol/resp/error.ts'),
       ...codesOf('web/client/errors.ts'),
     ]
     expect(rowsOf(page).toSorted()).toEqual([...new Set(codes)].toSorted())

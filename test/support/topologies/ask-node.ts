@@ -1,6 +1,6 @@
 import { connect } from 'node:net'
-import { RespReader } from '../../../shared/resp/reader.ts'
-import { isError, type RespValue } from '../../../shared/resp/types.ts'
+import { RespReader } from '../../../shared/protocol/resp/reader.ts'
+import { isError, type RespValue } from '../../../shared/protocol/resp/types.ts'
 
 /** Longest wait for an answer of a node that is said to live. */
 const PATIENCE_MS = 5_000

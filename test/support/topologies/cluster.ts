@@ -1,5 +1,5 @@
-import { keySlot, SLOT_COUNT } from '../../../shared/key-slot.ts'
-import type { RespValue } from '../../../shared/resp/types.ts'
+import { keySlot, SLOT_COUNT } from '../../../server/base/key-slot.ts'
+import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { freePort } from '../free-port.ts'
 import { isRedis70 } from '../programs.ts'
 import { textOf, waitUntil } from './ask-node.ts'

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { RespValue } from '../../../shared/resp/types.ts'
+import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { freePort } from '../free-port.ts'
 import { findProgram, UPSTREAM, type Program } from '../programs.ts'
 import { askNode, textOf, waitUntil } from './ask-node.ts'

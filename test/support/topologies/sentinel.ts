@@ -1,4 +1,4 @@
-import type { RespValue } from '../../../shared/resp/types.ts'
+import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { UPSTREAM } from '../programs.ts'
 import { textOf, waitUntil } from './ask-node.ts'
 import { Node, startTogether, type NodeOptions } from './node.ts'

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { consumeMethod } from '../../../shared/backend/consume.ts'
+import { consumeMethod } from '../../../server/library/consume.ts'
 import type { Link } from '../../../shared/operations/operation.ts'
 import { read } from '../../../shared/operations/reading.ts'
-import { RespReader } from '../../../shared/resp/reader.ts'
+import { RespReader } from '../../../shared/protocol/resp/reader.ts'
 import { HistoryBed } from '../../support/history-bed.ts'
 
 /** Publishes messages whose payloads begin with their index. Its link counts the messages of each XREAD reply. */

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { IDS_PER_NODE } from '../../../shared/id.ts'
+import { IDS_PER_NODE } from '../../../shared/base/id.ts'
 import { ClientTable } from '../../../server/client/clients.ts'
 import { CLOSES } from '../../../server/client/close.ts'
 import { FakeClock } from '../../support/fake-clock.ts'

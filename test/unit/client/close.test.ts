@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { CLOSE_CODES, parseCloseReason } from '../../../shared/close-codes.ts'
+import { CLOSE_CODES, parseCloseReason } from '../../../shared/protocol/close-codes.ts'
 import { CLOSE_NAMES, CLOSES, closeWith, type CloseCause } from '../../../server/client/close.ts'
 
 const ALL: readonly CloseCause[] = Object.values(CLOSES)

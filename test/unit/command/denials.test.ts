@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { PEER_LINES } from '../../../server/base/log.ts'
-import { splitWords } from '../../../shared/words.ts'
+import { splitWords } from '../../../shared/base/words.ts'
 import { recordedLog } from '../../support/recorded-log.ts'
 import { TestCore } from '../../support/test-core.ts'
 import { tokenFor } from '../../support/tokens.ts'

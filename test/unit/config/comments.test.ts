@@ -8,7 +8,7 @@ import {
   NAMED_ISSUER_PROPERTIES,
 } from '../../../server/config/tables/tokens.ts'
 import { takesWords } from '../../../server/config/values.ts'
-import { quoteWord } from '../../../shared/words.ts'
+import { quoteWord } from '../../../shared/base/words.ts'
 import { configOf, configOfFile, failureOf } from './support.ts'
 
 const REMEDY = 'Put comments on their own line'

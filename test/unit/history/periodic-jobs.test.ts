@@ -22,7 +22,7 @@ import {
   UpstreamPresenceStore as PresenceStore,
   type UpstreamStoreParts as PresenceParts,
 } from '../../../server/presence/upstream/upstream-store.ts'
-import type { RespValue } from '../../../shared/resp/types.ts'
+import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { payloadOf } from '../../../server/delivery/segment.ts'
 import { historyNames } from '../../../server/history/upstream/names.ts'
 import type { DataLinkUser } from '../../../server/upstream/data-link.ts'

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { afterEach, describe, expect, test, vi } from 'vitest'
-import { compileGlob, Glob } from '../../../shared/glob.ts'
-import type { StepMeter } from '../../../shared/glob-automaton.ts'
+import { compileGlob, Glob } from '../../../shared/base/glob.ts'
+import type { StepMeter } from '../../../shared/base/glob-automaton.ts'
 import { PatternIndex } from '../../../server/pubsub/pattern-index.ts'
 
 describe('The pattern index', () => {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { textOf } from '../../../server/upstream/replies.ts'
 import type { Reply } from '../../../server/upstream/reply-queue.ts'
-import { isError } from '../../../shared/resp/types.ts'
+import { isError } from '../../../shared/protocol/resp/types.ts'
 import { KeyedConnection } from '../../../server/upstream/keyed.ts'
 import { scriptOf } from '../../../server/upstream/script.ts'
 import { nodeText, type Node } from '../../../server/upstream/node.ts'

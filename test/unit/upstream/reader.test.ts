@@ -1,6 +1,6 @@
 import { describe, expect, test, vi } from 'vitest'
-import { RespProtocolError } from '../../../shared/resp/error.ts'
-import type { RespValue } from '../../../shared/resp/types.ts'
+import { RespProtocolError } from '../../../shared/protocol/resp/error.ts'
+import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import type { Payload } from '../../../server/delivery/segment.ts'
 import { LinkReader } from '../../../server/upstream/reader.ts'
 import { testEachCut } from '../../support/each-cut.ts'

@@ -1,7 +1,11 @@
-import { fullJitter, narrowJitter } from '../../../shared/backoff.ts'
-import { classifyClose, closeNamed, parseCloseReason } from '../../../shared/close-codes.ts'
-import type { RespValue } from '../../../shared/resp/types.ts'
-import { fitsSubprotocol, offerSubprotocols } from '../../../shared/subprotocol.ts'
+import { fullJitter, narrowJitter } from '../../../shared/base/backoff.ts'
+import {
+  classifyClose,
+  closeNamed,
+  parseCloseReason,
+} from '../../../shared/protocol/close-codes.ts'
+import type { RespValue } from '../../../shared/protocol/resp/types.ts'
+import { fitsSubprotocol, offerSubprotocols } from '../../../shared/protocol/subprotocol.ts'
 import type { ClientTimer, Environment, OpenSocket, Trace } from '../environment.ts'
 import type { Emitter } from '../emitter.ts'
 import { ReplyError, SignedOutError } from '../errors.ts'

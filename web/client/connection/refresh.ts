@@ -1,4 +1,4 @@
-import { fullJitter } from '../../../shared/backoff.ts'
+import { fullJitter } from '../../../shared/base/backoff.ts'
 import type { Connection } from './connection.ts'
 import type { ClientTimer, Environment } from '../environment.ts'
 import { ReplyError, SignedOutError } from '../errors.ts'

@@ -1,4 +1,4 @@
-import type { ErrorCause } from '../../../shared/error-cause.ts'
+import type { ErrorCause } from '../../../shared/protocol/error-cause.ts'
 import { MAX_REQUESTED_NAMES } from '../../../shared/token/status.ts'
 import { SignedOutError } from '../errors.ts'
 import type { TokenHeaders, TokenProvider } from './token-provider.ts'

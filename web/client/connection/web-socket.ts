@@ -1,4 +1,4 @@
-import { concatBytes, utf8Bytes } from '../../../shared/bytes.ts'
+import { concatBytes, utf8Bytes } from '../../../shared/base/bytes.ts'
 import type { ClientSocket, SocketListener } from '../environment.ts'
 import type { WebSocketLike } from '../options.ts'
 

@@ -1,4 +1,4 @@
-import { parseCloseReason } from '../../../shared/close-codes.ts'
+import { parseCloseReason } from '../../../shared/protocol/close-codes.ts'
 import type { ClientClock, Environment, OpenSocket } from '../environment.ts'
 import { NO_CREDENTIALS, opener, STREAM_TIMED_OUT } from './event-socket.ts'
 

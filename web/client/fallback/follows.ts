@@ -1,5 +1,5 @@
-import { parsePosition, type Position } from '../../../shared/position.ts'
-import type { RespValue } from '../../../shared/resp/types.ts'
+import { parsePosition, type Position } from '../../../shared/protocol/position.ts'
+import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import type { Command } from '../imitation/commands.ts'
 import { messagePush, pushOf } from '../imitation/replies.ts'
 import { idOf } from '../subscription/cursor.ts'

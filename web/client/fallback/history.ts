@@ -1,5 +1,5 @@
-import { bytesOfString } from '../../../shared/bytes.ts'
-import type { RespValue } from '../../../shared/resp/types.ts'
+import { bytesOfString } from '../../../shared/base/bytes.ts'
+import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import type { Command } from '../imitation/commands.ts'
 import { rangeEntry } from '../imitation/replies.ts'
 import { percentEncoded, recordedOf, refusalOf, type EventData } from './http-format.ts'

@@ -1,5 +1,5 @@
-import { byteString, utf8Bytes } from '../../../shared/bytes.ts'
-import { REASON_HEADER, REJECTION_REASONS } from '../../../shared/rejection-reason.ts'
+import { byteString, utf8Bytes } from '../../../shared/base/bytes.ts'
+import { REASON_HEADER, REJECTION_REASONS } from '../../../shared/protocol/rejection-reason.ts'
 import type { Recorded } from '../imitation/replies.ts'
 
 /** A refusal of the server: `{"error":{"code","message"}}`. */

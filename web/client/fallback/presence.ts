@@ -1,5 +1,5 @@
-import { bytesOfString, utf8Bytes } from '../../../shared/bytes.ts'
-import type { RespValue } from '../../../shared/resp/types.ts'
+import { bytesOfString, utf8Bytes } from '../../../shared/base/bytes.ts'
+import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import type { Command } from '../imitation/commands.ts'
 import { field, has, percentEncoded, refusalOf, type EventData } from './http-format.ts'
 

@@ -1,5 +1,5 @@
-import { bytesOfString } from '../../../shared/bytes.ts'
-import type { RespPush, RespValue } from '../../../shared/resp/types.ts'
+import { bytesOfString } from '../../../shared/base/bytes.ts'
+import type { RespPush, RespValue } from '../../../shared/protocol/resp/types.ts'
 
 /** A string is a byte string. */
 export type Item = string | number | Uint8Array | null

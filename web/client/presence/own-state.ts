@@ -1,6 +1,6 @@
-import { utf8Bytes, wellFormed } from '../../../shared/bytes.ts'
-import type { CommandArgument } from '../../../shared/resp/command.ts'
-import { MAX_STATE_BYTES, MAX_STATE_TTL_MS } from '../../../shared/state-limits.ts'
+import { utf8Bytes, wellFormed } from '../../../shared/base/bytes.ts'
+import type { CommandArgument } from '../../../shared/protocol/resp/command.ts'
+import { MAX_STATE_BYTES, MAX_STATE_TTL_MS } from '../../../shared/protocol/state-limits.ts'
 import { mayBeUnsupported, ReplyError } from '../errors.ts'
 import type { StateOptions } from './types.ts'
 

@@ -1,5 +1,5 @@
-import { byteString, utf8Text } from '../../../shared/bytes.ts'
-import type { RespValue } from '../../../shared/resp/types.ts'
+import { byteString, utf8Text } from '../../../shared/base/bytes.ts'
+import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { bytesOf, warnIfPattern } from '../arguments.ts'
 import type { Link } from '../connection/link.ts'
 import { ClosedError, ConnectionError, mayBeUnsupported, ReplyError } from '../errors.ts'

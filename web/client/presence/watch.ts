@@ -1,5 +1,5 @@
-import type { RespMap, RespValue } from '../../../shared/resp/types.ts'
-import { subjectOf } from '../../../shared/subject.ts'
+import type { RespMap, RespValue } from '../../../shared/protocol/resp/types.ts'
+import { subjectOf } from '../../../shared/protocol/subject.ts'
 import { textOf } from '../subscription/pushes.ts'
 import type { PresenceMember } from './types.ts'
 

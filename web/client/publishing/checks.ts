@@ -1,4 +1,4 @@
-import { byteString } from '../../../shared/bytes.ts'
+import { byteString } from '../../../shared/base/bytes.ts'
 import type { Outgoing } from './message.ts'
 
 /** Most outages are over before this many attempts. */

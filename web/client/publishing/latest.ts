@@ -1,5 +1,5 @@
-import { byteString } from '../../../shared/bytes.ts'
-import { RETRY_PING } from '../../../shared/retry-window.ts'
+import { byteString } from '../../../shared/base/bytes.ts'
+import { RETRY_PING } from '../../../shared/protocol/retry-window.ts'
 import { inTime, type CallOptions } from '../call-options.ts'
 import type { Link } from '../connection/link.ts'
 import { elapsedMs } from '../elapsed.ts'

@@ -1,8 +1,13 @@
-import { utf8Text } from '../../../shared/bytes.ts'
-import { CONVERSIONS, jsonOf, METHODS_AND_BUFFERS, type Tolerance } from '../../../shared/json.ts'
-import { eventNameProblem } from '../../../shared/named-events.ts'
-import type { RespValue } from '../../../shared/resp/types.ts'
-import { reportUnawaited } from '../../../shared/unawaited.ts'
+import { utf8Text } from '../../../shared/base/bytes.ts'
+import {
+  CONVERSIONS,
+  jsonOf,
+  METHODS_AND_BUFFERS,
+  type Tolerance,
+} from '../../../shared/base/json.ts'
+import { eventNameProblem } from '../../../shared/protocol/named-events.ts'
+import type { RespValue } from '../../../shared/protocol/resp/types.ts'
+import { reportUnawaited } from '../../../shared/base/unawaited.ts'
 import { bytesOf, payloadOf } from '../arguments.ts'
 import { checkTimeout, inTime, type CallOptions } from '../call-options.ts'
 import { codecOf } from '../codec.ts'

@@ -1,5 +1,5 @@
-import { fullJitter } from '../../../shared/backoff.ts'
-import { utf8Text } from '../../../shared/bytes.ts'
+import { fullJitter } from '../../../shared/base/backoff.ts'
+import { utf8Text } from '../../../shared/base/bytes.ts'
 import { RIGHTS } from '../../../shared/token/status.ts'
 import { replyError, type Link } from '../connection/link.ts'
 import type { Scope, TokenSource } from '../connection/token-source.ts'

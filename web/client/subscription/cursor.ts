@@ -3,8 +3,8 @@ import {
   formatPosition,
   isUnixTime,
   parsePosition,
-} from '../../../shared/position.ts'
-import type { Position } from '../../../shared/position.ts'
+} from '../../../shared/protocol/position.ts'
+import type { Position } from '../../../shared/protocol/position.ts'
 
 /** Start of a subscription: `'now'`, `'start'` (all that is kept), the last so many messages, or everything after a position. */
 export type From = 'now' | 'start' | { readonly last: number } | (string & Record<never, never>)

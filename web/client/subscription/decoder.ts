@@ -2,8 +2,8 @@ import { codecOf } from '../codec.ts'
 import type { AnyCodec, CodecName } from '../codec.ts'
 import type { Emitter } from '../emitter.ts'
 import { DecodeError } from '../errors.ts'
-import { describeIssues } from '../../../shared/standard-schema.ts'
-import type { Schema, SchemaIssue, SchemaResult } from '../../../shared/standard-schema.ts'
+import { describeIssues } from '../../../shared/base/standard-schema.ts'
+import type { Schema, SchemaIssue, SchemaResult } from '../../../shared/base/standard-schema.ts'
 import type { Message } from '../types.ts'
 
 /** Undefined if the message is invalid. */

@@ -1,4 +1,4 @@
-import { bytesOfString } from '../../../shared/bytes.ts'
+import { bytesOfString } from '../../../shared/base/bytes.ts'
 import type { Link } from '../connection/link.ts'
 import { mayBeUnsupported } from '../errors.ts'
 import { idOf, optionsOf } from './cursor.ts'

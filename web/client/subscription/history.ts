@@ -1,9 +1,9 @@
-import type { CommandArgument } from '../../../shared/resp/command.ts'
-import type { RespValue } from '../../../shared/resp/types.ts'
-import { subjectOf } from '../../../shared/subject.ts'
+import type { CommandArgument } from '../../../shared/protocol/resp/command.ts'
+import type { RespValue } from '../../../shared/protocol/resp/types.ts'
+import { subjectOf } from '../../../shared/protocol/subject.ts'
 import type { CallOptions } from '../call-options.ts'
 import { mayBeUnsupported } from '../errors.ts'
-import type { Schema } from '../../../shared/standard-schema.ts'
+import type { Schema } from '../../../shared/base/standard-schema.ts'
 import type { RecordedMessage } from '../types.ts'
 import { messageOf, textOf } from './pushes.ts'
 

@@ -1,4 +1,4 @@
-import { narrowJitter } from '../../../shared/backoff.ts'
+import { narrowJitter } from '../../../shared/base/backoff.ts'
 import { inTime } from '../call-options.ts'
 import type { ClientTimer, Environment } from '../environment.ts'
 

@@ -1,5 +1,5 @@
-import { checkNumbers } from '../../../shared/options.ts'
-import type { Position } from '../../../shared/position.ts'
+import { checkNumbers } from '../../../shared/base/options.ts'
+import type { Position } from '../../../shared/protocol/position.ts'
 import type { RespcastError } from '../errors.ts'
 import type { Message } from '../types.ts'
 

@@ -1,7 +1,7 @@
 // Receives named events.
 
-import { isNamedEvent, RESERVED_EVENTS } from '../../../shared/named-events.ts'
-import type { Anonymous, NamedEvent } from '../../../shared/named-events.ts'
+import { isNamedEvent, RESERVED_EVENTS } from '../../../shared/protocol/named-events.ts'
+import type { Anonymous, NamedEvent } from '../../../shared/protocol/named-events.ts'
 import type { Message, MessageHandler } from '../types.ts'
 
 /** A message without `subject`. For the verified sender, declare `history`, even `{ count: 0 }`. */

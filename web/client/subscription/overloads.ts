@@ -1,6 +1,6 @@
 // The arguments of `subscribe` after the name: a handler, or options, or both.
 
-import type { Schema } from '../../../shared/standard-schema.ts'
+import type { Schema } from '../../../shared/base/standard-schema.ts'
 import type { AnyCodec, CodecName, DataOf } from '../codec.ts'
 import type { MessageHandler, RecordedMessage } from '../types.ts'
 import type { From } from './cursor.ts'

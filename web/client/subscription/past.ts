@@ -1,5 +1,5 @@
-import { formatPosition, parsePosition } from '../../../shared/position.ts'
-import type { Position } from '../../../shared/position.ts'
+import { formatPosition, parsePosition } from '../../../shared/protocol/position.ts'
+import type { Position } from '../../../shared/protocol/position.ts'
 import { ConnectionError, mayBeUnsupported, ReplyError } from '../errors.ts'
 import type { RecordedMessage } from '../types.ts'
 import { isAfter, justBefore } from './cursor.ts'

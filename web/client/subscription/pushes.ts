@@ -1,5 +1,5 @@
-import { utf8Text } from '../../../shared/bytes.ts'
-import type { RespValue } from '../../../shared/resp/types.ts'
+import { utf8Text } from '../../../shared/base/bytes.ts'
+import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import type { Message, SubscriptionKind } from '../types.ts'
 
 /** Commands and pushes of a kind of subscription. */

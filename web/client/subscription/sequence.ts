@@ -1,4 +1,4 @@
-import type { Position } from '../../../shared/position.ts'
+import type { Position } from '../../../shared/protocol/position.ts'
 
 /** Keeps the messages and events of a subscription in order while an asynchronous schema validates one of them. */
 export class Sequence {

@@ -1,6 +1,6 @@
-import { bytesOfString } from '../../../shared/bytes.ts'
-import { isError } from '../../../shared/resp/types.ts'
-import type { RespValue } from '../../../shared/resp/types.ts'
+import { bytesOfString } from '../../../shared/base/bytes.ts'
+import { isError } from '../../../shared/protocol/resp/types.ts'
+import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import type { Link } from '../connection/link.ts'
 
 /** A tab's `PRESENCE WATCH` of one channel. */

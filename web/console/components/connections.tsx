@@ -1,5 +1,5 @@
-import { showId } from '../../../shared/id.ts'
-import { subjectOf } from '../../../shared/subject.ts'
+import { showId } from '../../../shared/base/id.ts'
+import { subjectOf } from '../../../shared/protocol/subject.ts'
 import { killConnections, signOutUsers } from '../model/access/affected.ts'
 import type { ConnectionRow } from '../model/client-list.ts'
 import { showBytes, showSeconds } from '../model/format.ts'

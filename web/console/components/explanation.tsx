@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import { isSubscribed } from '../../../shared/subscriptions.ts'
+import { isSubscribed } from '../../../shared/protocol/subscriptions.ts'
 import { parseExplanation, sendExplain, type Explanation } from '../model/access/explanation.ts'
 import { CHANNEL_COMMANDS } from '../model/access/grants.ts'
 import type { Command } from '../model/commands.ts'

@@ -1,6 +1,6 @@
 import { Fragment } from 'preact'
-import { utf8Bytes } from '../../../shared/bytes.ts'
-import { showId } from '../../../shared/id.ts'
+import { utf8Bytes } from '../../../shared/base/bytes.ts'
+import { showId } from '../../../shared/base/id.ts'
 import type { SubscriptionKind } from '../../client/index.ts'
 import { hexText, showRevocationOptions } from '../model/format.ts'
 import { tokenUserOf } from '../model/names.ts'

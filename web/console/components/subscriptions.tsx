@@ -1,5 +1,5 @@
-import { byteString } from '../../../shared/bytes.ts'
-import type { RespValue } from '../../../shared/resp/types.ts'
+import { byteString } from '../../../shared/base/bytes.ts'
+import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import type { SubscriptionKind } from '../../client/index.ts'
 import { bytesOf, pairsOf, recordOf, textOf } from '../model/reply.ts'
 import { useResource } from '../model/resource.ts'

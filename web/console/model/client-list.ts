@@ -1,4 +1,4 @@
-import { utf8Text } from '../../../shared/bytes.ts'
+import { utf8Text } from '../../../shared/base/bytes.ts'
 import type { Answer } from './answers.ts'
 import { parseHex } from './format.ts'
 import { tableOf, textOf } from './reply.ts'

@@ -1,5 +1,5 @@
-import { parseId, showId } from '../../../shared/id.ts'
-import type { CommandArgument } from '../../../shared/resp/command.ts'
+import { parseId, showId } from '../../../shared/base/id.ts'
+import type { CommandArgument } from '../../../shared/protocol/resp/command.ts'
 import { labelOf } from './reply.ts'
 
 /** A command: its name first. */

@@ -1,4 +1,4 @@
-import { parseId } from '../../../shared/id.ts'
+import { parseId } from '../../../shared/base/id.ts'
 import type { Answer } from './answers.ts'
 import { readClients, type ConnectionRow } from './client-list.ts'
 import type { Command } from './commands.ts'

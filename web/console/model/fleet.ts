@@ -1,5 +1,5 @@
 import { computed, signal } from '@preact/signals'
-import type { RespValue } from '../../../shared/resp/types.ts'
+import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { ReplyError } from '../../client/index.ts'
 import { aclName, DeniedError, type Permissions } from './access/permissions.ts'
 import { mainError, readFleetReply, type Answer } from './answers.ts'

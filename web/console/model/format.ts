@@ -1,5 +1,5 @@
-import { utf8Text } from '../../../shared/bytes.ts'
-import { escapeInvisible } from '../../../shared/words.ts'
+import { utf8Text } from '../../../shared/base/bytes.ts'
+import { escapeInvisible } from '../../../shared/base/words.ts'
 import { strictText } from './reply.ts'
 
 /** A number of bytes for people: `512 B`, `1.5 KiB`. */

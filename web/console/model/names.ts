@@ -1,5 +1,5 @@
-import { showId } from '../../../shared/id.ts'
-import { subjectOf, userOf } from '../../../shared/subject.ts'
+import { showId } from '../../../shared/base/id.ts'
+import { subjectOf, userOf } from '../../../shared/protocol/subject.ts'
 
 /** Every form of an ID that a filter should find. */
 export function idForms(id: number): string[] {

@@ -1,10 +1,10 @@
-import { byteString } from '../../../shared/bytes.ts'
-import { strictText } from '../../../shared/resp/shape.ts'
-import { isTagged } from '../../../shared/resp/types.ts'
-import type { RespValue, TaggedValue } from '../../../shared/resp/types.ts'
-import { escapeInvisible, hasInvisible, hexEscape } from '../../../shared/words.ts'
+import { byteString } from '../../../shared/base/bytes.ts'
+import { strictText } from '../../../shared/protocol/resp/shape.ts'
+import { isTagged } from '../../../shared/protocol/resp/types.ts'
+import type { RespValue, TaggedValue } from '../../../shared/protocol/resp/types.ts'
+import { escapeInvisible, hasInvisible, hexEscape } from '../../../shared/base/words.ts'
 
-export * from '../../../shared/resp/shape.ts'
+export * from '../../../shared/protocol/resp/shape.ts'
 
 /** A name for display: as text if it is UTF-8 and all of it shows, else with `\xNN` for what is not printable ASCII. */
 export function labelOf(name: Uint8Array): string {

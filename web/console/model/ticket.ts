@@ -1,4 +1,4 @@
-import type { RespValue } from '../../../shared/resp/types.ts'
+import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import type { CommandSource } from './command-log.ts'
 import type { Command } from './commands.ts'
 import { textOf } from './reply.ts'

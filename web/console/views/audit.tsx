@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
-import { showId } from '../../../shared/id.ts'
+import { showId } from '../../../shared/base/id.ts'
 import type { Column } from '../components/table/data-table.tsx'
 import { FactsDialog } from '../components/dialog.tsx'
 import { Choice } from '../components/fields.tsx'

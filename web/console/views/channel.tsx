@@ -1,6 +1,6 @@
 import { useEffect, useMemo, useRef } from 'preact/hooks'
-import { byteString, utf8Bytes } from '../../../shared/bytes.ts'
-import { compileGlob } from '../../../shared/glob.ts'
+import { byteString, utf8Bytes } from '../../../shared/base/bytes.ts'
+import { compileGlob } from '../../../shared/base/glob.ts'
 import { useRevocations, RevocationPanel } from '../components/access/revocations.tsx'
 import { TaskButton } from '../components/access/task-button.tsx'
 import { ActionButton } from '../components/action-button.tsx'

@@ -1,6 +1,6 @@
 import { useMemo, useState } from 'preact/hooks'
-import { byteString, utf8Bytes } from '../../../shared/bytes.ts'
-import type { RespValue } from '../../../shared/resp/types.ts'
+import { byteString, utf8Bytes } from '../../../shared/base/bytes.ts'
+import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import type { SubscriptionKind } from '../../client/index.ts'
 import type { Column } from '../components/table/data-table.tsx'
 import { Choice, Form, TextField } from '../components/fields.tsx'

@@ -1,6 +1,6 @@
 import { useCallback, useMemo, useState } from 'preact/hooks'
-import { showId, parseId } from '../../../shared/id.ts'
-import { subjectOf } from '../../../shared/subject.ts'
+import { showId, parseId } from '../../../shared/base/id.ts'
+import { subjectOf } from '../../../shared/protocol/subject.ts'
 import { UserMatches } from '../components/access/user-matches.tsx'
 import { DeniedNote } from '../components/action-button.tsx'
 import { useConnections } from '../components/connection-list.ts'

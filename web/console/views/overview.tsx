@@ -1,6 +1,6 @@
 import { useSignal } from '@preact/signals'
 import { useMemo, useState } from 'preact/hooks'
-import { byteString } from '../../../shared/bytes.ts'
+import { byteString } from '../../../shared/base/bytes.ts'
 import { Chart, type ChartSpec } from '../components/chart.tsx'
 import { Ranking, Tiles, type RankingRow } from '../components/figures.tsx'
 import { FleetBar, useFleetResource } from '../components/fleet-bar.tsx'

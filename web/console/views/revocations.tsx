@@ -1,5 +1,5 @@
 import { useMemo, useState } from 'preact/hooks'
-import { showId } from '../../../shared/id.ts'
+import { showId } from '../../../shared/base/id.ts'
 import { EffectSentence, UndoButton, useRevocationPage } from '../components/access/revocations.tsx'
 import { Pager, usePages } from '../components/channel/pager.tsx'
 import type { Column } from '../components/table/data-table.tsx'

@@ -1,6 +1,6 @@
 import { useMemo, useState } from 'preact/hooks'
-import { showId } from '../../../shared/id.ts'
-import { subjectOf } from '../../../shared/subject.ts'
+import { showId } from '../../../shared/base/id.ts'
+import { subjectOf } from '../../../shared/protocol/subject.ts'
 import { useRevocations } from '../components/access/revocations.tsx'
 import { TaskButton } from '../components/access/task-button.tsx'
 import { UserStatus } from '../components/access/user-status.tsx'

@@ -1,4 +1,4 @@
-import { utf8Bytes } from '../../../shared/bytes.ts'
+import { utf8Bytes } from '../../../shared/base/bytes.ts'
 import type { SubscriptionKind } from '../../client/index.ts'
 import { Form, SelectField, TextField } from '../components/fields.tsx'
 import { ActionButton } from '../components/action-button.tsx'

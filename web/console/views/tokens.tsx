@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks'
-import { parseId } from '../../../shared/id.ts'
+import { parseId } from '../../../shared/base/id.ts'
 import { Field, Form, TextField } from '../components/fields.tsx'
 import { Problem } from '../components/problem.tsx'
 import { MissingGateways } from '../components/fleet-bar.tsx'

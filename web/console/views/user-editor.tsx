@@ -1,5 +1,5 @@
 import { useEffect, useMemo, useState } from 'preact/hooks'
-import { hasInvisible } from '../../../shared/words.ts'
+import { hasInvisible } from '../../../shared/base/words.ts'
 import { ActionButton, DeniedNote } from '../components/action-button.tsx'
 import { changeBody } from '../components/affected.tsx'
 import { Dialog } from '../components/dialog.tsx'

@@ -1,5 +1,5 @@
 import { useMemo, useState } from 'preact/hooks'
-import { subjectOf } from '../../../shared/subject.ts'
+import { subjectOf } from '../../../shared/protocol/subject.ts'
 import { UserMatches } from '../components/access/user-matches.tsx'
 import { EditWarnings, type Edit } from '../components/edit-warnings.tsx'
 import type { Column } from '../components/table/data-table.tsx'

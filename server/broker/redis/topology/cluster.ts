@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
-import { keySlot } from '../../../../shared/key-slot.ts'
-import { isError, type RespValue } from '../../../../shared/resp/types.ts'
+import { keySlot } from '../../../base/key-slot.ts'
+import { isError, type RespValue } from '../../../../shared/protocol/resp/types.ts'
 import type { Timer } from '../../../base/clock.ts'
 import { payloadOf, type Payload } from '../../../delivery/segment.ts'
 import { shown } from '../../../base/log.ts'

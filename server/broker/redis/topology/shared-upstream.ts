@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
-import { compileGlob } from '../../../../shared/glob.ts'
-import { isError, type RespValue } from '../../../../shared/resp/types.ts'
+import { compileGlob } from '../../../../shared/base/glob.ts'
+import { isError, type RespValue } from '../../../../shared/protocol/resp/types.ts'
 import { MemoryBudget } from '../../../upstream/memory-budget.ts'
 import { replyOf } from '../../../upstream/reply-queue.ts'
 import type { Script } from '../../../upstream/script.ts'

@@ -1,4 +1,4 @@
-import { keySlot } from '../../../../shared/key-slot.ts'
+import { keySlot } from '../../../base/key-slot.ts'
 import type { Message } from '../../../pubsub/registry.ts'
 
 /** The part of a transaction that one MULTI carries to one node of a cluster. */

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
-import { RespReader } from '../../../../shared/resp/reader.ts'
-import { isError, isPush, type RespValue } from '../../../../shared/resp/types.ts'
+import { RespReader } from '../../../../shared/protocol/resp/reader.ts'
+import { isError, isPush, type RespValue } from '../../../../shared/protocol/resp/types.ts'
 import { encodeCommand } from '../../../support/resp-client.ts'
 import { textOf, waitUntil } from '../../../support/topologies/ask-node.ts'
 

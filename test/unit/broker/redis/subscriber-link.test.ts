@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import type { RespValue } from '../../../../shared/resp/types.ts'
+import type { RespValue } from '../../../../shared/protocol/resp/types.ts'
 import { Source } from '../../../../server/broker/redis/source.ts'
 import { SubscriberLink } from '../../../../server/broker/redis/subscriber-link.ts'
 import type { Space } from '../../../../server/pubsub/subscriber.ts'

@@ -1,4 +1,4 @@
-import { keySlot } from '../../../../shared/key-slot.ts'
+import { keySlot } from '../../../../server/base/key-slot.ts'
 import type {
   History,
   Message,

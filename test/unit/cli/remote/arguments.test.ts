@@ -8,7 +8,7 @@ import {
   type Syntax,
 } from '../../../../server/cli/remote/syntax.ts'
 import { usageOf } from '../../../../server/cli/remote/usage.ts'
-import { splitWords } from '../../../../shared/words.ts'
+import { splitWords } from '../../../../shared/base/words.ts'
 
 function read(line: string) {
   const [name = '', ...args] = splitWords(line) ?? []

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { IDS_PER_NODE } from '../../../../shared/id.ts'
+import { IDS_PER_NODE } from '../../../../shared/base/id.ts'
 import { readKill } from '../../../../server/client/shared-kills.ts'
 import { coreWithControl } from '../../../support/fake-control.ts'
 import { command, TestCore, type TestClient } from '../../../support/test-core.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, test, vi } from 'vitest'
-import { RespReader } from '../../../../shared/resp/reader.ts'
+import { RespReader } from '../../../../shared/protocol/resp/reader.ts'
 import { plain, type PlainMap } from '../../../support/ask.ts'
 import { HistoryBed } from '../../../support/history-bed.ts'
 import type { TestClient } from '../../../support/test-core.ts'

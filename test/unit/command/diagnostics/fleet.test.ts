@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { RespReader } from '../../../../shared/resp/reader.ts'
+import { RespReader } from '../../../../shared/protocol/resp/reader.ts'
 import { plain, type Plain } from '../../../support/ask.ts'
 import { TestCore, type TestClient } from '../../../support/test-core.ts'
 

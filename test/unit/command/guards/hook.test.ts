@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { CLOSES } from '../../../../server/client/close.ts'
 import type { HookHandler } from '../../../../server/hook/hook.ts'
-import type { PublishHookMessage } from '../../../../shared/publish-hook.ts'
+import type { PublishHookMessage } from '../../../../shared/protocol/hook/publish-hook.ts'
 import { LineClient } from '../../../support/history-bed.ts'
 import { nextTurn } from '../../../support/opened.ts'
 import { recordedLog } from '../../../support/recorded-log.ts'

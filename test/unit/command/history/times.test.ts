@@ -1,5 +1,9 @@
 import { expect, test } from 'vitest'
-import { NOT_A_POSITION, TIME_GAP, WRONG_TIME_UNIT } from '../../../../shared/position-errors.ts'
+import {
+  NOT_A_POSITION,
+  TIME_GAP,
+  WRONG_TIME_UNIT,
+} from '../../../../shared/protocol/position-errors.ts'
 import { HistoryBed } from '../../../support/history-bed.ts'
 import { nextTurn } from '../../../support/opened.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { RETRY_PING } from '../../../../shared/retry-window.ts'
+import { RETRY_PING } from '../../../../shared/protocol/retry-window.ts'
 import { coreWithUpstream } from '../../../support/fake-broker.ts'
 import { command, TestCore } from '../../../support/test-core.ts'
 import { tokenFor } from '../../../support/tokens.ts'

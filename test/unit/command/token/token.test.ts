@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { IDS_PER_NODE } from '../../../../shared/id.ts'
+import { IDS_PER_NODE } from '../../../../shared/base/id.ts'
 import { coreWithControl } from '../../../support/fake-control.ts'
 import { command, TestCore } from '../../../support/test-core.ts'
 import { payload, token, tokenFor } from '../../../support/tokens.ts'

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { isCovered } from '../../../../server/config/warnings/glob-coverage.ts'
-import { compileGlob } from '../../../../shared/glob.ts'
+import { compileGlob } from '../../../../shared/base/glob.ts'
 
 test.each([
   ['room:*', ['*'], true],

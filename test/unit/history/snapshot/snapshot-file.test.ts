@@ -12,7 +12,11 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import { comparePositions, formatPosition, parsePosition } from '../../../../shared/position.ts'
+import {
+  comparePositions,
+  formatPosition,
+  parsePosition,
+} from '../../../../shared/protocol/position.ts'
 import { folderWith } from '../../../support/folder.ts'
 import { LineClient } from '../../../support/history-bed.ts'
 import { recordedLog } from '../../../support/recorded-log.ts'

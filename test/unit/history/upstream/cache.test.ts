@@ -6,7 +6,7 @@ import { HistoryCache } from '../../../../server/history/upstream/cache.ts'
 import { historyNames } from '../../../../server/history/upstream/names.ts'
 import { Policy } from '../../../../server/history/upstream/policy.ts'
 import type { Registry } from '../../../../server/pubsub/registry.ts'
-import type { RespValue } from '../../../../shared/resp/types.ts'
+import type { RespValue } from '../../../../shared/protocol/resp/types.ts'
 import { FakeClock } from '../../../support/fake-clock.ts'
 import { settingsOf } from '../../../support/settings.ts'
 

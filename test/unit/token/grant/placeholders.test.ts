@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { JsonObject } from '../../../../shared/token/text.ts'
-import { compileGlob } from '../../../../shared/glob.ts'
+import { compileGlob } from '../../../../shared/base/glob.ts'
 import {
   expandRolePattern,
   fixedText,

@@ -1,4 +1,4 @@
-import { IDS_PER_NODE } from '../../../../shared/id.ts'
+import { IDS_PER_NODE } from '../../../../shared/base/id.ts'
 import { asciiJson } from '../../../../server/base/ascii-json.ts'
 import { describe, expect, test } from 'vitest'
 import { withDerivedId } from '../../../../server/token/revoke/collision.ts'

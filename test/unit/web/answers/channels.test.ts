@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { compileGlob } from '../../../../shared/glob.ts'
+import { compileGlob } from '../../../../shared/base/glob.ts'
 import { answerChannels, prefixOf } from '../../../../web/answers/channels.ts'
 
 const USERS = [

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { z } from 'zod'
-import type { Schema } from '../../../../shared/standard-schema.ts'
+import type { Schema } from '../../../../shared/base/standard-schema.ts'
 import { channelStore } from '../../../../web/store/channel-store.ts'
 import type { ChannelOptions } from '../../../../web/store/channel-store.ts'
 import { LINGER_MS } from '../../../../web/store/lingering-store.ts'

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { UNPROCESSABLE } from '../../../../shared/hook-health.ts'
-import type { PublishHook } from '../../../../shared/publish-hook.ts'
+import { UNPROCESSABLE } from '../../../../shared/protocol/hook/health.ts'
+import type { PublishHook } from '../../../../shared/protocol/hook/publish-hook.ts'
 import { verdictOf } from '../../../../server/hook/verdict.ts'
 import type { ConnectOptions } from '../../../../web/client/options.ts'
 import { TestServer, type TestHook } from '../../../../web/testing/index.ts'

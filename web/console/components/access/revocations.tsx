@@ -1,6 +1,6 @@
-import { undo } from '../../../../shared/access-tasks.ts'
-import { showId } from '../../../../shared/id.ts'
-import type { RespValue } from '../../../../shared/resp/types.ts'
+import { undo } from '../../../../shared/operations/access-tasks.ts'
+import { showId } from '../../../../shared/base/id.ts'
+import type { RespValue } from '../../../../shared/protocol/resp/types.ts'
 import { effectOf, type Phrase } from '../../model/access/effect.ts'
 import {
   parseRevocation,

@@ -1,4 +1,4 @@
-import { userOf, type Subject } from '../../../../shared/subject.ts'
+import { userOf, type Subject } from '../../../../shared/protocol/subject.ts'
 import { loginFailureText } from '../../model/access/denials.ts'
 import type { RevocationRow } from '../../model/access/revocations.ts'
 import { concerns, mergeTokenUser } from '../../model/access/token-user.ts'

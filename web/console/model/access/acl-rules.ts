@@ -1,5 +1,5 @@
-import { utf8Text } from '../../../../shared/bytes.ts'
-import type { RespValue } from '../../../../shared/resp/types.ts'
+import { utf8Text } from '../../../../shared/base/bytes.ts'
+import type { RespValue } from '../../../../shared/protocol/resp/types.ts'
 import { bytesOf, listOf, strictText } from '../reply.ts'
 
 /** Purpose of an ACL user, derived from its name. */

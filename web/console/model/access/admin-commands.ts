@@ -1,4 +1,4 @@
-import type { RespValue } from '../../../../shared/resp/types.ts'
+import type { RespValue } from '../../../../shared/protocol/resp/types.ts'
 import type { Command } from '../commands.ts'
 import { fieldsOf, listOf, recordOf, textOf } from '../reply.ts'
 

@@ -1,4 +1,4 @@
-import type { RespValue } from '../../../../shared/resp/types.ts'
+import type { RespValue } from '../../../../shared/protocol/resp/types.ts'
 import type { Answer } from '../answers.ts'
 import { fieldsOf, listOf } from '../reply.ts'
 

@@ -1,4 +1,4 @@
-import type { RespValue } from '../../../../shared/resp/types.ts'
+import type { RespValue } from '../../../../shared/protocol/resp/types.ts'
 import { countsOf, fieldsOf, listOf, recordOf } from '../reply.ts'
 
 /** Failed logins by ACL LOG entry ID: each reason with its count. */

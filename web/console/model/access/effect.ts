@@ -1,4 +1,4 @@
-import { userOf } from '../../../../shared/subject.ts'
+import { userOf } from '../../../../shared/protocol/subject.ts'
 import { showDate } from '../format.ts'
 import type { Holder, Restriction } from './revocations.ts'
 

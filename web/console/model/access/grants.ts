@@ -1,6 +1,6 @@
-import { byteString, utf8Bytes } from '../../../../shared/bytes.ts'
-import type { RespValue } from '../../../../shared/resp/types.ts'
-import { quoteText } from '../../../../shared/words.ts'
+import { byteString, utf8Bytes } from '../../../../shared/base/bytes.ts'
+import type { RespValue } from '../../../../shared/protocol/resp/types.ts'
+import { quoteText } from '../../../../shared/base/words.ts'
 import { listOf, recordOf, textOf } from '../reply.ts'
 import { compareRules, wordsOf, type RuleChange } from './acl-rules.ts'
 

@@ -1,5 +1,5 @@
 import { signal } from '@preact/signals'
-import type { RespValue } from '../../../../shared/resp/types.ts'
+import type { RespValue } from '../../../../shared/protocol/resp/types.ts'
 import type { Command } from '../commands.ts'
 import { listOf, textOf } from '../reply.ts'
 

@@ -1,5 +1,5 @@
-import type { RespValue } from '../../../../shared/resp/types.ts'
-import { subjectOf } from '../../../../shared/subject.ts'
+import type { RespValue } from '../../../../shared/protocol/resp/types.ts'
+import { subjectOf } from '../../../../shared/protocol/subject.ts'
 import type { Command } from '../commands.ts'
 import { fieldsOf } from '../reply.ts'
 import { wordsOf } from './acl-rules.ts'

@@ -6,8 +6,8 @@ import {
   signOut,
   type TaskCommand,
   type TimedOptions,
-} from '../../../../shared/access-tasks.ts'
-import type { RespValue } from '../../../../shared/resp/types.ts'
+} from '../../../../shared/operations/access-tasks.ts'
+import type { RespValue } from '../../../../shared/protocol/resp/types.ts'
 import { numberOf, recordOf } from '../reply.ts'
 
 /** The durations on offer: seconds, or empty for no end, and their labels. */

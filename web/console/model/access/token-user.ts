@@ -1,5 +1,5 @@
-import type { RespValue } from '../../../../shared/resp/types.ts'
-import type { Subject } from '../../../../shared/subject.ts'
+import type { RespValue } from '../../../../shared/protocol/resp/types.ts'
+import type { Subject } from '../../../../shared/protocol/subject.ts'
 import { listOf, numberOf, recordOf, textOf } from '../reply.ts'
 import type { RevocationRow } from './revocations.ts'
 

@@ -1,4 +1,4 @@
-import type { RespValue } from '../../../../shared/resp/types.ts'
+import type { RespValue } from '../../../../shared/protocol/resp/types.ts'
 import { bytesOf, fieldsOf, listOf, recordOf } from '../reply.ts'
 
 export interface KeptMessage {

@@ -1,4 +1,4 @@
-import type { RespValue } from '../../../../shared/resp/types.ts'
+import type { RespValue } from '../../../../shared/protocol/resp/types.ts'
 import { showPayload } from '../format.ts'
 import { bytesOf, listOf, pairsOf, textOf } from '../reply.ts'
 

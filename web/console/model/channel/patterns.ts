@@ -1,4 +1,4 @@
-import { byteString } from '../../../../shared/bytes.ts'
+import { byteString } from '../../../../shared/base/bytes.ts'
 import type { Answer } from '../answers.ts'
 import { bytesOf, numberOf, pairsOf } from '../reply.ts'
 

@@ -1,4 +1,4 @@
-import type { RespValue } from '../../../../shared/resp/types.ts'
+import type { RespValue } from '../../../../shared/protocol/resp/types.ts'
 import { bytesOf, fieldsOf, labelOf, numberOf, recordOf } from '../reply.ts'
 
 /** The limits of a `history` rule. */

@@ -1,5 +1,5 @@
-import { byteString } from '../../../../shared/bytes.ts'
-import type { RespValue } from '../../../../shared/resp/types.ts'
+import { byteString } from '../../../../shared/base/bytes.ts'
+import type { RespValue } from '../../../../shared/protocol/resp/types.ts'
 import type { SubscriptionKind } from '../../../client/types.ts'
 import { sumCounts } from '../answers.ts'
 import { bytesOf, countsOf, fieldsOf, listOf, recordOf } from '../reply.ts'

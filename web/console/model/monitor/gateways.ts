@@ -1,4 +1,4 @@
-import type { RespValue } from '../../../../shared/resp/types.ts'
+import type { RespValue } from '../../../../shared/protocol/resp/types.ts'
 import { plural, showSeconds } from '../format.ts'
 import { listOf, numberOf, recordOf, textOf } from '../reply.ts'
 

@@ -1,4 +1,4 @@
-import type { RespValue } from '../../../../shared/resp/types.ts'
+import type { RespValue } from '../../../../shared/protocol/resp/types.ts'
 import type { Command } from '../commands.ts'
 import type { Answer } from '../answers.ts'
 import { countsOf, numberOf, tableOf } from '../reply.ts'

@@ -1,5 +1,5 @@
 import { computed, signal } from '@preact/signals'
-import type { RespValue } from '../../../../shared/resp/types.ts'
+import type { RespValue } from '../../../../shared/protocol/resp/types.ts'
 import type { Answer } from '../answers.ts'
 import type { Command } from '../commands.ts'
 import type { Fleet } from '../fleet.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import { readSubprotocols } from '../../../../../shared/subprotocol.ts'
+import { readSubprotocols } from '../../../../../shared/protocol/subprotocol.ts'
 import {
   RespcastError,
   type ConnectOptions,

@@ -11,8 +11,8 @@
  * - `server.randomValue = 0.5`: what the client draws. At 0 there is no jitter.
  * - `await settle()`: lets promises run, where none of the above did.
  */
-import type { RespValue } from '../../../../../shared/resp/types.ts'
-import { RespReader } from '../../../../../shared/resp/reader.ts'
+import type { RespValue } from '../../../../../shared/protocol/resp/types.ts'
+import { RespReader } from '../../../../../shared/protocol/resp/reader.ts'
 import {
   connect,
   type ConnectOptions,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { RespValue } from '../../../../../shared/resp/types.ts'
+import type { RespValue } from '../../../../../shared/protocol/resp/types.ts'
 import { Permissions } from '../../../../../web/console/model/access/permissions.ts'
 import { Fleet } from '../../../../../web/console/model/fleet.ts'
 import type { Gateway } from '../../../../../web/console/model/monitor/gateways.ts'

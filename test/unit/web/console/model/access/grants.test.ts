@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { RespReader } from '../../../../../../shared/resp/reader.ts'
+import { RespReader } from '../../../../../../shared/protocol/resp/reader.ts'
 import { splitRules } from '../../../../../../web/console/model/access/acl-rules.ts'
 import {
   compareGrants,

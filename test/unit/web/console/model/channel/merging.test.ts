@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import type { RespValue } from '../../../../../../shared/resp/types.ts'
+import type { RespValue } from '../../../../../../shared/protocol/resp/types.ts'
 import { mergeFollowers } from '../../../../../../web/console/model/channel/followers.ts'
 import { mergePatterns } from '../../../../../../web/console/model/channel/patterns.ts'
 import { mergeChannel } from '../../../../../../web/console/model/monitor/activity.ts'

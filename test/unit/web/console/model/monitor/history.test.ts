@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { RespValue } from '../../../../../../shared/resp/types.ts'
+import type { RespValue } from '../../../../../../shared/protocol/resp/types.ts'
 import {
   capacityFinding,
   deliveryLagFinding,

@@ -1,0 +1,100 @@
+// Validates what the backend publishes to declared channels.
+
+import { bytesIn } from '../../../shared/base/bytes.ts'
+import type { NamedEvent } from '../../../shared/protocol/named-events.ts'
+import { badArgument } from '../../../shared/operations/error.ts'
+import type { BatchMessage, OperationMethods } from '../../../shared/operations/methods.ts'
+import { reportUnawaited } from '../../../shared/base/unawaited.ts'
+import { emitMethod } from '../emit.ts'
+import type { HookFunction } from '../hook-call.ts'
+import type { HookHandler, HookMethod, HookOptions } from '../hook.ts'
+import { andThen, encode, serialize, type Encoded, type Eventually } from './encode.ts'
+import { matchChannel, noFamilyText, type Family } from './family.ts'
+import { reportingUnvalidated, validating } from './validating.ts'
+
+/**
+ * Replaces the publishing methods of a backend, and keeps the others.
+ *
+ * @param report Gets the error of a call that is not awaited.
+ * @param publishEvent Sends the messages of `emit`.
+ */
+export function withChannels(
+  raw: Pick<OperationMethods, 'publish' | 'publishBatch'> & { readonly hook: HookMethod },
+  families: readonly Family[],
+  report: (error: unknown) => void,
+  publishEvent = raw.publish,
+): object {
+  const publish: OperationMethods['publish'] = async (channel, data, options) => {
+    const payload = payloadOf(families, channel, data)
+    // With a synchronous schema, calls that are not awaited keep their order.
+    return raw.publish(channel, payload instanceof Promise ? await payload : payload, options)
+  }
+  const publishBatch: OperationMethods['publishBatch'] = async (messages, options) => {
+    if (!Array.isArray(messages)) throw badArgument('messages', 'must be an array')
+    const encoded: BatchMessage[] = []
+    for (const [at, message] of (messages as readonly BatchMessage[]).entries()) {
+      const payload = payloadOf(families, message?.channel, message?.payload, `messages[${at}].`)
+      encoded.push({ ...message, payload: payload instanceof Promise ? await payload : payload })
+    }
+    return raw.publishBatch(encoded, options)
+  }
+  const hook = (decide: HookFunction = () => undefined, options?: HookOptions): HookHandler =>
+    raw.hook(typeof decide === 'function' ? validating(families, decide) : decide, options)
+  return {
+    ...raw,
+    publish: (...args: Parameters<typeof publish>) => reportUnawaited(publish(...args), report),
+    publishBatch: (...args: Parameters<typeof publishBatch>) =>
+      reportUnawaited(publishBatch(...args), report),
+    emit: emitMethod(publishEvent, report, (...args) => eventPayloads(families, ...args)),
+    hook,
+    raw: { ...raw, hook: reportingUnvalidated(families, raw.hook) },
+  }
+}
+
+/** @param path Precedes the argument's name in errors. */
+function payloadOf(
+  families: readonly Family[],
+  channel: unknown,
+  data: unknown,
+  path = '',
+): Eventually<string | Uint8Array> {
+  const family = familyOf(families, channel, path)
+  const accept = (encoded: Encoded): string => jsonIn(encoded, family, path)
+  if (family.bytes) return bytesIn(data) ?? accept({ problem: 'must be bytes' })
+  return andThen(encode(family, data), accept)
+}
+
+/** Runs each schema once, however many channels share it. */
+function eventPayloads(
+  families: readonly Family[],
+  channels: readonly string[],
+  message: NamedEvent,
+): Eventually<string[]> {
+  const targets = channels.map((channel) => familyOf(families, channel))
+  const results = new Map<object, Eventually<Encoded>>()
+  const all = targets.map((family) => {
+    if (!family.events && (family.bytes || family.schema))
+      return { problem: 'cannot be an event: declare events' }
+    const key = family.events?.get(message.event) ?? family
+    const result =
+      results.get(key) ?? (family.events ? encode(family, message) : serialize(message))
+    results.set(key, result)
+    return result
+  })
+  const isReady = all.every((each): each is Encoded => !(each instanceof Promise))
+  return andThen(isReady ? all : Promise.all(all.map(async (each) => each)), (list: Encoded[]) =>
+    list.map((encoded, at) => jsonIn(encoded, targets[at] as Family)),
+  )
+}
+
+function familyOf(families: readonly Family[], channel: unknown, path = ''): Family {
+  if (typeof channel !== 'string') throw badArgument(`${path}channel`, 'must be a string')
+  const match = matchChannel(families, channel)
+  if (match) return match.family
+  throw badArgument(`${path}channel`, `${JSON.stringify(channel)} ${noFamilyText(families)}`)
+}
+
+function jsonIn(encoded: Encoded, { template }: Family, path = ''): string {
+  if ('json' in encoded) return encoded.json
+  throw badArgument(`${path}payload`, `for '${template}' ${encoded.problem}`)
+}

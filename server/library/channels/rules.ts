@@ -1,0 +1,30 @@
+import { compileGlob } from '../../../shared/base/glob.ts'
+import { yesOrNo } from '../../../shared/operations/fields.ts'
+import type { Family } from './family.ts'
+import type { HistoryOptions } from './types.ts'
+
+/**
+ * The words of the `history` lines of declared channels. The first matching rule applies, and a `*` also matches colons. So templates
+ * with more segments come first, and one without history gets `count 0` if the rule of a shorter one would keep its messages.
+ */
+export function historyRules(families: readonly Family[]): Map<Family, string[]> {
+  const rules = new Map<Family, string[]>()
+  for (const family of families.toSorted((a, b) => b.segments.length - a.segments.length)) {
+    const { glob, history, segments } = family
+    const isShadowed = families.some(
+      (other) =>
+        other.history &&
+        other.segments.length < segments.length &&
+        compileGlob(other.glob).mayOverlap(compileGlob(glob)),
+    )
+    if (!history && !isShadowed) continue
+    const given: HistoryOptions = history === true ? {} : history || { count: 0 }
+    // Receivers cannot trust a name in a page's payload.
+    const options = Object.entries({ ...given, sender: given.sender ?? (family.publish && true) })
+    const words = options.flatMap(([name, value]: [string, number | boolean | undefined]) =>
+      value === undefined ? [] : [name, typeof value === 'number' ? `${value}` : yesOrNo(value)],
+    )
+    rules.set(family, [glob, ...words])
+  }
+  return rules
+}

@@ -1,0 +1,45 @@
+import { readHookAnswer } from '../../../shared/protocol/hook/answer.ts'
+import type {
+  PublishHookAnswer,
+  PublishHookMessage,
+} from '../../../shared/protocol/hook/publish-hook.ts'
+import type { HookFunction } from '../hook-call.ts'
+import type { HookMethod } from '../hook.ts'
+import { encodeFromPage } from './encode.ts'
+import { matchChannel, type Family } from './family.ts'
+
+/** Lets a hook see only messages that their channel's schema accepts, in the form that the schema returns. */
+export function validating<Message extends PublishHookMessage>(
+  families: readonly Family[],
+  hook: (message: Message) => unknown,
+): (message: Message) => Promise<PublishHookAnswer> {
+  return async (message) => {
+    const { family } = matchChannel(families, message.channel) ?? {}
+    if (!family?.schema) return readHookAnswer(await hook(message))
+    const text = message.b64payload === undefined ? message.payload : undefined
+    const encoded = await encodeFromPage(family, text)
+    if ('problem' in encoded) return { reject: `The message ${encoded.problem}` }
+    const answer = readHookAnswer(await hook({ ...message, payload: encoded.json }))
+    return Object.values(answer).some((each) => each !== undefined)
+      ? answer
+      : { payload: encoded.json }
+  }
+}
+
+/** Makes `raw.hook` report, once for each family, that it gets messages without running their schema. */
+export function reportingUnvalidated(families: readonly Family[], hook: HookMethod): HookMethod {
+  const reported = new Set<Family>()
+  return (decide, options) => {
+    const reporting: HookFunction = (message) => {
+      const { family } = matchChannel(families, message.channel) ?? {}
+      if (family?.schema && !reported.has(family)) {
+        reported.add(family)
+        console.warn(
+          `respcast: raw.hook() skips the schema of '${family.template}'. Use hook() to validate pages' messages.`,
+        )
+      }
+      return decide(message)
+    }
+    return hook(typeof decide === 'function' ? reporting : decide, options)
+  }
+}

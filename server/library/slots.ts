@@ -1,0 +1,69 @@
+import { monotonicMs, sleep } from '../../shared/base/clock.ts'
+
+/** A slot ends by itself, so that slow calls block no others. */
+const LEASE_MS = 1_000
+
+interface Slot {
+  untilMs: number
+  wake?: AbortController
+}
+
+/** Limits the calls in flight. `fetch` opens a connection for each, so a burst would exceed the server's connection limits. */
+export class Slots {
+  readonly #size: number
+  readonly #taken = new Set<Slot>()
+  /** Oldest first. */
+  readonly #waiting = new Set<Slot>()
+
+  constructor(size: number) {
+    this.#size = size
+  }
+
+  /**
+   * Runs a call once it has a slot.
+   *
+   * @param deadlineMs Returns the end of the wait, which may move.
+   * @param late Runs instead of the call at that time.
+   * @throws The reason of the signal.
+   */
+  async run<Result>(
+    call: () => Promise<Result>,
+    deadlineMs: () => number,
+    late: () => Result,
+    signal: AbortSignal | undefined,
+  ): Promise<Result> {
+    const slot: Slot = { untilMs: 0 }
+    const wake = (): void => slot.wake?.abort()
+    this.#waiting.add(slot)
+    signal?.addEventListener('abort', wake)
+    try {
+      for (this.#grant(); this.#waiting.has(slot); this.#grant()) {
+        signal?.throwIfAborted()
+        slot.wake = new AbortController()
+        await sleep(Math.min(LEASE_MS, deadlineMs() - monotonicMs()), slot.wake.signal)
+        if (monotonicMs() >= deadlineMs()) return late()
+      }
+      return await call()
+    } finally {
+      signal?.removeEventListener('abort', wake)
+      this.#waiting.delete(slot)
+      this.#taken.delete(slot)
+      this.#grant()
+    }
+  }
+
+  #grant(): void {
+    const nowMs = monotonicMs()
+    for (const slot of this.#taken) {
+      if (slot.untilMs > nowMs) break
+      this.#taken.delete(slot)
+    }
+    for (const slot of this.#waiting) {
+      if (this.#taken.size >= this.#size) return
+      this.#waiting.delete(slot)
+      this.#taken.add(slot)
+      slot.untilMs = nowMs + LEASE_MS
+      slot.wake?.abort()
+    }
+  }
+}

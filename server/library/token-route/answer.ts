@@ -1,0 +1,177 @@
+import { badArgument } from '../../../shared/operations/error.ts'
+import { MAX_PATTERNS } from '../../../shared/token/claims.ts'
+import { digestOf } from '../../../shared/token/signer.ts'
+import { largePageLines, statusOf } from '../../../shared/token/status.ts'
+import {
+  callbackBudget,
+  DEFAULT_CONCURRENCY,
+  runIn,
+  type Claimant,
+} from '../channels/callback-budget.ts'
+import type { Warn } from '../channels/decide.ts'
+import type { Family } from '../channels/family.ts'
+import type { ChannelRouteOptions } from '../channels/types.ts'
+import { monotonicMs } from '../../../shared/base/clock.ts'
+import { checkedGrants, checkedUser, type TokenIssuer } from '../token-issuer.ts'
+import type { Grants, TokenMethod } from '../token.ts'
+import { draftOf } from './draft.ts'
+import { mayExtend } from './extension.ts'
+import { grantsFor, isTooLarge, largestToken, type Draft } from './fit.ts'
+import { GUEST_PREFIX, guestOf } from './guests.ts'
+import { ageMsOf, pathOf, watchDisconnect } from './incoming.ts'
+import { bodyReader } from './request-body.ts'
+
+/** The client has given up on an older request. */
+const MAX_AGE_MS = 30_000
+
+/** The refresh of a token with less time left has the priority of a new channel. */
+const URGENT_MS = 120_000
+
+const LIMITED =
+  `a page wants more channels than its token can hold, so the extra ones fail. The limit is ${MAX_PATTERNS} channels, if the server has ` +
+  largePageLines().join(' and ')
+
+const SHEDDING =
+  "the token route answers 503, because its callbacks are too slow for the requests. Pages will ask again. If the database has capacity to spare, raise the route's concurrency"
+
+/** The response of the token route. */
+export type Reply = readonly [status: number, text: string, headers?: Record<string, string>]
+
+const SIGNED_OUT: Reply = [401, '']
+const BUSY: Reply = [
+  503,
+  'the token route is busy',
+  { 'retry-after': '2', 'access-control-expose-headers': 'retry-after' },
+]
+
+/** One token route. */
+export interface Route {
+  readonly issuer: TokenIssuer
+  readonly warn: Warn
+  readonly families: readonly Family[] | undefined
+  readonly options: ChannelRouteOptions<unknown>
+}
+
+interface Call extends Route {
+  readonly request: unknown
+  readonly issue: TokenMethod
+  readonly readBody: ReturnType<typeof bodyReader>
+}
+
+/** Answers a request for a token. */
+export async function answer(route: Route, request: unknown): Promise<Reply> {
+  const ageMs = ageMsOf(request)
+  if (ageMs > MAX_AGE_MS) return [408, 'the request took too long to reach the token route']
+  // Dated before any lookup, so that a revocation during one covers this token.
+  const call = {
+    ...route,
+    request,
+    issue: route.issuer.begin(ageMs),
+    readBody: bodyReader(request),
+  }
+  if (!route.families) return answerByGrants(call)
+  const gone = new AbortController()
+  const stopWatching = watchDisconnect(request, () => gone.abort())
+  const reply = await answerByCallbacks(call, route.families, gone.signal).finally(stopWatching)
+  if (reply === BUSY && !gone.signal.aborted) route.warn(SHEDDING)
+  return reply
+}
+
+async function answerByGrants(call: Call): Promise<Reply> {
+  const { options, request } = call
+  const id = await options.user(request)
+  if (!id) return SIGNED_OUT
+  const user = checkedUser(id)
+  const grants = checkedGrants(await options.grants?.(user, request))
+  return minted(call, user, { grants, names: [], failed: [] })
+}
+
+async function answerByCallbacks(
+  call: Call,
+  families: readonly Family[],
+  signal: AbortSignal,
+): Promise<Reply> {
+  const { issuer, options, request, warn } = call
+  const { concurrency = DEFAULT_CONCURRENCY } = options
+  // First, so that a slow sender holds no slot.
+  const reading = call.readBody()
+  await reading.catch(() => undefined)
+  const budget = callbackBudget()
+  const unknown: Claimant = {
+    user: undefined,
+    sinceMs: monotonicMs(),
+    concurrency,
+    signal,
+    waits: new Set(),
+  }
+  signal.addEventListener('abort', () => unknown.waits.forEach((wait) => wait.abort()))
+  // No template has a space, so these lookups are families of their own.
+  const userSlot = await budget.take('option user', unknown)
+  if (!userSlot) return BUSY
+  const id = await runIn(userSlot, () => options.user(request))
+  const hasGuests = families.some(({ guests }) => guests)
+  if (!id && !hasGuests) return SIGNED_OUT
+  const body = await reading
+  if ('status' in body) return [body.status, body.text]
+
+  const sent = body.token === undefined ? undefined : await issuer.read(body.token)
+  // A user whose session has ended must not go on as a guest.
+  if (!id && sent && !statusOf(sent.payload).guest) return SIGNED_OUT
+  const guest = id ? undefined : await guestOf(body.guest ?? statusOf(sent?.payload).guest)
+  const user = guest?.id ?? checkedUser(id)
+  if (hasGuests && !guest && user.startsWith(GUEST_PREFIX))
+    throw badArgument('user', `must not begin with ${GUEST_PREFIX}, which is reserved for guests`)
+  // A visitor can have any number of ids, so all guests share one user's slots.
+  const claimant = { ...unknown, user: guest ? GUEST_PREFIX : user }
+
+  let own: Grants = {}
+  if (options.grants && !guest) {
+    const slot = await budget.take('option grants', claimant)
+    if (!slot) return BUSY
+    own = checkedGrants(await runIn(slot, () => options.grants?.(user, request)))
+  }
+  const route = await digestOf(
+    [pathOf(request), ...families.map(({ template, presence }) => `${template} ${presence}`)].join(
+      ' ',
+    ),
+    9,
+  )
+  const base = sent && mayExtend(sent, { route, user, own }) ? sent : undefined
+  const canWait = body.check === true && base !== undefined && base.leftMs() > URGENT_MS
+  const draft = await draftOf(
+    families,
+    { names: body.channels, own, base, check: body.check },
+    { user: guest ? null : user, request, budget, claimant: { ...claimant, canWait }, warn },
+  )
+  if (!draft) return BUSY
+  return minted(call, user, {
+    ...draft,
+    status: { ...draft.status, extend: route, guest: guest?.secret },
+  })
+}
+
+/** Signs a draft, with as many of its names as fit. */
+async function minted(
+  { families, issue, readBody, warn }: Call,
+  user: string,
+  given: Draft,
+): Promise<Reply> {
+  const mint = given.base?.extend ?? ((grants: Grants) => issue(user, grants))
+  let draft = given
+  let count = Math.min(draft.names.length, MAX_PATTERNS)
+  if (count < draft.names.length) warn(LIMITED)
+  try {
+    return [200, await mint(grantsFor(draft, count))]
+  } catch (error) {
+    if (!isTooLarge(error)) throw error
+    const body = families ? undefined : await readBody().catch(() => undefined)
+    if (body && 'channels' in body)
+      [draft, count] = [{ ...draft, names: body.channels }, body.channels.length]
+    // Channels matter more than what the client needs to extend the token.
+    const { extend: _extend, rights: _rights, ...status } = draft.status ?? {}
+    const largest = await largestToken({ ...draft, status }, count, mint)
+    if (largest === undefined) throw error
+    if (largest.count < count) warn(LIMITED, (error as Error).message)
+    return [200, largest.token]
+  }
+}

@@ -1,0 +1,95 @@
+// Reads what the token route needs from the request objects of different frameworks.
+
+import { monotonicMs } from '../../../shared/base/clock.ts'
+
+/** The used part of a Node.js request. */
+interface NodeRequest {
+  readonly url?: unknown
+  readonly originalUrl?: unknown
+  /** With HTTP/2. */
+  readonly stream?: object
+  readonly socket?: {
+    readonly destroyed?: boolean
+    once?(event: 'close', listener: () => void): unknown
+    off?(event: 'close', listener: () => void): unknown
+  } | null
+}
+
+/** The places where frameworks keep the request of their runtime. */
+interface Wrapper {
+  /** SvelteKit, Astro and React Router. */
+  readonly request?: unknown
+  /** Fastify. */
+  readonly raw?: unknown
+  /** Hono and Koa. */
+  readonly req?: { readonly raw?: unknown }
+  /** Hono on Node.js. */
+  readonly env?: { readonly incoming?: unknown }
+  /** SvelteKit on Node.js. */
+  readonly platform?: { readonly req?: unknown }
+}
+
+/** The standard `Request` in a handler's argument. */
+export function webRequestOf(incoming: unknown): Request | undefined {
+  const { request, req } = Object(incoming) as Wrapper
+  return [incoming, request, req?.raw].find((each): each is Request => 'bodyUsed' in Object(each))
+}
+
+function nodeRequestOf(incoming: unknown): NodeRequest | undefined {
+  const { raw, req, env, platform } = Object(incoming) as Wrapper
+  return [incoming, raw, req, env?.incoming, platform?.req].find(
+    (each): each is NodeRequest => 'httpVersion' in Object(each),
+  )
+}
+
+/** The path of a request, without its query. */
+export function pathOf(incoming: unknown): string {
+  const node = nodeRequestOf(incoming)
+  const url = webRequestOf(incoming)?.url ?? node?.originalUrl ?? node?.url
+  return typeof url === 'string' ? url.replaceAll(/^\w+:\/\/[^/]*|\?.*/gs, '') : ''
+}
+
+/** Calls `gone` if the client disconnects, or already has. @returns A function that stops watching. */
+export function watchDisconnect(incoming: unknown, gone: () => void): () => void {
+  const signal = webRequestOf(incoming)?.signal
+  const node = nodeRequestOf(incoming)
+  const socket = (node?.stream as NodeRequest['socket']) ?? node?.socket
+  if (signal?.aborted || socket?.destroyed) gone()
+  signal?.addEventListener('abort', gone)
+  socket?.once?.('close', gone)
+  return () => {
+    signal?.removeEventListener('abort', gone)
+    socket?.off?.('close', gone)
+  }
+}
+
+interface DiagnosticsChannels {
+  subscribe(name: string, listener: (message: { request?: object; stream?: object }) => void): void
+}
+
+let arrivals: WeakMap<object, number> | undefined
+
+/** Starts to note when Node.js receives each request. A middleware may read the session long before it calls the route. */
+export function noteArrivals(): void {
+  if (arrivals) return
+  const noted = (arrivals = new WeakMap<object, number>())
+  const runtime = (globalThis as { process?: { getBuiltinModule?(name: string): unknown } }).process
+  try {
+    const channels = runtime?.getBuiltinModule?.('node:diagnostics_channel') as
+      | DiagnosticsChannels
+      | undefined
+    for (const name of ['http.server.request.start', 'http2.server.stream.start'])
+      channels?.subscribe(name, (message) =>
+        noted.set(message.request ?? message.stream ?? message, monotonicMs()),
+      )
+  } catch {
+    // An edge runtime has no such requests, and its stand-in for `process` throws.
+  }
+}
+
+/** The time since the headers of a request arrived; 0 if that is unknown. */
+export function ageMsOf(incoming: unknown): number {
+  const node = nodeRequestOf(incoming)
+  const atMs = node && (arrivals?.get(node) ?? arrivals?.get(node.stream ?? node))
+  return atMs === undefined ? 0 : monotonicMs() - atMs
+}

@@ -1,0 +1,149 @@
+import { getEventListeners } from 'node:events'
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
+import { publish as operation } from '../../../shared/operations/publish.ts'
+import { Dice } from '../../support/dice.ts'
+import { after, backendOf, echoes, hangs, messagesOf, refuses, resets, works } from './bed.ts'
+
+beforeEach(() => void vi.useFakeTimers())
+afterEach(() => void vi.useRealTimers())
+
+const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms))
+const sizesOf = (requests) => requests.map(({ payloads }) => payloads.length)
+const times = (length, make) => Array.from({ length }, (_, at) => make(at))
+
+test.each([
+  [1, {}, [1]],
+  [300, {}, [128, 128, 44]],
+  [3, { autoBatch: false }, [1, 1, 1]],
+])(
+  '%i concurrent publishes with %j need no timer, and requests of %j',
+  async (count, options, sizes) => {
+    const { publish, requests } = backendOf([works], options)
+    await Promise.all(times(count, () => publish('a', 'x')))
+    expect(sizesOf(requests)).toEqual(sizes)
+  },
+)
+
+test.each([
+  [32, [1, 1, 10, 10, 8]],
+  [1, [1, 29]],
+])(
+  'with concurrency %i, a publish each millisecond to a distant server makes requests of %j',
+  async (concurrency, sizes) => {
+    const { publish, requests } = backendOf([(init) => sleep(100).then(() => works(init))], {
+      concurrency,
+    })
+    for (let at = 0; at < 30; at++) await after(1, publish('a', 'x'))
+    await vi.advanceTimersByTimeAsync(1000)
+    expect(sizesOf(requests)).toEqual(sizes)
+  },
+)
+
+test('a timeout and a signal end only their own call, which is not sent again', async () => {
+  const lost = (init) => sleep(100).then(() => resets(init))
+  const { publish, requests } = backendOf([
+    (init) =>
+      (init.body?.includes('late') ? lost : init.body?.includes('kept') ? works : hangs)(init),
+  ])
+  const [early, late, never] = times(3, () => new AbortController())
+  const calls = [
+    publish('a', 'early', { signal: early.signal }),
+    publish('a', 'late', { signal: late.signal }),
+    publish('a', 'kept', { signal: never.signal }),
+    publish('a', 'hurried', { timeoutMs: 2 }),
+  ].map((call) => call.catch((error) => error.code ?? error))
+  early.abort('early')
+  setTimeout(() => late.abort('late'), 50)
+  expect(await after(50, Promise.all(calls.toSpliced(2, 1)))).toEqual(['early', 'late', 'UNKNOWN'])
+  expect(await after(5000, calls[2])).toBe(1)
+  const shared = requests.filter(({ payloads }) => payloads.includes('kept'))
+  expect(shared.map(({ payloads }) => payloads)).toEqual([['late', 'kept'], ['kept']])
+  expect(shared[1].headers['idempotency-key']).toBe(`${shared[0].headers['idempotency-key']}/1`)
+  expect(getEventListeners(never.signal, 'abort')).toEqual([])
+})
+
+test('on workerd, calls wait for no request of an earlier task', async () => {
+  vi.stubGlobal('WebSocketPair', {})
+  onTestFinished(() => vi.unstubAllGlobals())
+  const { publish, requests } = backendOf([hangs], { concurrency: 1 })
+  for (let task = 0; task < 4; task++)
+    await after(0, Promise.all(times(3, () => publish('a', 'x'))))
+  expect(sizesOf(requests)).toEqual([3, 3, 3, 3])
+})
+
+test.each([
+  [{}, { code: 'UNKNOWN', retry: false }],
+  [{ id: 'mine' }, { code: 'UNREACHABLE', retry: true }],
+])('an outage between the parts of a batch with %j gives %j', async (more, error) => {
+  const { publishBatch, requests } = backendOf([
+    (init) => (requests.length > 1 ? refuses : works)(init),
+  ])
+  const call = publishBatch(times(300, () => ({ channel: 'a', payload: 'x', ...more })))
+  expect(await after(5000, call)).toMatchObject({
+    ...error,
+    receivers: times(300, (at) => (at < 128 ? 1 : null)),
+  })
+})
+
+/** Runs the real operation over a store of ids, behind a proxy that loses requests and responses. A payload is its own receiver count. */
+function faultyServer(dice, isOld) {
+  const [ids, arrived] = [new Map(), []]
+  async function send([, id, channel, payload]) {
+    const fail = (message) => ({ type: 'error', message })
+    if (channel === 'denied') return fail('NOPERM denied')
+    if (dice.oneIn(40)) return fail('TRYAGAIN not published')
+    if (!ids.has(id)) arrived.push(ids.set(id, payload).get(id))
+    if (ids.get(id) !== payload) return fail('KEYREUSED')
+    return dice.oneIn(40) ? fail('TRYAGAIN no reply') : Number(payload)
+  }
+  async function serve(init) {
+    if (init.method !== 'POST') return works(init)
+    await sleep(dice.below(30))
+    if (init.body.length > 1500) return echoes(413)(init)
+    if (messagesOf(init).some(({ channel }) => channel === 'blocked')) return echoes(403)(init)
+    if (dice.oneIn(10)) return dice.pick([refuses, hangs])(init)
+    const response = await operation
+      .run({ send, defaultId: init.headers['idempotency-key'] }, JSON.parse(init.body))
+      .then(
+        (result) => Response.json(result),
+        (error) =>
+          Response.json(
+            { error: { ...error.toJSON(), ...(isOld && { errors: undefined }) } },
+            { status: error.retry ? 503 : 400 },
+          ),
+      )
+    return dice.oneIn(6) ? dice.pick([resets, hangs, echoes(502), echoes(429)])(init) : response
+  }
+  return { serve, arrived }
+}
+
+test.each(times(12, (seed) => seed + 1))(
+  'under faults, each call has its own outcome, and no message arrives twice (seed %i)',
+  async (seed) => {
+    const dice = new Dice(seed)
+    const random = vi.spyOn(Math, 'random').mockImplementation(() => dice.unit())
+    onTestFinished(() => random.mockRestore())
+    const { serve, arrived } = faultyServer(dice, seed % 2 === 0)
+    const { publish } = backendOf([serve, serve, serve], { timeoutMs: 600_000 })
+    const starts = times(4, (at) => sleep(at * 7))
+    const calls = times(150, async (at) => {
+      const kind = dice.oneIn(10) ? dice.pick(['denied', 'blocked', 'invalid', 'aborted']) : 'good'
+      const abort = new AbortController()
+      if (kind === 'aborted') setTimeout(() => abort.abort({ code: 'aborted' }), dice.below(100))
+      await dice.pick(starts)
+      const options = { signal: abort.signal, ...(dice.oneIn(5) && { id: `own ${at}` }) }
+      const outcome = await publish(kind, kind === 'invalid' ? undefined : `${at}`, options).catch(
+        (error) => (error.cause ?? error).code,
+      )
+      return { at, kind, outcome }
+    })
+    const outcomes = await after(600_000, Promise.all(calls))
+    const wrong = outcomes.filter(({ at, kind, outcome }) => {
+      const code = { denied: 'NOPERM', blocked: 'BADRESPONSE', invalid: 'BADREQUEST' }[kind]
+      if (kind === 'aborted' && outcome === kind) return false
+      return outcome !== (code ?? at) || arrived.includes(`${at}`) !== !code
+    })
+    expect(wrong).toEqual([])
+    expect(new Set(arrived).size).toBe(arrived.length)
+  },
+)

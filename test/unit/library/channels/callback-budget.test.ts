@@ -1,0 +1,118 @@
+import { AsyncLocalStorage } from 'node:async_hooks'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { createBackend, defineChannels } from '../../../../server/library/index.ts'
+import { grantsOf, printedLines } from '../../../support/declared.ts'
+
+/** The callbacks that have started, and that end only when a test says so. */
+let hung
+const hang = (user, _parameters, { signal } = {}) =>
+  new Promise((end) => hung.push({ user, signal, end }))
+const pass = (seconds) => vi.advanceTimersByTimeAsync(seconds * 1000)
+const names = (family, count) => Array.from({ length: count }, (_, at) => `${family}:${at}`)
+
+beforeEach(() => {
+  hung = []
+  printedLines()
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
+  // Otherwise another thread would decide the order of the requests.
+  vi.spyOn(crypto.subtle, 'digest').mockResolvedValue(new ArrayBuffer(32))
+})
+
+afterEach(async () => {
+  await pass(6)
+  for (const { end } of hung) end(false)
+  await pass(0)
+  vi.useRealTimers()
+  vi.unstubAllGlobals()
+  vi.restoreAllMocks()
+})
+
+/** Makes a backend for each request, as serverless code does. */
+function ask(user, wanted, { subscribe = hang, body, ...options } = {}) {
+  const channels = defineChannels({ 'a:{id}': { subscribe }, 'b:{id}': { subscribe } })
+  const backend = createBackend({ env: { RESPCAST_JWT_SECRET: 'x'.repeat(32) }, channels })
+  return backend.tokenRoute({ user: () => user, ...options })({
+    body: { channels: wanted, ...body },
+  })
+}
+
+const works = { subscribe: async () => true }
+const granted = async (response) => grantsOf(await (await response).text()).subscribe
+const crowd = (options) => names('user', 40).map((user) => ask(user, names('a', 10), options))
+
+test.each([
+  [undefined, 16],
+  [100, 50],
+])(
+  'with concurrency %s, a family that hangs holds %i slots, also after its timeouts, and others work',
+  async (concurrency, slots) => {
+    const responses = crowd({ concurrency })
+    await pass(6)
+    const shed = await ask('ann', ['a:1'], { concurrency })
+    expect([shed.status, shed.headers.get('retry-after'), (await responses[39]).status]).toEqual([
+      503,
+      '2',
+      503,
+    ])
+    expect(hung.map(({ signal }) => signal.aborted)).toEqual(
+      Array.from({ length: slots }, () => true),
+    )
+    expect(await granted(ask('ann', ['a:1', 'b:1'], { ...works, concurrency }))).toEqual(['b:1'])
+  },
+)
+
+test("one user's requests leave room for another user in the same family", async () => {
+  for (const _ of names('request', 20)) void ask('eve', names('a', 256))
+  await pass(0)
+  expect([await granted(ask('ann', names('a', 20), works)), hung.length]).toEqual([
+    names('a', 20),
+    8,
+  ])
+})
+
+test.each(['user', 'grants'])('the lookup %s is bounded too', async (name) => {
+  const responses = crowd({
+    [name]: () => hang().then(() => (name === 'user' ? null : {})),
+    ...works,
+  })
+  await pass(6)
+  expect([hung.length, (await responses[39]).status]).toEqual([16, 503])
+})
+
+test('a page that waits for a channel goes before an earlier refresh', async () => {
+  const token = await (await ask('bob', ['a:1'], works)).text()
+  vi.spyOn(crypto.subtle, 'importKey').mockResolvedValueOnce({})
+  vi.spyOn(crypto.subtle, 'verify').mockResolvedValue(true)
+  for (const [user, body] of [['eve'], ['bob', { token, check: true }], ['ann']]) {
+    void ask(user, ['a:1'], { concurrency: 1, body })
+    await pass(0.1)
+  }
+  hung[0].end(true)
+  await pass(0)
+  expect(hung.map(({ user }) => user)).toEqual(['eve', 'ann'])
+})
+
+test('a family recovers although its callbacks never end', async () => {
+  void crowd()
+  await pass(31)
+  expect(await granted(ask('ann', names('a', 3), works))).toEqual(names('a', 3))
+  void crowd()
+  await pass(0)
+  expect(hung).toHaveLength(32)
+})
+
+test('a callback that had to wait runs in the context of its own request', async () => {
+  const tenant = new AsyncLocalStorage()
+  const subscribe = async (user) => tenant.getStore() === user
+  const responses = names('user', 40).map((user) =>
+    tenant.run(user, () => ask(user, names('a', 10), { subscribe })),
+  )
+  expect((await Promise.all(responses.map(granted))).flat()).toHaveLength(400)
+})
+
+test("on workerd, no request waits for another's callbacks", async () => {
+  vi.stubGlobal('WebSocketPair', {})
+  void crowd()
+  await pass(0)
+  expect(await granted(ask('ann', ['a:1'], works))).toEqual(['a:1'])
+})
