@@ -200,7 +200,7 @@ export default {
       ),
     },
     {
-      files: ['web/client/**', 'web/stream/**'],
+      files: ['web/client/**', 'web/ai/stream/**'],
       rules: restricted(
         { regex: '^[^.]', message: 'the client library has no dependency' },
         { regex: '\\.\\./(server|playground|test)/', message: WHO },
@@ -215,14 +215,14 @@ export default {
     },
     {
       files: [
-        'web/react/**',
-        'web/vue/**',
-        'web/svelte/**',
+        'web/bindings/react/**',
+        'web/bindings/vue/**',
+        'web/bindings/svelte/**',
         'web/ai/**',
-        'web/ai-react/**',
-        'web/answers/**',
-        'web/store/**',
-        'web/element/**',
+        'web/ai/react/**',
+        'server/library/answers/**',
+        'web/bindings/store/**',
+        'web/bindings/element/**',
         'web/testing/**',
         'web/console/**',
         'web/examples/**',

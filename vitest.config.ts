@@ -51,11 +51,11 @@ const BUILT_CLIENT = {
 
 /** These count fake timers. In a shared worker, a real timer of an earlier file can fire meanwhile and add one. */
 const ISOLATED = [
-  'test/unit/web/stream/*.test.ts',
+  'test/unit/{library,web/ai}/stream/*.test.ts',
   'test/property/stream.test.ts',
   'test/property/access/scenarios.test.ts',
   // It counts the long polls of the process.
-  'test/unit/web/answers/changes.test.ts',
+  'test/unit/library/answers/changes.test.ts',
   // It fills the budget of the process.
   'test/unit/library/channels/callback-budget.test.ts',
 ]

@@ -1,6 +1,6 @@
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, join, posix } from 'node:path'
-import { BINDINGS, CLIENT_PAGES } from './steps.mjs'
+import { CLIENT_PAGES, LIBRARIES } from './steps.mjs'
 
 /**
  * Puts the package `respcast-client` together in `dist/package`, of what was built: the client library and the hooks for React, without
@@ -8,7 +8,7 @@ import { BINDINGS, CLIENT_PAGES } from './steps.mjs'
  */
 const root = join(import.meta.dirname, '../..')
 const folder = join(root, 'dist/package')
-const manifest = JSON.parse(readFileSync(join(root, 'web/package/package.json'), 'utf8'))
+const manifest = JSON.parse(readFileSync(join(root, 'scripts/build/package/package.json'), 'utf8'))
 const { version, engines, repository } = JSON.parse(
   readFileSync(join(root, 'package.json'), 'utf8'),
 )
@@ -25,13 +25,14 @@ function withPackedLinks(page) {
 }
 
 mkdirSync(join(folder, 'docs'), { recursive: true })
-for (const name of ['client', 'store', 'cjs/web', ...BINDINGS]) {
+for (const name of ['client', 'store', 'cjs/web', ...Object.keys(LIBRARIES)]) {
+  if (name === 'answers') continue
   cpSync(join(root, 'dist', name), join(folder, name), {
     recursive: true,
-    filter: (path) => !basename(path).startsWith('answers.'),
+    filter: (path) => !basename(path).startsWith('answers'),
   })
 }
-cpSync(join(root, 'web/package/README.md'), join(folder, 'README.md'))
+cpSync(join(root, 'scripts/build/package/README.md'), join(folder, 'README.md'))
 for (const page of CLIENT_PAGES) writeFileSync(join(folder, page), withPackedLinks(page))
 cpSync(join(root, 'LICENSE'), join(folder, 'LICENSE'))
 const { name, ...rest } = manifest

@@ -42,11 +42,17 @@ const prune = (...folders) => [PRUNE, ...folders]
 const sources = (...paths) =>
   sourcesOf(ROOT, ['package-lock.json', 'scripts/build/steps.mjs', ...paths])
 
-/** The entry points that are built on the client library. */
-export const BINDINGS = ['react', 'vue', 'svelte', 'stream', 'ai', 'ai-react', 'testing']
-
-/** Built with them, but not part of `respcast-client`. */
-const LIBRARIES = [...BINDINGS, 'answers']
+/** The source folder of each entry point that is built into `dist/<name>/<name>.js` after the client library. */
+export const LIBRARIES = {
+  react: 'web/bindings/react',
+  vue: 'web/bindings/vue',
+  svelte: 'web/bindings/svelte',
+  stream: 'web/ai/stream',
+  ai: 'web/ai',
+  'ai-react': 'web/ai/react',
+  answers: 'server/library/answers',
+  testing: 'web/testing',
+}
 
 /** The pages of the manual that `respcast-client` contains. */
 export const CLIENT_PAGES = ['client', 'client-reference', 'client-connections', 'frameworks'].map(
@@ -84,7 +90,7 @@ export const STEPS = [
   },
   {
     name: 'client',
-    inputs: sources('web/client', 'web/store', 'web/element', PRUNE),
+    inputs: sources('web/client', 'web/bindings/store', 'web/bindings/element', PRUNE),
     outputs: ['dist/client', 'dist/store'],
     commands: [vite('web/client'), tsc('web/client/tsconfig.json'), prune('dist/client')],
   },
@@ -92,12 +98,18 @@ export const STEPS = [
     name: 'bindings',
     // Their types are in the client's output folder.
     after: ['client'],
-    inputs: sources('web/package/vite.config.ts', ...LIBRARIES.map((name) => `web/${name}`)),
+    inputs: sources('scripts/build/package/vite.config.ts', ...Object.values(LIBRARIES)),
     outputs: [
-      ...LIBRARIES.map((name) => `dist/${name}`),
-      ...['store', ...LIBRARIES].map((name) => `dist/client/types/web/${name}`),
+      ...Object.keys(LIBRARIES).map((name) => `dist/${name}`),
+      ...['web/bindings', 'web/ai', 'web/testing', 'server'].map(
+        (folder) => `dist/client/types/${folder}`,
+      ),
     ],
-    commands: [vite('web/package'), tsc('web/package/tsconfig.json'), prune('dist/client')],
+    commands: [
+      vite('scripts/build/package'),
+      tsc('scripts/build/package/tsconfig.json'),
+      prune('dist/client'),
+    ],
   },
   {
     name: 'page',
@@ -123,7 +135,7 @@ export const STEPS = [
     after: ['commonjs'],
     inputs: sources(
       'scripts/build/client-package.mjs',
-      'web/package/README.md',
+      'scripts/build/package/README.md',
       'LICENSE',
       ...CLIENT_PAGES,
     ),

@@ -19,7 +19,7 @@ export default defineConfig({
   description,
   head: [['link', { rel: 'icon', href: icon }]],
   srcDir: ROOT,
-  srcExclude: ['test/**', 'web/package/**'],
+  srcExclude: ['test/**', 'scripts/**'],
   outDir: 'dist',
   rewrites: { [HOME]: 'index.md' },
   metaChunk: true,

@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url'
 import type { BrowserContext, Page } from 'playwright-core'
 import { afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { TEXTS } from '../../web/store/error-text.ts'
+import { TEXTS } from '../../web/bindings/store/error-text.ts'
 import { Bed } from './bed.ts'
 import { describeInChromium } from './chromium.ts'
 import { bundle, inPage, openWindow } from './client-page.ts'

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test, vi } from 'vitest'
 import { createBackend } from '../../server/library/index.ts'
-import { answerRoutes } from '../../web/answers/index.ts'
+import { answerRoutes } from '../../server/library/answers/index.ts'
 import { historyOf } from './support/channels.ts'
 import { publishOnce } from './support/publish-ids.ts'
 import { readFixture, releases } from './support/releases.ts'

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { connect } from '../../web/client/index.ts'
-import { readStream } from '../../web/stream/index.ts'
+import { readStream } from '../../web/ai/stream/index.ts'
 import { TestServer } from '../../web/testing/index.ts'
 import { readFixture, releases } from './support/releases.ts'
 import { readFrames, type RecordedStream } from './support/streams.ts'

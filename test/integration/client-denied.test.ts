@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { channelStore } from '../../web/store/channel-store.ts'
+import { channelStore } from '../../web/bindings/store/channel-store.ts'
 import { ask } from '../support/ask.ts'
 import { connectPages, PAGE_TRANSPORTS } from '../support/fallback-client.ts'
 import { opener } from '../support/opened.ts'

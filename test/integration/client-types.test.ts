@@ -43,9 +43,9 @@ beforeAll(() => {
     types: [],
     paths: {
       client: [join(TYPES, 'client/index.d.ts')],
-      hooks: [join(TYPES, 'react/index.d.ts')],
-      composables: [join(TYPES, 'vue/index.d.ts')],
-      stores: [join(TYPES, 'svelte/index.d.ts')],
+      hooks: [join(TYPES, 'bindings/react/index.d.ts')],
+      composables: [join(TYPES, 'bindings/vue/index.d.ts')],
+      stores: [join(TYPES, 'bindings/svelte/index.d.ts')],
     },
   }
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'), 'junction')

@@ -1,6 +1,6 @@
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { formatPosition } from '../../shared/protocol/position.ts'
-import { readStream } from '../../web/stream/index.ts'
+import { readStream } from '../../web/ai/stream/index.ts'
 import { KEPT, startStage } from '../property/client-model/stage.ts'
 import { connectPages, PAGE_TRANSPORTS } from '../support/fallback-client.ts'
 import { callerAt } from '../support/gateway-on.ts'

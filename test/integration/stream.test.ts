@@ -1,7 +1,7 @@
 import { createClient } from '@redis/client'
 import { Redis } from 'ioredis'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import { publishStream, readStream } from '../../web/stream/index.ts'
+import { publishStream, readStream } from '../../web/ai/stream/index.ts'
 import { connectBrowser } from '../support/browser-client.ts'
 import { CLIENTS } from '../support/fallback-client.ts'
 import { freePort } from '../support/free-port.ts'

@@ -82,5 +82,5 @@ test('the sample frames are a stream', async () => {
 
 test('the guide lists every error code', () => {
   const codesIn = (file) => new Set(readFileSync(join(ROOT, file), 'utf8').match(/ERR_STREAM_\w+/g))
-  expect(codesIn(PAGE)).toEqual(codesIn('web/stream/error.ts'))
+  expect(codesIn(PAGE)).toEqual(codesIn('shared/protocol/stream/error.ts'))
 })

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { defineChannels } from '../../server/library/index.ts'
 import { claimsOf } from '../../shared/token/decode.ts'
-import { SubscriptionStore } from '../../web/store/index.ts'
+import { SubscriptionStore } from '../../web/bindings/store/index.ts'
 import { connectBrowser } from '../support/browser-client.ts'
 import {
   openPage,

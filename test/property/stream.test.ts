@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { publishStream, readStream } from '../../web/stream/index.ts'
+import { publishStream, readStream } from '../../web/ai/stream/index.ts'
 import { manualSource, streamBed, watch } from '../support/streams.ts'
 
 const chunk = fc.oneof(

@@ -57,7 +57,7 @@ test.each(PASTE_HAZARDS)('the check of commands finds %s', (hazard, _pattern, co
   expect(hazardsOf(command)).toMatchObject([{ hazard }])
 })
 
-test.each([...PAGES, 'web/examples/README.md', 'web/package/README.md'])(
+test.each([...PAGES, 'web/examples/README.md', 'scripts/build/package/README.md'])(
   '%s has commands that can be pasted into zsh and bash',
   (path) => {
     const hazards = [...read(path).matchAll(/^ *```(?:sh|bash|console)\b.*\n([^]*?)^ *```$/gm)]

@@ -1,4 +1,4 @@
-import { cancellation } from './errors.ts'
+import { cancellation } from '../../shared/protocol/answers/errors.ts'
 import { StoredChat } from './stored-chat.ts'
 import { Turn } from './turn.ts'
 

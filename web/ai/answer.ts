@@ -1,7 +1,7 @@
 import type { UIMessageChunk } from 'ai'
-import { sleep } from '../stream/sleep.ts'
-import { chunkOf, identifier, joinDeltas } from './chunks.ts'
-import { cancellation, disconnection, hasCode } from './errors.ts'
+import { sleep } from './stream/sleep.ts'
+import { chunkOf, identifier, joinDeltas } from '../../shared/protocol/answers/chunks.ts'
+import { cancellation, disconnection, hasCode } from '../../shared/protocol/answers/errors.ts'
 import type { Turn } from './turn.ts'
 
 /** SDK 6 renders each chunk synchronously, and React fails at 50 renders in a row if an effect sets state. */

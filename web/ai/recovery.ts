@@ -1,8 +1,8 @@
 import { monotonicMs, sleep } from '../../shared/base/clock.ts'
-import { StreamError } from '../stream/index.ts'
-import { cancellation, disconnection, hasCode } from './errors.ts'
-import { lastCalls } from './parts.ts'
-import type { ChatState, Running } from './protocol.ts'
+import { StreamError } from './stream/index.ts'
+import { cancellation, disconnection, hasCode } from '../../shared/protocol/answers/errors.ts'
+import { lastCalls } from '../../shared/protocol/answers/parts.ts'
+import type { ChatState, Running } from '../../shared/protocol/answers/protocol.ts'
 import { adopt } from './resume.ts'
 import type { SetMessages } from './resume.ts'
 

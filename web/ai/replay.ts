@@ -1,6 +1,6 @@
 import type { UIMessage, UIMessageChunk } from 'ai'
-import { hasResult, isTool } from './parts.ts'
-import type { Part, ToolPart } from './parts.ts'
+import { hasResult, isTool } from '../../shared/protocol/answers/parts.ts'
+import type { Part, ToolPart } from '../../shared/protocol/answers/parts.ts'
 
 /** A chunk of SDK 6 or 7. Each ignores the types and fields that only the other has. */
 type AnyChunk = { readonly type: string } & Readonly<Record<string, unknown>>

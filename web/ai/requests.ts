@@ -6,9 +6,9 @@ import type {
   UIMessage,
 } from 'ai'
 import { boundTo } from '../../shared/base/options.ts'
-import { StreamError } from '../stream/index.ts'
-import { errorTextOf } from './error-text.ts'
-import { PARTIAL } from './protocol.ts'
+import { StreamError } from './stream/index.ts'
+import { errorTextOf } from '../../shared/protocol/answers/error-text.ts'
+import { PARTIAL } from '../../shared/protocol/answers/protocol.ts'
 
 /** A value, or a function that returns it for each request. */
 type Resolvable<Value> = Value | (() => Value | PromiseLike<Value>)

@@ -8,9 +8,9 @@ import {
   mapCalls,
   unsentQuestions,
   withReplies,
-} from './parts.ts'
-import type { ToolPart } from './parts.ts'
-import type { ChatState } from './protocol.ts'
+} from '../../shared/protocol/answers/parts.ts'
+import type { ToolPart } from '../../shared/protocol/answers/parts.ts'
+import type { ChatState } from '../../shared/protocol/answers/protocol.ts'
 import { chunksOfCall, chunksOfMessage } from './replay.ts'
 
 /** Updates the messages of a page at once. */

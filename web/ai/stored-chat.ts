@@ -1,9 +1,15 @@
 import type { UIMessage } from 'ai'
 import { utf8Length } from '../../shared/base/bytes.ts'
-import { callsOf, hasResult, isTool, mapCalls, sizeOf } from './parts.ts'
-import type { Part, ToolPart } from './parts.ts'
-import { isMarked } from './protocol.ts'
-import type { ChatState } from './protocol.ts'
+import {
+  callsOf,
+  hasResult,
+  isTool,
+  mapCalls,
+  sizeOf,
+} from '../../shared/protocol/answers/parts.ts'
+import type { Part, ToolPart } from '../../shared/protocol/answers/parts.ts'
+import { isMarked } from '../../shared/protocol/answers/protocol.ts'
+import type { ChatState } from '../../shared/protocol/answers/protocol.ts'
 
 /** Above this, it is worth a request to learn what is stored. A third of the default limit of `express.json()`. */
 const MAX_REPEATED_BYTES = 32_768

@@ -1,7 +1,7 @@
 import { build, defineConfig } from 'vite'
 import type { Plugin, UserConfig } from 'vite'
 import { checks } from '../../scripts/build/checks.mjs'
-import { reportSizes } from '../package/report-sizes.ts'
+import { reportSizes } from '../../scripts/build/package/report-sizes.ts'
 
 /** The parts that are loaded on demand, as they are imported. */
 const PARTS = ['./tabs.ts', './fallback.ts', './debug.ts']
@@ -130,7 +130,11 @@ function alsoBuildElement(): Plugin {
         build: {
           ...output,
           sourcemap: false,
-          lib: { entry: '../element/index.ts', formats: ['es'], fileName: () => 'element.js' },
+          lib: {
+            entry: '../bindings/element/index.ts',
+            formats: ['es'],
+            fileName: () => 'element.js',
+          },
           rolldownOptions: {
             checks,
             // The manifest's `sideEffects` describes dist/, and would declare all sources free of them.
@@ -160,7 +164,7 @@ export default defineConfig({
     ...output,
     outDir: '../../dist',
     lib: {
-      entry: { client: 'index.ts', store: '../store/index.ts' },
+      entry: { client: 'index.ts', store: '../bindings/store/index.ts' },
       formats: ['es'],
       fileName: (_format, name) => `${name}/${name}.js`,
     },

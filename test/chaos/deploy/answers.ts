@@ -1,4 +1,4 @@
-import { publishStream, type StreamTarget } from '../../../web/stream/index.ts'
+import { publishStream, type StreamTarget } from '../../../web/ai/stream/index.ts'
 import { manualSource, watch } from '../../support/streams.ts'
 import type { OnEnd } from '../publish/stage.ts'
 import type { Page } from './chat.ts'

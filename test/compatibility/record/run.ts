@@ -30,13 +30,14 @@ try {
   console.log(`building ${name}`)
   await run(root, 'npm', ['ci', '--prefer-offline', '--no-audit', '--no-fund', '--ignore-scripts'])
   await run(root, 'npm', ['run', 'build'])
+  const has = (...folders: string[]) => folders.some((one) => existsSync(join(root, one)))
   const features = {
-    hasGateways: existsSync(join(root, 'server/control')),
-    hasHistory: existsSync(join(root, 'server/history')),
-    hasPublishIds: existsSync(join(root, 'server/broker/once')),
-    hasStreams: existsSync(join(root, 'web/stream')),
-    hasApi: existsSync(join(root, 'shared/operations')),
-    hasRecheck: existsSync(join(root, 'server/library/channels')),
+    hasGateways: has('server/control'),
+    hasHistory: has('server/history'),
+    hasPublishIds: has('server/broker/once'),
+    hasStreams: has('web/stream', 'server/library/stream'),
+    hasApi: has('shared/operations'),
+    hasRecheck: has('shared/backend/channels', 'server/library/channels'),
   }
   const recording = { root, scratch, ...features, target: join(RELEASES_DIR, name) }
   for (const part of ['standalone', 'gateway', 'snapshot', 'embedded', 'programs']) {

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { publishStream, StreamSource } from '../../../web/stream/index.ts'
+import type { publishStream, StreamSource } from '../../../web/ai/stream/index.ts'
 import { readFrames, type RecordedStream, type StreamLibrary } from '../support/streams.ts'
 import { load, writeJson, type Recording } from './recording.ts'
 

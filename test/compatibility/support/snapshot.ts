@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import type { UIMessage } from 'ai'
 import type { createBackend } from '../../../server/library/index.ts'
-import type { answerRoutes } from '../../../web/answers/index.ts'
+import type { answerRoutes } from '../../../server/library/answers/index.ts'
 import type { PlainMap } from '../../support/ask.ts'
 import type { RecordedChannels } from './channels.ts'
 import type { RecordedPublish } from './publish-ids.ts'

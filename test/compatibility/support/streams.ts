@@ -1,5 +1,5 @@
 import type { connect } from '../../../web/client/index.ts'
-import type { readStream, StreamError } from '../../../web/stream/index.ts'
+import type { readStream, StreamError } from '../../../web/ai/stream/index.ts'
 import type { TestServer } from '../../../web/testing/index.ts'
 
 /** The messages that a producer published, and the position in its handle. */

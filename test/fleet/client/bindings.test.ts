@@ -1,6 +1,6 @@
 import { test } from 'vitest'
-import { channelStore } from '../../../web/store/channel-store.ts'
-import type { ChannelOptions } from '../../../web/store/channel-store.ts'
+import { channelStore } from '../../../web/bindings/store/channel-store.ts'
+import type { ChannelOptions } from '../../../web/bindings/store/channel-store.ts'
 import { connectBrowser } from '../../support/browser-client.ts'
 import { CLIENTS } from '../../support/fallback-client.ts'
 import { opener } from '../../support/opened.ts'

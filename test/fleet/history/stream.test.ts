@@ -1,6 +1,6 @@
 import { createClient } from '@redis/client'
 import { expect, onTestFinished, test } from 'vitest'
-import { publishStream, readStream } from '../../../web/stream/index.ts'
+import { publishStream, readStream } from '../../../web/ai/stream/index.ts'
 import { Balancer } from '../../chaos/restart/balancer.ts'
 import { connectBrowser } from '../../support/browser-client.ts'
 import { embedIn, hostApplication, serve, TOKEN } from '../../support/host-application.ts'

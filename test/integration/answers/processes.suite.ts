@@ -1,6 +1,6 @@
 import { lastAssistantMessageIsCompleteWithToolCalls } from 'ai'
 import { expect, test } from 'vitest'
-import { readStream } from '../../../web/stream/index.ts'
+import { readStream } from '../../../web/ai/stream/index.ts'
 import { watch } from '../../support/streams.ts'
 import { answerBed, delta, question, textsOf, until } from './bed.ts'
 

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { channelStore } from '../../../web/store/channel-store.ts'
+import { channelStore } from '../../../web/bindings/store/channel-store.ts'
 import { backendAt, backendDirectives } from '../../support/backend-library.ts'
 import { connectBrowser } from '../../support/browser-client.ts'
 import { freePort } from '../../support/free-port.ts'

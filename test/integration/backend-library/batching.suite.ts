@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { publishStream } from '../../../web/stream/index.ts'
+import { publishStream } from '../../../web/ai/stream/index.ts'
 import { BACKEND_ACL, backendAt } from '../../support/backend-library.ts'
 import { opener } from '../../support/opened.ts'
 import { connectRaw } from '../../support/resp-client.ts'

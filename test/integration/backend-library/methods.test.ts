@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import type { Backend, Gap, KeptMessage } from '../../../server/library/index.ts'
-import { publishStream } from '../../../web/stream/index.ts'
+import { publishStream } from '../../../web/ai/stream/index.ts'
 import { backendAt, backendDirectives, listening } from '../../support/backend-library.ts'
 import { folderWith } from '../../support/folder.ts'
 import { freePort } from '../../support/free-port.ts'

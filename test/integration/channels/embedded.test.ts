@@ -7,7 +7,7 @@ import { WebSocket } from 'ws'
 import { z } from 'zod'
 import plugin, { attach } from '../../../server/embed.ts'
 import { defineChannels } from '../../../server/library/index.ts'
-import { publishStream } from '../../../web/stream/index.ts'
+import { publishStream } from '../../../web/ai/stream/index.ts'
 import { listening } from '../../support/backend-library.ts'
 import { grantsOf, startApplication } from '../../support/declared.ts'
 

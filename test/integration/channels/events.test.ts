@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest'
 import { z } from 'zod'
 import { createBackend, defineChannels, payload } from '../../../server/library/index.ts'
-import { publishStore } from '../../../web/store/index.ts'
+import { publishStore } from '../../../web/bindings/store/index.ts'
 import { printedLines, startApplication } from '../../support/declared.ts'
 
 const open = { subscribe: () => true, publish: () => true }

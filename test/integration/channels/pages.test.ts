@@ -6,7 +6,7 @@ import {
   PresenceStore,
   publishStore,
   SubscriptionStore,
-} from '../../../web/store/index.ts'
+} from '../../../web/bindings/store/index.ts'
 import { listening } from '../../support/backend-library.ts'
 import { connectBrowser } from '../../support/browser-client.ts'
 import { printedLines, shown, startApplication } from '../../support/declared.ts'

@@ -49,7 +49,7 @@ test.each([
   ['web/client/tabs/tabs-worker.ts', 'client bindings commonjs package'],
   ['web/style/base.css', 'page console'],
   ['web/console/style/table.css', 'console'],
-  ['web/package/README.md', 'package'],
+  ['scripts/build/package/README.md', 'package'],
   ['scripts/build/man.mjs', 'man'],
   ['package-lock.json', 'server man client bindings page console commonjs package'],
 ])('an edit of %s makes these steps stale: %s', (file, names) => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { loginText, TEXTS } from '../../../web/store/error-text.ts'
+import { loginText, TEXTS } from '../../../web/bindings/store/error-text.ts'
 import { finished, pass, sleep, World } from './world.ts'
 
 const names = (count, family = 'order') =>

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { connect } from '../../../web/client/index.ts'
-import { readStream } from '../../../web/stream/index.ts'
+import { readStream } from '../../../web/ai/stream/index.ts'
 import { TestServer } from '../../../web/testing/index.ts'
 import {
   documentedServer,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { publishStream } from '../../../web/stream/index.ts'
+import { publishStream } from '../../../web/ai/stream/index.ts'
 import { manualSource } from '../../support/streams.ts'
 import type { OpenTab } from './browser.ts'
 import { MODES, startSite, type Mode } from './site.ts'

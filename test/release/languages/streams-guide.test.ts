@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { readStream } from '../../../web/stream/index.ts'
+import { readStream } from '../../../web/ai/stream/index.ts'
 import { connectBrowser } from '../../support/browser-client.ts'
 import { folderWith } from '../../support/folder.ts'
 import { namedBlock } from '../../support/named-blocks.ts'

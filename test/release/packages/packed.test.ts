@@ -89,7 +89,7 @@ describe('what is packed', () => {
       'a package',
       (copy) =>
         writeFileSync(
-          join(copy, 'client/types/web/react/index.d.ts'),
+          join(copy, 'client/types/web/bindings/react/index.d.ts'),
           `export type { A } from 'fs-extra'`,
         ),
     ],

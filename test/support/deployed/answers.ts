@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { answerChannels, answerRoutes } from '../../../web/answers/index.ts'
-import { readStream } from '../../../web/stream/index.ts'
+import { answerChannels, answerRoutes } from '../../../server/library/answers/index.ts'
+import { readStream } from '../../../web/ai/stream/index.ts'
 
 const TOKEN_MS = 25
 const BANS = 10

@@ -1,7 +1,7 @@
 import { expect, expectTypeOf, test } from 'vitest'
 import { createBackend, type Backend, type KeptMessage } from '../../../server/library/index.ts'
 import { connectionOf } from '../../../server/library/settings.ts'
-import type { StreamTarget } from '../../../web/stream/target.ts'
+import type { StreamTarget } from '../../../server/library/stream/target.ts'
 
 test('the environment is read at first use, and again after a failure', async () => {
   const env: Record<string, string> = {}

@@ -1,7 +1,7 @@
 import { inspect } from 'node:util'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { RETRY_AGE_HEADER } from '../../../shared/protocol/retry-window.ts'
-import { publishStream } from '../../../web/stream/index.ts'
+import { publishStream } from '../../../web/ai/stream/index.ts'
 import {
   after,
   answers,

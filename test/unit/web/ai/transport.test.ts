@@ -3,7 +3,7 @@ import { lastAssistantMessageIsCompleteWithToolCalls as hasToolResults } from 'a
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { RespcastChatTransport } from '../../../../web/ai/index.ts'
 import { connect } from '../../../../web/client/index.ts'
-import { publishStream, StreamError } from '../../../../web/stream/index.ts'
+import { publishStream, StreamError } from '../../../../web/ai/stream/index.ts'
 import { manualSource, streamBed, watch } from '../../../support/streams.ts'
 import { inherited } from '../../../support/inherited.ts'
 

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import type { ConnectOptions } from '../../../../web/client/options.ts'
-import { channelStore } from '../../../../web/store/channel-store.ts'
-import { LINGER_MS } from '../../../../web/store/lingering-store.ts'
+import { channelStore } from '../../../../web/bindings/store/channel-store.ts'
+import { LINGER_MS } from '../../../../web/bindings/store/lingering-store.ts'
 import { TestServer } from '../../../../web/testing/index.ts'
 import { memoryClient } from '../../../support/memory-client.ts'
 

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { systemClock } from '../../../../../web/client/browser-environment.ts'
 import { settingsOf } from '../../../../../web/client/options.ts'
-import { publishStream, readStream } from '../../../../../web/stream/index.ts'
+import { publishStream, readStream } from '../../../../../web/ai/stream/index.ts'
 import { TestServer } from '../../../../../web/testing/index.ts'
 import { inherited } from '../../../../support/inherited.ts'
 import { streamBed } from '../../../../support/streams.ts'

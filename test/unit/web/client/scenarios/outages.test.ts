@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { channelStore } from '../../../../../web/store/channel-store.ts'
+import { channelStore } from '../../../../../web/bindings/store/channel-store.ts'
 import { settle } from '../support/fake-server.ts'
 import { online } from '../support/scenes.ts'
 

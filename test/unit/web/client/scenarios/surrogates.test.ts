@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { publishStream, readStream } from '../../../../../web/stream/index.ts'
+import { publishStream, readStream } from '../../../../../web/ai/stream/index.ts'
 import { streamBed } from '../../../../support/streams.ts'
 
 const USES: Record<string, (bed: ReturnType<typeof streamBed>, text: string) => unknown> = {

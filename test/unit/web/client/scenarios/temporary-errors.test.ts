@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { channelStore } from '../../../../../web/store/channel-store.ts'
+import { channelStore } from '../../../../../web/bindings/store/channel-store.ts'
 import { FakeServer, record, settle } from '../support/fake-server.ts'
 import { shareTabsOf } from '../support/fake-tabs.ts'
 import { hearing, inbox, JITTER, numbering, online } from '../support/scenes.ts'

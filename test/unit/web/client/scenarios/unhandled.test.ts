@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import type { RespcastClient } from '../../../../../web/client/client.ts'
-import { channelStore } from '../../../../../web/store/channel-store.ts'
-import { PresenceStore } from '../../../../../web/store/presence-store.ts'
+import { channelStore } from '../../../../../web/bindings/store/channel-store.ts'
+import { PresenceStore } from '../../../../../web/bindings/store/presence-store.ts'
 import { bulk, FakeServer, record, settle } from '../support/fake-server.ts'
 
 const NOPERM = 'NOPERM No permissions to access a channel'

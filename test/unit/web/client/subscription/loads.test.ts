@@ -1,5 +1,5 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
-import { subscriptionGroup } from '../../../../../web/store/index.ts'
+import { subscriptionGroup } from '../../../../../web/bindings/store/index.ts'
 import { TestServer } from '../../../../../web/testing/index.ts'
 import { memoryClient } from '../../../../support/memory-client.ts'
 

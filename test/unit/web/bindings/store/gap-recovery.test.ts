@@ -1,0 +1,146 @@
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { z } from 'zod'
+import { channelStore } from '../../../../../web/bindings/store/channel-store.ts'
+import type { ChannelOptions } from '../../../../../web/bindings/store/channel-store.ts'
+import { TestServer } from '../../../../../web/testing/index.ts'
+import { memoryClient } from '../../../../support/memory-client.ts'
+import { settled } from '../../../../support/session-bed.ts'
+
+type Options = ChannelOptions<string, string[]>
+
+/**
+ * Plays steps on a room that keeps three messages, whose page starts with a snapshot of "a". Any other word publishes its letters.
+ *
+ * - load, offer: the backend takes a snapshot; the page gets the oldest one that is on its way.
+ * - turn: the page's query changes to one whose only row is "x".
+ * - inline: a rendering with a new position, and the first rows in a new array.
+ * - stage: "z" is stored, and not published yet.
+ */
+async function play(script: string, options: object = {}) {
+  const server = new TestServer({ history: { room: { count: 3 } } })
+  const client = memoryClient(server.WebSocket)
+  onTestFinished(() => client.close())
+  const rows = new Set<string>()
+  const publish = (letter: string): void => {
+    rows.add(letter)
+    server.publish('room', letter)
+  }
+  const load = () => ({ from: server.position, initial: [...rows] })
+  const loaded: ReturnType<typeof load>[] = []
+  const onGap = vi.fn<() => void>()
+  publish('a')
+  const store = channelStore<string, string[]>(client, 'room', {
+    ...load(),
+    codec: 'text',
+    reduce: (all, { data }) => [...all, data],
+    onGap,
+    ...options,
+  })
+  const shown: string[] = []
+  store.subscribe(() => shown.push(store.snapshot().value.join('')))
+  const steps: Record<string, () => unknown> = {
+    off: () => client.disconnect(),
+    on: () => client.retry(),
+    load: () => loaded.push(load()),
+    offer: () => store.offer(loaded.shift() ?? load()),
+    stage: () => rows.add('z'),
+    turn: () => (rows.clear(), rows.add('x')),
+    inline: () => store.offer({ from: server.position, initial: ['a'] }),
+    deny: () => server.deny('room'),
+    allow: () => server.allow('room'),
+  }
+  await settled()
+  for (const group of script.split(' ')) {
+    for (const word of group.split('+')) {
+      if (steps[word]) steps[word]()
+      else word.split('').forEach(publish)
+    }
+    await settled()
+  }
+  expect(store.snapshot()).toMatchObject({ status: 'live', loading: false })
+  expect(server.subscribers('room')).toBe(1)
+  return { value: shown.at(-1), gaps: onGap.mock.calls.length, shown }
+}
+
+const CASES: [name: string, script: string, value: string, gaps: number][] = [
+  ['a new snapshot', 'off bcde on f offer g', 'abcdefg', 1],
+  ['messages while it loads', 'off bcde on load fg offer+h i', 'abcdefghi', 1],
+  ['a snapshot that is ahead of the socket', 'off bcde on f+offer g', 'abcdefg', 1],
+  ['a snapshot before the gap is seen', 'off bcde offer on f', 'abcdef', 0],
+  ['an older snapshot that the history continues', 'off bc load de on offer f', 'abcdef', 1],
+  ['a snapshot that is too old', 'off b load cdef on g offer', 'abg', 2],
+  ['a good snapshot after that', 'off b load cdef on g offer offer', 'abcdefg', 2],
+  ['a snapshot that takes too long', 'off bcde on load fghi offer offer', 'abcdefghi', 2],
+  ['a snapshot that lacks shown messages', 'b load c off defg on offer h', 'abch', 1],
+  ['an unchanged position', 'load off bcde on f offer', 'af', 1],
+  [
+    'snapshots that always lag',
+    'off b load c load d load e load fghi on offer offer offer offer',
+    'abcde',
+    3,
+  ],
+  ['two gaps', 'off bcde on offer off fghi on offer j', 'abcdefghij', 2],
+  [
+    'two gaps before the first snapshot',
+    'off bcde on load off fghi on offer+offer j',
+    'abcdefghij',
+    2,
+  ],
+  ['an outage during the rebuild', 'off bcde on offer+off f on g', 'abcdefg', 1],
+  ['a denial during the rebuild', 'off bcde on offer+off deny on f allow g', 'abcdefg', 1],
+  ['a new snapshot without a gap', 'b stage offer c', 'abzc', 0],
+  ['a further snapshot after the recovery', 'off bcde on offer f stage offer', 'abcdefz', 1],
+  ['another query at the same position', 'turn offer', 'x', 0],
+  ['another query, and messages while it loads', 'b turn load c offer d', 'xcd', 0],
+  ['another query during an outage', 'off turn offer on', 'x', 0],
+  ['another query that the history cannot continue', 'turn load bcde offer f', 'xf', 1],
+  ['two queries at one position after a gap', 'off bcde on offer turn offer f', 'xf', 1],
+  ['an inline initial value at a later position', 'b inline c inline d', 'abcd', 0],
+]
+
+test.each(CASES)('%s: "%s" shows %s', async (_name, script, value, gaps) => {
+  expect(await play(script)).toMatchObject({ value, gaps })
+  const schema = z.string().refine(() => Promise.resolve(true))
+  expect(await play(script, { schema })).toMatchObject({ value, gaps })
+})
+
+test('the value changes in one step', async () => {
+  const { shown } = await play('off bcde on load f offer')
+  expect([...new Set(shown)]).toEqual(['a', 'af', 'abcdef'])
+})
+
+test('without onGap, from and initial count only at the start', async () => {
+  expect((await play('off bcde on f offer', { onGap: undefined })).value).toBe('af')
+})
+
+test('itemKey merges a row that is in both the snapshot and the replay', async () => {
+  const options: Options = { itemKey: (letter) => letter }
+  expect((await play('off bcde on stage load z offer f', options)).value).toBe('abcdezf')
+})
+
+test.each<[Options, string]>([
+  [{ from: { last: 2 }, reloadOnGap: true }, 'ijk'],
+  [{ from: 'start', reloadOnGap: true }, 'hijk'],
+  [{ from: { last: 2 } }, 'afk'],
+])('with %j, two gaps leave %s', async (options, value) => {
+  expect(await play('off bcde on f off ghij on k', { ...options, initial: [] })).toMatchObject({
+    value,
+    gaps: 2,
+  })
+})
+
+test.each([undefined, 'now'])('reloadOnGap with from %s is rejected', async (from) => {
+  await expect(play('', { from, reloadOnGap: true })).rejects.toThrow('reloadOnGap needs from')
+})
+
+test('an initial value that differs at each rendering causes no loop', async () => {
+  const server = new TestServer({ history: { room: {} } })
+  const client = memoryClient(server.WebSocket)
+  onTestFinished(() => client.close())
+  let renderings = 0
+  const from = server.position
+  const store = channelStore(client, 'room', { from, initial: [0], onGap: () => undefined })
+  store.subscribe(() => ++renderings < 100 && store.offer({ from, initial: [renderings] }, true))
+  await settled()
+  expect(renderings).toBeLessThan(20)
+})

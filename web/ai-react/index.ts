@@ -1,5 +1,0 @@
-// The entry point `respcast/ai/react`.
-
-export { StreamError } from '../ai/index.ts'
-export { useRespcastChat } from './use-chat.ts'
-export type { UseRespcastChatOptions } from './use-chat.ts'

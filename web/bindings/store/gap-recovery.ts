@@ -1,0 +1,122 @@
+import { parsePosition } from '../../../shared/protocol/position.ts'
+import type { Position } from '../../../shared/protocol/position.ts'
+import { isAfter } from '../../client/subscription/cursor.ts'
+import type { From } from '../../client/subscription/cursor.ts'
+
+/** Further calls of `onGap` for one gap, if its snapshots are too old. A source that always lags must not be asked in a loop. */
+const MAX_REMINDERS = 2
+
+/** A value, and the place in the history from which messages are applied to it. */
+export interface Start<Value> {
+  readonly from: From | undefined
+  readonly initial: Value
+}
+
+/** A start from which to rebuild a value. */
+export interface Attempt<Value> extends Start<Value> {
+  /** It skips from a snapshot to the end of the gap, so the hole may remain. */
+  readonly isPartial?: boolean
+}
+
+/** Decides from where a channel's value is rebuilt after a gap. */
+export class GapRecovery<Value> {
+  /** The newest `from` and `initial` of the application. */
+  offered: Start<Value>
+  /** The position of the last snapshot that was used, unless one with other rows was offered since. */
+  #used: From | undefined
+  /** The last message before the hole. An older snapshot would lose messages that are shown. */
+  #floor: Position | undefined
+  #hole:
+    | {
+        readonly end: string | undefined
+        readonly offered: From | undefined
+        reminders: number
+        isReloaded: boolean
+      }
+    | undefined
+
+  constructor(start: Start<Value>) {
+    this.offered = start
+    this.#used = start.from
+    this.#floor = positionOf(start.from)
+  }
+
+  get hasHole(): boolean {
+    return this.#hole !== undefined
+  }
+
+  /** @param hasOtherRows Two queries can share a position. */
+  offer(start: Start<Value>, hasOtherRows: boolean): void {
+    this.offered = start
+    if (hasOtherRows) this.#used = undefined
+  }
+
+  delivered(position: string | undefined): void {
+    if (!this.#hole) this.#floor = positionOf(position)
+  }
+
+  /** @param end The position after which messages continue. */
+  gap(end: string | undefined): void {
+    this.#hole = { end, offered: this.offered.from, reminders: 0, isReloaded: false }
+    // The server does not know that position, so it orders nothing.
+    if (isAfter(this.#floor, positionOf(end))) this.#floor = undefined
+  }
+
+  /** The attempt that is due, if any. */
+  next(reloadOnGap: boolean): Attempt<Value> | undefined {
+    if (!this.#hole) return undefined
+    const { offered } = this
+    const position = positionOf(offered.from)
+    const isDue = position
+      ? offered.initial !== undefined &&
+        offered.from !== this.#used &&
+        !isAfter(this.#floor, position)
+      : reloadOnGap && hasPast(offered.from) && !this.#hole.isReloaded
+    return isDue ? offered : undefined
+  }
+
+  /** An attempt has caught up. */
+  succeeded({ from, isPartial }: Attempt<Value>): void {
+    if (isPartial) return
+    this.#hole = undefined
+    this.#used = from
+    this.#floor = positionOf(from)
+  }
+
+  /** An attempt met a gap itself. @returns The next best attempt, and whether to ask for another snapshot. */
+  failed({ from, initial, isPartial }: Attempt<Value>): {
+    next?: Attempt<Value> | undefined
+    asksAgain?: boolean
+  } {
+    const hole = this.#hole
+    const position = positionOf(from)
+    if (!hole || isPartial) return {}
+    hole.isReloaded = !position
+    if (!position) return {}
+    this.#used = from
+    // A snapshot from before the gap is no answer to `onGap`, which is still to come.
+    const isAnswer = from !== hole.offered
+    const isOlder = isAfter(positionOf(hole.end), position)
+    if (isOlder) this.#floor = position
+    return {
+      next: isOlder ? { from: hole.end, initial, isPartial: true } : undefined,
+      asksAgain: isAnswer && hole.reminders++ < MAX_REMINDERS,
+    }
+  }
+}
+
+/** Reports whether a subscription from there starts with kept messages. */
+export function hasPast(from: From | undefined): boolean {
+  return !!from && (typeof from === 'object' ? from.last !== 0 : from !== 'now')
+}
+
+/** Reports whether a start is the position of a snapshot. */
+export function isPosition(from: From | undefined): boolean {
+  return positionOf(from) !== undefined
+}
+
+function positionOf(from: From | undefined): Position | undefined {
+  const position = typeof from === 'string' ? parsePosition(from) : undefined
+  // The position 0 means all that is kept.
+  return position?.epoch === 0 ? undefined : position
+}

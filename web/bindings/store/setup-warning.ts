@@ -1,0 +1,45 @@
+import type { RespcastClient } from '../../client/client.ts'
+import { COMMANDS } from '../../client/subscription/pushes.ts'
+import type { Denial } from '../../client/types.ts'
+
+/** The causes that were printed for each client. */
+const PRINTED = new WeakMap<object, Set<string>>()
+
+const NO_GRANT = 'the token does not grant it'
+
+const REMEDIES: Readonly<Record<string, string>> = {
+  NOPRESENCE: 'declare it with presence: true, or add a presence directive on the server',
+}
+
+/** A denied subscription, watch or publish. */
+type Denied = Denial & { readonly publish?: true }
+
+/** Tells the developer the cause of a denial of which the page shows only a text for people. Revocations are not mistakes. */
+export async function warnOfSetup(client: RespcastClient, denial: Denied): Promise<void> {
+  const { code, name, message, reason, presence, publish } = denial
+  const printed = PRINTED.get(client) ?? new Set()
+  // The rows of a table have one cause.
+  const key = JSON.stringify([code, presence, publish, name.split(':')[0]])
+  if (reason !== undefined || code === 'LOST' || printed.has(key)) return
+  PRINTED.set(client, printed.add(key))
+  const remedy = code === 'NOPERM' ? await permissionCause(client, denial) : (REMEDIES[code] ?? '')
+  if (remedy === undefined) return void printed.delete(key)
+  const subject = `${presence ? 'presence of ' : publish ? 'publishing to ' : ''}${JSON.stringify(name)}`
+  console.warn(`Respcast: ${subject} is denied: ${message}${remedy && `: ${remedy}`}`)
+}
+
+/** Undefined for a revocation. */
+async function permissionCause(
+  client: RespcastClient,
+  { nameBytes, kind, presence, publish }: Denied,
+): Promise<string | undefined> {
+  const command = presence ? 'presence|watch' : publish ? 'publish' : COMMANDS[kind].subscribe
+  const verdict = await client.why(nameBytes, command).catch(() => 'channel')
+  if (verdict === 'deny') return undefined
+  if (verdict === 'ceiling')
+    return "the server's jwt-ceiling lacks it. The server's log has the rule to add"
+  if (publish) return `${NO_GRANT}. Check the channel's publish callback, or the token's grants`
+  return presence
+    ? `${NO_GRANT}. Check the channel's subscribe callback and presence: true, or the token's presence claim`
+    : `${NO_GRANT}. Check the channel's name and subscribe callback, and that the page has authorize; or the token's grants`
+}

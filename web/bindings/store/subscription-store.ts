@@ -1,0 +1,116 @@
+import type { RespcastClient } from '../../client/client.ts'
+import type { CodecName } from '../../client/codec.ts'
+import type { BindingOptions } from '../../client/registry/handle.ts'
+import { dispatch, type EventHandlers } from '../../client/subscription/named.ts'
+import type { SubscribeOptions, Subscriber } from '../../client/subscription/subscriber.ts'
+import type { Bytes, Message } from '../../client/types.ts'
+import type { AnyClient } from './channel-store.ts'
+import { LingeringStore, retryWhenAllowed, type DenialState } from './lingering-store.ts'
+
+/** Options of a subscription that keeps no data. The callbacks may be new at each rendering. */
+export interface SubscriptionOptions<Data = unknown> {
+  /** Gets every message, in order. */
+  readonly onMessage?: ((message: Message<Data>) => unknown) | undefined
+  /** Load your data here. It is called when the channel is first live, and whenever messages may have been missed or publishes have failed. */
+  readonly onStale?: (() => unknown) | undefined
+  /** False: nothing is subscribed, and the status is `pending`. Default true. */
+  readonly enabled?: boolean
+}
+
+/** {@link SubscriptionOptions} with named events. It is a type of its own, because `on` does not convert between types of data. */
+export interface EventSubscriptionOptions<Data = unknown> extends SubscriptionOptions<Data> {
+  /** A handler for each named event. Others are ignored. Events wait for the promise of `onStale`, which is repeated if it fails. */
+  readonly on?: EventHandlers<Data> | undefined
+  /** Instead of the client's codec. It is read when a channel is subscribed. */
+  readonly codec?: CodecName | undefined
+}
+
+/** State of a subscription, as components see it. A message does not change it. */
+export interface SubscriptionSnapshot extends DenialState {
+  /** Asks again for a channel that is `denied`. The outcome shows in `status`. */
+  readonly retry: () => void
+}
+
+/** Passes a message to a component's callbacks. */
+export function deliver<Data>(
+  options: Pick<EventSubscriptionOptions<Data>, 'on' | 'onMessage'>,
+  message: Message<Data>,
+): void {
+  if (options.on) dispatch(options.on, message)
+  options.onMessage?.(message)
+}
+
+/** Passes the messages of one channel to callbacks, while it has listeners. */
+export class SubscriptionStore<Data = unknown> extends LingeringStore<SubscriptionSnapshot> {
+  options: Omit<EventSubscriptionOptions<Data>, 'enabled'>
+  readonly #client: AnyClient
+  readonly #name: Bytes | null | undefined
+  #subscription: Subscriber | undefined
+  #endRetries: () => void = () => undefined
+  /** A callback was skipped while the store lingered. */
+  #hasSkipped = false
+
+  /** @param name Undefined or null: not known yet. */
+  constructor(
+    client: AnyClient,
+    name: Bytes | null | undefined,
+    options: SubscriptionStore<Data>['options'],
+  ) {
+    super(client, name, {
+      status: 'pending',
+      loading: true,
+      denial: undefined,
+      paused: undefined,
+      retry: () => this.retry(this.#subscription),
+    })
+    this.#client = client
+    this.#name = name
+    this.options = options
+  }
+
+  protected start(): void {
+    if (this.#hasSkipped) {
+      this.#hasSkipped = false
+      if (this.options.on) this.#subscription?.reload()
+      else queueMicrotask(() => this.#call(() => this.options.onStale?.()))
+    }
+    if (this.#subscription || this.#name === null || this.#name === undefined) return
+    this.#endRetries = retryWhenAllowed(this.#client, () => this.#subscription)
+    const options: Omit<SubscribeOptions, 'schema'> & BindingOptions = {
+      ...this.binding,
+      hasEvents: this.options.on !== undefined,
+      ...(this.options.codec && { codec: this.options.codec }),
+      onStale: () => this.#call(() => this.options.onStale?.()),
+      on: {
+        status: (status) => {
+          this.changeStatus(status, this.#subscription !== undefined)
+          if (status === 'live') this.change({ loading: false })
+        },
+        denied: (denial) => this.denied(denial),
+        paused: (paused) => this.change({ paused }),
+      },
+    }
+    const subscription = (this.#client as RespcastClient<Record<string, unknown>>).subscribe(
+      this.#name,
+      (message) => this.#call(() => deliver(this.options, message as Message<Data>)),
+      options,
+    )
+    // Only the class has the `retry` that causes no token request.
+    this.#subscription = subscription as unknown as Subscriber
+    this.changeStatus(subscription.status, true)
+  }
+
+  protected stop(): void {
+    this.#endRetries()
+    const subscription = this.#subscription
+    this.#subscription = undefined
+    this.#hasSkipped = false
+    void subscription?.unsubscribe()
+  }
+
+  /** The callbacks belong to a component, which may be gone or show another channel. */
+  #call(callback: () => unknown): unknown {
+    this.#hasSkipped ||= !this.hasListeners
+    return this.hasListeners ? callback() : undefined
+  }
+}
