@@ -38,7 +38,7 @@ async function loadCommand(name: string): Promise<Command | undefined> {
     }
     case 'init': {
       const { USAGE } = await import('./starter/options.ts')
-      const { init } = await import('./init.ts')
+      const { init } = await import('./starter/init.ts')
       return { usage: USAGE, run: init }
     }
     case 'completion': {
@@ -46,7 +46,7 @@ async function loadCommand(name: string): Promise<Command | undefined> {
       return { usage: USAGE, run: completion }
     }
     case 'token': {
-      const { USAGE, tokenCommand } = await import('./token.ts')
+      const { USAGE, tokenCommand } = await import('./token/token.ts')
       return { usage: USAGE, run: tokenCommand }
     }
     case 'healthcheck': {

@@ -1,7 +1,7 @@
 import { DIRECTIVES, takesEffect } from '../config/directives.ts'
 import { COMMANDS, COMMON_FLAGS } from './help.ts'
 import { INIT_FLAGS } from './starter/options.ts'
-import { MINT_FLAGS } from './mint-flags.ts'
+import { MINT_FLAGS } from './token/mint-flags.ts'
 import {
   CONNECTION_DIRECTIVES,
   REMOTE_COMMANDS,

@@ -7,11 +7,11 @@ import type { WaitingSockets } from '../transport/waiting-sockets.ts'
 import { apiRoutes } from './api/route.ts'
 import { ClientRoutes } from './client-routes/client-routes.ts'
 import type { HttpHost } from './http-host.ts'
-import { refusalOfMetrics } from './metrics-access.ts'
+import { refusalOfMetrics } from './access/metrics-access.ts'
 import { serveOpenApi } from './openapi.ts'
 import { serveConsole } from './built-files.ts'
 import { createHttpServer } from './server.ts'
-import { openWebSocketRoute } from './websocket-route.ts'
+import { openWebSocketRoute } from './websocket/route.ts'
 
 /** The source of `/metrics`. */
 export interface MetricsSource {

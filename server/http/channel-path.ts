@@ -1,5 +1,5 @@
 import type { FastifyRequest } from 'fastify'
-import { isOwnListener, type Entrance } from './entrance.ts'
+import { isOwnListener, type Entrance } from './access/entrance.ts'
 import { badRequest, type Failure, isFailure } from './failure.ts'
 import { channelOfUrl, type Message } from './publish/messages.ts'
 

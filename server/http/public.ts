@@ -16,7 +16,7 @@ import { enabledGroups } from './route-table.ts'
 import { serveFolders } from './built-files.ts'
 import { createHttpServer } from './server.ts'
 import type { Tracing } from './tracing.ts'
-import { openWebSocketRoute } from './websocket-route.ts'
+import { openWebSocketRoute } from './websocket/route.ts'
 
 /** The client library is public: a page of any origin may load it, also one that is isolated (COEP). */
 const OPEN_TO_ALL = {

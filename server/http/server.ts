@@ -15,11 +15,11 @@ import { keepTicketKeys } from '../transport/tls-tickets.ts'
 import type { WaitingSockets } from '../transport/waiting-sockets.ts'
 import { headerProblem, MAX_HEADERS, SECURITY_HEADERS, rejectHeaderOverflow } from './headers.ts'
 import { limitPipelines, rejectIfPipelined } from './pipelines.ts'
-import { keepProxiesConnected } from './proxy-idle.ts'
+import { keepProxiesConnected } from './proxy/idle.ts'
 import { proxyTrustOf, readForwarded } from './proxy/trust.ts'
 import { NO_COMPILERS } from './schema-compilers.ts'
 import { endInTime, REQUEST_TIMEOUT_MS } from './stalled.ts'
-import { isUpgrade } from './websocket-endpoint.ts'
+import { isUpgrade } from './websocket/endpoint.ts'
 
 /** Limits on requests: slow or endless ones must not hold sockets and memory. */
 const HEADERS_TIMEOUT_MS = 5_000

@@ -19,11 +19,11 @@ import {
 } from '../../upstream/settings.ts'
 import { readConfig, type Configuration } from '../configuration.ts'
 import { hasDevKey } from '../dev-profile.ts'
-import { BACKEND_PASSWORD } from '../init.ts'
+import { BACKEND_PASSWORD } from '../starter/init.ts'
 import { localHost, localTls } from '../local-server.ts'
 import type { Invocation } from '../remote/arguments.ts'
 import { findTarget, type Target } from '../remote/target.ts'
-import { signerOf } from '../token.ts'
+import { signerOf } from '../token/token.ts'
 import { failure } from './failures.ts'
 import type { Load, Options } from './options.ts'
 

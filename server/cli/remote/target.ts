@@ -6,7 +6,7 @@ import type { Node } from '../../upstream/node.ts'
 import { readPasswordFile, type UpstreamTls } from '../../upstream/settings.ts'
 import { hasDevKey } from '../dev-profile.ts'
 import { localHost, localTls } from '../local-server.ts'
-import { tokenConfiguration } from '../token-configuration.ts'
+import { tokenConfiguration } from '../token/configuration.ts'
 import type { Invocation } from './arguments.ts'
 
 /** A server's address, and the login there. */

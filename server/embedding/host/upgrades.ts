@@ -6,7 +6,7 @@ import type { FastifyInstance } from 'fastify'
 import { RESP3_SUBPROTOCOL } from '../../../shared/protocol/subprotocol.ts'
 import { attachResponse, filterUpgrades, responseOn } from '../../transport/raw-socket.ts'
 import { rejectIfPipelined } from '../../http/pipelines.ts'
-import { isUpgrade } from '../../http/websocket-endpoint.ts'
+import { isUpgrade } from '../../http/websocket/endpoint.ts'
 
 /** The arguments of an `upgrade` event. */
 export interface Upgrade {

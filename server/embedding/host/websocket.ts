@@ -1,6 +1,6 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { WebSocketServer } from 'ws'
-import type { EntranceRequest } from '../../http/entrance.ts'
+import type { EntranceRequest } from '../../http/access/entrance.ts'
 import { routeUpgrades, upgradeOf, type Upgrade } from './upgrades.ts'
 import {
   isUpgrade,
@@ -8,7 +8,7 @@ import {
   refuse,
   WebSocketEndpoint,
   type WebSocketEntrance,
-} from '../../http/websocket-endpoint.ts'
+} from '../../http/websocket/endpoint.ts'
 
 /**
  * Opens the WebSocket route in an embedding application.

@@ -6,7 +6,7 @@ import { ArgumentList } from '../../resp/request.ts'
 import type { Caller } from '../../transport/caller.ts'
 import type { Hazard } from '../../upstream/hazards.ts'
 import type { ClientRoute } from '../client-routes/route.ts'
-import type { Entrance } from '../entrance.ts'
+import type { Entrance } from '../access/entrance.ts'
 import { peerAddress } from '../headers.ts'
 import type { HttpHost } from '../http-host.ts'
 

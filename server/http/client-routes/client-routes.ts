@@ -2,9 +2,9 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { CLOSES } from '../../client/close.ts'
 import type { Caller } from '../../transport/caller.ts'
 import { failureOfPage } from '../api/access.ts'
-import { allowPage, answerPreflight } from '../cors.ts'
-import { refusalOfRequest } from '../entrance.ts'
-import { EVENT_HEADERS, retryEventOf } from '../events-retry.ts'
+import { allowPage, answerPreflight } from '../access/cors.ts'
+import { refusalOfRequest } from '../access/entrance.ts'
+import { EVENT_HEADERS, retryEventOf } from '../events/retry.ts'
 import {
   badRequest,
   DISCONNECTED,

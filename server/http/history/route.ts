@@ -1,5 +1,5 @@
 import type { ClientRoute } from '../client-routes/route.ts'
-import type { Entrance } from '../entrance.ts'
+import type { Entrance } from '../access/entrance.ts'
 import { badRequest, isFailure } from '../failure.ts'
 import type { HttpHost } from '../http-host.ts'
 import { HISTORY, POSITION } from '../openapi.ts'

@@ -7,8 +7,8 @@ import { ClientRoutes } from '../client-routes/client-routes.ts'
 import type { ClientRoute } from '../client-routes/route.ts'
 import type { HttpHost } from '../http-host.ts'
 import { serveConsole } from '../built-files.ts'
-import { refuse, WebSocketEndpoint, type WebSocketEntrance } from '../websocket-endpoint.ts'
-import { routeWebSocket } from '../websocket-route.ts'
+import { refuse, WebSocketEndpoint, type WebSocketEntrance } from '../websocket/endpoint.ts'
+import { routeWebSocket } from '../websocket/route.ts'
 
 const NOT_HTTPS = {
   status: 403,

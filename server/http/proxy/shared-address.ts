@@ -1,7 +1,7 @@
 import { isLoopback, isPrivate, plainAddress } from '../../base/addresses.ts'
 import type { Client, Place } from '../../client/client.ts'
 import { trustedHops } from '../../config/listeners.ts'
-import { isOwnListener, type Entrance, type EntranceRequest } from '../entrance.ts'
+import { isOwnListener, type Entrance, type EntranceRequest } from '../access/entrance.ts'
 import { peerAddress } from '../headers.ts'
 import { proxyTrustOf } from './trust.ts'
 

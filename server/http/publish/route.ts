@@ -6,7 +6,7 @@ import { PublishRequest, retryWindowMs } from '../../command/pubsub/publish-requ
 import { ArgumentList } from '../../resp/request.ts'
 import { messageOf } from '../channel-path.ts'
 import type { ClientRoute, Exchange } from '../client-routes/route.ts'
-import type { Entrance } from '../entrance.ts'
+import type { Entrance } from '../access/entrance.ts'
 import { badRequest, failureOfLine, type Failure, isFailure } from '../failure.ts'
 import type { HttpHost } from '../http-host.ts'
 import { PUBLISH_LIST, PUBLISH_ONE } from '../openapi.ts'

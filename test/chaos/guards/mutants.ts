@@ -48,7 +48,12 @@ const EDITS: readonly (readonly [name: string, file: string, search: string, rep
   ['HTTP rate per address', ROUTES, 'this.#rates[kind]?.countAddress(ip)', 'undefined'],
   ['HTTP rate per user', ROUTES, 'if (tooFast) return tooFast', ''],
   ['API: web pages', ROUTES, 'if (fromPage) return fromPage', ''],
-  ['API: tokens', 'server/http/authenticate.ts', "client.origin.transport !== 'api'", 'true'],
+  [
+    'API: tokens',
+    'server/http/access/authenticate.ts',
+    "client.origin.transport !== 'api'",
+    'true',
+  ],
   ['API: users', 'server/auth/login.ts', 'allowed.includes(name)', 'true'],
   [
     'API: separate logins',

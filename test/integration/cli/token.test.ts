@@ -1,7 +1,7 @@
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { tokenCommand } from '../../../server/cli/token.ts'
+import { tokenCommand } from '../../../server/cli/token/token.ts'
 import { systemClock } from '../../../server/base/clock.ts'
 import { mintToken } from '../../../server/token/mint.ts'
 import { respcast, runHere, type Outcome } from '../../support/process.ts'

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { check } from '../../../server/cli/check.ts'
-import { tokenCommand } from '../../../server/cli/token.ts'
+import { tokenCommand } from '../../../server/cli/token/token.ts'
 import { readMetricsToken } from '../../../server/config/metrics-token.ts'
 import { valueWarnings } from '../../../server/config/warnings/value-warnings.ts'
 import { folderWith } from '../../support/folder.ts'

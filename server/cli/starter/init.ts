@@ -1,0 +1,124 @@
+import { randomBytes } from 'node:crypto'
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { hashPassword } from '../../acl/password.ts'
+import { RespcastError } from '../../base/errors.ts'
+import { ROLE, starterUsers } from '../../config/starter/users.ts'
+import { isCovered } from '../../config/warnings/glob-coverage.ts'
+import { SECRET_MODE } from '../../storage/files.ts'
+import { configurationText, HOOK_SECRET, SECRET, USERS } from './configuration.ts'
+import { readOptions, USAGE, type InitOptions } from './options.ts'
+import { BACKEND_ENV, backendEnvText, platformEnvText, quoted, type Secrets } from './variables.ts'
+import { linesText } from '../terminal.ts'
+
+/** The name of the configuration file that `respcast init` writes. */
+export const CONFIGURATION = 'respcast.conf'
+
+/** The name of the file with the password of the user `backend`. */
+export const BACKEND_PASSWORD = 'backend-password'
+
+/**
+ * `respcast init [folder] [flags]`.
+ *
+ * @returns The exit code: 0, or 2 for a command line that is not understood.
+ * @throws RespcastError `ERR_DATA_DIR`: one of the files is there, or cannot be written. None is written then.
+ */
+export function init(args: readonly string[]): number {
+  const options = readOptions(args)
+  if (typeof options === 'string') {
+    process.stderr.write(`${USAGE}\n${linesText([`respcast init: ${options}`])}`)
+    return 2
+  }
+  const secrets: Secrets = {
+    admin: randomBytes(12).toString('base64url'),
+    backend: randomBytes(16).toString('hex'),
+    jwt: randomBytes(32).toString('base64url'),
+    hook:
+      options.rules['publish-hook'].length > 0
+        ? `whsec_${randomBytes(32).toString('base64')}`
+        : undefined,
+  }
+  if (options.isEnv) {
+    process.stdout.write(platformEnvText(options, secrets))
+    process.stderr.write(platformSteps(options, secrets))
+  } else {
+    writeFiles(options, secrets)
+    process.stdout.write(nextSteps(options, secrets))
+  }
+  return 0
+}
+
+function writeFiles(options: InitOptions, secrets: Secrets): void {
+  const folder = resolve(options.folder)
+  const files: readonly (readonly [string, string])[] = [
+    [SECRET, `${secrets.jwt}\n`],
+    [BACKEND_PASSWORD, `${secrets.backend}\n`],
+    ...(secrets.hook ? [[HOOK_SECRET, `${secrets.hook}\n`] as const] : []),
+    [USERS, usersText(options, secrets)],
+    [CONFIGURATION, configurationText(options)],
+    [BACKEND_ENV, backendEnvText(options, secrets)],
+  ]
+  const present = files.map(([name]) => join(folder, name)).find((path) => existsSync(path))
+  if (present !== undefined) {
+    throw new RespcastError(
+      'ERR_DATA_DIR',
+      `${present} already exists; no files were written. Choose another folder: respcast init <folder>`,
+    )
+  }
+  const written: string[] = []
+  try {
+    mkdirSync(folder, { recursive: true, mode: 0o700 })
+    for (const [name, text] of files) {
+      const path = join(folder, name)
+      // All of them say who may come in.
+      writeFileSync(path, text, { mode: SECRET_MODE, flag: 'wx' })
+      written.push(path)
+    }
+  } catch (error) {
+    for (const path of written) rmSync(path, { force: true })
+    const { message } = error as Error
+    throw new RespcastError('ERR_DATA_DIR', `cannot write to ${folder}: ${message}`, {
+      cause: error,
+    })
+  }
+}
+
+function usersText({ channels }: InitOptions, secrets: Secrets): string {
+  const [admin, backend] = [`#${hashPassword(secrets.admin)}`, `#${hashPassword(secrets.backend)}`]
+  return starterUsers({ channels, admin, backend })
+    .map((words) => `user ${words.join(' ')}\n`)
+    .join('')
+}
+
+function nextSteps({ folder, channels }: InitOptions, { admin: password, hook }: Secrets): string {
+  const channel = quoted(
+    isCovered('room:7', channels) ? 'room:7' : `${channels[0]?.replaceAll(/[*?]/g, '7')}`,
+  )
+  const into = folder === '.' ? '' : `  cd ${folder}\n`
+  return `Created ${CONFIGURATION}, ${USERS}, ${SECRET}, ${hook ? `${HOOK_SECRET}, ` : ''}${BACKEND_PASSWORD} and ${BACKEND_ENV}, readable by you only.
+To configure respcast/backend, start your backend with: node --env-file=${BACKEND_ENV}
+
+Log in as admin with the password ${password}
+It will not be shown again. To change it: ACL SETUSER admin resetpass ><password>
+
+Your backend logs in as backend, with the password in ${BACKEND_PASSWORD}. It may publish, revoke, and read history, presence and events.
+
+Start the server. The admin console is at http://127.0.0.1:8081/
+
+${into}  npx respcast ${CONFIGURATION}
+
+Mint a token for a browser, then publish a message:
+
+${into}  npx respcast token mint ${CONFIGURATION} --sub 42 --role ${ROLE} --channel ${channel}
+  npx respcast publish ${channel} hello ${CONFIGURATION} --user backend --password-file ${BACKEND_PASSWORD}
+`
+}
+
+function platformSteps({ origins }: InitOptions, { admin }: Secrets): string {
+  return `
+Set these variables on your platform, and start the server with: respcast --platform
+${origins.length === 0 ? 'First change RESPCAST_ORIGINS to the origins of your pages.\n' : ''}Give your backend the same secrets, and the server's address as RESPCAST_URL.
+To keep bans and history across deploys, also set REDIS_URL.
+For the console at /admin, also set RESPCAST_ADMIN_PASSWORD=${admin}
+`
+}

@@ -1,0 +1,249 @@
+import { existsSync, readFileSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { describeUser } from '../../acl/describe.ts'
+import { fromByteString, toByteString } from '../../base/byte-string.ts'
+import { systemClock } from '../../base/clock.ts'
+import { decodeTextFile } from '../../base/text-encoding.ts'
+import { issuersOf } from '../../config/issuers.ts'
+import type { Settings } from '../../config/settings.ts'
+import type { Core } from '../../core.ts'
+import { ArgumentList } from '../../resp/request.ts'
+import {
+  claimedIssuer,
+  EXPLANATION_FIELDS,
+  type Explanation,
+  type TokenReview,
+  FIX_FIELDS,
+} from '../../token/explain/explain.ts'
+import type { Question } from '../../token/explain/fix.ts'
+import { questionAbout } from '../../token/explain/question.ts'
+import { mintToken } from '../../token/mint.ts'
+import { readSecretFile } from '../../token/verify/key-set.ts'
+import { looksLikeToken } from '../../token/verify/verify.ts'
+import { withOfflineCore } from '../configuration.ts'
+import { DEV_ISSUER, DEV_ROLE, hasDevKey } from '../dev-profile.ts'
+import { separateValues } from '../flags.ts'
+import { MINT_FLAGS, readMintFlags, type MintDefaults } from './mint-flags.ts'
+import { jsonText, linesText } from '../terminal.ts'
+import { tokenConfiguration } from './configuration.ts'
+import { effectiveChannels, reviewWarnings } from './review.ts'
+
+/** The text of `--help`. */
+export const USAGE = `Usage: respcast token mint [file] --sub <text> [flags]
+       respcast token verify <token> [file] [--directive value ...]
+       respcast token explain <token> [file] [--directive value ...] [-- <command> <arg> ...]
+
+mint signs a token with the secret of a configured issuer. It fails if the server would reject the token. Flags:
+${MINT_FLAGS.map(([flag, text]) => `  ${flag.padEnd(26)} ${text}`).join('\n')}
+
+verify reports whether a configuration accepts a token, and which channels the token can use.
+explain shows why a token, or a command run with it, is allowed or denied. Both work offline and apply the revocations stored
+in dir. Pass - as the token to read it from standard input, which hides it from other local users.
+
+Without a file, all three use ./respcast.conf if it exists, and otherwise the development profile. That profile's own tokens
+keep using it, and so does mint with --role demo or next to .respcast/dev-key. Notes and warnings go to standard error.
+With --platform, they use that profile's variables.
+`
+
+/**
+ * `respcast token mint|verify|explain`.
+ *
+ * @returns The exit code: 0 for yes, 1 for no, 2 for a command line that is not understood.
+ */
+export async function tokenCommand(args: readonly string[]): Promise<number> {
+  const [action, ...rest] = args
+  const [first, ...others] = rest
+  if (action === 'mint' && !rest.includes('--help')) {
+    const profile = rest.filter((arg) => arg === '--platform')
+    return mint(separateValues(rest.filter((arg) => arg !== '--platform')), profile)
+  }
+  if (first !== undefined && first !== '--help') {
+    if (action === 'verify') return verify(...tokenAndOthers(first, others))
+    if (action === 'explain') return explain(...tokenAndOthers(first, others))
+  }
+  const asked = args.includes('--help')
+  ;(asked ? process.stdout : process.stderr).write(USAGE)
+  return asked ? 0 : 2
+}
+
+/** Reads `<token> [file] ...`, or `<file> <token> ...`: every other command takes its file first. */
+function tokenAndOthers(first: string, others: readonly string[]): [string, readonly string[]] {
+  const [second = '', ...rest] = others
+  if (looksLikeToken(second) && existsSync(resolve(process.cwd(), first)))
+    return [second, [first, ...rest]]
+  return [first === '-' ? decodeTextFile(readFileSync(0)) : first, others]
+}
+
+function isDevToken(token: string): boolean {
+  return claimedIssuer(token, Infinity) === DEV_ISSUER.iss
+}
+
+/** Reports whether the flags of mint, or the current directory, suggest a token for the development profile. */
+function mintsForDev(args: readonly string[]): boolean {
+  const iss = flagValue(args, '--iss')
+  if (iss !== undefined) return iss === DEV_ISSUER.iss
+  const hasDevRole = args.some((arg, at) => arg === '--role' && args[at + 1] === DEV_ROLE)
+  return hasDevRole || hasDevKey(process.cwd())
+}
+
+async function mint(args: readonly string[], profile: readonly string[]): Promise<number> {
+  const file = args[0] === undefined || args[0].startsWith('--') ? [] : [args[0]]
+  const { argv, note, isAmbiguous } = tokenConfiguration([...file, ...profile], mintsForDev(args))
+  if (note !== undefined && isAmbiguous) report('mint', note)
+  return withOfflineCore(argv, async (core) => {
+    const signer = signerOf(core.config, flagValue(args, '--iss'))
+    if (typeof signer === 'string') return failed('mint', signer, 1)
+    const request = readMintFlags(args.slice(file.length), signer)
+    if (typeof request === 'string') return failed('mint', `${request}\n\n${USAGE}`, 2)
+    const token = await mintToken(signer.secret, request, systemClock)
+    const inspected = await judge(core, token)
+    if (!inspected.accepted) {
+      return failed('mint', `the server would reject this token: ${inspected.detail}`, 1)
+    }
+    warn('mint', await core.explainer.reviewToken(token))
+    process.stdout.write(`${token}\n`)
+    return 0
+  })
+}
+
+function report(action: string, text: string): void {
+  process.stderr.write(`respcast token ${action}: ${text.trimEnd()}\n`)
+}
+
+function warn(action: string, review: TokenReview | undefined): void {
+  for (const text of review ? reviewWarnings(review) : []) report(action, `warning: ${text}`)
+}
+
+/** @returns The exit code. */
+function failed(action: string, reason: string, code: number): number {
+  report(action, reason)
+  return code
+}
+
+function flagValue(args: readonly string[], flag: string): string | undefined {
+  const at = args.indexOf(flag)
+  return at < 0 ? undefined : args[at + 1]
+}
+
+/** What `respcast token mint` signs with, and what it fills in. */
+interface Signer extends MintDefaults {
+  readonly secret: Uint8Array
+}
+
+/**
+ * Finds an issuer that signs with a secret.
+ *
+ * @param iss Its name; by default the first one is taken.
+ * @returns The error as a sentence if there is none.
+ * @throws RespcastError `ERR_CONFIG`: its secret cannot be read.
+ */
+export function signerOf(settings: Settings, iss: string | undefined): Signer | string {
+  const issuers = issuersOf(settings).filter(
+    ({ issuer }) => iss === undefined || fromByteString(issuer) === iss,
+  )
+  const found = issuers.find(({ secret, secretFile }) => secret !== '' || secretFile !== '')
+  if (found === undefined) {
+    return iss !== undefined && issuers.length === 0
+      ? `no issuer '${iss}' is configured`
+      : 'no issuer with a secret is configured. For a public-key issuer, mint tokens with its private key: see docs/minting.md'
+  }
+  const { issuer, audience, claim, secret, secretFile, alias } = found
+  const directive = alias === undefined ? 'jwt-secret-file' : `issuer ${alias} secret-file`
+  return {
+    iss: fromByteString(issuer),
+    aud: fromByteString(audience[0] ?? ''),
+    claim: fromByteString(claim),
+    secret:
+      secret === ''
+        ? readSecretFile({ directive, path: secretFile })
+        : Buffer.from(secret, 'latin1'),
+  }
+}
+
+type TokenInspection =
+  | {
+      readonly accepted: true
+      readonly user: string
+      readonly deny: readonly string[]
+      readonly expiresAt: string
+    }
+  | { readonly accepted: false; readonly reply: string; readonly detail: string }
+
+/** Judges a token as a login does. */
+async function judge(core: Core, token: string): Promise<TokenInspection> {
+  const result = await core.authenticator.authenticate(token)
+  if ('refused' in result) {
+    const { reply, detail } = result.refused
+    return { accepted: false, reply, detail }
+  }
+  // Circumstances outside the token may refuse it too.
+  const { allowed, revocation, ceiling } = await core.explainer.explainToken(token)
+  if (allowed) {
+    const { user, deny, expiresAtMs } = result.ok
+    return {
+      accepted: true,
+      user: describeUser(user),
+      deny: deny.map(({ pattern }) => pattern),
+      expiresAt: new Date(expiresAtMs).toISOString(),
+    }
+  }
+  const reply = revocation === undefined ? 'WRONGPASS invalid token' : 'WRONGPASS token revoked'
+  const detail = revocation === undefined ? `the ceiling user ${ceiling} is disabled` : revocation
+  return { accepted: false, reply, detail: fromByteString(detail) }
+}
+
+function verify(token: string, args: readonly string[]): Promise<number> {
+  const { argv, note } = tokenConfiguration(args, isDevToken(token))
+  if (note !== undefined) report('verify', note)
+  return withOfflineCore(argv, async (core) => {
+    const { accepted, ...details } = await judge(core, token)
+    const review = accepted ? await core.explainer.reviewToken(token) : undefined
+    const result = { accepted, effective: review && effectiveChannels(review), ...details }
+    process.stdout.write(jsonText(result, 2))
+    warn('verify', review)
+    return accepted ? 0 : 1
+  })
+}
+
+function explain(token: string, args: readonly string[]): Promise<number> {
+  const end = args.indexOf('--')
+  const given = end < 0 ? args : args.slice(0, end)
+  const { argv, note } = tokenConfiguration(given, isDevToken(token))
+  const words = end < 0 ? [] : args.slice(end + 1)
+  return withOfflineCore(argv, async (core) => {
+    const question = words.length === 0 ? undefined : questionOf(core, words)
+    if (typeof question === 'string') return failed('explain', question, 2)
+    if (note !== undefined) report('explain', note)
+    const explanation = await core.explainer.explainToken(token, question)
+    process.stdout.write(explanationText(explanation))
+    return explanation.allowed ? 0 : 1
+  })
+}
+
+/**
+ * Reads a command line that is to be explained.
+ *
+ * @returns The command, or the error as a sentence.
+ */
+export function questionOf(core: Core, words: readonly string[]): Question | string {
+  const request = ArgumentList.of(...words.map(toByteString))
+  const command = core.table.find(request)
+  if (command === undefined) return `unknown command '${words[0] ?? ''}'`
+  const { name, syntax } = command.spec
+  const usage = request.count > 1 && typeof syntax === 'string' ? `: ${name} ${syntax}` : ''
+  return questionAbout(command, request, core.hooks) ?? `${name} requires a channel${usage}`
+}
+
+/** An explanation for people: one line for each field that applies. */
+export function explanationText(explanation: Explanation): string {
+  const lines = [['allowed', explanation.allowed ? 'yes' : 'no']]
+  const fields = EXPLANATION_FIELDS.flatMap((field) =>
+    field === 'fix' ? [field, ...FIX_FIELDS] : [field],
+  )
+  for (const field of fields) {
+    const value = explanation[field]
+    const label = field.endsWith('-admits') ? '  admits' : field
+    if (value !== undefined) lines.push([label, fromByteString(value)])
+  }
+  return linesText(lines.map(([name = '', value = '']) => `${name.padEnd(10)} ${value}`))
+}

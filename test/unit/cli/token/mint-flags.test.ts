@@ -1,0 +1,17 @@
+import { expect, test } from 'vitest'
+import { readMintFlags } from '../../../../server/cli/token/mint-flags.ts'
+
+const read = (...flags: string[]) =>
+  readMintFlags(['--sub', '42', ...flags], { iss: 'app', aud: 'chat', claim: 'respcast' })
+
+test('--presence and --info become grants', () => {
+  expect(read('--presence', 'a', '--presence', 'b', '--info', '{"name":"Ann"}')).toMatchObject({
+    grants: { presence: ['a', 'b'], info: { name: 'Ann' } },
+  })
+})
+
+test('--info must be JSON of at most 512 bytes', () => {
+  expect(read('--info', 'Ann')).toContain('--info must be JSON')
+  expect(read('--info', `"${'é'.repeat(255)}"`)).toHaveProperty('grants.info')
+  expect(read('--info', `"${'é'.repeat(255)}x"`)).toContain('513 bytes of JSON, the maximum is 512')
+})
