@@ -1,8 +1,8 @@
 /** The servers that the latency and storm benchmarks compare, and how a load generator connects to each. */
 import { join } from 'node:path'
-import type { KeyPair } from '../support/certificates.ts'
-import { freePort } from '../support/free-port.ts'
-import { SECRET } from '../support/tokens.ts'
+import type { KeyPair } from '../support/network/certificates.ts'
+import { freePort } from '../support/network/free-port.ts'
+import { SECRET } from '../support/token/tokens.ts'
 import { allowFollowing } from './history/server.ts'
 import {
   isInstalled,

@@ -5,7 +5,7 @@
  */
 import { connect } from 'node:net'
 import type { Connection } from '../../server/transport/connection.ts'
-import { connectRaw } from '../support/resp-client.ts'
+import { connectRaw } from '../support/wire/resp-client.ts'
 import { startServer } from '../support/server.ts'
 import { pingDuring } from './pinger.ts'
 import { connectSessions } from './sessions.ts'

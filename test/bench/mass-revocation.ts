@@ -5,7 +5,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Connection } from '../../server/transport/connection.ts'
-import { connectRaw } from '../support/resp-client.ts'
+import { connectRaw } from '../support/wire/resp-client.ts'
 import { startServer } from '../support/server.ts'
 import { pingDuring } from './pinger.ts'
 import { connectSessions, nextTurn, reply } from './sessions.ts'

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ranMs } from '../chaos/soak/processor.ts'
-import type { RawClient } from '../support/resp-client.ts'
+import type { RawClient } from '../support/wire/resp-client.ts'
 
 /**
  * Sends a PING each millisecond while something happens.

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Sink } from '../../server/delivery/sink.ts'
 import type { Connection } from '../../server/transport/connection.ts'
 import { connectWebSocket } from '../../server/transport/reception.ts'
-import { encodeCommand, type RawClient } from '../support/resp-client.ts'
+import { encodeCommand, type RawClient } from '../support/wire/resp-client.ts'
 import type { TestGateway } from '../support/server.ts'
 
 /** Sessions that log in at the same time. */

@@ -1,6 +1,6 @@
 /** The keys of the servers under load, and tokens for them. */
 import { randomUUID } from 'node:crypto'
-import { compact, hmac, makeKey, SECRET } from '../support/tokens.ts'
+import { compact, hmac, makeKey, SECRET } from '../support/token/tokens.ts'
 
 export type Algorithm = 'HS256' | 'ES256'
 

@@ -1,5 +1,5 @@
-import { connectRaw, connectWebSocket } from '../support/resp-client.ts'
-import type { RawClient } from '../support/resp-client.ts'
+import { connectRaw, connectWebSocket } from '../support/wire/resp-client.ts'
+import type { RawClient } from '../support/wire/resp-client.ts'
 import { startServer } from '../support/server.ts'
 import type { ServerOptions, TestGateway } from '../support/server.ts'
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { defineChannels } from '../../server/library/index.ts'
-import { bundlePage } from '../support/bundled-page.ts'
-import { startApplication } from '../support/declared.ts'
+import { bundlePage } from '../support/client/bundled-page.ts'
+import { startApplication } from '../support/application/declared.ts'
 import { describeInChromium } from './chromium.ts'
 import { inPage, openWindow } from './client-page.ts'
 

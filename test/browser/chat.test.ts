@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { connectBrowser } from '../support/browser-client.ts'
-import { connectRaw } from '../support/resp-client.ts'
+import { connectBrowser } from '../support/client/browser-client.ts'
+import { connectRaw } from '../support/wire/resp-client.ts'
 import { TcpProxy } from '../support/topologies/tcp-proxy.ts'
 import { ANN, BOB, CLEO, openChat } from './chat-page.ts'
 import { describeInChromium } from './chromium.ts'

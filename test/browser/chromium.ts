@@ -1,8 +1,8 @@
 import { chromium } from 'playwright-core'
 import type { Browser, BrowserContext, BrowserServer, LaunchOptions, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, inject } from 'vitest'
-import { freePort } from '../support/free-port.ts'
-import { findChromium, findProgram } from '../support/programs.ts'
+import { freePort } from '../support/network/free-port.ts'
+import { findChromium, findProgram } from '../support/programs/programs.ts'
 
 /** Playwright's default viewport. */
 export const DESKTOP = { width: 1280, height: 720 }

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { createApplication } from '../compatibility/support/application.ts'
 import { folderWith } from '../support/folder.ts'
-import { namedBlocks } from '../support/named-blocks.ts'
+import { namedBlocks } from '../support/manual/named-blocks.ts'
 import { describeInChromium } from './chromium.ts'
 import { bundle, inPage, openWindow } from './client-page.ts'
 

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { ask } from '../support/ask.ts'
-import { connectWebSocket, type RawClient } from '../support/resp-client.ts'
+import { ask } from '../support/wire/ask.ts'
+import { connectWebSocket, type RawClient } from '../support/wire/resp-client.ts'
 import { Bed } from './bed.ts'
 import { describeInChromium } from './chromium.ts'
 import { ADMIN, openConsole, type ConsolePage } from './console-page.ts'

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { openEvents } from '../support/event-source.ts'
-import { tokenOf } from '../support/real-fleet.ts'
+import { openEvents } from '../support/wire/event-source.ts'
+import { tokenOf } from '../support/upstream/real-fleet.ts'
 import { startServer } from '../support/server.ts'
 import { TcpProxy } from '../support/topologies/tcp-proxy.ts'
 import { describeInChromium } from './chromium.ts'

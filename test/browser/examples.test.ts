@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { connectRaw } from '../support/resp-client.ts'
+import { connectRaw } from '../support/wire/resp-client.ts'
 import { startServer, TEST_AUDIENCE, TEST_ISSUER, TEST_SECRET } from '../support/server.ts'
 import { TcpProxy } from '../support/topologies/tcp-proxy.ts'
 import { untilEnd } from '../support/until-end.ts'

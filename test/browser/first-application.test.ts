@@ -1,7 +1,7 @@
 import { fastify } from 'fastify'
 import { expect, onTestFinished, test } from 'vitest'
 import { IN_APPLICATION } from '../../server/hook/hook.ts'
-import { namedBlock } from '../support/named-blocks.ts'
+import { namedBlock } from '../support/manual/named-blocks.ts'
 import { startServer } from '../support/server.ts'
 import { TcpProxy } from '../support/topologies/tcp-proxy.ts'
 import { describeInChromium } from './chromium.ts'

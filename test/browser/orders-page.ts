@@ -4,7 +4,7 @@ import { connect } from 'node:net'
 import { join } from 'node:path'
 import { expect } from 'vitest'
 import { folderWith } from '../support/folder.ts'
-import { freePort } from '../support/free-port.ts'
+import { freePort } from '../support/network/free-port.ts'
 import { openPage, PATIENCE, screenshot, startExample } from './example.ts'
 
 /** Starts the orders example with a new database. */

@@ -1,6 +1,6 @@
 import axe from 'axe-core'
 import { expect, onTestFinished, test } from 'vitest'
-import { freePort } from '../support/free-port.ts'
+import { freePort } from '../support/network/free-port.ts'
 import { commandHere, respcast } from '../support/process.ts'
 import { askNode } from '../support/topologies/ask-node.ts'
 import { Bed } from './bed.ts'

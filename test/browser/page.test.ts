@@ -1,6 +1,6 @@
 import type { Page } from 'playwright-core'
 import { afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
-import type { RawClient } from '../support/resp-client.ts'
+import type { RawClient } from '../support/wire/resp-client.ts'
 import type { TestGateway } from '../support/server.ts'
 import { Bed } from './bed.ts'
 import { complaintsOf, describeInChromium, resetPage } from './chromium.ts'

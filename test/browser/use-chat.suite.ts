@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, test } from 'vitest'
-import { answerHost, USER } from '../support/answer-host.ts'
-import { manualSource } from '../support/streams.ts'
+import { answerHost, USER } from '../support/application/answer-host.ts'
+import { manualSource } from '../support/client/streams.ts'
 import { bundle, openWindow } from './client-page.ts'
 
 /** The global `chat` is the last rendered result of a hook. */

@@ -1,7 +1,7 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import type { MessageSpace, SubscriptionKind } from './checker/history.ts'
 import type { Place, RecordedClient } from './checker/recorder.ts'
-import type { Dice } from '../support/dice.ts'
+import type { Dice } from '../support/model/dice.ts'
 
 /** A client that connects again when its connection has ended, until it is told to stop. */
 export interface Actor {

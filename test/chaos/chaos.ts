@@ -1,6 +1,6 @@
 import { setTimeout as wait } from 'node:timers/promises'
-import { Dice } from '../support/dice.ts'
-import { type Program } from '../support/programs.ts'
+import { Dice } from '../support/model/dice.ts'
+import { type Program } from '../support/programs/programs.ts'
 import { rateOf, type Rate } from './checker/rate.ts'
 import { check, type Verdict, type Violation } from './checker/checker.ts'
 import { NATIVE, type History, type Span } from './checker/history.ts'

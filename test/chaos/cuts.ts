@@ -1,7 +1,7 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import { systemClock, type Clock } from '../../server/base/clock.ts'
-import { Dice } from '../support/dice.ts'
-import { type Program } from '../support/programs.ts'
+import { Dice } from '../support/model/dice.ts'
+import { type Program } from '../support/programs/programs.ts'
 import { check, type Verdict } from './checker/checker.ts'
 import {
   nativePlace,
@@ -11,7 +11,7 @@ import {
   type Transport,
 } from './checker/recorder.ts'
 import { connectTcp } from './checker/wire.ts'
-import { encodeCommand } from '../support/resp-client.ts'
+import { encodeCommand } from '../support/wire/resp-client.ts'
 import { startServer } from '../support/server.ts'
 import { waitUntil } from '../support/topologies/ask-node.ts'
 import { startStandalone } from '../support/topologies/standalone.ts'

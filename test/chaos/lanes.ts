@@ -1,4 +1,4 @@
-import type { Dice } from '../support/dice.ts'
+import type { Dice } from '../support/model/dice.ts'
 import { NATIVE } from './checker/history.ts'
 import type { Place, Recorder, Transport } from './checker/recorder.ts'
 import { Tape, TapedClient, type Lane } from './checker/tape.ts'

@@ -13,7 +13,7 @@
  */
 import { writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
-import { type Program } from '../support/programs.ts'
+import { type Program } from '../support/programs/programs.ts'
 import type { Verdict } from './checker/checker.ts'
 import { describeHistory } from './checker/describe.ts'
 import { chaos, LATE_UNREADY_MS, type ChaosOptions, type ChaosReport } from './chaos.ts'

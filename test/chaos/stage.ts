@@ -1,4 +1,4 @@
-import { type Program } from '../support/programs.ts'
+import { type Program } from '../support/programs/programs.ts'
 import { startCluster, startStableCluster, type Cluster } from '../support/topologies/cluster.ts'
 import { GatewayProcess } from '../support/topologies/gateway.ts'
 import { Network } from '../support/topologies/network.ts'

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { attach } from '../../server/embed.ts'
 import { defineChannels } from '../../server/library/index.ts'
-import { workingFolder } from '../support/attached.ts'
+import { workingFolder } from '../support/application/attached.ts'
 import {
   embed,
   EMBEDDED_FOLDER,

@@ -3,8 +3,8 @@ import { dirname, join, parse } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { folderWith } from '../support/folder.ts'
-import { freePort } from '../support/free-port.ts'
-import { run } from '../support/packaged.ts'
+import { freePort } from '../support/network/free-port.ts'
+import { run } from '../support/programs/packaged.ts'
 import { compile, createApplication } from './support/application.ts'
 import {
   documentedServer,

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { connectControl, type Control } from '../support/oracle-session.ts'
+import { connectControl, type Control } from '../support/oracle/oracle-session.ts'
 import { startServer, type TestGateway } from '../support/server.ts'
 import { folderWith } from '../support/folder.ts'
 

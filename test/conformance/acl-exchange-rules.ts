@@ -1,4 +1,4 @@
-import type { SeededRandom } from '../support/oracle-random.ts'
+import type { SeededRandom } from '../support/oracle/oracle-random.ts'
 
 /** Commands and categories that both servers know, for random rules. */
 export interface RuleWords {

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { ALL_COMMANDS } from '../../server/command/commands.ts'
-import { openOracle } from '../support/oracle.ts'
-import { parseReply, type ReplyValue } from '../support/transcript-values.ts'
+import { openOracle } from '../support/oracle/oracle.ts'
+import { parseReply, type ReplyValue } from '../support/oracle/transcript-values.ts'
 import { Pair } from './differential.ts'
 import { DOCS_DIFFERENCES, OWN_COMMANDS } from './rules-tables.ts'
 

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { openOracle } from '../support/oracle.ts'
+import { openOracle } from '../support/oracle/oracle.ts'
 import { Pair, play } from './differential.ts'
 import { ACL_SCRIPTS } from './scripts-acl.ts'
 import { CONNECTION_SCRIPTS } from './scripts-connection.ts'

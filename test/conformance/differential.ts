@@ -1,10 +1,15 @@
-import type { Oracle, OracleIdentity } from '../support/oracle.ts'
-import { connectControl, connectPeer, Session, type Control } from '../support/oracle-session.ts'
-import { connectWebSocketPeer } from '../support/oracle-websocket.ts'
+import type { Oracle, OracleIdentity } from '../support/oracle/oracle.ts'
+import {
+  connectControl,
+  connectPeer,
+  Session,
+  type Control,
+} from '../support/oracle/oracle-session.ts'
+import { connectWebSocketPeer } from '../support/oracle/oracle-websocket.ts'
 import { startServer, type TestGateway } from '../support/server.ts'
-import { bulk } from '../support/transcript-frames.ts'
-import { escapeBytes, type Transcript, type TranscriptStep } from '../support/transcript.ts'
-import { parseReply, stringsOf } from '../support/transcript-values.ts'
+import { bulk } from '../support/oracle/transcript-frames.ts'
+import { escapeBytes, type Transcript, type TranscriptStep } from '../support/oracle/transcript.ts'
+import { parseReply, stringsOf } from '../support/oracle/transcript-values.ts'
 import { normalise } from './normalise.ts'
 import { OWN_COMMANDS } from './rules-tables.ts'
 import { applyRules, ruleNamed } from './rules.ts'

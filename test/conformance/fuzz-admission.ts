@@ -1,4 +1,4 @@
-import type { OracleIdentity } from '../support/oracle.ts'
+import type { OracleIdentity } from '../support/oracle/oracle.ts'
 import { ruleNamed } from './rules.ts'
 
 /** A connection in the oracle's CLIENT LIST. */

@@ -1,5 +1,5 @@
-import { SeededRandom } from '../support/oracle-random.ts'
-import { encodeWords } from '../support/transcript.ts'
+import { SeededRandom } from '../support/oracle/oracle-random.ts'
+import { encodeWords } from '../support/oracle/transcript.ts'
 
 const INLINE = [
   'PING\r\n',

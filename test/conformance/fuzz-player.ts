@@ -1,5 +1,5 @@
-import { commandStep, type TranscriptStep } from '../support/transcript.ts'
-import type { Session } from '../support/oracle-session.ts'
+import { commandStep, type TranscriptStep } from '../support/oracle/transcript.ts'
+import type { Session } from '../support/oracle/oracle-session.ts'
 import { differences, type Difference, type Pair } from './differential.ts'
 import { admitted, clientState, overWebSocket } from './fuzz-admission.ts'
 import { BROWSER, FIRST_STATE, type FuzzStep } from './fuzz-sessions.ts'

@@ -1,4 +1,4 @@
-import { SeededRandom } from '../support/oracle-random.ts'
+import { SeededRandom } from '../support/oracle/oracle-random.ts'
 
 /** One write of a connection or of the administrator. */
 export interface FuzzStep {

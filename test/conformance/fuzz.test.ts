@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { openOracle } from '../support/oracle.ts'
-import { escapeBytes } from '../support/transcript.ts'
+import { openOracle } from '../support/oracle/oracle.ts'
+import { escapeBytes } from '../support/oracle/transcript.ts'
 import { Pair } from './differential.ts'
 import { generatePieces } from './fuzz-bytes.ts'
 import { describeDifference, FuzzPlayer } from './fuzz-player.ts'

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { openOracle } from '../support/oracle.ts'
-import { SeededRandom } from '../support/oracle-random.ts'
-import { commandStep, escapeBytes } from '../support/transcript.ts'
-import { parseReply, stringsOf } from '../support/transcript-values.ts'
+import { openOracle } from '../support/oracle/oracle.ts'
+import { SeededRandom } from '../support/oracle/oracle-random.ts'
+import { commandStep, escapeBytes } from '../support/oracle/transcript.ts'
+import { parseReply, stringsOf } from '../support/oracle/transcript-values.ts'
 import { Pair } from './differential.ts'
 import { normalise } from './normalise.ts'
 

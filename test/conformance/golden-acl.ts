@@ -1,4 +1,4 @@
-import { parseTranscript, type Transcript } from '../support/transcript.ts'
+import { parseTranscript, type Transcript } from '../support/oracle/transcript.ts'
 
 /** The permission block, byte for byte as Redis 8.0 answers. */
 export const GOLDEN_ACL: readonly Transcript[] = [

@@ -1,4 +1,4 @@
-import { parseTranscript, type Transcript } from '../support/transcript.ts'
+import { parseTranscript, type Transcript } from '../support/oracle/transcript.ts'
 
 /** HELLO, RESET and CLIENT REPLY, byte for byte as Redis 8.0 answers. */
 export const GOLDEN_REPLIES: readonly Transcript[] = [

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { openOracle } from '../support/oracle.ts'
-import type { Session } from '../support/oracle-session.ts'
-import { commandStep, splitWords } from '../support/transcript.ts'
+import { openOracle } from '../support/oracle/oracle.ts'
+import type { Session } from '../support/oracle/oracle-session.ts'
+import { commandStep, splitWords } from '../support/oracle/transcript.ts'
 import { Pair } from './differential.ts'
 import { KILL_CASES, type KillCase } from './kill-table.ts'
 

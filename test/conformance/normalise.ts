@@ -1,4 +1,4 @@
-import { sortUnordered } from '../support/transcript-frames.ts'
+import { sortUnordered } from '../support/oracle/transcript-frames.ts'
 
 /** Takes out of an answer what two equal servers would not have in common. */
 export interface Normalisation {

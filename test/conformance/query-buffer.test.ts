@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { UPSTREAM } from '../support/programs.ts'
-import { startRedisServer, type RunningServer } from '../support/redis-servers.ts'
-import { connectRaw } from '../support/resp-client.ts'
+import { UPSTREAM } from '../support/programs/programs.ts'
+import { startRedisServer, type RunningServer } from '../support/upstream/redis-servers.ts'
+import { connectRaw } from '../support/wire/resp-client.ts'
 import { startServer, type TestGateway } from '../support/server.ts'
 
 const LIMIT_BYTES = 1_048_576

@@ -1,5 +1,5 @@
-import { type OracleIdentity } from '../support/oracle.ts'
-import { compareVersions } from '../support/programs.ts'
+import { type OracleIdentity } from '../support/oracle/oracle.ts'
+import { compareVersions } from '../support/programs/programs.ts'
 
 /** Commands, or containers of commands, that Redis does not have. */
 export const OWN_COMMANDS: readonly string[] = [

@@ -1,6 +1,6 @@
-import { type OracleIdentity } from '../support/oracle.ts'
-import { compareVersions } from '../support/programs.ts'
-import { bulk } from '../support/transcript-frames.ts'
+import { type OracleIdentity } from '../support/oracle/oracle.ts'
+import { compareVersions } from '../support/programs/programs.ts'
+import { bulk } from '../support/oracle/transcript-frames.ts'
 
 /** A known difference between the oracle and Respcast. */
 export interface Rule {

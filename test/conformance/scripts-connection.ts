@@ -1,4 +1,4 @@
-import { parseTranscript, type Transcript } from '../support/transcript.ts'
+import { parseTranscript, type Transcript } from '../support/oracle/transcript.ts'
 
 /** PING, HELLO, AUTH, RESET, SELECT, QUIT and CLIENT. */
 export const CONNECTION_SCRIPTS: readonly Transcript[] = [

@@ -1,4 +1,4 @@
-import { parseTranscript, type Transcript } from '../support/transcript.ts'
+import { parseTranscript, type Transcript } from '../support/oracle/transcript.ts'
 
 /** Requests as bytes: what is taken, what is refused, and that a refusal closes. */
 export const PROTOCOL_SCRIPTS: readonly Transcript[] = [

@@ -1,4 +1,4 @@
-import { parseTranscript, type Transcript } from '../support/transcript.ts'
+import { parseTranscript, type Transcript } from '../support/oracle/transcript.ts'
 
 /** Subscribing, publishing and looking into Pub/Sub; a text that starts with HELLO 3 is RESP3. */
 export const PUBSUB_SCRIPTS: readonly Transcript[] = [

@@ -1,4 +1,4 @@
-import { parseTranscript, type Transcript } from '../support/transcript.ts'
+import { parseTranscript, type Transcript } from '../support/oracle/transcript.ts'
 
 /** Commands about the server and about other connections, on a server without keys. */
 export const SERVER_SCRIPTS: readonly Transcript[] = [

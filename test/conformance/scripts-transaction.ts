@@ -1,4 +1,4 @@
-import { parseTranscript, type Transcript } from '../support/transcript.ts'
+import { parseTranscript, type Transcript } from '../support/oracle/transcript.ts'
 
 /** MULTI, EXEC, DISCARD and WATCH, with Pub/Sub inside. */
 export const TRANSACTION_SCRIPTS: readonly Transcript[] = [

@@ -1,12 +1,12 @@
 /** XREAD of a channel's history, against XREAD of a stream with the same entries. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { openOracle } from '../support/oracle.ts'
-import { connectControl, type Control } from '../support/oracle-session.ts'
-import { compareVersions } from '../support/programs.ts'
-import { connectRaw } from '../support/resp-client.ts'
+import { openOracle } from '../support/oracle/oracle.ts'
+import { connectControl, type Control } from '../support/oracle/oracle-session.ts'
+import { compareVersions } from '../support/programs/programs.ts'
+import { connectRaw } from '../support/wire/resp-client.ts'
 import { startServer, type TestGateway } from '../support/server.ts'
-import { escapeBytes, splitWords } from '../support/transcript.ts'
-import { parseReply, stringsOf, type ReplyValue } from '../support/transcript-values.ts'
+import { escapeBytes, splitWords } from '../support/oracle/transcript.ts'
+import { parseReply, stringsOf, type ReplyValue } from '../support/oracle/transcript-values.ts'
 
 const oracle = await openOracle()
 const hasLastId =

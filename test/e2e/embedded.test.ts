@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { folderWith } from '../support/folder.ts'
-import { run } from '../support/packaged.ts'
+import { run } from '../support/programs/packaged.ts'
 
 test('an application embeds the built server, delivers to its page, and exits', async () => {
   const { stdout } = await run(folderWith(), process.execPath, [

@@ -8,9 +8,9 @@ import { WebSocket } from 'ws'
 import { connect } from '../../dist/client/client.js'
 import { createBackend } from '../../dist/server/backend.js'
 import { folderWith } from '../support/folder.ts'
-import { freePort } from '../support/free-port.ts'
+import { freePort } from '../support/network/free-port.ts'
 import { respcast } from '../support/process.ts'
-import { connectWebSocket, encodeCommand, push } from '../support/resp-client.ts'
+import { connectWebSocket, encodeCommand, push } from '../support/wire/resp-client.ts'
 
 const cwd = folderWith({}, afterAll)
 const cleanups = []

@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { upstreamForTest } from '../compatibility/support/upstream.ts'
-import { workingFolder } from '../support/attached.ts'
+import { workingFolder } from '../support/application/attached.ts'
 
 const newUpstream = async () => ({
   upstream: `redis://127.0.0.1:${(await upstreamForTest()).port}`,

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll } from 'vitest'
 import { GuardBed } from '../integration/guards/bed.ts'
 import { testGuards } from '../integration/guards/matrix.suite.ts'
-import { connectRaw } from '../support/resp-client.ts'
+import { connectRaw } from '../support/wire/resp-client.ts'
 import { Node } from '../support/topologies/node.ts'
 import { TcpProxy } from '../support/topologies/tcp-proxy.ts'
 

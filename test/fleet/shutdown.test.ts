@@ -1,9 +1,9 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { closesAfterTheApplication } from '../integration/shutdown.suite.ts'
-import { opener } from '../support/opened.ts'
+import { opener } from '../support/wire/opened.ts'
 import { startStandalone } from '../support/topologies/standalone.ts'
-import { WorkerGroup } from '../support/worker-group.ts'
+import { WorkerGroup } from '../support/programs/worker-group.ts'
 
 const open = opener()
 

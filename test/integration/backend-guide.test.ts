@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { blockUnder } from '../support/doc-block.ts'
-import { freePort } from '../support/free-port.ts'
-import { eventually } from '../support/real-fleet.ts'
+import { blockUnder } from '../support/manual/doc-block.ts'
+import { freePort } from '../support/network/free-port.ts'
+import { eventually } from '../support/upstream/real-fleet.ts'
 import {
   outputOf,
   PAGE,

@@ -3,9 +3,9 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { TokenRouteError } from '../../dist/client/client.js'
 import { Session } from '../../dist/store/store.js'
-import { bundlePage, gzippedBytes, SUBSCRIBING_PAGES } from '../support/bundled-page.ts'
+import { bundlePage, gzippedBytes, SUBSCRIBING_PAGES } from '../support/client/bundled-page.ts'
 import { ROOT } from '../support/process.ts'
-import { sessionBed } from '../support/session-bed.ts'
+import { sessionBed } from '../support/client/session-bed.ts'
 
 // `npm run measure -- size --files` shows what has grown.
 test.each([

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import { channelStore } from '../../web/bindings/store/channel-store.ts'
-import { ask } from '../support/ask.ts'
-import { connectPages, PAGE_TRANSPORTS } from '../support/fallback-client.ts'
-import { opener } from '../support/opened.ts'
+import { ask } from '../support/wire/ask.ts'
+import { connectPages, PAGE_TRANSPORTS } from '../support/client/fallback-client.ts'
+import { opener } from '../support/wire/opened.ts'
 import { record } from '../unit/web/client/support/fake-server.ts'
 
 const open = opener()

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest'
 import { CLOSES } from '../../server/client/close.ts'
 import type { ConnectOptions, Gap } from '../../web/client/index.ts'
-import { connectBrowser } from '../support/browser-client.ts'
-import { historyBed, numbers, watch } from '../support/client-bed.ts'
-import { connectByEvents } from '../support/fallback-client.ts'
-import { opener } from '../support/opened.ts'
+import { connectBrowser } from '../support/client/browser-client.ts'
+import { historyBed, numbers, watch } from '../support/client/client-bed.ts'
+import { connectByEvents } from '../support/client/fallback-client.ts'
+import { opener } from '../support/wire/opened.ts'
 
 const open = opener()
 

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { run } from '../support/packaged.ts'
+import { run } from '../support/programs/packaged.ts'
 import { ROOT } from '../support/process.ts'
 import { startServer } from '../support/server.ts'
 

@@ -7,8 +7,8 @@ import {
   type RespcastClient,
 } from '../../web/client/index.ts'
 import type { PresenceOptions } from '../../web/client/presence/types.ts'
-import { ENVIRONMENT } from '../support/browser-client.ts'
-import { opener } from '../support/opened.ts'
+import { ENVIRONMENT } from '../support/client/browser-client.ts'
+import { opener } from '../support/wire/opened.ts'
 import { openerOf } from '../unit/web/client/support/fake-tabs.ts'
 
 const open = opener()

@@ -2,9 +2,9 @@ import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, test } from 'vitest'
-import { gapStartsOf } from '../support/gap-starts.ts'
-import { CLIENTS } from '../support/fallback-client.ts'
-import { eventually, opener } from '../support/opened.ts'
+import { gapStartsOf } from '../support/client/gap-starts.ts'
+import { CLIENTS } from '../support/client/fallback-client.ts'
+import { eventually, opener } from '../support/wire/opened.ts'
 import type { TestGateway } from '../support/server.ts'
 
 const open = opener()

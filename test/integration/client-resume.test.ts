@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
 import type { ConnectOptions, RespcastClient } from '../../web/client/index.ts'
-import { connectBrowser } from '../support/browser-client.ts'
-import { connectByEvents } from '../support/fallback-client.ts'
-import { historyBed, numbers, watch } from '../support/client-bed.ts'
-import { opener } from '../support/opened.ts'
+import { connectBrowser } from '../support/client/browser-client.ts'
+import { connectByEvents } from '../support/client/fallback-client.ts'
+import { historyBed, numbers, watch } from '../support/client/client-bed.ts'
+import { opener } from '../support/wire/opened.ts'
 
 const open = opener()
 const bed = (rule?: string) => historyBed(open, rule)

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { folderWith } from '../support/folder.ts'
 import { ROOT } from '../support/process.ts'
-import { TSC } from '../support/tsc.ts'
+import { TSC } from '../support/programs/tsc.ts'
 
 const TYPES = join(ROOT, 'dist/client/types/web')
 

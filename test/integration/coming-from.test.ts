@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { splitWords } from '../../shared/base/words.ts'
-import { opener } from '../support/opened.ts'
+import { opener } from '../support/wire/opened.ts'
 import { ROOT } from '../support/process.ts'
 
 const open = opener()

@@ -2,10 +2,10 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { compileFunction } from 'node:vm'
 import { expect, onTestFinished } from 'vitest'
-import { CLIENTS } from '../support/fallback-client.ts'
+import { CLIENTS } from '../support/client/fallback-client.ts'
 import { folderWith } from '../support/folder.ts'
-import { freePort } from '../support/free-port.ts'
-import { namedBlock } from '../support/named-blocks.ts'
+import { freePort } from '../support/network/free-port.ts'
+import { namedBlock } from '../support/manual/named-blocks.ts'
 import { Child } from '../support/topologies/child.ts'
 
 export const GUIDE_SERVER = namedBlock('docs/express.md', 'server.mjs')

@@ -6,7 +6,7 @@ import { ROOT } from '../support/process.ts'
 /** Starts its search where the other process does, and runs until its input ends. */
 const PROGRAM = `
   Math.random = () => 0
-  const { freePort, freePortRun } = await import('./test/support/free-port.ts')
+  const { freePort, freePortRun } = await import('./test/support/network/free-port.ts')
   console.log(JSON.stringify(await Promise.all([freePort(), freePortRun()])))
   process.stdin.resume()`
 

@@ -2,12 +2,12 @@ import { generateKeyPairSync } from 'node:crypto'
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { ENV, expectMember, folderOf, PAGE, tokenOf } from '../support/minting-page.ts'
-import { assertLogsIn, startMintingServer } from '../support/minting.ts'
-import { namedBlock, namedBlocks } from '../support/named-blocks.ts'
-import { run } from '../support/packaged.ts'
+import { ENV, expectMember, folderOf, PAGE, tokenOf } from '../support/token/minting-page.ts'
+import { assertLogsIn, startMintingServer } from '../support/token/minting.ts'
+import { namedBlock, namedBlocks } from '../support/manual/named-blocks.ts'
+import { run } from '../support/programs/packaged.ts'
 import { ROOT } from '../support/process.ts'
-import { TSC } from '../support/tsc.ts'
+import { TSC } from '../support/programs/tsc.ts'
 
 /** A folder with the packages of this project, and with itself as it was built. */
 function nodeFolder(

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, test } from 'vitest'
-import { opener } from '../support/opened.ts'
+import { opener } from '../support/wire/opened.ts'
 import { ROOT } from '../support/process.ts'
 
 const open = opener()

@@ -1,8 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
-import { freePort } from '../support/free-port.ts'
-import { embedIn, hostApplication, hostDirectives, serve } from '../support/host-application.ts'
-import { LineConnection } from '../support/line-connection.ts'
+import { freePort } from '../support/network/free-port.ts'
+import {
+  embedIn,
+  hostApplication,
+  hostDirectives,
+  serve,
+} from '../support/application/host-application.ts'
+import { LineConnection } from '../support/wire/line-connection.ts'
 
 /** The plugin's stop, with directives that keep its history. */
 export function closesAfterTheApplication(setup: () => Promise<Record<string, string>>): void {

@@ -9,13 +9,17 @@ import { describe, expect, test, vi } from 'vitest'
 import { EVENT_FEED } from '../../shared/protocol/event-channels.ts'
 import { closesAfterTheApplication } from './shutdown.suite.ts'
 import { folderWith } from '../support/folder.ts'
-import { freePort } from '../support/free-port.ts'
-import { embedIn, hostApplication, hostDirectives } from '../support/host-application.ts'
-import { HttpClient } from '../support/http-client.ts'
-import { LineConnection } from '../support/line-connection.ts'
-import { eventually, opener } from '../support/opened.ts'
+import { freePort } from '../support/network/free-port.ts'
+import {
+  embedIn,
+  hostApplication,
+  hostDirectives,
+} from '../support/application/host-application.ts'
+import { HttpClient } from '../support/wire/http-client.ts'
+import { LineConnection } from '../support/wire/line-connection.ts'
+import { eventually, opener } from '../support/wire/opened.ts'
 import { respcast, ROOT } from '../support/process.ts'
-import { argvOf } from '../support/settings.ts'
+import { argvOf } from '../support/core/settings.ts'
 
 const open = opener()
 

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { folderWith } from '../support/folder.ts'
-import { TSC } from '../support/tsc.ts'
+import { TSC } from '../support/programs/tsc.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
 

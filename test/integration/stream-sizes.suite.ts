@@ -3,11 +3,11 @@ import { createClient } from '@redis/client'
 import { Redis } from 'ioredis'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { publishStream, readStream } from '../../web/ai/stream/index.ts'
-import { backendAt, backendDirectives } from '../support/backend-library.ts'
-import { CLIENTS } from '../support/fallback-client.ts'
-import { freePort } from '../support/free-port.ts'
-import { embedIn, hostApplication, serve, TOKEN } from '../support/host-application.ts'
-import { manualSource, watch } from '../support/streams.ts'
+import { backendAt, backendDirectives } from '../support/application/backend-library.ts'
+import { CLIENTS } from '../support/client/fallback-client.ts'
+import { freePort } from '../support/network/free-port.ts'
+import { embedIn, hostApplication, serve, TOKEN } from '../support/application/host-application.ts'
+import { manualSource, watch } from '../support/client/streams.ts'
 
 function nodeRedis({ respUrl }) {
   const redis = createClient({ url: respUrl }).on('error', () => {})

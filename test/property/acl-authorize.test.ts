@@ -7,7 +7,7 @@ import type { CatalogEntry } from '../../server/acl/catalog.ts'
 import type { Category } from '../../server/acl/categories.ts'
 import type { User } from '../../server/acl/user.ts'
 import { ArgumentList } from '../../server/resp/request.ts'
-import { scaled } from '../support/scale.ts'
+import { scaled } from '../support/model/scale.ts'
 import { catalog, newTable, userOf } from '../unit/acl/support.ts'
 
 /** Rules that are always valid: `resetchannels` stands before each list of channels. */

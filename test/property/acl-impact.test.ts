@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 
 import { coverageOf, mayLoseSubscriptions } from '../../server/acl/impact.ts'
 import type { User } from '../../server/acl/user.ts'
-import { scaled } from '../support/scale.ts'
+import { scaled } from '../support/model/scale.ts'
 import { newTable } from '../unit/acl/support.ts'
 
 const glob = fc.string({ unit: fc.constantFrom('a', 'b', '*', '?'), minLength: 1, maxLength: 3 })

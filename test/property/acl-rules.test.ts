@@ -5,7 +5,7 @@ import { describeUser } from '../../server/acl/describe.ts'
 import { parseAclFile, printAclFile } from '../../server/acl/file.ts'
 import { hasSpaceOrNul, type Selector, type User } from '../../server/acl/user.ts'
 import { applyRules, newUser } from '../../server/acl/rules.ts'
-import { scaled } from '../support/scale.ts'
+import { scaled } from '../support/model/scale.ts'
 import { catalog, newTable } from '../unit/acl/support.ts'
 
 const OPTIONS = { pubsubDefault: 'resetchannels' } as const

@@ -5,16 +5,16 @@ import { expect, test } from 'vitest'
 import { defineChannels } from '../../server/library/index.ts'
 import { claimsOf } from '../../shared/token/decode.ts'
 import { SubscriptionStore } from '../../web/bindings/store/index.ts'
-import { connectBrowser } from '../support/browser-client.ts'
+import { connectBrowser } from '../support/client/browser-client.ts'
 import {
   openPage,
   printedLines,
   shown,
   startApplication,
   tokenRequest,
-} from '../support/declared.ts'
-import { Dice } from '../support/dice.ts'
-import { scaled } from '../support/scale.ts'
+} from '../support/application/declared.ts'
+import { Dice } from '../support/model/dice.ts'
+import { scaled } from '../support/model/scale.ts'
 
 const USERS = ['ann', 'bob']
 const ORGS = ['1', '2', '3']

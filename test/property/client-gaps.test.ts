@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { Subscription } from '../../web/client/types.ts'
-import { scaled } from '../support/scale.ts'
+import { scaled } from '../support/model/scale.ts'
 import { FakeServer, settle } from '../unit/web/client/support/fake-server.ts'
 
 const HISTORIES = scaled(75)

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { Dice } from '../support/dice.ts'
+import { Dice } from '../support/model/dice.ts'
 import { checkControl } from '../chaos/checker/control-checker.ts'
 import type {
   Commit,
@@ -10,7 +10,7 @@ import type {
 } from '../chaos/checker/control-history.ts'
 import { InForce } from '../chaos/checker/in-force.ts'
 import type { Message } from '../chaos/checker/history.ts'
-import { scaled } from '../support/scale.ts'
+import { scaled } from '../support/model/scale.ts'
 import type { Teller } from '../unit/chaos/checker/builder.ts'
 import { ControlStory, type ControlDraft } from '../unit/chaos/checker/control-builder.ts'
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { Fleet, type FleetGateway } from '../support/control-fleet.ts'
-import { scaled } from '../support/scale.ts'
+import { Fleet, type FleetGateway } from '../support/upstream/control-fleet.ts'
+import { scaled } from '../support/model/scale.ts'
 
 type Step =
   | {

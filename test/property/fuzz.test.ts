@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { scaled } from '../support/scale.ts'
+import { scaled } from '../support/model/scale.ts'
 import { fuzz, FUZZ_TARGETS } from './fuzz/targets.ts'
 
 /** `npm run chaos -- fuzz` gives a million. */

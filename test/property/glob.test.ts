@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { compileGlob, escapeGlob, readGlob } from '../../shared/base/glob.ts'
 import { validateRolePattern } from '../../server/token/grant/placeholders.ts'
-import { scaled } from '../support/scale.ts'
+import { scaled } from '../support/model/scale.ts'
 import { GLOB_VERDICTS } from '../unit/shared/base/glob-verdicts.ts'
 
 /** A byte as the `char` of x86-64. */

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { Dice } from '../support/dice.ts'
+import { Dice } from '../support/model/dice.ts'
 import { check } from '../chaos/checker/checker.ts'
 import {
   NATIVE,
@@ -8,7 +8,7 @@ import {
   type Session,
   type SessionEvent,
 } from '../chaos/checker/history.ts'
-import { scaled } from '../support/scale.ts'
+import { scaled } from '../support/model/scale.ts'
 import { Story, type Teller } from '../unit/chaos/checker/builder.ts'
 
 const RUNS = scaled(20)

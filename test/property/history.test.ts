@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
-import { Dice } from '../support/dice.ts'
-import { HistoryBed, type LineClient } from '../support/history-bed.ts'
-import { HistoryModel, type ModelRule } from '../support/history-model.ts'
-import { scaled } from '../support/scale.ts'
-import { command, TestCore, type TestClient } from '../support/test-core.ts'
-import { tokenFor } from '../support/tokens.ts'
+import { Dice } from '../support/model/dice.ts'
+import { HistoryBed, type LineClient } from '../support/core/history-bed.ts'
+import { HistoryModel, type ModelRule } from '../support/model/history-model.ts'
+import { scaled } from '../support/model/scale.ts'
+import { command, TestCore, type TestClient } from '../support/core/test-core.ts'
+import { tokenFor } from '../support/token/tokens.ts'
 
 const SEEDS = scaled(16)
 const STEPS = 250

@@ -3,11 +3,11 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { StatusError } from '../../server/hook/call-error.ts'
 import { UNPROCESSABLE } from '../../shared/protocol/hook/health.ts'
 import { connect, type OpenSocket } from '../../web/client/index.ts'
-import { ENVIRONMENT } from '../support/browser-client.ts'
-import { Dice } from '../support/dice.ts'
-import { nextTurn } from '../support/opened.ts'
-import { TestCore } from '../support/test-core.ts'
-import { tokenFor } from '../support/tokens.ts'
+import { ENVIRONMENT } from '../support/client/browser-client.ts'
+import { Dice } from '../support/model/dice.ts'
+import { nextTurn } from '../support/wire/opened.ts'
+import { TestCore } from '../support/core/test-core.ts'
+import { tokenFor } from '../support/token/tokens.ts'
 
 const STEP_MS = 50
 const SEEDS = Array.from(

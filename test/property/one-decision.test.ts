@@ -2,10 +2,10 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { authorize, type Denial } from '../../server/acl/authorize.ts'
 import { ArgumentList } from '../../server/resp/request.ts'
-import { scaled } from '../support/scale.ts'
-import { TestCore, type TestClient } from '../support/test-core.ts'
-import { tokenFor } from '../support/tokens.ts'
-import { parseReply, type ReplyValue } from '../support/transcript-values.ts'
+import { scaled } from '../support/model/scale.ts'
+import { TestCore, type TestClient } from '../support/core/test-core.ts'
+import { tokenFor } from '../support/token/tokens.ts'
+import { parseReply, type ReplyValue } from '../support/oracle/transcript-values.ts'
 
 /** Names of channels and patterns that meet, some of them only as globs. */
 const name = fc.constantFrom('a', 'ab', 'a*', 'a?', '*', 'b', 'b*')

@@ -2,12 +2,12 @@
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { StatusError } from '../../server/hook/call-error.ts'
 import { connect } from '../../web/client/index.ts'
-import { ENVIRONMENT } from '../support/browser-client.ts'
-import { numbers } from '../support/client-bed.ts'
-import { Dice } from '../support/dice.ts'
-import { nextTurn } from '../support/opened.ts'
-import { TestCore } from '../support/test-core.ts'
-import { tokenFor } from '../support/tokens.ts'
+import { ENVIRONMENT } from '../support/client/browser-client.ts'
+import { numbers } from '../support/client/client-bed.ts'
+import { Dice } from '../support/model/dice.ts'
+import { nextTurn } from '../support/wire/opened.ts'
+import { TestCore } from '../support/core/test-core.ts'
+import { tokenFor } from '../support/token/tokens.ts'
 import { openerOf } from '../unit/web/client/support/fake-tabs.ts'
 
 const ROUND_TRIP_MS = 60

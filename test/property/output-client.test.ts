@@ -2,9 +2,9 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { CLOSES } from '../../server/client/close.ts'
 import { encodePush } from '../../server/resp/push.ts'
-import { unframe } from '../support/recording-sink.ts'
-import { scaled } from '../support/scale.ts'
-import { command, TestCore, type TestClient } from '../support/test-core.ts'
+import { unframe } from '../support/core/recording-sink.ts'
+import { scaled } from '../support/model/scale.ts'
+import { command, TestCore, type TestClient } from '../support/core/test-core.ts'
 
 const MOST_IN_FLIGHT = 262_144
 

@@ -3,9 +3,9 @@ import { describe, expect, test } from 'vitest'
 import { OutputQueue } from '../../server/delivery/output-queue.ts'
 import { Segment, payloadOf, type ShareHolder } from '../../server/delivery/segment.ts'
 import { messagePrefix } from '../../server/resp/push.ts'
-import { unframe } from '../support/recording-sink.ts'
-import { newOutput } from '../support/new-output.ts'
-import { scaled } from '../support/scale.ts'
+import { unframe } from '../support/core/recording-sink.ts'
+import { newOutput } from '../support/core/new-output.ts'
+import { scaled } from '../support/model/scale.ts'
 
 const READER = newOutput()
 const PREFIX = messagePrefix(3, 'message', 'ch')

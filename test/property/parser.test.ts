@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { RequestParser } from '../../server/resp/request-parser.ts'
-import { parseRequests, TCP_LIMITS } from '../support/parse-requests.ts'
+import { parseRequests, TCP_LIMITS } from '../support/core/parse-requests.ts'
 
 const byteString = fc.string({
   unit: fc.nat(255).map((byte) => String.fromCharCode(byte)),

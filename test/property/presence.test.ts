@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest'
 import { RespReader } from '../../shared/protocol/resp/reader.ts'
 import { isPush } from '../../shared/protocol/resp/types.ts'
-import { Dice } from '../support/dice.ts'
-import { wordsOf } from '../support/history-bed.ts'
-import { PresenceView } from '../support/presence-view.ts'
-import { scaled } from '../support/scale.ts'
-import { command, TestCore, type TestClient } from '../support/test-core.ts'
-import { tokenFor } from '../support/tokens.ts'
+import { Dice } from '../support/model/dice.ts'
+import { wordsOf } from '../support/core/history-bed.ts'
+import { PresenceView } from '../support/client/presence-view.ts'
+import { scaled } from '../support/model/scale.ts'
+import { command, TestCore, type TestClient } from '../support/core/test-core.ts'
+import { tokenFor } from '../support/token/tokens.ts'
 
 const SEEDS = scaled(12)
 const ROOMS = ['room:1', 'room:2']

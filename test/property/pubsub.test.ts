@@ -2,8 +2,8 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { CLOSES } from '../../server/client/close.ts'
 import { compileGlob } from '../../shared/base/glob.ts'
-import { scaled } from '../support/scale.ts'
-import { TestCore, type TestClient } from '../support/test-core.ts'
+import { scaled } from '../support/model/scale.ts'
+import { TestCore, type TestClient } from '../support/core/test-core.ts'
 
 type Space = 'channel' | 'pattern' | 'shard'
 

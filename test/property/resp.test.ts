@@ -6,7 +6,7 @@ import { RespProtocolError } from '../../shared/protocol/resp/error.ts'
 import { RespReader } from '../../shared/protocol/resp/reader.ts'
 import type { RespMap, RespValue } from '../../shared/protocol/resp/types.ts'
 import { encodeValue } from '../../shared/protocol/resp/writer.ts'
-import { scaled } from '../support/scale.ts'
+import { scaled } from '../support/model/scale.ts'
 
 const line = fc.string({ unit: 'grapheme', maxLength: 12 }).filter((text) => !/[\r\n]/.test(text))
 const bulk = fc.uint8Array({ maxLength: 40 })

@@ -10,7 +10,7 @@ import { Enforcement } from '../../server/token/revoke/enforcement.ts'
 import { RevocationTable } from '../../server/token/revoke/table.ts'
 import { SessionIndex } from '../../server/token/revoke/targets.ts'
 import { TrustedIssuers } from '../../server/token/verify/trusted-issuers.ts'
-import { scaled } from '../support/scale.ts'
+import { scaled } from '../support/model/scale.ts'
 import { CHANNELS, Checker, KEY_ORDERS, PATTERNS, SIGNERS } from './revocation-model.ts'
 
 const RUNS = scaled(25)

@@ -5,9 +5,9 @@ import { compileGlob } from '../../shared/base/glob.ts'
 import type { Client } from '../../server/client/client.ts'
 import type { Revocation } from '../../server/token/revoke/revocation.ts'
 import { payloadOf } from '../../server/delivery/segment.ts'
-import { command, TestCore, type TestClient } from '../support/test-core.ts'
+import { command, TestCore, type TestClient } from '../support/core/test-core.ts'
 import { folderWith } from '../support/folder.ts'
-import { jwks, makeKey, NOW, payload, tokenBy, type TestKey } from '../support/tokens.ts'
+import { jwks, makeKey, NOW, payload, tokenBy, type TestKey } from '../support/token/tokens.ts'
 
 /** A token as the model knows it. */
 export interface ModelToken {

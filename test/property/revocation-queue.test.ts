@@ -3,8 +3,8 @@ import { describe, expect, test } from 'vitest'
 import { OutputQueue } from '../../server/delivery/output-queue.ts'
 import { payloadOf, Segment } from '../../server/delivery/segment.ts'
 import { messagePrefix, type MessageKind } from '../../server/resp/push.ts'
-import { newOutput } from '../support/new-output.ts'
-import { scaled } from '../support/scale.ts'
+import { newOutput } from '../support/core/new-output.ts'
+import { scaled } from '../support/model/scale.ts'
 
 const READER = newOutput()
 const SHARE_BYTES = 8

@@ -1,8 +1,8 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { reaches, steps } from '../support/naive-pattern.ts'
-import { scaled } from '../support/scale.ts'
-import { TestCore, type TestClient } from '../support/test-core.ts'
+import { reaches, steps } from '../support/model/naive-pattern.ts'
+import { scaled } from '../support/model/scale.ts'
+import { TestCore, type TestClient } from '../support/core/test-core.ts'
 
 const name = fc.string({ unit: fc.constantFrom('a', 'b', ':'), minLength: 1, maxLength: 3 })
 const glob = fc.string({ unit: fc.constantFrom('a', 'b', '*', '?'), minLength: 1, maxLength: 3 })

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { publishStream, readStream } from '../../web/ai/stream/index.ts'
-import { manualSource, streamBed, watch } from '../support/streams.ts'
+import { manualSource, streamBed, watch } from '../support/client/streams.ts'
 
 const chunk = fc.oneof(
   fc.json({ maxDepth: 2 }).map((text) => JSON.parse(text)),

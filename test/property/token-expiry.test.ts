@@ -2,8 +2,8 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { ExpiryWheel } from '../../server/token/session/expiry.ts'
 import type { ExpiryEntry } from '../../server/token/session/expiry.ts'
-import { FakeClock } from '../support/fake-clock.ts'
-import { testScheduler } from '../support/scheduler.ts'
+import { FakeClock } from '../support/core/fake-clock.ts'
+import { testScheduler } from '../support/core/scheduler.ts'
 
 const TICK = 250
 const ORDER = ['expiring', 'expired', 'end']

@@ -9,8 +9,8 @@ import {
   parseRolePattern,
 } from '../../server/token/grant/placeholders.ts'
 import { compileGlob } from '../../shared/base/glob.ts'
-import { literal, may, NAMES, reaches, steps, type Step } from '../support/naive-pattern.ts'
-import { scaled } from '../support/scale.ts'
+import { literal, may, NAMES, reaches, steps, type Step } from '../support/model/naive-pattern.ts'
+import { scaled } from '../support/model/scale.ts'
 import {
   CATALOG,
   NOW,
@@ -19,7 +19,7 @@ import {
   testIssuer,
   token,
   userOf,
-} from '../support/tokens.ts'
+} from '../support/token/tokens.ts'
 
 const patternText = fc.string({
   unit: fc.constantFrom('a', 'b', ':', '*', '?', '[', ']', '^', '-', '\\'),

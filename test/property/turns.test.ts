@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { scaled } from '../support/scale.ts'
-import { command, TestCore, type TestClient } from '../support/test-core.ts'
+import { scaled } from '../support/model/scale.ts'
+import { command, TestCore, type TestClient } from '../support/core/test-core.ts'
 
 /** Commands of one client, whose answers depend on its own past alone. */
 const step = fc.oneof(

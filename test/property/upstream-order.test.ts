@@ -1,9 +1,9 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { PublishAnswer } from '../../server/broker/broker.ts'
-import { coreWithUpstream, type SentMessage } from '../support/fake-broker.ts'
-import { scaled } from '../support/scale.ts'
-import { command, type TestClient } from '../support/test-core.ts'
+import { coreWithUpstream, type SentMessage } from '../support/upstream/fake-broker.ts'
+import { scaled } from '../support/model/scale.ts'
+import { command, type TestClient } from '../support/core/test-core.ts'
 
 /** A message that the upstream has put into its order, and whom it is from. */
 interface Sequenced extends SentMessage {

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest'
 import { compileGlob } from '../../shared/base/glob.ts'
 import type { Space } from '../../server/pubsub/subscriber.ts'
-import { messagesOf, ModelGateway } from '../support/model-upstream.ts'
-import { seededRandom } from '../support/random.ts'
-import { scaled } from '../support/scale.ts'
-import type { TestClient } from '../support/test-core.ts'
+import { messagesOf, ModelGateway } from '../support/upstream/model-upstream.ts'
+import { seededRandom } from '../support/model/random.ts'
+import { scaled } from '../support/model/scale.ts'
+import type { TestClient } from '../support/core/test-core.ts'
 
 const SEEDS = scaled(15)
 

@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { cloneWorkingTree, run, SHELL } from '../support/packaged.ts'
+import { cloneWorkingTree, run, SHELL } from '../support/programs/packaged.ts'
 
 const clone = mkdtempSync(join(tmpdir(), 'respcast-newest-'))
 process.once('exit', () => rmSync(clone, { recursive: true }))

@@ -1,7 +1,7 @@
 import { defineChannels } from '../../server/library/channels/define.ts'
 import { createBackend } from '../../server/library/index.ts'
 import { folderWith } from './folder.ts'
-import { freePort } from './free-port.ts'
+import { freePort } from './network/free-port.ts'
 import { VARIABLES } from './platform/variables.ts'
 import { respcast } from './process.ts'
 import { textOf, waitUntil } from './topologies/ask-node.ts'

@@ -1,7 +1,7 @@
 import { onTestFinished } from 'vitest'
-import { RealFleet } from './real-fleet.ts'
+import { RealFleet } from './upstream/real-fleet.ts'
 import { startServer } from './server.ts'
-import type { Directives } from './settings.ts'
+import type { Directives } from './core/settings.ts'
 
 /** Where to publish, and two places to read. */
 interface Ports {

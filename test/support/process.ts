@@ -1,7 +1,7 @@
 import { spawn, type ChildProcess } from 'node:child_process'
 import { join } from 'node:path'
 import { vi } from 'vitest'
-import type { Opener } from './opened.ts'
+import type { Opener } from './wire/opened.ts'
 import { folderWith } from './folder.ts'
 
 /** The folder of the repository. */

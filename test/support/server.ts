@@ -8,7 +8,7 @@ import type { Core } from '../../server/core.ts'
 import { Gateway } from '../../server/gateway.ts'
 import { openLog, silentLog } from '../../server/base/log.ts'
 import { mintToken, type TokenRequest } from '../../server/token/mint.ts'
-import { argvOf, type Directives } from './settings.ts'
+import { argvOf, type Directives } from './core/settings.ts'
 
 /** Options of a test's server. */
 export interface ServerOptions {

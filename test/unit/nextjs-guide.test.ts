@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { namedBlock, namedBlocks } from '../support/named-blocks.ts'
+import { namedBlock, namedBlocks } from '../support/manual/named-blocks.ts'
 import { ROOT } from '../support/process.ts'
 
 const GUIDE = 'docs/nextjs.md'

@@ -8,7 +8,7 @@
  */
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { freePort } from '../../support/free-port.ts'
+import { freePort } from '../../support/network/free-port.ts'
 import { ROOT } from '../../support/process.ts'
 import { cpuSeconds } from '../../support/topologies/cpu-time.ts'
 import { startGateway, startRedis, startRespcast, type BenchServer } from '../servers.ts'

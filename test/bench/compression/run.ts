@@ -7,7 +7,7 @@
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { freePort } from '../../support/free-port.ts'
+import { freePort } from '../../support/network/free-port.ts'
 import { LOAD_CPU, startRespcast } from '../servers.ts'
 import { markdownTable, medianAndRange } from '../table.ts'
 import { measure, type Load, type Result } from './measure.ts'

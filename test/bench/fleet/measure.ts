@@ -1,6 +1,6 @@
 /** Runs one load against one deployment, and counts the CPU time of all its processes. */
 import { execFileSync } from 'node:child_process'
-import { freePort } from '../../support/free-port.ts'
+import { freePort } from '../../support/network/free-port.ts'
 import { cpuSeconds } from '../../support/topologies/cpu-time.ts'
 import { memoryOf } from '../history/server.ts'
 import { connectGenerator, type Generator, type Trial } from '../latency/generator.ts'

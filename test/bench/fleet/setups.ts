@@ -1,7 +1,7 @@
 /** The deployments that the fleet benchmark compares. Subscribers use the first of two servers, and the backend publishes to Valkey. */
-import { freePort } from '../../support/free-port.ts'
+import { freePort } from '../../support/network/free-port.ts'
 import { ROOT } from '../../support/process.ts'
-import { SECRET } from '../../support/tokens.ts'
+import { SECRET } from '../../support/token/tokens.ts'
 import { askNode, textOf, waitUntil } from '../../support/topologies/ask-node.ts'
 import type { Running } from '../contenders.ts'
 import { allowFollowing } from '../history/server.ts'

@@ -1,5 +1,5 @@
 /** The history scenarios whose load comes from `fanbench.c`. */
-import { connectRaw } from '../../support/resp-client.ts'
+import { connectRaw } from '../../support/wire/resp-client.ts'
 import { paceLoad, runLoad, withTokens, type LoadResult } from '../load.ts'
 import type { Contender } from '../scenarios.ts'
 import type { BenchServer } from '../servers.ts'

@@ -2,8 +2,8 @@ import { WebSocket } from 'ws'
 import { RespcastClient } from '../../../web/client/client.ts'
 import { adaptWebSocket } from '../../../web/client/connection/web-socket.ts'
 import { settingsOf } from '../../../web/client/options.ts'
-import { ENVIRONMENT } from '../../support/browser-client.ts'
-import { connectRaw } from '../../support/resp-client.ts'
+import { ENVIRONMENT } from '../../support/client/browser-client.ts'
+import { connectRaw } from '../../support/wire/resp-client.ts'
 import type { Product } from './drops.ts'
 
 /** The channel of the drop scenario. The server needs a history rule for it, and tokens need permission to follow it. */

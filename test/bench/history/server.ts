@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { freePort } from '../../support/free-port.ts'
-import { connectRaw } from '../../support/resp-client.ts'
+import { freePort } from '../../support/network/free-port.ts'
+import { connectRaw } from '../../support/wire/resp-client.ts'
 import { startRespcast, type BenchServer } from '../servers.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')

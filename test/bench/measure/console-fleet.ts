@@ -14,7 +14,7 @@ import {
   connectWebSocket,
   encodeCommand,
   type RawWebSocket,
-} from '../../support/resp-client.ts'
+} from '../../support/wire/resp-client.ts'
 import { askNode } from '../../support/topologies/ask-node.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'
 import { startStandalone } from '../../support/topologies/standalone.ts'

@@ -3,7 +3,7 @@ import {
   connectWebSocket,
   encodeCommand,
   type RawClient,
-} from '../../support/resp-client.ts'
+} from '../../support/wire/resp-client.ts'
 import type { GatewayProcess } from '../../support/topologies/gateway.ts'
 import { nowMs } from './figures.ts'
 

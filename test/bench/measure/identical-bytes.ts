@@ -1,8 +1,8 @@
 import { createHash, type Hash } from 'node:crypto'
 import { connect } from 'node:net'
 import { WebSocket } from 'ws'
-import { Dice } from '../../support/dice.ts'
-import { encodeCommand, push } from '../../support/resp-client.ts'
+import { Dice } from '../../support/model/dice.ts'
+import { encodeCommand, push } from '../../support/wire/resp-client.ts'
 import { startServer, type TestGateway } from '../../support/server.ts'
 
 /** Messages that are under way at once. */

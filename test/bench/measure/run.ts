@@ -6,9 +6,9 @@
 import { passwordLogsIn } from '../../../server/acl/password.ts'
 import { RequestParser } from '../../../server/resp/request-parser.ts'
 import { compileGlob } from '../../../shared/base/glob.ts'
-import { TCP_LIMITS } from '../../support/parse-requests.ts'
-import { command, TestCore } from '../../support/test-core.ts'
-import { userOf } from '../../support/tokens.ts'
+import { TCP_LIMITS } from '../../support/core/parse-requests.ts'
+import { command, TestCore } from '../../support/core/test-core.ts'
+import { userOf } from '../../support/token/tokens.ts'
 import { identicalBytes } from './identical-bytes.ts'
 
 /** CPU time in ms. */

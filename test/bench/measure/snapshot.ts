@@ -8,9 +8,9 @@ import { join } from 'node:path'
 import { Redis } from 'ioredis'
 import { CHANNEL_OVERHEAD_BYTES, MESSAGE_OVERHEAD_BYTES } from '../../../server/history/tail.ts'
 import { folderWith } from '../../support/folder.ts'
-import { freePort } from '../../support/free-port.ts'
+import { freePort } from '../../support/network/free-port.ts'
 import { respcast } from '../../support/process.ts'
-import { argvOf } from '../../support/settings.ts'
+import { argvOf } from '../../support/core/settings.ts'
 import { markdownTable } from '../table.ts'
 
 const MB = 1_048_576

@@ -3,7 +3,7 @@
  * name has TEXT. Everything runs on loopback, and shares the cores.
  */
 import { keySlot } from '../../../server/base/key-slot.ts'
-import { connectRaw, type RawClient } from '../../support/resp-client.ts'
+import { connectRaw, type RawClient } from '../../support/wire/resp-client.ts'
 import { waitUntil } from '../../support/topologies/ask-node.ts'
 import { startCluster } from '../../support/topologies/cluster.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'

@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import type { Backend } from '../../../server/library/index.ts'
-import { freePort } from '../../support/free-port.ts'
+import { freePort } from '../../support/network/free-port.ts'
 import { askNode, textOf } from '../../support/topologies/ask-node.ts'
 import { BACKEND_DIRECTIVES } from '../backend/callers.ts'
 import { publishes, SERVER_CPU, startRedis, startRespcast, type BenchServer } from '../servers.ts'

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { freePort } from '../../support/free-port.ts'
+import { freePort } from '../../support/network/free-port.ts'
 import { askNode, waitUntil } from '../../support/topologies/ask-node.ts'
 import { startRedis, startRespcast, type BenchServer } from '../servers.ts'
 

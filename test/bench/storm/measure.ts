@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { itemsOf } from '../../../server/upstream/replies.ts'
-import { connectRaw, encodeCommand } from '../../support/resp-client.ts'
+import { connectRaw, encodeCommand } from '../../support/wire/resp-client.ts'
 import { askNode, textOf, waitUntil } from '../../support/topologies/ask-node.ts'
 import { cpuSeconds } from '../../support/topologies/cpu-time.ts'
 import { startOnLoadCore } from '../c-program.ts'

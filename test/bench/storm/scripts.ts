@@ -1,8 +1,8 @@
 /** What a returning client sends to each kind of server, and what it waits for. */
 import { randomUUID } from 'node:crypto'
 import { offerSubprotocols } from '../../../shared/protocol/subprotocol.ts'
-import { clientFrame } from '../../support/raw-upgrade.ts'
-import { encodeCommand } from '../../support/resp-client.ts'
+import { clientFrame } from '../../support/wire/raw-upgrade.ts'
+import { encodeCommand } from '../../support/wire/resp-client.ts'
 import { benchToken } from '../tokens.ts'
 
 const ROOM_SIZE = 10

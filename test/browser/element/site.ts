@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished } from 'vitest'
 import { defineChannels } from '../../../server/library/index.ts'
-import { startApplication } from '../../support/declared.ts'
+import { startApplication } from '../../support/application/declared.ts'
 import { ROOT } from '../../support/process.ts'
 
 const SCRIPTS = {

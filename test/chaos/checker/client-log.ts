@@ -1,6 +1,6 @@
 import { RespReader } from '../../../shared/protocol/resp/reader.ts'
 import { isError, isPush, type RespValue } from '../../../shared/protocol/resp/types.ts'
-import { encodeCommand } from '../../support/resp-client.ts'
+import { encodeCommand } from '../../support/wire/resp-client.ts'
 import {
   CONTROL_PREFIX,
   type Message,

@@ -1,5 +1,5 @@
 import { isError, type RespValue } from '../../../shared/protocol/resp/types.ts'
-import { encodeCommand } from '../../support/resp-client.ts'
+import { encodeCommand } from '../../support/wire/resp-client.ts'
 import { ClientLog, type SessionLog } from './client-log.ts'
 import {
   NATIVE,

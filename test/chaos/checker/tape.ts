@@ -1,4 +1,4 @@
-import { encodeCommand } from '../../support/resp-client.ts'
+import { encodeCommand } from '../../support/wire/resp-client.ts'
 import { ClientLog } from './client-log.ts'
 import type { Message, MessageSpace, SubscriptionKind } from './history.ts'
 import { PayloadWriter } from './payload.ts'

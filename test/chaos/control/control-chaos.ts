@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { inspect } from 'node:util'
-import { Dice } from '../../support/dice.ts'
+import { Dice } from '../../support/model/dice.ts'
 import { check, type Violation } from '../checker/checker.ts'
 import { checkControl, type ControlVerdict } from '../checker/control-checker.ts'
 import { readCommit } from '../checker/control-commit.ts'
@@ -21,7 +21,7 @@ import {
   type Place,
   type Transport,
 } from '../checker/recorder.ts'
-import { shownPlain, type PlainMap } from '../../support/ask.ts'
+import { shownPlain, type PlainMap } from '../../support/wire/ask.ts'
 import type { GatewayProcess } from '../../support/topologies/gateway.ts'
 import { publisher, startActor, subscriber, type Actor, type Names } from '../actors.ts'
 import { Pressure } from '../pressure.ts'

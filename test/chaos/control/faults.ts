@@ -1,5 +1,5 @@
 import { setTimeout as wait } from 'node:timers/promises'
-import type { Dice } from '../../support/dice.ts'
+import type { Dice } from '../../support/model/dice.ts'
 import type { CutOff } from '../checker/control-history.ts'
 import type { Span } from '../checker/history.ts'
 import type { Direction } from '../../support/topologies/tcp-proxy.ts'

@@ -1,5 +1,5 @@
 import { setTimeout as wait } from 'node:timers/promises'
-import type { Dice } from '../../support/dice.ts'
+import type { Dice } from '../../support/model/dice.ts'
 import { LATE_MS } from '../checker/binding.ts'
 import type { ColdStart, OrderKind, OrderOutcome, Start } from '../checker/control-history.ts'
 import type { Recorder } from '../checker/recorder.ts'

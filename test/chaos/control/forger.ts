@@ -1,7 +1,7 @@
 import { encodeEntry, encodeMessage, unsignedRow } from '../../../server/control/codec.ts'
 import type { ControlEntry } from '../../../server/control/entry.ts'
 import type { Register } from '../../../server/control/register.ts'
-import type { Dice } from '../../support/dice.ts'
+import type { Dice } from '../../support/model/dice.ts'
 import { textOf, waitUntil } from '../../support/topologies/ask-node.ts'
 import type { Node } from '../../support/topologies/node.ts'
 import type { RespValue } from '../../../shared/protocol/resp/types.ts'

@@ -8,8 +8,8 @@ import type { Revocation } from '../../../server/token/revoke/revocation.ts'
 import type { CommandArgument } from '../../../shared/protocol/resp/command.ts'
 import type { FinalState } from '../checker/control-history.ts'
 import { NATIVE } from '../checker/history.ts'
-import { DirectLine } from '../../support/direct-line.ts'
-import { wholeState } from '../../support/whole-state.ts'
+import { DirectLine } from '../../support/upstream/direct-line.ts'
+import { wholeState } from '../../support/upstream/whole-state.ts'
 import { KEYS, NAMESPACE } from './keys.ts'
 
 /** The key of the gateways. */

@@ -2,8 +2,8 @@ import { isPush, type RespValue } from '../../../shared/protocol/resp/types.ts'
 import { RespReader } from '../../../shared/protocol/resp/reader.ts'
 import type { OrderOutcome } from '../checker/control-history.ts'
 import { connectTcp, type Wire } from '../checker/wire.ts'
-import { plain, shownPlain, type Plain, type PlainMap } from '../../support/ask.ts'
-import { encodeCommand } from '../../support/resp-client.ts'
+import { plain, shownPlain, type Plain, type PlainMap } from '../../support/wire/ask.ts'
+import { encodeCommand } from '../../support/wire/resp-client.ts'
 
 /** Longest wait for an answer: a commit that waits for gateways takes a second, one without an upstream five. */
 const PATIENCE_MS = 20_000

@@ -1,5 +1,5 @@
 import { setTimeout as wait } from 'node:timers/promises'
-import type { Dice } from '../../support/dice.ts'
+import type { Dice } from '../../support/model/dice.ts'
 import type { ControlOrder, OrderKind, OrderOutcome } from '../checker/control-history.ts'
 import type { Place, Recorder } from '../checker/recorder.ts'
 import type { Actor } from '../actors.ts'

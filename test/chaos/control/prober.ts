@@ -1,7 +1,7 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import type { Access, OrderKind, Probe } from '../checker/control-history.ts'
 import type { Recorder } from '../checker/recorder.ts'
-import { shownPlain } from '../../support/ask.ts'
+import { shownPlain } from '../../support/wire/ask.ts'
 import type { GatewayProcess } from '../../support/topologies/gateway.ts'
 import { PROBED_CHANNELS, SERVICE } from './names.ts'
 import { Operator } from './operator.ts'

@@ -13,7 +13,7 @@
 import { writeFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { type Program } from '../../support/programs.ts'
+import { type Program } from '../../support/programs/programs.ts'
 import { describeHistory } from '../checker/describe.ts'
 import { planOf } from '../plan.ts'
 import { buildMutant, removeMutants } from '../mutants.ts'

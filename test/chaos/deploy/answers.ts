@@ -1,5 +1,5 @@
 import { publishStream, type StreamTarget } from '../../../web/ai/stream/index.ts'
-import { manualSource, watch } from '../../support/streams.ts'
+import { manualSource, watch } from '../../support/client/streams.ts'
 import type { OnEnd } from '../publish/stage.ts'
 import type { Page } from './chat.ts'
 import type { Answer } from './checker.ts'

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createClient } from '@redis/client'
 import { Redis } from 'ioredis'
-import { Dice } from '../../support/dice.ts'
+import { Dice } from '../../support/model/dice.ts'
 import { waitUntil } from '../../support/topologies/ask-node.ts'
 import type { OnEnd } from '../publish/stage.ts'
 import { startAnswer } from './answers.ts'

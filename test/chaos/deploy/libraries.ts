@@ -5,8 +5,8 @@ import { WebSocket } from 'ws'
 import { readStream } from '../../../web/ai/stream/index.ts'
 import { extractCommit } from '../../compatibility/support/commits.ts'
 import { releases } from '../../compatibility/support/releases.ts'
-import { connectBrowser } from '../../support/browser-client.ts'
-import { connectByEvents } from '../../support/fallback-client.ts'
+import { connectBrowser } from '../../support/client/browser-client.ts'
+import { connectByEvents } from '../../support/client/fallback-client.ts'
 
 /** One version of the client library, on one transport. */
 export interface Library {

@@ -12,7 +12,7 @@
  * Exits with 1 if a guarantee is violated, or if a fault never hit its moment.
  */
 import { parseArgs } from 'node:util'
-import { Dice } from '../../support/dice.ts'
+import { Dice } from '../../support/model/dice.ts'
 import { deployChaos, type Restart } from './deploy-chaos.ts'
 import { crashPlan, FAULTS, isClean, type Fault } from './faults.ts'
 

@@ -1,7 +1,7 @@
 import { digestOf } from '../../../server/history/upstream/codec.ts'
 import { formatPosition, parsePosition, type Position } from '../../../shared/protocol/position.ts'
 import { isError, type RespValue } from '../../../shared/protocol/resp/types.ts'
-import type { Dice } from '../../support/dice.ts'
+import type { Dice } from '../../support/model/dice.ts'
 import type { GatewayProcess } from '../../support/topologies/gateway.ts'
 import type { Node } from '../../support/topologies/node.ts'
 import { startActor, type Actor, type Play } from '../actors.ts'

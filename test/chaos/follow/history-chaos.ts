@@ -1,4 +1,4 @@
-import { Dice } from '../../support/dice.ts'
+import { Dice } from '../../support/model/dice.ts'
 import { waitUntil } from '../../support/topologies/ask-node.ts'
 import { settled } from '../faults.ts'
 import { checkPresence, type PresenceViolation } from '../presence/checker.ts'

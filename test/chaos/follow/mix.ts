@@ -1,4 +1,4 @@
-import { Dice } from '../../support/dice.ts'
+import { Dice } from '../../support/model/dice.ts'
 import type { StageOptions } from '../stage.ts'
 import { HISTORY_FAULTS, type HistoryFault } from './faults.ts'
 import { OPERATIONS } from './operations.ts'

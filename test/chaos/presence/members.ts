@@ -1,6 +1,6 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import { isError } from '../../../shared/protocol/resp/types.ts'
-import type { Dice } from '../../support/dice.ts'
+import type { Dice } from '../../support/model/dice.ts'
 import { askNode } from '../../support/topologies/ask-node.ts'
 import type { GatewayProcess } from '../../support/topologies/gateway.ts'
 import { Connection } from '../follow/connection.ts'

@@ -1,5 +1,5 @@
 import { isError, type RespValue } from '../../../shared/protocol/resp/types.ts'
-import { PresenceView } from '../../support/presence-view.ts'
+import { PresenceView } from '../../support/client/presence-view.ts'
 import { askNode, textOf } from '../../support/topologies/ask-node.ts'
 import type { GatewayProcess } from '../../support/topologies/gateway.ts'
 import { startActor, type Actor } from '../actors.ts'

@@ -1,5 +1,5 @@
 import { setTimeout as wait } from 'node:timers/promises'
-import type { Dice } from '../../support/dice.ts'
+import type { Dice } from '../../support/model/dice.ts'
 import type { GatewayProcess } from '../../support/topologies/gateway.ts'
 import type { Actor } from '../actors.ts'
 import { ISOLATION_MS, type HistoryFault } from '../follow/faults.ts'

@@ -2,8 +2,8 @@ import { EventEmitter, once } from 'node:events'
 import { createServer, type ServerResponse } from 'node:http'
 import { json } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Dice } from '../../support/dice.ts'
-import { freePort } from '../../support/free-port.ts'
+import type { Dice } from '../../support/model/dice.ts'
+import { freePort } from '../../support/network/free-port.ts'
 
 /** A payload that ends in one of these always fails in that way. */
 export const BAD_ENDINGS = ['500', '502', '403', '422', 'reset']

@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { connectBrowser } from '../../support/browser-client.ts'
+import { connectBrowser } from '../../support/client/browser-client.ts'
 import { waitUntil } from '../../support/topologies/ask-node.ts'
 import type { GatewayProcess } from '../../support/topologies/gateway.ts'
 import { LEAVING, type ChaosHook } from './hook.ts'

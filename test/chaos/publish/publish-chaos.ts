@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Redis } from 'ioredis'
 import { MAX_BATCH_MESSAGES } from '../../../shared/protocol/retry-window.ts'
-import { Dice } from '../../support/dice.ts'
+import { Dice } from '../../support/model/dice.ts'
 import { waitUntil } from '../../support/topologies/ask-node.ts'
 import { StreamingBackend } from './backend.ts'
 import { check, type Published, type Violation } from './checker.ts'

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { BACKEND_ACL } from '../../support/backend-library.ts'
-import type { Dice } from '../../support/dice.ts'
+import { BACKEND_ACL } from '../../support/application/backend-library.ts'
+import type { Dice } from '../../support/model/dice.ts'
 import { DelayingRelay } from '../../support/topologies/delaying-relay.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'
 import { Node } from '../../support/topologies/node.ts'

@@ -1,6 +1,6 @@
 import type { RespcastClient } from '../../../web/client/client.ts'
-import { connectBrowser } from '../../support/browser-client.ts'
-import { connectRaw, type RawClient } from '../../support/resp-client.ts'
+import { connectBrowser } from '../../support/client/browser-client.ts'
+import { connectRaw, type RawClient } from '../../support/wire/resp-client.ts'
 import { waitUntil } from '../../support/topologies/ask-node.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'
 import { startStandalone } from '../../support/topologies/standalone.ts'

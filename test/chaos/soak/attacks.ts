@@ -1,7 +1,7 @@
 import { setTimeout as wait } from 'node:timers/promises'
-import { encodeCommand } from '../../support/resp-client.ts'
-import { clientFrame } from '../../support/raw-upgrade.ts'
-import type { Dice } from '../../support/dice.ts'
+import { encodeCommand } from '../../support/wire/resp-client.ts'
+import { clientFrame } from '../../support/wire/raw-upgrade.ts'
+import type { Dice } from '../../support/model/dice.ts'
 import { Peer, upgradeRequest, type Target } from './peer.ts'
 
 /** What an attack has at hand. */

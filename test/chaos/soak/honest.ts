@@ -1,5 +1,5 @@
 import { WebSocket } from 'ws'
-import { connectRaw, encodeCommand, type RawClient } from '../../support/resp-client.ts'
+import { connectRaw, encodeCommand, type RawClient } from '../../support/wire/resp-client.ts'
 import type { Target } from './peer.ts'
 import type { Seats } from './processor.ts'
 import { Pinger, type RoundTrip } from './round-trips.ts'

@@ -1,5 +1,5 @@
 /** Process of the hostile peers: all attacks at once, each over and over, until its input ends. Then it prints the rounds of each. */
-import { Dice } from '../../support/dice.ts'
+import { Dice } from '../../support/model/dice.ts'
 import { ATTACKS, type Scene } from './attacks.ts'
 
 /** Least time between two rounds of an attack, in ms. */

@@ -1,5 +1,5 @@
 import { connect, type Socket } from 'node:net'
-import { clientFrame, type FrameOptions } from '../../support/raw-upgrade.ts'
+import { clientFrame, type FrameOptions } from '../../support/wire/raw-upgrade.ts'
 
 /** Ports of the server that is under attack. */
 export interface Target {

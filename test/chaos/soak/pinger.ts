@@ -3,7 +3,7 @@
  * each message of its parent with the round trips since the last one, once the PING on its way is answered too.
  */
 import { WebSocket } from 'ws'
-import { encodeCommand } from '../../support/resp-client.ts'
+import { encodeCommand } from '../../support/wire/resp-client.ts'
 import { openWebSocket } from './honest.ts'
 import { waitedMs } from './processor.ts'
 import type { PingerAnswer, PingerTask, RoundTrip } from './round-trips.ts'

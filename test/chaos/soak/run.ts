@@ -9,7 +9,7 @@
  */
 import { spawnSync } from 'node:child_process'
 import { parseArgs } from 'node:util'
-import { JEMALLOC } from '../../support/allocator.ts'
+import { JEMALLOC } from '../../support/programs/allocator.ts'
 import { takeSeats } from './processor.ts'
 import { GROWTH, soak, type SoakReport } from './soak.ts'
 

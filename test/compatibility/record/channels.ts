@@ -1,5 +1,5 @@
-import { ask, shownPlain } from '../../support/ask.ts'
-import type { RawClient } from '../../support/resp-client.ts'
+import { ask, shownPlain } from '../../support/wire/ask.ts'
+import type { RawClient } from '../../support/wire/resp-client.ts'
 import { askNode, waitUntil } from '../../support/topologies/ask-node.ts'
 import { historyOf, presenceOf, type RecordedChannels } from '../support/channels.ts'
 import type { Server } from '../support/server.ts'

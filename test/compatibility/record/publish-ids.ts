@@ -1,5 +1,5 @@
-import { ask } from '../../support/ask.ts'
-import { connectRaw } from '../../support/resp-client.ts'
+import { ask } from '../../support/wire/ask.ts'
+import { connectRaw } from '../../support/wire/resp-client.ts'
 import {
   ONCE_CHANNEL,
   publishOnce,

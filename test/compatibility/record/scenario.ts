@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { PlainMap } from '../../support/ask.ts'
+import type { PlainMap } from '../../support/wire/ask.ts'
 import type { Server } from '../support/server.ts'
 import { issuerSecret, stateOf, type Probe } from '../support/state.ts'
 import type { Recording } from './recording.ts'

@@ -1,8 +1,8 @@
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { run } from '../../support/packaged.ts'
+import { run } from '../../support/programs/packaged.ts'
 import { ROOT } from '../../support/process.ts'
-import { TSC } from '../../support/tsc.ts'
+import { TSC } from '../../support/programs/tsc.ts'
 
 /** Packages that the programs import, besides `respcast`. */
 const PACKAGES = [

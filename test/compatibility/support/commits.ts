@@ -1,7 +1,7 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
-import { run } from '../../support/packaged.ts'
+import { run } from '../../support/programs/packaged.ts'
 import { ROOT } from '../../support/process.ts'
 import { runCompiler } from './application.ts'
 

@@ -1,6 +1,6 @@
 import { generateKeyPairSync } from 'node:crypto'
 import { expect } from 'vitest'
-import { ask } from '../../support/ask.ts'
+import { ask } from '../../support/wire/ask.ts'
 import { folderWith } from '../../support/folder.ts'
 import type { Server } from './server.ts'
 import { issuerSecret, mint } from './state.ts'

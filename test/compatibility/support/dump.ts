@@ -1,4 +1,4 @@
-import { plain, type Plain } from '../../support/ask.ts'
+import { plain, type Plain } from '../../support/wire/ask.ts'
 import { askNode } from '../../support/topologies/ask-node.ts'
 
 interface Upstream {

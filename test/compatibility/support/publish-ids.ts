@@ -1,4 +1,4 @@
-import { ask } from '../../support/ask.ts'
+import { ask } from '../../support/wire/ask.ts'
 import type { Server } from './server.ts'
 import { mint } from './state.ts'
 

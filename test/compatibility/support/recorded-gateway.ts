@@ -1,6 +1,6 @@
 import { readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { RunningServer } from '../../support/redis-servers.ts'
+import type { RunningServer } from '../../support/upstream/redis-servers.ts'
 import type { RecordedChannels } from './channels.ts'
 import { restoreKeys, shiftTimes, type DumpedKey } from './dump.ts'
 import type { RecordedPublish } from './publish-ids.ts'

@@ -1,8 +1,8 @@
 import { join } from 'node:path'
 import { RespReader } from '../../../shared/protocol/resp/reader.ts'
-import { plain, type Plain } from '../../support/ask.ts'
-import { freePort } from '../../support/free-port.ts'
-import { connectRaw, type RawClient } from '../../support/resp-client.ts'
+import { plain, type Plain } from '../../support/wire/ask.ts'
+import { freePort } from '../../support/network/free-port.ts'
+import { connectRaw, type RawClient } from '../../support/wire/resp-client.ts'
 import { waitUntil } from '../../support/topologies/ask-node.ts'
 import { Child } from '../../support/topologies/child.ts'
 

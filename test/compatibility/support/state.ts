@@ -1,5 +1,5 @@
 import { SignJWT, type JWTPayload } from 'jose'
-import { ask, type Plain, type PlainMap } from '../../support/ask.ts'
+import { ask, type Plain, type PlainMap } from '../../support/wire/ask.ts'
 import type { Server } from './server.ts'
 
 /** A login with a token, and optionally one command after it. */

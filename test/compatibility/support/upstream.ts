@@ -1,6 +1,6 @@
 import { onTestFinished } from 'vitest'
-import { UPSTREAM } from '../../support/programs.ts'
-import { startRedisServer, type RunningServer } from '../../support/redis-servers.ts'
+import { UPSTREAM } from '../../support/programs/programs.ts'
+import { startRedisServer, type RunningServer } from '../../support/upstream/redis-servers.ts'
 
 /** Starts an empty Valkey or Redis that ends with the test. */
 export async function upstreamForTest(): Promise<RunningServer> {

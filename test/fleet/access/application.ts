@@ -2,9 +2,9 @@ import { onTestFinished } from 'vitest'
 import { systemClock } from '../../../server/base/clock.ts'
 import { mintToken } from '../../../server/token/mint.ts'
 import { connect, type RespcastClient } from '../../../web/client/index.ts'
-import { ask } from '../../support/ask.ts'
-import { ENVIRONMENT } from '../../support/browser-client.ts'
-import { connectRaw, type RawClient } from '../../support/resp-client.ts'
+import { ask } from '../../support/wire/ask.ts'
+import { ENVIRONMENT } from '../../support/client/browser-client.ts'
+import { connectRaw, type RawClient } from '../../support/wire/resp-client.ts'
 import type { Deployment, Server } from './deployment.ts'
 
 /** 42 is the target of the tasks. 43 has the same role and rooms, and 44 only the rooms. */

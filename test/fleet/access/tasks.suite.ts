@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { ask } from '../../support/ask.ts'
-import type { RawClient } from '../../support/resp-client.ts'
+import { ask } from '../../support/wire/ask.ts'
+import type { RawClient } from '../../support/wire/resp-client.ts'
 import { Application, loggedIn } from './application.ts'
 import { Deployment, type Server, type Setup } from './deployment.ts'
 import { operateBy, type Driver } from './drivers.ts'

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { benchFolder } from '../../support/bench-command.ts'
-import { callerAt, gatewayOn } from '../../support/gateway-on.ts'
+import { benchFolder } from '../../support/programs/bench-command.ts'
+import { callerAt, gatewayOn } from '../../support/upstream/gateway-on.ts'
 import { commandHere } from '../../support/process.ts'
 import { startStandalone } from '../../support/topologies/standalone.ts'
 

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { backendUser, commandWith, envOf } from '../../support/command-env.ts'
+import { backendUser, commandWith, envOf } from '../../support/programs/command-env.ts'
 import { startServer } from '../../support/server.ts'
 import { startStandalone } from '../../support/topologies/standalone.ts'
 

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { upstreamForTest } from '../../compatibility/support/upstream.ts'
-import { benchFolder } from '../../support/bench-command.ts'
-import { commandWith } from '../../support/command-env.ts'
-import { opener } from '../../support/opened.ts'
+import { benchFolder } from '../../support/programs/bench-command.ts'
+import { commandWith } from '../../support/programs/command-env.ts'
+import { opener } from '../../support/wire/opened.ts'
 
 const open = opener()
 

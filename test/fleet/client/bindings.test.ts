@@ -1,10 +1,10 @@
 import { test } from 'vitest'
 import { channelStore } from '../../../web/bindings/store/channel-store.ts'
 import type { ChannelOptions } from '../../../web/bindings/store/channel-store.ts'
-import { connectBrowser } from '../../support/browser-client.ts'
-import { CLIENTS } from '../../support/fallback-client.ts'
-import { opener } from '../../support/opened.ts'
-import { eventually } from '../../support/real-fleet.ts'
+import { connectBrowser } from '../../support/client/browser-client.ts'
+import { CLIENTS } from '../../support/client/fallback-client.ts'
+import { opener } from '../../support/wire/opened.ts'
+import { eventually } from '../../support/upstream/real-fleet.ts'
 import { startStandalone } from '../../support/topologies/standalone.ts'
 
 const open = opener()

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { defineChannels } from '../../../server/library/index.ts'
-import { openPage, startApplication } from '../../support/declared.ts'
+import { openPage, startApplication } from '../../support/application/declared.ts'
 import { Node } from '../../support/topologies/node.ts'
 
 test('embedded processes with declared channels need only an upstream and a secret', async () => {

@@ -1,7 +1,7 @@
 /** The backend calls one gateway, and the page is on another. */
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { escapeGlob } from '../../../shared/base/glob.ts'
-import { settled, startApiServer, startRooms } from '../../support/rooms-application.ts'
+import { settled, startApiServer, startRooms } from '../../support/application/rooms-application.ts'
 import { startStandalone } from '../../support/topologies/standalone.ts'
 
 let upstream, server, pageServer

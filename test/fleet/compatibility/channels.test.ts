@@ -8,7 +8,7 @@ import {
 import type { Server } from '../../compatibility/support/server.ts'
 import { mint } from '../../compatibility/support/state.ts'
 import { serverForTest } from '../../compatibility/support/test-servers.ts'
-import { LineConnection } from '../../support/line-connection.ts'
+import { LineConnection } from '../../support/wire/line-connection.ts'
 import { askNode } from '../../support/topologies/ask-node.ts'
 
 /** The `age` of the recorded rules, and their `presence-grace`. */

@@ -7,8 +7,8 @@ import {
 } from '../../compatibility/support/recorded-gateway.ts'
 import { mint } from '../../compatibility/support/state.ts'
 import { serverForTest } from '../../compatibility/support/test-servers.ts'
-import { plain } from '../../support/ask.ts'
-import { LineConnection } from '../../support/line-connection.ts'
+import { plain } from '../../support/wire/ask.ts'
+import { LineConnection } from '../../support/wire/line-connection.ts'
 import { askNode } from '../../support/topologies/ask-node.ts'
 
 const HOUR_MS = 3_600_000

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
-import { fieldsOf, eventually, RealFleet, tokenOf } from '../../support/real-fleet.ts'
-import { connectRaw } from '../../support/resp-client.ts'
+import { fieldsOf, eventually, RealFleet, tokenOf } from '../../support/upstream/real-fleet.ts'
+import { connectRaw } from '../../support/wire/resp-client.ts'
 
 const SKEW_MS = 120_000
 const DENIED = expect.stringMatching(/^-NOPERM/)

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFailed, test } from 'vitest'
 import type { RespValue } from '../../../shared/protocol/resp/types.ts'
-import { connectWebSocket, type RawWebSocket } from '../../support/resp-client.ts'
+import { connectWebSocket, type RawWebSocket } from '../../support/wire/resp-client.ts'
 import { waitUntil, askNode, textOf } from '../../support/topologies/ask-node.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'
 import { Node } from '../../support/topologies/node.ts'

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { folderWith } from '../../support/folder.ts'
-import { freePort } from '../../support/free-port.ts'
+import { freePort } from '../../support/network/free-port.ts'
 import {
   eventually,
   fieldsOf,
@@ -10,7 +10,7 @@ import {
   tokenOf,
   type Member,
   type Reply,
-} from '../../support/real-fleet.ts'
+} from '../../support/upstream/real-fleet.ts'
 import { askNode, textOf } from '../../support/topologies/ask-node.ts'
 
 const TAG = '{respcast:default}'

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { eventually, RealFleet } from '../../support/real-fleet.ts'
+import { eventually, RealFleet } from '../../support/upstream/real-fleet.ts'
 
 const OPS = 'ops on >ops ~* &* +@all'
 const V1 = [OPS, 'backend on >one +ping', 'legacy on >legacy +ping']

@@ -1,10 +1,10 @@
 import { runInNewContext } from 'node:vm'
 import { describe, expect, test } from 'vitest'
 import { createBackend } from '../../../server/library/index.ts'
-import { blockUnder } from '../../support/doc-block.ts'
-import { DEFAULT_USER } from '../../support/opened.ts'
-import { RealFleet, tokenOf } from '../../support/real-fleet.ts'
-import type { Member } from '../../support/real-fleet.ts'
+import { blockUnder } from '../../support/manual/doc-block.ts'
+import { DEFAULT_USER } from '../../support/wire/opened.ts'
+import { RealFleet, tokenOf } from '../../support/upstream/real-fleet.ts'
+import type { Member } from '../../support/upstream/real-fleet.ts'
 
 const PAGE = 'docs/revocation.md'
 

@@ -1,10 +1,10 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { freePort } from '../../support/free-port.ts'
-import { opener } from '../../support/opened.ts'
+import { freePort } from '../../support/network/free-port.ts'
+import { opener } from '../../support/wire/opened.ts'
 import { respcast } from '../../support/process.ts'
-import { eventually, RealFleet, type Member } from '../../support/real-fleet.ts'
+import { eventually, RealFleet, type Member } from '../../support/upstream/real-fleet.ts'
 import { askNode, waitUntil } from '../../support/topologies/ask-node.ts'
 
 const open = opener()

@@ -2,8 +2,8 @@ import { expect, test } from 'vitest'
 import { RedisStore } from '../../../server/control/redis-store.ts'
 import { newId } from '../../../server/control/shared-control.ts'
 import { NO_SIGNATURE } from '../../../server/control/signature.ts'
-import { DirectLine } from '../../support/direct-line.ts'
-import { eventually, RealFleet } from '../../support/real-fleet.ts'
+import { DirectLine } from '../../support/upstream/direct-line.ts'
+import { eventually, RealFleet } from '../../support/upstream/real-fleet.ts'
 
 test('An outdated register in a restoring entry does not replace the newer one on disk', async () => {
   const fleet = await RealFleet.start()

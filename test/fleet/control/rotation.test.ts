@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { folderWith } from '../../support/folder.ts'
-import { eventually, fieldsOf, RealFleet, tokenOf } from '../../support/real-fleet.ts'
+import { eventually, fieldsOf, RealFleet, tokenOf } from '../../support/upstream/real-fleet.ts'
 import { TEST_SECRET } from '../../support/server.ts'
 
 const [OLD, NEW] = ['a'.repeat(32), 'b'.repeat(32)]

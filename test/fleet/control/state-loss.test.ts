@@ -10,7 +10,7 @@ import {
   tokenOf,
   type Member,
   type Reply,
-} from '../../support/real-fleet.ts'
+} from '../../support/upstream/real-fleet.ts'
 
 const REVOKED = '-WRONGPASS token revoked'
 const TRY_AGAIN = expect.stringMatching(/^-TRYAGAIN/)

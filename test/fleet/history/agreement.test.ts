@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { VOTE_MS } from '../../../server/history/upstream/agreement.ts'
 import { itemsOf } from '../../../server/upstream/replies.ts'
-import { eventually, RealFleet, type Member } from '../../support/real-fleet.ts'
+import { eventually, RealFleet, type Member } from '../../support/upstream/real-fleet.ts'
 import { textOf } from '../../support/topologies/ask-node.ts'
 
 const STATE = '{respcast:default:data}:history'

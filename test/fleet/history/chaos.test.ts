@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { historyChaos } from '../../chaos/follow/history-chaos.ts'
-import { UPSTREAM } from '../../support/programs.ts'
+import { UPSTREAM } from '../../support/programs/programs.ts'
 
 // `npm run chaos -- history` runs all faults, on all topologies.
 test('followers that move between three gateways keep their guarantees through faults', async () => {

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import { scanAll, testDeletion } from '../../integration/history/deletion.suite.ts'
-import { LineConnection } from '../../support/line-connection.ts'
-import { eventually, RealFleet } from '../../support/real-fleet.ts'
-import type { Directives } from '../../support/settings.ts'
+import { LineConnection } from '../../support/wire/line-connection.ts'
+import { eventually, RealFleet } from '../../support/upstream/real-fleet.ts'
+import type { Directives } from '../../support/core/settings.ts'
 import { textOf } from '../../support/topologies/ask-node.ts'
 
 const STATE = '{respcast:default:data}:history'

@@ -1,8 +1,8 @@
 /** Messages that the upstream has kept from an earlier epoch. */
 import { expect, onTestFinished, test } from 'vitest'
-import { openEvents } from '../../support/event-source.ts'
-import { LineConnection } from '../../support/line-connection.ts'
-import { eventually, RealFleet, tokenOf } from '../../support/real-fleet.ts'
+import { openEvents } from '../../support/wire/event-source.ts'
+import { LineConnection } from '../../support/wire/line-connection.ts'
+import { eventually, RealFleet, tokenOf } from '../../support/upstream/real-fleet.ts'
 
 /** Records a, b and c in one epoch, and d in the next. */
 async function bed() {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { LineConnection } from '../../support/line-connection.ts'
-import { eventually, RealFleet, tokenOf, type Member } from '../../support/real-fleet.ts'
-import type { Directives } from '../../support/settings.ts'
+import { LineConnection } from '../../support/wire/line-connection.ts'
+import { eventually, RealFleet, tokenOf, type Member } from '../../support/upstream/real-fleet.ts'
+import type { Directives } from '../../support/core/settings.ts'
 import { textOf } from '../../support/topologies/ask-node.ts'
 
 const USUAL = 200

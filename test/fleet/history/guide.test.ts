@@ -3,10 +3,10 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { describe, expect, test } from 'vitest'
-import { opener } from '../../support/opened.ts'
+import { opener } from '../../support/wire/opened.ts'
 import { ROOT } from '../../support/process.ts'
-import { UPSTREAM_CLI } from '../../support/programs.ts'
-import { eventually, RealFleet } from '../../support/real-fleet.ts'
+import { UPSTREAM_CLI } from '../../support/programs/programs.ts'
+import { eventually, RealFleet } from '../../support/upstream/real-fleet.ts'
 import type { TestGateway } from '../../support/server.ts'
 
 const PAGE = readFileSync(join(ROOT, 'docs/history.md'), 'utf8')

@@ -1,7 +1,7 @@
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { LineConnection } from '../../support/line-connection.ts'
-import { eventually, RealFleet, type Member } from '../../support/real-fleet.ts'
-import { connectRaw } from '../../support/resp-client.ts'
+import { LineConnection } from '../../support/wire/line-connection.ts'
+import { eventually, RealFleet, type Member } from '../../support/upstream/real-fleet.ts'
+import { connectRaw } from '../../support/wire/resp-client.ts'
 
 const STATE = '{respcast:default:data}:history'
 const rules = (line: string, maxMemory = '4096') => ({

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { LineConnection } from '../../support/line-connection.ts'
-import { eventually, RealFleet } from '../../support/real-fleet.ts'
+import { LineConnection } from '../../support/wire/line-connection.ts'
+import { eventually, RealFleet } from '../../support/upstream/real-fleet.ts'
 
 test.each([
   ['__keyspace@0__:*', '__keyspace@0__:key', 'set', 1],

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { LineConnection } from '../../support/line-connection.ts'
-import { eventually, RealFleet, tokenOf } from '../../support/real-fleet.ts'
+import { LineConnection } from '../../support/wire/line-connection.ts'
+import { eventually, RealFleet, tokenOf } from '../../support/upstream/real-fleet.ts'
 
 const ROOMS = { directives: { history: [['room:*']] } }
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { eventually, RealFleet } from '../../support/real-fleet.ts'
+import { eventually, RealFleet } from '../../support/upstream/real-fleet.ts'
 
 const STATE = '{respcast:default:data}:history'
 const rules = (...lines: string[]) => ({

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import { prefixOf } from '../../../server/history/shares.ts'
 import { itemsOf } from '../../../server/upstream/replies.ts'
-import { Dice } from '../../support/dice.ts'
-import { LineConnection } from '../../support/line-connection.ts'
-import { eventually, RealFleet } from '../../support/real-fleet.ts'
+import { Dice } from '../../support/model/dice.ts'
+import { LineConnection } from '../../support/wire/line-connection.ts'
+import { eventually, RealFleet } from '../../support/upstream/real-fleet.ts'
 import { textOf } from '../../support/topologies/ask-node.ts'
 
 const STATE = '{respcast:default:data}:history'

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { churnUpstream } from '../../support/churn.ts'
-import { LineConnection } from '../../support/line-connection.ts'
-import { eventually, RealFleet, tokenOf } from '../../support/real-fleet.ts'
+import { LineConnection } from '../../support/wire/line-connection.ts'
+import { eventually, RealFleet, tokenOf } from '../../support/upstream/real-fleet.ts'
 import { textOf } from '../../support/topologies/ask-node.ts'
 
 const MB = 1_048_576

@@ -2,9 +2,14 @@ import { createClient } from '@redis/client'
 import { expect, onTestFinished, test } from 'vitest'
 import { publishStream, readStream } from '../../../web/ai/stream/index.ts'
 import { Balancer } from '../../chaos/restart/balancer.ts'
-import { connectBrowser } from '../../support/browser-client.ts'
-import { embedIn, hostApplication, serve, TOKEN } from '../../support/host-application.ts'
-import { manualSource, watch } from '../../support/streams.ts'
+import { connectBrowser } from '../../support/client/browser-client.ts'
+import {
+  embedIn,
+  hostApplication,
+  serve,
+  TOKEN,
+} from '../../support/application/host-application.ts'
+import { manualSource, watch } from '../../support/client/streams.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'
 import { startStandalone } from '../../support/topologies/standalone.ts'
 import { untilEnd } from '../../support/until-end.ts'

@@ -1,13 +1,13 @@
 /** XREAD on gateways, which serve it from their caches. */
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { UNAVAILABLE } from '../../../server/history/store.ts'
-import type { Plain } from '../../support/ask.ts'
-import { Dice } from '../../support/dice.ts'
-import { callerAt, type Caller } from '../../support/gateway-on.ts'
-import { LineConnection } from '../../support/line-connection.ts'
-import { eventually, RealFleet, tokenOf, type Member } from '../../support/real-fleet.ts'
+import type { Plain } from '../../support/wire/ask.ts'
+import { Dice } from '../../support/model/dice.ts'
+import { callerAt, type Caller } from '../../support/upstream/gateway-on.ts'
+import { LineConnection } from '../../support/wire/line-connection.ts'
+import { eventually, RealFleet, tokenOf, type Member } from '../../support/upstream/real-fleet.ts'
 import { startServer } from '../../support/server.ts'
-import type { Directives } from '../../support/settings.ts'
+import type { Directives } from '../../support/core/settings.ts'
 import { textOf } from '../../support/topologies/ask-node.ts'
 
 type Streams = readonly (readonly [channel: string, entries: readonly [string, string[]][]])[]

@@ -1,8 +1,8 @@
 import { request } from 'node:http'
 import { expect, test } from 'vitest'
-import { BACKEND_ACL, backendAt, listening } from '../../support/backend-library.ts'
-import { opener } from '../../support/opened.ts'
-import { connectRaw } from '../../support/resp-client.ts'
+import { BACKEND_ACL, backendAt, listening } from '../../support/application/backend-library.ts'
+import { opener } from '../../support/wire/opened.ts'
+import { connectRaw } from '../../support/wire/resp-client.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'
 import { startStandalone } from '../../support/topologies/standalone.ts'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { presenceOf, userOf } from '../../support/presence-user.ts'
-import { eventually, RealFleet } from '../../support/real-fleet.ts'
+import { presenceOf, userOf } from '../../support/wire/presence-user.ts'
+import { eventually, RealFleet } from '../../support/upstream/real-fleet.ts'
 
 test('GET /events?presence sees state that is set through another gateway', async () => {
   const fleet = await RealFleet.start()

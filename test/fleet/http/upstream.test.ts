@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { openEvents } from '../../support/event-source.ts'
-import { HttpClient } from '../../support/http-client.ts'
-import { eventually, opener } from '../../support/opened.ts'
+import { openEvents } from '../../support/wire/event-source.ts'
+import { HttpClient } from '../../support/wire/http-client.ts'
+import { eventually, opener } from '../../support/wire/opened.ts'
 import { waitUntil } from '../../support/topologies/ask-node.ts'
 import { startStandalone } from '../../support/topologies/standalone.ts'
 

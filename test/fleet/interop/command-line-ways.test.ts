@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { makeCertificates, type Certificates } from '../../support/certificates.ts'
-import type { Control } from '../../support/oracle-session.ts'
+import { makeCertificates, type Certificates } from '../../support/network/certificates.ts'
+import type { Control } from '../../support/oracle/oracle-session.ts'
 import { eventually } from '../../support/interop/collect.ts'
 import { Endpoint } from '../../support/interop/endpoint.ts'
-import { UPSTREAM_BENCHMARK, UPSTREAM_CLI } from '../../support/programs.ts'
-import { endProgram, runProgram } from '../../support/run-program.ts'
+import { UPSTREAM_BENCHMARK, UPSTREAM_CLI } from '../../support/programs/programs.ts'
+import { endProgram, runProgram } from '../../support/programs/run-program.ts'
 
 /** Ways other than TCP. */
 const WAYS = ['a Unix socket', 'TLS', 'TLS with a certificate of the client'] as const

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { connectControl, type Control } from '../../support/oracle-session.ts'
-import { UPSTREAM_BENCHMARK, UPSTREAM_CLI } from '../../support/programs.ts'
+import { connectControl, type Control } from '../../support/oracle/oracle-session.ts'
+import { UPSTREAM_BENCHMARK, UPSTREAM_CLI } from '../../support/programs/programs.ts'
 import { startServer, type TestGateway } from '../../support/server.ts'
 import { eventually } from '../../support/interop/collect.ts'
-import { endProgram, runProgram } from '../../support/run-program.ts'
+import { endProgram, runProgram } from '../../support/programs/run-program.ts'
 
 let server: TestGateway
 let control: Control

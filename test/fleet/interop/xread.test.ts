@@ -1,7 +1,7 @@
 import { test } from 'vitest'
 import { expectResumingWorker, type Entry } from '../../support/interop/xread-worker.ts'
-import { UPSTREAM_CLI } from '../../support/programs.ts'
-import { runProgram } from '../../support/run-program.ts'
+import { UPSTREAM_CLI } from '../../support/programs/programs.ts'
+import { runProgram } from '../../support/programs/run-program.ts'
 
 type Entries = readonly (readonly [position: string, fields: readonly string[]])[]
 

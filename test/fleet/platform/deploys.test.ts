@@ -6,13 +6,13 @@ import { WebSocket } from 'ws'
 import { createBackend } from '../../../server/library/index.ts'
 import { adaptWebSocket } from '../../../web/client/connection/web-socket.ts'
 import { connect } from '../../../web/client/index.ts'
-import { ENVIRONMENT } from '../../support/browser-client.ts'
-import { makeCertificates } from '../../support/certificates.ts'
-import { opener } from '../../support/opened.ts'
+import { ENVIRONMENT } from '../../support/client/browser-client.ts'
+import { makeCertificates } from '../../support/network/certificates.ts'
+import { opener } from '../../support/wire/opened.ts'
 import { startPlatform } from '../../support/platform/platform.ts'
 import { ADMIN, VARIABLES } from '../../support/platform/variables.ts'
 import { commandHere, respcast } from '../../support/process.ts'
-import { eventually } from '../../support/real-fleet.ts'
+import { eventually } from '../../support/upstream/real-fleet.ts'
 
 const open = opener()
 const origin = VARIABLES.RESPCAST_ORIGINS

@@ -4,10 +4,10 @@ import { expect, test } from 'vitest'
 import { WebSocket } from 'ws'
 import { createBackend } from '../../../server/library/index.ts'
 import { folderWith } from '../../support/folder.ts'
-import { namedBlock } from '../../support/named-blocks.ts'
+import { namedBlock } from '../../support/manual/named-blocks.ts'
 import { startPlatform } from '../../support/platform/platform.ts'
 import { ADMIN, VARIABLES } from '../../support/platform/variables.ts'
-import { eventually } from '../../support/real-fleet.ts'
+import { eventually } from '../../support/upstream/real-fleet.ts'
 
 const ENV = {
   ...VARIABLES,

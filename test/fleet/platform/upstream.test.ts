@@ -1,11 +1,11 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { makeCertificates } from '../../support/certificates.ts'
+import { makeCertificates } from '../../support/network/certificates.ts'
 import { folderWith } from '../../support/folder.ts'
-import { freePort } from '../../support/free-port.ts'
+import { freePort } from '../../support/network/free-port.ts'
 import { commandHere } from '../../support/process.ts'
-import { eventually, RealFleet, tokenOf } from '../../support/real-fleet.ts'
+import { eventually, RealFleet, tokenOf } from '../../support/upstream/real-fleet.ts'
 import { Node } from '../../support/topologies/node.ts'
 
 test('a deploy with the pasted users of init serves after one with requirepass', async () => {

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { keySlot } from '../../../server/base/key-slot.ts'
-import { LineConnection } from '../../support/line-connection.ts'
-import { eventually, RealFleet, tokenOf, type Member } from '../../support/real-fleet.ts'
+import { LineConnection } from '../../support/wire/line-connection.ts'
+import { eventually, RealFleet, tokenOf, type Member } from '../../support/upstream/real-fleet.ts'
 import { textOf } from '../../support/topologies/ask-node.ts'
 import { startStableCluster } from '../../support/topologies/cluster.ts'
 

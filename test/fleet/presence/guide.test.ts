@@ -6,12 +6,12 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { systemClock } from '../../../server/base/clock.ts'
 import { mintToken } from '../../../server/token/mint.ts'
 import { inMemory, inUpstream } from '../../support/deployments.ts'
-import { LineConnection } from '../../support/line-connection.ts'
+import { LineConnection } from '../../support/wire/line-connection.ts'
 import { ROOT } from '../../support/process.ts'
-import { UPSTREAM_CLI } from '../../support/programs.ts'
-import { eventually } from '../../support/real-fleet.ts'
+import { UPSTREAM_CLI } from '../../support/programs/programs.ts'
+import { eventually } from '../../support/upstream/real-fleet.ts'
 import { TEST_AUDIENCE, TEST_ISSUER, TEST_SECRET } from '../../support/server.ts'
-import type { Directives } from '../../support/settings.ts'
+import type { Directives } from '../../support/core/settings.ts'
 
 const PAGE = readFileSync(join(ROOT, 'docs/presence.md'), 'utf8')
 

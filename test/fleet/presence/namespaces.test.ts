@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { LineConnection } from '../../support/line-connection.ts'
-import { userOf } from '../../support/presence-user.ts'
-import { eventually, RealFleet, tokenOf } from '../../support/real-fleet.ts'
+import { LineConnection } from '../../support/wire/line-connection.ts'
+import { userOf } from '../../support/wire/presence-user.ts'
+import { eventually, RealFleet, tokenOf } from '../../support/upstream/real-fleet.ts'
 
 const JOIN = '__respcast__:join:room:1'
 const ALL = { channels: ['*'], presence: ['*'] }

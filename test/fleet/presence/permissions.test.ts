@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { LineConnection } from '../../support/line-connection.ts'
-import { eventually, RealFleet, tokenOf } from '../../support/real-fleet.ts'
-import type { Directives } from '../../support/settings.ts'
+import { LineConnection } from '../../support/wire/line-connection.ts'
+import { eventually, RealFleet, tokenOf } from '../../support/upstream/real-fleet.ts'
+import type { Directives } from '../../support/core/settings.ts'
 
 const KEY = '{respcast:default:data}:presence'
 const PLAIN = [null, null]

@@ -1,10 +1,10 @@
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { BATCH_CHANGES } from '../../../server/presence/upstream/scripts.ts'
-import { LineConnection } from '../../support/line-connection.ts'
-import { eventually, RealFleet, tokenOf } from '../../support/real-fleet.ts'
+import { LineConnection } from '../../support/wire/line-connection.ts'
+import { eventually, RealFleet, tokenOf } from '../../support/upstream/real-fleet.ts'
 import { textOf } from '../../support/topologies/ask-node.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'
-import { gatewayRules } from '../../support/upstream-user.ts'
+import { gatewayRules } from '../../support/upstream/upstream-user.ts'
 
 const KEY = '{respcast:default:data}:presence'
 const DAY = '86400000'

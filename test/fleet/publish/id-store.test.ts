@@ -5,9 +5,9 @@ import { digestOf, KEY_REUSED, type IdLimits, type Once } from '../../../server/
 import { OnceBatch } from '../../../server/broker/redis/once-batch.ts'
 import { PUBLISH_ONCE, SWEEP_IDS } from '../../../server/broker/redis/once-script.ts'
 import { payloadOf } from '../../../server/delivery/segment.ts'
-import { ask } from '../../support/ask.ts'
-import { Dice } from '../../support/dice.ts'
-import { connectRaw, type RawClient } from '../../support/resp-client.ts'
+import { ask } from '../../support/wire/ask.ts'
+import { Dice } from '../../support/model/dice.ts'
+import { connectRaw, type RawClient } from '../../support/wire/resp-client.ts'
 import { textOf } from '../../support/topologies/ask-node.ts'
 import { Node } from '../../support/topologies/node.ts'
 

@@ -1,7 +1,12 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { keySlot } from '../../../server/base/key-slot.ts'
-import { opener } from '../../support/opened.ts'
-import { connectRaw, connectWebSocket, push, type RawClient } from '../../support/resp-client.ts'
+import { opener } from '../../support/wire/opened.ts'
+import {
+  connectRaw,
+  connectWebSocket,
+  push,
+  type RawClient,
+} from '../../support/wire/resp-client.ts'
 import { waitUntil } from '../../support/topologies/ask-node.ts'
 import { startStableCluster, type Cluster } from '../../support/topologies/cluster.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'

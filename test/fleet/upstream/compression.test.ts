@@ -1,7 +1,7 @@
 import { test } from 'vitest'
 import { COMPRESSING, expectCompression } from '../../integration/delivery/expect-compression.ts'
-import { gatewayOn } from '../../support/gateway-on.ts'
-import { RealFleet } from '../../support/real-fleet.ts'
+import { gatewayOn } from '../../support/upstream/gateway-on.ts'
+import { RealFleet } from '../../support/upstream/real-fleet.ts'
 
 test('a gateway compresses messages, replays and history replies', async () => {
   const { upstream } = await RealFleet.start()

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { controlChaos } from '../../chaos/control/control-chaos.ts'
-import { UPSTREAM } from '../../support/programs.ts'
+import { UPSTREAM } from '../../support/programs/programs.ts'
 
 // `npm run chaos -- control` takes longer, and knows more faults.
 describe('Operators at two gateways', () => {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { backendUser, commandWith, envOf } from '../../support/command-env.ts'
-import { eventually, RealFleet, tokenOf } from '../../support/real-fleet.ts'
+import { backendUser, commandWith, envOf } from '../../support/programs/command-env.ts'
+import { eventually, RealFleet, tokenOf } from '../../support/upstream/real-fleet.ts'
 
 const directives = {
   history: 'room:*',

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { LineConnection } from '../../support/line-connection.ts'
-import { eventually, RealFleet } from '../../support/real-fleet.ts'
+import { LineConnection } from '../../support/wire/line-connection.ts'
+import { eventually, RealFleet } from '../../support/upstream/real-fleet.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'
 import { startStableTrio } from '../../support/topologies/sentinel.ts'
 

@@ -1,5 +1,5 @@
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { eventually, RealFleet } from '../../support/real-fleet.ts'
+import { eventually, RealFleet } from '../../support/upstream/real-fleet.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'
 import { Node } from '../../support/topologies/node.ts'
 

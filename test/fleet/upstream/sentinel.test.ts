@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { check } from '../../chaos/checker/checker.ts'
 import { RecordedClient, Recorder, type Place } from '../../chaos/checker/recorder.ts'
-import { opener } from '../../support/opened.ts'
+import { opener } from '../../support/wire/opened.ts'
 import { textOf, waitUntil } from '../../support/topologies/ask-node.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'
 import type { Node } from '../../support/topologies/node.ts'

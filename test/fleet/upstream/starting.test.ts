@@ -1,8 +1,13 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { openEvents } from '../../support/event-source.ts'
-import { BEARER, embedIn, hostApplication, TOKEN } from '../../support/host-application.ts'
-import { eventually, fieldsOf, RealFleet, type Member } from '../../support/real-fleet.ts'
-import { connectWebSocket } from '../../support/resp-client.ts'
+import { openEvents } from '../../support/wire/event-source.ts'
+import {
+  BEARER,
+  embedIn,
+  hostApplication,
+  TOKEN,
+} from '../../support/application/host-application.ts'
+import { eventually, fieldsOf, RealFleet, type Member } from '../../support/upstream/real-fleet.ts'
+import { connectWebSocket } from '../../support/wire/resp-client.ts'
 
 const RULES = { history: [['room:*']], presence: [['room:*']] }
 

@@ -3,9 +3,9 @@ import express from 'express'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { RespcastChatTransport } from '../../../web/ai/index.ts'
 import { answerChannels, answerRoutes } from '../../../server/library/answers/index.ts'
-import { listening } from '../../support/backend-library.ts'
-import { connectBrowser } from '../../support/browser-client.ts'
-import { embedIn, hostApplication, serve } from '../../support/host-application.ts'
+import { listening } from '../../support/application/backend-library.ts'
+import { connectBrowser } from '../../support/client/browser-client.ts'
+import { embedIn, hostApplication, serve } from '../../support/application/host-application.ts'
 import { delta, question } from './bed.ts'
 
 const TEXT = 'x'.repeat(4000)

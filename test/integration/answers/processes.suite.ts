@@ -1,7 +1,7 @@
 import { lastAssistantMessageIsCompleteWithToolCalls } from 'ai'
 import { expect, test } from 'vitest'
 import { readStream } from '../../../web/ai/stream/index.ts'
-import { watch } from '../../support/streams.ts'
+import { watch } from '../../support/client/streams.ts'
 import { answerBed, delta, question, textsOf, until } from './bed.ts'
 
 const CALL = [

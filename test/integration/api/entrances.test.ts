@@ -6,9 +6,17 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { silentLog } from '../../../server/base/log.ts'
 import { attach } from '../../../server/embed.ts'
 import { OPERATION_NAMES, operationOf } from '../../../shared/operations/table.ts'
-import { apiClient, basic } from '../../support/api-client.ts'
-import { BACKEND_ENV, backendAt, backendDirectives } from '../../support/backend-library.ts'
-import { embedIn, hostApplication, hostDirectives } from '../../support/host-application.ts'
+import { apiClient, basic } from '../../support/wire/api-client.ts'
+import {
+  BACKEND_ENV,
+  backendAt,
+  backendDirectives,
+} from '../../support/application/backend-library.ts'
+import {
+  embedIn,
+  hostApplication,
+  hostDirectives,
+} from '../../support/application/host-application.ts'
 
 const optionsOf = () => ({
   log: silentLog(),

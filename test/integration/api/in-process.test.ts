@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { BackendError } from '../../../server/embed.ts'
-import { embedIn, hostApplication, serve } from '../../support/host-application.ts'
+import { embedIn, hostApplication, serve } from '../../support/application/host-application.ts'
 
 async function start() {
   const app = hostApplication()

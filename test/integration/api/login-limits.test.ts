@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
 import { systemClock } from '../../../server/base/clock.ts'
-import { apiClient, basic } from '../../support/api-client.ts'
-import { backendAt } from '../../support/backend-library.ts'
-import { opener } from '../../support/opened.ts'
-import { connectWebSocket } from '../../support/resp-client.ts'
+import { apiClient, basic } from '../../support/wire/api-client.ts'
+import { backendAt } from '../../support/application/backend-library.ts'
+import { opener } from '../../support/wire/opened.ts'
+import { connectWebSocket } from '../../support/wire/resp-client.ts'
 
 const open = opener()
 const LONG = 'a'.repeat(32)

@@ -5,11 +5,11 @@ import { notReady } from '../../../server/command/server/readiness.ts'
 import { tokenMinter } from '../../../server/token/minter.ts'
 import { ERROR } from '../../../shared/operations/error.ts'
 import { operationOf, type OperationName } from '../../../shared/operations/table.ts'
-import { apiClient, basic } from '../../support/api-client.ts'
-import { ask } from '../../support/ask.ts'
+import { apiClient, basic } from '../../support/wire/api-client.ts'
+import { ask } from '../../support/wire/ask.ts'
 import { folderWith } from '../../support/folder.ts'
 import { commandHere } from '../../support/process.ts'
-import { connectRaw } from '../../support/resp-client.ts'
+import { connectRaw } from '../../support/wire/resp-client.ts'
 import {
   startServer,
   TEST_AUDIENCE,
@@ -17,7 +17,7 @@ import {
   TEST_SECRET,
   type TestGateway,
 } from '../../support/server.ts'
-import type { Directives } from '../../support/settings.ts'
+import type { Directives } from '../../support/core/settings.ts'
 
 const DIRECTIVES = {
   history: [

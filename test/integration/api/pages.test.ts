@@ -1,9 +1,14 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { channelStore } from '../../../web/bindings/store/channel-store.ts'
-import { backendAt, backendDirectives } from '../../support/backend-library.ts'
-import { connectBrowser } from '../../support/browser-client.ts'
-import { freePort } from '../../support/free-port.ts'
-import { embedIn, hostApplication, serve, TOKEN } from '../../support/host-application.ts'
+import { backendAt, backendDirectives } from '../../support/application/backend-library.ts'
+import { connectBrowser } from '../../support/client/browser-client.ts'
+import { freePort } from '../../support/network/free-port.ts'
+import {
+  embedIn,
+  hostApplication,
+  serve,
+  TOKEN,
+} from '../../support/application/host-application.ts'
 
 async function start() {
   const app = hostApplication()

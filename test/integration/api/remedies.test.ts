@@ -3,12 +3,12 @@ import { OPERATION_NAMES, operationOf } from '../../../shared/operations/table.t
 import { withRemedies } from '../../../server/api/remedies.ts'
 import { CHANNEL_DENIED } from '../../../server/acl/authorize.ts'
 import { splitWords } from '../../../shared/base/words.ts'
-import { apiClient, basic } from '../../support/api-client.ts'
-import { ask } from '../../support/ask.ts'
+import { apiClient, basic } from '../../support/wire/api-client.ts'
+import { ask } from '../../support/wire/ask.ts'
 import { folderWith } from '../../support/folder.ts'
-import { opener } from '../../support/opened.ts'
+import { opener } from '../../support/wire/opened.ts'
 import { commandHere } from '../../support/process.ts'
-import { connectRaw } from '../../support/resp-client.ts'
+import { connectRaw } from '../../support/wire/resp-client.ts'
 
 const open = opener()
 

@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { operationOf } from '../../../shared/operations/table.ts'
 import { folderWith } from '../../support/folder.ts'
-import { embedIn, hostApplication } from '../../support/host-application.ts'
+import { embedIn, hostApplication } from '../../support/application/host-application.ts'
 
 async function start(directives: Record<string, string> = {}) {
   const app = hostApplication()

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { publishStream } from '../../../web/ai/stream/index.ts'
-import { BACKEND_ACL, backendAt } from '../../support/backend-library.ts'
-import { opener } from '../../support/opened.ts'
-import { connectRaw } from '../../support/resp-client.ts'
+import { BACKEND_ACL, backendAt } from '../../support/application/backend-library.ts'
+import { opener } from '../../support/wire/opened.ts'
+import { connectRaw } from '../../support/wire/resp-client.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'
 
 const times = (length, make) => Array.from({ length }, (_, at) => make(at))

@@ -1,8 +1,8 @@
 import { once } from 'node:events'
 import { connect, createServer } from 'node:net'
 import { expect, test } from 'vitest'
-import { backendAt, backendDirectives } from '../../support/backend-library.ts'
-import { opener } from '../../support/opened.ts'
+import { backendAt, backendDirectives } from '../../support/application/backend-library.ts'
+import { opener } from '../../support/wire/opened.ts'
 import { batchingSuite } from './batching.suite.ts'
 
 batchingSuite()

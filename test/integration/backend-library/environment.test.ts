@@ -2,9 +2,9 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { folderWith } from '../../support/folder.ts'
-import { freePort } from '../../support/free-port.ts'
-import { opener } from '../../support/opened.ts'
-import { run } from '../../support/packaged.ts'
+import { freePort } from '../../support/network/free-port.ts'
+import { opener } from '../../support/wire/opened.ts'
+import { run } from '../../support/programs/packaged.ts'
 import { respcast, ROOT } from '../../support/process.ts'
 
 const open = opener()

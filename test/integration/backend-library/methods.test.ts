@@ -2,11 +2,15 @@ import { writeFileSync } from 'node:fs'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import type { Backend, Gap, KeptMessage } from '../../../server/library/index.ts'
 import { publishStream } from '../../../web/ai/stream/index.ts'
-import { backendAt, backendDirectives, listening } from '../../support/backend-library.ts'
+import {
+  backendAt,
+  backendDirectives,
+  listening,
+} from '../../support/application/backend-library.ts'
 import { folderWith } from '../../support/folder.ts'
-import { freePort } from '../../support/free-port.ts'
-import { embedIn, hostApplication, serve } from '../../support/host-application.ts'
-import { opener } from '../../support/opened.ts'
+import { freePort } from '../../support/network/free-port.ts'
+import { embedIn, hostApplication, serve } from '../../support/application/host-application.ts'
+import { opener } from '../../support/wire/opened.ts'
 
 const open = opener()
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { createBackend } from '../../../server/library/index.ts'
-import { backendUser, PASSWORD } from '../../support/command-env.ts'
-import { opener } from '../../support/opened.ts'
+import { backendUser, PASSWORD } from '../../support/programs/command-env.ts'
+import { opener } from '../../support/wire/opened.ts'
 
 const open = opener()
 const page = (status) => () => new Response('<html>', { status })

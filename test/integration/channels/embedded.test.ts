@@ -8,8 +8,8 @@ import { z } from 'zod'
 import plugin, { attach } from '../../../server/embed.ts'
 import { defineChannels } from '../../../server/library/index.ts'
 import { publishStream } from '../../../web/ai/stream/index.ts'
-import { listening } from '../../support/backend-library.ts'
-import { grantsOf, startApplication } from '../../support/declared.ts'
+import { listening } from '../../support/application/backend-library.ts'
+import { grantsOf, startApplication } from '../../support/application/declared.ts'
 
 const yes = () => true
 const channels = defineChannels({

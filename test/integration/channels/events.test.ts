@@ -2,7 +2,7 @@ import { expect, test, vi } from 'vitest'
 import { z } from 'zod'
 import { createBackend, defineChannels, payload } from '../../../server/library/index.ts'
 import { publishStore } from '../../../web/bindings/store/index.ts'
-import { printedLines, startApplication } from '../../support/declared.ts'
+import { printedLines, startApplication } from '../../support/application/declared.ts'
 
 const open = { subscribe: () => true, publish: () => true }
 const toCents = vi.fn<(value: number) => number>((value) => value * 100)

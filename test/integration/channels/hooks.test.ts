@@ -2,10 +2,10 @@ import { json } from 'node:stream/consumers'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { z } from 'zod'
 import { createBackend, defineChannels, payload } from '../../../server/library/index.ts'
-import { BACKEND_ENV, listening } from '../../support/backend-library.ts'
-import { printedLines, startApplication } from '../../support/declared.ts'
-import { freePort } from '../../support/free-port.ts'
-import { connectRaw, connectWebSocket } from '../../support/resp-client.ts'
+import { BACKEND_ENV, listening } from '../../support/application/backend-library.ts'
+import { printedLines, startApplication } from '../../support/application/declared.ts'
+import { freePort } from '../../support/network/free-port.ts'
+import { connectRaw, connectWebSocket } from '../../support/wire/resp-client.ts'
 
 const declare = (schema) => defineChannels({ 'room:{id}': { schema, history: true } })
 const backendOf = (channels) => createBackend({ channels, env: BACKEND_ENV })

@@ -7,9 +7,9 @@ import {
   publishStore,
   SubscriptionStore,
 } from '../../../web/bindings/store/index.ts'
-import { listening } from '../../support/backend-library.ts'
-import { connectBrowser } from '../../support/browser-client.ts'
-import { printedLines, shown, startApplication } from '../../support/declared.ts'
+import { listening } from '../../support/application/backend-library.ts'
+import { connectBrowser } from '../../support/client/browser-client.ts'
+import { printedLines, shown, startApplication } from '../../support/application/declared.ts'
 
 async function start(options = {}) {
   const db = { members: new Set(['1', '2']), isDown: false, lookup: undefined }

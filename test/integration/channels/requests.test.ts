@@ -6,8 +6,8 @@ import express from 'express'
 import { fastify } from 'fastify'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { defineChannels } from '../../../server/library/index.ts'
-import { listening } from '../../support/backend-library.ts'
-import { startApplication } from '../../support/declared.ts'
+import { listening } from '../../support/application/backend-library.ts'
+import { startApplication } from '../../support/application/declared.ts'
 
 /** Each mounts a route behind a session middleware and a body parser. */
 const HOSTS = {

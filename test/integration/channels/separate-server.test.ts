@@ -5,13 +5,18 @@ import express from 'express'
 import { expect, test } from 'vitest'
 import { z } from 'zod'
 import { createBackend, defineChannels } from '../../../server/library/index.ts'
-import { listening } from '../../support/backend-library.ts'
-import { grantsOf, openPage, printedLines, tokenRequest } from '../../support/declared.ts'
+import { listening } from '../../support/application/backend-library.ts'
+import {
+  grantsOf,
+  openPage,
+  printedLines,
+  tokenRequest,
+} from '../../support/application/declared.ts'
 import { folderWith } from '../../support/folder.ts'
-import { freePort } from '../../support/free-port.ts'
-import { opener } from '../../support/opened.ts'
+import { freePort } from '../../support/network/free-port.ts'
+import { opener } from '../../support/wire/opened.ts'
 import { respcast } from '../../support/process.ts'
-import { argvOf } from '../../support/settings.ts'
+import { argvOf } from '../../support/core/settings.ts'
 
 const open = opener()
 const yes = () => true

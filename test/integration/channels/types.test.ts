@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { compile, createApplication, runCompiler } from '../../compatibility/support/application.ts'
 import { folderWith } from '../../support/folder.ts'
-import { namedBlocks } from '../../support/named-blocks.ts'
+import { namedBlocks } from '../../support/manual/named-blocks.ts'
 import { ROOT } from '../../support/process.ts'
 
 /** A line that ends in `// no` must not compile. */

@@ -4,8 +4,8 @@ import { z } from 'zod'
 import { createBackend, defineChannels, payload } from '../../../server/library/index.ts'
 import { publishStore } from '../../../web/bindings/store/index.ts'
 import { TestServer } from '../../../web/testing/index.ts'
-import { printedLines, startApplication } from '../../support/declared.ts'
-import { memoryClient } from '../../support/memory-client.ts'
+import { printedLines, startApplication } from '../../support/application/declared.ts'
+import { memoryClient } from '../../support/client/memory-client.ts'
 
 class Money {
   #cents = 5

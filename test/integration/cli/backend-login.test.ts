@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { parseEnv } from 'node:util'
 import { expect, test, vi } from 'vitest'
 import { folderWith } from '../../support/folder.ts'
-import { freePort } from '../../support/free-port.ts'
-import { opener } from '../../support/opened.ts'
+import { freePort } from '../../support/network/free-port.ts'
+import { opener } from '../../support/wire/opened.ts'
 import { commandHere, respcast } from '../../support/process.ts'
 
 const open = opener()

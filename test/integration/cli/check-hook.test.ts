@@ -3,7 +3,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, test } from 'vitest'
 import { checkConfiguration } from '../../../server/cli/check.ts'
-import { opener } from '../../support/opened.ts'
+import { opener } from '../../support/wire/opened.ts'
 
 const open = opener()
 

@@ -12,7 +12,7 @@ import { checkConfiguration } from '../../../server/cli/check.ts'
 import { serve } from '../../../server/cli/serve.ts'
 import { respcast as respcastPlugin } from '../../../server/embed.ts'
 import { folderWith } from '../../support/folder.ts'
-import { opener } from '../../support/opened.ts'
+import { opener } from '../../support/wire/opened.ts'
 import { respcast, ROOT, type Run } from '../../support/process.ts'
 
 const open = opener()

@@ -1,13 +1,13 @@
 import type { IncomingMessage } from 'node:http'
 import { expect, test } from 'vitest'
 import { systemClock } from '../../../server/base/clock.ts'
-import { backendUser, commandWith, envOf, type Env } from '../../support/command-env.ts'
+import { backendUser, commandWith, envOf, type Env } from '../../support/programs/command-env.ts'
 import { folderWith } from '../../support/folder.ts'
-import { freePort } from '../../support/free-port.ts'
-import { opener } from '../../support/opened.ts'
+import { freePort } from '../../support/network/free-port.ts'
+import { opener } from '../../support/wire/opened.ts'
 import { respcast } from '../../support/process.ts'
-import { rewritingProxy } from '../../support/rewriting-proxy.ts'
-import type { Directives } from '../../support/settings.ts'
+import { rewritingProxy } from '../../support/network/rewriting-proxy.ts'
+import type { Directives } from '../../support/core/settings.ts'
 
 const open = opener()
 const CLIENT = '198.51.100.7'

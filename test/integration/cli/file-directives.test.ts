@@ -14,13 +14,13 @@ import { afterAll, describe, expect, test } from 'vitest'
 import { check, checkConfiguration } from '../../../server/cli/check.ts'
 import { serve } from '../../../server/cli/serve.ts'
 import { DIRECTIVES, takesEffect } from '../../../server/config/directives.ts'
-import { makeCertificates } from '../../support/certificates.ts'
+import { makeCertificates } from '../../support/network/certificates.ts'
 import { folderWith } from '../../support/folder.ts'
-import { freePort } from '../../support/free-port.ts'
-import { opener } from '../../support/opened.ts'
+import { freePort } from '../../support/network/free-port.ts'
+import { opener } from '../../support/wire/opened.ts'
 import { respcast, runHere } from '../../support/process.ts'
-import { argvOf } from '../../support/settings.ts'
-import { jwks, makeKey } from '../../support/tokens.ts'
+import { argvOf } from '../../support/core/settings.ts'
+import { jwks, makeKey } from '../../support/token/tokens.ts'
 
 const open = opener()
 const certificates = await makeCertificates()

@@ -3,10 +3,10 @@ import { join } from 'node:path'
 import { Redis } from 'ioredis'
 import { expect, test, vi } from 'vitest'
 import { folderWith } from '../../support/folder.ts'
-import { freePort } from '../../support/free-port.ts'
-import { opener } from '../../support/opened.ts'
+import { freePort } from '../../support/network/free-port.ts'
+import { opener } from '../../support/wire/opened.ts'
 import { respcast } from '../../support/process.ts'
-import { argvOf } from '../../support/settings.ts'
+import { argvOf } from '../../support/core/settings.ts'
 
 const open = opener()
 

@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { makeCertificates } from '../../support/certificates.ts'
+import { makeCertificates } from '../../support/network/certificates.ts'
 import { folderWith } from '../../support/folder.ts'
-import { freePort } from '../../support/free-port.ts'
-import { opener } from '../../support/opened.ts'
+import { freePort } from '../../support/network/free-port.ts'
+import { opener } from '../../support/wire/opened.ts'
 import { commandHere, respcast } from '../../support/process.ts'
 
 const open = opener()

@@ -5,10 +5,10 @@ import { Connection } from '../../../server/cli/remote/connection.ts'
 import { REMOTE_COMMANDS } from '../../../server/cli/remote/syntax.ts'
 import { usageOf } from '../../../server/cli/remote/usage.ts'
 import { splitWords } from '../../../shared/base/words.ts'
-import { FakeClock } from '../../support/fake-clock.ts'
+import { FakeClock } from '../../support/core/fake-clock.ts'
 import { folderWith } from '../../support/folder.ts'
-import { freePort } from '../../support/free-port.ts'
-import { opener } from '../../support/opened.ts'
+import { freePort } from '../../support/network/free-port.ts'
+import { opener } from '../../support/wire/opened.ts'
 import { commandHere, respcast } from '../../support/process.ts'
 
 const open = opener()

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { opener } from '../../support/opened.ts'
+import { opener } from '../../support/wire/opened.ts'
 import { respcast } from '../../support/process.ts'
 
 const open = opener()

@@ -9,9 +9,14 @@ import { check, checkConfiguration } from '../../../server/cli/check.ts'
 import { serve as serveHere } from '../../../server/cli/serve.ts'
 import { RespcastError } from '../../../server/base/errors.ts'
 import { commandHere, respcast, runHere } from '../../support/process.ts'
-import { freePort } from '../../support/free-port.ts'
-import { connectRaw, connectWebSocket, type RawClient, push } from '../../support/resp-client.ts'
-import { opener } from '../../support/opened.ts'
+import { freePort } from '../../support/network/free-port.ts'
+import {
+  connectRaw,
+  connectWebSocket,
+  type RawClient,
+  push,
+} from '../../support/wire/resp-client.ts'
+import { opener } from '../../support/wire/opened.ts'
 import { folderWith } from '../../support/folder.ts'
 import { startServer } from '../../support/server.ts'
 

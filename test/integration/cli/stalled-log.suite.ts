@@ -6,10 +6,10 @@ import { dirname, join } from 'node:path'
 import type { Readable } from 'node:stream'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { folderWith } from '../../support/folder.ts'
-import { freePort } from '../../support/free-port.ts'
-import { eventually } from '../../support/opened.ts'
+import { freePort } from '../../support/network/free-port.ts'
+import { eventually } from '../../support/wire/opened.ts'
 import { ROOT } from '../../support/process.ts'
-import { connectRaw, type RawClient } from '../../support/resp-client.ts'
+import { connectRaw, type RawClient } from '../../support/wire/resp-client.ts'
 
 const SERVER = [process.execPath, join(ROOT, 'dist/server/main.js')]
 const PATIENCE = { timeout: 20_000 }

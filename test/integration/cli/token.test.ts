@@ -5,8 +5,8 @@ import { tokenCommand } from '../../../server/cli/token/token.ts'
 import { systemClock } from '../../../server/base/clock.ts'
 import { mintToken } from '../../../server/token/mint.ts'
 import { respcast, runHere, type Outcome } from '../../support/process.ts'
-import { ask } from '../../support/ask.ts'
-import { opener } from '../../support/opened.ts'
+import { ask } from '../../support/wire/ask.ts'
+import { opener } from '../../support/wire/opened.ts'
 import { folderWith } from '../../support/folder.ts'
 
 const open = opener()

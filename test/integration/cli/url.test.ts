@@ -3,14 +3,20 @@ import { systemClock } from '../../../server/base/clock.ts'
 import { findSyntax, type Syntax } from '../../../server/cli/remote/syntax.ts'
 import { usageOf } from '../../../server/cli/remote/usage.ts'
 import { OPERATION_NAMES } from '../../../shared/operations/table.ts'
-import { benchFolder } from '../../support/bench-command.ts'
-import { backendUser, commandWith, envOf, PASSWORD, type Env } from '../../support/command-env.ts'
+import { benchFolder } from '../../support/programs/bench-command.ts'
+import {
+  backendUser,
+  commandWith,
+  envOf,
+  PASSWORD,
+  type Env,
+} from '../../support/programs/command-env.ts'
 import { folderWith } from '../../support/folder.ts'
-import { freePort } from '../../support/free-port.ts'
-import { callerAt } from '../../support/gateway-on.ts'
-import { opener } from '../../support/opened.ts'
+import { freePort } from '../../support/network/free-port.ts'
+import { callerAt } from '../../support/upstream/gateway-on.ts'
+import { opener } from '../../support/wire/opened.ts'
 import { respcast } from '../../support/process.ts'
-import { rewritingProxy } from '../../support/rewriting-proxy.ts'
+import { rewritingProxy } from '../../support/network/rewriting-proxy.ts'
 
 const open = opener()
 const directives = {

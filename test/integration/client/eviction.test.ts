@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { encodeCommand } from '../../support/resp-client.ts'
-import { FakeClock } from '../../support/fake-clock.ts'
-import { eventually, opener } from '../../support/opened.ts'
+import { encodeCommand } from '../../support/wire/resp-client.ts'
+import { FakeClock } from '../../support/core/fake-clock.ts'
+import { eventually, opener } from '../../support/wire/opened.ts'
 
 const open = opener()
 

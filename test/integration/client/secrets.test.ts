@@ -6,9 +6,9 @@ import {
   connectWebSocket,
   type RawClient,
   type WebSocketOptions,
-} from '../../support/resp-client.ts'
+} from '../../support/wire/resp-client.ts'
 import { TEST_SECRET, type TestGateway } from '../../support/server.ts'
-import { eventually, opener } from '../../support/opened.ts'
+import { eventually, opener } from '../../support/wire/opened.ts'
 import { folderWith } from '../../support/folder.ts'
 import { runHere } from '../../support/process.ts'
 import { checkConfiguration } from '../../../server/cli/check.ts'

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
-import { FakeClock } from '../../support/fake-clock.ts'
+import { FakeClock } from '../../support/core/fake-clock.ts'
 import { startServer } from '../../support/server.ts'
-import { slowIssuer } from '../../support/key-server.ts'
-import { eventually, opener } from '../../support/opened.ts'
+import { slowIssuer } from '../../support/token/key-server.ts'
+import { eventually, opener } from '../../support/wire/opened.ts'
 
 const open = opener()
 

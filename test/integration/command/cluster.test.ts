@@ -2,8 +2,8 @@ import { createClient, createCluster } from '@redis/client'
 import { Cluster } from 'ioredis'
 import { describe, expect, test } from 'vitest'
 import type { TestGateway } from '../../support/server.ts'
-import { push } from '../../support/resp-client.ts'
-import { eventually, opener } from '../../support/opened.ts'
+import { push } from '../../support/wire/resp-client.ts'
+import { eventually, opener } from '../../support/wire/opened.ts'
 
 const open = opener()
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { FakeClock } from '../../support/fake-clock.ts'
-import { eventually, opener } from '../../support/opened.ts'
+import { FakeClock } from '../../support/core/fake-clock.ts'
+import { eventually, opener } from '../../support/wire/opened.ts'
 
 const open = opener()
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import type { RawClient } from '../../support/resp-client.ts'
+import type { RawClient } from '../../support/wire/resp-client.ts'
 import type { TestGateway } from '../../support/server.ts'
-import { eventually, opener } from '../../support/opened.ts'
+import { eventually, opener } from '../../support/wire/opened.ts'
 
 const open = opener()
 

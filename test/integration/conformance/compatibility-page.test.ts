@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { escapeBytes } from '../../support/transcript.ts'
+import { escapeBytes } from '../../support/oracle/transcript.ts'
 import { applyRules, RULES, ruleNamed } from '../../conformance/rules.ts'
 
 const page = readFileSync(new URL('../../../docs/compatibility.md', import.meta.url), 'utf8')

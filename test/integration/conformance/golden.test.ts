@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest'
-import { expectGoldenAnswer } from '../../support/golden-answer.ts'
-import { connectControl, connectPeer, Session } from '../../support/oracle-session.ts'
-import { connectWebSocket } from '../../support/resp-client.ts'
-import { encodeWords, type Transcript } from '../../support/transcript.ts'
+import { expectGoldenAnswer } from '../../support/oracle/golden-answer.ts'
+import { connectControl, connectPeer, Session } from '../../support/oracle/oracle-session.ts'
+import { connectWebSocket } from '../../support/wire/resp-client.ts'
+import { encodeWords, type Transcript } from '../../support/oracle/transcript.ts'
 import { GOLDEN_ACL } from '../../conformance/golden-acl.ts'
 import { GOLDEN_MULTI } from '../../conformance/golden-multi.ts'
 import { GOLDEN_PUBSUB } from '../../conformance/golden-pubsub.ts'
 import { GOLDEN_REPLIES } from '../../conformance/golden-replies.ts'
-import { sharedServer } from '../../support/opened.ts'
+import { sharedServer } from '../../support/wire/opened.ts'
 
 const server = sharedServer()
 

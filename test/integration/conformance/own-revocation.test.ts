@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
-import { connectControl, connectPeer, Session } from '../../support/oracle-session.ts'
+import { connectControl, connectPeer, Session } from '../../support/oracle/oracle-session.ts'
 import { startServer, type TestGateway } from '../../support/server.ts'
-import { commandStep, splitWords } from '../../support/transcript.ts'
+import { commandStep, splitWords } from '../../support/oracle/transcript.ts'
 
 /** Cases in which the available oracles crash or differ, so that Respcast is tested alone. */
 describe('a user that takes channels from itself', () => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { encodeCommand, push } from '../../support/resp-client.ts'
+import { encodeCommand, push } from '../../support/wire/resp-client.ts'
 import type { TestGateway } from '../../support/server.ts'
 import {
   eventually,
@@ -8,7 +8,7 @@ import {
   opener,
   type Transport,
   TRANSPORTS,
-} from '../../support/opened.ts'
+} from '../../support/wire/opened.ts'
 
 // Kinds of faults that no other file tries; test/README.md has the table of all.
 const open = opener()

@@ -1,12 +1,17 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
-import { ask } from '../../support/ask.ts'
-import { makeCertificates } from '../../support/certificates.ts'
-import { jsonText, noise, wireMessages, wireText } from '../../support/compression.ts'
-import { embedIn, hostApplication, serve, TOKEN } from '../../support/host-application.ts'
-import { eventually, opener } from '../../support/opened.ts'
-import { clientFrame } from '../../support/raw-upgrade.ts'
-import { encodeCommand } from '../../support/resp-client.ts'
+import { ask } from '../../support/wire/ask.ts'
+import { makeCertificates } from '../../support/network/certificates.ts'
+import { jsonText, noise, wireMessages, wireText } from '../../support/wire/compression.ts'
+import {
+  embedIn,
+  hostApplication,
+  serve,
+  TOKEN,
+} from '../../support/application/host-application.ts'
+import { eventually, opener } from '../../support/wire/opened.ts'
+import { clientFrame } from '../../support/wire/raw-upgrade.ts'
+import { encodeCommand } from '../../support/wire/resp-client.ts'
 import { COMPRESSING, expectCompression } from './expect-compression.ts'
 
 const open = opener()

@@ -1,6 +1,6 @@
 import { expect, onTestFinished } from 'vitest'
-import { jsonText } from '../../support/compression.ts'
-import { connectWebSocket, type WebSocketOptions } from '../../support/resp-client.ts'
+import { jsonText } from '../../support/wire/compression.ts'
+import { connectWebSocket, type WebSocketOptions } from '../../support/wire/resp-client.ts'
 
 export const COMPRESSING = { 'ws-permessage-deflate': 'yes', history: 'room:*' }
 

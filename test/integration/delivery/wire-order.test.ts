@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
 import { RespReader } from '../../../shared/protocol/resp/reader.ts'
-import { encodeCommand, push, type RawClient } from '../../support/resp-client.ts'
+import { encodeCommand, push, type RawClient } from '../../support/wire/resp-client.ts'
 import type { TestGateway } from '../../support/server.ts'
-import { nextTurn, opener, type Transport, sharedServer } from '../../support/opened.ts'
-import { cutAtRandom, seededRandom } from '../../support/random.ts'
+import { nextTurn, opener, type Transport, sharedServer } from '../../support/wire/opened.ts'
+import { cutAtRandom, seededRandom } from '../../support/model/random.ts'
 
 const open = opener()
 

@@ -12,20 +12,20 @@ import { io } from 'socket.io-client'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { WebSocket, WebSocketServer } from 'ws'
 import { attach, type AttachOptions } from '../../../server/embed.ts'
-import { backendAt, backendDirectives } from '../../support/backend-library.ts'
-import { connectBrowser } from '../../support/browser-client.ts'
-import { makeCertificates } from '../../support/certificates.ts'
-import { CLIENTS } from '../../support/fallback-client.ts'
+import { backendAt, backendDirectives } from '../../support/application/backend-library.ts'
+import { connectBrowser } from '../../support/client/browser-client.ts'
+import { makeCertificates } from '../../support/network/certificates.ts'
+import { CLIENTS } from '../../support/client/fallback-client.ts'
 import { folderWith } from '../../support/folder.ts'
-import { freePort } from '../../support/free-port.ts'
+import { freePort } from '../../support/network/free-port.ts'
 import {
   BEARER,
   embedIn,
   hostApplication,
   hostDirectives,
   TOKEN,
-} from '../../support/host-application.ts'
-import { connectRaw } from '../../support/resp-client.ts'
+} from '../../support/application/host-application.ts'
+import { connectRaw } from '../../support/wire/resp-client.ts'
 
 const H2C = { connection: 'upgrade', upgrade: 'h2c' }
 const SAFE = { 'ws-allowed-origins': 'https://app.example', user: 'default off' }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { defineChannels } from '../../../server/library/index.ts'
-import { startApplication } from '../../support/declared.ts'
+import { startApplication } from '../../support/application/declared.ts'
 
 const LOOPS = {
   async awaited({ publish }, rows) {

@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fastifyPlugin } from 'fastify-plugin'
 import { expect, test } from 'vitest'
-import { hostApplication } from '../../support/host-application.ts'
-import { run } from '../../support/packaged.ts'
+import { hostApplication } from '../../support/application/host-application.ts'
+import { run } from '../../support/programs/packaged.ts'
 import { ROOT } from '../../support/process.ts'
 
 const { exports, typesVersions } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))

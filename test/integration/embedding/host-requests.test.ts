@@ -8,7 +8,7 @@ import express from 'express'
 import { fastify } from 'fastify'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { attach, respcast } from '../../../server/embed.ts'
-import { makeCertificates } from '../../support/certificates.ts'
+import { makeCertificates } from '../../support/network/certificates.ts'
 
 const OPTIONS = { directives: { port: 0 } }
 const files = await makeCertificates()

@@ -3,9 +3,14 @@ import { PassThrough } from 'node:stream'
 import fastifyWebsocket from '@fastify/websocket'
 import { describe, expect, test } from 'vitest'
 import type { EmbedOptions } from '../../../server/embed.ts'
-import { BEARER, embedIn, hostApplication, serve } from '../../support/host-application.ts'
-import { opener } from '../../support/opened.ts'
-import { push } from '../../support/resp-client.ts'
+import {
+  BEARER,
+  embedIn,
+  hostApplication,
+  serve,
+} from '../../support/application/host-application.ts'
+import { opener } from '../../support/wire/opened.ts'
+import { push } from '../../support/wire/resp-client.ts'
 
 const open = opener()
 

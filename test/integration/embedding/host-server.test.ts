@@ -10,11 +10,11 @@ import {
   hostApplication,
   hostDirectives,
   serve,
-} from '../../support/host-application.ts'
-import { opener } from '../../support/opened.ts'
-import { run } from '../../support/packaged.ts'
+} from '../../support/application/host-application.ts'
+import { opener } from '../../support/wire/opened.ts'
+import { run } from '../../support/programs/packaged.ts'
 import { ROOT } from '../../support/process.ts'
-import { connectRaw, encodeCommand, push } from '../../support/resp-client.ts'
+import { connectRaw, encodeCommand, push } from '../../support/wire/resp-client.ts'
 
 const open = opener()
 

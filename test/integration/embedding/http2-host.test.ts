@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { connect } from 'node:http2'
 import { expect, onTestFinished, test } from 'vitest'
-import { BEARER, embedIn, hostApplication } from '../../support/host-application.ts'
+import { BEARER, embedIn, hostApplication } from '../../support/application/host-application.ts'
 
 test.each([
   ['/history/other', 404],

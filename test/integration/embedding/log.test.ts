@@ -1,8 +1,13 @@
 import { once } from 'node:events'
 import { expect, test } from 'vitest'
-import { workingFolder } from '../../support/attached.ts'
-import { BEARER, embedIn, hostApplication, serve } from '../../support/host-application.ts'
-import { recordedLog } from '../../support/recorded-log.ts'
+import { workingFolder } from '../../support/application/attached.ts'
+import {
+  BEARER,
+  embedIn,
+  hostApplication,
+  serve,
+} from '../../support/application/host-application.ts'
+import { recordedLog } from '../../support/core/recorded-log.ts'
 
 const VITE = { origin: 'http://localhost:5173' }
 

@@ -1,10 +1,10 @@
 import { fastify, type FastifyInstance } from 'fastify'
 import { describe, expect, test } from 'vitest'
 import { respcastPlugin } from '../../../server/embedding/plugin.ts'
-import { connectWebSocket, type RawClient, push } from '../../support/resp-client.ts'
-import { freePort } from '../../support/free-port.ts'
+import { connectWebSocket, type RawClient, push } from '../../support/wire/resp-client.ts'
+import { freePort } from '../../support/network/free-port.ts'
 import type { ServerOptions, TestGateway } from '../../support/server.ts'
-import { opener } from '../../support/opened.ts'
+import { opener } from '../../support/wire/opened.ts'
 
 const open = opener()
 

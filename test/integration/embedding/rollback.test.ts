@@ -2,7 +2,7 @@ import fs, { cpSync, readdirSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
 import { expect, test, vi } from 'vitest'
-import { workingFolder } from '../../support/attached.ts'
+import { workingFolder } from '../../support/application/attached.ts'
 
 /** Makes every rename fail after so many. @returns A function that repairs the disk. */
 function breakDisk(renames) {

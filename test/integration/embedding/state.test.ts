@@ -6,10 +6,10 @@ import { promisify } from 'node:util'
 import { createServer as createVite } from 'vite'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { attach } from '../../../server/embed.ts'
-import { workingFolder } from '../../support/attached.ts'
-import { freePort } from '../../support/free-port.ts'
-import { TOKEN } from '../../support/host-application.ts'
-import { connectWebSocket } from '../../support/resp-client.ts'
+import { workingFolder } from '../../support/application/attached.ts'
+import { freePort } from '../../support/network/free-port.ts'
+import { TOKEN } from '../../support/application/host-application.ts'
+import { connectWebSocket } from '../../support/wire/resp-client.ts'
 
 const SAVING = { history: 'news', 'history-save': true }
 /** Where releases up to 0.3.0 keep their state. */

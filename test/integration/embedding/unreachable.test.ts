@@ -5,10 +5,10 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { workingFolder } from '../../support/attached.ts'
+import { workingFolder } from '../../support/application/attached.ts'
 import { folderWith } from '../../support/folder.ts'
-import { freePort } from '../../support/free-port.ts'
-import { callerAt } from '../../support/gateway-on.ts'
+import { freePort } from '../../support/network/free-port.ts'
+import { callerAt } from '../../support/upstream/gateway-on.ts'
 import { ROOT } from '../../support/process.ts'
 
 const HOSTS = {

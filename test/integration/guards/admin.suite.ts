@@ -1,9 +1,9 @@
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
 import { OPERATION_NAMES } from '../../../shared/operations/table.ts'
-import { apiClient, basic } from '../../support/api-client.ts'
-import { ask } from '../../support/ask.ts'
-import { openUpgrade } from '../../support/raw-upgrade.ts'
-import { connectWebSocket } from '../../support/resp-client.ts'
+import { apiClient, basic } from '../../support/wire/api-client.ts'
+import { ask } from '../../support/wire/ask.ts'
+import { openUpgrade } from '../../support/wire/raw-upgrade.ts'
+import { connectWebSocket } from '../../support/wire/resp-client.ts'
 import type { GuardBed } from './bed.ts'
 
 const PASSWORD = 'the-admin-password'

@@ -11,9 +11,9 @@ import { expect, onTestFinished, vi } from 'vitest'
 import type { Client } from '../../../server/client/client.ts'
 import { notReady } from '../../../server/command/server/readiness.ts'
 import { DIRECTIVES } from '../../../server/config/directives.ts'
-import { connectRaw, connectWebSocket, type RawClient } from '../../support/resp-client.ts'
+import { connectRaw, connectWebSocket, type RawClient } from '../../support/wire/resp-client.ts'
 import { startServer, type TestGateway } from '../../support/server.ts'
-import type { Directives } from '../../support/settings.ts'
+import type { Directives } from '../../support/core/settings.ts'
 import type { Subject } from './subjects.ts'
 
 /** A channel with 1 MB of history and a member list of 30 KB. */

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, test } from 'vitest'
 import { OPERATION_NAMES, operationOf } from '../../../shared/operations/table.ts'
-import { apiClient, basic } from '../../support/api-client.ts'
-import { ask } from '../../support/ask.ts'
+import { apiClient, basic } from '../../support/wire/api-client.ts'
+import { ask } from '../../support/wire/ask.ts'
 import type { GuardBed } from './bed.ts'
 
 const PASSWORD = 'the-api-password'

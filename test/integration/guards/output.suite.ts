@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { connectRaw, encodeCommand } from '../../support/resp-client.ts'
-import { watchResponses } from '../../support/unsent-responses.ts'
+import { connectRaw, encodeCommand } from '../../support/wire/resp-client.ts'
+import { watchResponses } from '../../support/network/unsent-responses.ts'
 import { FULL, KEPT, until, type GuardBed } from './bed.ts'
 import { SUBJECTS, type Subject } from './subjects.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest'
-import { encodeCommand } from '../../support/resp-client.ts'
+import { encodeCommand } from '../../support/wire/resp-client.ts'
 import { FULL, KEPT, until, type GuardBed } from './bed.ts'
 import { SUBJECTS, type Subject } from './subjects.ts'
 

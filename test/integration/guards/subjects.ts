@@ -5,8 +5,8 @@ import type { CommandSpec } from '../../../server/command/context.ts'
 import type { ClientRoute } from '../../../server/http/client-routes/route.ts'
 import { enabledGroups } from '../../../server/http/route-table.ts'
 import { CHANNEL_COMMANDS } from '../../../server/token/grant/token-commands.ts'
-import { encodeCommand } from '../../support/resp-client.ts'
-import { settingsOf } from '../../support/settings.ts'
+import { encodeCommand } from '../../support/wire/resp-client.ts'
+import { settingsOf } from '../../support/core/settings.ts'
 
 /** The payload or state of every write. */
 export const WRITTEN = 'written-by-the-subject'

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { openEvents } from '../../support/event-source.ts'
-import { LineConnection } from '../../support/line-connection.ts'
-import { eventually, tokenOf } from '../../support/real-fleet.ts'
-import type { Directives } from '../../support/settings.ts'
+import { openEvents } from '../../support/wire/event-source.ts'
+import { LineConnection } from '../../support/wire/line-connection.ts'
+import { eventually, tokenOf } from '../../support/upstream/real-fleet.ts'
+import type { Directives } from '../../support/core/settings.ts'
 
 interface Server {
   readonly port: number

@@ -1,9 +1,9 @@
 import { runInNewContext } from 'node:vm'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { connectBrowser } from '../../support/browser-client.ts'
-import { blockUnder } from '../../support/doc-block.ts'
-import { opener } from '../../support/opened.ts'
-import { eventually } from '../../support/real-fleet.ts'
+import { connectBrowser } from '../../support/client/browser-client.ts'
+import { blockUnder } from '../../support/manual/doc-block.ts'
+import { opener } from '../../support/wire/opened.ts'
+import { eventually } from '../../support/upstream/real-fleet.ts'
 
 const PAGE = 'docs/history.md'
 

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import type { Launch } from '../../support/deployments.ts'
-import { Dice } from '../../support/dice.ts'
-import { LineConnection } from '../../support/line-connection.ts'
-import { eventually, tokenOf } from '../../support/real-fleet.ts'
-import type { Directives } from '../../support/settings.ts'
+import { Dice } from '../../support/model/dice.ts'
+import { LineConnection } from '../../support/wire/line-connection.ts'
+import { eventually, tokenOf } from '../../support/upstream/real-fleet.ts'
+import type { Directives } from '../../support/core/settings.ts'
 
 /** The tests that both stores of history must pass. */
 export function testHistoryStore(launch: Launch): void {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { eventually, opener, TRANSPORTS } from '../../support/opened.ts'
+import { eventually, opener, TRANSPORTS } from '../../support/wire/opened.ts'
 
 const open = opener()
 

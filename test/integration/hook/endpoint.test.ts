@@ -6,12 +6,12 @@ import { Webhook } from 'standardwebhooks'
 import { expect, test } from 'vitest'
 import { UNPROCESSABLE } from '../../../shared/protocol/hook/health.ts'
 import { folderWith } from '../../support/folder.ts'
-import { freePort } from '../../support/free-port.ts'
-import { HttpClient } from '../../support/http-client.ts'
-import { eventually, opener } from '../../support/opened.ts'
+import { freePort } from '../../support/network/free-port.ts'
+import { HttpClient } from '../../support/wire/http-client.ts'
+import { eventually, opener } from '../../support/wire/opened.ts'
 import { TEST_ISSUER } from '../../support/server.ts'
-import type { Directives } from '../../support/settings.ts'
-import { socketSilence } from '../../support/socket-silence.ts'
+import type { Directives } from '../../support/core/settings.ts'
+import { socketSilence } from '../../support/network/socket-silence.ts'
 
 const open = opener()
 

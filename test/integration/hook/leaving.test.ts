@@ -3,8 +3,8 @@ import { once } from 'node:events'
 import type { Socket } from 'node:net'
 import { expect, test } from 'vitest'
 import { WebSocket } from 'ws'
-import { opener } from '../../support/opened.ts'
-import { encodeCommand } from '../../support/resp-client.ts'
+import { opener } from '../../support/wire/opened.ts'
+import { encodeCommand } from '../../support/wire/resp-client.ts'
 
 const open = opener()
 

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { OPERATION_NAMES, operationOf } from '../../../shared/operations/table.ts'
-import { apiClient, basic } from '../../support/api-client.ts'
-import { embedIn, hostApplication, serve } from '../../support/host-application.ts'
+import { apiClient, basic } from '../../support/wire/api-client.ts'
+import { embedIn, hostApplication, serve } from '../../support/application/host-application.ts'
 import { startServer } from '../../support/server.ts'
 
 const USER = 'backend on >secret &* +@all'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { HttpClient } from '../../support/http-client.ts'
-import { opener } from '../../support/opened.ts'
+import { HttpClient } from '../../support/wire/http-client.ts'
+import { opener } from '../../support/wire/opened.ts'
 
 const open = opener()
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { openEvents, type EventSource } from '../../support/event-source.ts'
-import { opener } from '../../support/opened.ts'
-import { tokenOf } from '../../support/real-fleet.ts'
+import { openEvents, type EventSource } from '../../support/wire/event-source.ts'
+import { opener } from '../../support/wire/opened.ts'
+import { tokenOf } from '../../support/upstream/real-fleet.ts'
 import type { TestGateway } from '../../support/server.ts'
 
 const open = opener()

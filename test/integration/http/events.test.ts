@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { openEvents, type EventSource } from '../../support/event-source.ts'
-import { FakeClock } from '../../support/fake-clock.ts'
+import { openEvents, type EventSource } from '../../support/wire/event-source.ts'
+import { FakeClock } from '../../support/core/fake-clock.ts'
 import { folderWith } from '../../support/folder.ts'
-import { HttpClient } from '../../support/http-client.ts'
-import { DEFAULT_USER, eventually, opener, receiversOf } from '../../support/opened.ts'
-import { seededRandom } from '../../support/random.ts'
+import { HttpClient } from '../../support/wire/http-client.ts'
+import { DEFAULT_USER, eventually, opener, receiversOf } from '../../support/wire/opened.ts'
+import { seededRandom } from '../../support/model/random.ts'
 import type { ServerOptions, TestGateway } from '../../support/server.ts'
 
 const open = opener()

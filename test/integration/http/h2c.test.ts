@@ -1,8 +1,13 @@
 import { expect, test } from 'vitest'
-import { openEvents } from '../../support/event-source.ts'
-import { BEARER, embedIn, hostApplication, serve } from '../../support/host-application.ts'
-import { HttpClient } from '../../support/http-client.ts'
-import { opener } from '../../support/opened.ts'
+import { openEvents } from '../../support/wire/event-source.ts'
+import {
+  BEARER,
+  embedIn,
+  hostApplication,
+  serve,
+} from '../../support/application/host-application.ts'
+import { HttpClient } from '../../support/wire/http-client.ts'
+import { opener } from '../../support/wire/opened.ts'
 
 const open = opener()
 

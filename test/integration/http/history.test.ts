@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest'
 import { systemClock, type Clock } from '../../../server/base/clock.ts'
 import { formatPosition } from '../../../shared/protocol/position.ts'
-import { openEvents, type EventSource } from '../../support/event-source.ts'
-import { FakeClock } from '../../support/fake-clock.ts'
-import { HttpClient } from '../../support/http-client.ts'
-import { eventually, opener } from '../../support/opened.ts'
+import { openEvents, type EventSource } from '../../support/wire/event-source.ts'
+import { FakeClock } from '../../support/core/fake-clock.ts'
+import { HttpClient } from '../../support/wire/http-client.ts'
+import { eventually, opener } from '../../support/wire/opened.ts'
 import type { TestGateway } from '../../support/server.ts'
-import type { Directives } from '../../support/settings.ts'
+import type { Directives } from '../../support/core/settings.ts'
 
 const open = opener()
 

@@ -1,8 +1,8 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { expect, test } from 'vitest'
-import { eventually, nextTurn, opener } from '../../support/opened.ts'
-import { connectRaw, push } from '../../support/resp-client.ts'
-import { socketSilence } from '../../support/socket-silence.ts'
+import { eventually, nextTurn, opener } from '../../support/wire/opened.ts'
+import { connectRaw, push } from '../../support/wire/resp-client.ts'
+import { socketSilence } from '../../support/network/socket-silence.ts'
 
 const open = opener()
 

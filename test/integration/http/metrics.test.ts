@@ -4,8 +4,8 @@ import { request as httpRequest } from 'node:http'
 import { describe, expect, test } from 'vitest'
 import { folderWith } from '../../support/folder.ts'
 import type { TestGateway } from '../../support/server.ts'
-import { push } from '../../support/resp-client.ts'
-import { eventually, opener } from '../../support/opened.ts'
+import { push } from '../../support/wire/resp-client.ts'
+import { eventually, opener } from '../../support/wire/opened.ts'
 
 const open = opener()
 

@@ -2,9 +2,9 @@ import fastifySwagger from '@fastify/swagger'
 import fastify from 'fastify'
 import { describe, expect, test } from 'vitest'
 import { respcastPlugin } from '../../../server/embedding/plugin.ts'
-import { openEvents } from '../../support/event-source.ts'
-import { HttpClient } from '../../support/http-client.ts'
-import { opener } from '../../support/opened.ts'
+import { openEvents } from '../../support/wire/event-source.ts'
+import { HttpClient } from '../../support/wire/http-client.ts'
+import { opener } from '../../support/wire/opened.ts'
 import type { TestGateway } from '../../support/server.ts'
 
 const open = opener()

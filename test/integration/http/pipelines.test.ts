@@ -1,7 +1,7 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { connect } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
-import { sharedServer } from '../../support/opened.ts'
+import { sharedServer } from '../../support/wire/opened.ts'
 
 const server = sharedServer()
 const REQUEST = 'GET /nowhere HTTP/1.1\r\nHost: a\r\n\r\n'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { opener } from '../../support/opened.ts'
-import type { Directives } from '../../support/settings.ts'
+import { opener } from '../../support/wire/opened.ts'
+import type { Directives } from '../../support/core/settings.ts'
 
 const open = opener()
 

@@ -1,12 +1,12 @@
 import fastify from 'fastify'
 import { describe, expect, test } from 'vitest'
 import { respcastPlugin } from '../../../server/embedding/plugin.ts'
-import { FakeClock } from '../../support/fake-clock.ts'
-import { LineConnection } from '../../support/line-connection.ts'
-import { opener } from '../../support/opened.ts'
-import { presenceOf, userOf } from '../../support/presence-user.ts'
-import { eventually } from '../../support/real-fleet.ts'
-import type { Directives } from '../../support/settings.ts'
+import { FakeClock } from '../../support/core/fake-clock.ts'
+import { LineConnection } from '../../support/wire/line-connection.ts'
+import { opener } from '../../support/wire/opened.ts'
+import { presenceOf, userOf } from '../../support/wire/presence-user.ts'
+import { eventually } from '../../support/upstream/real-fleet.ts'
+import type { Directives } from '../../support/core/settings.ts'
 
 const open = opener()
 

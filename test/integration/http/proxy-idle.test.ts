@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { opener } from '../../support/opened.ts'
-import { connectRaw, type RawClient } from '../../support/resp-client.ts'
-import type { Directives } from '../../support/settings.ts'
-import { socketSilence } from '../../support/socket-silence.ts'
+import { opener } from '../../support/wire/opened.ts'
+import { connectRaw, type RawClient } from '../../support/wire/resp-client.ts'
+import type { Directives } from '../../support/core/settings.ts'
+import { socketSilence } from '../../support/network/socket-silence.ts'
 
 const open = opener()
 

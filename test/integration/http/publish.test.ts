@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { FakeClock } from '../../support/fake-clock.ts'
-import { HttpClient, type HttpAnswer } from '../../support/http-client.ts'
-import { DEFAULT_USER, eventually, opener } from '../../support/opened.ts'
+import { FakeClock } from '../../support/core/fake-clock.ts'
+import { HttpClient, type HttpAnswer } from '../../support/wire/http-client.ts'
+import { DEFAULT_USER, eventually, opener } from '../../support/wire/opened.ts'
 import type { ServerOptions, TestGateway } from '../../support/server.ts'
 
 const open = opener()

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest'
-import { replaceParts } from '../../support/replace-parts.ts'
-import { opener } from '../../support/opened.ts'
-import { freePort } from '../../support/free-port.ts'
-import { callerAt } from '../../support/gateway-on.ts'
+import { replaceParts } from '../../support/core/replace-parts.ts'
+import { opener } from '../../support/wire/opened.ts'
+import { freePort } from '../../support/network/free-port.ts'
+import { callerAt } from '../../support/upstream/gateway-on.ts'
 import { commandHere } from '../../support/process.ts'
-import { upstreamStatus } from '../../support/upstream-state.ts'
+import { upstreamStatus } from '../../support/upstream/upstream-state.ts'
 
 const open = opener()
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { LineConnection } from '../../support/line-connection.ts'
-import { opener } from '../../support/opened.ts'
-import { userOf } from '../../support/presence-user.ts'
+import { LineConnection } from '../../support/wire/line-connection.ts'
+import { opener } from '../../support/wire/opened.ts'
+import { userOf } from '../../support/wire/presence-user.ts'
 
 const open = opener()
 

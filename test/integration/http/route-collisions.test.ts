@@ -3,7 +3,7 @@ import { checkConfiguration } from '../../../server/cli/check.ts'
 import { valueWarnings } from '../../../server/config/warnings/value-warnings.ts'
 import { folderWith } from '../../support/folder.ts'
 import { startServer } from '../../support/server.ts'
-import { argvOf, settingsOf, type Directives } from '../../support/settings.ts'
+import { argvOf, settingsOf, type Directives } from '../../support/core/settings.ts'
 
 const RULES = { history: 'room:*', presence: 'room:*' }
 

@@ -1,10 +1,16 @@
 import { once } from 'node:events'
 import { connect } from 'node:http2'
 import { expect, onTestFinished, test } from 'vitest'
-import { BEARER, embedIn, hostApplication, serve, TOKEN } from '../../support/host-application.ts'
-import { eventually } from '../../support/opened.ts'
-import { connectRaw } from '../../support/resp-client.ts'
-import { watchResponses } from '../../support/unsent-responses.ts'
+import {
+  BEARER,
+  embedIn,
+  hostApplication,
+  serve,
+  TOKEN,
+} from '../../support/application/host-application.ts'
+import { eventually } from '../../support/wire/opened.ts'
+import { connectRaw } from '../../support/wire/resp-client.ts'
+import { watchResponses } from '../../support/network/unsent-responses.ts'
 
 const MB = 1_048_576
 

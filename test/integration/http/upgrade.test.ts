@@ -5,9 +5,9 @@ import { setImmediate } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { describe, expect, test } from 'vitest'
-import { connectRaw } from '../../support/resp-client.ts'
+import { connectRaw } from '../../support/wire/resp-client.ts'
 import { startServer } from '../../support/server.ts'
-import { assertAlive, NO_AUTH, opener } from '../../support/opened.ts'
+import { assertAlive, NO_AUTH, opener } from '../../support/wire/opened.ts'
 
 const open = opener()
 

@@ -1,7 +1,7 @@
 /** @module-tag posix */
 import { Redis } from 'iovalkey'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { makeCertificates, type Certificates } from '../../support/certificates.ts'
+import { makeCertificates, type Certificates } from '../../support/network/certificates.ts'
 import { startServer } from '../../support/server.ts'
 import { eventually, Received } from '../../support/interop/collect.ts'
 import { Endpoint, WAYS } from '../../support/interop/endpoint.ts'

@@ -1,9 +1,9 @@
 import { createClient } from '@redis/client'
 import { describe, expect, test } from 'vitest'
-import { freePort } from '../../support/free-port.ts'
+import { freePort } from '../../support/network/free-port.ts'
 import { startServer } from '../../support/server.ts'
 import { eventually, Received } from '../../support/interop/collect.ts'
-import { sharedServer } from '../../support/opened.ts'
+import { sharedServer } from '../../support/wire/opened.ts'
 
 async function connect(port: number, RESP: 2 | 3, more: object = {}) {
   const client = createClient({ socket: { host: '127.0.0.1', port }, RESP, ...more })

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import type { Launch } from '../../support/deployments.ts'
-import { LineConnection } from '../../support/line-connection.ts'
-import { eventually, tokenOf } from '../../support/real-fleet.ts'
-import type { Directives } from '../../support/settings.ts'
+import { LineConnection } from '../../support/wire/line-connection.ts'
+import { eventually, tokenOf } from '../../support/upstream/real-fleet.ts'
+import type { Directives } from '../../support/core/settings.ts'
 
 /** The tests that both stores of presence must pass. */
 export function testPresenceStore(launch: Launch): void {

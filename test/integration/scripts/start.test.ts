@@ -5,7 +5,7 @@ import { connect } from 'node:net'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { folderWith } from '../../support/folder.ts'
-import { freePort } from '../../support/free-port.ts'
+import { freePort } from '../../support/network/free-port.ts'
 import { ROOT } from '../../support/process.ts'
 
 /** The two ways in which `sh -c` runs a lone command, whichever shell this machine has. */

@@ -1,7 +1,7 @@
 import { createServer, type Socket } from 'node:net'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { eventually } from '../../support/opened.ts'
-import { connectRaw, type RawClient } from '../../support/resp-client.ts'
+import { eventually } from '../../support/wire/opened.ts'
+import { connectRaw, type RawClient } from '../../support/wire/resp-client.ts'
 import { TcpProxy } from '../../support/topologies/tcp-proxy.ts'
 
 /** A server that answers every byte with the same byte, a proxy before it, and a client of the proxy. */

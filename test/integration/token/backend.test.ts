@@ -1,8 +1,8 @@
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { ask } from '../../support/ask.ts'
+import { ask } from '../../support/wire/ask.ts'
 import { folderWith } from '../../support/folder.ts'
-import { opener } from '../../support/opened.ts'
+import { opener } from '../../support/wire/opened.ts'
 
 const open = opener()
 

@@ -1,7 +1,13 @@
 import { describe, expect, test } from 'vitest'
 import type { TestGateway } from '../../support/server.ts'
-import { DEFAULT_USER, GRANTED, NO_CHANNEL, opener, receiversOf } from '../../support/opened.ts'
-import { encodeCommand, push } from '../../support/resp-client.ts'
+import {
+  DEFAULT_USER,
+  GRANTED,
+  NO_CHANNEL,
+  opener,
+  receiversOf,
+} from '../../support/wire/opened.ts'
+import { encodeCommand, push } from '../../support/wire/resp-client.ts'
 
 const open = opener()
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { ask } from '../../support/ask.ts'
-import { opener } from '../../support/opened.ts'
-import { fromShop, SHOP_SECRET, shopServer } from '../../support/shop.ts'
+import { ask } from '../../support/wire/ask.ts'
+import { opener } from '../../support/wire/opened.ts'
+import { fromShop, SHOP_SECRET, shopServer } from '../../support/application/shop.ts'
 
 const open = opener()
 

@@ -2,10 +2,10 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { eventually, opener } from '../../support/opened.ts'
+import { eventually, opener } from '../../support/wire/opened.ts'
 import { respcast, type Run } from '../../support/process.ts'
-import { seededRandom } from '../../support/random.ts'
-import { connectRaw, type RawClient } from '../../support/resp-client.ts'
+import { seededRandom } from '../../support/model/random.ts'
+import { connectRaw, type RawClient } from '../../support/wire/resp-client.ts'
 import { TEST_AUDIENCE, TEST_ISSUER, TEST_SECRET } from '../../support/server.ts'
 import { folderWith } from '../../support/folder.ts'
 

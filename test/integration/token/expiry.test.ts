@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
-import { FakeClock } from '../../support/fake-clock.ts'
-import { push, type RawClient } from '../../support/resp-client.ts'
+import { FakeClock } from '../../support/core/fake-clock.ts'
+import { push, type RawClient } from '../../support/wire/resp-client.ts'
 import type { TestGateway } from '../../support/server.ts'
-import { opener } from '../../support/opened.ts'
+import { opener } from '../../support/wire/opened.ts'
 
 const open = opener()
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
-import { push, type RawClient } from '../../support/resp-client.ts'
+import { push, type RawClient } from '../../support/wire/resp-client.ts'
 import type { TestGateway } from '../../support/server.ts'
-import { ask, type PlainMap } from '../../support/ask.ts'
-import { DEFAULT_USER, GRANTED, opener } from '../../support/opened.ts'
+import { ask, type PlainMap } from '../../support/wire/ask.ts'
+import { DEFAULT_USER, GRANTED, opener } from '../../support/wire/opened.ts'
 
 const open = opener()
 

@@ -2,11 +2,11 @@ import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { describe, expect, test, vi } from 'vitest'
-import { opener } from '../../support/opened.ts'
-import type { RawClient } from '../../support/resp-client.ts'
+import { opener } from '../../support/wire/opened.ts'
+import type { RawClient } from '../../support/wire/resp-client.ts'
 import type { TestGateway } from '../../support/server.ts'
-import { jwks, makeKey, tokenBy, type TestKey } from '../../support/tokens.ts'
-import { ask } from '../../support/ask.ts'
+import { jwks, makeKey, tokenBy, type TestKey } from '../../support/token/tokens.ts'
+import { ask } from '../../support/wire/ask.ts'
 
 const open = opener()
 const PAGE = readFileSync(new URL('../../../docs/identity-providers.md', import.meta.url), 'utf8')

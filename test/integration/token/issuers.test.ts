@@ -2,9 +2,9 @@ import { readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { loadConfig } from '../../../server/config/load.ts'
-import { ask } from '../../support/ask.ts'
-import { push } from '../../support/resp-client.ts'
-import { DEFAULT_USER, GRANTED, NO_CHANNEL, opener } from '../../support/opened.ts'
+import { ask } from '../../support/wire/ask.ts'
+import { push } from '../../support/wire/resp-client.ts'
+import { DEFAULT_USER, GRANTED, NO_CHANNEL, opener } from '../../support/wire/opened.ts'
 import {
   fromShop,
   ISSUER_GONE,
@@ -14,7 +14,7 @@ import {
   shopLines,
   shopServer,
   shopSession,
-} from '../../support/shop.ts'
+} from '../../support/application/shop.ts'
 import { folderWith } from '../../support/folder.ts'
 
 const open = opener()

@@ -3,9 +3,9 @@ import { createServer as createProxy } from 'node:http'
 import { createServer } from 'node:https'
 import { connect, type AddressInfo, type Server } from 'node:net'
 import { afterAll, afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { makeCertificates } from '../../support/certificates.ts'
-import { opener } from '../../support/opened.ts'
-import { jwks, makeKey } from '../../support/tokens.ts'
+import { makeCertificates } from '../../support/network/certificates.ts'
+import { opener } from '../../support/wire/opened.ts'
+import { jwks, makeKey } from '../../support/token/tokens.ts'
 
 const open = opener()
 const certificates = await makeCertificates()

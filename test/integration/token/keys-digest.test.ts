@@ -1,12 +1,12 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { FakeClock } from '../../support/fake-clock.ts'
+import { FakeClock } from '../../support/core/fake-clock.ts'
 import { folderWith } from '../../support/folder.ts'
-import { slowIssuer } from '../../support/key-server.ts'
-import { opener } from '../../support/opened.ts'
+import { slowIssuer } from '../../support/token/key-server.ts'
+import { opener } from '../../support/wire/opened.ts'
 import type { TestGateway } from '../../support/server.ts'
-import { jwks, makeKey } from '../../support/tokens.ts'
+import { jwks, makeKey } from '../../support/token/tokens.ts'
 
 const open = opener()
 const digestsOf = ({ core }: TestGateway) => core.control.self.digests

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { push } from '../../support/resp-client.ts'
-import { NO_AUTH, opener, receiversOf } from '../../support/opened.ts'
+import { push } from '../../support/wire/resp-client.ts'
+import { NO_AUTH, opener, receiversOf } from '../../support/wire/opened.ts'
 
 const open = opener()
 

@@ -7,11 +7,11 @@ import type { Register } from '../../../server/control/register.ts'
 import type { CompiledGrant } from '../../../server/token/grant/grants.ts'
 import type { Revocation } from '../../../server/token/revoke/revocation.ts'
 import { subjectNameOf } from '../../../server/token/revoke/user-pair.ts'
-import { COMMITTED, FakeControl } from '../../support/fake-control.ts'
+import { COMMITTED, FakeControl } from '../../support/upstream/fake-control.ts'
 import { folderWith } from '../../support/folder.ts'
-import { scaled } from '../../support/scale.ts'
-import { TestCore } from '../../support/test-core.ts'
-import { NOW } from '../../support/tokens.ts'
+import { scaled } from '../../support/model/scale.ts'
+import { TestCore } from '../../support/core/test-core.ts'
+import { NOW } from '../../support/token/tokens.ts'
 
 const USERS = ['ann', 'bob']
 const ROOMS = ['a', 'b']

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { ask } from '../../support/ask.ts'
-import { opener } from '../../support/opened.ts'
+import { ask } from '../../support/wire/ask.ts'
+import { opener } from '../../support/wire/opened.ts'
 
 const open = opener()
 

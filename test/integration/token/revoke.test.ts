@@ -1,10 +1,10 @@
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { encodeCommand, push, type RawClient } from '../../support/resp-client.ts'
+import { encodeCommand, push, type RawClient } from '../../support/wire/resp-client.ts'
 import { startServer, type TestGateway } from '../../support/server.ts'
-import { DEFAULT_USER, NO_CHANNEL, opener, receiversOf } from '../../support/opened.ts'
-import { revocationOrder } from '../../support/tokens.ts'
+import { DEFAULT_USER, NO_CHANNEL, opener, receiversOf } from '../../support/wire/opened.ts'
+import { revocationOrder } from '../../support/token/tokens.ts'
 
 const open = opener()
 

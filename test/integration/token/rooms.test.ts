@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { tokenMinter } from '../../../server/token/minter.ts'
-import { ask } from '../../support/ask.ts'
-import { connectBrowser } from '../../support/browser-client.ts'
-import { DEFAULT_USER, eventually, opener } from '../../support/opened.ts'
+import { ask } from '../../support/wire/ask.ts'
+import { connectBrowser } from '../../support/client/browser-client.ts'
+import { DEFAULT_USER, eventually, opener } from '../../support/wire/opened.ts'
 import { TEST_AUDIENCE, TEST_ISSUER, TEST_SECRET } from '../../support/server.ts'
 
 const open = opener()

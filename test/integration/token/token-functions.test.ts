@@ -3,9 +3,9 @@ import { runInThisContext } from 'node:vm'
 import { describe, expect, test, vi } from 'vitest'
 import type { RespcastClient } from '../../../web/client/client.ts'
 import { SignedOutError } from '../../../web/client/errors.ts'
-import { ask } from '../../support/ask.ts'
-import { connectBrowser } from '../../support/browser-client.ts'
-import { opener } from '../../support/opened.ts'
+import { ask } from '../../support/wire/ask.ts'
+import { connectBrowser } from '../../support/client/browser-client.ts'
+import { opener } from '../../support/wire/opened.ts'
 
 const open = opener()
 const PAGE = readFileSync(new URL('../../../docs/identity-providers.md', import.meta.url), 'utf8')

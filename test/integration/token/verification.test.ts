@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
-import { encodeCommand, push, type RawClient } from '../../support/resp-client.ts'
-import { unframe } from '../../support/recording-sink.ts'
-import { DEFAULT_USER, eventually, NO_CHANNEL, opener } from '../../support/opened.ts'
-import { slowIssuer, type SlowIssuer } from '../../support/key-server.ts'
-import { clientFrame } from '../../support/raw-upgrade.ts'
+import { encodeCommand, push, type RawClient } from '../../support/wire/resp-client.ts'
+import { unframe } from '../../support/core/recording-sink.ts'
+import { DEFAULT_USER, eventually, NO_CHANNEL, opener } from '../../support/wire/opened.ts'
+import { slowIssuer, type SlowIssuer } from '../../support/token/key-server.ts'
+import { clientFrame } from '../../support/wire/raw-upgrade.ts'
 
 const open = opener()
 

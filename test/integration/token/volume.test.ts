@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { MAX_REVOCATIONS } from '../../../server/token/revoke/revocation.ts'
-import { NOW, revocationOrder } from '../../support/tokens.ts'
+import { NOW, revocationOrder } from '../../support/token/tokens.ts'
 import { revocable } from '../../unit/token/revoke/support.ts'
 
 function filled(count: number) {

@@ -1,8 +1,8 @@
 import { connect } from 'node:net'
 import { describe, expect, test } from 'vitest'
-import { connectRaw, encodeCommand, type RawClient, push } from '../../support/resp-client.ts'
-import { assertAlive, eventually, nextTurn, opener, TRANSPORTS } from '../../support/opened.ts'
-import { seededRandom } from '../../support/random.ts'
+import { connectRaw, encodeCommand, type RawClient, push } from '../../support/wire/resp-client.ts'
+import { assertAlive, eventually, nextTurn, opener, TRANSPORTS } from '../../support/wire/opened.ts'
+import { seededRandom } from '../../support/model/random.ts'
 
 const open = opener()
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
-import { encodeCommand, push, type RawClient } from '../../support/resp-client.ts'
-import { DEFAULT_USER, eventually, nextTurn, opener } from '../../support/opened.ts'
-import { cutAtRandom, seededRandom } from '../../support/random.ts'
-import { clientFrame, openUpgrade } from '../../support/raw-upgrade.ts'
+import { encodeCommand, push, type RawClient } from '../../support/wire/resp-client.ts'
+import { DEFAULT_USER, eventually, nextTurn, opener } from '../../support/wire/opened.ts'
+import { cutAtRandom, seededRandom } from '../../support/model/random.ts'
+import { clientFrame, openUpgrade } from '../../support/wire/raw-upgrade.ts'
 
 const open = opener()
 

@@ -2,10 +2,10 @@
 import { connect, type Socket } from 'node:net'
 import { describe, expect, test } from 'vitest'
 import { respcast } from '../../support/process.ts'
-import { freePort } from '../../support/free-port.ts'
-import { opener } from '../../support/opened.ts'
-import { openUpgrade } from '../../support/raw-upgrade.ts'
-import { connectRaw } from '../../support/resp-client.ts'
+import { freePort } from '../../support/network/free-port.ts'
+import { opener } from '../../support/wire/opened.ts'
+import { openUpgrade } from '../../support/wire/raw-upgrade.ts'
+import { connectRaw } from '../../support/wire/resp-client.ts'
 
 const open = opener()
 

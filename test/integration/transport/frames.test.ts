@@ -1,8 +1,8 @@
 import { constants, deflateRawSync } from 'node:zlib'
 import { describe, expect, test } from 'vitest'
-import { encodeCommand, push } from '../../support/resp-client.ts'
-import { eventually, nextTurn, opener } from '../../support/opened.ts'
-import { clientFrame, closeCode } from '../../support/raw-upgrade.ts'
+import { encodeCommand, push } from '../../support/wire/resp-client.ts'
+import { eventually, nextTurn, opener } from '../../support/wire/opened.ts'
+import { clientFrame, closeCode } from '../../support/wire/raw-upgrade.ts'
 
 const open = opener()
 

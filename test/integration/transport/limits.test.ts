@@ -1,9 +1,9 @@
 import { connect } from 'node:net'
 import { describe, expect, test } from 'vitest'
-import { encodeCommand, push, type RawClient } from '../../support/resp-client.ts'
+import { encodeCommand, push, type RawClient } from '../../support/wire/resp-client.ts'
 import type { TestGateway } from '../../support/server.ts'
-import { eventually, NO_AUTH, opener } from '../../support/opened.ts'
-import { closeCode } from '../../support/raw-upgrade.ts'
+import { eventually, NO_AUTH, opener } from '../../support/wire/opened.ts'
+import { closeCode } from '../../support/wire/raw-upgrade.ts'
 
 const open = opener()
 

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
-import { encodeCommand, push } from '../../support/resp-client.ts'
-import { FakeClock } from '../../support/fake-clock.ts'
-import { unframe } from '../../support/recording-sink.ts'
-import { eventually, NO_AUTH, opener } from '../../support/opened.ts'
-import { clientFrame } from '../../support/raw-upgrade.ts'
+import { encodeCommand, push } from '../../support/wire/resp-client.ts'
+import { FakeClock } from '../../support/core/fake-clock.ts'
+import { unframe } from '../../support/core/recording-sink.ts'
+import { eventually, NO_AUTH, opener } from '../../support/wire/opened.ts'
+import { clientFrame } from '../../support/wire/raw-upgrade.ts'
 
 const open = opener()
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { FakeClock } from '../../support/fake-clock.ts'
-import { encodeCommand } from '../../support/resp-client.ts'
-import { eventually, nextTurn, opener } from '../../support/opened.ts'
+import { FakeClock } from '../../support/core/fake-clock.ts'
+import { encodeCommand } from '../../support/wire/resp-client.ts'
+import { eventually, nextTurn, opener } from '../../support/wire/opened.ts'
 
 const open = opener()
 

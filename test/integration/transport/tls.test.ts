@@ -12,15 +12,19 @@ import { Config } from '../../../server/config/store.ts'
 import { payloadOf } from '../../../server/delivery/segment.ts'
 import { Gateway } from '../../../server/gateway.ts'
 import { silentLog } from '../../../server/base/log.ts'
-import { makeCertificates, type Certificates, type KeyPair } from '../../support/certificates.ts'
+import {
+  makeCertificates,
+  type Certificates,
+  type KeyPair,
+} from '../../support/network/certificates.ts'
 import { folderWith } from '../../support/folder.ts'
-import { eventually, opener } from '../../support/opened.ts'
+import { eventually, opener } from '../../support/wire/opened.ts'
 import { runHere } from '../../support/process.ts'
-import { freePort } from '../../support/free-port.ts'
-import { argvOf, IPV4_ONLY, type Directives } from '../../support/settings.ts'
+import { freePort } from '../../support/network/free-port.ts'
+import { argvOf, IPV4_ONLY, type Directives } from '../../support/core/settings.ts'
 import { startServer } from '../../support/server.ts'
 import { SAVED_FORMS } from '../../support/saved-forms.ts'
-import { visitWithTls } from '../../support/tls-session.ts'
+import { visitWithTls } from '../../support/wire/tls-session.ts'
 import { TcpProxy } from '../../support/topologies/tcp-proxy.ts'
 import { untilEnd } from '../../support/until-end.ts'
 

@@ -2,9 +2,9 @@ import { expect, onTestFinished, test } from 'vitest'
 import { WebSocket } from 'ws'
 import { adaptWebSocket } from '../../../web/client/connection/web-socket.ts'
 import { connect as connectPage } from '../../../web/client/index.ts'
-import { ENVIRONMENT } from '../../support/browser-client.ts'
-import { opener } from '../../support/opened.ts'
-import { push } from '../../support/resp-client.ts'
+import { ENVIRONMENT } from '../../support/client/browser-client.ts'
+import { opener } from '../../support/wire/opened.ts'
+import { push } from '../../support/wire/resp-client.ts'
 
 const open = opener()
 const SUBSCRIBED = push(3, 'subscribe', 'news', 1)

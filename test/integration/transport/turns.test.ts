@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { encodeCommand } from '../../support/resp-client.ts'
-import { opener, TRANSPORTS } from '../../support/opened.ts'
+import { encodeCommand } from '../../support/wire/resp-client.ts'
+import { opener, TRANSPORTS } from '../../support/wire/opened.ts'
 
 const open = opener()
 

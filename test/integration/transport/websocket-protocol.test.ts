@@ -1,11 +1,11 @@
 import { beforeAll, describe, expect, test } from 'vitest'
-import { eventually, nextTurn, opener, sharedServer } from '../../support/opened.ts'
+import { eventually, nextTurn, opener, sharedServer } from '../../support/wire/opened.ts'
 import {
   connectWebSocket,
   encodeCommand,
   push,
   type RawWebSocket,
-} from '../../support/resp-client.ts'
+} from '../../support/wire/resp-client.ts'
 import {
   clientFrame,
   closeCode,
@@ -13,7 +13,7 @@ import {
   type FrameOptions,
   type ServerFrame,
   type UpgradedSocket,
-} from '../../support/raw-upgrade.ts'
+} from '../../support/wire/raw-upgrade.ts'
 
 /** The code of the server's close frame; `open` if the connection lives and answers. */
 type Outcome = number | 'open'

@@ -1,9 +1,9 @@
 // A page changes its subscriptions while logins are in flight, on a slow network.
 
 import { expect, test } from 'vitest'
-import { Dice } from '../../support/dice.ts'
-import { scaled } from '../../support/scale.ts'
-import { verifyLater } from '../../support/verify-later.ts'
+import { Dice } from '../../support/model/dice.ts'
+import { scaled } from '../../support/model/scale.ts'
+import { verifyLater } from '../../support/token/verify-later.ts'
 import { pass, World } from './world.ts'
 
 const NAMES = ['doc:1', 'doc:2', 'order:1', 'order:2', 'room:1']

@@ -4,7 +4,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { Settling } from '../../../server/token/revoke/settling.ts'
 import { CallbackBudget } from '../../../server/library/channels/callback-budget.ts'
 import { Renewals } from '../../../web/client/registry/renewals.ts'
-import { scaled } from '../../support/scale.ts'
+import { scaled } from '../../support/model/scale.ts'
 import { finished, pass, sleep, World } from './world.ts'
 
 const USERS = ['ann', 'bob']

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { ONE_WAY_MS, roundTrips } from '../../support/round-trips.ts'
-import { verifyLater } from '../../support/verify-later.ts'
+import { ONE_WAY_MS, roundTrips } from '../../support/client/round-trips.ts'
+import { verifyLater } from '../../support/token/verify-later.ts'
 import { finished, pass, sleep, World } from './world.ts'
 
 const ten = (family) => Array.from({ length: 10 }, (_, at) => `${family}:${at}`)

@@ -17,12 +17,12 @@ import { tokenRouteMethod } from '../../../server/library/token-route/route.ts'
 import { methodsOf } from '../../../shared/operations/methods.ts'
 import { offeredCommands, readSubprotocols } from '../../../shared/protocol/subprotocol.ts'
 import { connect } from '../../../web/client/index.ts'
-import { printedLines } from '../../support/declared.ts'
-import { Dice } from '../../support/dice.ts'
-import { recordedLog } from '../../support/recorded-log.ts'
-import { RecordingSink, unframe } from '../../support/recording-sink.ts'
-import { settingsOf } from '../../support/settings.ts'
-import { AUD, ISS, noFetch, NOW, SECRET } from '../../support/tokens.ts'
+import { printedLines } from '../../support/application/declared.ts'
+import { Dice } from '../../support/model/dice.ts'
+import { recordedLog } from '../../support/core/recorded-log.ts'
+import { RecordingSink, unframe } from '../../support/core/recording-sink.ts'
+import { settingsOf } from '../../support/core/settings.ts'
+import { AUD, ISS, noFetch, NOW, SECRET } from '../../support/token/tokens.ts'
 
 await prepareOperations()
 

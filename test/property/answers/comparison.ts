@@ -1,5 +1,5 @@
 import { expect, onTestFinished } from 'vitest'
-import { answerHost } from '../../support/answer-host.ts'
+import { answerHost } from '../../support/application/answer-host.ts'
 import { expectedOf } from './differences.ts'
 import { interrupt, INTERRUPTIONS } from './interruptions.ts'
 import { FOLLOW_UP } from './model.ts'

@@ -1,4 +1,4 @@
-import { Dice } from '../../support/dice.ts'
+import { Dice } from '../../support/model/dice.ts'
 
 /** The backend runs these within a request. `invalid` has input that is not JSON. */
 const SERVER_TOOLS = ['plain', 'failing', 'preliminary', 'dynamic', 'invalid']

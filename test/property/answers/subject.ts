@@ -1,4 +1,4 @@
-import { USER } from '../../support/answer-host.ts'
+import { USER } from '../../support/application/answer-host.ts'
 import { Conversation } from './conversation.ts'
 import { Network } from './network.ts'
 import { Page } from './page.ts'

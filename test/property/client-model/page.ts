@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type * as Client from '../../../web/client/index.ts'
 import type * as Events from '../../../web/client/fallback/event-socket.ts'
-import { ENVIRONMENT } from '../../support/browser-client.ts'
+import { ENVIRONMENT } from '../../support/client/browser-client.ts'
 import type * as Tabs from '../../unit/web/client/support/fake-tabs.ts'
 
 /** A `websocket` has its subscriptions in the upgrade. With `sequential`, the server ignores them, as those up to 0.4.0 do. */

@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
 import { CLOSES } from '../../../server/client/close.ts'
 import type { MemoryHistoryStore } from '../../../server/history/memory-store.ts'
-import { FakeClock } from '../../support/fake-clock.ts'
+import { FakeClock } from '../../support/core/fake-clock.ts'
 import { startServer } from '../../support/server.ts'
 
 /** Messages that each channel keeps. */

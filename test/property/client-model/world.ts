@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { formatPosition } from '../../../shared/protocol/position.ts'
 import type { From, OpenSocket, PresenceRoom } from '../../../web/client/index.ts'
-import { ENVIRONMENT } from '../../support/browser-client.ts'
+import { ENVIRONMENT } from '../../support/client/browser-client.ts'
 import { Channel, type Timeline } from './ledger.ts'
 import { Page, type Library, type Transport } from './page.ts'
 import { Reader, type Style } from './reader.ts'

@@ -1,10 +1,10 @@
 import { ok, strictEqual } from 'node:assert/strict'
 import { describeUser } from '../../../server/acl/describe.ts'
 import { parseAclFile, printAclFile } from '../../../server/acl/file.ts'
-import { CATALOG } from '../../support/tokens.ts'
-import { settingsOf } from '../../support/settings.ts'
+import { CATALOG } from '../../support/token/tokens.ts'
+import { settingsOf } from '../../support/core/settings.ts'
 import { UserTable } from '../../../server/acl/users.ts'
-import type { Dice } from '../../support/dice.ts'
+import type { Dice } from '../../support/model/dice.ts'
 import type { FuzzTarget } from './targets.ts'
 
 const OPTIONS = { pubsubDefault: 'resetchannels' } as const

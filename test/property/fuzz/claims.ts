@@ -2,9 +2,9 @@ import { ok, strictEqual } from 'node:assert/strict'
 import { readGrants } from '../../../shared/token/claims.ts'
 import { TokenFault } from '../../../shared/token/fault.ts'
 import { isDenied, GrantCompiler } from '../../../server/token/grant/grants.ts'
-import { may, NAMES, reaches, steps } from '../../support/naive-pattern.ts'
-import { CATALOG, NOW, testIssuer } from '../../support/tokens.ts'
-import type { Dice } from '../../support/dice.ts'
+import { may, NAMES, reaches, steps } from '../../support/model/naive-pattern.ts'
+import { CATALOG, NOW, testIssuer } from '../../support/token/tokens.ts'
+import type { Dice } from '../../support/model/dice.ts'
 import type { FuzzTarget } from './targets.ts'
 
 const PATTERN_PIECES = [

@@ -6,7 +6,7 @@ import { directiveNames, type Directive } from '../../../server/config/directive
 import { loadConfig } from '../../../server/config/load.ts'
 import { ConfigError } from '../../../server/config/parse.ts'
 import { Config } from '../../../server/config/store.ts'
-import type { Dice } from '../../support/dice.ts'
+import type { Dice } from '../../support/model/dice.ts'
 import type { FuzzTarget } from './targets.ts'
 
 const DIRECTIVES = [...directiveNames()]

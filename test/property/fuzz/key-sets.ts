@@ -2,8 +2,8 @@ import { ok } from 'node:assert/strict'
 import { generateKeyPairSync } from 'node:crypto'
 import { parseJwks } from '../../../server/token/verify/keys.ts'
 import { KEY_PAIR_ALGORITHMS } from '../../../shared/token/algorithms.ts'
-import { makeKey } from '../../support/tokens.ts'
-import type { Dice } from '../../support/dice.ts'
+import { makeKey } from '../../support/token/tokens.ts'
+import type { Dice } from '../../support/model/dice.ts'
 import type { FuzzTarget } from './targets.ts'
 
 type Jwk = Record<string, unknown>

@@ -1,9 +1,9 @@
 import { deepStrictEqual, ok } from 'node:assert/strict'
 import { ProtocolError } from '../../../server/resp/protocol-error.ts'
 import { RequestParser, type RequestLimits } from '../../../server/resp/request-parser.ts'
-import { parseRequests, TCP_LIMITS } from '../../support/parse-requests.ts'
-import { cutAtRandom } from '../../support/random.ts'
-import type { Dice } from '../../support/dice.ts'
+import { parseRequests, TCP_LIMITS } from '../../support/core/parse-requests.ts'
+import { cutAtRandom } from '../../support/model/random.ts'
+import type { Dice } from '../../support/model/dice.ts'
 import type { FuzzTarget } from './targets.ts'
 
 /** The limits of a WebSocket. */

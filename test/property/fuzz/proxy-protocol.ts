@@ -1,8 +1,8 @@
 import { deepStrictEqual, ok } from 'node:assert/strict'
 import { isIP } from 'node:net'
 import { parseProxyHeader } from '../../../server/transport/proxy-protocol.ts'
-import { binaryHeader } from '../../support/proxy-header.ts'
-import type { Dice } from '../../support/dice.ts'
+import { binaryHeader } from '../../support/wire/proxy-header.ts'
+import type { Dice } from '../../support/model/dice.ts'
 import type { FuzzTarget } from './targets.ts'
 
 const PIECES = [

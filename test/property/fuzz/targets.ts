@@ -1,7 +1,7 @@
 import { aclRules } from './acl-rules.ts'
 import { claims } from './claims.ts'
 import { configuration } from './configuration.ts'
-import { Dice } from '../../support/dice.ts'
+import { Dice } from '../../support/model/dice.ts'
 import { keySets } from './key-sets.ts'
 import { parser } from './parser.ts'
 import { proxyProtocol } from './proxy-protocol.ts'

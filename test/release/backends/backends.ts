@@ -3,10 +3,10 @@
 import { cpSync, existsSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { namedBlocks } from '../../support/named-blocks.ts'
-import { run } from '../../support/packaged.ts'
+import { namedBlocks } from '../../support/manual/named-blocks.ts'
+import { run } from '../../support/programs/packaged.ts'
 import { ROOT } from '../../support/process.ts'
-import { findProgram } from '../../support/programs.ts'
+import { findProgram } from '../../support/programs/programs.ts'
 import { GUIDE } from './guide.ts'
 
 const APPS = join(import.meta.dirname, 'apps')

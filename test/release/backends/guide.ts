@@ -1,5 +1,5 @@
 import { splitWords } from '../../../shared/base/words.ts'
-import { namedBlock } from '../../support/named-blocks.ts'
+import { namedBlock } from '../../support/manual/named-blocks.ts'
 
 export const GUIDE = 'docs/django-rails-laravel.md'
 

@@ -1,6 +1,6 @@
 import { decodeJwt } from 'jose'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { connectBrowser } from '../../support/browser-client.ts'
+import { connectBrowser } from '../../support/client/browser-client.ts'
 import { BACKENDS } from './backends.ts'
 import { PATIENCE, startStack } from './stack.ts'
 

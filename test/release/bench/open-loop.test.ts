@@ -10,7 +10,7 @@ import { buildGenerator, connectGenerator } from '../../bench/latency/generator.
 import { INBOX } from '../../bench/latency/loads.ts'
 import { measureStorm, SCENARIOS } from '../../bench/storm/measure.ts'
 import { askNode, textOf } from '../../support/topologies/ask-node.ts'
-import { makeCertificates, type Certificates } from '../../support/certificates.ts'
+import { makeCertificates, type Certificates } from '../../support/network/certificates.ts'
 
 const LOAD = { name: 'rooms', channels: 20, subscribers: 100, rates: [500] } as const
 

@@ -3,7 +3,7 @@ import { tokenMinter } from '../../../server/token/minter.ts'
 import { ANN, BOB, CLEO, openChat } from '../../browser/chat-page.ts'
 import { describeInChromium } from '../../browser/chromium.ts'
 import { PATIENCE, screenshot, startExample } from '../../browser/example.ts'
-import { connectBrowser } from '../../support/browser-client.ts'
+import { connectBrowser } from '../../support/client/browser-client.ts'
 import { startCompose } from './compose.ts'
 
 const MARKUP = '<img src=x onerror=alert(1)>'

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { createBackend } from '../../../server/library/index.ts'
-import { connectBrowser } from '../../support/browser-client.ts'
+import { connectBrowser } from '../../support/client/browser-client.ts'
 import { startCompose } from './compose.ts'
 
 test.each([

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
-import { ask, type PlainMap } from '../../support/ask.ts'
-import { connectRaw, connectWebSocket, type RawClient } from '../../support/resp-client.ts'
+import { ask, type PlainMap } from '../../support/wire/ask.ts'
+import { connectRaw, connectWebSocket, type RawClient } from '../../support/wire/resp-client.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'
 import { startStandalone, type Standalone } from '../../support/topologies/standalone.ts'
 import { describeInChromium } from '../../browser/chromium.ts'

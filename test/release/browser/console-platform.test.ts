@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { createBackend } from '../../../server/library/index.ts'
-import { makeCertificates } from '../../support/certificates.ts'
+import { makeCertificates } from '../../support/network/certificates.ts'
 import { startPlatform } from '../../support/platform/platform.ts'
 import { ADMIN, VARIABLES } from '../../support/platform/variables.ts'
 import { describeInChromium } from '../../browser/chromium.ts'

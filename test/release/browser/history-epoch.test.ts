@@ -7,7 +7,7 @@ import {
   openWindow,
   REACT_LINES,
 } from '../../browser/client-page.ts'
-import { eventually, RealFleet, tokenOf } from '../../support/real-fleet.ts'
+import { eventually, RealFleet, tokenOf } from '../../support/upstream/real-fleet.ts'
 
 describeInChromium('messages that were kept from an earlier epoch', (browser) => {
   test('the position of the React hook resumes after them without a gap', async () => {

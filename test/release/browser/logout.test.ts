@@ -2,7 +2,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { tokenMinter } from '../../../server/token/minter.ts'
 import { describeInChromium } from '../../browser/chromium.ts'
 import { openHarness, TRANSPORTS } from '../../browser/transports.ts'
-import { RealFleet } from '../../support/real-fleet.ts'
+import { RealFleet } from '../../support/upstream/real-fleet.ts'
 import { TEST_AUDIENCE, TEST_ISSUER, TEST_SECRET } from '../../support/server.ts'
 
 const minter = tokenMinter({ issuer: TEST_ISSUER, audience: TEST_AUDIENCE, secret: TEST_SECRET })

@@ -2,7 +2,7 @@ import type { Page } from 'playwright-core'
 import { expect, test } from 'vitest'
 import { describeInChromium } from '../../browser/chromium.ts'
 import { enter, messages, openTab, see } from '../../browser/playground-page.ts'
-import { eventually, RealFleet, tokenOf } from '../../support/real-fleet.ts'
+import { eventually, RealFleet, tokenOf } from '../../support/upstream/real-fleet.ts'
 
 describeInChromium('history and presence in the playground', (browser) => {
   test('with two gateways, a message published to Valkey is recovered and a remote member is listed', async () => {

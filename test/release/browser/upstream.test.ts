@@ -1,6 +1,6 @@
 import type { BrowserContext, Page } from 'playwright-core'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { RealFleet, tokenOf, type Member } from '../../support/real-fleet.ts'
+import { RealFleet, tokenOf, type Member } from '../../support/upstream/real-fleet.ts'
 import { complaintsOf, describeInChromium } from '../../browser/chromium.ts'
 
 /** The page of the server at one gateway. */

@@ -1,11 +1,11 @@
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { endProgram, runProgram, type Running } from '../../support/run-program.ts'
+import { endProgram, runProgram, type Running } from '../../support/programs/run-program.ts'
 import { folderWith } from '../../support/folder.ts'
-import { freePort } from '../../support/free-port.ts'
-import { eventually } from '../../support/opened.ts'
+import { freePort } from '../../support/network/free-port.ts'
+import { eventually } from '../../support/wire/opened.ts'
 import { ROOT } from '../../support/process.ts'
-import { connectRaw } from '../../support/resp-client.ts'
+import { connectRaw } from '../../support/wire/resp-client.ts'
 
 const PYTHON = '/usr/bin/python3'
 

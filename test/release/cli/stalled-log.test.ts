@@ -8,7 +8,7 @@ import {
   start,
   testStalledReader,
 } from '../../integration/cli/stalled-log.suite.ts'
-import { eventually } from '../../support/opened.ts'
+import { eventually } from '../../support/wire/opened.ts'
 
 /** Runs a command on a pseudo-terminal whose other end is copied to standard output. */
 const ON_TERMINAL = `

@@ -5,11 +5,16 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { DEFAULT_CONCURRENCY } from '../../../server/library/channels/callback-budget.ts'
 import { buildServer } from '../../compatibility/support/commits.ts'
 import { upstreamForTest } from '../../compatibility/support/upstream.ts'
-import { BACKEND_ENV } from '../../support/backend-library.ts'
-import { numbers } from '../../support/client-bed.ts'
+import { BACKEND_ENV } from '../../support/application/backend-library.ts'
+import { numbers } from '../../support/client/client-bed.ts'
 import { folderWith } from '../../support/folder.ts'
 import { respcast, ROOT } from '../../support/process.ts'
-import { settled, startApiServer, startRooms, urlOf } from '../../support/rooms-application.ts'
+import {
+  settled,
+  startApiServer,
+  startRooms,
+  urlOf,
+} from '../../support/application/rooms-application.ts'
 
 const AGES = ['old', 'new']
 const MIXES = AGES.flatMap((client) =>

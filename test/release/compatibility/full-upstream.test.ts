@@ -3,7 +3,7 @@ import { Redis } from 'ioredis'
 import { expect, onTestFinished, test } from 'vitest'
 import { buildServer } from '../../compatibility/support/commits.ts'
 import { folderWith } from '../../support/folder.ts'
-import { LineConnection } from '../../support/line-connection.ts'
+import { LineConnection } from '../../support/wire/line-connection.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'
 import { Node } from '../../support/topologies/node.ts'
 

@@ -5,7 +5,7 @@ import { beforeAll, expect, onTestFinished, test } from 'vitest'
 import { APPEND, READ, SWEEP } from '../../../server/history/upstream/scripts.ts'
 import { itemsOf } from '../../../server/upstream/replies.ts'
 import { extractCommit } from '../../compatibility/support/commits.ts'
-import { Dice } from '../../support/dice.ts'
+import { Dice } from '../../support/model/dice.ts'
 import { textOf } from '../../support/topologies/ask-node.ts'
 import { Node } from '../../support/topologies/node.ts'
 

@@ -2,8 +2,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { onTestFinished } from 'vitest'
 import type { Server } from '../../compatibility/support/server.ts'
 import { mint } from '../../compatibility/support/state.ts'
-import type { PlainMap } from '../../support/ask.ts'
-import { LineConnection } from '../../support/line-connection.ts'
+import type { PlainMap } from '../../support/wire/ask.ts'
+import { LineConnection } from '../../support/wire/line-connection.ts'
 
 export const ROOM = 'room:load'
 

@@ -10,7 +10,7 @@ import { ADMIN, startProcess, type Server } from '../../compatibility/support/se
 import { outcomeOf } from '../../compatibility/support/state.ts'
 import { newDirectory, serverForTest } from '../../compatibility/support/test-servers.ts'
 import { upstreamForTest } from '../../compatibility/support/upstream.ts'
-import type { PlainMap } from '../../support/ask.ts'
+import type { PlainMap } from '../../support/wire/ask.ts'
 import { folderWith } from '../../support/folder.ts'
 import { askNode } from '../../support/topologies/ask-node.ts'
 

@@ -13,7 +13,7 @@ import {
 import { listFixtures, releases, RELEASES_DIR } from '../../compatibility/support/releases.ts'
 import { readFrames } from '../../compatibility/support/streams.ts'
 import { folderWith } from '../../support/folder.ts'
-import { run } from '../../support/packaged.ts'
+import { run } from '../../support/programs/packaged.ts'
 
 const programs = releases().flatMap(({ name: release }) =>
   listFixtures(release, 'programs')

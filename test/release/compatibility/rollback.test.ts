@@ -4,7 +4,7 @@ import { pathToFileURL } from 'node:url'
 import { expect, test } from 'vitest'
 import { buildServer } from '../../compatibility/support/commits.ts'
 import { folderWith } from '../../support/folder.ts'
-import { run } from '../../support/packaged.ts'
+import { run } from '../../support/programs/packaged.ts'
 import { ROOT } from '../../support/process.ts'
 
 const APPLICATION = `import { writeFileSync } from 'node:fs'

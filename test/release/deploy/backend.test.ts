@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { createBackend } from '../../../server/library/index.ts'
 import { streamAnswers } from '../../support/deployed/answers.ts'
 import { deploy } from '../../support/deployed/deployment.ts'
-import { opener } from '../../support/opened.ts'
+import { opener } from '../../support/wire/opened.ts'
 
 const open = opener()
 

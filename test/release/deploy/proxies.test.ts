@@ -1,18 +1,18 @@
 import { readFileSync } from 'node:fs'
 import https from 'node:https'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { makeCertificates, type Certificates } from '../../support/certificates.ts'
-import { openEvents, type EventSource } from '../../support/event-source.ts'
+import { makeCertificates, type Certificates } from '../../support/network/certificates.ts'
+import { openEvents, type EventSource } from '../../support/wire/event-source.ts'
 import { folderWith } from '../../support/folder.ts'
-import { eventually, opener } from '../../support/opened.ts'
+import { eventually, opener } from '../../support/wire/opened.ts'
 import {
   PROXY_KINDS,
   snippetsOf,
   type ProxyKind,
   type ProxyOptions,
   type RunningProxy,
-} from '../../support/proxies.ts'
-import { LOCAL_HEADER } from '../../support/proxy-header.ts'
+} from '../../support/network/proxies.ts'
+import { LOCAL_HEADER } from '../../support/wire/proxy-header.ts'
 import {
   connectRaw,
   connectWebSocket,
@@ -20,9 +20,9 @@ import {
   type RawClient,
   type RawWebSocket,
   type WebSocketOptions,
-} from '../../support/resp-client.ts'
+} from '../../support/wire/resp-client.ts'
 import type { TestGateway } from '../../support/server.ts'
-import type { Directives } from '../../support/settings.ts'
+import type { Directives } from '../../support/core/settings.ts'
 
 /** Time that a connection stays silent, in ms: `PROXY_IDLE_MS=180000` with the timeouts of the snippets. */
 const IDLE_MS = Number(process.env['PROXY_IDLE_MS'] ?? 0)

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { Capabilities, WebDriver } from 'selenium-webdriver'
 import { Executor, HttpClient } from 'selenium-webdriver/http/index.js'
 import { afterAll, beforeAll, expect, onTestFinished, vi } from 'vitest'
-import { freePort } from '../../support/free-port.ts'
+import { freePort } from '../../support/network/free-port.ts'
 import { Child } from '../../support/topologies/child.ts'
 import type { Engine } from './engines.ts'
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { publishStream } from '../../../web/ai/stream/index.ts'
-import { manualSource } from '../../support/streams.ts'
+import { manualSource } from '../../support/client/streams.ts'
 import type { OpenTab } from './browser.ts'
 import { MODES, startSite, type Mode } from './site.ts'
 

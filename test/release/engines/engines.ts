@@ -1,5 +1,5 @@
 import { chromiumOptions } from '../../browser/chromium.ts'
-import { findProgram } from '../../support/programs.ts'
+import { findProgram } from '../../support/programs/programs.ts'
 
 /** A browser and its WebDriver server. */
 export interface Engine {

@@ -4,7 +4,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { connect } from 'node:net'
 import { pipeline, type Duplex } from 'node:stream'
 import { onTestFinished } from 'vitest'
-import { freePort } from '../../support/free-port.ts'
+import { freePort } from '../../support/network/free-port.ts'
 
 /** The status that a proxy answers during an outage, or the loss of the proxy itself. */
 export type Outage = 404 | 502 | 503 | 'refused'

@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { expect, onTestFinished } from 'vitest'
 import { GUIDE_SERVER } from '../../integration/express-guide.suite.ts'
 import { folderWith } from '../../support/folder.ts'
-import { freePort } from '../../support/free-port.ts'
-import { SHELL } from '../../support/packaged.ts'
+import { freePort } from '../../support/network/free-port.ts'
+import { SHELL } from '../../support/programs/packaged.ts'
 import { Child } from '../../support/topologies/child.ts'
 
 export const ENV = { ...SHELL, NO_COLOR: '1', JWT_SECRET: randomBytes(32).toString('hex') }

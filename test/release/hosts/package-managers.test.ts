@@ -2,8 +2,8 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, inject, test } from 'vitest'
 import { folderWith } from '../../support/folder.ts'
-import { freePort } from '../../support/free-port.ts'
-import { pinned, run } from '../../support/packaged.ts'
+import { freePort } from '../../support/network/free-port.ts'
+import { pinned, run } from '../../support/programs/packaged.ts'
 import { ENV, guideApplication, PATIENCE, SAVING, startNode } from './guide-application.ts'
 
 const tools = folderWith({ 'package.json': '{}' }, afterAll)

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, inject, test } from 'vitest'
 import { folderWith } from '../../support/folder.ts'
-import { pinned, run } from '../../support/packaged.ts'
+import { pinned, run } from '../../support/programs/packaged.ts'
 import { installPacked } from '../packages/install-packed.ts'
 
 const folder = folderWith({}, afterAll)

@@ -1,6 +1,6 @@
 import { cpSync, existsSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
-import { run, SHELL } from '../../support/packaged.ts'
+import { run, SHELL } from '../../support/programs/packaged.ts'
 import { ROOT } from '../../support/process.ts'
 
 const CERTIFICATES = '/etc/ssl/certs/ca-certificates.crt'

@@ -10,8 +10,8 @@ import {
   type Language,
 } from '../../integration/backend-guide.suite.ts'
 import { NPX, start } from '../../integration/publishing-guide.suite.ts'
-import { blockUnder } from '../../support/doc-block.ts'
-import { freePort } from '../../support/free-port.ts'
+import { blockUnder } from '../../support/manual/doc-block.ts'
+import { freePort } from '../../support/network/free-port.ts'
 
 /** Runs a script after the shell block of "Connect". */
 const shell = (cwd: string, script: string, input = '') =>

@@ -2,8 +2,8 @@ import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, test } from 'vitest'
-import { BEARER } from '../../support/host-application.ts'
-import { opener } from '../../support/opened.ts'
+import { BEARER } from '../../support/application/host-application.ts'
+import { opener } from '../../support/wire/opened.ts'
 
 const open = opener()
 const run = promisify(execFile)

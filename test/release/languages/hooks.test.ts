@@ -5,11 +5,11 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
 import { UNPROCESSABLE } from '../../../shared/protocol/hook/health.ts'
 import { start } from '../../integration/publishing-guide.suite.ts'
-import { connectBrowser } from '../../support/browser-client.ts'
+import { connectBrowser } from '../../support/client/browser-client.ts'
 import { folderWith } from '../../support/folder.ts'
-import { freePort } from '../../support/free-port.ts'
-import { opener } from '../../support/opened.ts'
-import { run, SHELL } from '../../support/packaged.ts'
+import { freePort } from '../../support/network/free-port.ts'
+import { opener } from '../../support/wire/opened.ts'
+import { run, SHELL } from '../../support/programs/packaged.ts'
 
 const open = opener()
 

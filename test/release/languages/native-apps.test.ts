@@ -1,11 +1,15 @@
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { backendAt, backendDirectives, listening } from '../../support/backend-library.ts'
+import {
+  backendAt,
+  backendDirectives,
+  listening,
+} from '../../support/application/backend-library.ts'
 import { folderWith } from '../../support/folder.ts'
-import { namedBlock } from '../../support/named-blocks.ts'
-import { opener } from '../../support/opened.ts'
-import { run } from '../../support/packaged.ts'
-import { endProgram, runProgram } from '../../support/run-program.ts'
+import { namedBlock } from '../../support/manual/named-blocks.ts'
+import { opener } from '../../support/wire/opened.ts'
+import { run } from '../../support/programs/packaged.ts'
+import { endProgram, runProgram } from '../../support/programs/run-program.ts'
 import { TcpProxy } from '../../support/topologies/tcp-proxy.ts'
 
 const open = opener()

@@ -1,10 +1,10 @@
 import { test } from 'vitest'
 import { assertEndpoint, NPX, PAGE, start } from '../../integration/publishing-guide.suite.ts'
-import { blockUnder } from '../../support/doc-block.ts'
+import { blockUnder } from '../../support/manual/doc-block.ts'
 import { folderWith } from '../../support/folder.ts'
-import { namedBlock } from '../../support/named-blocks.ts'
-import { opener } from '../../support/opened.ts'
-import { run } from '../../support/packaged.ts'
+import { namedBlock } from '../../support/manual/named-blocks.ts'
+import { opener } from '../../support/wire/opened.ts'
+import { run } from '../../support/programs/packaged.ts'
 
 const PYTHON = '/usr/bin/python3'
 

@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { makeCertificates, type Certificates } from '../../support/certificates.ts'
+import { makeCertificates, type Certificates } from '../../support/network/certificates.ts'
 import { eventually } from '../../support/interop/collect.ts'
 import { Endpoint, WAYS, type Way } from '../../support/interop/endpoint.ts'
-import { endProgram, runProgram } from '../../support/run-program.ts'
+import { endProgram, runProgram } from '../../support/programs/run-program.ts'
 
 const PYTHON = '/usr/bin/python3'
 

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
 import { readStream } from '../../../web/ai/stream/index.ts'
-import { connectBrowser } from '../../support/browser-client.ts'
+import { connectBrowser } from '../../support/client/browser-client.ts'
 import { folderWith } from '../../support/folder.ts'
-import { namedBlock } from '../../support/named-blocks.ts'
-import { opener } from '../../support/opened.ts'
-import { run } from '../../support/packaged.ts'
-import { watch } from '../../support/streams.ts'
+import { namedBlock } from '../../support/manual/named-blocks.ts'
+import { opener } from '../../support/wire/opened.ts'
+import { run } from '../../support/programs/packaged.ts'
+import { watch } from '../../support/client/streams.ts'
 
 const open = opener()
 

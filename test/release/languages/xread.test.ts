@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { test } from 'vitest'
 import { expectResumingWorker, type Read } from '../../support/interop/xread-worker.ts'
-import { runProgram } from '../../support/run-program.ts'
+import { runProgram } from '../../support/programs/run-program.ts'
 
 const PYTHON = '/usr/bin/python3'
 const SCRIPT = join(import.meta.dirname, 'redis_py_xread.py')

@@ -1,4 +1,4 @@
-import { pinned, run } from '../../support/packaged.ts'
+import { pinned, run } from '../../support/programs/packaged.ts'
 
 /** The packages of each supported major version of the AI SDK. */
 export const AI_SDKS = [pinned('ai', '@ai-sdk/react'), ['ai@7.0.187', '@ai-sdk/react@4.0.192']]

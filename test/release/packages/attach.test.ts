@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { expectGuideWorks, GUIDE_SERVER } from '../../integration/express-guide.suite.ts'
 import { folderWith } from '../../support/folder.ts'
-import { pinned, run } from '../../support/packaged.ts'
-import { TSC } from '../../support/tsc.ts'
+import { pinned, run } from '../../support/programs/packaged.ts'
+import { TSC } from '../../support/programs/tsc.ts'
 import { installPacked } from './install-packed.ts'
 
 const folder = folderWith({}, afterAll)

@@ -8,14 +8,14 @@ import {
   backendAt,
   backendDirectives,
   listening,
-} from '../../support/backend-library.ts'
+} from '../../support/application/backend-library.ts'
 import { folderWith } from '../../support/folder.ts'
-import { freePort } from '../../support/free-port.ts'
-import { opener } from '../../support/opened.ts'
-import { pinned, run } from '../../support/packaged.ts'
+import { freePort } from '../../support/network/free-port.ts'
+import { opener } from '../../support/wire/opened.ts'
+import { pinned, run } from '../../support/programs/packaged.ts'
 import type { TestGateway } from '../../support/server.ts'
 import { Child } from '../../support/topologies/child.ts'
-import { TSC } from '../../support/tsc.ts'
+import { TSC } from '../../support/programs/tsc.ts'
 import { installPacked } from './install-packed.ts'
 
 const open = opener()

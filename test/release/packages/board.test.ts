@@ -5,7 +5,7 @@ import { startBoard } from '../../browser/board/deployment.ts'
 import { playBoard } from '../../browser/board/scenario.ts'
 import { shellOptions } from '../../browser/chromium.ts'
 import { folderWith } from '../../support/folder.ts'
-import { pinned } from '../../support/packaged.ts'
+import { pinned } from '../../support/programs/packaged.ts'
 import { installPacked } from './install-packed.ts'
 
 let examples: string

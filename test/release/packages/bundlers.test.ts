@@ -4,8 +4,8 @@ import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { launchChromium } from '../../browser/chromium.ts'
 import { folderWith } from '../../support/folder.ts'
-import { pageProgram, pinned, run } from '../../support/packaged.ts'
-import { connectionsOfTwoTabs } from '../../support/two-tabs.ts'
+import { pageProgram, pinned, run } from '../../support/programs/packaged.ts'
+import { connectionsOfTwoTabs } from '../../support/client/two-tabs.ts'
 import { installPacked } from './install-packed.ts'
 
 const BUNDLERS = ['next@16.4.6', 'webpack@5.113.0']

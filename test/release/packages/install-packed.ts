@@ -1,8 +1,8 @@
 import { copyFileSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { inject } from 'vitest'
-import { namedBlock } from '../../support/named-blocks.ts'
-import { run } from '../../support/packaged.ts'
+import { namedBlock } from '../../support/manual/named-blocks.ts'
+import { run } from '../../support/programs/packaged.ts'
 
 /**
  * Makes a folder an application that has both packages installed, and nothing of this project beside them. A package that wants another

@@ -4,11 +4,11 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, inject, onTestFinished, test } from 'vitest'
 import { folderWith } from '../../support/folder.ts'
-import { freePort } from '../../support/free-port.ts'
-import { commitWorkingTree, pinned, run, SHELL } from '../../support/packaged.ts'
+import { freePort } from '../../support/network/free-port.ts'
+import { commitWorkingTree, pinned, run, SHELL } from '../../support/programs/packaged.ts'
 import { ROOT } from '../../support/process.ts'
-import { connectRaw, connectWebSocket } from '../../support/resp-client.ts'
-import { TSC } from '../../support/tsc.ts'
+import { connectRaw, connectWebSocket } from '../../support/wire/resp-client.ts'
+import { TSC } from '../../support/programs/tsc.ts'
 
 const manifest = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as {
   version: string

@@ -2,7 +2,7 @@ import type { Browser, BrowserContext, Request } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { launchChromium } from '../../browser/chromium.ts'
 import { folderWith } from '../../support/folder.ts'
-import { pinned } from '../../support/packaged.ts'
+import { pinned } from '../../support/programs/packaged.ts'
 import { NextProject, PATIENCE, type Mode } from './next-project.ts'
 import { counted, NextTab } from './next-tab.ts'
 

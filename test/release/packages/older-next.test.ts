@@ -2,8 +2,8 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { folderWith } from '../../support/folder.ts'
-import { namedBlock } from '../../support/named-blocks.ts'
-import { run } from '../../support/packaged.ts'
+import { namedBlock } from '../../support/manual/named-blocks.ts'
+import { run } from '../../support/programs/packaged.ts'
 import { installPacked } from './install-packed.ts'
 
 const REACT = ['react@18.2.0', 'react-dom@18.2.0']

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { TestProject } from 'vitest/node'
-import { run } from '../../support/packaged.ts'
+import { run } from '../../support/programs/packaged.ts'
 import { ROOT } from '../../support/process.ts'
 
 declare module 'vitest' {

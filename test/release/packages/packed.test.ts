@@ -15,10 +15,10 @@ import { build } from 'vite'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { launchChromium } from '../../browser/chromium.ts'
 import { folderWith } from '../../support/folder.ts'
-import { pageProgram, pinned, run } from '../../support/packaged.ts'
+import { pageProgram, pinned, run } from '../../support/programs/packaged.ts'
 import { ROOT } from '../../support/process.ts'
-import { TSC } from '../../support/tsc.ts'
-import { connectionsOfTwoTabs } from '../../support/two-tabs.ts'
+import { TSC } from '../../support/programs/tsc.ts'
+import { connectionsOfTwoTabs } from '../../support/client/two-tabs.ts'
 import { installPacked } from './install-packed.ts'
 
 /** An application that has the packed packages installed. */

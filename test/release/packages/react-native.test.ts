@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { folderWith } from '../../support/folder.ts'
-import { run } from '../../support/packaged.ts'
+import { run } from '../../support/programs/packaged.ts'
 import { installPacked } from './install-packed.ts'
 
 const METRO = ['metro@0.83.8', '@react-native/metro-babel-transformer@0.83.10']

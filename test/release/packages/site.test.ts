@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { PAGES, read } from '../../../site/.vitepress/pages.ts'
 import { complaintsOf, launchChromium } from '../../browser/chromium.ts'
 import { folderWith } from '../../support/folder.ts'
-import { cloneWorkingTree, run, SHELL } from '../../support/packaged.ts'
+import { cloneWorkingTree, run, SHELL } from '../../support/programs/packaged.ts'
 
 const npm = (...args) => run(clone, 'npm', args, { ...SHELL, npm_config_audit: 'false' })
 

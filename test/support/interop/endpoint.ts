@@ -1,9 +1,9 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { Certificates } from '../certificates.ts'
-import { connectControl, type Control } from '../oracle-session.ts'
-import { freePort } from '../free-port.ts'
+import type { Certificates } from '../network/certificates.ts'
+import { connectControl, type Control } from '../oracle/oracle-session.ts'
+import { freePort } from '../network/free-port.ts'
 import { startServer, type TestGateway } from '../server.ts'
 
 /** The ways to a RESP listener. */

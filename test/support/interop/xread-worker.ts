@@ -1,5 +1,5 @@
 import { expect, onTestFinished } from 'vitest'
-import { callerAt } from '../gateway-on.ts'
+import { callerAt } from '../upstream/gateway-on.ts'
 import { startServer } from '../server.ts'
 
 /** One entry that a client library has parsed. */

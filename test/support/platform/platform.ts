@@ -1,5 +1,5 @@
 import { expect, onTestFinished } from 'vitest'
-import { freePort } from '../free-port.ts'
+import { freePort } from '../network/free-port.ts'
 import { respcast } from '../process.ts'
 import { Node } from '../topologies/node.ts'
 import { startRouter } from './router.ts'

@@ -1,5 +1,5 @@
 import type { RespValue } from '../../../shared/protocol/resp/types.ts'
-import { UPSTREAM } from '../programs.ts'
+import { UPSTREAM } from '../programs/programs.ts'
 import { textOf, waitUntil } from './ask-node.ts'
 import { Node, startTogether, type NodeOptions } from './node.ts'
 import type { Topology } from './topology.ts'

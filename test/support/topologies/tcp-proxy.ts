@@ -1,5 +1,5 @@
 import { connect, createServer, type Server, type Socket } from 'node:net'
-import { freePort } from '../free-port.ts'
+import { freePort } from '../network/free-port.ts'
 
 /** `up` is from the client that connected to the server behind the proxy, `down` is back. */
 export type Direction = 'up' | 'down'

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { describeUser } from '../../../server/acl/describe.ts'
 import { folderWith } from '../../support/folder.ts'
-import { TestCore } from '../../support/test-core.ts'
+import { TestCore } from '../../support/core/test-core.ts'
 
 const OPS = 'user ops on >pw +@all\n'
 const usersOf = (server) => server.users.list().map(describeUser)

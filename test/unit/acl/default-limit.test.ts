@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { limitDefault } from '../../../server/acl/default-limit.ts'
 import { describeUser } from '../../../server/acl/describe.ts'
-import { userOf } from '../../support/tokens.ts'
+import { userOf } from '../../support/token/tokens.ts'
 
 const user = (rules: string) => userOf('default', rules)
 

@@ -1,4 +1,4 @@
-import { settingsOf } from '../../support/settings.ts'
+import { settingsOf } from '../../support/core/settings.ts'
 import { describe, expect, test } from 'vitest'
 
 import {

@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest'
 import { SESSION_COMMANDS } from '../../../server/acl/catalog.ts'
 import { describeUser } from '../../../server/acl/describe.ts'
 import { hasCommand } from '../../../server/acl/user.ts'
-import { TestCore } from '../../support/test-core.ts'
-import { CATALOG, tokenFor, userOf } from '../../support/tokens.ts'
+import { TestCore } from '../../support/core/test-core.ts'
+import { CATALOG, tokenFor, userOf } from '../../support/token/tokens.ts'
 
 const HISTORY = ['xsubscribe', 'xrange', 'xrevrange', 'xread']
 const WATCHING = ['presence|watch', 'presence|count', 'presence|scan']

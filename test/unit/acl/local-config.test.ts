@@ -1,9 +1,9 @@
 import { expect, test, vi } from 'vitest'
 import { LocalConfig } from '../../../server/acl/local-config.ts'
 import type { User } from '../../../server/acl/user.ts'
-import { FakeDisk } from '../../support/control-fleet.ts'
-import { settingsOf, type Directives } from '../../support/settings.ts'
-import { userOf } from '../../support/tokens.ts'
+import { FakeDisk } from '../../support/upstream/control-fleet.ts'
+import { settingsOf, type Directives } from '../../support/core/settings.ts'
+import { userOf } from '../../support/token/tokens.ts'
 
 const [ann, bob, changedBob] = [userOf('ann', 'on'), userOf('bob', 'on'), userOf('bob', 'off')]
 

@@ -6,9 +6,9 @@ import { MAX_SHARED_RULE_BYTES } from '../../../server/acl/shared-limit.ts'
 import type { User } from '../../../server/acl/user.ts'
 import { encodeEntry, problemOfEntry } from '../../../server/control/codec.ts'
 import { CommandSets } from '../../../server/token/grant/token-commands.ts'
-import { countOperations } from '../../support/count-operations.ts'
-import { coreWithControl } from '../../support/fake-control.ts'
-import { command, TestCore } from '../../support/test-core.ts'
+import { countOperations } from '../../support/core/count-operations.ts'
+import { coreWithControl } from '../../support/upstream/fake-control.ts'
+import { command, TestCore } from '../../support/core/test-core.ts'
 import { catalog, newTable, userOf } from './support.ts'
 
 const times = (count: number, make: (i: number) => string): string =>

@@ -1,8 +1,8 @@
 import { join } from 'node:path'
 import { expect, test, vi } from 'vitest'
 import { folderWith } from '../../support/folder.ts'
-import { recordedLog } from '../../support/recorded-log.ts'
-import { TestCore } from '../../support/test-core.ts'
+import { recordedLog } from '../../support/core/recorded-log.ts'
+import { TestCore } from '../../support/core/test-core.ts'
 
 const SET = ['ACL', 'SETUSER', 'backend', 'on', '>new']
 

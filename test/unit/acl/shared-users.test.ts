@@ -5,12 +5,12 @@ import type { Change } from '../../../server/control/part.ts'
 import type { Register } from '../../../server/control/register.ts'
 import { describeUser } from '../../../server/acl/describe.ts'
 import { passwordLogsIn } from '../../../server/acl/password.ts'
-import { FakeDisk } from '../../support/control-fleet.ts'
+import { FakeDisk } from '../../support/upstream/control-fleet.ts'
 import { folderWith } from '../../support/folder.ts'
-import { recordedLog } from '../../support/recorded-log.ts'
-import type { Directives } from '../../support/settings.ts'
-import { TestCore } from '../../support/test-core.ts'
-import { tokenFor } from '../../support/tokens.ts'
+import { recordedLog } from '../../support/core/recorded-log.ts'
+import type { Directives } from '../../support/core/settings.ts'
+import { TestCore } from '../../support/core/test-core.ts'
+import { tokenFor } from '../../support/token/tokens.ts'
 
 const CHANGE: Change = {
   origin: { node: '00000000000000aa', user: 'ops', address: '10.0.0.9:5' },

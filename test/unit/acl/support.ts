@@ -1,4 +1,4 @@
-import { settingsOf } from '../../support/settings.ts'
+import { settingsOf } from '../../support/core/settings.ts'
 import { CommandCatalog, withKnownCommands } from '../../../server/acl/catalog.ts'
 import type { ChannelUse, KeyUse } from '../../../server/acl/catalog.ts'
 import { describeUser } from '../../../server/acl/describe.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { CallerLink } from '../../../server/api/link.ts'
-import { busyScheduler } from '../../support/scheduler.ts'
+import { busyScheduler } from '../../support/core/scheduler.ts'
 
 test('runs long commands in separate iterations, and keeps the order of each link', async () => {
   const { scheduler, iterations } = busyScheduler()

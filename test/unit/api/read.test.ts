@@ -3,7 +3,7 @@ import { consumeMethod } from '../../../server/library/consume.ts'
 import type { Link } from '../../../shared/operations/operation.ts'
 import { read } from '../../../shared/operations/reading.ts'
 import { RespReader } from '../../../shared/protocol/resp/reader.ts'
-import { HistoryBed } from '../../support/history-bed.ts'
+import { HistoryBed } from '../../support/core/history-bed.ts'
 
 /** Publishes messages whose payloads begin with their index. Its link counts the messages of each XREAD reply. */
 function backlog(total: number, roomOf: (at: number) => number, bytes = 0) {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { coreWithUpstream } from '../../support/fake-broker.ts'
-import { TestCore } from '../../support/test-core.ts'
+import { coreWithUpstream } from '../../support/upstream/fake-broker.ts'
+import { TestCore } from '../../support/core/test-core.ts'
 
 describe('A message from within the process', () => {
   const [channel, payload] = [Buffer.from('a\xff', 'latin1'), Buffer.from('x')]

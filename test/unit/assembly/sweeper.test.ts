@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { TestCore } from '../../support/test-core.ts'
+import { TestCore } from '../../support/core/test-core.ts'
 
 test('a standalone server removes expired publish ids without further traffic', () => {
   const core = new TestCore()

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { FailureRun, LoginFailures } from '../../../server/auth/login-failures.ts'
-import { recordedLog } from '../../support/recorded-log.ts'
-import { TestCore, type ConnectOptions } from '../../support/test-core.ts'
+import { recordedLog } from '../../support/core/recorded-log.ts'
+import { TestCore, type ConnectOptions } from '../../support/core/test-core.ts'
 
 describe('A run of failures', () => {
   test('grows until a minute passes without one', () => {

@@ -1,12 +1,17 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { helloReply } from '../../support/hello-reply.ts'
-import { recordedLog } from '../../support/recorded-log.ts'
-import type { Directives } from '../../support/settings.ts'
-import { command, TestCore, type ConnectOptions, type TestClient } from '../../support/test-core.ts'
-import { AUD, ISS, makeKey, payload, token, tokenBy, tokenFor } from '../../support/tokens.ts'
-import { verifyLater } from '../../support/verify-later.ts'
+import { helloReply } from '../../support/wire/hello-reply.ts'
+import { recordedLog } from '../../support/core/recorded-log.ts'
+import type { Directives } from '../../support/core/settings.ts'
+import {
+  command,
+  TestCore,
+  type ConnectOptions,
+  type TestClient,
+} from '../../support/core/test-core.ts'
+import { AUD, ISS, makeKey, payload, token, tokenBy, tokenFor } from '../../support/token/tokens.ts'
+import { verifyLater } from '../../support/token/verify-later.ts'
 
 const HOUR_MS = 3_600_000
 const OK = '+OK\r\n'

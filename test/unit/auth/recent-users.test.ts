@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import { MAX_RECENT_USERS } from '../../../server/auth/recent-users.ts'
-import { plain } from '../../support/ask.ts'
-import { replyOf, tryToken } from '../../support/core-replies.ts'
-import { TestCore } from '../../support/test-core.ts'
-import { compact, hmac, NOW, payload, tokenFor } from '../../support/tokens.ts'
+import { plain } from '../../support/wire/ask.ts'
+import { replyOf, tryToken } from '../../support/core/core-replies.ts'
+import { TestCore } from '../../support/core/test-core.ts'
+import { compact, hmac, NOW, payload, tokenFor } from '../../support/token/tokens.ts'
 
 const ask = async (core: TestCore, line: string) => plain(await replyOf(core, ...line.split(' ')))
 const ada = (changes = {}) => tokenFor({ roles: ['member'] }, { sub: 'Ada', ...changes })

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { TestCore, type ConnectOptions, type TestClient } from '../../support/test-core.ts'
-import { tokenFor } from '../../support/tokens.ts'
+import { TestCore, type ConnectOptions, type TestClient } from '../../support/core/test-core.ts'
+import { tokenFor } from '../../support/token/tokens.ts'
 
 const MINUTE_MS = 60_000
 const OK = '+OK\r\n'

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
-import { recordedLog } from '../../support/recorded-log.ts'
-import type { Directives } from '../../support/settings.ts'
-import { TestCore } from '../../support/test-core.ts'
-import { compact, hmac, NOW, payload, tokenFor } from '../../support/tokens.ts'
+import { recordedLog } from '../../support/core/recorded-log.ts'
+import type { Directives } from '../../support/core/settings.ts'
+import { TestCore } from '../../support/core/test-core.ts'
+import { compact, hmac, NOW, payload, tokenFor } from '../../support/token/tokens.ts'
 
 const NO_COMMAND = "-NOPERM User jwt:42 has no permissions to run the 'subscribe' command"
 const NO_CHANNEL = '-NOPERM No permissions to access a channel'

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { LogFile, LogWriter, MAX_QUEUED_BYTES } from '../../../server/base/log-file.ts'
 import { openLog } from '../../../server/base/log.ts'
-import { FakeClock } from '../../support/fake-clock.ts'
+import { FakeClock } from '../../support/core/fake-clock.ts'
 import { folderWith } from '../../support/folder.ts'
 
 function opened() {

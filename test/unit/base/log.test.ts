@@ -3,9 +3,9 @@ import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { PEER_LINES, PeerLog, setLogLevel, shown } from '../../../server/base/log.ts'
 import { utf8Length } from '../../../shared/base/bytes.ts'
-import { FakeClock } from '../../support/fake-clock.ts'
-import { recordedLog } from '../../support/recorded-log.ts'
-import { TestCore } from '../../support/test-core.ts'
+import { FakeClock } from '../../support/core/fake-clock.ts'
+import { recordedLog } from '../../support/core/recorded-log.ts'
+import { TestCore } from '../../support/core/test-core.ts'
 
 describe('A text in the log', () => {
   test.each([

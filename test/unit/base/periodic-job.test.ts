@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest'
 import { PeriodicJob } from '../../../server/base/periodic-job.ts'
-import { FakeClock } from '../../support/fake-clock.ts'
+import { FakeClock } from '../../support/core/fake-clock.ts'
 
 test('A periodic job asks for each delay, and pauses without one until it is scheduled', () => {
   const clock = new FakeClock()

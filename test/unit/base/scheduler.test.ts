@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { Scheduler } from '../../../server/base/scheduler.ts'
-import { FakeClock } from '../../support/fake-clock.ts'
-import { ManualTurn } from '../../support/test-core.ts'
+import { FakeClock } from '../../support/core/fake-clock.ts'
+import { ManualTurn } from '../../support/core/test-core.ts'
 
 function setUp() {
   const clock = new FakeClock()

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { SortedList } from '../../../server/base/sorted-list.ts'
-import { Dice } from '../../support/dice.ts'
+import { Dice } from '../../support/model/dice.ts'
 
 test('agrees with a sorted array while it grows and shrinks', () => {
   const dice = new Dice(1)

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest'
-import type { Directives } from '../../support/settings.ts'
-import { TestCore } from '../../support/test-core.ts'
-import { tokenFor } from '../../support/tokens.ts'
+import type { Directives } from '../../support/core/settings.ts'
+import { TestCore } from '../../support/core/test-core.ts'
+import { tokenFor } from '../../support/token/tokens.ts'
 
 function starting(directives: Directives = {}) {
   const core = new TestCore(directives)

@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest'
-import { ModelGateway } from '../../support/model-upstream.ts'
-import { TestCore } from '../../support/test-core.ts'
+import { ModelGateway } from '../../support/upstream/model-upstream.ts'
+import { TestCore } from '../../support/core/test-core.ts'
 
 function listenTo({ registry }: TestCore): string[] {
   const events: string[] = []

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { announce } from '../../../server/cli/announce.ts'
-import { SECRET } from '../../support/tokens.ts'
+import { SECRET } from '../../support/token/tokens.ts'
 
 test.each([
   [{ http: 1, admin: 2 }, ['1', '1', '2']],

@@ -4,8 +4,8 @@ import { describe, expect, test } from 'vitest'
 import { openingsOf, thisMachine } from '../../../server/cli/openings.ts'
 import { fitOpenFiles } from '../../../server/config/open-files.ts'
 import { folderWith } from '../../support/folder.ts'
-import { settingsOf, type Directives } from '../../support/settings.ts'
-import { TestCore } from '../../support/test-core.ts'
+import { settingsOf, type Directives } from '../../support/core/settings.ts'
+import { TestCore } from '../../support/core/test-core.ts'
 
 /** A configuration that leaves nothing open. */
 const CLOSED: Directives = {

@@ -6,8 +6,17 @@ import { valueWarnings } from '../../../server/config/warnings/value-warnings.ts
 import { folderWith } from '../../support/folder.ts'
 import { runHere } from '../../support/process.ts'
 import { SAVED_FORMS } from '../../support/saved-forms.ts'
-import { settingsOf } from '../../support/settings.ts'
-import { AUD, compact, hmac, ISS, jwks, makeKey, payload, tokenBy } from '../../support/tokens.ts'
+import { settingsOf } from '../../support/core/settings.ts'
+import {
+  AUD,
+  compact,
+  hmac,
+  ISS,
+  jwks,
+  makeKey,
+  payload,
+  tokenBy,
+} from '../../support/token/tokens.ts'
 
 const SECRET = 'canary-secret-of-more-than-32-bytes'
 const ISSUER = `jwt-issuer ${ISS}\njwt-audience ${AUD}\n`

@@ -1,8 +1,8 @@
 import { expect, test, vi } from 'vitest'
 import { stopInTime } from '../../../server/cli/shutdown-signals.ts'
-import { FakeClock } from '../../support/fake-clock.ts'
-import { recordedLog } from '../../support/recorded-log.ts'
-import { settingsOf } from '../../support/settings.ts'
+import { FakeClock } from '../../support/core/fake-clock.ts'
+import { recordedLog } from '../../support/core/recorded-log.ts'
+import { settingsOf } from '../../support/core/settings.ts'
 
 test('a stop that hangs ends at stop-timeout, with the history saved', async () => {
   const { log, lines } = recordedLog()

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { CLOSES } from '../../../server/client/close.ts'
-import { TestCore, type TestClient } from '../../support/test-core.ts'
+import { TestCore, type TestClient } from '../../support/core/test-core.ts'
 
 /** The limits of WebSockets that a server has when nothing is configured. */
 const DEFAULTS = {

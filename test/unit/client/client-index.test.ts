@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { ClientIndex } from '../../../server/client/client-index.ts'
-import { TestCore } from '../../support/test-core.ts'
+import { TestCore } from '../../support/core/test-core.ts'
 
 test.each(['ann', ''])(
   'The index has each client of %j once, and the name while it has one',

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { CLOSES, closeWith } from '../../../server/client/close.ts'
 import { encodePush } from '../../../server/resp/push.ts'
-import { command, TestCore } from '../../support/test-core.ts'
+import { command, TestCore } from '../../support/core/test-core.ts'
 
 const MESSAGE = '>3\r\n$7\r\nmessage\r\n$3\r\nfoo\r\n$1\r\na\r\n'
 const SUBSCRIBED = '>3\r\n$9\r\nsubscribe\r\n$3\r\nfoo\r\n:1\r\n'

@@ -2,10 +2,10 @@ import { describe, expect, test } from 'vitest'
 import { IDS_PER_NODE } from '../../../shared/base/id.ts'
 import { ClientTable } from '../../../server/client/clients.ts'
 import { CLOSES } from '../../../server/client/close.ts'
-import { FakeClock } from '../../support/fake-clock.ts'
-import { testScheduler } from '../../support/scheduler.ts'
-import { TestCore } from '../../support/test-core.ts'
-import { tokenFor } from '../../support/tokens.ts'
+import { FakeClock } from '../../support/core/fake-clock.ts'
+import { testScheduler } from '../../support/core/scheduler.ts'
+import { TestCore } from '../../support/core/test-core.ts'
+import { tokenFor } from '../../support/token/tokens.ts'
 
 describe('The table of clients', () => {
   test('knows them by id, in the order in which they connected', () => {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { describeClient } from '../../../server/client/describe.ts'
-import { command, TestCore, type TestClient } from '../../support/test-core.ts'
+import { command, TestCore, type TestClient } from '../../support/core/test-core.ts'
 
 /** The fields of a client's line. */
 function fields({ client }: TestClient, nowMs = 0): Map<string, string> {

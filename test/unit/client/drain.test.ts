@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
-import { coreWithUpstream } from '../../support/fake-broker.ts'
-import { recordedLog } from '../../support/recorded-log.ts'
-import type { Directives } from '../../support/settings.ts'
-import { command, TestCore, type TestClient } from '../../support/test-core.ts'
+import { coreWithUpstream } from '../../support/upstream/fake-broker.ts'
+import { recordedLog } from '../../support/core/recorded-log.ts'
+import type { Directives } from '../../support/core/settings.ts'
+import { command, TestCore, type TestClient } from '../../support/core/test-core.ts'
 
 /** The least time that a server looks at again whether somebody is due, in ms. */
 const STEP_MS = 20

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { CLOSES } from '../../../server/client/close.ts'
 import { clientMemory } from '../../../server/client/describe.ts'
 import { MemoryLedger } from '../../../server/client/eviction.ts'
-import { command, TestCore } from '../../support/test-core.ts'
+import { command, TestCore } from '../../support/core/test-core.ts'
 
 describe('The memory of a client', () => {
   test('is what its connection costs, its output, input, transaction and subscriptions', () => {

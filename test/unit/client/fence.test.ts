@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
 import { payloadOf } from '../../../server/delivery/segment.ts'
-import { coreWithControl } from '../../support/fake-control.ts'
-import type { ConnectOptions, TestCore } from '../../support/test-core.ts'
-import { token, payload, tokenFor } from '../../support/tokens.ts'
-import { verifyLater } from '../../support/verify-later.ts'
+import { coreWithControl } from '../../support/upstream/fake-control.ts'
+import type { ConnectOptions, TestCore } from '../../support/core/test-core.ts'
+import { token, payload, tokenFor } from '../../support/token/tokens.ts'
+import { verifyLater } from '../../support/token/verify-later.ts'
 
 const TOKEN = token(payload({ respcast: { channels: ['a'] } }))
 const WEBSOCKET: ConnectOptions = { transport: 'websocket', token: TOKEN }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { coreWithUpstream } from '../../support/fake-broker.ts'
-import { command, type TestClient, type TestCore } from '../../support/test-core.ts'
-import type { Directives } from '../../support/settings.ts'
+import { coreWithUpstream } from '../../support/upstream/fake-broker.ts'
+import { command, type TestClient, type TestCore } from '../../support/core/test-core.ts'
+import type { Directives } from '../../support/core/settings.ts'
 
 function setup(directives: Directives = {}) {
   const { server, upstream } = coreWithUpstream(directives)

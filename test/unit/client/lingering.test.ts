@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest'
 import { CLOSES } from '../../../server/client/close.ts'
-import { command, TestCore, type TestClient } from '../../support/test-core.ts'
+import { command, TestCore, type TestClient } from '../../support/core/test-core.ts'
 
 function cutOne(server: TestCore): TestClient {
   const peer = server.connect({ transport: 'websocket' })

@@ -7,8 +7,8 @@ import {
   ruleOfSession,
 } from '../../../server/client/lost-subscriptions.ts'
 import type { Space } from '../../../server/pubsub/subscriber.ts'
-import { TestCore } from '../../support/test-core.ts'
-import { CATALOG, userOf } from '../../support/tokens.ts'
+import { TestCore } from '../../support/core/test-core.ts'
+import { CATALOG, userOf } from '../../support/token/tokens.ts'
 
 /** Reports whether a session of this identity keeps a subscription. */
 function keeps(who: Identity, space: Space, name: string): boolean {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { OutageNotices } from '../../../server/client/outage-notice.ts'
-import { coreWithControl } from '../../support/fake-control.ts'
-import { tokenFor } from '../../support/tokens.ts'
+import { coreWithControl } from '../../support/upstream/fake-control.ts'
+import { tokenFor } from '../../support/token/tokens.ts'
 
 async function start() {
   const { server, control } = coreWithControl()

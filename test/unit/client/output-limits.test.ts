@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import type { BufferLimit } from '../../../server/config/values.ts'
 import { OutputLimiter } from '../../../server/delivery/limiter.ts'
-import { command, TestCore, type TestClient } from '../../support/test-core.ts'
+import { command, TestCore, type TestClient } from '../../support/core/test-core.ts'
 
 const LIMIT = { hardBytes: 1_000, softBytes: 100, softSeconds: 10 }
 

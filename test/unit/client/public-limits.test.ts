@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
 import { DIRECTIVES } from '../../../server/config/directives.ts'
 import { RequestRates } from '../../../server/http/client-routes/rates.ts'
-import { recordedLog } from '../../support/recorded-log.ts'
-import { TestCore } from '../../support/test-core.ts'
-import { tokenFor } from '../../support/tokens.ts'
+import { recordedLog } from '../../support/core/recorded-log.ts'
+import { TestCore } from '../../support/core/test-core.ts'
+import { tokenFor } from '../../support/token/tokens.ts'
 
 const IP = '127.0.0.1'
 const times = (length, make) => Array.from({ length }, (_, at) => make(at))

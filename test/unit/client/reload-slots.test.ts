@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { ReloadSlots } from '../../../server/client/reload-slots.ts'
-import { FakeClock } from '../../support/fake-clock.ts'
-import { TestCore } from '../../support/test-core.ts'
+import { FakeClock } from '../../support/core/fake-clock.ts'
+import { TestCore } from '../../support/core/test-core.ts'
 
 test.each([
   [5, 5, 0],

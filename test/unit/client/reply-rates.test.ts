@@ -1,7 +1,7 @@
 import { setImmediate as nextIteration } from 'node:timers/promises'
 import { describe, expect, test } from 'vitest'
-import { command, TestCore, type TestClient } from '../../support/test-core.ts'
-import { tokenFor } from '../../support/tokens.ts'
+import { command, TestCore, type TestClient } from '../../support/core/test-core.ts'
+import { tokenFor } from '../../support/token/tokens.ts'
 
 const RATE = 100_000
 

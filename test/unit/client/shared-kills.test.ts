@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { KEPT_KILLS, SharedKills } from '../../../server/client/shared-kills.ts'
-import { TestCore } from '../../support/test-core.ts'
+import { TestCore } from '../../support/core/test-core.ts'
 
 /** The clock of the upstream, which is not that of this gateway. */
 const UPSTREAM_MS = 5_000_000

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
-import { recordedLog } from '../../support/recorded-log.ts'
-import type { Directives } from '../../support/settings.ts'
-import { TestCore } from '../../support/test-core.ts'
-import { tokenFor } from '../../support/tokens.ts'
+import { recordedLog } from '../../support/core/recorded-log.ts'
+import type { Directives } from '../../support/core/settings.ts'
+import { TestCore } from '../../support/core/test-core.ts'
+import { tokenFor } from '../../support/token/tokens.ts'
 
 /** Subscribers of two channels whose sockets take nothing more. */
 async function stalled(count: number, directives: Directives = {}) {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { ALL_COMMANDS } from '../../../server/command/commands.ts'
-import { TestCore } from '../../support/test-core.ts'
+import { TestCore } from '../../support/core/test-core.ts'
 
 /** COMMAND INFO of Redis 8.0: name and arity | flags | categories | first key, last key, step | group and version. */
 const ROWS = `

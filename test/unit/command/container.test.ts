@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import { CommandTable } from '../../../server/command/table.ts'
 import { ALL_COMMANDS } from '../../../server/command/commands.ts'
-import { parseReply, stringsOf } from '../../support/transcript-values.ts'
-import { TestCore } from '../../support/test-core.ts'
+import { parseReply, stringsOf } from '../../support/oracle/transcript-values.ts'
+import { TestCore } from '../../support/core/test-core.ts'
 
 const containers = [...new CommandTable(ALL_COMMANDS).commands()].filter(
   ({ subcommands }) => subcommands.size > 0,

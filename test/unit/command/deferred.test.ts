@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import { afterwards, Deferred } from '../../../server/command/deferred.ts'
-import { command } from '../../support/test-core.ts'
-import { coreWithUpstream } from '../../support/fake-broker.ts'
-import { recordedLog } from '../../support/recorded-log.ts'
+import { command } from '../../support/core/test-core.ts'
+import { coreWithUpstream } from '../../support/upstream/fake-broker.ts'
+import { recordedLog } from '../../support/core/recorded-log.ts'
 
 describe('A deferred value', () => {
   test('calls back within settle, through every conversion', () => {

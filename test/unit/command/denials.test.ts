@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import { PEER_LINES } from '../../../server/base/log.ts'
 import { splitWords } from '../../../shared/base/words.ts'
-import { recordedLog } from '../../support/recorded-log.ts'
-import { TestCore } from '../../support/test-core.ts'
-import { tokenFor } from '../../support/tokens.ts'
+import { recordedLog } from '../../support/core/recorded-log.ts'
+import { TestCore } from '../../support/core/test-core.ts'
+import { tokenFor } from '../../support/token/tokens.ts'
 
 /** Runs a command as a page whose token grants `org:*`. */
 function denied(line: string, ceiling: string, directives = {}) {

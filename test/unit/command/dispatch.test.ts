@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { command, TestCore, type TestClient } from '../../support/test-core.ts'
-import { tokenFor } from '../../support/tokens.ts'
+import { command, TestCore, type TestClient } from '../../support/core/test-core.ts'
+import { tokenFor } from '../../support/token/tokens.ts'
 
 const NOAUTH = '-NOAUTH Authentication required.\r\n'
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { TestCore } from '../../support/test-core.ts'
+import { TestCore } from '../../support/core/test-core.ts'
 
 function send(...args: string[]): string {
   return new TestCore().connect().send(...args)

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { CLOSES } from '../../../server/client/close.ts'
-import { coreWithUpstream } from '../../support/fake-broker.ts'
-import { command, type TestClient } from '../../support/test-core.ts'
+import { coreWithUpstream } from '../../support/upstream/fake-broker.ts'
+import { command, type TestClient } from '../../support/core/test-core.ts'
 
 /** Sends the commands (words separated by spaces) as one transaction, with EXEC. */
 function transact(client: TestClient, ...lines: readonly string[]): void {

@@ -2,9 +2,9 @@ import { setImmediate as nextIteration } from 'node:timers/promises'
 import { describe, expect, test } from 'vitest'
 import { CLOSES } from '../../../server/client/close.ts'
 import { NAMES_PER_SLICE } from '../../../server/command/slices.ts'
-import type { Directives } from '../../support/settings.ts'
-import { command, TestCore, type TestClient } from '../../support/test-core.ts'
-import { tokenFor } from '../../support/tokens.ts'
+import type { Directives } from '../../support/core/settings.ts'
+import { command, TestCore, type TestClient } from '../../support/core/test-core.ts'
+import { tokenFor } from '../../support/token/tokens.ts'
 
 const names = (count: number): string[] => Array.from({ length: count }, (_, i) => `c${i}`)
 

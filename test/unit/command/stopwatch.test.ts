@@ -1,5 +1,5 @@
 import { describe, expect, test, vi } from 'vitest'
-import { command, TestCore } from '../../support/test-core.ts'
+import { command, TestCore } from '../../support/core/test-core.ts'
 
 const PUBLISH = command('PUBLISH', 'nobody', 'm')
 

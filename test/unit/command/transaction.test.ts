@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { clientMemory } from '../../../server/client/describe.ts'
-import { command, TestCore, type TestClient } from '../../support/test-core.ts'
+import { command, TestCore, type TestClient } from '../../support/core/test-core.ts'
 
 describe('A transaction', () => {
   test('runs its commands one after the other and nothing between them', () => {

@@ -3,9 +3,9 @@ import { GOLDEN_ACL } from '../../conformance/golden-acl.ts'
 import { GOLDEN_MULTI } from '../../conformance/golden-multi.ts'
 import { GOLDEN_PUBSUB } from '../../conformance/golden-pubsub.ts'
 import { GOLDEN_REPLIES } from '../../conformance/golden-replies.ts'
-import { expectGoldenAnswer } from '../../support/golden-answer.ts'
-import { TestCore, type TestClient } from '../../support/test-core.ts'
-import type { Transcript, TranscriptStep } from '../../support/transcript.ts'
+import { expectGoldenAnswer } from '../../support/oracle/golden-answer.ts'
+import { TestCore, type TestClient } from '../../support/core/test-core.ts'
+import type { Transcript, TranscriptStep } from '../../support/oracle/transcript.ts'
 
 /** The core without sockets, with one client for each connection of a transcript. */
 class Stage {

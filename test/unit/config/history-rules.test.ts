@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { readHistoryRule } from '../../../server/config/history-rules.ts'
 import { addValidators } from '../../../server/config/validators.ts'
-import { HistoryBed } from '../../support/history-bed.ts'
+import { HistoryBed } from '../../support/core/history-bed.ts'
 import { configOf, configOfFile, failureOf } from './support.ts'
 
 const read = (line: string): ReturnType<typeof readHistoryRule> => readHistoryRule(line.split(' '))

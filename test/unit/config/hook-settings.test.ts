@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { readHookKeys } from '../../../server/config/hook-settings.ts'
 import { folderWith } from '../../support/folder.ts'
-import { settingsOf } from '../../support/settings.ts'
+import { settingsOf } from '../../support/core/settings.ts'
 
 const KEY = Buffer.alloc(32, 7)
 const SECRET = `whsec_${KEY.toString('base64')}`

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { loadConfig } from '../../../server/config/load.ts'
 import { configOf, configOfFile, failureOf } from './support.ts'
 import { folderWith } from '../../support/folder.ts'
-import { argvOf, settingsOf } from '../../support/settings.ts'
+import { argvOf, settingsOf } from '../../support/core/settings.ts'
 
 describe('sources', () => {
   test('later ones win: defaults, file, environment, command line', () => {

@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { readMetricsToken } from '../../../server/config/metrics-token.ts'
 import { folderWith } from '../../support/folder.ts'
-import { settingsOf } from '../../support/settings.ts'
+import { settingsOf } from '../../support/core/settings.ts'
 
 const TOKEN = 'canary-0123456789'
 

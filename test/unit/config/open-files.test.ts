@@ -7,7 +7,7 @@ import {
   openFilesLimit,
 } from '../../../server/config/open-files.ts'
 import { loadConfig } from '../../../server/config/load.ts'
-import { settingsOf } from '../../support/settings.ts'
+import { settingsOf } from '../../support/core/settings.ts'
 
 const DEFAULTS = { httpConnections: 1_024, adminConnections: 64, usesTls: false }
 

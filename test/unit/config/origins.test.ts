@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { originProblem, originRules } from '../../../server/config/origins.ts'
-import { settingsOf } from '../../support/settings.ts'
+import { settingsOf } from '../../support/core/settings.ts'
 
 describe('An entry of ws-allowed-origins', () => {
   test.each([

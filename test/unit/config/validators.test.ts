@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import { addValidators } from '../../../server/config/validators.ts'
 import { loadConfig } from '../../../server/config/load.ts'
-import { argvOf, settingsOf, type Directives } from '../../support/settings.ts'
-import { TestCore } from '../../support/test-core.ts'
+import { argvOf, settingsOf, type Directives } from '../../support/core/settings.ts'
+import { TestCore } from '../../support/core/test-core.ts'
 
 /** Checks a configuration as a start does. */
 function check(directives: Directives): void {

@@ -1,11 +1,11 @@
 import { afterEach, describe, expect, test, vi } from 'vitest'
-import { compareVersions } from '../../support/programs.ts'
+import { compareVersions } from '../../support/programs/programs.ts'
 import {
   escapeBytes,
   parseTranscript,
   splitWords,
   unescapeBytes,
-} from '../../support/transcript.ts'
+} from '../../support/oracle/transcript.ts'
 import { normalise } from '../../conformance/normalise.ts'
 import { withDeviation } from '../../conformance/differential.ts'
 

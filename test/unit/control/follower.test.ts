@@ -7,8 +7,8 @@ import {
 } from '../../../server/control/codec.ts'
 import type { CommitRequest } from '../../../server/control/control.ts'
 import type { LoggedEntry } from '../../../server/control/store.ts'
-import { FakePart, Fleet, type FleetGateway } from '../../support/control-fleet.ts'
-import { ENTRIES } from '../../support/model-store.ts'
+import { FakePart, Fleet, type FleetGateway } from '../../support/upstream/control-fleet.ts'
+import { ENTRIES } from '../../support/upstream/model-store.ts'
 
 const messageOf = (row: LogRow): Buffer => Buffer.from(encodeMessage(row), 'latin1')
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { Forgetting } from '../../../server/control/ledger/forgetting.ts'
 import { Ledger } from '../../../server/control/ledger/ledger.ts'
-import { FakePart } from '../../support/control-fleet.ts'
+import { FakePart } from '../../support/upstream/control-fleet.ts'
 
 test.each(['its replacement is uncommitted', 'a gateway joins', 'this gateway is behind'] as const)(
   'a dropped register stays at the upstream while %s',

@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest'
 import type { ControlEntry } from '../../../server/control/entry.ts'
 import type { NodeRecord } from '../../../server/control/membership/node.ts'
 import type { CommitAnswer, LoggedEntry } from '../../../server/control/store.ts'
-import { FakeClock } from '../../support/fake-clock.ts'
-import { ENTRIES, ModelServer, type ModelGateway } from '../../support/model-store.ts'
+import { FakeClock } from '../../support/core/fake-clock.ts'
+import { ENTRIES, ModelServer, type ModelGateway } from '../../support/upstream/model-store.ts'
 
 const server = (): ModelServer => new ModelServer(new FakeClock())
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { encodeAnswer, encodeQuestion, type Question } from '../../../server/control/question.ts'
-import { Fleet, type FleetGateway } from '../../support/control-fleet.ts'
+import { Fleet, type FleetGateway } from '../../support/upstream/control-fleet.ts'
 import type { PublishSpace } from '../../../server/pubsub/registry.ts'
 
 const ASK = '{respcast:model}:ask'

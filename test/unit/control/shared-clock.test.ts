@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest'
 import { SharedClock } from '../../../server/control/shared-clock.ts'
-import { FakeClock } from '../../support/fake-clock.ts'
+import { FakeClock } from '../../support/core/fake-clock.ts'
 
 /** A heartbeat that the upstream answers at once, and whose reply takes `delayMs`. */
 function beat(local: FakeClock, shared: SharedClock, timeMs: number, delayMs = 0) {

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest'
-import { Fleet, type FakePart } from '../../support/control-fleet.ts'
+import { Fleet, type FakePart } from '../../support/upstream/control-fleet.ts'
 
 test('a change at one gateway is in force at the others, and is answered when they have confirmed it', async () => {
   const fleet = new Fleet()

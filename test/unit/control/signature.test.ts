@@ -10,7 +10,7 @@ import {
   type Signature,
 } from '../../../server/control/signature.ts'
 import { folderWith } from '../../support/folder.ts'
-import { settingsOf } from '../../support/settings.ts'
+import { settingsOf } from '../../support/core/settings.ts'
 
 const [OLD, NEW] = ['o'.repeat(32), 'n'.repeat(32)]
 

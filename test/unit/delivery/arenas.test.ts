@@ -1,6 +1,6 @@
 import { describe, expect, test, vi } from 'vitest'
 import { ArenaPool } from '../../../server/delivery/arenas.ts'
-import { command, TestCore } from '../../support/test-core.ts'
+import { command, TestCore } from '../../support/core/test-core.ts'
 
 describe('A pool of arenas', () => {
   test('gives out at least as much as was asked for, in powers of two', () => {

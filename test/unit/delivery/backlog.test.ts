@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { Backlog } from '../../../server/delivery/backlog.ts'
-import { command, TestCore } from '../../support/test-core.ts'
+import { command, TestCore } from '../../support/core/test-core.ts'
 
 /** Messages of 256 bytes that one pass takes. */
 function accepted(waitingOutputs: number, receivers: number): number {

@@ -2,12 +2,12 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { DeflateBudget } from '../../../server/delivery/deflate-budget.ts'
 import { payloadOf } from '../../../server/delivery/segment.ts'
 import { ReplyWriter } from '../../../server/resp/reply-writer.ts'
-import { jsonText, noise, wireMessages, wireText } from '../../support/compression.ts'
-import { seededRandom } from '../../support/random.ts'
-import { push } from '../../support/resp-client.ts'
-import type { Directives } from '../../support/settings.ts'
-import { command, TestCore, type TestClient } from '../../support/test-core.ts'
-import { tokenFor } from '../../support/tokens.ts'
+import { jsonText, noise, wireMessages, wireText } from '../../support/wire/compression.ts'
+import { seededRandom } from '../../support/model/random.ts'
+import { push } from '../../support/wire/resp-client.ts'
+import type { Directives } from '../../support/core/settings.ts'
+import { command, TestCore, type TestClient } from '../../support/core/test-core.ts'
+import { tokenFor } from '../../support/token/tokens.ts'
 
 const TEXT = jsonText(2_048)
 const HUGE = jsonText(2_000_000)

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { deflate, deflatedFrame } from '../../../server/delivery/deflate.ts'
-import { jsonText, noise, wireMessages } from '../../support/compression.ts'
-import { cutAtRandom, seededRandom } from '../../support/random.ts'
+import { jsonText, noise, wireMessages } from '../../support/wire/compression.ts'
+import { cutAtRandom, seededRandom } from '../../support/model/random.ts'
 
 test.each(
   [0, 1, 65_535, 65_536, 200_000].flatMap(

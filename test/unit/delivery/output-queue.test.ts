@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { OutputQueue } from '../../../server/delivery/output-queue.ts'
 import { payloadOf, Segment, type Write } from '../../../server/delivery/segment.ts'
 import { messagePrefix } from '../../../server/resp/push.ts'
-import { newOutput } from '../../support/new-output.ts'
+import { newOutput } from '../../support/core/new-output.ts'
 
 const ME = newOutput()
 const PREFIX = messagePrefix(3, 'message', 'ch')

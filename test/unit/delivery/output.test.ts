@@ -3,7 +3,7 @@ import { CLOSES } from '../../../server/client/close.ts'
 import { Segment } from '../../../server/delivery/segment.ts'
 import { ReplyWriter } from '../../../server/resp/reply-writer.ts'
 import { encodePush } from '../../../server/resp/push.ts'
-import { command, TestCore } from '../../support/test-core.ts'
+import { command, TestCore } from '../../support/core/test-core.ts'
 
 const PUSH = encodePush(3, ['p'])
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { payloadOf, Segment } from '../../../server/delivery/segment.ts'
 import { Turn } from '../../../server/delivery/turn.ts'
-import { PoisonedArenas } from '../../support/poisoned-arenas.ts'
+import { PoisonedArenas } from '../../support/core/poisoned-arenas.ts'
 
 test('trimming recycles the segments that have been sent, and leaves queued ones open', () => {
   const arenas = new PoisonedArenas()

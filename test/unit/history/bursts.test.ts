@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { backendOf } from '../../../server/api/methods.ts'
 import { CLOSES } from '../../../server/client/close.ts'
-import { HistoryBed } from '../../support/history-bed.ts'
+import { HistoryBed } from '../../support/core/history-bed.ts'
 
 const MB = 1_048_576
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { HistoryBed } from '../../support/history-bed.ts'
+import { HistoryBed } from '../../support/core/history-bed.ts'
 
 function ticker(...rule: string[]) {
   const bed = new HistoryBed({ history: [['ticker:*', 'count', '1', 'conflate', '100', ...rule]] })

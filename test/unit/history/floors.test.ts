@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { Floors } from '../../../server/history/floors.ts'
-import { Dice } from '../../support/dice.ts'
-import { HistoryBed } from '../../support/history-bed.ts'
+import { Dice } from '../../support/model/dice.ts'
+import { HistoryBed } from '../../support/core/history-bed.ts'
 
 /** Long names fill the floors with few channels. */
 const job = (at) => `job:${at}`.padEnd(1_000, '.')

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { CLOSES } from '../../../server/client/close.ts'
-import { HistoryBed } from '../../support/history-bed.ts'
-import { command } from '../../support/test-core.ts'
-import { tokenFor } from '../../support/tokens.ts'
+import { HistoryBed } from '../../support/core/history-bed.ts'
+import { command } from '../../support/core/test-core.ts'
+import { tokenFor } from '../../support/token/tokens.ts'
 
 const RULE = ['room:*', 'count', '1000', 'bytes', '16mb', 'sender', 'yes']
 

@@ -4,11 +4,11 @@ import { historyNames } from '../../../server/history/upstream/names.ts'
 import { Policy } from '../../../server/history/upstream/policy.ts'
 import { Writer } from '../../../server/history/upstream/writer.ts'
 import type { RespValue } from '../../../shared/protocol/resp/types.ts'
-import { countOperations } from '../../support/count-operations.ts'
-import { HistoryBed } from '../../support/history-bed.ts'
-import type { Directives } from '../../support/settings.ts'
-import { command, type TestClient } from '../../support/test-core.ts'
-import { tokenFor } from '../../support/tokens.ts'
+import { countOperations } from '../../support/core/count-operations.ts'
+import { HistoryBed } from '../../support/core/history-bed.ts'
+import type { Directives } from '../../support/core/settings.ts'
+import { command, type TestClient } from '../../support/core/test-core.ts'
+import { tokenFor } from '../../support/token/tokens.ts'
 
 const USUAL = 40
 

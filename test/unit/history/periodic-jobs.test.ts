@@ -26,9 +26,9 @@ import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { payloadOf } from '../../../server/delivery/segment.ts'
 import { historyNames } from '../../../server/history/upstream/names.ts'
 import type { DataLinkUser } from '../../../server/upstream/data-link.ts'
-import { HistoryBed } from '../../support/history-bed.ts'
-import { TestCore } from '../../support/test-core.ts'
-import { tokenFor } from '../../support/tokens.ts'
+import { HistoryBed } from '../../support/core/history-bed.ts'
+import { TestCore } from '../../support/core/test-core.ts'
+import { tokenFor } from '../../support/token/tokens.ts'
 
 const FAILURE = new Error('injected')
 const fail = (): never => {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { prefixOf } from '../../../server/history/shares.ts'
-import { HistoryBed } from '../../support/history-bed.ts'
-import { tokenFor } from '../../support/tokens.ts'
+import { HistoryBed } from '../../support/core/history-bed.ts'
+import { tokenFor } from '../../support/token/tokens.ts'
 
 test.each([
   ['room:', 'room:7', undefined],

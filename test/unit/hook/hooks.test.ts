@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import { PeerLog } from '../../../server/base/log.ts'
 import { PublishHooks } from '../../../server/hook/hooks.ts'
-import { FakeClock } from '../../support/fake-clock.ts'
-import { recordedLog } from '../../support/recorded-log.ts'
-import { settingsOf } from '../../support/settings.ts'
+import { FakeClock } from '../../support/core/fake-clock.ts'
+import { recordedLog } from '../../support/core/recorded-log.ts'
+import { settingsOf } from '../../support/core/settings.ts'
 
 const LATE = { level: 'warn', hook: 'room:*' }
 

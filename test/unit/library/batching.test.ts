@@ -1,7 +1,7 @@
 import { getEventListeners } from 'node:events'
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { publish as operation } from '../../../shared/operations/publish.ts'
-import { Dice } from '../../support/dice.ts'
+import { Dice } from '../../support/model/dice.ts'
 import { after, backendOf, echoes, hangs, messagesOf, refuses, resets, works } from './bed.ts'
 
 beforeEach(() => void vi.useFakeTimers())

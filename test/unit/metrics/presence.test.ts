@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { takeCensus } from '../../../server/stats/census.ts'
 import { Metrics } from '../../../server/metrics/metrics.ts'
-import { TestCore } from '../../support/test-core.ts'
-import { tokenFor } from '../../support/tokens.ts'
+import { TestCore } from '../../support/core/test-core.ts'
+import { tokenFor } from '../../support/token/tokens.ts'
 
 test('INFO, the metrics and the client listings report members and watches', async () => {
   const core = new TestCore({ presence: [['room:*']] })

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { Metrics } from '../../../server/metrics/metrics.ts'
-import { HistoryBed } from '../../support/history-bed.ts'
-import { command, TestCore } from '../../support/test-core.ts'
-import { tokenFor } from '../../support/tokens.ts'
+import { HistoryBed } from '../../support/core/history-bed.ts'
+import { command, TestCore } from '../../support/core/test-core.ts'
+import { tokenFor } from '../../support/token/tokens.ts'
 
 async function scraped(core: TestCore): Promise<string[]> {
   return (await new Metrics(core).scrape()).split('\n')

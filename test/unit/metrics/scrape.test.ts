@@ -4,9 +4,9 @@ import { MEASUREMENTS } from '../../../server/stats/measurements/all.ts'
 import { Metrics } from '../../../server/metrics/metrics.ts'
 import { RESPCAST_VERSION } from '../../../server/base/version.ts'
 import { silentLog } from '../../../server/base/log.ts'
-import { TestCore } from '../../support/test-core.ts'
-import { coreWithControl, nodeRecord } from '../../support/fake-control.ts'
-import { SOME_FIGURES, SOME_LINKS, withUpstream } from '../../support/upstream-state.ts'
+import { TestCore } from '../../support/core/test-core.ts'
+import { coreWithControl, nodeRecord } from '../../support/upstream/fake-control.ts'
+import { SOME_FIGURES, SOME_LINKS, withUpstream } from '../../support/upstream/upstream-state.ts'
 
 function metricsOf(server: TestCore): Metrics {
   return new Metrics(server)

@@ -1,9 +1,9 @@
 import { expect, test, vi } from 'vitest'
 import { Expiries } from '../../../server/presence/expiries.ts'
 import type { LocalMember } from '../../../server/presence/store.ts'
-import { FakeClock } from '../../support/fake-clock.ts'
-import { TestCore } from '../../support/test-core.ts'
-import { tokenFor } from '../../support/tokens.ts'
+import { FakeClock } from '../../support/core/fake-clock.ts'
+import { TestCore } from '../../support/core/test-core.ts'
+import { tokenFor } from '../../support/token/tokens.ts'
 
 async function room() {
   const core = new TestCore({ presence: [['room:*']] })

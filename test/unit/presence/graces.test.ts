@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { TestCore } from '../../support/test-core.ts'
-import { tokenFor } from '../../support/tokens.ts'
+import { TestCore } from '../../support/core/test-core.ts'
+import { tokenFor } from '../../support/token/tokens.ts'
 
 function rooms() {
   const core = new TestCore({ presence: [['room:*']] })

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { LineClient } from '../../support/history-bed.ts'
-import { TestCore } from '../../support/test-core.ts'
-import { tokenFor } from '../../support/tokens.ts'
+import { LineClient } from '../../support/core/history-bed.ts'
+import { TestCore } from '../../support/core/test-core.ts'
+import { tokenFor } from '../../support/token/tokens.ts'
 
 function room() {
   const core = new TestCore({ presence: [['room:*']], 'ws-revocation': 'unsubscribe' })

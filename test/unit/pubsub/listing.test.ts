@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { Metrics } from '../../../server/metrics/metrics.ts'
 import { WINDOW_MS } from '../../../server/stats/activity.ts'
-import { HistoryBed, type LineClient } from '../../support/history-bed.ts'
+import { HistoryBed, type LineClient } from '../../support/core/history-bed.ts'
 
 /** `room:1` has a subscriber and two followers, and `room:2` only a follower. */
 function rooms(): {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { SAMPLES_PER_STRIDE, TrafficMeter } from '../../../server/pubsub/meter.ts'
-import { seededRandom } from '../../support/random.ts'
+import { seededRandom } from '../../support/model/random.ts'
 
 test('light traffic is counted exactly, each space apart', () => {
   const meter = new TrafficMeter(seededRandom(1))

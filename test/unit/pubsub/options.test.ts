@@ -7,9 +7,9 @@ import type { Logger } from '../../../server/base/log.ts'
 import { Registry } from '../../../server/pubsub/registry.ts'
 import { type Overlay, type Subscriber, Subscriptions } from '../../../server/pubsub/subscriber.ts'
 import { payloadOf } from '../../../server/delivery/segment.ts'
-import { newOutput } from '../../support/new-output.ts'
-import { settingsOf } from '../../support/settings.ts'
-import { FakeClock } from '../../support/fake-clock.ts'
+import { newOutput } from '../../support/core/new-output.ts'
+import { settingsOf } from '../../support/core/settings.ts'
+import { FakeClock } from '../../support/core/fake-clock.ts'
 
 interface Line {
   readonly fields: unknown

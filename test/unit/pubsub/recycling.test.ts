@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { CLOSES } from '../../../server/client/close.ts'
 import { payloadOf } from '../../../server/delivery/segment.ts'
-import { TestCore, type TestClient } from '../../support/test-core.ts'
+import { TestCore, type TestClient } from '../../support/core/test-core.ts'
 
 /** Two subscribers of `c` on a server whose memory for messages is overwritten when it comes back. */
 function example() {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { splitInline } from '../../../server/resp/inline.ts'
-import { testEachCut } from '../../support/each-cut.ts'
-import { parseRequests } from '../../support/parse-requests.ts'
+import { testEachCut } from '../../support/core/each-cut.ts'
+import { parseRequests } from '../../support/core/parse-requests.ts'
 
 describe('An inline command', () => {
   const rows: [name: string, line: string, args: string[]][] = [

@@ -2,7 +2,7 @@ import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { describe, expect, test, vi } from 'vitest'
 import { ByteAccumulator, RequestParser } from '../../../server/resp/request-parser.ts'
-import { TCP_LIMITS } from '../../support/parse-requests.ts'
+import { TCP_LIMITS } from '../../support/core/parse-requests.ts'
 
 /** Runs the garbage collector. */
 function collectGarbage(): void {

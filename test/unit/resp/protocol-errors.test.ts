@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import type { RequestLimits } from '../../../server/resp/request-parser.ts'
-import { testEachCut } from '../../support/each-cut.ts'
-import { parseRequests, TCP_LIMITS } from '../../support/parse-requests.ts'
+import { testEachCut } from '../../support/core/each-cut.ts'
+import { parseRequests, TCP_LIMITS } from '../../support/core/parse-requests.ts'
 
 /** Checks that a stream ends in this error after `PING`, however it is cut. */
 function testError(

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { RequestParser } from '../../../server/resp/request-parser.ts'
-import { testEachCut } from '../../support/each-cut.ts'
-import { parseRequests, TCP_LIMITS } from '../../support/parse-requests.ts'
+import { testEachCut } from '../../support/core/each-cut.ts'
+import { parseRequests, TCP_LIMITS } from '../../support/core/parse-requests.ts'
 
 /** Checks that a stream holds these requests, however it is cut. */
 function testRequests(name: string, stream: string, requests: string[][]): void {

@@ -2,7 +2,7 @@ import { describe, expect, test, vi } from 'vitest'
 import { clientMemory } from '../../../server/client/describe.ts'
 import { takeCensus } from '../../../server/stats/census.ts'
 import { Metrics } from '../../../server/metrics/metrics.ts'
-import { TestCore } from '../../support/test-core.ts'
+import { TestCore } from '../../support/core/test-core.ts'
 
 function openServer(): TestCore {
   const server = new TestCore()

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { infoText } from '../../../server/command/server/info.ts'
-import { command, TestCore } from '../../support/test-core.ts'
+import { command, TestCore } from '../../support/core/test-core.ts'
 
 function fields(server: TestCore, section: string): Map<string, string> {
   const lines = infoText(server, [section]).split('\r\n')

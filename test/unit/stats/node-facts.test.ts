@@ -6,8 +6,8 @@ import {
   type Bound,
   type NodeAddresses,
 } from '../../../server/stats/node-facts.ts'
-import { settingsOf, type Directives } from '../../support/settings.ts'
-import { TestCore } from '../../support/test-core.ts'
+import { settingsOf, type Directives } from '../../support/core/settings.ts'
+import { TestCore } from '../../support/core/test-core.ts'
 
 const NOWHERE = { resp: [], http: [], admin: [] }
 

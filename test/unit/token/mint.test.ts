@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { mintToken } from '../../../server/token/mint.ts'
 import { MINT_FLAGS, readMintFlags } from '../../../server/cli/token/mint-flags.ts'
-import { FakeClock } from '../../support/fake-clock.ts'
+import { FakeClock } from '../../support/core/fake-clock.ts'
 import {
   AUD,
   ISS,
@@ -10,7 +10,7 @@ import {
   testAuthenticator,
   testIssuer,
   userOf,
-} from '../../support/tokens.ts'
+} from '../../support/token/tokens.ts'
 
 const defaults = { iss: ISS, aud: AUD, claim: 'respcast' }
 

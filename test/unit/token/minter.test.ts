@@ -6,11 +6,11 @@ import {
   type MinterOptions,
   type MintRequest,
 } from '../../../server/token/minter.ts'
-import { FakeClock } from '../../support/fake-clock.ts'
+import { FakeClock } from '../../support/core/fake-clock.ts'
 import { folderWith } from '../../support/folder.ts'
-import { AUD, ISS, NOW, SECRET, testAuthenticator, testIssuer } from '../../support/tokens.ts'
+import { AUD, ISS, NOW, SECRET, testAuthenticator, testIssuer } from '../../support/token/tokens.ts'
 import { join } from 'node:path'
-import { inherited } from '../../support/inherited.ts'
+import { inherited } from '../../support/client/inherited.ts'
 
 const clock = new FakeClock(NOW * 1000)
 const OPTIONS: MinterOptions = { issuer: ISS, audience: AUD, secret: SECRET }

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { plainName } from '../../../shared/token/text.ts'
-import { payload, testAuthenticator, token } from '../../support/tokens.ts'
+import { payload, testAuthenticator, token } from '../../support/token/tokens.ts'
 
 /** Zero width, bidi, byte order mark, soft hyphen, tag, blank letter, line separator, control. */
 const HIDDEN = [

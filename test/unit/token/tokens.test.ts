@@ -15,10 +15,10 @@ import {
   tokenBy,
   type IssuerChanges,
   userOf,
-} from '../../support/tokens.ts'
+} from '../../support/token/tokens.ts'
 import { fromShop, login, maySubscribe, OTHER, refusal, shop, type Tested } from './support/shop.ts'
 import { folderWith } from '../../support/folder.ts'
-import { verifyLater } from '../../support/verify-later.ts'
+import { verifyLater } from '../../support/token/verify-later.ts'
 
 describe('issuers that change under a running server', () => {
   test('a candidate that cannot be used changes nothing', async () => {

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest'
 import { openingsOf, thisMachine } from '../../../server/cli/openings.ts'
 import { ArgumentList } from '../../../server/resp/request.ts'
-import { recordedLog } from '../../support/recorded-log.ts'
-import type { Directives } from '../../support/settings.ts'
-import { TestCore } from '../../support/test-core.ts'
-import { CATALOG, tokenFor } from '../../support/tokens.ts'
+import { recordedLog } from '../../support/core/recorded-log.ts'
+import type { Directives } from '../../support/core/settings.ts'
+import { TestCore } from '../../support/core/test-core.ts'
+import { CATALOG, tokenFor } from '../../support/token/tokens.ts'
 
 describe('--check and the log at startup', () => {
   test.each<[Directives, string, string]>([

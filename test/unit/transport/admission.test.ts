@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { hostAndPort } from '../../../server/base/addresses.ts'
 import type { Client } from '../../../server/client/client.ts'
 import { CLOSES } from '../../../server/client/close.ts'
-import { TestCore, type ConnectOptions } from '../../support/test-core.ts'
+import { TestCore, type ConnectOptions } from '../../support/core/test-core.ts'
 
 /** Admits connections of these addresses over WebSocket. @returns Why each was rejected, or undefined. */
 function admit(core: TestCore, ...addresses: readonly string[]) {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { ValueSink } from '../../../server/transport/caller.ts'
-import { busyScheduler } from '../../support/scheduler.ts'
+import { busyScheduler } from '../../support/core/scheduler.ts'
 
 test('parses a short reply at once and a long one in slices, all in order and before the end', async () => {
   const { scheduler, iterations } = busyScheduler()

@@ -1,8 +1,8 @@
 import { describe, expect, test, vi } from 'vitest'
 import { CLOSES } from '../../../server/client/close.ts'
 import { Connection } from '../../../server/transport/connection.ts'
-import { command, TestCore, type ConnectOptions } from '../../support/test-core.ts'
-import type { Directives } from '../../support/settings.ts'
+import { command, TestCore, type ConnectOptions } from '../../support/core/test-core.ts'
+import type { Directives } from '../../support/core/settings.ts'
 
 /** A second connection of a client of its own, driven by the test itself. */
 function open(options: ConnectOptions = {}, directives: Directives = {}, login?: Promise<void>) {

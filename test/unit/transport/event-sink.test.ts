@@ -4,7 +4,7 @@ import { CLOSES, closeWith } from '../../../server/client/close.ts'
 import { encodePush } from '../../../server/resp/push.ts'
 import { tokenPushes } from '../../../server/token/session/pushes.ts'
 import { EventSink } from '../../../server/transport/event-sink.ts'
-import { socketPair } from '../../support/socket-pair.ts'
+import { socketPair } from '../../support/network/socket-pair.ts'
 
 /** A sink, and all that its peer has received once the sink has ended. */
 async function sinkAndPeer(): Promise<{ sink: EventSink; received: () => Promise<string> }> {

@@ -5,9 +5,9 @@ import { EventStream } from '../../../server/transport/event-stream.ts'
 import { KeepAlive } from '../../../server/transport/keep-alive.ts'
 import { connectCaller } from '../../../server/transport/reception.ts'
 import { isError } from '../../../shared/protocol/resp/types.ts'
-import { coreWithUpstream } from '../../support/fake-broker.ts'
-import { socketPair } from '../../support/socket-pair.ts'
-import { TestCore } from '../../support/test-core.ts'
+import { coreWithUpstream } from '../../support/upstream/fake-broker.ts'
+import { socketPair } from '../../support/network/socket-pair.ts'
+import { TestCore } from '../../support/core/test-core.ts'
 
 /** A stream whose client is logged in as a user with these rules, and what its peer has received so far. */
 async function streamOf(server: TestCore, rules = '+subscribe +psubscribe &*') {

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import { KeepAlive, type Pingable } from '../../../server/transport/keep-alive.ts'
-import { settingsOf } from '../../support/settings.ts'
-import { FakeClock } from '../../support/fake-clock.ts'
-import { testScheduler } from '../../support/scheduler.ts'
+import { settingsOf } from '../../support/core/settings.ts'
+import { FakeClock } from '../../support/core/fake-clock.ts'
+import { testScheduler } from '../../support/core/scheduler.ts'
 
 /** A peer that answers pings or not, and what happened to it. */
 function peerOf(clock: FakeClock, answers: boolean): Pingable & { readonly events: string[] } {

@@ -4,10 +4,10 @@ import { expect, test } from 'vitest'
 import { PeerLog } from '../../../server/base/log.ts'
 import { ProxyHeaders } from '../../../server/transport/proxy-headers.ts'
 import type { ByteReader } from '../../../server/transport/raw-socket.ts'
-import { FakeClock } from '../../support/fake-clock.ts'
-import { headerFor, LOCAL_HEADER } from '../../support/proxy-header.ts'
-import { recordedLog } from '../../support/recorded-log.ts'
-import { settingsOf } from '../../support/settings.ts'
+import { FakeClock } from '../../support/core/fake-clock.ts'
+import { headerFor, LOCAL_HEADER } from '../../support/wire/proxy-header.ts'
+import { recordedLog } from '../../support/core/recorded-log.ts'
+import { settingsOf } from '../../support/core/settings.ts'
 
 /** An accepted socket of a proxy. */
 function socketFrom(remoteAddress: string) {

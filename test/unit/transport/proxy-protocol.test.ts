@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { parseProxyHeader } from '../../../server/transport/proxy-protocol.ts'
-import { binaryHeader, headerFor, LOCAL_HEADER } from '../../support/proxy-header.ts'
+import { binaryHeader, headerFor, LOCAL_HEADER } from '../../support/wire/proxy-header.ts'
 
 const line = (text: string) => Buffer.from(text, 'latin1')
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { RoundRobin } from '../../../server/transport/round-robin.ts'
-import { FakeClock } from '../../support/fake-clock.ts'
-import { command, ManualTurn, TestCore } from '../../support/test-core.ts'
+import { FakeClock } from '../../support/core/fake-clock.ts'
+import { command, ManualTurn, TestCore } from '../../support/core/test-core.ts'
 
 /** Participants that note their names, and wait again so many times. */
 function round(msOfEach = 0) {

@@ -2,9 +2,9 @@ import { symlinkSync, copyFileSync, mkdirSync, readFileSync, writeFileSync } fro
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { isPeerAllowed, tlsOptions } from '../../../server/transport/tls.ts'
-import { makeCertificates, type Certificates } from '../../support/certificates.ts'
+import { makeCertificates, type Certificates } from '../../support/network/certificates.ts'
 import { folderWith } from '../../support/folder.ts'
-import { settingsOf, type Directives } from '../../support/settings.ts'
+import { settingsOf, type Directives } from '../../support/core/settings.ts'
 
 let certificates: Certificates
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { UpgradeBatches } from '../../../server/transport/upgrade-batches.ts'
-import { TestCore } from '../../support/test-core.ts'
+import { TestCore } from '../../support/core/test-core.ts'
 
 function setUp(costMs = 0) {
   const { scheduler, clock, turn } = new TestCore()

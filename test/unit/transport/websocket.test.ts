@@ -9,7 +9,7 @@ import {
   WebSocketSink,
   type ServedWebSocket,
 } from '../../../server/transport/websocket.ts'
-import { command, TestCore } from '../../support/test-core.ts'
+import { command, TestCore } from '../../support/core/test-core.ts'
 
 /** A WebSocket of ws as far as it is used: it notes what it is told. */
 class FakeWebSocket extends EventEmitter {

@@ -15,8 +15,8 @@ import {
   NODE,
   pushOf,
   type FakeSocket,
-} from '../../support/fake-node.ts'
-import { recordedLog } from '../../support/recorded-log.ts'
+} from '../../support/upstream/fake-node.ts'
+import { recordedLog } from '../../support/core/recorded-log.ts'
 
 const OTHER = { host: '::1', port: 7001 }
 

@@ -2,9 +2,9 @@ import { expect, test } from 'vitest'
 import { checkUpstream } from '../../../server/cli/doctor/server-checks.ts'
 import { HazardWatch } from '../../../server/upstream/hazard-watch.ts'
 import { hazardsOf, tenantOf } from '../../../server/upstream/hazards.ts'
-import { FakeClock } from '../../support/fake-clock.ts'
-import { recordedLog } from '../../support/recorded-log.ts'
-import { settingsOf } from '../../support/settings.ts'
+import { FakeClock } from '../../support/core/fake-clock.ts'
+import { recordedLog } from '../../support/core/recorded-log.ts'
+import { settingsOf } from '../../support/core/settings.ts'
 
 const tenantWith = (directives = {}) =>
   tenantOf(settingsOf({ upstream: 'redis://127.0.0.1', ...directives }), false)

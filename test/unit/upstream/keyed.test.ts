@@ -5,7 +5,7 @@ import { isError } from '../../../shared/protocol/resp/types.ts'
 import { KeyedConnection } from '../../../server/upstream/keyed.ts'
 import { scriptOf } from '../../../server/upstream/script.ts'
 import { nodeText, type Node } from '../../../server/upstream/node.ts'
-import { FakeNetwork, NODE, type FakeSocket } from '../../support/fake-node.ts'
+import { FakeNetwork, NODE, type FakeSocket } from '../../support/upstream/fake-node.ts'
 
 const OTHER: Node = { host: '10.0.0.2', port: 7002 }
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { MemoryBudget } from '../../../server/upstream/memory-budget.ts'
-import { recordedLog } from '../../support/recorded-log.ts'
-import { TestCore } from '../../support/test-core.ts'
+import { recordedLog } from '../../support/core/recorded-log.ts'
+import { TestCore } from '../../support/core/test-core.ts'
 
 const MB = 1_048_576
 

@@ -3,8 +3,8 @@ import { RespProtocolError } from '../../../shared/protocol/resp/error.ts'
 import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import type { Payload } from '../../../server/delivery/segment.ts'
 import { LinkReader } from '../../../server/upstream/reader.ts'
-import { testEachCut } from '../../support/each-cut.ts'
-import { bulk, pushOf } from '../../support/fake-node.ts'
+import { testEachCut } from '../../support/core/each-cut.ts'
+import { bulk, pushOf } from '../../support/upstream/fake-node.ts'
 
 type Read = readonly ['message', string, string, string, string] | readonly ['value', RespValue]
 

@@ -2,8 +2,8 @@ import { expect, test } from 'vitest'
 import { PasswordWatch } from '../../../server/upstream/password-watch.ts'
 import { Source } from '../../../server/broker/redis/source.ts'
 import { SubscriberLink } from '../../../server/broker/redis/subscriber-link.ts'
-import { FakeNetwork, NODE, pushOf } from '../../support/fake-node.ts'
-import { recordedLog } from '../../support/recorded-log.ts'
+import { FakeNetwork, NODE, pushOf } from '../../support/upstream/fake-node.ts'
+import { recordedLog } from '../../support/core/recorded-log.ts'
 
 /** An open subscriber link, whose replies are the hardest to tell apart. */
 function openLink() {

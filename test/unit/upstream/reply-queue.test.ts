@@ -3,7 +3,7 @@ import { payloadOf } from '../../../server/delivery/segment.ts'
 import { Connection } from '../../../server/upstream/connection.ts'
 import { textOf } from '../../../server/upstream/replies.ts'
 import type { Reply } from '../../../server/upstream/reply-queue.ts'
-import { FakeNetwork, NODE } from '../../support/fake-node.ts'
+import { FakeNetwork, NODE } from '../../support/upstream/fake-node.ts'
 
 function commandLink() {
   const network = new FakeNetwork()

@@ -9,10 +9,10 @@ import {
   upstreamOf,
   upstreamTls,
 } from '../../../server/upstream/settings.ts'
-import { makeCertificates, type Certificates } from '../../support/certificates.ts'
+import { makeCertificates, type Certificates } from '../../support/network/certificates.ts'
 import { folderWith } from '../../support/folder.ts'
-import { settingsOf, type Directives } from '../../support/settings.ts'
-import { TestCore } from '../../support/test-core.ts'
+import { settingsOf, type Directives } from '../../support/core/settings.ts'
+import { TestCore } from '../../support/core/test-core.ts'
 
 const PLAIN = { upstream: 'redis://127.0.0.1' }
 const SECURE = { upstream: 'rediss://127.0.0.1' }

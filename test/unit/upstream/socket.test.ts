@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net'
 import { createServer, type TLSSocket } from 'node:tls'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { openSocket } from '../../../server/upstream/socket.ts'
-import { makeCertificates, type Certificates } from '../../support/certificates.ts'
+import { makeCertificates, type Certificates } from '../../support/network/certificates.ts'
 
 let certificates: Certificates | undefined
 

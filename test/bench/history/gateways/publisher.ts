@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { connectRaw, type RawClient } from '../../../support/resp-client.ts'
+import { connectRaw, type RawClient } from '../../../support/wire/resp-client.ts'
 import { waitUntil } from '../../../support/topologies/ask-node.ts'
 import type { Node } from '../../../support/topologies/node.ts'
 import { STATE, stateField } from './fleet.ts'

@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { RespReader } from '../../../../shared/protocol/resp/reader.ts'
 import { isError, isPush, type RespValue } from '../../../../shared/protocol/resp/types.ts'
-import { encodeCommand } from '../../../support/resp-client.ts'
+import { encodeCommand } from '../../../support/wire/resp-client.ts'
 import { textOf, waitUntil } from '../../../support/topologies/ask-node.ts'
 
 /** A follower or plain subscriber over TCP that counts a publisher's messages as they arrive. It ends with its gateway. */

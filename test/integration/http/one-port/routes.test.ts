@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { basic } from '../../../support/api-client.ts'
-import { opener } from '../../../support/opened.ts'
+import { basic } from '../../../support/wire/api-client.ts'
+import { opener } from '../../../support/wire/opened.ts'
 
 const open = opener()
 

@@ -4,9 +4,9 @@ import { join } from 'node:path'
 import { fastify } from 'fastify'
 import { describe, expect, test } from 'vitest'
 import { respcast } from '../../../../server/embed.ts'
-import { workingFolder } from '../../../support/attached.ts'
+import { workingFolder } from '../../../support/application/attached.ts'
 import { folderWith } from '../../../support/folder.ts'
-import { opener } from '../../../support/opened.ts'
+import { opener } from '../../../support/wire/opened.ts'
 
 const open = opener()
 

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { systemClock } from '../../../../server/base/clock.ts'
 import { folderWith } from '../../../support/folder.ts'
-import { opener } from '../../../support/opened.ts'
+import { opener } from '../../../support/wire/opened.ts'
 
 const open = opener()
 

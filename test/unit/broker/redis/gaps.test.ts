@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import type { Gap } from '../../../../server/broker/broker.ts'
 import { Gaps } from '../../../../server/broker/redis/gaps.ts'
 import { Source } from '../../../../server/broker/redis/source.ts'
-import { FakeClock } from '../../../support/fake-clock.ts'
+import { FakeClock } from '../../../support/core/fake-clock.ts'
 
 const START = 1_700_000_000_000
 

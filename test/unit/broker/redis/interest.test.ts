@@ -3,8 +3,8 @@ import type { Space } from '../../../../server/pubsub/subscriber.ts'
 import { Interest } from '../../../../server/broker/redis/interest.ts'
 import { SubscriberLink } from '../../../../server/broker/redis/subscriber-link.ts'
 import type { Source } from '../../../../server/broker/redis/source.ts'
-import { FakeNetwork, NODE, pushOf, type FakeSocket } from '../../../support/fake-node.ts'
-import { TestCore, type TestClient } from '../../../support/test-core.ts'
+import { FakeNetwork, NODE, pushOf, type FakeSocket } from '../../../support/upstream/fake-node.ts'
+import { TestCore, type TestClient } from '../../../support/core/test-core.ts'
 
 const TIMEOUT = 'TRYAGAIN the upstream does not confirm the subscription'
 

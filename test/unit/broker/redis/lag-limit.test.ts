@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { messagesOf, ModelGateway } from '../../../support/model-upstream.ts'
-import { TestCore } from '../../../support/test-core.ts'
+import { messagesOf, ModelGateway } from '../../../support/upstream/model-upstream.ts'
+import { TestCore } from '../../../support/core/test-core.ts'
 
 const STEP_MS = 10
 

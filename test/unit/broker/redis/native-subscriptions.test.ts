@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest'
 import { fixedNode } from '../../../../server/upstream/topology/authority.ts'
 import type { UpstreamSubscriptions } from '../../../../server/upstream/control-line.ts'
-import { ControlRecorder } from '../../../support/control-recorder.ts'
-import { NODE } from '../../../support/fake-node.ts'
-import { ModelGateway } from '../../../support/model-upstream.ts'
-import { recordedLog } from '../../../support/recorded-log.ts'
-import type { Directives } from '../../../support/settings.ts'
+import { ControlRecorder } from '../../../support/upstream/control-recorder.ts'
+import { NODE } from '../../../support/upstream/fake-node.ts'
+import { ModelGateway } from '../../../support/upstream/model-upstream.ts'
+import { recordedLog } from '../../../support/core/recorded-log.ts'
+import type { Directives } from '../../../support/core/settings.ts'
 
 /** A gateway that serves. */
 function serving(directives: Directives = {}) {

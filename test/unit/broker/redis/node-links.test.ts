@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { ModelGateway, messagesOf, type Peer } from '../../../support/model-upstream.ts'
+import { ModelGateway, messagesOf, type Peer } from '../../../support/upstream/model-upstream.ts'
 
 const BEACON = /^\{respcast:.*\}:beacon$/
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { ModelGateway } from '../../../support/model-upstream.ts'
-import { recordedLog } from '../../../support/recorded-log.ts'
+import { ModelGateway } from '../../../support/upstream/model-upstream.ts'
+import { recordedLog } from '../../../support/core/recorded-log.ts'
 
 const ABORTED = 'ERR not published: the upstream rejected another command of the transaction'
 const DISCARDED = 'EXECABORT Transaction discarded because of previous errors.'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { MARK, Rinse } from '../../../../server/broker/redis/rinse.ts'
-import { FakeClock } from '../../../support/fake-clock.ts'
+import { FakeClock } from '../../../support/core/fake-clock.ts'
 
 /** A wait for the marks of so many nodes. */
 function rinse(nodes: number, leastMs = 0) {

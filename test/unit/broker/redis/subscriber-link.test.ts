@@ -3,7 +3,7 @@ import type { RespValue } from '../../../../shared/protocol/resp/types.ts'
 import { Source } from '../../../../server/broker/redis/source.ts'
 import { SubscriberLink } from '../../../../server/broker/redis/subscriber-link.ts'
 import type { Space } from '../../../../server/pubsub/subscriber.ts'
-import { FakeNetwork, NODE, pushOf, type FakeSocket } from '../../../support/fake-node.ts'
+import { FakeNetwork, NODE, pushOf, type FakeSocket } from '../../../support/upstream/fake-node.ts'
 
 /** A subscriber link that is up, sources of its user, and what it was told of them. */
 class Links {

@@ -4,9 +4,9 @@ import { fixedNode, type Authority } from '../../../../server/upstream/topology/
 import type { ControlLine } from '../../../../server/upstream/control-line.ts'
 import type { Node } from '../../../../server/upstream/node.ts'
 import { silentLog } from '../../../../server/base/log.ts'
-import { ControlRecorder } from '../../../support/control-recorder.ts'
-import { NODE } from '../../../support/fake-node.ts'
-import { messagesOf, ModelGateway } from '../../../support/model-upstream.ts'
+import { ControlRecorder } from '../../../support/upstream/control-recorder.ts'
+import { NODE } from '../../../support/upstream/fake-node.ts'
+import { messagesOf, ModelGateway } from '../../../support/upstream/model-upstream.ts'
 
 const CTL = '{respcast:test}:ctl'
 const OTHER: Node = { host: '10.0.0.2', port: 6379 }

@@ -4,7 +4,7 @@ import { check } from '../../../chaos/checker/checker.ts'
 import { PayloadWriter, payloadOf } from '../../../chaos/checker/payload.ts'
 import { Recorder } from '../../../chaos/checker/recorder.ts'
 import { Tape } from '../../../chaos/checker/tape.ts'
-import { encodeCommand, push } from '../../../support/resp-client.ts'
+import { encodeCommand, push } from '../../../support/wire/resp-client.ts'
 
 const LANES = [
   { space: 'channel', channel: 'a\xff' },

@@ -6,7 +6,7 @@ import { init } from '../../../../server/cli/starter/init.ts'
 import { tokenCommand } from '../../../../server/cli/token/token.ts'
 import { folderWith } from '../../../support/folder.ts'
 import { ROOT, runHere } from '../../../support/process.ts'
-import { TestCore } from '../../../support/test-core.ts'
+import { TestCore } from '../../../support/core/test-core.ts'
 
 const initIn = (cwd: string, ...args: string[]) => runHere(cwd, () => Promise.resolve(init(args)))
 const MINT = ['mint', 'respcast.conf', '--sub', '42', '--role', 'member']

@@ -5,8 +5,8 @@ import { tokenCommand } from '../../../../server/cli/token/token.ts'
 import { effectiveChannels, reviewWarnings } from '../../../../server/cli/token/review.ts'
 import { folderWith } from '../../../support/folder.ts'
 import { runHere } from '../../../support/process.ts'
-import { TestCore } from '../../../support/test-core.ts'
-import { SECRET, tokenFor } from '../../../support/tokens.ts'
+import { TestCore } from '../../../support/core/test-core.ts'
+import { SECRET, tokenFor } from '../../../support/token/tokens.ts'
 
 const token = (cwd: string, ...args: string[]) => runHere(cwd, () => tokenCommand(args))
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { explanationText, questionOf } from '../../../../server/cli/token/token.ts'
 import { EXPLANATION_FIELDS, type Explanation } from '../../../../server/token/explain/explain.ts'
-import { TestCore } from '../../../support/test-core.ts'
+import { TestCore } from '../../../support/core/test-core.ts'
 
 describe('A command that is to be explained', () => {
   const core = new TestCore()

@@ -5,8 +5,8 @@ import { warnAboutRemovedWorkers } from '../../../../server/cli/workers/removed-
 import { workerPath } from '../../../../server/storage/worker-path.ts'
 import { lineOfEntry, LOG_HEADER, type LogEntry } from '../../../../server/token/revoke/log.ts'
 import { folderWith } from '../../../support/folder.ts'
-import { recordedLog } from '../../../support/recorded-log.ts'
-import { revocationOrder } from '../../../support/tokens.ts'
+import { recordedLog } from '../../../support/core/recorded-log.ts'
+import { revocationOrder } from '../../../support/token/tokens.ts'
 
 function revoke(id: number, expiresAtMs = 2_000): LogEntry {
   const record = { ...revocationOrder({ expiresAtMs }), id, by: 'admin', atMs: 0, hit: 0 }

@@ -3,8 +3,8 @@ import { silentLog } from '../../../../server/base/log.ts'
 import { Backoff } from '../../../../server/cli/workers/backoff.ts'
 import type { ToWorker } from '../../../../server/cli/workers/messages.ts'
 import { Supervisor, type WorkerEvents } from '../../../../server/cli/workers/supervisor.ts'
-import { FakeClock } from '../../../support/fake-clock.ts'
-import { nextTurn } from '../../../support/opened.ts'
+import { FakeClock } from '../../../support/core/fake-clock.ts'
+import { nextTurn } from '../../../support/wire/opened.ts'
 
 interface Fork extends WorkerEvents {
   readonly index: number

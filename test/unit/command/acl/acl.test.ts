@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { CATEGORIES } from '../../../../server/acl/categories.ts'
-import { TestCore } from '../../../support/test-core.ts'
-import { parseReply, stringsOf } from '../../../support/transcript-values.ts'
+import { TestCore } from '../../../support/core/test-core.ts'
+import { parseReply, stringsOf } from '../../../support/oracle/transcript-values.ts'
 
 const ask = (...args: string[]): string => new TestCore().connect().send('ACL', ...args)
 

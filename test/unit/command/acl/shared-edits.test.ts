@@ -1,10 +1,10 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { COMMITTED, coreWithControl } from '../../../support/fake-control.ts'
+import { COMMITTED, coreWithControl } from '../../../support/upstream/fake-control.ts'
 import { folderWith } from '../../../support/folder.ts'
-import type { Directives } from '../../../support/settings.ts'
-import { command } from '../../../support/test-core.ts'
+import type { Directives } from '../../../support/core/settings.ts'
+import { command } from '../../../support/core/test-core.ts'
 
 /** An administrator of one of several gateways. */
 function gateway(directives: Directives = {}) {

@@ -1,9 +1,9 @@
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { FakeControl } from '../../../support/fake-control.ts'
+import { FakeControl } from '../../../support/upstream/fake-control.ts'
 import { folderWith } from '../../../support/folder.ts'
-import { recordedLog } from '../../../support/recorded-log.ts'
-import { TestCore } from '../../../support/test-core.ts'
+import { recordedLog } from '../../../support/core/recorded-log.ts'
+import { TestCore } from '../../../support/core/test-core.ts'
 
 const USERS = `user ops on >pw +@all
 user backend on >pw +@all

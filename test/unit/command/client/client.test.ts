@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { command, TestCore, type TestClient } from '../../../support/test-core.ts'
+import { command, TestCore, type TestClient } from '../../../support/core/test-core.ts'
 
 const MESSAGE = '>3\r\n$7\r\nmessage\r\n$2\r\nch\r\n$2\r\nhi\r\n'
 

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
 import { IDS_PER_NODE } from '../../../../shared/base/id.ts'
 import { readKill } from '../../../../server/client/shared-kills.ts'
-import { coreWithControl } from '../../../support/fake-control.ts'
-import { command, TestCore, type TestClient } from '../../../support/test-core.ts'
-import { tokenFor } from '../../../support/tokens.ts'
+import { coreWithControl } from '../../../support/upstream/fake-control.ts'
+import { command, TestCore, type TestClient } from '../../../support/core/test-core.ts'
+import { tokenFor } from '../../../support/token/tokens.ts'
 
 /** An administrator and four others: a subscriber, one on a Unix socket, one who is `ann`, a browser. */
 async function crowd() {

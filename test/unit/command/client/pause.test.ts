@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { command, TestCore, type TestClient } from '../../../support/test-core.ts'
+import { command, TestCore, type TestClient } from '../../../support/core/test-core.ts'
 
 /** Lets promises that are settled go on. */
 async function settle(client: TestClient): Promise<string> {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { CLOSES } from '../../../../server/client/close.ts'
-import { TestCore, type TestClient } from '../../../support/test-core.ts'
+import { TestCore, type TestClient } from '../../../support/core/test-core.ts'
 
 const OFF =
   '%3\r\n$5\r\nflags\r\n~1\r\n$3\r\noff\r\n$8\r\nredirect\r\n:-1\r\n$8\r\nprefixes\r\n*0\r\n'

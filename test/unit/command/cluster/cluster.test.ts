@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import type { Directives } from '../../../support/settings.ts'
-import { TestCore, type ConnectOptions, type TestClient } from '../../../support/test-core.ts'
+import type { Directives } from '../../../support/core/settings.ts'
+import { TestCore, type ConnectOptions, type TestClient } from '../../../support/core/test-core.ts'
 
 const NODE_ID = 'a'.repeat(40)
 const SHARD_ID = 'b'.repeat(40)

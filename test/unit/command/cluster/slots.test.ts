@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { TestCore, type TestClient } from '../../../support/test-core.ts'
+import { TestCore, type TestClient } from '../../../support/core/test-core.ts'
 
 const cluster = (): TestCore => new TestCore({ 'cluster-enabled': 'yes' })
 

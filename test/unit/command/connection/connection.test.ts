@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { command, TestCore } from '../../../support/test-core.ts'
-import { helloReply } from '../../../support/hello-reply.ts'
+import { command, TestCore } from '../../../support/core/test-core.ts'
+import { helloReply } from '../../../support/wire/hello-reply.ts'
 
 const WRONGPASS = '-WRONGPASS invalid username-password pair or user is disabled.\r\n'
 

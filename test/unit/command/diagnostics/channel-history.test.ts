@@ -1,8 +1,8 @@
 import { describe, expect, test, vi } from 'vitest'
 import { RespReader } from '../../../../shared/protocol/resp/reader.ts'
-import { plain, type PlainMap } from '../../../support/ask.ts'
-import { HistoryBed } from '../../../support/history-bed.ts'
-import type { TestClient } from '../../../support/test-core.ts'
+import { plain, type PlainMap } from '../../../support/wire/ask.ts'
+import { HistoryBed } from '../../../support/core/history-bed.ts'
+import type { TestClient } from '../../../support/core/test-core.ts'
 
 const RULE = ['room:*', 'count', '50', 'age', '60', 'bytes', '16mb']
 

@@ -1,7 +1,7 @@
 import { describe, expect, test, vi } from 'vitest'
 import { RespReader } from '../../../../shared/protocol/resp/reader.ts'
-import { plain, type Plain } from '../../../support/ask.ts'
-import { TestCore } from '../../../support/test-core.ts'
+import { plain, type Plain } from '../../../support/wire/ask.ts'
+import { TestCore } from '../../../support/core/test-core.ts'
 
 function started() {
   const core = new TestCore()

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { RespReader } from '../../../../shared/protocol/resp/reader.ts'
-import { plain, type Plain } from '../../../support/ask.ts'
-import { TestCore, type TestClient } from '../../../support/test-core.ts'
+import { plain, type Plain } from '../../../support/wire/ask.ts'
+import { TestCore, type TestClient } from '../../../support/core/test-core.ts'
 
 async function fleet(client: TestClient, command: string): Promise<Plain> {
   const reader = new RespReader()

@@ -4,9 +4,9 @@ import { INTERVAL_MS, KEPT_INTERVALS } from '../../../../server/stats/samples.ts
 import { payloadOf } from '../../../../server/delivery/segment.ts'
 import { TrafficMeter } from '../../../../server/pubsub/meter.ts'
 import { RespReader } from '../../../../shared/protocol/resp/reader.ts'
-import { plain, type Plain, type PlainMap } from '../../../support/ask.ts'
-import { TestCore, type TestClient } from '../../../support/test-core.ts'
-import { tokenFor } from '../../../support/tokens.ts'
+import { plain, type Plain, type PlainMap } from '../../../support/wire/ask.ts'
+import { TestCore, type TestClient } from '../../../support/core/test-core.ts'
+import { tokenFor } from '../../../support/token/tokens.ts'
 
 function ask(client: TestClient, ...args: string[]): Plain {
   const reader = new RespReader()

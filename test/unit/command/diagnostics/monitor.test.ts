@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { TestCore, type TestClient } from '../../../support/test-core.ts'
+import { TestCore, type TestClient } from '../../../support/core/test-core.ts'
 
 /** The words of each line that a monitor was shown since the last look. */
 function shown(monitor: TestClient): string[] {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { TestCore } from '../../../support/test-core.ts'
+import { TestCore } from '../../../support/core/test-core.ts'
 
 describe('SLOWLOG', () => {
   test('GET answers id, time, microseconds, words, address and name, newest first', () => {

@@ -2,10 +2,10 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { sampleOf } from '../../../integration/guards/subjects.ts'
-import { coreWithControl } from '../../../support/fake-control.ts'
+import { coreWithControl } from '../../../support/upstream/fake-control.ts'
 import { folderWith } from '../../../support/folder.ts'
-import { recordedLog } from '../../../support/recorded-log.ts'
-import { command, TestCore } from '../../../support/test-core.ts'
+import { recordedLog } from '../../../support/core/recorded-log.ts'
+import { command, TestCore } from '../../../support/core/test-core.ts'
 
 /** Administrative commands that only read, or that the revocations' own log records. */
 const EXEMPT =

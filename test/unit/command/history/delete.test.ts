@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { INVALID_ID } from '../../../../server/command/history/follow-arguments.ts'
-import { HistoryBed } from '../../../support/history-bed.ts'
-import { TestCore } from '../../../support/test-core.ts'
-import { tokenFor } from '../../../support/tokens.ts'
+import { HistoryBed } from '../../../support/core/history-bed.ts'
+import { TestCore } from '../../../support/core/test-core.ts'
+import { tokenFor } from '../../../support/token/tokens.ts'
 
 test.each(['', '-', '+', '$', '1-', '1-*', '(1-1', '1-2-3', '18446744073709551616-0'])(
   'the id %j rejects the whole XDEL',

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { HistoryBed } from '../../../support/history-bed.ts'
+import { HistoryBed } from '../../../support/core/history-bed.ts'
 
 describe('XSUBSCRIBE', () => {
   test('confirms, replays by position, reports the position and goes live', () => {

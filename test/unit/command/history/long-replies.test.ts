@@ -1,7 +1,7 @@
 import { beforeAll, expect, test } from 'vitest'
-import { HistoryBed } from '../../../support/history-bed.ts'
-import { nextTurn } from '../../../support/opened.ts'
-import { command, type TestClient } from '../../../support/test-core.ts'
+import { HistoryBed } from '../../../support/core/history-bed.ts'
+import { nextTurn } from '../../../support/wire/opened.ts'
+import { command, type TestClient } from '../../../support/core/test-core.ts'
 
 const SIZE = 8_500
 const XRANGE = command('XRANGE', 'room:1', '-', '+')

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { HistoryBed } from '../../../support/history-bed.ts'
-import { tokenFor } from '../../../support/tokens.ts'
+import { HistoryBed } from '../../../support/core/history-bed.ts'
+import { tokenFor } from '../../../support/token/tokens.ts'
 
 function filled(...payloads: string[]) {
   const bed = new HistoryBed({ history: [['room:*', 'count', '5000', 'bytes', '16mb']] })

@@ -4,8 +4,8 @@ import {
   TIME_GAP,
   WRONG_TIME_UNIT,
 } from '../../../../shared/protocol/position-errors.ts'
-import { HistoryBed } from '../../../support/history-bed.ts'
-import { nextTurn } from '../../../support/opened.ts'
+import { HistoryBed } from '../../../support/core/history-bed.ts'
+import { nextTurn } from '../../../support/wire/opened.ts'
 
 /** Epochs begin at 0, 25 and 28 ms. A, B, C and D are published at 10, 20, 30 and 40 ms, and it is 50 ms now. `@n` is such a time. */
 function filled() {

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
-import { HistoryBed, type LineClient } from '../../../support/history-bed.ts'
-import { nextTurn } from '../../../support/opened.ts'
-import { command } from '../../../support/test-core.ts'
-import { tokenFor } from '../../../support/tokens.ts'
+import { HistoryBed, type LineClient } from '../../../support/core/history-bed.ts'
+import { nextTurn } from '../../../support/wire/opened.ts'
+import { command } from '../../../support/core/test-core.ts'
+import { tokenFor } from '../../../support/token/tokens.ts'
 
 /** Sends XREAD with `@` for the epoch. Entries are shown as `<number> <payload>`. */
 function xread(bed: HistoryBed, line: string, client = bed.follower()): string {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { coreWithUpstream } from '../../../support/fake-broker.ts'
-import { command, TestCore, type TestClient } from '../../../support/test-core.ts'
+import { coreWithUpstream } from '../../../support/upstream/fake-broker.ts'
+import { command, TestCore, type TestClient } from '../../../support/core/test-core.ts'
 
 /** The pipeline of so many messages to `a`, numbered from 0, each followed by filler bytes. */
 function messages(count: number, fillerBytes = 0): Buffer {

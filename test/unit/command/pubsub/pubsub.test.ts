@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { coreWithControl } from '../../../support/fake-control.ts'
-import { TestCore } from '../../../support/test-core.ts'
+import { coreWithControl } from '../../../support/upstream/fake-control.ts'
+import { TestCore } from '../../../support/core/test-core.ts'
 
 describe('PUBSUB', () => {
   test('lists channels with subscribers, all or those that match a pattern', () => {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { coreWithUpstream } from '../../../support/fake-broker.ts'
-import { command, TestCore } from '../../../support/test-core.ts'
+import { coreWithUpstream } from '../../../support/upstream/fake-broker.ts'
+import { command, TestCore } from '../../../support/core/test-core.ts'
 
 describe('The counts in confirmations', () => {
   test.each([2, 3] as const)(

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { RETRY_PING } from '../../../../shared/protocol/retry-window.ts'
-import { coreWithUpstream } from '../../../support/fake-broker.ts'
-import { command, TestCore } from '../../../support/test-core.ts'
-import { tokenFor } from '../../../support/tokens.ts'
+import { coreWithUpstream } from '../../../support/upstream/fake-broker.ts'
+import { command, TestCore } from '../../../support/core/test-core.ts'
+import { tokenFor } from '../../../support/token/tokens.ts'
 
 test('a repeat gets the first reply and is not delivered, until the window ends', () => {
   const core = new TestCore()

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { ALL_COMMANDS } from '../../../../server/command/commands.ts'
-import { TestCore } from '../../../support/test-core.ts'
+import { TestCore } from '../../../support/core/test-core.ts'
 
 test('COMMAND COUNT counts commands without their subcommands, as COMMAND lists them', () => {
   const client = new TestCore().connect()

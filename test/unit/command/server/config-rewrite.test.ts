@@ -2,7 +2,7 @@ import { chmodSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test, vi } from 'vitest'
 import { folderWith } from '../../../support/folder.ts'
-import { command, TestCore } from '../../../support/test-core.ts'
+import { command, TestCore } from '../../../support/core/test-core.ts'
 
 /** A core with a configuration file of this text. */
 function start(text: string) {

@@ -1,5 +1,5 @@
 import { describe, expect, test, vi } from 'vitest'
-import { TestCore } from '../../../support/test-core.ts'
+import { TestCore } from '../../../support/core/test-core.ts'
 
 describe('CONFIG', () => {
   test('GET answers directives that match any pattern', () => {

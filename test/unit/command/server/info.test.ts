@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
 import { infoText } from '../../../../server/command/server/info.ts'
 import { silentLog } from '../../../../server/base/log.ts'
-import { SOME_FIGURES, SOME_LINKS, withUpstream } from '../../../support/upstream-state.ts'
-import { coreWithControl, nodeRecord } from '../../../support/fake-control.ts'
-import { command, TestCore } from '../../../support/test-core.ts'
+import { SOME_FIGURES, SOME_LINKS, withUpstream } from '../../../support/upstream/upstream-state.ts'
+import { coreWithControl, nodeRecord } from '../../../support/upstream/fake-control.ts'
+import { command, TestCore } from '../../../support/core/test-core.ts'
 
 function field(server: TestCore, name: string): string | undefined {
   const text = infoText(server, ['everything'])

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { coreWithControl, nodeRecord } from '../../../support/fake-control.ts'
-import { TestCore } from '../../../support/test-core.ts'
+import { coreWithControl, nodeRecord } from '../../../support/upstream/fake-control.ts'
+import { TestCore } from '../../../support/core/test-core.ts'
 
 const ask = (...args: string[]): string =>
   new TestCore().connect({ protocol: 3 }).send('RESPCAST', ...args)

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { ArgumentList } from '../../../../server/resp/request.ts'
-import { HistoryBed } from '../../../support/history-bed.ts'
-import { tokenFor } from '../../../support/tokens.ts'
+import { HistoryBed } from '../../../support/core/history-bed.ts'
+import { tokenFor } from '../../../support/token/tokens.ts'
 
 /** A session of subject 42, and the administrator's TOKEN EXPLAIN for it. */
 function session(claims: object, role = '+subscribe &room:{sub}:* &room:all') {

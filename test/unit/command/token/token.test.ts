@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import { IDS_PER_NODE } from '../../../../shared/base/id.ts'
-import { coreWithControl } from '../../../support/fake-control.ts'
-import { command, TestCore } from '../../../support/test-core.ts'
-import { payload, token, tokenFor } from '../../../support/tokens.ts'
+import { coreWithControl } from '../../../support/upstream/fake-control.ts'
+import { command, TestCore } from '../../../support/core/test-core.ts'
+import { payload, token, tokenFor } from '../../../support/token/tokens.ts'
 
 const MISSING = [
   { name: 'b', fencedInMs: 4_000 },

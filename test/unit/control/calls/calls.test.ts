@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { CALL_TIMEOUT_MS } from '../../../../server/control/calls/calls.ts'
 import { encodeCall, encodeResponse, seal } from '../../../../server/control/calls/message.ts'
 import { NO_SIGNATURE, signatureBy } from '../../../../server/control/signature.ts'
-import { Fleet } from '../../../support/control-fleet.ts'
+import { Fleet } from '../../../support/upstream/control-fleet.ts'
 
 const ASK = '{respcast:model}:ask'
 const KEY = signatureBy([Buffer.alloc(32, 1)])

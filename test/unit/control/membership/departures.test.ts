@@ -2,8 +2,8 @@ import { expect, test } from 'vitest'
 import { decodeNode } from '../../../../server/control/codec.ts'
 import { Predecessors } from '../../../../server/control/membership/predecessors.ts'
 import { Roster } from '../../../../server/control/membership/roster.ts'
-import { Fleet, type FleetGateway } from '../../../support/control-fleet.ts'
-import { FakeClock } from '../../../support/fake-clock.ts'
+import { Fleet, type FleetGateway } from '../../../support/upstream/control-fleet.ts'
+import { FakeClock } from '../../../support/core/fake-clock.ts'
 
 const recordOf = (id: string, fields: object = {}) =>
   decodeNode(id, 1, JSON.stringify({ name: 'a', addresses: { resp: 'host:6379' }, ...fields }))

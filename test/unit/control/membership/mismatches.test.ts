@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { decodeNode } from '../../../../server/control/codec.ts'
 import { MismatchWatch } from '../../../../server/control/membership/mismatches.ts'
-import { FakeClock } from '../../../support/fake-clock.ts'
-import { recordedLog } from '../../../support/recorded-log.ts'
+import { FakeClock } from '../../../support/core/fake-clock.ts'
+import { recordedLog } from '../../../support/core/recorded-log.ts'
 
 test.each([
   [

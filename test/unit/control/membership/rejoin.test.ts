@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { Fleet } from '../../../support/control-fleet.ts'
+import { Fleet } from '../../../support/upstream/control-fleet.ts'
 
 /** `two` misses a revocation of `one`. Then both are disconnected, and the upstream loses it. */
 async function afterLoss(loss: string, awayMs: number, directives = {}) {

@@ -18,10 +18,10 @@ import {
   parsePosition,
 } from '../../../../shared/protocol/position.ts'
 import { folderWith } from '../../../support/folder.ts'
-import { LineClient } from '../../../support/history-bed.ts'
-import { recordedLog } from '../../../support/recorded-log.ts'
-import type { Directives } from '../../../support/settings.ts'
-import { TestCore } from '../../../support/test-core.ts'
+import { LineClient } from '../../../support/core/history-bed.ts'
+import { recordedLog } from '../../../support/core/recorded-log.ts'
+import type { Directives } from '../../../support/core/settings.ts'
+import { TestCore } from '../../../support/core/test-core.ts'
 import { payloadOf } from '../../../../server/delivery/segment.ts'
 
 const FILE = 'history.snapshot'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { bytesOf, AppendQueue } from '../../../../server/history/upstream/append-queue.ts'
-import { Dice } from '../../../support/dice.ts'
+import { Dice } from '../../../support/model/dice.ts'
 
 test('behaves as an array of messages', () => {
   const [dice, queue, model] = [new Dice(1), new AppendQueue(), []]

@@ -7,8 +7,8 @@ import { historyNames } from '../../../../server/history/upstream/names.ts'
 import { Policy } from '../../../../server/history/upstream/policy.ts'
 import type { Registry } from '../../../../server/pubsub/registry.ts'
 import type { RespValue } from '../../../../shared/protocol/resp/types.ts'
-import { FakeClock } from '../../../support/fake-clock.ts'
-import { settingsOf } from '../../../support/settings.ts'
+import { FakeClock } from '../../../support/core/fake-clock.ts'
+import { settingsOf } from '../../../support/core/settings.ts'
 
 /** A command that waits for a channel whose read has been sent. */
 function waiting(extent?: Extent) {

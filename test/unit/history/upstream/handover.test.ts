@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { handOver } from '../../../../server/history/upstream/handover.ts'
-import { TestCore } from '../../../support/test-core.ts'
+import { TestCore } from '../../../support/core/test-core.ts'
 
 test('a sole recorder stays until its publishes are answered, heard and written', async () => {
   const { clock, control } = new TestCore()

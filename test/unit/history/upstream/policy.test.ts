@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { Policy } from '../../../../server/history/upstream/policy.ts'
-import { settingsOf } from '../../../support/settings.ts'
+import { settingsOf } from '../../../support/core/settings.ts'
 
 const policyOf = (...lines: string[]) =>
   Policy.of(settingsOf({ history: lines.map((line) => line.split(' ')) }))

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { ReadPacer } from '../../../../server/history/upstream/read-pacer.ts'
-import { FakeClock } from '../../../support/fake-clock.ts'
+import { FakeClock } from '../../../support/core/fake-clock.ts'
 
 /** The message sizes of a small read, a backlog, and a backlog of empty messages. */
 const READS = { s: [200, 0, 200], B: [40_000, 40_000], E: Array(2_000).fill(0) }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { ResultJson } from '../../../../server/http/api/result-json.ts'
-import { busyScheduler } from '../../../support/scheduler.ts'
+import { busyScheduler } from '../../../support/core/scheduler.ts'
 
 const LONG = Array.from({ length: 3_000 }, (_, at) => ({ at, text: 'é😀"\n'.repeat(20) }))
 

@@ -6,8 +6,8 @@ import { ArgumentList } from '../../../../server/resp/request.ts'
 import type { Caller } from '../../../../server/transport/caller.ts'
 import { connectCaller } from '../../../../server/transport/reception.ts'
 import type { PublishAnswer } from '../../../../server/broker/broker.ts'
-import { coreWithUpstream } from '../../../support/fake-broker.ts'
-import { TestCore } from '../../../support/test-core.ts'
+import { coreWithUpstream } from '../../../support/upstream/fake-broker.ts'
+import { TestCore } from '../../../support/core/test-core.ts'
 
 /** A publisher that is logged in as a user with these rules. */
 function publisherOf(server: TestCore, rules = '+publish &*'): Caller {

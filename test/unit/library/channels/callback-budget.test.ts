@@ -1,7 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { createBackend, defineChannels } from '../../../../server/library/index.ts'
-import { grantsOf, printedLines } from '../../../support/declared.ts'
+import { grantsOf, printedLines } from '../../../support/application/declared.ts'
 
 /** The callbacks that have started, and that end only when a test says so. */
 let hung

@@ -2,7 +2,7 @@ import { getEventListeners } from 'node:events'
 import { Readable } from 'node:stream'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { publishStream } from '../../../../web/ai/stream/index.ts'
-import { manualSource } from '../../../support/streams.ts'
+import { manualSource } from '../../../support/client/streams.ts'
 
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers().restoreAllMocks())

@@ -2,8 +2,8 @@ import { generateKeyPairSync } from 'node:crypto'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { createBackend, defineChannels } from '../../../../server/library/index.ts'
 import { claimsOf } from '../../../../shared/token/decode.ts'
-import { grantsOf, printedLines } from '../../../support/declared.ts'
-import { encodePart } from '../../../support/tokens.ts'
+import { grantsOf, printedLines } from '../../../support/application/declared.ts'
+import { encodePart } from '../../../support/token/tokens.ts'
 
 const secret = 'x'.repeat(32)
 const identityOf = (token) => [

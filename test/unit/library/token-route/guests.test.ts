@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest'
 import { createBackend, defineChannels } from '../../../../server/library/index.ts'
 import { claimsOf } from '../../../../shared/token/decode.ts'
-import { tokenRequest } from '../../../support/declared.ts'
+import { tokenRequest } from '../../../support/application/declared.ts'
 
 function start() {
   const subscribe = vi.fn<() => boolean>(() => true)

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { createBackend, defineChannels } from '../../../../server/library/index.ts'
 import { claimsOf } from '../../../../shared/token/decode.ts'
-import { grantsOf, printedLines, tokenRequest } from '../../../support/declared.ts'
+import { grantsOf, printedLines, tokenRequest } from '../../../support/application/declared.ts'
 
 const env = { RESPCAST_JWT_SECRET: 'x'.repeat(32) }
 const user = (request) => (request.request ?? request.req?.raw ?? request).headers.get('user')

@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest'
 import { Scheduler } from '../../../../server/base/scheduler.ts'
 import { Holder } from '../../../../server/presence/upstream/holder.ts'
-import { FakeClock } from '../../../support/fake-clock.ts'
+import { FakeClock } from '../../../support/core/fake-clock.ts'
 
 /** A holder that was created, and has sent its one member. */
 function restoring() {

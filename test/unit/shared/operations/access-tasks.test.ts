@@ -7,7 +7,7 @@ import {
   signOut,
   undo,
 } from '../../../../shared/operations/access-tasks.ts'
-import { NOW, tokenFor } from '../../../support/tokens.ts'
+import { NOW, tokenFor } from '../../../support/token/tokens.ts'
 import { closeOf, revocable } from '../../token/revoke/support.ts'
 
 const ROOM = 'room:*'

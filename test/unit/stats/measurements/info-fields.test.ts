@@ -3,7 +3,7 @@ import {
   fillLayout,
   OTHER_MEASUREMENTS,
 } from '../../../../server/stats/measurements/info-fields.ts'
-import { TestCore } from '../../../support/test-core.ts'
+import { TestCore } from '../../../support/core/test-core.ts'
 
 const core = new TestCore({ presence: [['room:*']] })
 const measured = fillLayout(core, 'Presence', [])

@@ -9,7 +9,7 @@ import { TokenOverlay } from '../../../../server/token/revoke/channels.ts'
 import type { RevocationOrder } from '../../../../server/token/revoke/revocation.ts'
 import { RevocationTable } from '../../../../server/token/revoke/table.ts'
 import type { AuthenticatorParts } from '../../../../server/token/session/authenticator.ts'
-import { testScheduler } from '../../../support/scheduler.ts'
+import { testScheduler } from '../../../support/core/scheduler.ts'
 import {
   CATALOG,
   compact,
@@ -24,7 +24,7 @@ import {
   token,
   tokenFor,
   userOf,
-} from '../../../support/tokens.ts'
+} from '../../../support/token/tokens.ts'
 import {
   pageExplainer,
   pageToken,

@@ -11,8 +11,8 @@ import type { User } from '../../../../server/acl/user.ts'
 import { TokenExplainer } from '../../../../server/token/explain/explain.ts'
 import { TokenOverlay } from '../../../../server/token/revoke/channels.ts'
 import { RevocationTable } from '../../../../server/token/revoke/table.ts'
-import { testScheduler } from '../../../support/scheduler.ts'
-import { CATALOG, testAuthenticator, tokenFor, userOf } from '../../../support/tokens.ts'
+import { testScheduler } from '../../../support/core/scheduler.ts'
+import { CATALOG, testAuthenticator, tokenFor, userOf } from '../../../support/token/tokens.ts'
 import { question } from '../support/ten-tokens.ts'
 
 /** Names of channels and patterns that meet, some of them only as globs. */

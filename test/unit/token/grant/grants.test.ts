@@ -12,7 +12,7 @@ import {
   payload,
   tokenFor,
   userOf,
-} from '../../../support/tokens.ts'
+} from '../../../support/token/tokens.ts'
 
 type Tested = ReturnType<typeof testAuthenticator>
 

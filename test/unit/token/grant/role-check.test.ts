@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { validateRolePattern } from '../../../../server/token/grant/placeholders.ts'
 import { checkRoleRules } from '../../../../server/token/grant/role-check.ts'
-import { CATALOG } from '../../../support/tokens.ts'
+import { CATALOG } from '../../../support/token/tokens.ts'
 
 const check = (rules: string) =>
   checkRoleRules(CATALOG, rules.split(' '), {

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import type { AuditFiles } from '../../../../server/audit/file.ts'
 import { AuditLog, type AuditEntry } from '../../../../server/token/revoke/audit.ts'
-import { FakeClock } from '../../../support/fake-clock.ts'
+import { FakeClock } from '../../../support/core/fake-clock.ts'
 import { folderWith } from '../../../support/folder.ts'
 
 let folder: string

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import type { Directives } from '../../../support/settings.ts'
-import { NOW, tokenFor } from '../../../support/tokens.ts'
+import type { Directives } from '../../../support/core/settings.ts'
+import { NOW, tokenFor } from '../../../support/token/tokens.ts'
 import { closeOf, login, NO_CHANNEL, pmessage, revocable } from './support.ts'
 
 const CUTOFF_MS = NOW * 1000 + 250

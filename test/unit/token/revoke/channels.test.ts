@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { command } from '../../../support/test-core.ts'
-import { tokenFor } from '../../../support/tokens.ts'
+import { command } from '../../../support/core/test-core.ts'
+import { tokenFor } from '../../../support/token/tokens.ts'
 import { payloadOf } from '../../../../server/delivery/segment.ts'
 import { closeOf, login, message, NO_CHANNEL, pmessage, revocable, revokedPush } from './support.ts'
 

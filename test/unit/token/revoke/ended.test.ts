@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { EndedRevocations, MOST_ENDED } from '../../../../server/token/revoke/ended.ts'
 import type { Revocation } from '../../../../server/token/revoke/revocation.ts'
-import { revocationOrder } from '../../../support/tokens.ts'
+import { revocationOrder } from '../../../support/token/tokens.ts'
 
 function record(id: number, changes: Partial<Revocation> = {}): Revocation {
   const order = revocationOrder({ target: `s${id}`, beforeMs: id, expiresAtMs: id + 10 })

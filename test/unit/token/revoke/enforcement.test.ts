@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { calculateJwkThumbprint } from 'jose'
 import { encodeEntry, LOG_HEADER } from '../../../../server/token/revoke/log.ts'
 import { folderWith } from '../../../support/folder.ts'
-import type { TestClient } from '../../../support/test-core.ts'
+import type { TestClient } from '../../../support/core/test-core.ts'
 import {
   AUD,
   compact,
@@ -21,8 +21,8 @@ import {
   tokenBy,
   tokenFor,
   type TestKey,
-} from '../../../support/tokens.ts'
-import { verifyLater } from '../../../support/verify-later.ts'
+} from '../../../support/token/tokens.ts'
+import { verifyLater } from '../../../support/token/verify-later.ts'
 import { closeOf, login, revocable, revokedPush } from './support.ts'
 
 const REVOKED = '-WRONGPASS token revoked\r\n'

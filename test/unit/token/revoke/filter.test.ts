@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { NOW } from '../../../support/tokens.ts'
+import { NOW } from '../../../support/token/tokens.ts'
 import { revocable } from './support.ts'
 
 const ORDERS = [

@@ -10,11 +10,11 @@ import { encodeEntry, LOG_HEADER, type LogEntry } from '../../../../server/token
 import { RecordTexts } from '../../../../server/token/revoke/record-text.ts'
 import { keyOf, type Revocation } from '../../../../server/token/revoke/revocation.ts'
 import { RevocationTable } from '../../../../server/token/revoke/table.ts'
-import { FakeClock } from '../../../support/fake-clock.ts'
+import { FakeClock } from '../../../support/core/fake-clock.ts'
 import { folderWith } from '../../../support/folder.ts'
-import { keptOf } from '../../../support/kept-register.ts'
-import { testScheduler } from '../../../support/scheduler.ts'
-import { revocationOrder } from '../../../support/tokens.ts'
+import { keptOf } from '../../../support/core/kept-register.ts'
+import { testScheduler } from '../../../support/core/scheduler.ts'
+import { revocationOrder } from '../../../support/token/tokens.ts'
 import { decodeLog } from './support.ts'
 
 let path: string

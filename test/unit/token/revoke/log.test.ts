@@ -11,10 +11,10 @@ import {
   type LogEntry,
   type LogFiles,
 } from '../../../../server/token/revoke/log.ts'
-import { revocationOrder } from '../../../support/tokens.ts'
-import { FakeClock } from '../../../support/fake-clock.ts'
+import { revocationOrder } from '../../../support/token/tokens.ts'
+import { FakeClock } from '../../../support/core/fake-clock.ts'
 import { folderWith } from '../../../support/folder.ts'
-import { testScheduler } from '../../../support/scheduler.ts'
+import { testScheduler } from '../../../support/core/scheduler.ts'
 import { decodeLog } from './support.ts'
 
 let folder: string

@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest'
-import { recordedLog } from '../../../support/recorded-log.ts'
-import { TestCore } from '../../../support/test-core.ts'
-import { NOW, tokenFor } from '../../../support/tokens.ts'
+import { recordedLog } from '../../../support/core/recorded-log.ts'
+import { TestCore } from '../../../support/core/test-core.ts'
+import { NOW, tokenFor } from '../../../support/token/tokens.ts'
 import { closeOf, login, revocable } from './support.ts'
 
 const MERGING = { 'token-merge-revocations': 'yes' }

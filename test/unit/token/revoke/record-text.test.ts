@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { asciiJson } from '../../../../server/base/ascii-json.ts'
 import { RecordTexts } from '../../../../server/token/revoke/record-text.ts'
 import type { Revocation } from '../../../../server/token/revoke/revocation.ts'
-import { revocationOrder } from '../../../support/tokens.ts'
+import { revocationOrder } from '../../../support/token/tokens.ts'
 
 const record = (id: number): Revocation => ({
   ...revocationOrder({ target: 'jos\u00e9' }),

@@ -8,7 +8,7 @@ import {
   namesOf,
   type RevocationOrder,
 } from '../../../../server/token/revoke/revocation.ts'
-import { revocationOrder } from '../../../support/tokens.ts'
+import { revocationOrder } from '../../../support/token/tokens.ts'
 
 const SUBJECT = {
   sub: '42',

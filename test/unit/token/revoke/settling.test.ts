@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { NOW, tokenFor } from '../../../support/tokens.ts'
+import { NOW, tokenFor } from '../../../support/token/tokens.ts'
 import { closeOf, login, NO_CHANNEL, revocable } from './support.ts'
 
 const BEFORE = `BEFORE ${NOW * 1000}`

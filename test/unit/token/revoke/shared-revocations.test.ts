@@ -5,7 +5,7 @@ import { withDerivedId } from '../../../../server/token/revoke/collision.ts'
 import type { Change } from '../../../../server/control/part.ts'
 import type { Register } from '../../../../server/control/register.ts'
 import type { Revocation, RevocationOrder } from '../../../../server/token/revoke/revocation.ts'
-import { NOW, revocationOrder, tokenFor } from '../../../support/tokens.ts'
+import { NOW, revocationOrder, tokenFor } from '../../../support/token/tokens.ts'
 import { closeOf, login, revocable } from './support.ts'
 
 const ORIGIN = { node: '00000000000000aa', user: 'ops', address: '10.0.0.9:5' }

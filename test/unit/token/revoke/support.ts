@@ -1,8 +1,8 @@
 import { scanLog, type LogEntry } from '../../../../server/token/revoke/log.ts'
-import { TestCore, type TestClient } from '../../../support/test-core.ts'
-import type { Directives } from '../../../support/settings.ts'
-import type { ConnectOptions } from '../../../support/test-core.ts'
-import { tokenFor } from '../../../support/tokens.ts'
+import { TestCore, type TestClient } from '../../../support/core/test-core.ts'
+import type { Directives } from '../../../support/core/settings.ts'
+import type { ConnectOptions } from '../../../support/core/test-core.ts'
+import { tokenFor } from '../../../support/token/tokens.ts'
 
 /**
  * A server, and an administrator on it.

@@ -1,9 +1,9 @@
 import { describe, expect, test, vi } from 'vitest'
 import { RevocationTable } from '../../../../server/token/revoke/table.ts'
-import { FakeClock } from '../../../support/fake-clock.ts'
-import { testScheduler } from '../../../support/scheduler.ts'
-import type { TestCore } from '../../../support/test-core.ts'
-import { NOW, revocationOrder, tokenFor } from '../../../support/tokens.ts'
+import { FakeClock } from '../../../support/core/fake-clock.ts'
+import { testScheduler } from '../../../support/core/scheduler.ts'
+import type { TestCore } from '../../../support/core/test-core.ts'
+import { NOW, revocationOrder, tokenFor } from '../../../support/token/tokens.ts'
 import { login, revocable } from './support.ts'
 
 describe('A record in force', () => {

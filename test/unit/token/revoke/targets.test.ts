@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { SessionIndex } from '../../../../server/token/revoke/targets.ts'
-import type { TestClient } from '../../../support/test-core.ts'
+import type { TestClient } from '../../../support/core/test-core.ts'
 import { revocable } from './support.ts'
 
 const ALL = { channels: ['*', 'room:*', 'r*', 'hall:[ab]'] }

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { folderWith } from '../../../support/folder.ts'
-import { ISS, revocationOrder, SECRET } from '../../../support/tokens.ts'
+import { ISS, revocationOrder, SECRET } from '../../../support/token/tokens.ts'
 import { revocable } from './support.ts'
 
 const LONG = 'x'.repeat(256)

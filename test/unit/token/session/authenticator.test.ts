@@ -15,8 +15,8 @@ import {
   tokenBy,
   tokenFor,
   userOf,
-} from '../../../support/tokens.ts'
-import { verifyLater } from '../../../support/verify-later.ts'
+} from '../../../support/token/tokens.ts'
+import { verifyLater } from '../../../support/token/verify-later.ts'
 
 const remote = testIssuer({
   keys: { kind: 'jwks-url', url: 'https://auth.example/keys' },

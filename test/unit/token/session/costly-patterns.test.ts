@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { encodeCommand } from '../../../support/resp-client.ts'
-import { TestCore, type TestClient } from '../../../support/test-core.ts'
+import { encodeCommand } from '../../../support/wire/resp-client.ts'
+import { TestCore, type TestClient } from '../../../support/core/test-core.ts'
 
 /** A name on which costly patterns cost 256 steps for each 32 tokens. */
 const NAME = 'a'.repeat(256)

@@ -1,8 +1,8 @@
 import { describe, expect, test, vi } from 'vitest'
 import { ExpiryWheel } from '../../../../server/token/session/expiry.ts'
 import type { ExpiryEntry, ExpiryListener } from '../../../../server/token/session/expiry.ts'
-import { FakeClock } from '../../../support/fake-clock.ts'
-import { testScheduler } from '../../../support/scheduler.ts'
+import { FakeClock } from '../../../support/core/fake-clock.ts'
+import { testScheduler } from '../../../support/core/scheduler.ts'
 
 const START = 1_700_000_000_000
 const TICK = 250

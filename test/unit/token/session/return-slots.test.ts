@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { ReturnSlots } from '../../../../server/token/session/return-slots.ts'
-import { FakeClock } from '../../../support/fake-clock.ts'
+import { FakeClock } from '../../../support/core/fake-clock.ts'
 
 test('Returns of a burst are spread evenly, over ten seconds at most, and those after it wait for nobody', () => {
   const clock = new FakeClock()

@@ -2,8 +2,8 @@ import { join } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import { folderWith } from '../../../support/folder.ts'
-import type { Directives } from '../../../support/settings.ts'
-import { command, type TestClient } from '../../../support/test-core.ts'
+import type { Directives } from '../../../support/core/settings.ts'
+import { command, type TestClient } from '../../../support/core/test-core.ts'
 import { closeOf, message, NO_CHANNEL, revocable, revokedPush } from '../revoke/support.ts'
 
 const SESSIONS = 200

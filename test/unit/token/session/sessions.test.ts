@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import type { Directives } from '../../../support/settings.ts'
-import { TestCore, type TestClient } from '../../../support/test-core.ts'
-import { payload, token, tokenFor } from '../../../support/tokens.ts'
+import type { Directives } from '../../../support/core/settings.ts'
+import { TestCore, type TestClient } from '../../../support/core/test-core.ts'
+import { payload, token, tokenFor } from '../../../support/token/tokens.ts'
 import { payloadOf } from '../../../../server/delivery/segment.ts'
 import { folderWith } from '../../../support/folder.ts'
 

@@ -10,7 +10,7 @@ import {
   testIssuer,
   type IssuerChanges,
   type testAuthenticator,
-} from '../../../support/tokens.ts'
+} from '../../../support/token/tokens.ts'
 
 /** The secret of the issuer `shop`. */
 export const OTHER = Buffer.from('fedcba9876543210fedcba9876543210', 'latin1')

@@ -3,7 +3,7 @@ import { ArgumentList } from '../../../../server/resp/request.ts'
 import { TokenExplainer } from '../../../../server/token/explain/explain.ts'
 import type { Question } from '../../../../server/token/explain/fix.ts'
 import { RevocationTable } from '../../../../server/token/revoke/table.ts'
-import { testScheduler } from '../../../support/scheduler.ts'
+import { testScheduler } from '../../../support/core/scheduler.ts'
 import {
   CATALOG,
   compact,
@@ -14,7 +14,7 @@ import {
   testAuthenticator,
   testIssuer,
   userOf,
-} from '../../../support/tokens.ts'
+} from '../../../support/token/tokens.ts'
 
 /** One token of the page: what it says, what is asked, and what `respcast token explain` answers. */
 export interface ExplainedToken {

@@ -13,7 +13,7 @@ import {
   token,
   tokenBy,
   userOf,
-} from '../../../support/tokens.ts'
+} from '../../../support/token/tokens.ts'
 
 const OTHER_SECRET = Buffer.from('fedcba9876543210fedcba9876543210', 'latin1')
 const TRUSTED = 'https://auth.example'

@@ -18,7 +18,7 @@ import {
   token,
   tokenBy,
   tokenFor,
-} from '../../../support/tokens.ts'
+} from '../../../support/token/tokens.ts'
 import { folderWith } from '../../../support/folder.ts'
 
 const rsa = makeKey('RS256', 'rsa-1')

@@ -5,7 +5,7 @@ import {
   pinnedAlgorithms,
   tokenUserName,
 } from '../../../../server/token/verify/issuer.ts'
-import { SECRET, testIssuer, type IssuerChanges } from '../../../support/tokens.ts'
+import { SECRET, testIssuer, type IssuerChanges } from '../../../support/token/tokens.ts'
 
 const FILE = { kind: 'public-key-file', path: 'issuer.pem' } as const
 const URL_KEYS = { kind: 'jwks-url', url: 'https://auth.example/keys' } as const

@@ -2,8 +2,14 @@ import { describe, expect, test, vi } from 'vitest'
 import { CACHE_TIMES, JwksCache } from '../../../../server/token/verify/jwks-cache.ts'
 import { fetchText } from '../../../../server/token/verify/key-fetch.ts'
 import type { Fetch } from '../../../../server/token/verify/key-fetch.ts'
-import { FakeClock } from '../../../support/fake-clock.ts'
-import { jwks, makeKey, testAuthenticator, testIssuer, tokenBy } from '../../../support/tokens.ts'
+import { FakeClock } from '../../../support/core/fake-clock.ts'
+import {
+  jwks,
+  makeKey,
+  testAuthenticator,
+  testIssuer,
+  tokenBy,
+} from '../../../support/token/tokens.ts'
 
 const first = makeKey('ES256', 'first')
 const second = makeKey('EdDSA', 'second')

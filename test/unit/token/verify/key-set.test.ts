@@ -6,7 +6,7 @@ import { RespcastError } from '../../../../server/base/errors.ts'
 import type { KeySource } from '../../../../server/token/verify/issuer.ts'
 import { createKeySet } from '../../../../server/token/verify/key-set.ts'
 import type { KeySet } from '../../../../server/token/verify/key-set-types.ts'
-import { FakeClock } from '../../../support/fake-clock.ts'
+import { FakeClock } from '../../../support/core/fake-clock.ts'
 import {
   compact,
   hmac,
@@ -20,7 +20,7 @@ import {
   testIssuer,
   token,
   tokenBy,
-} from '../../../support/tokens.ts'
+} from '../../../support/token/tokens.ts'
 import { folderWith } from '../../../support/folder.ts'
 
 const folder = folderWith({}, afterAll)

@@ -3,7 +3,7 @@ import { inspect } from 'node:util'
 import { describe, expect, test } from 'vitest'
 import { calculateJwkThumbprint } from 'jose'
 import { parseJwks, secretKey } from '../../../../server/token/verify/keys.ts'
-import { jwks, makeKey } from '../../../support/tokens.ts'
+import { jwks, makeKey } from '../../../support/token/tokens.ts'
 
 const secret = randomBytes(64)
 

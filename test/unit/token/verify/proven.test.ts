@@ -5,7 +5,7 @@ import { createKeySet } from '../../../../server/token/verify/key-set.ts'
 import type { VerificationKey } from '../../../../server/token/verify/keys.ts'
 import { digestOf, ProvenTokens } from '../../../../server/token/verify/proven.ts'
 import { verify } from '../../../../server/token/verify/verify.ts'
-import { FakeClock } from '../../../support/fake-clock.ts'
+import { FakeClock } from '../../../support/core/fake-clock.ts'
 import { folderWith } from '../../../support/folder.ts'
 import {
   makeKey,
@@ -15,7 +15,7 @@ import {
   testIssuer,
   tokenBy,
   type IssuerChanges,
-} from '../../../support/tokens.ts'
+} from '../../../support/token/tokens.ts'
 
 const PAIR = makeKey('ES256', 'k')
 const token = (body = payload()): string => tokenBy(PAIR, body, { kid: undefined })

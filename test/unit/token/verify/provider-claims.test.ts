@@ -2,8 +2,8 @@ import { expect, test } from 'vitest'
 import { lookUp } from '../../../../shared/token/text.ts'
 import { nodeDigests } from '../../../../server/stats/node-facts.ts'
 import { issuerProblems } from '../../../../server/token/verify/issuer.ts'
-import { settingsOf, type Directives } from '../../../support/settings.ts'
-import { TestCore } from '../../../support/test-core.ts'
+import { settingsOf, type Directives } from '../../../support/core/settings.ts'
+import { TestCore } from '../../../support/core/test-core.ts'
 import {
   AUD,
   payload,
@@ -11,7 +11,7 @@ import {
   testIssuer,
   token,
   tokenFor,
-} from '../../../support/tokens.ts'
+} from '../../../support/token/tokens.ts'
 
 /** The roles of an accepted token, or the code of its rejection. */
 async function outcome(directives: Directives, text: string): Promise<readonly string[] | string> {

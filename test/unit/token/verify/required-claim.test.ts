@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { payload, testAuthenticator, testIssuer, token } from '../../../support/tokens.ts'
+import { payload, testAuthenticator, testIssuer, token } from '../../../support/token/tokens.ts'
 
 test.each([
   ['azp', { azp: 'any' }, 'accepted'],

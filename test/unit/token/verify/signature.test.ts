@@ -3,7 +3,7 @@ import { compactVerify, SignJWT } from 'jose'
 import { describe, expect, test } from 'vitest'
 import { publicKey, secretKey, type VerificationKey } from '../../../../server/token/verify/keys.ts'
 import { isSignedBy } from '../../../../server/token/verify/signature.ts'
-import { compact, hmac, makeKey, payload, signer } from '../../../support/tokens.ts'
+import { compact, hmac, makeKey, payload, signer } from '../../../support/token/tokens.ts'
 
 type Algorithm = 'HS256' | 'HS384' | 'HS512' | 'ES256' | 'RS256' | 'EdDSA'
 

@@ -10,7 +10,7 @@ import {
   token,
   tokenFor,
   userOf,
-} from '../../../support/tokens.ts'
+} from '../../../support/token/tokens.ts'
 import {
   fromShop,
   login,

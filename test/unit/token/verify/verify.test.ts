@@ -6,7 +6,7 @@ import type { KeySet } from '../../../../server/token/verify/key-set-types.ts'
 import type { VerifiedToken } from '../../../../server/token/verify/verify.ts'
 import { judgeAgain, looksLikeToken, verify } from '../../../../server/token/verify/verify.ts'
 import { folderWith } from '../../../support/folder.ts'
-import { FakeClock } from '../../../support/fake-clock.ts'
+import { FakeClock } from '../../../support/core/fake-clock.ts'
 import {
   compact,
   encodePart,
@@ -25,7 +25,7 @@ import {
   tokenFor,
   type IssuerChanges,
   userOf,
-} from '../../../support/tokens.ts'
+} from '../../../support/token/tokens.ts'
 
 async function outcome(
   text: string,

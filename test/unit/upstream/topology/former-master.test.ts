@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { FormerMaster } from '../../../../server/upstream/topology/former-master.ts'
-import { FakeNetwork, helloOf, NODE } from '../../../support/fake-node.ts'
+import { FakeNetwork, helloOf, NODE } from '../../../support/upstream/fake-node.ts'
 
 /** What the node does for some seconds. */
 type Phase = readonly [state: 'master' | 'replica' | 'restarted' | 'unreachable', seconds: number]

@@ -3,8 +3,8 @@ import {
   stepsToPubSubOnly,
   storageProblemOf,
 } from '../../../../server/upstream/topology/requirements.ts'
-import { NODE } from '../../../support/fake-node.ts'
-import { settingsOf, type Directives } from '../../../support/settings.ts'
+import { NODE } from '../../../support/upstream/fake-node.ts'
+import { settingsOf, type Directives } from '../../../support/core/settings.ts'
 
 const NO_CONTROL = { 'upstream-control': 'no' }
 const EVICTING = { maxmemory_policy: 'allkeys-lfu', maxmemory: '1000' }

@@ -9,10 +9,10 @@ import {
   infoOf,
   pushOf,
   type FakeSocket,
-} from '../../../support/fake-node.ts'
+} from '../../../support/upstream/fake-node.ts'
 import { folderWith } from '../../../support/folder.ts'
-import { recordedLog } from '../../../support/recorded-log.ts'
-import { settingsOf, type Directives } from '../../../support/settings.ts'
+import { recordedLog } from '../../../support/core/recorded-log.ts'
+import { settingsOf, type Directives } from '../../../support/core/settings.ts'
 
 const QUESTION = ['SENTINEL', 'GET-MASTER-ADDR-BY-NAME', 'main']
 const A = '10.0.0.1:6379'

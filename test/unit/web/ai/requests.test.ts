@@ -2,7 +2,7 @@ import { Chat } from '@ai-sdk/react'
 import { DefaultChatTransport } from 'ai'
 import { expect, test } from 'vitest'
 import { RespcastChatTransport } from '../../../../web/ai/index.ts'
-import { streamBed } from '../../../support/streams.ts'
+import { streamBed } from '../../../support/client/streams.ts'
 
 const COMMON = {
   headers: () => ({ A: '1', unset: undefined }),

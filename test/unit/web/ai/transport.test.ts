@@ -4,8 +4,8 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { RespcastChatTransport } from '../../../../web/ai/index.ts'
 import { connect } from '../../../../web/client/index.ts'
 import { publishStream, StreamError } from '../../../../web/ai/stream/index.ts'
-import { manualSource, streamBed, watch } from '../../../support/streams.ts'
-import { inherited } from '../../../support/inherited.ts'
+import { manualSource, streamBed, watch } from '../../../support/client/streams.ts'
+import { inherited } from '../../../support/client/inherited.ts'
 
 const START = { type: 'start' }
 const TEXT = { type: 'text-start', id: 't' }

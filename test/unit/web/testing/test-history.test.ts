@@ -3,7 +3,7 @@ import type { ConnectOptions } from '../../../../web/client/options.ts'
 import { channelStore } from '../../../../web/bindings/store/channel-store.ts'
 import { LINGER_MS } from '../../../../web/bindings/store/lingering-store.ts'
 import { TestServer } from '../../../../web/testing/index.ts'
-import { memoryClient } from '../../../support/memory-client.ts'
+import { memoryClient } from '../../../support/client/memory-client.ts'
 
 function bed(options: ConnectOptions = {}) {
   const server = new TestServer({ history: { 'room:*': { count: 3, sender: true } } })

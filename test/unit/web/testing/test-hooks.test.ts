@@ -4,7 +4,7 @@ import type { PublishHook } from '../../../../shared/protocol/hook/publish-hook.
 import { verdictOf } from '../../../../server/hook/verdict.ts'
 import type { ConnectOptions } from '../../../../web/client/options.ts'
 import { TestServer, type TestHook } from '../../../../web/testing/index.ts'
-import { memoryClient } from '../../../support/memory-client.ts'
+import { memoryClient } from '../../../support/client/memory-client.ts'
 import { settle } from '../client/support/fake-server.ts'
 
 const FAILED = 'TRYAGAIN not published'

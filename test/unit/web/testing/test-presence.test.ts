@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { TestServer } from '../../../../web/testing/index.ts'
-import { memoryClient } from '../../../support/memory-client.ts'
+import { memoryClient } from '../../../support/client/memory-client.ts'
 
 function bed() {
   const server = new TestServer({

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import type { RespcastClient } from '../../../../web/client/client.ts'
 import type { ConnectOptions, Login } from '../../../../web/client/options.ts'
 import { TestServer } from '../../../../web/testing/index.ts'
-import { memoryClient } from '../../../support/memory-client.ts'
+import { memoryClient } from '../../../support/client/memory-client.ts'
 import { record, settle } from '../client/support/fake-server.ts'
 
 let server: TestServer

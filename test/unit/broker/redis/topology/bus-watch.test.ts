@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { BusWatch } from '../../../../../server/broker/redis/topology/bus-watch.ts'
-import { FakeClock } from '../../../../support/fake-clock.ts'
+import { FakeClock } from '../../../../support/core/fake-clock.ts'
 
 /** Masters `a` and `b`; a probe of `a` was sent after 1,000 ms, and came 500 ms later. Times count from the start. */
 function watched() {

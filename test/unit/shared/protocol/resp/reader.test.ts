@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { RespReader } from '../../../../../shared/protocol/resp/reader.ts'
 import type { ReaderLimits } from '../../../../../shared/protocol/resp/reader.ts'
 import type { RespValue } from '../../../../../shared/protocol/resp/types.ts'
-import { testEachCut } from '../../../../support/each-cut.ts'
+import { testEachCut } from '../../../../support/core/each-cut.ts'
 
 const bytes = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text, 'latin1'))
 

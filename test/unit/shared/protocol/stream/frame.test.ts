@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { encodeChunk } from '../../../../../shared/protocol/stream/frame.ts'
-import { printedLines } from '../../../../support/declared.ts'
+import { printedLines } from '../../../../support/application/declared.ts'
 
 test('warns once of a nested value that JSON empties', () => {
   const printed = printedLines()

@@ -1,7 +1,7 @@
 import { getEventListeners } from 'node:events'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { publishStream, readStream, StreamError } from '../../../../../web/ai/stream/index.ts'
-import { manualSource, streamBed, watch } from '../../../../support/streams.ts'
+import { manualSource, streamBed, watch } from '../../../../support/client/streams.ts'
 
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers().unstubAllGlobals())

@@ -8,7 +8,7 @@ import {
   usePresence,
 } from '../../../../../web/bindings/react/index.ts'
 import { TestServer } from '../../../../../web/testing/index.ts'
-import { memoryClient } from '../../../../support/memory-client.ts'
+import { memoryClient } from '../../../../support/client/memory-client.ts'
 
 function Room(): string {
   const room = useChannel('room', { from: 'start', schema: z.string(), initial: 'initial' })

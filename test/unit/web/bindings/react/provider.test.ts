@@ -2,7 +2,7 @@ import { createElement as h } from 'react'
 import { renderToString } from 'react-dom/server'
 import { expect, test } from 'vitest'
 import { RespcastProvider, useChannel } from '../../../../../web/bindings/react/index.ts'
-import { sessionBed, settled } from '../../../../support/session-bed.ts'
+import { sessionBed, settled } from '../../../../support/client/session-bed.ts'
 
 const Room = (): string => useChannel('room').status
 

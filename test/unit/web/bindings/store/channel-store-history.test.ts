@@ -5,7 +5,7 @@ import { channelStore } from '../../../../../web/bindings/store/channel-store.ts
 import type { ChannelOptions } from '../../../../../web/bindings/store/channel-store.ts'
 import { LINGER_MS } from '../../../../../web/bindings/store/lingering-store.ts'
 import { TestServer } from '../../../../../web/testing/index.ts'
-import { memoryClient } from '../../../../support/memory-client.ts'
+import { memoryClient } from '../../../../support/client/memory-client.ts'
 
 type Options = ChannelOptions<number, number[]>
 

@@ -3,8 +3,8 @@ import { z } from 'zod'
 import { channelStore } from '../../../../../web/bindings/store/channel-store.ts'
 import type { ChannelOptions } from '../../../../../web/bindings/store/channel-store.ts'
 import { TestServer } from '../../../../../web/testing/index.ts'
-import { memoryClient } from '../../../../support/memory-client.ts'
-import { settled } from '../../../../support/session-bed.ts'
+import { memoryClient } from '../../../../support/client/memory-client.ts'
+import { settled } from '../../../../support/client/session-bed.ts'
 
 type Options = ChannelOptions<string, string[]>
 

@@ -5,7 +5,7 @@ import {
   type PresenceStoreOptions,
 } from '../../../../../web/bindings/store/presence-store.ts'
 import { TestServer } from '../../../../../web/testing/index.ts'
-import { memoryClient } from '../../../../support/memory-client.ts'
+import { memoryClient } from '../../../../support/client/memory-client.ts'
 
 function bed(options: PresenceStoreOptions = {}) {
   const server = new TestServer({ presence: ['room:*'] })

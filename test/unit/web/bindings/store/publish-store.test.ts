@@ -2,8 +2,8 @@ import { expect, onTestFinished, test } from 'vitest'
 import { TEXTS } from '../../../../../web/bindings/store/error-text.ts'
 import { publishStore } from '../../../../../web/bindings/store/publish-store.ts'
 import type { TestServer } from '../../../../../web/testing/index.ts'
-import { memoryClient } from '../../../../support/memory-client.ts'
-import { sessionBed } from '../../../../support/session-bed.ts'
+import { memoryClient } from '../../../../support/client/memory-client.ts'
+import { sessionBed } from '../../../../support/client/session-bed.ts'
 
 function bed(name: string | null = 'room') {
   const { server, options, printed } = sessionBed()

@@ -4,7 +4,7 @@ import { channelStore } from '../../../../../web/bindings/store/channel-store.ts
 import { TEXTS } from '../../../../../web/bindings/store/error-text.ts'
 import type { SessionOptions } from '../../../../../web/bindings/store/session-options.ts'
 import { RECHECK_MS, Session } from '../../../../../web/bindings/store/session.ts'
-import { sessionBed, settled, tokenOf } from '../../../../support/session-bed.ts'
+import { sessionBed, settled, tokenOf } from '../../../../support/client/session-bed.ts'
 
 function mount(more: object = {}) {
   const bed = sessionBed()

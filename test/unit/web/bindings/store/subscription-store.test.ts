@@ -8,10 +8,10 @@ import {
 import { subscription } from '../../../../../web/bindings/svelte/index.ts'
 import { TestServer } from '../../../../../web/testing/index.ts'
 import { respcast, useSubscription } from '../../../../../web/bindings/vue/index.ts'
-import { printedLines } from '../../../../support/declared.ts'
-import { memoryClient } from '../../../../support/memory-client.ts'
-import { loseMessages, settled } from '../../../../support/session-bed.ts'
-import { writable } from '../../../../support/writable.ts'
+import { printedLines } from '../../../../support/application/declared.ts'
+import { memoryClient } from '../../../../support/client/memory-client.ts'
+import { loseMessages, settled } from '../../../../support/client/session-bed.ts'
+import { writable } from '../../../../support/client/writable.ts'
 
 function start(options = {}) {
   const server = new TestServer({ history: { room: {} }, presence: ['room'] })

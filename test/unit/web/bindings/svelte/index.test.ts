@@ -4,8 +4,8 @@ import type { RespcastClient } from '../../../../../web/client/client.ts'
 import { channel, connection, presence } from '../../../../../web/bindings/svelte/index.ts'
 import type { ChannelOptions, ReadableStore } from '../../../../../web/bindings/svelte/index.ts'
 import { TestServer } from '../../../../../web/testing/index.ts'
-import { memoryClient } from '../../../../support/memory-client.ts'
-import { writable } from '../../../../support/writable.ts'
+import { memoryClient } from '../../../../support/client/memory-client.ts'
+import { writable } from '../../../../support/client/writable.ts'
 
 let server: TestServer
 let client: RespcastClient

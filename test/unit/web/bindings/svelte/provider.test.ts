@@ -6,8 +6,8 @@ import {
   respcast,
 } from '../../../../../web/bindings/svelte/index.ts'
 import type { ReadableStore } from '../../../../../web/bindings/svelte/index.ts'
-import { loseMessages, sessionBed, settled } from '../../../../support/session-bed.ts'
-import { writable } from '../../../../support/writable.ts'
+import { loseMessages, sessionBed, settled } from '../../../../support/client/session-bed.ts'
+import { writable } from '../../../../support/client/writable.ts'
 
 function read<Value>(store: ReadableStore<Value>): () => Value {
   let current: Value

@@ -12,8 +12,8 @@ import {
   useRespcast,
 } from '../../../../../web/bindings/vue/index.ts'
 import { TestServer } from '../../../../../web/testing/index.ts'
-import { memoryClient } from '../../../../support/memory-client.ts'
-import { inherited } from '../../../../support/inherited.ts'
+import { memoryClient } from '../../../../support/client/memory-client.ts'
+import { inherited } from '../../../../support/client/inherited.ts'
 
 let server: TestServer
 let client: RespcastClient

@@ -2,7 +2,7 @@ import { createSSRApp, h } from 'vue'
 import { renderToString } from 'vue/server-renderer'
 import { expect, test } from 'vitest'
 import { RespcastProvider, useChannel } from '../../../../../web/bindings/vue/index.ts'
-import { sessionBed, settled } from '../../../../support/session-bed.ts'
+import { sessionBed, settled } from '../../../../support/client/session-bed.ts'
 
 test('a server renders the children of a provider, and does not connect', async () => {
   const { options, printed } = sessionBed()

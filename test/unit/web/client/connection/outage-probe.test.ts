@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { withOutageProbe } from '../../../../../web/client/connection/outage-probe.ts'
-import { FakeClock } from '../../../../support/fake-clock.ts'
+import { FakeClock } from '../../../../support/core/fake-clock.ts'
 import { FakeSocket, settle } from '../support/fake-server.ts'
 
 /** The result of a probe. `fetch` rejects if it is unreadable. */

@@ -1,6 +1,6 @@
 import { afterEach, expect, test, vi } from 'vitest'
 import { fetchToken } from '../../../../../web/client/connection/token-route.ts'
-import { tokenOf } from '../../../../support/session-bed.ts'
+import { tokenOf } from '../../../../support/client/session-bed.ts'
 
 const token = tokenOf('ann')
 const { signal } = new AbortController()

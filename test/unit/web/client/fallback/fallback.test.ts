@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { seededRandom } from '../../../../support/random.ts'
+import { seededRandom } from '../../../../support/model/random.ts'
 import { FakeNetwork, SOCKET_FAULTS, STREAM_FAULTS } from '../support/fake-network.ts'
 import { record } from '../support/fake-server.ts'
 

@@ -3,8 +3,8 @@ import { systemClock } from '../../../../../web/client/browser-environment.ts'
 import { settingsOf } from '../../../../../web/client/options.ts'
 import { publishStream, readStream } from '../../../../../web/ai/stream/index.ts'
 import { TestServer } from '../../../../../web/testing/index.ts'
-import { inherited } from '../../../../support/inherited.ts'
-import { streamBed } from '../../../../support/streams.ts'
+import { inherited } from '../../../../support/client/inherited.ts'
+import { streamBed } from '../../../../support/client/streams.ts'
 import { online } from '../support/scenes.ts'
 
 test.each([inherited, Object.create])('connect reads inherited options (%#)', (inherit) => {

@@ -1,7 +1,7 @@
 /** The default backoff and heartbeat, on a fake clock. */
 import { describe, expect, test } from 'vitest'
 import { settingsOf } from '../../../../../web/client/options.ts'
-import { seededRandom } from '../../../../support/random.ts'
+import { seededRandom } from '../../../../support/model/random.ts'
 import type { FakeServer } from '../support/fake-server.ts'
 import { hearing, online } from '../support/scenes.ts'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { publishStream, readStream } from '../../../../../web/ai/stream/index.ts'
-import { streamBed } from '../../../../support/streams.ts'
+import { streamBed } from '../../../../support/client/streams.ts'
 
 const USES: Record<string, (bed: ReturnType<typeof streamBed>, text: string) => unknown> = {
   'a payload': ({ client }, text) => client.publish('a', text),

@@ -1,7 +1,7 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { subscriptionGroup } from '../../../../../web/bindings/store/index.ts'
 import { TestServer } from '../../../../../web/testing/index.ts'
-import { memoryClient } from '../../../../support/memory-client.ts'
+import { memoryClient } from '../../../../support/client/memory-client.ts'
 
 const inBinding = (client, names, options) =>
   subscriptionGroup(client)(names, options).subscribe(() => {})

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { TestServer } from '../../../../../web/testing/index.ts'
-import { memoryClient } from '../../../../support/memory-client.ts'
+import { memoryClient } from '../../../../support/client/memory-client.ts'
 
 function start(codec) {
   const server = new TestServer()

@@ -6,7 +6,7 @@ import {
 } from '../../../../../web/client/index.ts'
 import type { OpenSocket } from '../../../../../web/client/environment.ts'
 import { fallBack } from '../../../../../web/client/fallback/fallback.ts'
-import { FakeClock } from '../../../../support/fake-clock.ts'
+import { FakeClock } from '../../../../support/core/fake-clock.ts'
 import { FakeSocket, settle } from './fake-server.ts'
 
 /** The ways in which a WebSocket fails. */

@@ -25,7 +25,7 @@ import type {
   SocketListener,
 } from '../../../../../web/client/environment.ts'
 import type { ClientEvents } from '../../../../../web/client/types.ts'
-import { FakeClock } from '../../../../support/fake-clock.ts'
+import { FakeClock } from '../../../../support/core/fake-clock.ts'
 
 /** Lets every promise that can settle do so. */
 export async function settle(): Promise<void> {

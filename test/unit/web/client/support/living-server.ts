@@ -1,5 +1,5 @@
 import type { ClientTimer, Environment, OpenSocket } from '../../../../../web/client/environment.ts'
-import { FakeClock } from '../../../../support/fake-clock.ts'
+import { FakeClock } from '../../../../support/core/fake-clock.ts'
 import { FakeSocket } from './fake-server.ts'
 
 /** Lifetime of a token, in milliseconds. */

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { sendEdit } from '../../../../../../web/console/model/access/admin-commands.ts'
 import type { Command } from '../../../../../../web/console/model/commands.ts'
-import { replyOf } from '../../../../../support/core-replies.ts'
-import { TestCore } from '../../../../../support/test-core.ts'
+import { replyOf } from '../../../../../support/core/core-replies.ts'
+import { TestCore } from '../../../../../support/core/test-core.ts'
 
 test.each([
   [['ACL', 'SETUSER', 'zoë', 'reset', 'on', '>word'], 'set aclfile'],

@@ -7,8 +7,8 @@ import {
 } from '../../../../../../web/console/model/access/revocations.ts'
 import { showDate } from '../../../../../../web/console/model/format.ts'
 import { listOf } from '../../../../../../web/console/model/reply.ts'
-import { replyOf } from '../../../../../support/core-replies.ts'
-import { TestCore } from '../../../../../support/test-core.ts'
+import { replyOf } from '../../../../../support/core/core-replies.ts'
+import { TestCore } from '../../../../../support/core/test-core.ts'
 
 async function listed(words: string) {
   const core = new TestCore()

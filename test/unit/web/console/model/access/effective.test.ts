@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { readPermissions } from '../../../../../../web/console/model/access/effective.ts'
-import { replyOf, tryToken } from '../../../../../support/core-replies.ts'
-import { TestCore } from '../../../../../support/test-core.ts'
-import { tokenFor } from '../../../../../support/tokens.ts'
+import { replyOf, tryToken } from '../../../../../support/core/core-replies.ts'
+import { TestCore } from '../../../../../support/core/test-core.ts'
+import { tokenFor } from '../../../../../support/token/tokens.ts'
 
 test('channels that a ceiling removes are not listed as allowed', async () => {
   const core = new TestCore()

@@ -8,7 +8,7 @@ import {
   rulesOfRows,
   type Grant,
 } from '../../../../../../web/console/model/access/grants.ts'
-import { TestCore } from '../../../../../support/test-core.ts'
+import { TestCore } from '../../../../../support/core/test-core.ts'
 
 function grantsOf(text: string): readonly Grant[] {
   const rules = splitRules(text).map((rule) => Buffer.from(rule))

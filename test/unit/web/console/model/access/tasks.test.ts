@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { TASKS, type Task } from '../../../../../../web/console/model/access/tasks.ts'
-import { replyOf } from '../../../../../support/core-replies.ts'
-import { TestCore } from '../../../../../support/test-core.ts'
+import { replyOf } from '../../../../../support/core/core-replies.ts'
+import { TestCore } from '../../../../../support/core/test-core.ts'
 
 const core = new TestCore({ 'jwt-leeway': '30' })
 const send = (command: readonly string[]) => replyOf(core, ...command)

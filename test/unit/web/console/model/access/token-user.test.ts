@@ -2,9 +2,9 @@ import { expect, test } from 'vitest'
 import { parseRevocation } from '../../../../../../web/console/model/access/revocations.ts'
 import { concerns, mergeTokenUser } from '../../../../../../web/console/model/access/token-user.ts'
 import { listOf } from '../../../../../../web/console/model/reply.ts'
-import { replyOf, tryToken } from '../../../../../support/core-replies.ts'
-import { TestCore } from '../../../../../support/test-core.ts'
-import { tokenFor } from '../../../../../support/tokens.ts'
+import { replyOf, tryToken } from '../../../../../support/core/core-replies.ts'
+import { TestCore } from '../../../../../support/core/test-core.ts'
+import { tokenFor } from '../../../../../support/token/tokens.ts'
 
 test.each([
   // The revocation, and whether it is shown with and without a known token.

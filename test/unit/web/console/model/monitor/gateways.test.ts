@@ -10,8 +10,8 @@ import {
   type Gateway,
   type WatchedGateway,
 } from '../../../../../../web/console/model/monitor/gateways.ts'
-import { coreWithControl, nodeRecord } from '../../../../../support/fake-control.ts'
-import { TestCore } from '../../../../../support/test-core.ts'
+import { coreWithControl, nodeRecord } from '../../../../../support/upstream/fake-control.ts'
+import { TestCore } from '../../../../../support/core/test-core.ts'
 
 const ONE: Gateway = {
   id: 'a1',

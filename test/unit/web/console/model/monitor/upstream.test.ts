@@ -3,8 +3,12 @@ import { infoText } from '../../../../../../server/command/server/info.ts'
 import { silentLog } from '../../../../../../server/base/log.ts'
 import { infoFields, parseInfo } from '../../../../../../web/console/model/monitor/info.ts'
 import { readUpstream } from '../../../../../../web/console/model/monitor/upstream.ts'
-import { TestCore } from '../../../../../support/test-core.ts'
-import { SOME_FIGURES, SOME_LINKS, withUpstream } from '../../../../../support/upstream-state.ts'
+import { TestCore } from '../../../../../support/core/test-core.ts'
+import {
+  SOME_FIGURES,
+  SOME_LINKS,
+  withUpstream,
+} from '../../../../../support/upstream/upstream-state.ts'
 
 /** What the console reads of a server's own INFO. */
 function read(core: TestCore): ReturnType<typeof readUpstream> {
