@@ -1,6 +1,7 @@
 import { EVENT_PREFIX } from '../../shared/protocol/event-channels.ts'
 import { compileGlob } from '../../shared/base/glob.ts'
 import type { HistoryRule } from '../config/history-rules.ts'
+import { RuleShare, Share, Slot } from './share.ts'
 import type { Tail } from './tail.ts'
 
 /** The length of the literal text that a rule's glob begins with. */
@@ -19,72 +20,13 @@ export function prefixOf(channel: string, headLength: number): string | undefine
   return end < 0 ? undefined : channel.slice(start, end + 1)
 }
 
-/** Channels in the order of their last write, and their memory. */
-class Share {
-  memoryBytes = 0
-  oldest: Slot | undefined
-  newest: Slot | undefined
-}
-
-class RuleShare extends Share {
-  readonly headLength: number
-  readonly prefixes = new Map<string, Share>()
-  /** Compared whenever a prefix changes, so it is the largest of those that are being written. */
-  largest: Share | undefined
-
-  constructor(rule: HistoryRule) {
-    super()
-    this.headLength = headLengthOf(rule)
-  }
-}
-
-/** A tail's position in a share. */
-export class Slot<Of extends Share = Share> {
-  readonly tail: Tail
-  readonly share: Of
-  older: Slot | undefined
-  newer: Slot | undefined
-
-  constructor(tail: Tail, share: Of) {
-    this.tail = tail
-    this.share = share
-    this.#link()
-  }
-
-  moveToEnd(): void {
-    if (this.newer === undefined) return
-    this.unlink()
-    this.#link()
-  }
-
-  unlink(): void {
-    const { older, newer, share } = this
-    if (older) older.newer = newer
-    else share.oldest = newer
-    if (newer) newer.older = older
-    else share.newest = older
-    this.older = this.newer = undefined
-  }
-
-  #link(): void {
-    const { share } = this
-    this.older = share.newest
-    if (share.newest) share.newest.newer = this
-    else share.oldest = this
-    share.newest = this
-  }
-}
-
-/** A tail's position in its rule. */
-export type RuleSlot = Slot<RuleShare>
-
 /** Tracks the memory of each rule and prefix, so that a flood of channels evicts its own history instead of everyone's. */
 export class Shares {
-  readonly #rules = new Map<HistoryRule, RuleShare>()
+  readonly #rules = new Map<HistoryRule, RuleShare<Tail>>()
 
   /** The least recently written channel of the largest rule, or of a prefix that holds more than half of that rule. */
   get nextToEvict(): Tail | undefined {
-    let rule: RuleShare | undefined
+    let rule: RuleShare<Tail> | undefined
     for (const one of this.#rules.values())
       if (one.memoryBytes > (rule?.memoryBytes ?? 0)) rule = one
     const isDominated = rule?.largest && 2 * rule.largest.memoryBytes > rule.memoryBytes
@@ -98,12 +40,12 @@ export class Shares {
       tail.prefixSlot?.moveToEnd()
       return
     }
-    const rule = this.#rules.get(tail.rule) ?? new RuleShare(tail.rule)
+    const rule = this.#rules.get(tail.rule) ?? new RuleShare<Tail>(headLengthOf(tail.rule))
     this.#rules.set(tail.rule, rule)
     tail.ruleSlot = new Slot(tail, rule)
     const prefix = prefixOf(tail.channel, rule.headLength)
     if (prefix === undefined) return
-    const share = rule.prefixes.get(prefix) ?? new Share()
+    const share = rule.prefixes.get(prefix) ?? new Share<Tail>()
     rule.prefixes.set(prefix, share)
     tail.prefixSlot = new Slot(tail, share)
   }

@@ -1,6 +1,6 @@
 import type { Position } from '../../shared/protocol/position.ts'
 import type { HistoryRule } from '../config/history-rules.ts'
-import type { RuleSlot, Slot } from './shares.ts'
+import type { RuleSlot, Slot } from './share.ts'
 import { firstIndex } from '../base/sorted-list.ts'
 
 /** A recorded message. */
@@ -28,8 +28,8 @@ export class Tail {
   /** What it counts against `history-max-memory`. */
   memoryBytes: number
   /** Its positions in the log's eviction orders. */
-  ruleSlot: RuleSlot | undefined
-  prefixSlot: Slot | undefined
+  ruleSlot: RuleSlot<Tail> | undefined
+  prefixSlot: Slot<Tail> | undefined
   /** See `ScanOrder`. */
   scanSlot = 0
   /** The second in which the log checks its age next. */
