@@ -1,5 +1,5 @@
 import type { UIMessageChunk } from 'ai'
-import { sleep } from './stream/sleep.ts'
+import { sleep } from '../../shared/base/clock.ts'
 import { chunkOf, identifier, joinDeltas } from '../../shared/protocol/answers/chunks.ts'
 import { cancellation, disconnection, hasCode } from '../../shared/protocol/answers/errors.ts'
 import type { Turn } from './turn.ts'

@@ -1,5 +1,6 @@
+import { inTime as waitFor } from '../../shared/base/in-time.ts'
 import { checkNumbers } from '../../shared/base/options.ts'
-import type { ClientClock, ClientTimer } from './environment.ts'
+import type { ClientClock } from './environment.ts'
 import { ConnectionError } from './errors.ts'
 
 /** Limits of one command. A command that was sent is not taken back: only its reply is no longer waited for. */
@@ -38,19 +39,11 @@ export function inTime<Reply>(
   signal: AbortSignal | undefined,
   timeoutMs: number,
 ): Promise<Reply> {
-  let abort: () => void
-  let timer: ClientTimer | undefined
-  return new Promise<Reply>((resolve, reject) => {
-    abort = () => reject(signal?.reason as Error)
-    signal?.addEventListener('abort', abort)
-    if (timeoutMs < Infinity) {
-      timer = clock.after(timeoutMs, () => {
-        reject(new ConnectionError('ERR_TIMEOUT', `No reply within ${timeoutMs} ms`))
-      })
-    }
-    reply.then(resolve, reject)
-  }).finally(() => {
-    timer?.cancel()
-    signal?.removeEventListener('abort', abort)
-  })
+  return waitFor(reply, signal, (reject) =>
+    timeoutMs < Infinity
+      ? clock.after(timeoutMs, () => {
+          reject(new ConnectionError('ERR_TIMEOUT', `No reply within ${timeoutMs} ms`))
+        })
+      : undefined,
+  )
 }

@@ -2,8 +2,7 @@ import { sleep } from '../../../shared/base/clock.ts'
 import { isRequestScoped } from '../requests/runtime.ts'
 import type { BackendError } from '../../../shared/operations/error.ts'
 import type { OperationMethods } from '../../../shared/operations/methods.ts'
-import { systemClock } from '../../../web/client/browser-environment.ts'
-import { inTime } from '../../../web/client/call-options.ts'
+import { inTime } from '../../../shared/base/in-time.ts'
 
 const POLL_MS = 250
 /** A long poll holds a connection, and the server limits those. Further waits of this process poll at intervals, together. */
@@ -36,9 +35,7 @@ export async function hasChanged(
   try {
     if (!isLong) {
       try {
-        return (
-          await inTime(joinPoll(backend, channel, position), systemClock, signal, Infinity)
-        ).has(channel)
+        return (await inTime(joinPoll(backend, channel, position), signal)).has(channel)
       } catch (error) {
         // A permanent error may be that of another channel.
         if (signal?.aborted || (error as Partial<BackendError>).retry) throw error

@@ -4,8 +4,7 @@ import { chunkOf, identifier } from '../../../shared/protocol/answers/chunks.ts'
 import { cancellation } from '../../../shared/protocol/answers/errors.ts'
 import { PARTIAL } from '../../../shared/protocol/answers/protocol.ts'
 import type { Outcome } from '../../../shared/protocol/answers/protocol.ts'
-import { systemClock } from '../../../web/client/browser-environment.ts'
-import { inTime } from '../../../web/client/call-options.ts'
+import { inTime } from '../../../shared/base/in-time.ts'
 import type { ChunkQueue } from '../../../shared/protocol/stream/chunk-queue.ts'
 import { asJson } from './application.ts'
 import type { Application } from './application.ts'
@@ -102,10 +101,10 @@ async function generate(
   // The loop below reports the first error.
   const release = (): void => void answering.then((each) => each.cancel()).catch(() => undefined)
   abortSignal.addEventListener('abort', release)
-  const reader = await inTime(answering, systemClock, abortSignal, Infinity)
+  const reader = await inTime(answering, abortSignal)
   for (;;) {
     abortSignal.throwIfAborted()
-    const { done, value } = await inTime(reader.read(), systemClock, abortSignal, Infinity)
+    const { done, value } = await inTime(reader.read(), abortSignal)
     abortSignal.throwIfAborted()
     if (done) return { state: 'finished' }
     const chunk = asJson(chunkOf(value))

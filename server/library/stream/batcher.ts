@@ -1,5 +1,5 @@
 import { encodeChunk } from '../../../shared/protocol/stream/frame.ts'
-import { sleep } from '../../../web/ai/stream/sleep.ts'
+import { after, monotonicMs, sleep } from '../../../shared/base/clock.ts'
 import type { SourceReader } from './source.ts'
 
 const BATCH_MS = 40
@@ -68,8 +68,8 @@ export class Batcher {
     if (this.#length > 0) {
       // An overdue batch waits for a timer too, so that the rest of a burst is not held for another interval.
       if (this.#takenMs !== undefined && !this.#isFull && !this.#outcome)
-        await this.#wait(Math.max(0, Math.round(this.#takenMs + BATCH_MS - performance.now())))
-      this.#takenMs = performance.now()
+        await this.#wait(Math.max(0, Math.round(this.#takenMs + BATCH_MS - monotonicMs())))
+      this.#takenMs = monotonicMs()
     }
     const chunks = this.#chunks
     this.#chunks = []
@@ -86,11 +86,11 @@ export class Batcher {
   #wait(delayMs: number): Promise<void> {
     return new Promise((resolve) => {
       const wake = (): void => {
-        clearTimeout(timer)
+        timer.cancel()
         this.#wakeTaker = undefined
         resolve()
       }
-      const timer = setTimeout(wake, delayMs)
+      const timer = after(delayMs, wake)
       this.#wakeTaker = wake
     })
   }

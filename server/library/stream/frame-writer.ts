@@ -1,7 +1,7 @@
 import { encodeFrame } from '../../../shared/protocol/stream/frame.ts'
 import type { Ending, Frame } from '../../../shared/protocol/stream/frame.ts'
 import type { Retention } from './retention.ts'
-import { sleep } from '../../../web/ai/stream/sleep.ts'
+import { sleep } from '../../../shared/base/clock.ts'
 import { fitsFrame, partsOf } from './split.ts'
 import { sendFrame } from './target.ts'
 import type { StreamTarget } from './target.ts'

@@ -1,5 +1,6 @@
 import { rawOf } from '../raw-backend.ts'
 import { wellFormed } from '../../../shared/base/bytes.ts'
+import { after } from '../../../shared/base/clock.ts'
 import { boundTo } from '../../../shared/base/options.ts'
 import { Batcher } from './batcher.ts'
 import type { Outcome } from './batcher.ts'
@@ -111,7 +112,7 @@ function withDone(
   done.catch((error: unknown) => {
     if (signal?.aborted) return
     // Deferred, because a source can fail before the caller has the handle.
-    setTimeout(() => {
+    after(0, () => {
       if (!isObserved)
         console.error('The stream on %s failed:', JSON.stringify(handle.channel), error)
     })

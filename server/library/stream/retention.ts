@@ -1,7 +1,7 @@
 import { comparePositions, parsePosition } from '../../../shared/protocol/position.ts'
 import { StreamError } from '../../../shared/protocol/stream/error.ts'
 import type { StreamHandle } from '../../../shared/protocol/stream/handle.ts'
-import { sleep } from '../../../web/ai/stream/sleep.ts'
+import { monotonicMs, sleep } from '../../../shared/base/clock.ts'
 import { CHECK_MS, hasLostAfter, peekNewest, peekPosition } from './target.ts'
 import type { StreamTarget } from './target.ts'
 
@@ -33,9 +33,9 @@ export class Retention {
   /** Notes whether a large chunk is kept. @param send Publishes it, and then a heartbeat. */
   async watch(send: () => Promise<void>): Promise<void> {
     if (this.#hasLostChunk) return send()
-    if (!this.#burst || performance.now() > this.#burst.endMs) {
+    if (!this.#burst || monotonicMs() > this.#burst.endMs) {
       const position = await peekPosition(this.#gateway, this.#handle.channel)
-      this.#burst = { position, endMs: performance.now() + BURST_MS }
+      this.#burst = { position, endMs: monotonicMs() + BURST_MS }
     }
     await send()
     const { position } = this.#burst
@@ -62,10 +62,10 @@ export class Retention {
   /** Gateways record a frame after its publish has returned, so "nothing lost" holds only once the last frame is recorded. */
   async #hasLostAfter(position: string): Promise<boolean> {
     const { channel } = this.#handle
-    for (const endMs = performance.now() + CHECK_MS; ; await sleep(RECHECK_MS)) {
+    for (const endMs = monotonicMs() + CHECK_MS; ; await sleep(RECHECK_MS)) {
       const isPending = await this.#isLastFramePending()
       if (await hasLostAfter(this.#gateway, { channel, position })) return true
-      if (!isPending || performance.now() > endMs) return false
+      if (!isPending || monotonicMs() > endMs) return false
     }
   }
 

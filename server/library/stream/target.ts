@@ -2,12 +2,11 @@ import { fullJitter } from '../../../shared/base/backoff.ts'
 import type { BackendError } from '../../../shared/operations/error.ts'
 import { parsePosition } from '../../../shared/protocol/position.ts'
 import { isTemporaryError } from '../../../shared/protocol/temporary-error.ts'
-import { systemClock } from '../../../web/client/browser-environment.ts'
-import { inTime } from '../../../web/client/call-options.ts'
+import { inTime } from '../../../shared/base/in-time.ts'
 import { missingRule, StreamError } from '../../../shared/protocol/stream/error.ts'
 import { isExactPosition } from '../../../shared/protocol/stream/handle.ts'
 import type { StreamHandle } from '../../../shared/protocol/stream/handle.ts'
-import { sleep } from '../../../web/ai/stream/sleep.ts'
+import { after, monotonicMs, sleep } from '../../../shared/base/clock.ts'
 
 /** By then, readers have given up on the stream. */
 const GIVE_UP_MS = 15_000
@@ -68,7 +67,7 @@ export function sendFrame(target: StreamTarget, channel: string, frame: string):
 
 /** Returns the newest position, or undefined if one attempt fails. */
 export function peekPosition(target: StreamTarget, channel: string): Promise<string | undefined> {
-  return inTime(askPosition(target, channel), systemClock, undefined, CHECK_MS).then(
+  return inTime(askPosition(target, channel), undefined, timeout(CHECK_MS)).then(
     String,
     () => undefined,
   )
@@ -80,7 +79,7 @@ export async function peekNewest(
   channel: string,
 ): Promise<KeptMessage | null | undefined> {
   if (prefixesKeys(target)) return undefined
-  return inTime(askNewest(target, channel), systemClock, undefined, CHECK_MS).catch(() => undefined)
+  return inTime(askNewest(target, channel), undefined, timeout(CHECK_MS)).catch(() => undefined)
 }
 
 /** Reports whether the history has certainly dropped a message after a position. False if the target cannot say. */
@@ -93,7 +92,7 @@ export async function hasLostAfter(
     const reply = target.read
       ? target.read({ [channel]: position }, { count: 1 })
       : call(target, 'XREVRANGE', channel, '+', `(${position}`, 'COUNT', '1', 'STRICT')
-    await inTime(reply, systemClock, undefined, CHECK_MS)
+    await inTime(reply, undefined, timeout(CHECK_MS))
     return false
   } catch (error) {
     if (!messageOf(error).startsWith('GAP ')) return false
@@ -152,14 +151,14 @@ async function retry(
   offlineMs: number,
   signal?: AbortSignal,
 ): Promise<unknown> {
-  const startMs = performance.now()
+  const startMs = monotonicMs()
   let deadlineMs = startMs + GIVE_UP_MS
   for (let attempt = 0; ; attempt++) {
     try {
       signal?.throwIfAborted()
       // Redis clients queue a command for as long as they reconnect.
-      const leftMs = Math.max(Math.ceil(deadlineMs - performance.now()), RETRY.maxMs)
-      return await inTime(Promise.resolve(run()), systemClock, signal, leftMs)
+      const leftMs = Math.max(Math.ceil(deadlineMs - monotonicMs()), RETRY.maxMs)
+      return await inTime(Promise.resolve(run()), signal, timeout(leftMs))
     } catch (cause) {
       signal?.throwIfAborted()
       const failure = asBackendError(cause)
@@ -176,12 +175,19 @@ async function retry(
         target.isReady === false ||
         (target.status ?? 'ready') !== 'ready'
       )
-        deadlineMs = Math.min(startMs + offlineMs, performance.now() + GIVE_UP_MS)
-      if (isPermanent || performance.now() + RETRY.baseMs > deadlineMs)
+        deadlineMs = Math.min(startMs + offlineMs, monotonicMs() + GIVE_UP_MS)
+      if (isPermanent || monotonicMs() + RETRY.baseMs > deadlineMs)
         throw failureOf(channel, message, cause)
       await sleep(fullJitter(attempt, RETRY, Math.random))
     }
   }
+}
+
+/** The time limit of one reply, for `inTime`. */
+function timeout(ms: number) {
+  const fields = { name: 'ConnectionError', code: 'ERR_TIMEOUT', causeCode: 'TIMEOUT', retry: true }
+  return (reject: (error: Error) => void) =>
+    after(ms, () => reject(Object.assign(new Error(`No reply within ${ms} ms`), fields)))
 }
 
 /** By name, because this bundle does not have the class. */

@@ -1,6 +1,6 @@
 // Adapts to htmx 2 and 4 through their events, so that it does not matter how the page loads them.
 
-import { sleep } from '../../ai/stream/sleep.ts'
+import { sleep } from '../../../shared/base/clock.ts'
 
 type Headers = Record<string, string>
 
