@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { builtinModules } from 'node:module'
+import { posix } from 'node:path'
 
 /** Folders of the server go no deeper than this below `server/`. */
 const DEEPEST = 3
@@ -13,6 +14,8 @@ const WHO = 'see the layers in docs/architecture.md'
  * cycle. The value lists the packages and Node.js modules that it may use.
  */
 export const LAYERS = {
+  // Backends import it on any runtime, so it has no Node.js module.
+  library: ['ai', 'jose'],
   base: ['node:fs', 'node:net', 'pino'],
   storage: ['node:crypto', 'node:fs', 'node:os', 'node:path', 'node:zlib'],
   audit: ['node:fs', 'node:path'],
@@ -85,6 +88,30 @@ export const LAYERS = {
   'main.ts': [],
 }
 
+const SHARED = ['shared/base', 'shared/token', 'shared/protocol', 'shared/operations']
+
+/** The folders outside the server. Each may import only the folders and packages in its row, types included. */
+export const PRODUCTS = {
+  'shared/base': {},
+  'shared/token': { folders: ['shared/base'] },
+  // Only the types of `ai`, which describe an answer.
+  'shared/protocol': { folders: ['shared/base', 'shared/token'], packages: ['ai'] },
+  'shared/operations': { folders: SHARED },
+  'web/client': { folders: SHARED.slice(0, -1) },
+  'web/bindings': { folders: [...SHARED, 'web/client'], packages: ['react', 'vue'] },
+  'web/ai': {
+    folders: [...SHARED, 'web/client', 'web/bindings'],
+    packages: ['@ai-sdk/react', 'ai', 'react'],
+  },
+  // Its test server encodes messages as a backend does.
+  'web/testing': { folders: [...SHARED, 'web/client', 'server/library'] },
+  'web/console': {
+    folders: [...SHARED, 'web/client'],
+    packages: ['@preact/signals', 'preact'],
+  },
+  'web/playground': { folders: ['web/client'] },
+}
+
 const escaped = (text) => text.replaceAll(/[.*+?^${}()|[\]\\/]/g, '\\$&')
 
 const anyOf = (names) => names.map(escaped).join('|')
@@ -122,6 +149,31 @@ function rulesFor([name, packages], at, layers) {
       })),
     ),
   }))
+}
+
+/** The overrides for one row of `PRODUCTS`, again one for each depth. */
+function productRules([name, { folders = [], packages = [] }]) {
+  const others = [
+    ...Object.keys(PRODUCTS),
+    ...Object.keys(LAYERS).map((layer) => `server/${layer}`),
+    'web/examples',
+    'scripts',
+    'test',
+  ].filter((other) => other !== name && !folders.includes(other))
+  return Array.from({ length: DEEPEST }, (_, depth) => {
+    const from = `${name}/${'*/'.repeat(depth)}`
+    const paths = others.map((other) => target(posix.relative(from, other)))
+    return {
+      files: [`${from}*.{ts,tsx}`],
+      rules: restricted(
+        { regex: `^(${anyOf(paths)})`, message: `${name} may not import that folder; ${WHO}` },
+        {
+          group: ['**', '!./**', '!../**', ...packages.flatMap((one) => [`!${one}`, `!${one}/**`])],
+          message: `no such package in ${name}; ${WHO}`,
+        },
+      ),
+    }
+  })
 }
 
 const restricted = (...patterns) => ({ 'no-restricted-imports': ['error', { patterns }] })
@@ -187,46 +239,15 @@ export default {
   },
   overrides: [
     ...Object.entries(LAYERS).flatMap(rulesFor),
+    { files: ['test/**'], rules: { 'import/no-cycle': ['error', { ignoreTypes: true }] } },
+    ...Object.entries(PRODUCTS).flatMap(productRules),
     {
-      // A tail and its place in a share's list refer to each other.
-      files: ['server/history/{shares,tail}.ts', 'test/**'],
-      rules: { 'import/no-cycle': ['error', { ignoreTypes: true }] },
+      // `respcast/stream` exports both sides of a stream.
+      files: ['web/ai/stream/index.ts'],
+      rules: { 'no-restricted-imports': 'off' },
     },
     {
-      files: ['shared/**'],
-      rules: restricted(
-        { regex: '^[^.]', message: 'shared/ runs in browsers: no package, no Node.js module' },
-        { regex: '\\.\\./(server|web|test)/', message: WHO },
-      ),
-    },
-    {
-      files: ['web/client/**', 'web/ai/stream/**'],
-      rules: restricted(
-        { regex: '^[^.]', message: 'the client library has no dependency' },
-        { regex: '\\.\\./(server|playground|test)/', message: WHO },
-      ),
-    },
-    {
-      files: ['web/playground/**'],
-      rules: restricted(
-        { regex: '^[^.]', message: 'the page has no dependency' },
-        { regex: '\\.\\./(server|shared|test)/', message: 'the page uses the client library' },
-      ),
-    },
-    {
-      files: [
-        'web/bindings/react/**',
-        'web/bindings/vue/**',
-        'web/bindings/svelte/**',
-        'web/ai/**',
-        'web/ai/react/**',
-        'server/library/answers/**',
-        'web/bindings/store/**',
-        'web/bindings/element/**',
-        'web/testing/**',
-        'web/console/**',
-        'web/examples/**',
-      ],
+      files: ['web/examples/**'],
       rules: restricted({ regex: '\\.\\./(server|playground|test)/|^node:', message: WHO }),
     },
     {
@@ -259,11 +280,7 @@ export default {
       },
     },
     {
-      files: [
-        'server/base/clock.ts',
-        'shared/base/clock.ts',
-        'web/client/browser-environment.ts',
-      ],
+      files: ['server/base/clock.ts', 'shared/base/clock.ts', 'web/client/browser-environment.ts'],
       rules: { 'no-restricted-globals': 'off', 'no-restricted-properties': 'off' },
     },
   ],
