@@ -1,7 +1,7 @@
 import { open, type FileHandle } from 'node:fs/promises'
 
 /** Bytes that are read, and searched, in one step. */
-const CHUNK_BYTES = 131_072
+export const CHUNK_BYTES = 131_072
 
 const LF = 0x0a
 
