@@ -119,9 +119,9 @@ export const PROGRAMS = {
     },
     {
       name: 'size',
-      summary: 'the contents of a bundled page, beside Socket.IO',
+      summary: 'a bundled page beside Socket.IO, and the tarballs',
       file: 'test/bench/measure/size.ts',
-      steps: ['bindings'],
+      steps: ['package', 'man', 'page', 'console'],
     },
     {
       name: 'snapshot',

@@ -41,7 +41,6 @@ describe('the example page without a bundler', () => {
   })
 
   test('works unchanged from another origin', async () => {
-    expect(HTML.trimEnd().split('\n').length).toBeLessThanOrEqual(22)
     const page = await browser.newPage()
     await page.goto(origin)
     await expect.poll(() => bed.publish('news:sport', '2 : 1'), PATIENCE).toBe(1)

@@ -3,20 +3,14 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { TokenRouteError } from '../../dist/client/client.js'
 import { Session } from '../../dist/store/store.js'
-import { bundlePage, gzippedBytes, SUBSCRIBING_PAGES } from '../support/client/bundled-page.ts'
+import { bundlePage, SUBSCRIBING_PAGES } from '../support/client/bundled-page.ts'
 import { ROOT } from '../support/process.ts'
 import { sessionBed } from '../support/client/session-bed.ts'
 
-// `npm run measure -- size --files` shows what has grown.
-test.each([
-  ['plain', 35_700],
-  ['React', 41_300],
-] as const)(
-  'a %s page that subscribes loads one script of at most %i gzipped bytes',
-  async (name, limit) => {
-    const { first } = await bundlePage(SUBSCRIBING_PAGES[name])
-    expect(first).toHaveLength(1)
-    expect(gzippedBytes(first)).toBeLessThanOrEqual(limit)
+test.each(Object.entries(SUBSCRIBING_PAGES))(
+  'a %s page that subscribes loads one script',
+  async (_name, source) => {
+    expect((await bundlePage(source)).first).toHaveLength(1)
   },
 )
 

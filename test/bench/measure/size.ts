@@ -1,12 +1,12 @@
 /**
  * Bundles pages that only subscribe with Vite, beside 0.4.0 and socket.io-client. Reports the gzipped size of what they load at first
- * and on demand, and their contents. React itself is not counted.
+ * and on demand, and their contents. React itself is not counted. Then reports the size of the element's script and of both tarballs.
  *
  * `npm run measure -- size [--files --against DIR]`. `--files` lists source files instead of parts. `--against` takes the build in
  * another directory instead of 0.4.0.
  */
 import { execFileSync } from 'node:child_process'
-import { mkdtempSync, rmSync, symlinkSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import { SourceMap } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
@@ -28,12 +28,12 @@ const PARTS = Object.entries({
   'History and resuming': /subscription\/(cursor|feed|follow|history|past)|position|outages/,
   'Events, lists and latest':
     /named|subscription\/(list|loads)|subscription-group|latest|unawaited/,
-  'Payload checks': /shared\/json|second-run/,
+  'Payload checks': /\/json\.ts|second-run/,
   Subscriptions: /subscription\/|registry\//,
-  RESP: /shared\/resp\//,
+  RESP: /\/resp\//,
   Presence: /client\/presence\//,
   Publishing: /publishing\//,
-  'Stores and hooks': /web\/(store|react)\//,
+  'Stores and hooks': /\/(store|react)\//,
   'Methods, options and errors': /^(web|shared)\//,
 })
 
@@ -108,3 +108,13 @@ const rows = [...new Set(all.flatMap((sizes) => [...sizes.keys()]))].map((row) =
   ...all.map((sizes) => sizes.get(row)?.toLocaleString('en-US') ?? '-'),
 ])
 console.log(markdownTable(['Gzipped bytes', ...columns.keys()], rows))
+
+const element = readFileSync(join(ROOT, 'dist/client/element.js'), 'utf8')
+console.log(`\nelement.js: ${gzippedBytes([{ code: element }])} gzipped bytes`)
+for (const folder of ['.', './dist/package']) {
+  const args = ['pack', folder, '--dry-run', '--json', '--ignore-scripts']
+  const [{ name, entryCount, size, unpackedSize }] = JSON.parse(
+    execFileSync('npm', args, { cwd: ROOT, encoding: 'utf8' }),
+  )
+  console.log(`${name}: ${entryCount} files, ${size} bytes packed, ${unpackedSize} unpacked`)
+}

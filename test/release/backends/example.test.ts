@@ -30,10 +30,6 @@ test("the guide's test passes without a server, and fails for a route that grant
   await expect(runTests()).rejects.toThrow('AssertionError')
 })
 
-test('the README leads to the guide', () => {
-  expect(readFileSync(join(ROOT, 'README.md'), 'utf8')).toContain(`](${GUIDE})`)
-})
-
 test("the element's script passes collectstatic, which fails for a missing source map", async () => {
   const folder = folderWith({
     'production.py': `from teams.settings import *

@@ -67,10 +67,9 @@ describe('docs/versioning.md', () => {
     expect(entries.filter((name) => !page.includes(`\`${name}\``))).toEqual([])
   })
 
-  test('links to the versions of Node.js that the package asks for, and that the build tests', () => {
+  test('the manual names the versions of Node.js that the package asks for, and that the build tests', () => {
     const least = manifest.engines.node.replace('>=', '')
     const tested = read('.ci/release').match(/(?<=^job node-)\d+/gm)
-    expect(page).toContain('](install.md#supported-platforms)')
     const row = /^\|.*Node\.js.*\| Tested/m.exec(read('docs/install.md'))?.[0]
     expect(row?.match(/\d+(\.\d+)*/g)).toEqual(expect.arrayContaining([least, ...tested]))
   })

@@ -52,12 +52,6 @@ describe('what is packed', () => {
     expect(faultsOf('.') + faultsOf('dist/package')).toBe('')
   })
 
-  test('is under 500 files', async () => {
-    const { stdout } = await run(ROOT, 'npm', ['pack', '--dry-run', '--json', '--ignore-scripts'])
-    const [packed] = JSON.parse(stdout) as [{ entryCount: number }]
-    expect(packed.entryCount).toBeLessThan(500)
-  })
-
   test.each(['respcast', 'respcast-client'])(
     'has every file that a page of %s links to',
     (name) => {

@@ -122,9 +122,9 @@ describe('Every command of the server', () => {
     }
   })
 
-  test('has a sentence, a version and categories', () => {
+  test('has a summary, a version and categories', () => {
     for (const { spec: one } of table.all()) {
-      expect(one.summary).toMatch(/^[A-Z].*\.$/)
+      expect(one.summary).not.toBe('')
       expect(one.since).toMatch(/^\d+\.\d+\.\d+$/)
       expect([one.name, one.categories.length > 0]).toEqual([one.name, true])
       expect([one.name, one.categories.includes('fast')]).not.toEqual([

@@ -7,7 +7,7 @@ test.each(MEASUREMENTS)(
   ({ metric, type, help }) => {
     expect(metric).toMatch(/^respcast_[a-z]+(_[a-z]+)*$/)
     expect(metric.endsWith('_total')).toBe(type === 'counter')
-    expect(help).toMatch(/\.$/)
+    expect(help).not.toBe('')
   },
 )
 

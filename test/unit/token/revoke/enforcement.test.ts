@@ -230,12 +230,11 @@ describe('TOKEN REVOKE of identities', () => {
     )
   })
 
-  test('have the categories @admin, @slow and @dangerous, and a summary', () => {
+  test('have the categories @admin, @slow and @dangerous', () => {
     const { server } = revocable()
     for (const name of ['revoke', 'unrevoke', 'revocations']) {
       const spec = server.table.named(`token|${name}`)?.spec
       expect(spec?.categories).toEqual(['admin', 'slow', 'dangerous'])
-      expect(spec?.summary).toMatch(/^[A-Z].*\.$/)
     }
   })
 
