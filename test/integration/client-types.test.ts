@@ -57,6 +57,21 @@ beforeAll(() => {
 })
 
 testCompiles(
+  'appDefaults gives a token the types of authorize',
+  `
+    const [token, json, bytes] = ['a.b.c', connect('/', { authorize: '/t' }), connect('/')]
+    const text = connect('/', { codec: 'text' })
+    const options = { token, appDefaults: true }
+    typeOf(connect('/', { token: () => token, appDefaults: true })).is<typeof json>(true)
+    typeOf(connect('/', options)).is<typeof json>(true)
+    typeOf(connect('/', { ...options, codec: 'text' })).is<typeof text>(true)
+    typeOf(connect('/', { ...options, codec: 'bytes' })).is<typeof bytes>(true)
+    typeOf(connect('/', { token, appDefaults: false })).is<typeof bytes>(true)
+    typeOf(connect('/', { token } as ConnectOptions & { codec?: 'bytes' })).is<typeof bytes>(true)
+  `,
+)
+
+testCompiles(
   'useChannel takes the type of the data as a type argument',
   `
     typeOf(useChannel<Chat>('a').value).is<Message<Chat> | undefined>(true)

@@ -101,13 +101,8 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     bindMembers(this)
     this.#environment = environment
     this.#settings = settings
-    if (settings.Renewals) {
-      this.#renewals = new settings.Renewals(
-        environment,
-        () => this.#connection,
-        settings.authorize !== undefined,
-      )
-    }
+    if (settings.Renewals)
+      this.#renewals = new settings.Renewals(environment, () => this.#connection, settings)
     const outages = new Outages({
       clock: environment.clock,
       link: () => this.#connection.online,
@@ -122,7 +117,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
         this.#serve()
       },
       renewals: this.#renewals,
-      authorizes: settings.authorize !== undefined,
+      mode: settings,
       isShared: settings.share !== undefined,
     }
     this.#subscriptions = new Subscriptions(parts, settings, (key) => this.#rooms?.subscribed(key))
@@ -134,14 +129,14 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     this.#decoding = {
       events: this.#events,
       codecOf,
-      validated: parts.authorizes ? secondRunWarning() : undefined,
+      validated: settings.expectsDeclared ? secondRunWarning() : undefined,
     }
     this.#sender =
       settings.Sender &&
       new settings.Sender(environment, settings, {
         events: this.#events,
         codecOf,
-        renewals: parts.authorizes ? this.#renewals : undefined,
+        renewals: settings.renewsForChannels ? this.#renewals : undefined,
         online: () => this.#connection.online,
         send: (args, options) => this.#send(args, options, true),
         queued: () => {
@@ -178,7 +173,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
         else for (const registry of this.#registries) registry.pushed(kind, items, key)
       },
     })
-    this.#refresh = tokenRefresh(this.#connection, environment, parts.authorizes)
+    this.#refresh = tokenRefresh(this.#connection, environment, settings)
     settings.signal?.addEventListener('abort', this.#abort)
     if (settings.signal?.aborted) this.close()
     else if (!settings.lazy) this.#connection.start()
@@ -548,9 +543,8 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     const error = errorOf(state)
     // A client must not stop in silence.
     if (this.#events.emit('error', error)) return
-    // A status display does not say what is wrong with the tokens of the application's own route.
-    const { authorize, owner } = this.#settings
-    if (isHeard && !((authorize ?? owner) && state.cause.name === 'unauthorized')) return
+    // A status display does not say what is wrong with the application's tokens.
+    if (isHeard && !(this.#settings.printsRejection && state.cause.name === 'unauthorized')) return
     if (bindings.length === 0) return console.error(error)
     void areHandled(bindings).then((isHandled) => isHandled || console.error(error))
   }

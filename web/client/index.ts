@@ -26,12 +26,19 @@ import type { ConnectOptions } from './options.ts'
  */
 export function connect(
   url: string,
-  options?: ConnectOptions & { readonly codec?: 'bytes'; readonly authorize?: undefined },
+  options?: ConnectOptions & {
+    readonly codec?: 'bytes'
+    readonly authorize?: undefined
+    readonly appDefaults?: false | undefined
+  },
   environment?: Environment,
 ): RespcastClient
 export function connect(
   url: string,
-  options: ConnectOptions & { readonly authorize: string | TokenProvider; readonly codec?: 'json' },
+  options: ConnectOptions & { readonly codec?: 'json' } & (
+      | { readonly authorize: string | TokenProvider }
+      | { readonly appDefaults: boolean }
+    ),
   environment?: Environment,
 ): RespcastClient<Record<string, unknown>>
 export function connect(
@@ -65,7 +72,7 @@ export function connect(
   },
 ): unknown {
   const settings = settingsOf(options)
-  const address = settings.authorize ? socketUrl(url, true) : url
+  const address = settings.isUrlBase ? socketUrl(url, true) : url
   // A lazy client may be created on a server, which has neither a WebSocket nor a page for a relative address.
   if (!settings.lazy) environment.checkAddress?.(address)
   return new RespcastClient(address, settings, environment)

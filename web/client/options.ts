@@ -2,6 +2,7 @@ import { boundTo, checkNumbers } from '../../shared/base/options.ts'
 import type { AnyCodec, CodecName } from './codec.ts'
 import { isJwt, routeProvider } from './connection/token-route.ts'
 import type { TokenHeaders, TokenProvider } from './connection/token-provider.ts'
+import type { Mode } from './mode.ts'
 import { OWNER } from './owner.ts'
 import type { Owner, OwnerOptions } from './owner.ts'
 import { Rooms } from './presence/rooms.ts'
@@ -87,6 +88,11 @@ export interface LoginOptions {
 
 /** Options that every client takes. */
 export interface CommonOptions {
+  /**
+   * Gives `token` the behavior of `authorize`: the codec is JSON and `resume` is on by default, the URL may be a base such as
+   * `/respcast`, and a denied subscription stays for a later token. A `token` function is called once for a denial. Default false.
+   */
+  readonly appDefaults?: boolean | undefined
   /** Conversion between payloads and the `data` of messages. Default `bytes`. */
   readonly codec?: CodecName | AnyCodec
   /** Every `subscribe` continues from its position after a reconnect, if the channel has a history rule. Default false. */
@@ -132,7 +138,7 @@ export interface ConnectOptions extends CommonOptions {
   readonly token?: string | TokenProvider | undefined
   /**
    * Instead of `token`: the route of `tokenRoute`, or a function that posts `{ channels }` to it. The client asks it for the channels
-   * that the page wants. The codec is then JSON and `resume` is on by default, and the URL may be a base such as `/respcast`.
+   * that the page wants. It implies {@link CommonOptions.appDefaults}.
    */
   readonly authorize?: string | TokenProvider | undefined
   /** Headers for the token route, such as a CSRF token. */
@@ -155,16 +161,17 @@ export const DEFAULT_TIMES = {
   replyTimeoutMs: 30_000,
 }
 
-/** {@link ConnectOptions} with every time limit filled in. */
-export type Settings = ConnectOptions & {
-  readonly owner?: Owner | undefined
-  /** @internal Set if a denial may cause a token request. The client does not import it, which keeps it out of the console's bundle. */
-  readonly Renewals?: typeof Renewals | undefined
-  /** @internal Only the console's client lacks it, and has no `presence` in its type. */
-  readonly Rooms?: typeof Rooms
-  /** @internal Only the console's client lacks it, and has no `publish` in its type. */
-  readonly Sender?: typeof Sender
-} & Readonly<typeof DEFAULT_TIMES>
+/** {@link ConnectOptions} with the mode resolved, and every time limit filled in. */
+export type Settings = Omit<ConnectOptions, 'appDefaults' | 'authorize' | 'tokenHeaders'> &
+  Mode & {
+    readonly owner?: Owner | undefined
+    /** @internal Set if a denial may cause a token request. The client does not import it, which keeps it out of the console's bundle. */
+    readonly Renewals?: typeof Renewals | undefined
+    /** @internal Only the console's client lacks it, and has no `presence` in its type. */
+    readonly Rooms?: typeof Rooms
+    /** @internal Only the console's client lacks it, and has no `publish` in its type. */
+    readonly Sender?: typeof Sender
+  } & Readonly<typeof DEFAULT_TIMES>
 
 /**
  * Fills in the defaults.
@@ -176,26 +183,35 @@ export function settingsOf(options: ConnectOptions & OwnerOptions): Settings {
   checkNumbers(options.reconnect, 'baseMs', 'maxMs', 'resetAfterMs', 'maxAttempts')
   const authorize = authorizerOf(options)
   const token = authorize ?? boundTo(options, options.token)
-  const askWhenDenied = authorize ? true : options.askWhenDenied
+  const isApp = hasAppDefaults(options)
+  const askWhenDenied = isApp || options.askWhenDenied
+  const canRenew = typeof token === 'function'
+  const owner = options[OWNER]
   // Each is read by name, because a spread skips inherited options, such as the getters of a class.
   return {
     token,
-    authorize,
-    tokenHeaders: undefined,
+    isUrlBase: isApp,
+    keepsDenied: isApp,
+    renewsForChannels: isApp && canRenew,
+    asksAhead: authorize !== undefined,
+    acceptsRepeat: isApp && !authorize,
+    keepsUser: isApp && !owner,
+    expectsDeclared: isApp,
+    printsRejection: isApp || owner !== undefined,
     debug: boundTo(options, options.debug),
     tokenInBand: options.tokenInBand,
     share: options.share,
     tabsWorker: options.tabsWorker,
     login: options.login,
-    codec: options.codec ?? (authorize && 'json'),
-    resume: options.resume ?? (authorize && true),
+    codec: options.codec ?? (isApp ? 'json' : undefined),
+    resume: options.resume ?? isApp,
     retry: options.retry,
     askWhenDenied,
-    Renewals: askWhenDenied && typeof token === 'function' ? Renewals : undefined,
+    Renewals: askWhenDenied && canRenew ? Renewals : undefined,
     Rooms,
     Sender,
     lazy: options.lazy,
-    owner: options[OWNER],
+    owner,
     signal: options.signal,
     WebSocket: options.WebSocket,
     reconnect: options.reconnect,
@@ -205,6 +221,13 @@ export function settingsOf(options: ConnectOptions & OwnerOptions): Settings {
     probeTimeoutMs: timeOf(options, 'probeTimeoutMs'),
     replyTimeoutMs: timeOf(options, 'replyTimeoutMs'),
   } satisfies Record<keyof Settings, unknown> as Settings
+}
+
+/** Reports whether `appDefaults` is set or implied. */
+export function hasAppDefaults(
+  options: Pick<ConnectOptions, 'appDefaults' | 'authorize'>,
+): boolean {
+  return options.authorize !== undefined || Boolean(options.appDefaults)
 }
 
 /** @throws {TypeError} */

@@ -74,7 +74,7 @@ describe.each(Object.entries(SDKS))('the token function for %s', (name, sdkOf) =
       ...sdkOf({ isSignedIn, token }),
       connect: connectBrowser,
       SignedOutError,
-      url: server.wsUrl,
+      url: `http://127.0.0.1:${server.httpPort}`,
     })
     open.onEnd(() => client.close())
     return { client, admin, mint, revoke }
@@ -93,6 +93,17 @@ describe.each(Object.entries(SDKS))('the token function for %s', (name, sdkOf) =
     await client.connect()
     await client.subscribe('news', () => {}).ready
     expect(await ask(admin, 'PUBLISH', 'news', 'hello')).toBe(1)
+  })
+
+  test('gets JSON, and keeps a denied subscription without forcing a token', async () => {
+    const { client, admin, mint } = await openPage()
+    const seen: unknown[] = []
+    await client.subscribe('news', ({ data }) => seen.push(data)).ready
+    await ask(admin, 'PUBLISH', 'news', '{"n":1}')
+    const secret = client.subscribe('secret', { on: { denied: ({ code }) => seen.push(code) } })
+    await expect.poll(() => seen).toEqual([{ n: 1 }, 'NOPERM'])
+    expect(secret.status).toBe('denied')
+    expect(mint).toHaveBeenCalledTimes(1)
   })
 
   test('replaces a cached token that was revoked before the page opened', async () => {

@@ -6,7 +6,7 @@ import { checkAuthorize, type ConnectOptions } from '../../client/options.ts'
 export type UserId = string | number | bigint | null | undefined
 
 interface ServerOptions extends Omit<ConnectOptions, 'token' | 'login' | 'signal'> {
-  /** The server's HTTP base URL, as in `RESPCAST_URL`, or a WebSocket URL, which may be relative. With `authorize`, a relative one is a base. */
+  /** The server's HTTP base URL, as in `RESPCAST_URL`, or a WebSocket URL, which may be relative. With `authorize` or `appDefaults`, a relative one is a base. */
   readonly url: string | undefined
   /** The route that returns a token for a POST, or a function as in `connect`. Undefined: a cookie logs in. */
   readonly token?: string | TokenProvider | undefined

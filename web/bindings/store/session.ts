@@ -6,6 +6,7 @@ import { authorizeAt, fetchToken, TokenRouteError } from '../../client/connectio
 import { subjectOf as subjectOfToken } from '../../client/connection/token-source.ts'
 import { connect, SignedOutError } from '../../client/index.ts'
 import type { Cause, ConnectOptions, RespcastClient, TokenProvider } from '../../client/index.ts'
+import { hasAppDefaults } from '../../client/options.ts'
 import { OWNER } from '../../client/owner.ts'
 import type { OwnerOptions } from '../../client/owner.ts'
 import { checkOptions, configurationOf, userIn } from './session-options.ts'
@@ -68,7 +69,7 @@ export class Session {
         handles: (error) => this.#handles(error),
       },
     }
-    const url = socketUrl(options.url ?? '', options.authorize !== undefined)
+    const url = socketUrl(options.url ?? '', hasAppDefaults(options))
     this.client = connect<Record<string, unknown>>(url, settings)
     this.#adviseOnFailure(url)
   }
@@ -148,7 +149,8 @@ export class Session {
   #adviseOnFailure(url: string): void {
     const { token, authorize } = this.#options
     const ofLogin = (token ?? authorize) === undefined ? NO_LOGIN : undefined
-    let ofPath = pathAdvice(url) ?? (authorize === undefined ? undefined : proxyAdvice(url))
+    let ofPath =
+      pathAdvice(url) ?? (!ofLogin && hasAppDefaults(this.#options) ? proxyAdvice(url) : undefined)
     const stop = this.client.on('state', (state) => {
       const { code, name } = 'cause' in state ? state.cause : causeOf('')
       if (ofPath && (code === 1006 || name === 'timeout')) this.#print('error', ofPath)
@@ -207,7 +209,7 @@ export class Session {
     const { authorize, token = authorize ?? '', askWhenDenied, tokenHeaders } = this.#options
     if (typeof token === 'function') return token(request)
     const { signal, channels } = request
-    if (authorize) return authorizeAt(token, request, tokenHeaders)
+    if (hasAppDefaults(this.#options)) return authorizeAt(token, request, tokenHeaders)
     return fetchToken(token, signal, askWhenDenied ? { channels } : undefined, tokenHeaders)
   }
 

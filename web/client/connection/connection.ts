@@ -103,12 +103,10 @@ export class Connection {
     this.#events = events
     if (settings.debug) this.#trace = environment.debug?.(settings.debug, events, this)
     this.#listener = listener
-    const authorizes = settings.authorize !== undefined
     this.tokens = new TokenSource({
       token: settings.token,
       clock: environment.clock,
-      authorizes,
-      keepsUser: authorizes && !settings.owner,
+      mode: settings,
       guest: environment.tabValue?.(`respcast guest ${url}`),
       channels: () => listener.channels(),
       switched: () => {
@@ -204,10 +202,11 @@ export class Connection {
     }
   }
 
-  /** Reports the failure of an automatic {@link renew}. With `authorize`, only an error of the application's own code is uncaught. */
+  /** Reports the failure of an automatic {@link renew}. With `renewsForChannels`, only an error of the application's own code is uncaught. */
   renewFailed(error: unknown): void {
     const isForeseen =
-      this.#settings.authorize && (error instanceof ReplyError || error instanceof SignedOutError)
+      this.#settings.renewsForChannels &&
+      (error instanceof ReplyError || error instanceof SignedOutError)
     if (isForeseen || error instanceof SessionEndedError) this.#events.report(error)
     else this.#events.failed(error)
   }
@@ -345,12 +344,12 @@ export class Connection {
       this.#environment.checkAddress?.(this.#url)
       this.#link = new Link(this.#environment.clock, openSocket, this.#url, protocols, {
         opening: (link) => {
-          const { authorize, owner, share } = this.#settings
+          const { renewsForChannels = false, owner, share } = this.#settings
           // The worker of shared tabs must see each subscription.
           if (share) return false
           if (this.#mayOffer && token && !inBand && owner?.expects?.(token) !== false)
             this.#listener.opening(link)
-          return authorize !== undefined
+          return renewsForChannels
         },
         opened: () => this.#opened(inBand),
         pushed: (kind, items) => this.#listener.pushed(kind, items),

@@ -2,6 +2,7 @@ import { fullJitter } from '../../../shared/base/backoff.ts'
 import type { Connection } from './connection.ts'
 import type { ClientTimer, Environment } from '../environment.ts'
 import { ReplyError, SignedOutError } from '../errors.ts'
+import type { Mode } from '../mode.ts'
 import type { Link } from './link.ts'
 import { SessionEndedError } from './token-pacing.ts'
 import type { TokenReason } from './token-provider.ts'
@@ -33,7 +34,7 @@ export interface Refresh {
 export function tokenRefresh(
   connection: Connection,
   environment: Environment,
-  authorizes: boolean,
+  { renewsForChannels, asksAhead }: Mode,
 ): Refresh {
   const { tokens } = connection
   /** The link of the running refresh. */
@@ -49,7 +50,7 @@ export function tokenRefresh(
       (link === connection.online && isDue() && tokens.pacing.waitMs === 0) || undefined
     let next = reason
     try {
-      await connection.renew(reason, scopeOf, authorizes ? undefined : link)
+      await connection.renew(reason, scopeOf, renewsForChannels ? undefined : link)
       if (link !== connection.online) return
       const { answer, isOutdated } = tokens
       const isExtended = answer !== before && answer.isFull && answer.issued < answer.number
@@ -69,7 +70,7 @@ export function tokenRefresh(
     const { keepMs, pacing } = tokens
     const backoffMs = fullJitter(attempt, RETRY, () => environment.random())
     // One attempt falls into the token's last moments, when a token without the failing channels is accepted.
-    const waitMs = authorizes && keepMs > 0 ? Math.min(backoffMs, keepMs) : backoffMs
+    const waitMs = renewsForChannels && keepMs > 0 ? Math.min(backoffMs, keepMs) : backoffMs
     timer = environment.clock.after(pacing.waitMs + waitMs, () => void run(link, next, attempt + 1))
   }
 
@@ -93,7 +94,7 @@ export function tokenRefresh(
     start,
     connected() {
       const { issued, settles } = tokens.answer
-      if ((authorizes || settles) && issued <= connection.requestsAtOutage)
+      if ((asksAhead || settles) && issued <= connection.requestsAtOutage)
         startWithin(AFTER_OUTAGE_MS)
     },
     stop: () => timer?.cancel(),

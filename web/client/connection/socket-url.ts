@@ -22,7 +22,7 @@ export function pathAdvice(url: string): string | undefined {
 /** Advice for a WebSocket URL that has never answered, although the application has given a token. */
 export function proxyAdvice(url: string): string {
   return (
-    `The token route works, but Respcast cannot connect to ${url.split(/[?#]/)[0]}. Check url, that your proxy forwards WebSockets ` +
+    `Respcast has a token, but cannot connect to ${url.split(/[?#]/)[0]}. Check url, that your proxy forwards WebSockets ` +
     "(in Vite: ws: true, without changeOrigin), and that the server allows this page's origin"
   )
 }

@@ -23,6 +23,8 @@ export class TokenAnswer {
   /** The channels that it lacks because their check failed. */
   readonly failed: ReadonlySet<string>
   readonly limit: number
+  /** The provider has returned the token that it had returned before. */
+  isRepeat = false
   readonly #grants: Readonly<Record<string, unknown>>
 
   /** @param base The answer of the token that the request had. */

@@ -7,7 +7,7 @@ import type { TokenRequestBody } from '../../../shared/token/status.ts'
  * - `expiring`, `expired`: the one in use ends soon, or has ended.
  * - `refused`: the server did not accept the last one.
  * - `revoked`: the last one was revoked.
- * - `denied`: a channel was denied, and the client has `askWhenDenied`.
+ * - `denied`: a channel was denied, and the client has `authorize`, `appDefaults` or `askWhenDenied`.
  * - `requested`: the application called `refreshToken()`.
  */
 export type TokenReason =

@@ -1,6 +1,7 @@
 import { claimsOf } from '../../../shared/token/decode.ts'
 import type { ClientClock, TabValue } from '../environment.ts'
 import { ReplyError, SignedOutError } from '../errors.ts'
+import type { Mode } from '../mode.ts'
 import { replyError } from './link.ts'
 import { TokenAnswer, type TokenRequest } from './token-answer.ts'
 import { TokenPacing } from './token-pacing.ts'
@@ -22,10 +23,7 @@ interface SourceParts {
   /** A fixed token, a provider, or undefined where a cookie or a password logs in. */
   readonly token: string | TokenProvider | undefined
   readonly clock: ClientClock
-  /** The client has `authorize`. */
-  readonly authorizes: boolean
-  /** Only a call of the application may change the user. */
-  readonly keepsUser: boolean
+  readonly mode: Mode
   /** Keeps the secret of a guest. */
   readonly guest: TabValue | undefined
   channels(): string[]
@@ -158,7 +156,7 @@ export class TokenSource {
         const isRejected = error instanceof ReplyError && !error.isTemporary
         // The server could not validate it, and the old one is about to end.
         if (!isRejected && reason !== 'requested' && reason !== 'denied') throw error
-        if (this.#parts.authorizes && isRejected) {
+        if (this.#parts.mode.renewsForChannels && isRejected) {
           this.pacing.loginFailed()
           if (this.#held.answer.issued === old.answer.issued) old.isSpent = true
         }
@@ -230,11 +228,16 @@ export class TokenSource {
         // `close` disowns a call: its outcome must not touch the next one.
         if (this.#pending !== pending) return token
         const answer = new TokenAnswer(request, token, base.answer)
+        answer.isRepeat = token === base.token
         // An extension ends with its base.
         if (answer.issued < answer.number && base.token === undefined)
           return this.#fresh(this.#reason, true)
         if (reason !== 'requested') this.#checkUser(token, answer)
-        if (this.#parts.authorizes && this.keepMs > 0 && answer.isWorseThan(base.answer))
+        if (
+          this.#parts.mode.renewsForChannels &&
+          this.keepMs > 0 &&
+          answer.isWorseThan(base.answer)
+        )
           throw replyError('TRYAGAIN the token route could not check the channels')
         this.#hold(token, answer)
         return token
@@ -249,7 +252,7 @@ export class TokenSource {
     const { token: own, answer, isSpent } = this.#held
     const channels = this.wanted()
     const request = { number: this.requests + 1, channels }
-    if (!this.#parts.authorizes) return request
+    if (!this.#parts.mode.renewsForChannels) return request
     const guest = (this.#guest ??= this.#parts.guest?.get())
     const token = this.shared ?? own
     const whole = { ...request, ...(guest && { guest }) }
@@ -266,7 +269,12 @@ export class TokenSource {
 
   #checkUser(token: string, { status }: TokenAnswer): void {
     const { subject, answer } = this.#held
-    if (!this.#parts.keepsUser || this.#maySwitch || answer.status.guest || subject === undefined)
+    if (
+      !this.#parts.mode.keepsUser ||
+      this.#maySwitch ||
+      answer.status.guest ||
+      subject === undefined
+    )
       return
     if (status.guest) throw new SignedOutError('the session has ended')
     if (subject !== subjectOf(token)) throw new OtherUserError('another user has signed in')

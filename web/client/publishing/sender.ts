@@ -14,6 +14,7 @@ import { codecOf } from '../codec.ts'
 import type { Link } from '../connection/link.ts'
 import type { Environment } from '../environment.ts'
 import { ClosedError, ReplyError, type RespcastError } from '../errors.ts'
+import type { Mode } from '../mode.ts'
 import type { Renewals } from '../registry/renewals.ts'
 import type { DecoderHost } from '../subscription/decoder.ts'
 import { eventIn } from '../subscription/named.ts'
@@ -30,7 +31,7 @@ const OPTIONS: readonly string[] = [
 ] satisfies (keyof PublishOptions)[]
 
 /** The settings of the client that publishing reads. */
-interface Settings {
+interface Settings extends Mode {
   readonly login?: object | undefined
   readonly retry?: boolean | undefined
   readonly replyTimeoutMs: number
@@ -38,7 +39,7 @@ interface Settings {
 
 /** The parts of the client that publishing uses. */
 interface SenderHost extends Pick<DecoderHost, 'events' | 'codecOf'> {
-  /** Set with `authorize`, where a page can also publish to a channel that it does not subscribe to. */
+  /** Set with `renewsForChannels`, where a page can also publish to a channel that it does not subscribe to. */
   readonly renewals: Renewals | undefined
   readonly online: () => Link | undefined
   send(args: readonly Bytes[], options?: CallOptions): Promise<RespValue>
@@ -183,7 +184,7 @@ export class Sender {
   /** @throws {TypeError} Or what the codec throws. */
   #encode(channel: Uint8Array, data: unknown): Uint8Array {
     const codec = this.#host.codecOf(utf8Text(channel))
-    const tolerates = this.#host.renewals ? METHODS_AND_BUFFERS : CONVERSIONS
+    const tolerates = this.#settings.expectsDeclared ? METHODS_AND_BUFFERS : CONVERSIONS
     const json = { encode: (value: unknown) => serialize(value, tolerates) }
     return bytesOf(payloadOf(data, codec === 'json' ? json : codecOf(codec)), 'A payload')
   }

@@ -13,6 +13,7 @@ import {
   ReplyError,
   RespcastError,
 } from '../errors.ts'
+import type { Mode } from '../mode.ts'
 import { COMMANDS } from '../subscription/pushes.ts'
 import type { Cause, Denial, SubscriptionKind } from '../types.ts'
 import { areHandled } from './handle.ts'
@@ -63,8 +64,7 @@ export interface RegistryParts {
   readonly outages: Outages
   /** Undefined if denials are final. */
   readonly renewals: Renewals | undefined
-  /** The client has `authorize`. */
-  readonly authorizes: boolean
+  readonly mode: Mode
   /** The connection may have the token of another tab. */
   readonly isShared: boolean
   /** A handle was added or retried. */
@@ -273,7 +273,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
     error: unknown,
     login?: object,
   ): Promise<void> {
-    const { authorizes, renewals } = this.parts
+    const { mode, renewals } = this.parts
     const first = entries[0] as Name
     if (link !== this.link || !(error instanceof RespcastError)) return
     const wanted = entries.filter(isAwaited)
@@ -284,7 +284,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
         for (const entry of wanted)
           if (link === this.link && isAwaited(entry)) await this.ask([entry])
       } else if (link === this.link) this.retryLater(wanted)
-    } else if (authorizes && error.prefix === 'NOPERM' && login !== renewals?.login) {
+    } else if (mode.renewsForChannels && error.prefix === 'NOPERM' && login !== renewals?.login) {
       // The denial may be that of the earlier token.
       for (const entry of wanted) this.release(entry, 'idle')
       await this.#askInBatches(wanted)
@@ -339,10 +339,10 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
   }
 
   protected mayRenew(entry: Name, { prefix }: RespcastError): boolean {
-    const { authorizes, isShared, renewals } = this.parts
+    const { mode, isShared, renewals } = this.parts
     if (prefix !== 'NOPERM' || entry.kind === 'pattern') return false
-    if (authorizes && !renewals?.isFinal(entry.bytes, entry.requests)) return true
-    return (!authorizes || isShared) && this.#renewalsFor(entry) !== undefined
+    if (mode.renewsForChannels && !renewals?.isFinal(entry.bytes, entry.requests)) return true
+    return (!mode.renewsForChannels || isShared) && this.#renewalsFor(entry) !== undefined
   }
 
   /** Adds a handle to its entry. */
@@ -404,16 +404,16 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
     const reason = revocation ?? (/^(NOPERM|LOST)$/.test(prefix) ? entry.reason : undefined)
     const detail =
       prefix === 'NOHISTORY'
-        ? `${this.parts.authorizes ? 'declare it with history: true, or ' : ''}add a history directive on the server`
+        ? `${this.parts.mode.expectsDeclared ? 'declare it with history: true, or ' : ''}add a history directive on the server`
         : !revocation && reason
-    const { renewals, authorizes } = this.parts
+    const { renewals, mode } = this.parts
     // Each token is requested for the names that stay, so a later one can grant them.
     const isUndecided =
       (prefix === 'NOPERM' || prefix === TOO_MANY) &&
-      ((authorizes && entry.kind !== 'pattern') || renewals?.isAnswered(entry.bytes) === true)
+      ((mode.keepsDenied && entry.kind !== 'pattern') || renewals?.isAnswered(entry.bytes) === true)
     const stays = ({ wasReady, isAwaited: throws, isBinding }: Held): boolean =>
       wasReady ||
-      (!throws && (revocation !== undefined || (isUndecided && (authorizes || isBinding))))
+      (!throws && (revocation !== undefined || (isUndecided && (mode.keepsDenied || isBinding))))
     const message = detail ? `${text}: ${detail}` : text
     const denial = { ...this.denialOf(entry, prefix, message), ...(reason && { reason }) }
     const error = new DeniedError('ERR_DENIED', `${denial.name}: ${message}`, prefix)
@@ -491,10 +491,10 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
     this.#noticeWait?.cancel()
     this.#noticeWait = undefined
     // A recheck or another token has ended it, and only the route can say why.
-    const { authorizes, renewals } = this.parts
+    const { mode, renewals } = this.parts
     const unexplained = [...this.#lost].filter(
       ({ reason, bytes }) =>
-        renewals?.isOutdated || (!reason && (authorizes || renewals?.obstacleOf(bytes))),
+        renewals?.isOutdated || (!reason && (mode.keepsDenied || renewals?.obstacleOf(bytes))),
     )
     if (unexplained.length > 0) void this.askAll(unexplained)
     for (const entry of this.#lost) {

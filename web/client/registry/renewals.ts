@@ -5,6 +5,7 @@ import { replyError, type Link } from '../connection/link.ts'
 import type { Scope, TokenSource } from '../connection/token-source.ts'
 import type { ClientTimer, Environment } from '../environment.ts'
 import { ConnectionError, ReplyError, SignedOutError } from '../errors.ts'
+import type { Mode } from '../mode.ts'
 import { verdictOf } from '../verdict.ts'
 
 /** Channels that need a token within this time share one request. Milliseconds. */
@@ -42,11 +43,11 @@ interface Doubt {
   readonly right: number
 }
 
-/** Decides for `askWhenDenied` and `authorize` whether the connection's token answers for a channel, and gets one that does. */
+/** Decides for `askWhenDenied` and `renewsForChannels` whether the connection's token answers for a channel, and gets one that does. */
 export class Renewals {
   readonly #environment: Environment
   readonly #connection: () => Connection
-  readonly #authorizes: boolean
+  readonly #mode: Mode
   readonly #doubts = new Map<string, Doubt>()
   /** The newest request, until it has ended. */
   #current: Promise<Obstacle> | undefined
@@ -63,8 +64,8 @@ export class Renewals {
   /** The channels that the page has published to, oldest first, with the request that such a message waits for. */
   readonly #published = new Map<string, Promise<Obstacle> | undefined>()
 
-  constructor(environment: Environment, connection: () => Connection, authorizes: boolean) {
-    this.#authorizes = authorizes
+  constructor(environment: Environment, connection: () => Connection, mode: Mode) {
+    this.#mode = mode
     this.#environment = environment
     this.#connection = connection
   }
@@ -111,11 +112,11 @@ export class Renewals {
    */
   isFinal(channel: Uint8Array, after = 0, right: number = RIGHTS.subscribe): boolean {
     const name = utf8Text(channel)
-    const { answer, isOutdated } = this.#tokens
+    const { answer } = this.#tokens
     const checked = answer.checked(name)
     return (
       checked > after &&
-      (!answer.mayGrant(name, right) || (checked === answer.issued && !isOutdated))
+      (!answer.mayGrant(name, right) || (checked === answer.issued && !this.#awaitsNewer))
     )
   }
 
@@ -162,7 +163,9 @@ export class Renewals {
   ): Promise<boolean | ReplyError> {
     // The page has reopened a channel that the token in flight will take away.
     const isDropped =
-      this.#authorizes && this.isAnswered(channel) && !this.#tokens.wasAskedFor(utf8Text(channel))
+      this.#mode.renewsForChannels &&
+      this.isAnswered(channel) &&
+      !this.#tokens.wasAskedFor(utf8Text(channel))
     const isLacking =
       link.tries?.hasDefaultRoles === false && this.#tokens.answer.lacks(utf8Text(channel))
     try {
@@ -189,7 +192,7 @@ export class Renewals {
       if (published.size >= MAX_PUBLISHED && !isWaiting) published.delete(oldest)
     const isKnown = wasDenied
       ? this.isFinal(channel, 0, RIGHTS.publish)
-      : this.isAnswered(channel) && !this.#tokens.answer.failed.has(name)
+      : (!this.#mode.asksAhead || this.isAnswered(channel)) && !this.#tokens.answer.failed.has(name)
     if (!request && !isKnown && this.#isOnline) {
       request = (wasDenied ? this.denied(channel, RIGHTS.publish) : this.#request(channel)).then(
         (obstacle) => {
@@ -254,14 +257,19 @@ export class Renewals {
     return this.#connection().online !== undefined
   }
 
+  /** The token is outdated, and the provider may have a newer one. */
+  get #awaitsNewer(): boolean {
+    return this.isOutdated && !(this.#mode.acceptsRepeat && this.#tokens.answer.isRepeat)
+  }
+
   /** Reports whether the server denies what the token grants, which no extension changes. */
   #needsNewToken(name: string): boolean {
-    const { answer, isOutdated } = this.#tokens
+    const { answer } = this.#tokens
     const doubt = this.#doubts.get(name)
     return (
       doubt !== undefined &&
       answer.mayGrant(name, doubt.right) &&
-      (isOutdated || answer.issued <= doubt.number)
+      (this.#awaitsNewer || answer.issued <= doubt.number)
     )
   }
 
@@ -328,7 +336,11 @@ export class Renewals {
     } catch (error) {
       if (this.#isOnline) this.#connection().renewFailed(error)
       // An operator can end the rejection of a token, as by deploying the application's new secret.
-      if (this.#authorizes && error instanceof ReplyError && error.prefix === 'WRONGPASS')
+      if (
+        this.#mode.renewsForChannels &&
+        error instanceof ReplyError &&
+        error.prefix === 'WRONGPASS'
+      )
         return replyError(`TRYAGAIN the server rejected the new token: ${error.message}`)
       if (error instanceof ReplyError) return error
       if (error instanceof SignedOutError && !pacing.hasSessionEnded) return signedOut()

@@ -272,6 +272,7 @@ test.each([false, true])(
 test.each([
   [{ token: '/api/token' }, undefined],
   [{ token: undefined, authorize: '/api/token' }, '{"channels":["room"]}'],
+  [{ token: '/api/token', appDefaults: true }, '{"channels":["room"]}'],
 ])('with %j, the route gets tokenHeaders', async (route, body) => {
   const fetch = vi.fn<() => Promise<Response>>(async () => new Response(tokenOf('ann')))
   const { show } = mount({ ...route, tokenHeaders: () => ({ 'x-csrf': 'a', absent: undefined }) })
@@ -279,6 +280,28 @@ test.each([
   await expect.poll(show()).toMatchObject(LIVE)
   const [[, init]] = fetch.mock.calls
   expect([init.headers['x-csrf'], 'absent' in init.headers, init.body]).toEqual(['a', false, body])
+})
+
+test.each([
+  [{ token: undefined, authorize: () => tokenOf('ann') }, '/respcast/ws', 1],
+  [{ appDefaults: true }, '/respcast/ws', 1],
+  [{}, '/respcast', Uint8Array.of(49)],
+])('with %j, a relative URL leads to %s, and a message is %j', async (more, url, data) => {
+  const urls = []
+  const { server } = sessionBed()
+  vi.stubGlobal('location', { href: 'http://test/' })
+  class WebSocket extends server.WebSocket {
+    constructor(address, protocols) {
+      super(address, protocols)
+      urls.push(new URL(address, 'ws://test').pathname)
+    }
+  }
+  const { client } = mount({ url: '/respcast', codec: undefined, WebSocket, ...more })
+  const seen = []
+  await client.subscribe('room', (message) => seen.push(message.data)).ready
+  server.publish('room', '1')
+  await settled()
+  expect([urls, seen]).toEqual([[url], [data]])
 })
 
 test('with authorize, a server that has never answered gets advice once', async () => {
