@@ -2,11 +2,19 @@ import { jsonOf } from '../../shared/base/json.ts'
 import { eventNameProblem, type NamedEvent } from '../../shared/protocol/named-events.ts'
 import { badArgument } from '../../shared/operations/error.ts'
 import type { OperationMethods, PublishOptions } from '../../shared/operations/methods.ts'
+import { MESSAGE_OPTIONS } from '../../shared/operations/publish.ts'
 import { reportUnawaited } from '../../shared/base/unawaited.ts'
-import { checkOptions } from './checks.ts'
+import { checkOptions, type OptionKinds } from './checks.ts'
 
 /** The longest `socket` of an event. */
 const MAX_SOCKET_LENGTH = 128
+
+/** The options that `emit` passes on. */
+const PUBLISH_OPTIONS = {
+  ...Object.fromEntries(MESSAGE_OPTIONS.map((name) => [name, 'checked at use'])),
+  signal: 'an AbortSignal',
+  timeoutMs: 'a positive number',
+} as OptionKinds<PublishOptions>
 
 /** Options of `emit`. */
 export interface EmitOptions extends PublishOptions {
@@ -41,11 +49,16 @@ export function emitMethod(
     const encoded = encode(channels, message)
     // With synchronous schemas, calls that are not awaited keep their order.
     const payloads = Array.isArray(encoded) ? encoded : await encoded
-    const { id, signal, timeoutMs } = options
-    const hasOptions = (id ?? signal ?? timeoutMs) !== undefined
+    const passed = Object.keys(PUBLISH_OPTIONS)
+      .map((name) => [name, options[name as keyof PublishOptions] ?? undefined] as const)
+      .filter(([, value]) => value !== undefined)
+    const { id } = options
     const counts = payloads.map((payload, at) => {
-      const own = { signal, timeoutMs, id: id && channels.length > 1 ? `${id}/${at}` : id }
-      return publish(channels[at] as string, payload, hasOptions ? own : undefined)
+      const own = {
+        ...Object.fromEntries(passed),
+        id: id && channels.length > 1 ? `${id}/${at}` : id,
+      }
+      return publish(channels[at] as string, payload, passed.length > 0 ? own : undefined)
     })
     return (await Promise.all(counts)).reduce((sum, count) => sum + count, 0)
   }
@@ -59,12 +72,7 @@ export function eventFor(
   data: unknown,
   options: EmitOptions,
 ): { channels: string[]; message: NamedEvent } {
-  checkOptions(options, {
-    except: 'checked at use',
-    id: 'checked at use',
-    signal: 'an AbortSignal',
-    timeoutMs: 'a positive number',
-  })
+  checkOptions(options, { except: 'checked at use', ...PUBLISH_OPTIONS })
   const names: unknown[] = [given].flat()
   if (!names.every((name): name is string => typeof name === 'string' && name !== ''))
     throw badArgument('channel', 'must be a name, or an array of names')

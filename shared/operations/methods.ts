@@ -1,5 +1,6 @@
 import { BackendError, badArgument } from './error.ts'
 import { fieldsOf, isFields, normalized } from './normalize.ts'
+import type { MessageOptions } from './publish.ts'
 import type { Flat } from './schema.ts'
 import {
   OPERATION_NAMES,
@@ -19,15 +20,13 @@ export interface CallOptions {
 }
 
 /** A message of a batch. */
-export interface BatchMessage {
+export interface BatchMessage extends MessageOptions {
   readonly channel: string
   readonly payload: string | Uint8Array
-  /** A repeat with the same id is not published again. */
-  readonly id?: string | undefined
 }
 
 /** Options of `publish`. */
-export type PublishOptions = Pick<BatchMessage, 'id'> & CallOptions
+export type PublishOptions = MessageOptions & CallOptions
 
 type Values<Input, Names> = {
   -readonly [At in keyof Names]: NonNullable<Input[Names[At] & keyof Input]>

@@ -24,13 +24,27 @@ import { integer, list, object, text, type ValueOf } from './schema.ts'
 /** Redis' limit. Over HTTP, `http-max-payload` applies first. */
 const MAX_PAYLOAD_BYTES = 512 * 1_048_576
 
+/** The options of one message. Batches, `emit` and the types of every `publish` method derive theirs from these. */
+const OPTIONS = {
+  /** A repeat with the same id is not published again. */
+  id: text('A repeat with the same id is not published again.', MAX_ID_BYTES),
+}
+
+/** See {@link OPTIONS}. */
+export type MessageOptions = {
+  readonly [Name in keyof typeof OPTIONS]?: ValueOf<(typeof OPTIONS)[Name]> | undefined
+}
+
+/** The keys of {@link MessageOptions}. */
+export const MESSAGE_OPTIONS = Object.keys(OPTIONS) as readonly (keyof MessageOptions)[]
+
 const CONTENT = {
   payload: text('The message.', MAX_PAYLOAD_BYTES, {
     minLength: 0,
     'x-expected': 'a string; serialize other values as JSON',
   }),
   b64payload: text('Bytes in base64, instead of payload.', MAX_PAYLOAD_BYTES, { minLength: 0 }),
-  id: text('A repeat with the same id is not published again.', MAX_ID_BYTES),
+  ...OPTIONS,
 }
 
 const MESSAGE = object({}, { channel: CHANNEL, ...CONTENT })
@@ -99,11 +113,14 @@ export function checkMessage(message: unknown, at: number): void {
     if (!Object.hasOwn(properties, name))
       throw fail(`is not an argument; expected ${Object.keys(properties).join(', ')}`)
     const {
+      type,
       minLength = 0,
       'x-max-bytes': most = Infinity,
       'x-expected': expected,
     } = properties[name] ?? {}
-    if (typeof value !== 'string') throw fail(`must be ${expected ?? 'a string'}`)
+    if (type === 'integer' ? !Number.isInteger(value) : typeof value !== type)
+      throw fail(`must be ${expected ?? (type === 'integer' ? 'an integer' : `a ${String(type)}`)}`)
+    if (typeof value !== 'string') continue
     if (value.length < minLength) throw fail('must not be empty')
     if (hasLoneSurrogate(value)) throw fail(LONE_SURROGATE)
     if (utf8Length(value) > most) throw fail(`must be at most ${most} bytes`)

@@ -14,6 +14,8 @@ import type {
   NamedEvent,
 } from '../../../shared/protocol/named-events.ts'
 import type { CallOptions, PublishOptions } from '../../../shared/operations/methods.ts'
+import type { MessageOptions } from '../../../shared/operations/publish.ts'
+import type { Flat } from '../../../shared/operations/schema.ts'
 import type { Schema } from '../../../shared/base/standard-schema.ts'
 import type { EmitOptions } from '../emit.ts'
 import type { HookFunction } from '../hook-call.ts'
@@ -188,11 +190,9 @@ export interface ChannelMethods<Of extends AnyChannels, Inputs = Of[typeof INPUT
   publishBatch(
     this: void,
     messages: readonly {
-      [Key in keyof Inputs & string]: {
-        readonly channel: Globbed<Key>
-        readonly payload: Inputs[Key]
-        readonly id?: string | undefined
-      }
+      [Key in keyof Inputs & string]: Flat<
+        { readonly channel: Globbed<Key>; readonly payload: Inputs[Key] } & MessageOptions
+      >
     }[keyof Inputs & string][],
     options?: CallOptions,
   ): Promise<number[]>

@@ -1,6 +1,7 @@
 import { getEventListeners } from 'node:events'
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
-import { publish as operation } from '../../../shared/operations/publish.ts'
+import { prepareOperations } from '../../../server/api/run.ts'
+import { checkMessage, publish as operation } from '../../../shared/operations/publish.ts'
 import { Dice } from '../../support/model/dice.ts'
 import { after, backendOf, echoes, hangs, messagesOf, refuses, resets, works } from './bed.ts'
 
@@ -38,6 +39,30 @@ test.each([
     expect(sizesOf(requests)).toEqual(sizes)
   },
 )
+
+const SAMPLES = { string: 'a', integer: 1, boolean: true }
+const OPTIONS = Object.entries(operation.input.properties)
+  .filter(([name]) => !['channel', 'payload', 'b64payload', 'messages'].includes(name))
+  .map(([name, schema]) => ({ [name]: schema.enum?.[0] ?? schema.minimum ?? SAMPLES[schema.type] }))
+
+// The server would reject the batch, and the library would send each message alone, without an error.
+test.each(OPTIONS)('the option %j of publish travels in a batch', async (option) => {
+  vi.useRealTimers()
+  const validate = await prepareOperations()
+  const bodies = []
+  const backend = backendOf([(init) => (bodies.push(JSON.parse(init.body)), works(init))])
+  await Promise.all([backend.publish('a', 'x', option), backend.publish('a', 'y')])
+  await Promise.all([backend.emit('a', 'x', 1, option), backend.emit('a', 'y')])
+  await backend.publishBatch([
+    { channel: 'a', payload: 'x', ...option },
+    { channel: 'a', payload: 'y' },
+  ])
+  expect(bodies).toMatchObject(times(3, () => ({ messages: [option, {}] })))
+  for (const body of bodies) {
+    validate(operation.input, body)
+    body.messages.forEach(checkMessage)
+  }
+})
 
 test('a timeout and a signal end only their own call, which is not sent again', async () => {
   const lost = (init) => sleep(100).then(() => resets(init))
