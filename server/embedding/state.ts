@@ -12,7 +12,7 @@ import { LOCK_NAME } from '../storage/directory-lock.ts'
 import { DirectoryLocks, type StateFiles } from '../storage/directory-locks.ts'
 import { workerPath } from '../storage/worker-path.ts'
 import { countRevocations } from '../token/revoke/stored.ts'
-import { mergeFolders } from './merge/folders.ts'
+import { mergeFolders } from './compat/merge/folders.ts'
 
 /** Watchers skip dot folders, and an install would empty `node_modules`. The development profile locks `.respcast` itself. */
 const HIDDEN = '.respcast/embedded'
