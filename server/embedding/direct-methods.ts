@@ -14,6 +14,7 @@ import { noRuleError } from '../history/rules.ts'
 import { NEWEST } from '../history/store.ts'
 import type { HttpHost } from '../http/http-host.ts'
 import type { Tracing } from '../http/tracing.ts'
+import { withCount } from './compat/number-result.ts'
 import type { RespcastHandle } from './handle.ts'
 
 type Method<Result> = (...args: unknown[]) => Promise<Result>
@@ -110,27 +111,6 @@ async function positionOf({ history, startup }: HttpHost, key: string): Promise<
       ? history.want({ channels: [], upTo: NEWEST }, settle)
       : noRuleError(key)
     if (typeof answer !== 'object') settle(answer)
-  })
-}
-
-/** Gives a promise the conversions and methods of a number. @param count Undefined if the upstream has yet to answer. */
-function withCount(promise: Promise<number>, count: number | undefined): Promise<number> {
-  const valueOf = (): number => {
-    if (count !== undefined) return count
-    throw new RespcastError(
-      'ERR_NOT_AWAITED',
-      'the receiver count comes from the upstream: await the result of app.respcast.publish() or spublish()',
-    )
-  }
-  return Object.assign(promise, {
-    valueOf,
-    toJSON: valueOf,
-    toString: (radix?: number) => valueOf().toString(radix),
-    toFixed: (digits?: number) => valueOf().toFixed(digits),
-    toExponential: (digits?: number) => valueOf().toExponential(digits),
-    toPrecision: (digits?: number) => valueOf().toPrecision(digits),
-    toLocaleString: (locales?: Intl.LocalesArgument, options?: Intl.NumberFormatOptions) =>
-      valueOf().toLocaleString(locales, options),
   })
 }
 

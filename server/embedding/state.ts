@@ -1,18 +1,15 @@
 import { createHash } from 'node:crypto'
-import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { systemClock } from '../base/clock.ts'
-import { RespcastError } from '../base/errors.ts'
 import type { Logger } from '../base/log.ts'
 import { statOf } from '../config/files.ts'
 import { issuersOf } from '../config/issuers.ts'
 import type { Settings } from '../config/settings.ts'
-import { SNAPSHOT_NAME } from '../history/snapshot/snapshot-file.ts'
-import { LOCK_NAME } from '../storage/directory-lock.ts'
 import { DirectoryLocks, type StateFiles } from '../storage/directory-locks.ts'
 import { workerPath } from '../storage/worker-path.ts'
 import { countRevocations } from '../token/revoke/stored.ts'
-import { mergeFolders } from './compat/merge/folders.ts'
+import { staysInWorkingFolder } from './compat/working-folder.ts'
 
 /** Watchers skip dot folders, and an install would empty `node_modules`. The development profile locks `.respcast` itself. */
 const HIDDEN = '.respcast/embedded'
@@ -89,9 +86,7 @@ async function layoutOf(config: Settings, isShared: boolean, log: Logger): Promi
   // `dir` itself stays, because relative paths of secrets start there.
   const hidden = config.inDir(HIDDEN)
   const namedAudit = isSet('token-audit-file') ? config.path('token-audit-file') : undefined
-  const isInPlace =
-    hasWorkingState(config, namedAudit) &&
-    (isShared || (await reunite(config, hidden, namedAudit, log)))
+  const isInPlace = await staysInWorkingFolder(config, { hidden, namedAudit, isShared }, log)
   return {
     pathOf(path, slot) {
       const stays = path === namedAudit || (isInPlace && slot === 0)
@@ -108,60 +103,6 @@ async function layoutOf(config: Settings, isShared: boolean, log: Logger): Promi
 
 function createFolder(folder: string): void {
   mkdirSync(folder, { recursive: true, mode: 0o700 })
-}
-
-/** Releases up to 0.3.0 keep their state in the working folder. After a rollback, both folders have some. */
-function hasWorkingState(config: Settings, namedAudit: string | undefined): boolean {
-  const tokenLog = config.path('token-log-file')
-  const hasState = [tokenLog, config.inDir(SNAPSHOT_NAME)].some(existsSync)
-  // An audit log that the user has named, and its lock, may be there in either layout.
-  const hasTraces =
-    !namedAudit && (existsSync(config.path('token-audit-file')) || hasLock(config.path('dir')))
-  return hasState || hasTraces
-}
-
-/**
- * Merges the state of both folders. It goes to the working folder, where a further rollback finds it, unless only the hidden one has revocations.
- *
- * @returns True for the working folder.
- */
-async function reunite(
-  config: Settings,
-  hidden: string,
-  namedAudit: string | undefined,
-  log: Logger,
-): Promise<boolean> {
-  if (!existsSync(hidden)) return true
-  const [working, tokenLog] = [config.path('dir'), config.path('token-log-file')]
-  const hasRevocations = (folder: string): boolean =>
-    countRevocations(tokenLog && join(folder, basename(tokenLog)), systemClock.wallMs()) > 0
-  const inHidden = hasRevocations(hidden)
-  const isInPlace = !inHidden || hasRevocations(working)
-  const [from, into] = isInPlace ? [hidden, working] : [working, hidden]
-  const audit = { auditLog: config.path('token-audit-file'), sharesAudit: namedAudit !== undefined }
-  try {
-    const facts = await mergeFolders({ from, into, tokenLog, ...audit }, log)
-    if (facts)
-      log.warn({ from, into, ...facts }, 'merged the state that a rollback left in two folders')
-  } catch (cause) {
-    const text = `dir: cannot merge the state of ${from} into ${into}: ${(cause as Error).message}`
-    if (inHidden && isInPlace)
-      throw new RespcastError(cause instanceof RespcastError ? cause.code : 'ERR_DATA_DIR', text, {
-        cause,
-      })
-    // No revocation is at stake, and the next start tries again.
-    log.warn({}, text)
-  }
-  return isInPlace
-}
-
-function hasLock(folder: string): boolean {
-  try {
-    return readdirSync(folder).some((name) => name.startsWith(LOCK_NAME))
-  } catch {
-    // No server can have locked a folder that it cannot list.
-    return false
-  }
 }
 
 /** For an application that has given up its upstream. */
