@@ -1,3 +1,4 @@
+import { PUBLIC_INPUT_MB, PUBLIC_PUBLISH_RATE } from '../../../shared/protocol/public-rates.ts'
 import {
   AT_START,
   SECRET_FILE,
@@ -273,7 +274,7 @@ export const WEBSOCKET = {
     unit: 'per second',
   }),
   'ws-publish-rate': integer(0, [0, INT_MAX], 'Publishes per WebSocket. 0 is unlimited.', {
-    beyondLoopback: '50',
+    beyondLoopback: `${PUBLIC_PUBLISH_RATE}`,
     unit: 'per second',
   }),
   'ws-subscription-rate': integer(
@@ -283,7 +284,7 @@ export const WEBSOCKET = {
     { beyondLoopback: '200', unit: 'per second' },
   ),
   'ws-input-rate': memory('0', 'Bytes received per WebSocket. 0 is unlimited.', {
-    beyondLoopback: '1mb',
+    beyondLoopback: `${PUBLIC_INPUT_MB}mb`,
     unit: 'bytes per second',
   }),
   'reply-rate-per-user': memory(

@@ -1,4 +1,5 @@
 import { byteString } from '../../../shared/base/bytes.ts'
+import { PUBLIC_INPUT_MB, PUBLIC_PUBLISH_RATE } from '../../../shared/protocol/public-rates.ts'
 import { RETRY_PING } from '../../../shared/protocol/retry-window.ts'
 import { inTime, type CallOptions } from '../call-options.ts'
 import type { Link } from '../connection/link.ts'
@@ -7,8 +8,8 @@ import type { ClientClock, ClientTimer } from '../environment.ts'
 import { ConnectionError, OverflowError, ReplyError, type RespcastError } from '../errors.ts'
 
 /** The public limits for each second. They also apply where the server has none, so that development predicts production. */
-const MAX_MESSAGES = 50
-const MAX_BYTES = 1_000_000
+const MAX_MESSAGES = PUBLIC_PUBLISH_RATE
+const MAX_BYTES = PUBLIC_INPUT_MB * 1_000_000
 const USED_SHARE = 0.8
 
 /** Unused time that may be made up for, so that late timers and pairs of events cost nothing. */
