@@ -13,8 +13,5 @@ export const RETRY_AGE_HEADER = 'respcast-retry-age'
 /** The answer to a publish that was certainly not published, and may be sent again. */
 export const NOT_PUBLISHED = 'TRYAGAIN not published'
 
-/** The code of an `XPUBLISH ... AFTER` that was not attempted, because its pipeline had ended. */
-export const SKIPPED = 'SKIPPED'
-
 /** The most messages of one request. */
 export const MAX_BATCH_MESSAGES = 128

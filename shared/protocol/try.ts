@@ -5,5 +5,8 @@ export const TRY = 'TRY'
 /** With this option, the command is also skipped if one of its channels has a history rule. */
 export const NO_HISTORY = 'NOHISTORY'
 
-/** The reply to a command that did not run. It is no error, so that no metric counts it. */
+/**
+ * A command did not run. After `TRY` it is a status reply, so that no metric counts it. It is also the error code of an
+ * `XPUBLISH ... AFTER` whose pipeline had ended.
+ */
 export const SKIPPED = 'SKIPPED'

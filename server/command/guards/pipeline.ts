@@ -1,4 +1,4 @@
-import { SKIPPED } from '../../../shared/protocol/retry-window.ts'
+import { SKIPPED } from '../../../shared/protocol/try.ts'
 import type { PublishAnswer } from '../../broker/answer.ts'
 import type { Once } from '../../broker/once/once.ts'
 import type { Client } from '../../client/client.ts'
