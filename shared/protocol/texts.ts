@@ -1,0 +1,188 @@
+// The texts that are part of the protocol, and the code that reads them. Released clients, libraries, command lines, consoles and
+// gateways match them, so they cannot change. Every other text may: decide by a code or a field, and add nothing here that can have one.
+//
+// A `line` is an error reply without its `-`.
+
+// Publishing
+
+/** The answer to a publish that was certainly not published, and may be sent again. */
+export const NOT_PUBLISHED = 'TRYAGAIN not published'
+
+/** The answer to a publish whose connection to the upstream ended before its reply. */
+export const MAYBE_PUBLISHED = 'TRYAGAIN unknown whether published'
+
+/** The reply to a command that has thrown. */
+export const INTERNAL_ERROR = 'ERR internal error'
+
+/** The text of the reply that the SSE fallback makes of a proxy's response. */
+export function proxyResponse(status: number): string {
+  return `HTTP ${status}`
+}
+
+/** Recognizes {@link NOT_PUBLISHED}, which advice may follow. */
+export function isNotPublished(line: string): boolean {
+  return line.startsWith(NOT_PUBLISHED)
+}
+
+/** Reports whether a message may have been published despite an error reply. A proxy has held it back only if it blames the request. */
+export function isUnknownOutcome(line: string): boolean {
+  return /^(TRYAGAIN|ERR) (unknown whether|internal|HTTP [^4])/.test(line)
+}
+
+// Limits
+
+/** The reply and the close text of `ws-max-connections-per-user`. */
+export const TOO_MANY_CONNECTIONS = 'ERR too many connections of this user'
+
+/** The reply to an address that opens RESP connections too fast. */
+export const TOO_MANY_NEW_CONNECTIONS = 'ERR too many new connections from this address'
+
+/** Redis' reply to a client beyond `maxclients`. */
+export const MAX_CLIENTS = 'ERR max number of clients reached'
+
+/** The close text of a connection that is evicted before its login. */
+export const TOO_MANY_UNAUTHENTICATED = 'too many unauthenticated connections'
+
+/** Redis' protocol error for a command that is too large before the login. */
+export function tooLargeBeforeLogin(part: 'multibulk' | 'bulk'): string {
+  return `unauthenticated ${part} length`
+}
+
+/** Recognizes the replies of connection limits, which have no code of their own. */
+export function isConnectionLimit(line: string): boolean {
+  return /^ERR (too many (new )?connections|max number of clients)\b/.test(line)
+}
+
+/** The reply to a client that would exceed a limit on channels or patterns. */
+export function tooManyNames(
+  most: number,
+  kind: 'subscriptions' | 'patterns' | 'names in one command',
+): `ERR ${string}` {
+  return `ERR at most ${most} ${kind} are allowed on this connection`
+}
+
+/** Recognizes {@link tooManyNames}. */
+export function isTooManyNames(line: string): boolean {
+  return /^ERR at most \d+ .* on this connection$/.test(line)
+}
+
+// Access
+
+/** Redis' reply, which names neither the channel nor the user. */
+export const CHANNEL_DENIED = 'NOPERM No permissions to access a channel'
+
+/** Redis' reply to a command that a user may not run. */
+export function commandDenied(user: string, command: string): `NOPERM ${string}` {
+  return `NOPERM User ${user} has no permissions to run the '${command}' command`
+}
+
+/** Reads the user of {@link commandDenied}. */
+export function deniedUserIn(line: string): string | undefined {
+  return /^NOPERM User (\S+) has no permissions to run the '\S+' command$/.exec(line)?.[1]
+}
+
+/** Extends a denial with the text of a revocation, or a {@link roleHint}. */
+export function withDenialCause<Line extends string>(
+  line: Line,
+  cause: string,
+): `${Line}: ${string}` {
+  return `${line}: ${cause}`
+}
+
+/** A cause that is for the developer. Pages do not show it. */
+export function roleHint(problem: string): string {
+  return `the token has ${problem}`
+}
+
+/** Reads the text of a revocation from {@link withDenialCause}. */
+export function revocationTextIn(line: string): string | undefined {
+  return /^NOPERM No permissions [^:]*: (?!the token has )(.+)$/s.exec(line)?.[1]
+}
+
+/** The reply to the login of a revoked token. */
+export const TOKEN_REVOKED = 'WRONGPASS token revoked'
+
+/** The texts that clients get for a loss of access if no moderator gave a message. The bindings replace them with a sentence. */
+export const REVOCATION_TEXTS = {
+  channel: 'channel revoked',
+  token: 'token revoked',
+  permissions: 'permissions changed',
+  user: 'the user was deleted',
+  key: 'token signing key removed',
+  issuer: 'token issuer changed',
+} as const
+
+/** Reports whether the text of a revocation is a moderator's own. */
+export function isModeratorsText(text: string): boolean {
+  return text !== '' && !Object.values<string>(REVOCATION_TEXTS).includes(text)
+}
+
+/** The reasons that, with an empty author, mark a stored revocation as a summary. Released gateways reject a further field. */
+export const SUMMARY_REASONS = {
+  repeats: 'earlier calls, merged',
+  widened: 'earlier sign-outs and removals, merged at the limit',
+} as const
+
+/** Reads the mark of a summary. Undefined for an ordinary revocation. */
+export function summaryKindOf(record: {
+  readonly by: string
+  readonly reason: string
+}): keyof typeof SUMMARY_REASONS | undefined {
+  if (record.by !== '') return undefined
+  if (record.reason === SUMMARY_REASONS.repeats) return 'repeats'
+  return record.reason === SUMMARY_REASONS.widened ? 'widened' : undefined
+}
+
+// History
+
+/** The reply of XREAD if a channel has lost messages. A NUL would end the line before the position. */
+export function gapLine(channel: string, position: string): `GAP ${string}` {
+  return `GAP ${channel.replaceAll('\0', ' ')} ${position}`
+}
+
+/** Reads {@link gapLine}. The channel has spaces in place of NUL, CR and LF. */
+export function parseGap(line: string): { channel: string; position: string } | undefined {
+  const [, channel, position = ''] = /^GAP (.*) (\S+)$/s.exec(line) ?? []
+  return channel === undefined ? undefined : { channel, position }
+}
+
+// Gateways
+
+/** The `failure` of a call to a gateway that is fenced or gone, and so serves no session. */
+export const LEASE_EXPIRED = 'its lease has expired'
+
+/** The reply of a gateway that has fenced itself. */
+export function cutOff(rejected: 'logins' | 'requests'): `TRYAGAIN ${string}` {
+  return `TRYAGAIN this gateway is disconnected from the upstream and rejects ${rejected} until revocations are synced`
+}
+
+/** The reply to a committed revocation that some gateways have not confirmed or stored. */
+export function notReplicated(isDurable: boolean, shortfall: string): `NOREPLICAS ${string}` {
+  return `NOREPLICAS ${isDurable ? 'durable' : 'not durable'}, ${shortfall}`
+}
+
+/** Redis' reply to CLIENT KILL with an unknown address. */
+export const NO_SUCH_CLIENT = 'ERR No such client'
+
+/** The reply to a command about a connection that this gateway does not have. */
+export const NO_SUCH_CLIENT_ID = 'ERR No such client ID'
+
+/** Recognizes {@link NO_SUCH_CLIENT} and {@link NO_SUCH_CLIENT_ID}. */
+export function isNoSuchClient(line: string): boolean {
+  return line.startsWith(NO_SUCH_CLIENT)
+}
+
+// Commands and options that an older server lacks
+
+/** Redis' reply to an unknown option. */
+export const SYNTAX_ERROR = 'ERR syntax error'
+
+/** The start of Redis' reply to an unknown command, after `ERR`. */
+export function unknownCommandText(name: string): string {
+  return `unknown command '${name}'`
+}
+
+/** Recognizes {@link unknownCommandText}. Redis before 7.0 quotes with backticks. */
+export function isUnknownCommand(line: string, name: string): boolean {
+  return /^ERR unknown command .(\w+)/i.exec(line)?.[1]?.toUpperCase() === name
+}
