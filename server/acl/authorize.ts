@@ -1,4 +1,5 @@
 import { compileGlob } from '../../shared/base/glob.ts'
+import { CHANNEL_DENIED, commandDenied } from '../../shared/protocol/texts.ts'
 import type { Overlay } from '../pubsub/subscriber.ts'
 import type { Request } from '../resp/request.ts'
 import type { CatalogEntry } from './catalog.ts'
@@ -295,14 +296,11 @@ function liesWithin(pattern: string, rule: string): boolean {
 let lastPattern = ''
 let lastHead = ''
 
-/** Redis' reply, which names neither the channel nor the user. */
-export const CHANNEL_DENIED = 'NOPERM No permissions to access a channel'
-
 /** The error line, with its prefix and without `-`, for a command that a user may not run. */
 export function denialText(user: User, { reason, object }: Denial): ErrorLine {
   switch (reason) {
     case 'command':
-      return `NOPERM User ${user.name} has no permissions to run the '${object}' command`
+      return commandDenied(user.name, object)
     case 'key':
       return 'NOPERM No permissions to access a key'
     case 'channel':

@@ -1,13 +1,11 @@
 import { sendAll, type Link } from '../../shared/operations/operation.ts'
 import type { CommandArgument } from '../../shared/protocol/resp/command.ts'
 import { isError, type RespValue } from '../../shared/protocol/resp/types.ts'
-import { CHANNEL_DENIED } from '../acl/authorize.ts'
+import { CHANNEL_DENIED, deniedUserIn } from '../../shared/protocol/texts.ts'
 import { remedyFor, ruleForChannel } from '../acl/remedy.ts'
 import { toByteString } from '../base/byte-string.ts'
 
 type Command = readonly CommandArgument[]
-
-const COMMAND_DENIED = /^NOPERM User (\S+) has no permissions to run the '\S+' command$/
 
 /**
  * Extends a link's NOPERM replies with what was denied, and the change that allows it. It needs only Redis' error texts, so it works
@@ -37,7 +35,7 @@ export function withRemedies(link: Link, commands: readonly string[]): Link {
 }
 
 function commandAdvice(error: string, commands: readonly string[]): string {
-  const user = COMMAND_DENIED.exec(error)?.[1]
+  const user = deniedUserIn(error)
   if (user === undefined) return ''
   const rules = commands.map((name) => `+${name}`)
   return `. This needs an administrator's login, or more ACL rules. ${remedyFor(toByteString(user), rules)}`

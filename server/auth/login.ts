@@ -1,3 +1,4 @@
+import { cutOff, TOKEN_REVOKED, TOO_MANY_CONNECTIONS } from '../../shared/protocol/texts.ts'
 import { messageOf, purposeOf, type Purpose } from '../token/revoke/revocation.ts'
 import type { Identity } from '../acl/authorize.ts'
 import type { CommandCatalog } from '../acl/catalog.ts'
@@ -28,7 +29,6 @@ import { LoginFailures, type LoginFailure } from './login-failures.ts'
 import { RecentUsers } from './recent-users.ts'
 import { signedUser } from './signed-user.ts'
 import { Tickets } from './tickets.ts'
-import { KNOWN_ERRORS } from '../resp/known-errors.ts'
 import { errorLine, type ErrorLine } from '../resp/reply-writer.ts'
 
 /** Credentials as AUTH and HELLO AUTH carry them. */
@@ -72,7 +72,7 @@ const REFUSALS = {
     reason: 'token-expired',
   },
   revoked: {
-    reply: KNOWN_ERRORS.tokenRevoked,
+    reply: TOKEN_REVOKED,
     cause: CLOSES.tokenRevoked,
     reason: 'token-revoked',
   },
@@ -84,7 +84,7 @@ const REFUSALS = {
   },
   /** `ws-max-connections-per-user`. */
   crowded: {
-    reply: KNOWN_ERRORS.tooManyConnections,
+    reply: TOO_MANY_CONNECTIONS,
     cause: CLOSES.tooManyConnections,
     reason: 'too-many-connections',
   },
@@ -96,8 +96,7 @@ const REFUSALS = {
   },
   /** This gateway does not know what was revoked. No failure of the peer either. */
   cutOff: {
-    reply:
-      'TRYAGAIN this gateway is disconnected from the upstream and rejects logins until revocations are synced',
+    reply: cutOff('logins'),
     cause: closeWith(CLOSES.cutOff, { retryMs: 5_000 }),
     reason: undefined,
   },

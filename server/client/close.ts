@@ -4,7 +4,11 @@ import {
   closeReason,
   type CloseName,
 } from '../../shared/protocol/close-codes.ts'
-import { REVOCATION_TEXTS } from '../../shared/protocol/revocation-texts.ts'
+import {
+  REVOCATION_TEXTS,
+  TOO_MANY_CONNECTIONS,
+  TOO_MANY_UNAUTHENTICATED,
+} from '../../shared/protocol/texts.ts'
 import type { OutputEnd } from '../delivery/output.ts'
 import type { WebSocketClose } from '../delivery/sink.ts'
 
@@ -90,10 +94,10 @@ export const CLOSES = {
   /** `ws-command-rate`, `ws-publish-rate`, `ws-subscription-rate`, `ws-input-rate`. */
   tooFast: coded('rate-limited', 'flush', ''),
   /** `ws-max-connections-per-user`. */
-  tooManyConnections: coded('rate-limited', 'flush', 'ERR too many connections of this user'),
+  tooManyConnections: coded('rate-limited', 'flush', TOO_MANY_CONNECTIONS),
 
   /** `ws-max-unauthenticated`, `tcp-max-unauthenticated`, `maxclients`: it gives way to a newcomer. */
-  crowdedOut: coded('rate-limited', 'drop', 'too many unauthenticated connections'),
+  crowdedOut: coded('rate-limited', 'drop', TOO_MANY_UNAUTHENTICATED),
 
   /** `client-output-buffer-limit`. */
   outputLimit: coded('slow-consumer', 'drop', ''),

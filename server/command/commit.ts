@@ -1,3 +1,4 @@
+import { notReplicated } from '../../shared/protocol/texts.ts'
 import { toByteString } from '../base/byte-string.ts'
 import type { CommitOutcome, CommitRequest, MissingNode } from '../control/control.ts'
 import type { ErrorLine } from '../resp/reply-writer.ts'
@@ -67,7 +68,7 @@ export function localFirstError(outcome: CommitOutcome, isDurable: boolean): Err
     case 'committed': {
       const shortfall = shortfallText(outcome)
       if (shortfall === '') return undefined
-      return `NOREPLICAS ${isDurable ? 'durable' : 'not durable'}, ${shortfall}`
+      return notReplicated(isDurable, shortfall)
     }
   }
 }

@@ -1,8 +1,8 @@
 import { SKIPPED } from '../../shared/protocol/try.ts'
+import { INTERNAL_ERROR } from '../../shared/protocol/texts.ts'
 import { execDenialText } from '../acl/authorize.ts'
 import type { Client } from '../client/client.ts'
 import { RespcastError } from '../base/errors.ts'
-import { KNOWN_ERRORS } from '../resp/known-errors.ts'
 import { ReplyWriter, type ErrorLine } from '../resp/reply-writer.ts'
 import type { Gate } from '../delivery/gates.ts'
 import type { Request } from '../resp/request.ts'
@@ -491,7 +491,7 @@ export class Dispatcher {
     log.error({ err: error, id: client.id, command: client.lastCommand }, 'a command failed')
     this.#reply.rollback(mark)
     this.#context.repliedByPush = false
-    this.#reply.error(KNOWN_ERRORS.internal)
+    this.#reply.error(INTERNAL_ERROR)
   }
 
   /**

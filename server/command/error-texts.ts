@@ -1,3 +1,4 @@
+import { unknownCommandText } from '../../shared/protocol/texts.ts'
 import type { ErrorLine } from '../resp/reply-writer.ts'
 import type { Request } from '../resp/request.ts'
 
@@ -10,7 +11,7 @@ const SHOWN_BYTES = 128
  */
 export type Refusal = ErrorLine | { readonly text: string }
 
-export const SYNTAX_ERROR = 'ERR syntax error'
+export { SYNTAX_ERROR } from '../../shared/protocol/texts.ts'
 export const NOT_AN_INTEGER = 'ERR value is not an integer or out of range'
 export const TOKEN_IN_MULTI = 'ERR AUTH with a token is not allowed inside MULTI'
 export const NO_AUTH = 'NOAUTH Authentication required.'
@@ -29,7 +30,7 @@ export function unknownCommand(request: Request): { readonly text: string } {
   for (let i = 1; i < request.count && args.length < SHOWN_BYTES; i++) {
     args += `'${shown(request, i, SHOWN_BYTES - args.length)}' `
   }
-  return { text: `unknown command '${shown(request, 0)}', with args beginning with: ${args}` }
+  return { text: `${unknownCommandText(shown(request, 0))}, with args beginning with: ${args}` }
 }
 
 /** `unknown subcommand 'foo'. Try CLIENT HELP.` */

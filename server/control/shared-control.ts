@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto'
+import { cutOff } from '../../shared/protocol/texts.ts'
 import type { Clock, Timer } from '../base/clock.ts'
 import type { Settings } from '../config/settings.ts'
 import type { Logger } from '../base/log.ts'
@@ -78,8 +79,7 @@ const CATCH_UP_MS = 1_000
 /** The upstream is asked to wait for replicas, or for its disk, for so long at once, in ms. */
 const DURABILITY_MS = 500
 
-const CUT_OFF =
-  'TRYAGAIN this gateway is disconnected from the upstream and rejects requests until revocations are synced' as const
+const CUT_OFF = cutOff('requests')
 
 const NOT_YET = 'upstream: this gateway is still syncing users and revocations'
 

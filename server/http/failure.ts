@@ -1,9 +1,9 @@
 import type { FastifyReply } from 'fastify'
-import { REASON_HEADER, REJECTION_REASONS } from '../../shared/protocol/rejection-reason.ts'
+import { REASON_HEADER, rejectionReasonOf } from '../../shared/protocol/rejection-reason.ts'
 import { isTemporaryError } from '../../shared/protocol/temporary-error.ts'
+import { INTERNAL_ERROR, TOO_MANY_CONNECTIONS } from '../../shared/protocol/texts.ts'
 import { fromByteString, toByteString } from '../base/byte-string.ts'
 import type { HttpHost } from './http-host.ts'
-import { isTooManyNames, KNOWN_ERRORS } from '../resp/known-errors.ts'
 import type { ErrorLine } from '../resp/reply-writer.ts'
 import type { Refusal } from './refusal.ts'
 import { withHeaders } from './reply-headers.ts'
@@ -62,8 +62,8 @@ const BY_CODE: ReadonlyMap<string, Status> = new Map([
 
 /** HTTP statuses of replies whose code is only `ERR`. */
 const BY_ERROR: ReadonlyMap<string, Status> = new Map([
-  [KNOWN_ERRORS.tooManyConnections, { status: 429, headers: RETRY_AFTER }],
-  [KNOWN_ERRORS.internal, { status: 500 }],
+  [TOO_MANY_CONNECTIONS, { status: 429, headers: RETRY_AFTER }],
+  [INTERNAL_ERROR, { status: 500 }],
 ])
 
 /** The client left while a hook of an embedding application ran. Its socket reports no further `close`. */
@@ -101,13 +101,8 @@ export function failureOfLine(line: ErrorLine): Failure {
   const message = fromByteString(line.slice(space + 1))
   const other = isTemporaryError(line) ? { status: 503, headers: RETRY_AFTER } : { status: 400 }
   const failure: Failure = { code, message, ...(BY_CODE.get(code) ?? BY_ERROR.get(line) ?? other) }
-  const reason = reasonOf(line)
+  const reason = rejectionReasonOf(line)
   return reason ? { ...failure, headers: { ...failure.headers, [REASON_HEADER]: reason } } : failure
-}
-
-function reasonOf(line: ErrorLine): string | undefined {
-  if (line === KNOWN_ERRORS.tokenRevoked) return REJECTION_REASONS.revoked
-  return isTooManyNames(line) ? REJECTION_REASONS.tooManyNames : undefined
 }
 
 /** The same for an error reply that a RESP reader has decoded as UTF-8. */

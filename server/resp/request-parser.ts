@@ -1,3 +1,4 @@
+import { tooLargeBeforeLogin } from '../../shared/protocol/texts.ts'
 import { crossProtocol, inlineArguments, isTlsHandshake } from './inline.ts'
 import { ProtocolError } from './protocol-error.ts'
 import { ArgumentPositions } from './request.ts'
@@ -338,7 +339,7 @@ export class RequestParser extends ArgumentPositions {
       throw new ProtocolError('invalid multibulk length')
     }
     if (count > UNAUTHENTICATED_ARGUMENTS && this.unauthenticated) {
-      throw new ProtocolError('unauthenticated multibulk length')
+      throw new ProtocolError(tooLargeBeforeLogin('multibulk'))
     }
     if (count > this.#limits.maxArguments) {
       throw new ProtocolError(`more than ${this.#limits.maxArguments} arguments`, 'too-large')
@@ -367,7 +368,7 @@ export class RequestParser extends ArgumentPositions {
       const { maxTokenBytes } = this.#limits
       const isToken = maxTokenBytes && this.count > 0 && this.text(this.count - 1) === 'jwt'
       const reason = isToken ? `: token is longer than ${maxTokenBytes} bytes` : ''
-      throw new ProtocolError(`unauthenticated bulk length${reason}`)
+      throw new ProtocolError(tooLargeBeforeLogin('bulk') + reason)
     }
     this.#commandBytes += length
     if (this.#commandBytes > this.#limits.maxCommandBytes) {

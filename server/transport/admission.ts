@@ -1,3 +1,4 @@
+import { MAX_CLIENTS, TOO_MANY_NEW_CONNECTIONS } from '../../shared/protocol/texts.ts'
 import type { UserTable } from '../acl/users.ts'
 import { BackendLogins } from '../auth/backend-logins.ts'
 import { isLoopback, networkOf } from '../base/addresses.ts'
@@ -51,10 +52,10 @@ interface EarlyArrival {
 }
 
 /** Answer to a RESP connection of an address that opens them too fast. */
-export const TOO_FAST = '-ERR too many new connections from this address\r\n'
+export const TOO_FAST = `-${TOO_MANY_NEW_CONNECTIONS}\r\n`
 
 /** Redis' answer to a client that has no place, or no longer one. */
-export const FULL = '-ERR max number of clients reached\r\n'
+export const FULL = `-${MAX_CLIENTS}\r\n`
 
 /** Public WebSockets never take more of `maxclients` than this share. */
 const LARGEST_RESERVE = 1 / 4

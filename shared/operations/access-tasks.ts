@@ -2,7 +2,7 @@
 // Respcast shows (`jwt:42`). `channel` is a literal name, unless `pattern` is set.
 
 import { escapeGlob } from '../base/glob.ts'
-import { REVOCATION_TEXTS } from '../protocol/revocation-texts.ts'
+import { REVOCATION_TEXTS } from '../protocol/texts.ts'
 import { subjectOf } from '../protocol/subject.ts'
 
 /** The longest TTL of a revocation, a hundred years. */

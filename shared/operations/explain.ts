@@ -1,4 +1,4 @@
-import { LEASE_EXPIRED } from '../protocol/fleet.ts'
+import { LEASE_EXPIRED } from '../protocol/texts.ts'
 import { showId } from '../base/id.ts'
 import { fieldsOf, listOf, numberOf, recordOf, tableOf, textOf } from '../protocol/resp/shape.ts'
 import { isError, type RespValue } from '../protocol/resp/types.ts'

@@ -1,6 +1,7 @@
 import { byteString } from '../base/bytes.ts'
 import { bytesOf, listOf, pairsOf, textOf } from '../protocol/resp/shape.ts'
 import { isError, type RespValue } from '../protocol/resp/types.ts'
+import { errorPrefix } from '../protocol/error-prefix.ts'
 import {
   CHANNEL,
   counted,
@@ -143,7 +144,7 @@ export async function* keptChannels(
   let cursor = '0'
   do {
     const reply = await link.send(['XSCAN', cursor, 'MATCH', pattern, 'COUNT', `${PAGE}`])
-    if (mayLackHistory && isError(reply) && reply.message.startsWith('NOHISTORY ')) return
+    if (mayLackHistory && isError(reply) && errorPrefix(reply.message) === 'NOHISTORY') return
     const [next, names, denied] = listOf(accepted(reply))
     yield { names: listOf(names).map(bytesOf), denied: Number(denied) }
     cursor = textOf(next)

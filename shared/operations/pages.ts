@@ -4,6 +4,7 @@ import { comparePositions, parsePosition, type Position } from '../protocol/posi
 import { ENTRY_BYTES, MAX_REPLY_MB, replyTooLarge } from '../protocol/resp/reply-size.ts'
 import { listOf, pairsOf, textOf } from '../protocol/resp/shape.ts'
 import { isError, isTagged, type RespValue } from '../protocol/resp/types.ts'
+import { parseGap, SYNTAX_ERROR } from '../protocol/texts.ts'
 import { BackendError, fieldsOfLine } from './error.ts'
 import { messageOf, type KeptMessage } from './message.ts'
 import { accepted, call, forEach, option, type Link } from './operation.ts'
@@ -141,7 +142,7 @@ async function xread(
   ]
   const reply = await link.send(['XREAD', ...option('PAGE', limit), ...words])
   // The command line may be connected to 0.3.0.
-  if (isError(reply) && reply.message === 'ERR syntax error')
+  if (isError(reply) && reply.message === SYNTAX_ERROR)
     return [withoutGap(await link.send(['XREAD', ...words]), names)]
   return listOf(withoutGap(reply, names) ?? [])
 }
@@ -159,8 +160,9 @@ function streamsOf(reply: RespValue): readonly (readonly RespValue[])[] {
 }
 
 function withoutGap(reply: RespValue, names: readonly string[]): RespValue {
-  const [, named, after] = (isError(reply) && /^GAP (.*) (\S+)$/s.exec(reply.message)) || []
-  if (named === undefined) return accepted(reply)
+  const gap = isError(reply) ? parseGap(reply.message) : undefined
+  if (gap === undefined) return accepted(reply)
+  const { channel: named, position: after } = gap
   // An error line cannot hold these characters.
   const channel = names.find((name) => name.replaceAll(/[\0\r\n]/g, ' ') === named) ?? named
   const message = `${named} lost messages after your position; continue from ${after}`

@@ -8,7 +8,9 @@ import {
 } from '../base/bytes.ts'
 import type { CommandArgument } from '../protocol/resp/command.ts'
 import { isError, type RespValue } from '../protocol/resp/types.ts'
-import { MAX_BATCH_MESSAGES, MAX_ID_BYTES, NOT_PUBLISHED } from '../protocol/retry-window.ts'
+import { MAX_BATCH_MESSAGES, MAX_ID_BYTES } from '../protocol/retry-window.ts'
+import { isNotPublished } from '../protocol/texts.ts'
+import { errorPrefix } from '../protocol/error-prefix.ts'
 import {
   BackendError,
   badArgument,
@@ -200,8 +202,8 @@ function causeOf(commands: readonly Command[], replies: readonly RespValue[]): E
   const first = fieldsOfLine(lines.find((line) => line !== undefined) ?? '')
   const mayDuplicate = commands.some(([name], index) => {
     const line = lines[index]
-    if (name === 'XPUBLISH' || line?.startsWith(NOT_PUBLISHED)) return false
-    return line === undefined || line.startsWith('TRYAGAIN')
+    if (name === 'XPUBLISH') return false
+    return line === undefined || (errorPrefix(line) === 'TRYAGAIN' && !isNotPublished(line))
   })
   return first.retry && mayDuplicate
     ? unknownOutcome(`${first.message}. Pass an id to make a retry safe`)

@@ -4,6 +4,7 @@ import { parseId, showId } from '../base/id.ts'
 import { fieldsOf, listOf, textOf } from '../protocol/resp/shape.ts'
 import { isError, type RespValue } from '../protocol/resp/types.ts'
 import { userOf } from '../protocol/subject.ts'
+import { errorPrefix } from '../protocol/error-prefix.ts'
 import { confirmed, futureCutoffWarning, WARNING } from './confirmed.ts'
 import { badArgument } from './error.ts'
 import { CHANNEL, counted, NAMES, namesOf, shownTime, USER } from './fields.ts'
@@ -115,7 +116,7 @@ export async function listRevocations(
   do {
     const reply = await link.send(pageCommand(words, PAGE, next))
     // Servers up to 0.3.0 have neither pages nor KIND.
-    if (next === null && isError(reply) && reply.message.startsWith('ERR ')) {
+    if (next === null && isError(reply) && errorPrefix(reply.message) === 'ERR') {
       const all = listOf(await call(link, 'TOKEN', 'REVOCATIONS', ...filter)).map(revocationOf)
       return all.filter(({ kind }) => kinds?.includes(kind) ?? true)
     }

@@ -1,5 +1,6 @@
 import { errorPrefix } from './error-prefix.ts'
 import { isTemporaryError } from './temporary-error.ts'
+import { isUnknownOutcome } from './texts.ts'
 
 /** The fields that the errors of every entry point have. docs/errors.md lists the codes. */
 export interface ErrorCause {
@@ -16,13 +17,4 @@ export const UNKNOWN_OUTCOME: ErrorCause = { causeCode: 'UNKNOWN', retry: false 
 export function causeOfReply(line: string): ErrorCause {
   if (isUnknownOutcome(line)) return UNKNOWN_OUTCOME
   return { causeCode: errorPrefix(line), retry: isTemporaryError(line) }
-}
-
-/**
- * Reports whether a message may have been published despite an error reply.
- *
- * @param line `HTTP <status>` stands for the response of a proxy, which has not passed the request on only if it blames the request.
- */
-export function isUnknownOutcome(line: string): boolean {
-  return /^(TRYAGAIN|ERR) (unknown whether|internal|HTTP [^4])/.test(line)
 }

@@ -10,8 +10,5 @@ export const MAX_ID_BYTES = 255
 /** A request header of the backend API: an attempt this many milliseconds ago may have run. */
 export const RETRY_AGE_HEADER = 'respcast-retry-age'
 
-/** The answer to a publish that was certainly not published, and may be sent again. */
-export const NOT_PUBLISHED = 'TRYAGAIN not published'
-
 /** The most messages of one request. */
 export const MAX_BATCH_MESSAGES = 128

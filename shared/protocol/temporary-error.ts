@@ -1,6 +1,7 @@
-/** Codes of Redis, codes of this server's HTTP routes, and the `ERR` replies of connection limits. */
-const TEMPORARY =
-  /^(TRYAGAIN|LOADING|BUSY|CLUSTERDOWN|MASTERDOWN|NOREPLICAS|OOM|TOOFAST|NOROOM|ERR (too many (new )?connections|max number of clients))\b/
+import { isConnectionLimit } from './texts.ts'
+
+/** Codes of Redis, and of this server's HTTP routes. */
+const TEMPORARY = /^(TRYAGAIN|LOADING|BUSY|CLUSTERDOWN|MASTERDOWN|NOREPLICAS|OOM|TOOFAST|NOROOM)\b/
 
 /**
  * Reports whether an error reply describes the server's current state, so that the same command may succeed later.
@@ -8,5 +9,5 @@ const TEMPORARY =
  * @param line The line after `-`.
  */
 export function isTemporaryError(line: string): boolean {
-  return TEMPORARY.test(line)
+  return TEMPORARY.test(line) || isConnectionLimit(line)
 }

@@ -114,7 +114,7 @@ export const REVOCATION_TEXTS = {
 
 /** Reports whether the text of a revocation is a moderator's own. */
 export function isModeratorsText(text: string): boolean {
-  return text !== '' && !Object.values<string>(REVOCATION_TEXTS).includes(text)
+  return !Object.values<string>(REVOCATION_TEXTS).includes(text)
 }
 
 /** The reasons that, with an empty author, mark a stored revocation as a summary. Released gateways reject a further field. */

@@ -95,11 +95,6 @@ export function mayBeUnsupported(error: unknown): boolean {
   return error instanceof ReplyError && error.prefix === 'ERR' && !error.isTemporary
 }
 
-/** The text of a revocation in an error reply. It follows the colon, where a hint about the token's roles may stand instead. */
-export function reasonIn(message: string): string | undefined {
-  return /^NOPERM No permissions [^:]*: (?!the token has )(.+)$/s.exec(message)?.[1]
-}
-
 /** A subscription, or the client as a whole, was refused (`ERR_DENIED`). */
 export class DeniedError extends RespcastError {
   override readonly name = 'DeniedError'

@@ -5,12 +5,11 @@ import { HookHealth, UNPROCESSABLE } from '../../shared/protocol/hook/health.ts'
 import { hookMatcher, type HookMatcher } from '../../shared/protocol/hook/pattern.ts'
 import type { PublishHook, PublishHookMessage } from '../../shared/protocol/hook/publish-hook.ts'
 import { subjectOf } from '../../shared/protocol/subject.ts'
+import { NOT_PUBLISHED } from '../../shared/protocol/texts.ts'
 import type { Command } from '../client/imitation/commands.ts'
 
 /** The payload to publish, or the reply if nothing is published: 0, or an error line. */
 export type Verdict = Uint8Array | 0 | string
-
-const FAILED = 'TRYAGAIN not published'
 
 /** The default of `publish-hook-timeout`. */
 const TIMEOUT_MS = 2000
@@ -78,7 +77,9 @@ export class TestHooks {
       })
       .catch((error: unknown) => {
         const kind = controller.signal.aborted ? 'silence' : 'error'
-        return health.failed(call, kindOfError(error) ?? kind, Date.now()) ? UNPROCESSABLE : FAILED
+        return health.failed(call, kindOfError(error) ?? kind, Date.now())
+          ? UNPROCESSABLE
+          : NOT_PUBLISHED
       })
       .finally(() => clearTimeout(timer))
   }

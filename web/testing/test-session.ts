@@ -6,6 +6,7 @@ import type { RespValue } from '../../shared/protocol/resp/types.ts'
 import { encodeValue } from '../../shared/protocol/resp/writer.ts'
 import { MAX_STATE_BYTES } from '../../shared/protocol/state-limits.ts'
 import { readSubprotocols } from '../../shared/protocol/subprotocol.ts'
+import { CHANNEL_DENIED, withDenialCause } from '../../shared/protocol/texts.ts'
 import { commandOf, dispatch } from '../client/imitation/commands.ts'
 import type { Command, Handlers } from '../client/imitation/commands.ts'
 import { messagePush, rangeEntry, type Recorded } from '../client/imitation/replies.ts'
@@ -253,7 +254,7 @@ export class TestSession {
       if (command.name !== 'XCHECK') return host.ids.once(command, this.user, publish)
       return typeof verdict === 'object' ? 1 : verdict
     }
-    const reply = this.#isDenied(channel) ? NO_CHANNEL : run()
+    const reply = this.#isDenied(channel) ? CHANNEL_DENIED : run()
     if (host.losesReply()) this.close(1006, '')
     else if (typeof reply === 'string') this.#refuse(reply)
     else this.#write(reply)
@@ -303,7 +304,7 @@ export class TestSession {
 
   #refuseName(key: string): void {
     const message = this.#host.denialOf(key)
-    this.#refuse(message ? `${NO_CHANNEL}: ${message}` : NO_CHANNEL)
+    this.#refuse(message ? withDenialCause(CHANNEL_DENIED, message) : CHANNEL_DENIED)
   }
 
   /** Reports whether the presence of a channel can be used, and replies with the error if not. */
@@ -403,5 +404,3 @@ function recordedOf({ payload, position, sender, time }: TestRecord, hasTime: bo
 
 /** The default of `http-idempotency-window`. */
 const RETRY_WINDOW_MS = 300_000
-
-const NO_CHANNEL = 'NOPERM No permissions to access a channel'

@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
+import { TOKEN_REVOKED } from '../../../shared/protocol/texts.ts'
 import { describeUser } from '../../acl/describe.ts'
 import { fromByteString, toByteString } from '../../base/byte-string.ts'
 import { systemClock } from '../../base/clock.ts'
@@ -187,7 +188,7 @@ async function judge(core: Core, token: string): Promise<TokenInspection> {
       expiresAt: new Date(expiresAtMs).toISOString(),
     }
   }
-  const reply = revocation === undefined ? 'WRONGPASS invalid token' : 'WRONGPASS token revoked'
+  const reply = revocation === undefined ? 'WRONGPASS invalid token' : TOKEN_REVOKED
   const detail = revocation === undefined ? `the ceiling user ${ceiling} is disabled` : revocation
   return { accepted: false, reply, detail: fromByteString(detail) }
 }

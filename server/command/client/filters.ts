@@ -1,3 +1,4 @@
+import { NO_SUCH_CLIENT } from '../../../shared/protocol/texts.ts'
 import { issuerLabel } from '../../token/revoke/revocation.ts'
 import { issuersOf } from '../../config/issuers.ts'
 import { toByteString } from '../../base/byte-string.ts'
@@ -62,7 +63,7 @@ export function kill(context: CommandContext, request: Request): void | Promise<
   // Clients of a Unix socket all have its address.
   return execute(context, { addr: request.text(2) }, (reply, killed) => {
     if (killed > 0) reply.ok()
-    else reply.error('ERR No such client')
+    else reply.error(NO_SUCH_CLIENT)
   })
 }
 

@@ -1,4 +1,5 @@
 import { DEFAULT_ISSUER, subjectOf, userOf } from '../../../shared/protocol/subject.ts'
+import { NO_SUCH_CLIENT_ID } from '../../../shared/protocol/texts.ts'
 import { factsOf, type TokenFacts } from '../../auth/recent-users.ts'
 import { fromByteString } from '../../base/byte-string.ts'
 import { issuersOf } from '../../config/issuers.ts'
@@ -63,7 +64,7 @@ function permissions({ reply, server }: ReadContext, request: Request): void {
   const id = parseIdArgument(request.text(2))
   if (id === undefined) return reply.error('ERR Invalid client ID')
   const client = server.clients.get(id)
-  if (client === undefined) return reply.error('ERR No such client ID')
+  if (client === undefined) return reply.error(NO_SUCH_CLIENT_ID)
   if (!client.identity.token) return reply.error('ERR The client is not logged in with a token')
   const { channels, removals } = effectivePermissions(
     server.table.catalog,

@@ -1,7 +1,7 @@
+import { tooManyNames } from '../../../shared/protocol/texts.ts'
 import { namesOf } from '../../acl/authorize.ts'
 import type { ClientLimits } from '../../client/limits.ts'
 import type { HeldSpace } from '../../pubsub/subscriber.ts'
-import { tooManyNames } from '../../resp/known-errors.ts'
 import type { ErrorLine } from '../../resp/reply-writer.ts'
 import type { Request } from '../../resp/request.ts'
 import type { Command } from '../table.ts'
@@ -27,7 +27,7 @@ export function namesError(
   const { limits } = session.client
   const names = namesOf(command.acl, request)
   if (channels.holds && names.length > limits.maxNamesPerCommand) {
-    return `ERR at most ${limits.maxNamesPerCommand} names in one command are allowed on this connection`
+    return tooManyNames(limits.maxNamesPerCommand, 'names in one command')
   }
   for (const name of names) {
     const error = nameError(session, command, channels, name)

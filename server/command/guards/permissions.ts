@@ -1,3 +1,4 @@
+import { withDenialCause } from '../../../shared/protocol/texts.ts'
 import { authorize, denialText, type Denial } from '../../acl/authorize.ts'
 import type { Client } from '../../client/client.ts'
 import type { ErrorLine } from '../../resp/reply-writer.ts'
@@ -19,7 +20,7 @@ export function permissionError(
   logCeilingDenial(services, client, { entry: command.acl, request }, denial)
   const text = denialText(client.identity.user, denial)
   const cause = services.explainer.denialCause(client, command.acl, denial)
-  return cause === undefined ? text : `${text}: ${cause}`
+  return cause === undefined ? text : withDenialCause(text, cause)
 }
 
 /** Authorizes a command, and the one that it runs or reveals the result of. */

@@ -1,5 +1,6 @@
 import { formatPosition, type Position } from '../../../shared/protocol/position.ts'
 import { MAX_REPLY_MB, replyTooLarge } from '../../../shared/protocol/resp/reply-size.ts'
+import { gapLine } from '../../../shared/protocol/texts.ts'
 import type { HistoryRule } from '../../config/history-rules.ts'
 import {
   extentOf,
@@ -7,7 +8,6 @@ import {
   resolveTime,
   takeAll,
   takePage,
-  type ReadGap,
   type Stream,
   type TimeStart,
 } from '../../history/read.ts'
@@ -83,7 +83,8 @@ function answer(context: CommandContext, read: Read): void | Later<Completion> {
     count,
     maxMessageBytes: client.maxMessageBytes,
   })
-  if ('position' in streams) return reply.error(gapLine(streams))
+  if ('position' in streams)
+    return reply.error(gapLine(streams.channel, formatPosition(streams.position)))
   if (streams.some(({ next }) => next)) return send(context, streams, read.page)
   client.lastRead = progressOf(streams, head)
   if (client.hasEnded || server.clock.monotonicMs() >= deadlineMs) return reply.nullArray()
@@ -144,11 +145,6 @@ function rulesOf(server: Services, { channels }: Read): HistoryRule[] | ErrorLin
     rules.push(rule)
   }
   return rules
-}
-
-/** A NUL would end the line before the position. */
-function gapLine({ channel, position }: ReadGap): ErrorLine {
-  return `GAP ${channel.replaceAll('\0', ' ')} ${formatPosition(position)}`
 }
 
 /** A map in RESP3, and an array of pairs in RESP2. Channels without a message are left out. */

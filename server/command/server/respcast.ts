@@ -1,5 +1,6 @@
 import * as arg from '../argument.ts'
 import { ENTRY_BYTES } from '../../../shared/protocol/resp/reply-size.ts'
+import { NO_SUCH_CLIENT_ID } from '../../../shared/protocol/texts.ts'
 import { hasCommand } from '../../acl/user.ts'
 import { CLOSES } from '../../client/close.ts'
 import type { KnownNode, NodeRecord } from '../../control/membership/node.ts'
@@ -43,7 +44,7 @@ function subscriptions(context: ReadContext, request: Request): void | Promise<R
   }
   const client = server.clients.get(id)
   if (client === undefined) {
-    reply.error('ERR No such client ID')
+    reply.error(NO_SUCH_CLIENT_ID)
     return
   }
   const spaces = [

@@ -1,4 +1,4 @@
-import { LEASE_EXPIRED } from '../../../shared/protocol/fleet.ts'
+import { LEASE_EXPIRED } from '../../../shared/protocol/texts.ts'
 import { RespReader } from '../../../shared/protocol/resp/reader.ts'
 import { recordOf } from '../../../shared/protocol/resp/shape.ts'
 import { isError, type RespValue } from '../../../shared/protocol/resp/types.ts'

@@ -1,3 +1,4 @@
+import { NO_SUCH_CLIENT_ID } from '../../../shared/protocol/texts.ts'
 import { authorize } from '../../acl/authorize.ts'
 import {
   EXPLANATION_FIELDS,
@@ -40,7 +41,7 @@ export function explainClient(context: ReadContext, request: Request): void {
   const id = parseIdArgument(request.text(3))
   const client = id === undefined ? undefined : server.clients.get(id)
   if (client === undefined) {
-    reply.error(id === undefined ? 'ERR Invalid client ID' : 'ERR No such client ID')
+    reply.error(id === undefined ? 'ERR Invalid client ID' : NO_SUCH_CLIENT_ID)
     return undefined
   }
   const question = questionAt(context, request, 4)

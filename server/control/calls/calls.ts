@@ -1,4 +1,4 @@
-import { LEASE_EXPIRED } from '../../../shared/protocol/fleet.ts'
+import { LEASE_EXPIRED } from '../../../shared/protocol/texts.ts'
 import type { Clock } from '../../base/clock.ts'
 import type { Logger } from '../../base/log.ts'
 import type { ControlLine } from '../../upstream/control-line.ts'

@@ -1,6 +1,6 @@
 import { BackendError, unknownOutcome } from '../../../shared/operations/error.ts'
 import type { Operation } from '../../../shared/operations/operation.ts'
-import { NOT_PUBLISHED } from '../../../shared/protocol/retry-window.ts'
+import { NOT_PUBLISHED } from '../../../shared/protocol/texts.ts'
 import { isRecord } from '../checks.ts'
 import type { Failure } from '../outcome.ts'
 

@@ -6,6 +6,8 @@ import { inTime } from '../../../shared/base/in-time.ts'
 import { missingRule, StreamError } from '../../../shared/protocol/stream/error.ts'
 import { isExactPosition } from '../../../shared/protocol/stream/handle.ts'
 import type { StreamHandle } from '../../../shared/protocol/stream/handle.ts'
+import { isUnknownCommand } from '../../../shared/protocol/texts.ts'
+import { errorPrefix } from '../../../shared/protocol/error-prefix.ts'
 import { after, monotonicMs, sleep } from '../../../shared/base/clock.ts'
 
 /** By then, readers have given up on the stream. */
@@ -95,7 +97,7 @@ export async function hasLostAfter(
     await inTime(reply, undefined, timeout(CHECK_MS))
     return false
   } catch (error) {
-    if (!messageOf(error).startsWith('GAP ')) return false
+    if (errorPrefix(messageOf(error)) !== 'GAP') return false
     // A new epoch is a gap too, even if every message is kept.
     const newest = await peekPosition(target, channel)
     return parsePosition(newest ?? '')?.epoch === parsePosition(position)?.epoch
@@ -205,8 +207,8 @@ function messageOf(error: unknown): string {
 }
 
 function failureOf(channel: string, message: string, cause: unknown): StreamError {
-  if (message.startsWith('NOHISTORY ')) return missingRule(channel)
-  const reason = /^ERR unknown command .xposition/i.test(message)
+  if (errorPrefix(message) === 'NOHISTORY') return missingRule(channel)
+  const reason = isUnknownCommand(message, 'XPOSITION')
     ? 'the server has no XPOSITION. To publish at the upstream, set the gateway option to a connection to Respcast'
     : message
   const text = `Cannot publish a stream on ${JSON.stringify(channel)}: ${reason}`

@@ -1,4 +1,5 @@
 import { quoteList } from '../../../shared/token/fault.ts'
+import { roleHint } from '../../../shared/protocol/texts.ts'
 import type { User } from '../../acl/user.ts'
 import { fromByteString } from '../../base/byte-string.ts'
 import { mayNameRole } from '../verify/issuer.ts'
@@ -27,9 +28,9 @@ export function describeRoleProblem(
   grant: CompiledGrant,
   findUser: (userName: string) => User | undefined,
 ): string | undefined {
-  if (hasNoGrants(grant)) return 'the token has no role and grants no channels'
+  if (hasNoGrants(grant)) return roleHint('no role and grants no channels')
   const unknown = [...new Set(unknownRoles(grant, findUser))].map(fromByteString)
   if (unknown.length === 0) return undefined
   const noun = unknown.length === 1 ? 'an unknown role' : 'unknown roles'
-  return `the token has ${noun}: ${quoteList(unknown, ', ')}`
+  return roleHint(`${noun}: ${quoteList(unknown, ', ')}`)
 }

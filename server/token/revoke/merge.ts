@@ -4,17 +4,14 @@
 // No deletions are logged or shared. Each server drops a record only while it holds a summary that absorbs it, so the order in which
 // records arrive, and the loss of any of them, cannot make a revoked token valid.
 
+import { SUMMARY_REASONS, summaryKindOf } from '../../../shared/protocol/texts.ts'
 import type { Revocation, RevocationOrder } from './revocation.ts'
-
-/** These reasons, with an empty author, mark a summary in stored data. */
-const REPEATS = 'earlier calls, merged'
-const WIDENED = 'earlier sign-outs and removals, merged at the limit'
 
 /** A summary that has no id yet. */
 export type Summary = RevocationOrder & Pick<Revocation, 'atMs' | 'hit'>
 
-export function isSummary({ by, reason }: Revocation): boolean {
-  return by === '' && (reason === REPEATS || reason === WIDENED)
+export function isSummary(record: Revocation): boolean {
+  return summaryKindOf(record) !== undefined
 }
 
 /** Reports whether two records of one subject deny the same, apart from their cutoffs. */
@@ -56,13 +53,19 @@ export function summaryOf(subject: string, records: readonly Revocation[]): Summ
     expiresAtMs: max('expiresAtMs'),
     atMs: max('atMs') + 1,
     hit: records.reduce((total, { hit }) => total + hit, 0),
-    reason: REPEATS,
+    reason: SUMMARY_REASONS.repeats,
   }
   if (records.every((record) => isRepeat(record, last) && !isWidened(record))) return summary
   const signOut = { kind: 'sub', target: subject, scope: undefined, only: undefined } as const
-  return { ...summary, ...signOut, issuedByMs: undefined, reason: WIDENED, message: '' }
+  return {
+    ...summary,
+    ...signOut,
+    issuedByMs: undefined,
+    reason: SUMMARY_REASONS.widened,
+    message: '',
+  }
 }
 
-function isWidened({ kind, by, reason }: Revocation): boolean {
-  return kind === 'sub' && by === '' && reason === WIDENED
+function isWidened(record: Revocation): boolean {
+  return record.kind === 'sub' && summaryKindOf(record) === 'widened'
 }

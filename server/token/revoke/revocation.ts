@@ -1,4 +1,4 @@
-import { REVOCATION_TEXTS } from '../../../shared/protocol/revocation-texts.ts'
+import { REVOCATION_TEXTS } from '../../../shared/protocol/texts.ts'
 import { DEFAULT_ISSUER } from '../../../shared/protocol/subject.ts'
 import type { CompiledGrant } from '../grant/grants.ts'
 import type { KeyNames } from '../verify/keys.ts'

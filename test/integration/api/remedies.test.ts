@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { OPERATION_NAMES, operationOf } from '../../../shared/operations/table.ts'
 import { withRemedies } from '../../../server/api/remedies.ts'
-import { CHANNEL_DENIED } from '../../../server/acl/authorize.ts'
+import { CHANNEL_DENIED } from '../../../shared/protocol/texts.ts'
 import { splitWords } from '../../../shared/base/words.ts'
 import { apiClient, basic } from '../../support/wire/api-client.ts'
 import { ask } from '../../support/wire/ask.ts'

@@ -1,5 +1,5 @@
-import { REVOCATION_TEXTS } from '../../../shared/protocol/revocation-texts.ts'
-import { reasonIn, type RespcastError } from '../../client/errors.ts'
+import { isModeratorsText, revocationTextIn } from '../../../shared/protocol/texts.ts'
+import type { RespcastError } from '../../client/errors.ts'
 import type { ConnectionState, Denial } from '../../client/types.ts'
 
 /** The sentences that the bindings show if no moderator or publish hook gave a reason. */
@@ -46,7 +46,7 @@ export function loginText(state: ConnectionState): string | undefined {
 export function publishText(error: unknown, state: ConnectionState): string {
   const { code, prefix, message = '', mayBePublished } = Object(error) as Partial<RespcastError>
   if (prefix === 'REJECTED') return message.slice(prefix.length).trim() || TEXTS.rejected
-  if (prefix === 'NOPERM') return moderatorsText(reasonIn(message)) ?? TEXTS.readOnly
+  if (prefix === 'NOPERM') return moderatorsText(revocationTextIn(message)) ?? TEXTS.readOnly
   if (code === 'ERR_LIMIT') return TEXTS.tooLong
   if (code === undefined) return TEXTS.failed
   const login = loginText(state)
@@ -58,5 +58,5 @@ export function publishText(error: unknown, state: ConnectionState): string {
 }
 
 function moderatorsText(text: string | undefined): string | undefined {
-  return !text || Object.values<string>(REVOCATION_TEXTS).includes(text) ? undefined : text
+  return text && isModeratorsText(text) ? text : undefined
 }

@@ -1,8 +1,9 @@
 import { utf8Text } from '../../../shared/base/bytes.ts'
 import type { EmitArguments } from '../../../shared/protocol/named-events.ts'
+import { revocationTextIn } from '../../../shared/protocol/texts.ts'
 import { bytesOf } from '../../client/arguments.ts'
 import type { RespcastClient } from '../../client/client.ts'
-import { reasonIn, type RespcastError } from '../../client/errors.ts'
+import type { RespcastError } from '../../client/errors.ts'
 import type { PublishOptions } from '../../client/publishing/message.ts'
 import type { Bytes } from '../../client/types.ts'
 import type { AnyClient } from './channel-store.ts'
@@ -120,7 +121,7 @@ export function publishStore<Data>(
 
 function warnOfDenial(client: AnyClient, name: Bytes, cause: unknown): void {
   const { prefix: code, message = '' } = Object(cause) as Partial<RespcastError>
-  if (code !== 'NOPERM' || reasonIn(message)) return
+  if (code !== 'NOPERM' || revocationTextIn(message)) return
   const nameBytes = bytesOf(name, 'A channel')
   const denial = { kind: 'channel', name: utf8Text(nameBytes), nameBytes, code, message } as const
   void warnOfSetup(client as RespcastClient, { ...denial, publish: true })

@@ -1,5 +1,6 @@
 import { bytesOfString } from '../../../shared/base/bytes.ts'
 import type { RespValue } from '../../../shared/protocol/resp/types.ts'
+import { SYNTAX_ERROR } from '../../../shared/protocol/texts.ts'
 import type { Command } from '../imitation/commands.ts'
 import { rangeEntry } from '../imitation/replies.ts'
 import { percentEncoded, recordedOf, refusalOf, type EventData } from './http-format.ts'
@@ -34,6 +35,6 @@ export async function historyReply(command: Read, response: Response): Promise<R
   }
   // An older server ignores the parameter. On a WebSocket it rejects the option.
   if (command.type === 'range' && command.isStrict && !strict)
-    return { type: 'error', message: 'ERR syntax error' }
+    return { type: 'error', message: SYNTAX_ERROR }
   return messages?.map((data) => rangeEntry(recordedOf(data))) ?? bytesOfString(position)
 }

@@ -1,5 +1,6 @@
 import { byteString, utf8Bytes } from '../../../shared/base/bytes.ts'
-import { REASON_HEADER, REJECTION_REASONS } from '../../../shared/protocol/rejection-reason.ts'
+import { REASON_HEADER, rejectionReasonOf } from '../../../shared/protocol/rejection-reason.ts'
+import { proxyResponse } from '../../../shared/protocol/texts.ts'
 import type { Recorded } from '../imitation/replies.ts'
 
 /** A refusal of the server: `{"error":{"code","message"}}`. */
@@ -26,19 +27,12 @@ export async function refusalOf(response: Response): Promise<Refusal> {
     error?: { code?: unknown; message?: unknown } | null
   } | null
   const { code, message } = body?.error ?? {}
-  const reason = response.headers.get(REASON_HEADER) ?? releasedReasonOf(String(message))
-  if (typeof code === 'string' && typeof message === 'string')
+  if (typeof code === 'string' && typeof message === 'string') {
+    const reason = response.headers.get(REASON_HEADER) ?? rejectionReasonOf(`${code} ${message}`)
     return { status, code, message, retryMs, isForeign: false, reason }
+  }
   const ownCode = [429, 502, 503, 504].includes(status) ? 'TRYAGAIN' : 'ERR'
-  return { status, code: ownCode, message: `HTTP ${status}`, retryMs, isForeign: true }
-}
-
-/** Servers without the header are released, so their texts cannot change. */
-function releasedReasonOf(message: string): string | undefined {
-  if (message === 'token revoked') return REJECTION_REASONS.revoked
-  return /^at most \d+ .* on this connection$/.test(message)
-    ? REJECTION_REASONS.tooManyNames
-    : undefined
+  return { status, code: ownCode, message: proxyResponse(status), retryMs, isForeign: true }
 }
 
 /** The bytes of a member of an event, as a byte string; empty if it is not there. */

@@ -4,6 +4,8 @@ import { isError } from '../../../shared/protocol/resp/types.ts'
 import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { RETRY_WINDOW_HEADER } from '../../../shared/protocol/retry-window.ts'
 import { isTemporaryError } from '../../../shared/protocol/temporary-error.ts'
+import { MAYBE_PUBLISHED, NOT_PUBLISHED } from '../../../shared/protocol/texts.ts'
+import { errorPrefix } from '../../../shared/protocol/error-prefix.ts'
 import type { Command } from '../imitation/commands.ts'
 import { pushOf } from '../imitation/replies.ts'
 import { percentEncoded, refusalOf } from './http-format.ts'
@@ -24,7 +26,7 @@ interface BatchResponse {
 
 const PROBE_ID = 'probe'
 
-const NOT_PUBLISHED = { type: 'error', message: 'TRYAGAIN not published' } as const
+const NOT_SENT = { type: 'error', message: NOT_PUBLISHED } as const
 
 /** PUBLISH, XPUBLISH, XCHECK and the question for the retry window, as HTTP requests. */
 export class Publisher {
@@ -40,19 +42,19 @@ export class Publisher {
 
   async publish(command: Command<'publish'>): Promise<void> {
     if (command.name === 'XCHECK')
-      return this.#host.reply(await this.#check(command).catch(() => NOT_PUBLISHED))
+      return this.#host.reply(await this.#check(command).catch(() => NOT_SENT))
     const { id, channel, payload } = command
     const host = this.#host
     try {
       const response = await this.#post(`/${percentEncoded(channel)}`, payload, id)
       const reply = response.ok ? await receiversOf(response) : await errorOf(response)
-      if (isError(reply) && reply.message.startsWith(OTHER_USER)) {
+      if (isError(reply) && errorPrefix(reply.message) === OTHER_USER) {
         // The next stream is accepted as the new user, which drops the outbox.
-        host.reply(NOT_PUBLISHED)
+        host.reply(NOT_SENT)
         return host.lose()
       }
       // Only these two answers are known to come from the code that sets the header.
-      const hasRun = !isError(reply) || reply.message.startsWith('TRYAGAIN unknown whether')
+      const hasRun = !isError(reply) || reply.message === MAYBE_PUBLISHED
       const hasOutbox = this.#windowMs !== undefined
       if (hasOutbox && id !== undefined && hasRun && windowOf(response) !== this.#windowMs)
         this.#pushWindow(response)
@@ -66,11 +68,11 @@ export class Publisher {
   /** Answers `PING respcast-retry` with an empty batch, which publishes nothing. */
   async probe(echo: Uint8Array): Promise<void> {
     const response = await this.#post('', '[]', PROBE_ID).catch(() => undefined)
-    if (!response) return this.#host.reply(NOT_PUBLISHED)
+    if (!response) return this.#host.reply(NOT_SENT)
     const { message } = await errorOf(response)
     // A failure says nothing about the window. An older server may reject the empty batch.
     if (response.status >= 500 || response.status === 401 || isTemporaryError(message))
-      return this.#host.reply(NOT_PUBLISHED)
+      return this.#host.reply(NOT_SENT)
     this.#pushWindow(response)
     this.#host.reply(echo)
   }

@@ -3,6 +3,7 @@ import { NOT_A_POSITION } from '../../../shared/protocol/position-errors.ts'
 import { isUnixTime } from '../../../shared/protocol/position.ts'
 import { MAX_ID_BYTES, RETRY_PING } from '../../../shared/protocol/retry-window.ts'
 import { MAX_STATE_TTL_MS } from '../../../shared/protocol/state-limits.ts'
+import { SYNTAX_ERROR } from '../../../shared/protocol/texts.ts'
 import { cursorOf } from '../subscription/cursor.ts'
 import type { Cursor } from '../subscription/cursor.ts'
 import type { SubscriptionKind } from '../types.ts'
@@ -76,7 +77,7 @@ export type Handlers<Result> = {
   readonly [Type in keyof Commands]: (command: Command<Type>) => Result
 }
 
-const SYNTAX_ERROR = invalid('ERR syntax error')
+const BAD_SYNTAX = invalid(SYNTAX_ERROR)
 const NOT_AN_INTEGER = invalid('ERR value is not an integer or out of range')
 export const INVALID_ID = 'ERR Invalid stream ID specified as stream command argument'
 const UNBALANCED = invalid(
@@ -206,7 +207,7 @@ function readPing([text]: readonly string[], [echo]: readonly Uint8Array[]): Par
 function readFollow(args: readonly string[]): Parsed {
   const at = args.findIndex((word) => word.toUpperCase() === 'STREAMS')
   const options = readOptions(args.slice(0, at), ['LATEST', 'WITHTIME', 'REPLACE'], 'COUNT')
-  if (at < 0 || !options) return SYNTAX_ERROR
+  if (at < 0 || !options) return BAD_SYNTAX
   const last = integerOf(options.get('COUNT') ?? '1')
   if (!(last >= 0)) return NOT_AN_INTEGER
   const channels = args.slice(at + 1)
@@ -230,13 +231,13 @@ function readFollow(args: readonly string[]): Parsed {
 
 function readWatch([channel = '', ...rest]: readonly string[]): Parsed {
   const countOnly = rest.length > 0
-  if (countOnly && rest.join().toUpperCase() !== 'COUNT') return SYNTAX_ERROR
+  if (countOnly && rest.join().toUpperCase() !== 'COUNT') return BAD_SYNTAX
   return { type: 'watch', channel, countOnly }
 }
 
 function readState([channel = '', text = '', ...rest]: readonly string[]): Parsed {
   const options = readOptions(rest, ['NX'], 'PX')
-  if (!options) return SYNTAX_ERROR
+  if (!options) return BAD_SYNTAX
   const ttl = options.get('PX')
   const ttlMs = ttl === undefined ? undefined : integerOf(ttl)
   if (ttlMs !== undefined && !(ttlMs > 0 && ttlMs <= MAX_STATE_TTL_MS)) return INVALID_TTL
@@ -254,7 +255,7 @@ function readRange(
   isReversed: boolean,
 ): Parsed {
   const options = readOptions(rest, ['WITHTIME', 'STRICT'], 'COUNT')
-  if (!options) return SYNTAX_ERROR
+  if (!options) return BAD_SYNTAX
   const count = integerOf(options.get('COUNT') ?? `${MAX_COUNT}`)
   if (Number.isNaN(count)) return NOT_AN_INTEGER
   return {

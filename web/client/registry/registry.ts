@@ -1,18 +1,12 @@
 import { fullJitter } from '../../../shared/base/backoff.ts'
 import { utf8Text } from '../../../shared/base/bytes.ts'
 import { SKIPPED, TRY } from '../../../shared/protocol/try.ts'
+import { revocationTextIn } from '../../../shared/protocol/texts.ts'
 import type { Link } from '../connection/link.ts'
 import { elapsedMs } from '../elapsed.ts'
 import type { Emitter } from '../emitter.ts'
 import type { ClientTimer, Environment } from '../environment.ts'
-import {
-  ClosedError,
-  ConnectionError,
-  DeniedError,
-  reasonIn,
-  ReplyError,
-  RespcastError,
-} from '../errors.ts'
+import { ClosedError, ConnectionError, DeniedError, ReplyError, RespcastError } from '../errors.ts'
 import type { Mode } from '../mode.ts'
 import { COMMANDS } from '../subscription/pushes.ts'
 import type { Cause, Denial, SubscriptionKind } from '../types.ts'
@@ -400,7 +394,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
     only?: readonly Held[],
   ): void {
     if (!only) this.release(entry, 'denied')
-    const revocation = reasonIn(text)
+    const revocation = revocationTextIn(text)
     const reason = revocation ?? (/^(NOPERM|LOST)$/.test(prefix) ? entry.reason : undefined)
     const detail =
       prefix === 'NOHISTORY'

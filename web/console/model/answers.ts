@@ -1,4 +1,5 @@
 import type { RespValue } from '../../../shared/protocol/resp/types.ts'
+import { isNoSuchClient } from '../../../shared/protocol/texts.ts'
 import { listOf, recordOf, textOf } from './reply.ts'
 
 /** One gateway's reply to a command. */
@@ -36,7 +37,7 @@ export function readFleetReply(value: RespValue): {
 
 /** The error to show if all gateways returned one. Of a command about a connection, it is that of the gateway which has it. */
 export function mainError(errors: readonly Missing[]): string | undefined {
-  return (errors.find(({ text }) => !text.includes('No such client')) ?? errors[0])?.text
+  return (errors.find(({ text }) => !isNoSuchClient(text)) ?? errors[0])?.text
 }
 
 /** Adds up maps of counts. */

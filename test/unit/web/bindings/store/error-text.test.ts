@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { CHANNEL_DENIED } from '../../../../../server/acl/authorize.ts'
+import { CHANNEL_DENIED } from '../../../../../shared/protocol/texts.ts'
 import type { ConnectionState, Denial } from '../../../../../web/client/types.ts'
 import {
   denialText,
