@@ -34,11 +34,14 @@ const LONGEST_SILENCE_MS = 60_000
 /** A stream cannot ask the server for a time to reload, so it takes a random one up to this. Milliseconds. */
 const RELOAD_SPREAD_MS = 2000
 
-/** The close reason of a stream that was silent for longer. */
-export const STREAM_TIMED_OUT = 'event stream timed out'
+/** Why this transport closed, where the close code does not say. A proxy may have removed the credentials. */
+export type StreamFault = 'timeout' | 'no-credentials'
 
-/** The close reason of a request that reached the server without credentials. A proxy may have removed them. */
-export const NO_CREDENTIALS = closeReason('unauthorized', undefined, 'Authentication required.')
+interface StreamListener extends SocketListener {
+  closed(code: number, reason: string, fault?: StreamFault): void
+}
+
+const NO_CREDENTIALS = closeReason('unauthorized', undefined, 'Authentication required.')
 
 /** Servers and proxies should accept a URL of this length (RFC 9110 section 4.1). */
 const SAFE_URL_LENGTH = 8000
@@ -116,7 +119,7 @@ export function opener(clock: ClientClock): OpenSocket {
 class EventSocket implements ClientSocket {
   readonly #clock: ClientClock
   readonly #url: URL
-  readonly #listener: SocketListener
+  readonly #listener: StreamListener
   readonly #reader = new RespReader()
   readonly #commands: Command[] = []
   #authorization: string | undefined
@@ -250,7 +253,7 @@ class EventSocket implements ClientSocket {
 
   #ping({ echo }: Command<'ping'>): void {
     if (elapsedMs(this.#clock) - this.#heardMs > LONGEST_SILENCE_MS)
-      this.#closed(LOST, STREAM_TIMED_OUT)
+      this.#closed(LOST, 'event stream timed out', 'timeout')
     // This reply did not pass through the stream, so it proves nothing about the stream's backlog.
     this.#push('lag', this.#lagMs)
     if (echo && byteString(echo) === RELOAD_PING)
@@ -650,7 +653,8 @@ class EventSocket implements ClientSocket {
     // Only the server can deny a login. From anything else, it is a failure of this transport.
     if (name === undefined || (isForeign && [401, 403].includes(status)))
       this.#closed(LOST, message)
-    else if (code === 'NOAUTH') this.#closed(closeNamed(name).code, NO_CREDENTIALS)
+    else if (code === 'NOAUTH')
+      this.#closed(closeNamed(name).code, NO_CREDENTIALS, 'no-credentials')
     else this.#closed(closeNamed(name).code, closeReason(name, retryMs, message))
   }
 
@@ -659,10 +663,10 @@ class EventSocket implements ClientSocket {
     if (stream === this.#stream) this.#closed(LOST, '')
   }
 
-  #closed(code: number, reason: string): void {
+  #closed(code: number, reason: string, fault?: StreamFault): void {
     if (this.#isOver) return
     this.close()
-    this.#listener.closed(code, reason)
+    this.#listener.closed(code, reason, fault)
   }
 
   get #headers(): Record<string, string> {

@@ -1,6 +1,6 @@
 import { parseCloseReason } from '../../../shared/protocol/close-codes.ts'
 import type { ClientClock, Environment, OpenSocket } from '../environment.ts'
-import { NO_CREDENTIALS, opener, STREAM_TIMED_OUT } from './event-socket.ts'
+import { opener, type StreamFault } from './event-socket.ts'
 
 /** Failures in a row after which the other transport is tried. */
 const TRIES = 2
@@ -120,15 +120,12 @@ function watched(
         report.received()
         listener.received(bytes)
       },
-      closed: (code, reason) => {
-        const isRejection = REJECTIONS.has(code) && reason !== NO_CREDENTIALS
+      closed: (code, reason, fault?: StreamFault) => {
+        const isRejection = REJECTIONS.has(code) && fault !== 'no-credentials'
         // Before a stream is open, such a code may stand for the HTTP status of a proxy.
         const isOfServer = code >= FIRST_SERVER_CODE && (!isByEvents || firstMs !== undefined)
         if (isOfServer && parseCloseReason(reason)?.name === 'draining') report.stopping()
-        end(
-          reason === STREAM_TIMED_OUT ||
-            !(isOfServer || isRejection || isStable(clock.monotonicMs())),
-        )
+        end(fault === 'timeout' || !(isOfServer || isRejection || isStable(clock.monotonicMs())))
         listener.closed(code, reason)
       },
     })
