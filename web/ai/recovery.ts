@@ -23,9 +23,12 @@ export async function recover(
   error: unknown,
   signal: AbortSignal,
 ): Promise<void> {
-  if (hasCode(error, 'ERR_STREAM_DENIED') && error.message.includes(answer.channel)) {
+  if (hasCode(error, 'ERR_STREAM_DENIED') && error.channel !== undefined) {
     const hint = 'The token needs subscribe: [answerChannels(user)]'
-    throw new StreamError(error.code, `${error.message}. ${hint}`, { cause: error })
+    throw new StreamError(error.code, `${error.message}. ${hint}`, {
+      cause: error,
+      channel: error.channel,
+    })
   }
   if (!setMessages || !hasCode(error, 'ERR_STREAM_GAP', 'ERR_STREAM_EXPIRED')) throw error
   let heartbeat: string | undefined

@@ -54,16 +54,23 @@ export class StreamError extends Error implements ErrorCause {
   readonly causeCode: string
   /** Reading the same stream again may succeed. A producer never repeats a stream, because its source is used up. */
   readonly retry: boolean
+  /** With `ERR_STREAM_DENIED`: the channel that was denied. Absent if the login was rejected. */
+  declare readonly channel?: string
 
   constructor(
     code: StreamErrorCode,
     message: string,
-    options?: { readonly cause?: unknown; readonly causeCode?: string | undefined },
+    options?: {
+      readonly cause?: unknown
+      readonly causeCode?: string | undefined
+      readonly channel?: string | undefined
+    },
   ) {
     super(message, options)
     this.code = code
     this.causeCode = options?.causeCode ?? CAUSES[code]
     this.retry = code === 'ERR_STREAM_OFFLINE'
+    if (options?.channel !== undefined) this.channel = options.channel
   }
 
   /** By name too, because the chat transport reports an outage as the `TypeError` that the AI SDK expects. */

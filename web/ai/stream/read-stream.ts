@@ -117,13 +117,13 @@ export function readStream<Chunk = unknown>(
     },
     unreadable: () => end(sequence.lost()),
     denied: (code, message) =>
-      end(code === 'NOHISTORY' ? missingRule(channel) : denied(`${channel}: ${message}`)),
+      end(code === 'NOHISTORY' ? missingRule(channel) : denied(`${channel}: ${message}`, channel)),
   })
   return queue.stream
 }
 
-function denied(reason: string): StreamError {
-  return new StreamError('ERR_STREAM_DENIED', `Cannot read the stream: ${reason}`)
+function denied(reason: string, channel?: string): StreamError {
+  return new StreamError('ERR_STREAM_DENIED', `Cannot read the stream: ${reason}`, { channel })
 }
 
 function delayOf(name: string, value: number): number {

@@ -76,7 +76,7 @@ test.each([
   ['a stopped server', 'ERR_STREAM_OFFLINE', ({ server }) => server.stop()],
   ['silence', 'ERR_STREAM_TIMEOUT', () => {}],
   ...MALFORMED.map((frame) => [JSON.stringify(frame), 'ERR_STREAM_FRAME', sending(frame)]),
-])('after %s, a slow reader gets its chunks and then %s', async (_, outcome, act) => {
+])('after %s, a slow reader gets its chunks and then %s', async (cause, outcome, act) => {
   const bed = started()
   const { signal } = new AbortController()
   const stream = readStream(bed.client, bed.handle, { signal })
@@ -86,6 +86,7 @@ test.each([
   const seen = await watch(stream).settled
   expect(seen).toMatchObject({ chunks: ['a', 'b'], outcome })
   expect(seen.error instanceof StreamError).toBe(outcome !== 'end')
+  expect(Object(seen.error).channel).toBe(cause === 'a revocation' ? 'answer:9' : undefined)
   expect([bed.server.subscribers('answer:9'), getEventListeners(signal, 'abort')]).toEqual([0, []])
 })
 
