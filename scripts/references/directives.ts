@@ -189,6 +189,9 @@ type Group = readonly [reason: string, rows: readonly [name: string, initial: st
 /** The directives that have an effect. */
 export const EFFECTIVE: readonly Row[] = ${described(DIRECTIVES.filter(takesEffect))}
 
+/** Those of them that nothing reads. */
+export const UNUSED: readonly string[] = ${JSON.stringify(DIRECTIVES.filter(({ unused }) => unused).map(({ name }) => name))}
+
 /** The unsupported access restrictions. */
 export const RESTRICTING: readonly Row[] = ${described(DIRECTIVES.filter(({ closes }) => closes))}
 

@@ -49,6 +49,8 @@ export interface Traits {
   readonly aliases?: readonly string[]
   /** Makes a start and `--check` warn if it is set. A sentence that names its successor, or says what to do. */
   readonly deprecated?: string
+  /** Nothing reads it. Unlike an `effect` of `none`, that causes no warning. */
+  readonly unused?: true
   /** Unit of a number. With a unit of time, the value may also be a duration such as `5m`. */
   readonly unit?: string
   /** CONFIG SET may change it. Default: unless `effect` is `start`. */

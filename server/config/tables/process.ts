@@ -95,6 +95,7 @@ export const PROCESS = {
   'warm-up': boolean('yes', 'Has no effect. Deprecated.', {
     ...AT_START,
     deprecated: 'It has no effect, so remove it.',
+    unused: true,
   }),
   'drain-grace-seconds': seconds(
     5,

@@ -234,6 +234,9 @@ export const EFFECTIVE: readonly Row[] = [
   ["cluster-announce-bus-port","0..65535","0","live","Overrides the bus port in CLUSTER NODES. 0 means no override."],
 ]
 
+/** Those of them that nothing reads. */
+export const UNUSED: readonly string[] = ["warm-up"]
+
 /** The unsupported access restrictions. */
 export const RESTRICTING: readonly Row[] = [
   ["unixsocketgroup","text","\"\"","fixed","Group of the Unix socket (Valkey). *Rejected* unless empty: not supported, so the Unix socket would keep the group of the process, whose members could connect. Run the server with that group, or put the socket in a directory that only the group can access."],

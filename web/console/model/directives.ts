@@ -1,4 +1,4 @@
-import { EFFECTIVE, IGNORED, RESTRICTING } from './directive-data.ts'
+import { EFFECTIVE, IGNORED, RESTRICTING, UNUSED } from './directive-data.ts'
 
 /** A directive as the manual describes it. */
 interface Directive {
@@ -37,10 +37,7 @@ export const DIRECTIVES: ReadonlyMap<string, Directive> = new Map([
 
 /** Reports whether a directive is accepted only for compatibility. */
 export function isIgnored(name: string): boolean {
-  return (
-    WITHOUT_EFFECT.has(name) ||
-    (DIRECTIVES.get(name)?.meaning.startsWith('Has no effect.') ?? false)
-  )
+  return WITHOUT_EFFECT.has(name) || UNUSED.includes(name)
 }
 
 /** Reports whether CONFIG SET accepts a directive. The server decides about directives that the manual does not list. */
