@@ -9,7 +9,7 @@ import {
 import type { CommandArgument } from '../protocol/resp/command.ts'
 import { isError, type RespValue } from '../protocol/resp/types.ts'
 import { MAX_BATCH_MESSAGES, MAX_ID_BYTES } from '../protocol/retry-window.ts'
-import { inBatch, isNotPublished } from '../protocol/texts.ts'
+import { isNotPublished } from '../protocol/texts.ts'
 import { errorPrefix } from '../protocol/error-prefix.ts'
 import {
   BackendError,
@@ -188,7 +188,7 @@ function failureOf(commands: readonly Command[], replies: readonly RespValue[]):
   const cause = causeOf(commands, replies)
   return new BackendError({
     ...cause,
-    message: inBatch(replies.findIndex(isError), cause.message),
+    message: `messages[${replies.findIndex(isError)}]: ${cause.message}`,
     receivers: replies.map((reply) => (isError(reply) ? null : Number(reply))),
     errors: replies.map((reply, at) =>
       isError(reply) ? causeOf(commands.slice(at, at + 1), [reply]) : null,

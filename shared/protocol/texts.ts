@@ -19,11 +19,6 @@ export function proxyResponse(status: number): string {
   return `HTTP ${status}`
 }
 
-/** The message of a batch's error, which names the first message that failed. */
-export function inBatch(index: number, message: string): string {
-  return `messages[${index}]: ${message}`
-}
-
 /** Recognizes {@link NOT_PUBLISHED}, which advice may follow. */
 export function isNotPublished(line: string): boolean {
   return line.startsWith(NOT_PUBLISHED)

@@ -9,7 +9,6 @@ test.each<[reader: string, actual: unknown, released: unknown]>([
   ['clients do not publish twice', texts.MAYBE_PUBLISHED, 'TRYAGAIN unknown whether published'],
   ['clients report an unknown outcome', texts.INTERNAL_ERROR, 'ERR internal error'],
   ['tabs read the replies of a shared fallback', texts.proxyResponse(502), 'HTTP 502'],
-  ['backends split the error of a batch', texts.inBatch(2, 'x'), 'messages[2]: x'],
   ['clients retry a login', texts.TOO_MANY_CONNECTIONS, 'ERR too many connections of this user'],
   [
     'backends reconnect after a rate limit',
