@@ -18,7 +18,7 @@ import type { SessionHost } from '../session/host.ts'
 import { auditEntryOf, type AuditEntry, type RevocationActor } from './audit.ts'
 import { reachOf } from './channels.ts'
 import { isSameOrder, withDerivedId } from './collision.ts'
-import { isSummary, type Summary } from './merge.ts'
+import { isSummary, unmarked, type Summary } from './merge.ts'
 import { readOrder, type ReadOrder } from './order.ts'
 import {
   isFrom,
@@ -200,7 +200,7 @@ export class Enforcement {
   /** As {@link revoke}, with the record at once, so that others can be told of it meanwhile. */
   begin(order: RevocationOrder, actor: RevocationActor, atMs?: number): BegunRevocation {
     const targets = this.targets(order)
-    const record = this.#table.add(order, actor.user, targets.length, atMs)
+    const record = this.#table.add(unmarked(order, actor.user), actor.user, targets.length, atMs)
     this.#warnIfNearLimit(quotaOf(record))
     const enforced = this.#enforce(record, targets).then(() => targets.length)
     this.#settle(record)

@@ -14,6 +14,12 @@ export function isSummary(record: Revocation): boolean {
   return summaryKindOf(record) !== undefined
 }
 
+/** The empty user name is valid, so that user's reason is quoted if it would mark a summary. */
+export function unmarked(order: RevocationOrder, by: string): RevocationOrder {
+  const { reason } = order
+  return summaryKindOf({ by, reason }) ? { ...order, reason: `"${reason}"` } : order
+}
+
 /** Reports whether two records of one subject deny the same, apart from their cutoffs. */
 export function isRepeat(one: RevocationOrder, other: RevocationOrder): boolean {
   return (

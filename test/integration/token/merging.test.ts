@@ -1,5 +1,6 @@
 import { appendFileSync, copyFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { SUMMARY_REASONS } from '../../../shared/protocol/texts.ts'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Ledger } from '../../../server/control/ledger/ledger.ts'
@@ -162,3 +163,19 @@ test.each([
     await fc.assert(run, { numRuns: scaled(8), endOnFailure: true })
   },
 )
+
+test('the user with an empty name cannot give the reason that marks a summary', async () => {
+  const { core, table, denies, token } = await start(0, [])
+  const beforeMs = NOW * 1000
+  await token(`REVOKE SUB ann BEFORE ${beforeMs}`)
+  core.clock.advance(10)
+  core.setUser('', 'on >secret +@all &*')
+  const admin = core.connect()
+  await admin.sendAndWait('AUTH', '', 'secret')
+  const words = `TOKEN REVOKE SUB ann BEFORE ${beforeMs} REASON`.split(' ')
+  await admin.sendAndWait(...words, SUMMARY_REASONS.repeats)
+  const { id, by } = [...table.list()].at(-1)!
+  expect([by, await token(`UNREVOKE ${id}`)]).toEqual(['', '+OK\r\n'])
+  expect(denies('ann', '', beforeMs)).toBe(true)
+  await core.stop()
+})
