@@ -5,7 +5,8 @@ import { directiveNames, findDirective, type Directive } from './directives.ts'
 import { settingOf, valueOf } from './settings.ts'
 import type { Setting, SettingMap, Settings } from './settings.ts'
 import { holdsSecret } from './tables/tokens.ts'
-import { parseValue, TRAILING_COMMENT, type Lines, type Parsed, type Refusal } from './values.ts'
+import { parseValue, TRAILING_COMMENT, type Lines, type Parsed } from './values.ts'
+import type { Refusal } from './spec.ts'
 
 /** Replaces a secret. */
 const REDACTED = '(redacted)'

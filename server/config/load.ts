@@ -8,7 +8,7 @@ import { readEnvironment, type Environment, type OnMistake } from './environment
 import { isReadOnce } from './files.ts'
 import { meetsStrangers } from './listeners.ts'
 import { foreignListSyntax, LIST_REMEDY } from './lists.ts'
-import type { Spec } from './spec.ts'
+import type { Refusal, Spec } from './spec.ts'
 import { platformStatements } from './starter/platform.ts'
 import { ACL } from './tables/access.ts'
 import { holdsSecret, TOKENS } from './tables/tokens.ts'
@@ -180,7 +180,7 @@ function applyStatement(
     )
   }
   if (hasTrailingComment(directive, statement.words, statement.hashes)) {
-    throw valueError(statement, directive, TRAILING_COMMENT.reason)
+    throw valueError(statement, directive, TRAILING_COMMENT)
   }
   const items = statement.words.map((word) => (word.includes(' ') ? quoteWord(word) : word))
   const foreign = directive.type === 'list' && foreignListSyntax(items.join(' '))
@@ -190,7 +190,7 @@ function applyStatement(
   }
   const current = settingOf(settings, directive)
   const parsed = parseValue(directive, statement.words, addedTo(current, statement.kind))
-  if ('reason' in parsed) throw valueError(statement, directive, parsed.reason)
+  if ('reason' in parsed) throw valueError(statement, directive, parsed)
   if (directive.name === 'user') refuseSecondUser(current, directive, statement)
   const source = { kind: statement.kind, where: statement.where }
   const setting = { directive, ...parsed, source }
@@ -220,11 +220,9 @@ function addedTo(current: Setting, kind: SourceKind): Setting['value'] | undefin
 function refuseSecondUser(current: Setting, directive: Directive, statement: Statement): void {
   const [name] = statement.words
   if (valueOf(current, 'lines').some(([known]) => known === name)) {
-    throw valueError(
-      statement,
-      directive,
-      `Error in user declaration '${name}': Duplicate user found. A user can only be defined once in config files`,
-    )
+    throw valueError(statement, directive, {
+      reason: `Error in user declaration '${name}': Duplicate user found. A user can only be defined once in config files`,
+    })
   }
 }
 
@@ -301,15 +299,16 @@ function splitArguments(argv: readonly string[]): {
 }
 
 /** The error of a statement whose value is refused. Text that may hold a secret is not repeated. */
-function valueError(statement: Statement, spec: Spec, reason: string): ConfigError {
+function valueError(statement: Statement, spec: Spec, refusal: Refusal): ConfigError {
+  const { reason } = refusal
   const shown = spec.sensitive ? `${statement.name} ...` : statement.text
   const text = reason.endsWith('.') ? reason.slice(0, -1) : reason
-  const remedy = remedyFor(spec, statement, reason)
+  const remedy = remedyFor(spec, statement, refusal)
   return new ConfigError(statement.where, shown, statement.name, text, remedy)
 }
 
-function remedyFor(spec: Spec, statement: Statement, reason: string): string {
-  if (reason.endsWith(TRAILING_COMMENT.reason)) {
+function remedyFor(spec: Spec, statement: Statement, refusal: Refusal): string {
+  if (refusal.isComment) {
     return `${COMMENT_REMEDY} Quote values that start with #.`
   }
   // The remedy must not reveal that a part of a secret starts with #.
@@ -317,7 +316,7 @@ function remedyFor(spec: Spec, statement: Statement, reason: string): string {
     return COMMENT_REMEDY
   }
   if (statement.words.length > 1 && /^[=:]$/.test(statement.words[0] ?? '')) return SEPARATOR_REMEDY
-  if (reason === spec.closes?.why) return spec.closes.remedy
+  if (refusal.remedy !== undefined) return refusal.remedy
   switch (spec.type) {
     case 'boolean':
       return 'Use yes or no.'

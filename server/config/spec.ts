@@ -84,7 +84,7 @@ export interface Traits {
   /** Without effect, but its owner would believe something closed that stays open: refused, but for values that close nothing. */
   readonly closes?: Closing
   /** Returns the reason why the words are refused, in Redis' text where Redis has one. */
-  readonly check?: (words: readonly string[]) => string | undefined
+  readonly check?: (words: readonly string[]) => Refusal | string | undefined
   /** In one argument, words are separated by single spaces, as in Redis: a doubled one holds an empty word. */
   readonly singleSpaces?: true
   /** A string of keywords, which may also be written as separate words. */
@@ -95,6 +95,15 @@ export interface Traits {
   readonly canonical?: (text: string) => string
   /** The form in which one of several lines is kept, shown and shared. */
   readonly canonicalLine?: (words: readonly string[]) => readonly string[]
+}
+
+/** The reason why words are no value, in Redis' words, to follow `CONFIG SET failed (...) - `. */
+export interface Refusal {
+  readonly reason: string
+  /** The words end in a comment. */
+  readonly isComment?: true
+  /** Replaces the advice for the directive's type. */
+  readonly remedy?: string
 }
 
 /** One directive of the table; its name is the key it stands under. */

@@ -1,6 +1,13 @@
 import { isCount } from './checks.ts'
 import { unitHint, withoutUnits } from './durations.ts'
-import { INT_MAX, ULONG_MAX, type Bound, type DirectiveType, type Spec } from './spec.ts'
+import {
+  INT_MAX,
+  ULONG_MAX,
+  type Bound,
+  type DirectiveType,
+  type Refusal,
+  type Spec,
+} from './spec.ts'
 import { quoteWord } from '../../shared/base/words.ts'
 
 /** Classes of clients whose output has limits of their own, in the order of CONFIG GET. */
@@ -60,15 +67,13 @@ export interface Parsed {
   readonly hasUnit?: true
 }
 
-/** The reason why words are no value, in Redis' words, to follow `CONFIG SET failed (...) - `. */
-export interface Refusal {
-  readonly reason: string
-}
-
 const WRONG_COUNT: Refusal = { reason: 'wrong number of arguments' }
 
 /** The refusal of a comment after the values of a directive. */
-export const TRAILING_COMMENT: Refusal = { reason: 'a comment cannot follow a value' }
+export const TRAILING_COMMENT: Refusal = {
+  reason: 'a comment cannot follow a value',
+  isComment: true,
+}
 
 const NO_LIMITS: BufferLimits = Object.freeze({
   normal: noLimit(),
@@ -93,9 +98,9 @@ export function parseValue(
   const parsed = parseByType(spec, given, previous)
   if ('reason' in parsed)
     return withHint(parsed.reason, spec.range && unitHint(given.join(' '), spec.unit, spec.range))
-  const reason =
+  const refusal =
     spec.check?.(takesWords(spec) && isEmpty(given) ? [] : given) ?? closedBy(spec, given)
-  if (reason !== undefined) return { reason }
+  if (refusal !== undefined) return typeof refusal === 'string' ? { reason: refusal } : refusal
   // Words that share one argument cannot be quoted, so only a lone # before more words counts as a comment.
   return given !== words && given.slice(0, -1).includes('#') ? TRAILING_COMMENT : parsed
 }
@@ -106,10 +111,12 @@ function withHint(reason: string, hint: string | undefined): Refusal {
 }
 
 /** Returns what a value without effect would leave open. */
-function closedBy({ closes }: Spec, words: readonly string[]): string | undefined {
+function closedBy({ closes }: Spec, words: readonly string[]): Refusal | undefined {
   if (!closes) return undefined
   const name = words[0]?.split('/').at(-1) ?? ''
-  return closes.harmless.includes(name.toLowerCase()) ? undefined : closes.why
+  return closes.harmless.includes(name.toLowerCase())
+    ? undefined
+    : { reason: closes.why, remedy: closes.remedy }
 }
 
 /** Several words may follow the directive and make one value; in quotes they count as several too, as in Redis. */

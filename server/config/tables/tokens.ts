@@ -209,9 +209,7 @@ export const TOKENS = {
  *
  * @param properties The properties of an issuer.
  */
-function issuerCheck(
-  properties: Readonly<Record<string, Spec>>,
-): (words: readonly string[]) => string | undefined {
+function issuerCheck(properties: Readonly<Record<string, Spec>>): NonNullable<Spec['check']> {
   const known = new Map(Object.entries(properties))
   return ([alias, name, ...value]) => {
     if (alias === undefined || name === undefined || value.length === 0) {
@@ -224,7 +222,7 @@ function issuerCheck(
     if (!property)
       return `unknown issuer property, expected one of: ${[...known.keys()].join(', ')}`
     const parsed = parseValue(property, value)
-    return 'reason' in parsed ? `${name}: ${parsed.reason}` : undefined
+    return 'reason' in parsed ? { ...parsed, reason: `${name}: ${parsed.reason}` } : undefined
   }
 }
 
