@@ -26,7 +26,8 @@ interface UserSources {
 export function loadUsers(sources: UserSources): void {
   readUsers(sources)
   const tooLarge = sources.control.isAlone ? undefined : sources.sharedUsers.sizeProblem
-  if (tooLarge !== undefined) throw new RespcastError('ERR_CONFIG', `upstream: ${tooLarge}`)
+  if (tooLarge !== undefined)
+    throw new RespcastError('ERR_CONFIG', `upstream: ${tooLarge}`, { directives: ['upstream'] })
 }
 
 /** As {@link loadUsers}, without the limits of shared users. */
@@ -39,16 +40,22 @@ export function readUsers({
 }: Omit<UserSources, 'control'>): void {
   if (config.text('aclfile') !== '') {
     const error = aclFile.load()
-    if (error === OPEN_DEFAULT) throw new RespcastError('ERR_CONFIG', error)
-    if (error !== undefined) throw new RespcastError('ERR_ACL_FILE', `aclfile: ${error}`)
+    if (error === OPEN_DEFAULT) throw openDefault()
+    if (error !== undefined)
+      throw new RespcastError('ERR_ACL_FILE', `aclfile: ${error}`, { directives: ['aclfile'] })
     return
   }
   const defined = definedUsers(config.lines('user'), { table, users })
   const configured = configuredUsers(defined.users, users.builtInDefault, config)
-  if ('error' in configured) throw new RespcastError('ERR_CONFIG', configured.error)
+  if ('error' in configured) throw openDefault()
   users.replaceAll(configured.users)
   // The platform's `default` is off on purpose.
   if (!config.boolean('platform')) for (const notice of defined.notices) log.info(notice)
+}
+
+function openDefault(): RespcastError {
+  const directives = ['requirepass', 'http-bind', 'user', 'port', 'unixsocket']
+  return new RespcastError('ERR_CONFIG', OPEN_DEFAULT, { directives })
 }
 
 /** Makes the users of `user` lines. @throws RespcastError `ERR_CONFIG` */
@@ -58,6 +65,7 @@ export function definedUsers(
 ): Exclude<ReturnType<typeof usersOfConfig>, { error: string }> {
   const lines = words.map(([name = '', ...rules]) => ({ name, rules }))
   const defined = usersOfConfig(table.catalog, lines, users.ruleOptions)
-  if ('error' in defined) throw new RespcastError('ERR_CONFIG', `user: ${defined.error}`)
+  if ('error' in defined)
+    throw new RespcastError('ERR_CONFIG', `user: ${defined.error}`, { directives: ['user'] })
   return defined
 }

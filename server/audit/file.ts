@@ -114,7 +114,7 @@ export class AuditFile<Entry extends Dated> {
         'ERR_DATA_DIR',
         `token-audit-file ${path} cannot be written (${code ?? String(error)}). ` +
           'Set dir to a directory that the server can write to.',
-        { cause: error },
+        { cause: error, directives: ['token-audit-file', 'dir'] },
       )
     }
     if (this.#unsupported) {
@@ -310,6 +310,7 @@ function versionError(path: string, records: readonly AuditRecord[]): RespcastEr
     'ERR_DATA_DIR',
     `token-audit-file ${path} has records of format version ${JSON.stringify(unknown['version'])}, and this server supports ` +
       `version ${FORMAT_VERSION}. Upgrade the server, or move the file away.`,
+    { directives: ['token-audit-file'] },
   )
 }
 

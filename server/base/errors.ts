@@ -42,12 +42,19 @@ export class RespcastError extends Error implements ErrorCause {
   readonly causeCode: string
   /** The same call is safe to repeat, and may succeed later. */
   readonly retry: boolean
+  /** For a mistake in the configuration: the directives whose values can cause it. A property follows its directive, as in `issuer shop secret`. */
+  declare readonly directives?: readonly string[]
 
-  constructor(code: ErrorCode, message: string, options?: ErrorOptions & Partial<ErrorCause>) {
+  constructor(
+    code: ErrorCode,
+    message: string,
+    options?: ErrorOptions & Partial<ErrorCause> & { directives?: readonly string[] },
+  ) {
     super(message, options)
     this.name = 'RespcastError'
     this.code = code
     this.causeCode = options?.causeCode ?? CAUSES[code] ?? 'FAILED'
     this.retry = options?.retry ?? false
+    if (options?.directives) this.directives = options.directives
   }
 }

@@ -41,7 +41,10 @@ function redisBroker(parts: UpstreamParts, address: UpstreamAddress): SharedUpst
   const [node] = nodes
   switch (kind) {
     case 'standalone':
-      if (node === undefined) throw new RespcastError('ERR_CONFIG', 'upstream: a host is missing')
+      if (node === undefined)
+        throw new RespcastError('ERR_CONFIG', 'upstream: a host is missing', {
+          directives: ['upstream'],
+        })
       return new SingleUpstream(parts, tls, fixedNode(node))
     case 'sentinel':
       return new SingleUpstream(parts, tls, sentinelsOf(parts, tls, nodes, masterName))

@@ -29,6 +29,7 @@ export function checkWrittenFiles(settings: Settings, createsDir = false): void 
       'ERR_DATA_DIR',
       `${directive} ${path}: cannot be written (${code}), so revocations cannot be persisted. ` +
         `Set ${isInDir && !statOf(path) ? 'dir' : directive} to a path that this user can write to.`,
+      { directives: [directive, 'dir'] },
     )
   }
   const code = savesHistory(settings) ? folderError(isDirPending ? dirname(dir) : dir) : undefined
@@ -36,6 +37,7 @@ export function checkWrittenFiles(settings: Settings, createsDir = false): void 
   throw new RespcastError(
     'ERR_DATA_DIR',
     `history-save: ${dir} cannot be written (${code}). Set dir to a directory that this user can write to.`,
+    { directives: ['history-save', 'dir'] },
   )
 }
 
@@ -93,6 +95,7 @@ function unwritable(directive: string, path: string, code: string): RespcastErro
   return new RespcastError(
     'ERR_CONFIG',
     `${directive} ${path}: cannot be written (${code}). Name a file in a directory that exists and that this user can write to.`,
+    { directives: [directive] },
   )
 }
 

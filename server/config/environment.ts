@@ -45,7 +45,7 @@ function readVariable(variable: string, text: string): Statement[] {
   const unnumbered = written.replace(/-\d+$/, '')
   const name = findDirective(unnumbered)?.type === 'lines' ? unnumbered : written
   const directive = findDirective(name)
-  const where = `environment ${variable}`
+  const where = variablePlace(variable)
   // Splitting would report a JSON array as unbalanced quotes.
   const foreign = directive?.type === 'list' && foreignListSyntax(text)
   if (foreign) throw new ConfigError(where, '', name, foreign, LIST_REMEDY)
@@ -111,4 +111,16 @@ function splitLines(
         : 'Close each quote, and follow it with a space or the end of the value.',
     )
   })
+}
+
+const VARIABLE_PLACE = 'environment '
+
+/** The `where` of a value from a variable. */
+export function variablePlace(variable: string): string {
+  return VARIABLE_PLACE + variable
+}
+
+/** Recognizes {@link variablePlace}. */
+export function isVariablePlace(where: string): boolean {
+  return where.startsWith(VARIABLE_PLACE)
 }

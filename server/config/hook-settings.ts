@@ -29,23 +29,29 @@ export function readHookKeys(settings: Settings): Buffer[] {
     throw new RespcastError(
       'ERR_CONFIG',
       `publish-hook ${shown(remote.pattern)}: a URL that is not on loopback requires a secret in publish-hook-secret-file. ${HOW_TO_GENERATE}`,
+      { directives: ['publish-hook', 'publish-hook-secret-file', 'publish-hook-secret'] },
     )
   }
   if (HOOK_SECRET.test(settings.text('publish-hook-secret-file')) && !existsSync(path)) {
     throw new RespcastError(
       'ERR_CONFIG',
       'publish-hook-secret-file: expected the path of a file, and got the secret itself',
+      { directives: ['publish-hook-secret-file'] },
     )
   }
   const text =
     path === '' ? inline : decodeTextFile(readNamedFile('publish-hook-secret-file', path))
-  const source = path === '' ? 'publish-hook-secret' : `publish-hook-secret-file ${path}`
+  const directive = path === '' ? 'publish-hook-secret' : 'publish-hook-secret-file'
+  const source = path === '' ? directive : `${directive} ${path}`
   if (text.trim() === '')
-    throw new RespcastError('ERR_CONFIG', `${source}: it is empty. ${HOW_TO_GENERATE}`)
+    throw new RespcastError('ERR_CONFIG', `${source}: it is empty. ${HOW_TO_GENERATE}`, {
+      directives: [directive],
+    })
   const keys = hookKeysOf(text)
   if (keys) return keys.map((key) => Buffer.from(key))
   throw new RespcastError(
     'ERR_CONFIG',
     `${source}: a secret must be ${HOOK_SECRET_RULE}. ${HOW_TO_GENERATE}`,
+    { directives: [directive] },
   )
 }

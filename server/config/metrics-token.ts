@@ -25,5 +25,6 @@ export function readMetricsToken(settings: Settings): string | undefined {
   throw new RespcastError(
     'ERR_CONFIG',
     `${directive}: the token must be at least ${LEAST_BYTES} printable characters without spaces. Generate one with: openssl rand -hex 32`,
+    { directives: [path === '' ? 'metrics-token' : 'metrics-token-file'] },
   )
 }

@@ -108,6 +108,7 @@ export function fitOpenFiles(config: Config, files: number): string | undefined 
     throw new RespcastError(
       'ERR_CONFIG',
       `maxclients: the open file limit ('ulimit -n') is ${files}, which is not enough to start. Increase it to at least ${LEAST_FILES}.`,
+      { directives: ['maxclients'] },
     )
   }
   const wanted = config.integer('maxclients')

@@ -20,10 +20,19 @@ export class ConfigError extends RespcastError {
   readonly reason: string
   readonly remedy: string
 
-  constructor(where: string, shown: string, directive: string, reason: string, remedy: string) {
+  /** @param others Further directives whose values can cause it. */
+  constructor(
+    where: string,
+    shown: string,
+    directive: string,
+    reason: string,
+    remedy: string,
+    others: readonly string[] = [],
+  ) {
     super(
       'ERR_CONFIG',
       oneLine([where, shown, `${reason}. ${remedy}`].filter((part) => part !== '').join(': ')),
+      { directives: [directive, ...others] },
     )
     this.name = 'ConfigError'
     this.where = where

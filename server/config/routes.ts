@@ -125,7 +125,13 @@ export function checkRoutes(settings: Settings, router: Router): void {
   const conflict = conflicts(settings, router).find(
     (one) => one.isDuplicate && displacedBy(settings, router, one) === undefined,
   )
-  if (conflict) throw routeError(settings, conflict.route.directive, collisionText(conflict))
+  if (conflict)
+    throw routeError(
+      settings,
+      conflict.route.directive,
+      collisionText(conflict),
+      conflict.other.directive,
+    )
 }
 
 /** The plugin's routes without those that give up their default path to another route. */
@@ -162,10 +168,15 @@ function collisionText({ other, request }: Conflict): string {
   return `collides with ${other.label}: both serve ${request}`
 }
 
-function routeError(settings: Settings, directive: PathDirective, reason: string): ConfigError {
+function routeError(
+  settings: Settings,
+  directive: PathDirective,
+  reason: string,
+  other?: PathDirective,
+): ConfigError {
   const shown = `${directive} ${settings.text(directive)}`
   const { where } = settings.source(directive)
-  return new ConfigError(where, shown, directive, reason, 'Choose another path.')
+  return new ConfigError(where, shown, directive, reason, 'Choose another path.', other && [other])
 }
 
 /** In each conflict `route` is one whose path was set, because the defaults have no conflicts. */

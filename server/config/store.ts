@@ -177,7 +177,14 @@ export class Config extends Settings {
       const written = names.filter((name) => this.source(name).kind !== 'default')
       const [name = names[0] ?? ''] = written
       const where = written.map((each) => this.source(each).where).join(', ')
-      yield new ConfigError(where, name, name, reason.replace(/\.$/, ''), 'See docs/directives.md.')
+      yield new ConfigError(
+        where,
+        name,
+        name,
+        reason.replace(/\.$/, ''),
+        'See docs/directives.md.',
+        names,
+      )
     }
   }
 

@@ -92,5 +92,6 @@ function keyFileError(path: string, problem: string): RespcastError {
     'ERR_CONFIG',
     `upstream-control-key-file ${path}: ${problem}. ` +
       'The file must contain one key, or two during rotation, one per line. Generate a key with: openssl rand -hex 32',
+    { directives: ['upstream-control-key-file'] },
   )
 }

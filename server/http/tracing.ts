@@ -25,7 +25,7 @@ interface Provider extends OpenTelemetry.TracerProvider {
 export async function loadTracing(): Promise<Tracing> {
   const api = await import('@opentelemetry/api').catch((cause: unknown) => {
     const text = 'opentelemetry: the API cannot be loaded. Run: npm install @opentelemetry/api'
-    throw new RespcastError('ERR_CONFIG', text, { cause })
+    throw new RespcastError('ERR_CONFIG', text, { cause, directives: ['opentelemetry'] })
   })
   const proxy: Provider = api.trace.getTracerProvider()
   const provider = proxy.getDelegate?.() ?? proxy
@@ -33,6 +33,7 @@ export async function loadTracing(): Promise<Tracing> {
     throw new RespcastError(
       'ERR_CONFIG',
       'opentelemetry: no SDK is registered. Load one first, as with NODE_OPTIONS=--import=./tracing.mjs: see docs/tracing.md.',
+      { directives: ['opentelemetry'] },
     )
   }
   return new Tracing(api, provider)

@@ -243,7 +243,7 @@ export class DirectoryLock {
         'ERR_DATA_DIR',
         `dir: ${this.#parts.folder} cannot be locked (${code ?? String(error)}), so history and revocations cannot be persisted. ` +
           'Set dir to a directory that this user can write to.',
-        { cause: error },
+        { cause: error, directives: ['dir'] },
       )
     }
   }

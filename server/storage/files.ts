@@ -30,6 +30,7 @@ export function readNamedFile(directive: string, path: string): Buffer {
     throw new RespcastError(
       'ERR_CONFIG',
       `${directive} ${path}: cannot be read (${code}). Check the path and permissions of the file.`,
+      { directives: [directive] },
     )
   }
 }

@@ -47,5 +47,6 @@ function readSecret(path: string): string {
   throw new RespcastError(
     'ERR_CONFIG',
     `${DIRECTIVE} ${path}: the key must be one line of at least 32 printable characters without spaces. Generate one with: openssl rand -hex 32`,
+    { directives: [DIRECTIVE] },
   )
 }

@@ -208,5 +208,7 @@ function readPem(path: string, directive: string): Buffer {
 }
 
 function unusable(directive: string, path: string, reason: string, remedy: string): RespcastError {
-  return new RespcastError('ERR_CONFIG', `${directive} ${path}: ${reason}. ${remedy}`)
+  return new RespcastError('ERR_CONFIG', `${directive} ${path}: ${reason}. ${remedy}`, {
+    directives: [directive],
+  })
 }

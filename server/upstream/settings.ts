@@ -47,7 +47,8 @@ export function upstreamOf(settings: Settings): UpstreamAddress | undefined {
   const text = settings.text('upstream')
   if (text === '') return undefined
   const address = parseUpstream(text)
-  if (typeof address === 'string') throw new RespcastError('ERR_CONFIG', `upstream: ${address}`)
+  if (typeof address === 'string')
+    throw new RespcastError('ERR_CONFIG', `upstream: ${address}`, { directives: ['upstream'] })
   return address
 }
 
@@ -105,7 +106,7 @@ export function upstreamTls(settings: Settings): UpstreamTls {
       'ERR_CONFIG',
       `upstream-tls-cert-file: cannot load the upstream-tls-* files (${code}). ` +
         'Use PEM files, and a key that matches the certificate.',
-      { cause: error },
+      { cause: error, directives: ['upstream-tls-cert-file'] },
     )
   }
   return options
@@ -230,6 +231,7 @@ export function readPasswordFile(name: string, path: string): string {
   throw new RespcastError(
     'ERR_CONFIG',
     `${name} ${path}: ${problem}. The file must contain only the password.`,
+    { directives: [name] },
   )
 }
 
@@ -241,6 +243,7 @@ function readAuthorities(settings: Settings): Buffer | undefined {
   throw new RespcastError(
     'ERR_CONFIG',
     `${name} ${settings.path(name)}: contains no certificate. Use a PEM file.`,
+    { directives: [name] },
   )
 }
 
@@ -249,5 +252,7 @@ function readPem(settings: Settings, name: TextName): Buffer | undefined {
   if (path === '') return undefined
   const pem = normalizePem(readNamedFile(name, path))
   if (pem.length > 0) return pem
-  throw new RespcastError('ERR_CONFIG', `${name} ${path}: is empty. Use a PEM file.`)
+  throw new RespcastError('ERR_CONFIG', `${name} ${path}: is empty. Use a PEM file.`, {
+    directives: [name],
+  })
 }

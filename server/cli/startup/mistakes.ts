@@ -7,6 +7,7 @@ import { Scheduler } from '../../base/scheduler.ts'
 import { ALL_COMMANDS } from '../../command/commands.ts'
 import { CommandTable } from '../../command/table.ts'
 import { findDirective, nearestName, type DirectiveName } from '../../config/directives.ts'
+import { isVariablePlace } from '../../config/environment.ts'
 import { configuredFiles, isReadOnce } from '../../config/files.ts'
 import { readHookKeys } from '../../config/hook-settings.ts'
 import { loadConfig, type LoadInput } from '../../config/load.ts'
@@ -58,7 +59,7 @@ export function loadReportingAll(input: LoadInput): Config {
     ({ directive }) => directive && (findDirective(directive)?.name ?? nearestName(directive)),
   )
   const others = findMistakes(config).filter(
-    ({ message }) => !directivesIn(message).some((name) => missing.includes(name)),
+    (mistake) => !directivesOf(mistake).some((name) => missing.includes(name)),
   )
   throw combined([...invalid, ...others], config)
 }
@@ -147,23 +148,16 @@ function combined(mistakes: readonly RespcastError[], config?: Config): Respcast
 /** The subsystems name a directive, but the user may have set a variable. */
 function withVariable(config: Config, mistake: RespcastError): string {
   const { message } = mistake
-  const subjects =
-    mistake instanceof ConfigError
-      ? []
-      : message.split('; ').flatMap((clause) => directivesIn(clause).slice(0, 1))
+  const subjects = mistake instanceof ConfigError ? [] : directivesOf(mistake)
   const sources = subjects.flatMap((name) =>
     name === 'user'
       ? config.lines(name).map((_line, at) => config.lineSource(name, at))
       : config.source(name),
   )
-  const places = new Set(
-    sources.map(({ where }) => where).filter((where) => where.startsWith('environment')),
-  )
+  const places = new Set(sources.map(({ where }) => where).filter(isVariablePlace))
   return places.size > 0 ? `${[...places].join(', ')}: ${message}` : message
 }
 
-function directivesIn(message: string): DirectiveName[] {
-  // Without a hyphen, a name such as port or user counts only as the subject, or as something to set.
-  const words = message.match(/[a-z]+(?:-[a-z]+)+|(?<=^|: |[Ss]et )[a-z]+/g) ?? []
-  return words.flatMap((word) => findDirective(word)?.name ?? [])
+function directivesOf({ directives = [] }: RespcastError): DirectiveName[] {
+  return directives.flatMap((each) => findDirective(each.split(' ')[0] ?? '')?.name ?? [])
 }

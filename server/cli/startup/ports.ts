@@ -32,7 +32,9 @@ export function portCollisions(settings: Settings): ConfigError[] {
       name === 'admin-port'
         ? 'Choose another, or 0. For a single port, see respcast --platform.'
         : 'Choose another, or 0.'
-    return new ConfigError(settings.source(name).where, `${name} ${port}`, name, reason, remedy)
+    return new ConfigError(settings.source(name).where, `${name} ${port}`, name, reason, remedy, [
+      other.name,
+    ])
   })
 }
 

@@ -30,12 +30,14 @@ export async function runPrimary(
     throw new RespcastError(
       'ERR_CONFIG',
       'workers: each worker reads the configuration, so it cannot come from standard input. Use a file.',
+      { directives: ['workers'] },
     )
   }
   if (!cluster.isPrimary) {
     throw new RespcastError(
       'ERR_CONFIG',
       'workers: this process is already a cluster worker. Run it in the fork mode of your process manager.',
+      { directives: ['workers'] },
     )
   }
   const inherited = takeInheritedSockets(process.env, process.pid)

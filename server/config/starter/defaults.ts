@@ -1,7 +1,7 @@
 import { MIN_SECRET_BYTES } from '../../../shared/token/secret.ts'
 import { LARGE_PAGES } from '../../../shared/token/status.ts'
 import type { DirectiveName } from '../directives.ts'
-import type { Environment, OnMistake } from '../environment.ts'
+import { variablePlace, type Environment, type OnMistake } from '../environment.ts'
 import type { SourceKind, Statement } from '../parse.ts'
 import type { Settings } from '../settings.ts'
 import { Variables } from './variables.ts'
@@ -61,7 +61,7 @@ export class Defaults {
       hashes: [],
       text: [name, ...words].join(' '),
       ...this.#source,
-      ...(variable && { where: `environment ${variable}` }),
+      ...(variable && { where: variablePlace(variable) }),
     })
   }
 

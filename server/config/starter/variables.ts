@@ -1,6 +1,6 @@
 import { toByteString } from '../../base/byte-string.ts'
 import { findTextMistake, unwrap } from '../../base/text-mistakes.ts'
-import type { Environment, OnMistake } from '../environment.ts'
+import { variablePlace, type Environment, type OnMistake } from '../environment.ts'
 import { readList } from '../lists.ts'
 import { ConfigError } from '../parse.ts'
 import { findPlaceholder } from '../warnings/placeholders.ts'
@@ -55,7 +55,7 @@ export class Variables {
   }
 
   #report(variable: string, directive: string, reason: string, remedy: string): '' {
-    this.#onMistake(new ConfigError(`environment ${variable}`, '', directive, reason, remedy))
+    this.#onMistake(new ConfigError(variablePlace(variable), '', directive, reason, remedy))
     return ''
   }
 }

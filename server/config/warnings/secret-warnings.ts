@@ -8,6 +8,7 @@ import { passwordVariableOf } from '../starter/platform.ts'
 import { holdsSecret } from '../tables/tokens.ts'
 import { findPlaceholder } from './placeholders.ts'
 import type { ValueWarning } from './warning.ts'
+import { variablePlace } from '../environment.ts'
 
 interface Secret {
   readonly directive: string
@@ -46,7 +47,7 @@ function inlineSecrets(settings: Settings): Secret[] {
     }),
     ...settings.lines('user').map((words, at) => {
       const { kind, where } = settings.lineSource('user', at)
-      const place = kind === 'platform' ? `environment ${passwordVariableOf(words[0])}` : where
+      const place = kind === 'platform' ? variablePlace(passwordVariableOf(words[0])) : where
       return passwordsOf('user', words, place)
     }),
   ]

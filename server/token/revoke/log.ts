@@ -502,6 +502,7 @@ function notALog(path: string): RespcastError {
   return new RespcastError(
     'ERR_DATA_DIR',
     `token-log-file ${path} is not a revocation log. Use a different path, or move this file away.`,
+    { directives: ['token-log-file'] },
   )
 }
 
@@ -509,6 +510,7 @@ function tooNew(path: string, version: string): RespcastError {
   return new RespcastError(
     'ERR_DATA_DIR',
     `token-log-file ${path} has format version ${version}, and this release reads versions up to ${FORMAT_VERSION}. Upgrade Respcast.`,
+    { directives: ['token-log-file'] },
   )
 }
 
@@ -517,6 +519,7 @@ function damaged(path: string, at: number): RespcastError {
     'ERR_DATA_DIR',
     `token-log-file ${path} is corrupt at byte ${at}, and revocations may be lost. Restore it from a backup. To discard ` +
       `the rest of the file instead, run truncate -s ${at} ${path}, start the server and repeat the lost revocations.`,
+    { directives: ['token-log-file'] },
   )
 }
 
@@ -526,6 +529,6 @@ function unusable(path: string, what: 'read' | 'written', error: unknown): Respc
     'ERR_DATA_DIR',
     `token-log-file ${path} cannot be ${what} (${code ?? String(error)}), so revocations would not survive a restart. ` +
       'Set dir to a directory that the server can write to.',
-    { cause: error },
+    { cause: error, directives: ['token-log-file', 'dir'] },
   )
 }

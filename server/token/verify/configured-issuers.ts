@@ -94,10 +94,13 @@ function keySource(configured: IssuerSettings): KeySource {
     discovery === undefined
       ? ''
       : ` For OIDC discovery, set ${prefix}algorithms instead, for example to RS256.`
+  const directives = ['jwks-url', 'jwks-file', 'public-key-file', 'secret-file', 'secret'].map(
+    (name) => prefix + name,
+  )
   throw new RespcastError(
     'ERR_CONFIG',
-    `${prefix}*: ${problem}. Set one of ${prefix}jwks-url, ${prefix}jwks-file, ${prefix}public-key-file, ` +
-      `${prefix}secret-file, ${prefix}secret.${hint}`,
+    `${prefix}*: ${problem}. Set one of ${directives.join(', ')}.${hint}`,
+    { directives },
   )
 }
 

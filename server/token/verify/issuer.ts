@@ -66,22 +66,35 @@ export function issuerName(issuer: Issuer): string {
   return toByteString(issuer.iss)
 }
 
+interface IssuerProblem {
+  /** Those whose values can cause it. */
+  readonly directives: readonly LineStart[]
+  readonly text: string
+}
+
+/** Reports a problem of a property. @param others Further properties that can cause it. */
+type Say = (name: string, text: string, ...others: string[]) => void
+
 /** The problems of a list of issuers, one sentence each that names the directive. */
-export function issuerProblems(issuers: readonly Issuer[]): string[] {
-  const problems: string[] = []
+export function issuerProblems(issuers: readonly Issuer[]): IssuerProblem[] {
+  const problems: IssuerProblem[] = []
   const aliases = new Set<string | undefined>()
-  const names = new Map<string, string>()
+  const names = new Map<string, LineStart>()
   for (const issuer of issuers) {
     problems.push(...problemsOf(issuer))
     if (aliases.has(issuer.alias)) {
-      problems.push(`issuer '${issuer.alias ?? 'default'}' is configured twice`)
+      problems.push(aliasProblem(issuer, 'is configured twice'))
     }
     aliases.add(issuer.alias)
+    const own = issuerDirective(issuer, 'issuer')
     const twin = names.get(issuer.iss)
     if (twin !== undefined && issuer.iss !== '') {
-      problems.push(`${issuerDirective(issuer, 'issuer')} is the same as ${twin}: '${issuer.iss}'`)
+      problems.push({
+        directives: [own, twin],
+        text: `${own} is the same as ${twin}: '${issuer.iss}'`,
+      })
     }
-    names.set(issuer.iss, issuerDirective(issuer, 'issuer'))
+    names.set(issuer.iss, own)
   }
   return problems
 }
@@ -96,19 +109,26 @@ export function hasSecret(issuer: Issuer): boolean {
   return issuer.keys.kind === 'secret' || issuer.keys.kind === 'secret-file'
 }
 
-function problemsOf(issuer: Issuer): string[] {
-  const problems: string[] = []
-  const say = (name: string, text: string): void => {
-    problems.push(`${issuerDirective(issuer, name)} ${text}`)
+function aliasProblem({ alias = 'default' }: Issuer, text: string): IssuerProblem {
+  return { directives: ['issuer'], text: `issuer '${alias}' ${text}` }
+}
+
+function problemsOf(issuer: Issuer): IssuerProblem[] {
+  const problems: IssuerProblem[] = []
+  const say: Say = (name, text, ...others) => {
+    const directives = [name, ...others].map((each) => issuerDirective(issuer, each))
+    problems.push({ directives, text: `${directives[0]} ${text}` })
   }
 
   if (issuer.alias !== undefined && !/^[a-z0-9-]{1,32}$/.test(issuer.alias)) {
     problems.push(
-      `issuer '${issuer.alias}' must have an alias of 1 to 32 characters from a-z, 0-9 and '-'`,
+      aliasProblem(issuer, "must have an alias of 1 to 32 characters from a-z, 0-9 and '-'"),
     )
   }
   if (issuer.alias === 'default') {
-    problems.push("issuer 'default' is reserved for the jwt-* directives; choose a different alias")
+    problems.push(
+      aliasProblem(issuer, 'is reserved for the jwt-* directives; choose a different alias'),
+    )
   }
   if (issuer.iss === '') say('issuer', "must be the exact 'iss' claim of the tokens")
   if (issuer.audience.length === 0 || issuer.audience.includes('')) {
@@ -143,13 +163,17 @@ function problemsOf(issuer: Issuer): string[] {
   return problems
 }
 
-function formatProblems(issuer: Issuer, say: (name: string, text: string) => void): void {
+function formatProblems(issuer: Issuer, say: Say): void {
   const { format } = issuer
   if (format.kind === 'scope' && format.claim === '') say('scope-claim', 'must name a claim')
   if (format.kind !== 'groups') return
   if (format.claim === '') say('groups-claim', 'must name a claim')
   if (format.roles.size === 0) {
-    say('group-role', 'must map at least one group to a role when claims-format is groups')
+    say(
+      'group-role',
+      'must map at least one group to a role when claims-format is groups',
+      'claims-format',
+    )
   }
   for (const [group, roles] of format.roles) {
     const foreign = roles.find((role) => !mayNameRole(issuer, role))
@@ -157,6 +181,7 @@ function formatProblems(issuer: Issuer, say: (name: string, text: string) => voi
     say(
       'group-role',
       `maps '${group}' to the role '${foreign}', which ${issuerDirective(issuer, 'roles')} does not allow`,
+      'roles',
     )
   }
 }
@@ -182,7 +207,7 @@ function algorithmProblems(issuer: Issuer, say: (text: string) => void): void {
   }
 }
 
-function keyProblems(issuer: Issuer, say: (name: string, text: string) => void): void {
+function keyProblems(issuer: Issuer, say: Say): void {
   const keys = issuer.keys
   if (keys.kind === 'secret' && keys.secret.length < MIN_SECRET_BYTES) {
     say('secret', `must be at least ${MIN_SECRET_BYTES} bytes; it has ${keys.secret.length}`)
@@ -203,6 +228,8 @@ function keyProblems(issuer: Issuer, say: (name: string, text: string) => void):
     say(
       'require-kid',
       `requires keys that have a kid. Set ${of('jwks-file')} or ${of('jwks-url')}, or ${of('require-kid')} no`,
+      'jwks-file',
+      'jwks-url',
     )
   }
 }

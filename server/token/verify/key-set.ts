@@ -189,7 +189,10 @@ interface KeyFile {
 }
 
 function unusable(file: KeyFile, problem: string, cause?: unknown): RespcastError {
-  return new RespcastError('ERR_CONFIG', `${file.directive} ${file.path}: ${problem}`, { cause })
+  return new RespcastError('ERR_CONFIG', `${file.directive} ${file.path}: ${problem}`, {
+    cause,
+    directives: [file.directive],
+  })
 }
 
 function readKeyFile(file: KeyFile, maxBytes = Number.POSITIVE_INFINITY): Buffer {

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { User } from '../../acl/user.ts'
 import type { Clock } from '../../base/clock.ts'
 import { RespcastError } from '../../base/errors.ts'
-import { issuerProblems, sessionKeyId } from './issuer.ts'
+import { issuerDirective, issuerProblems, sessionKeyId } from './issuer.ts'
 import type { Issuer, KeySource } from './issuer.ts'
 import type { CacheTimes } from './jwks-cache.ts'
 import type { Fetch } from './key-fetch.ts'
@@ -154,7 +154,10 @@ export class TrustedIssuers {
 
   #prepare(issuers: readonly Issuer[], atOnce: boolean): PreparedIssuers {
     const problems = issuerProblems(issuers)
-    if (problems.length > 0) throw new RespcastError('ERR_CONFIG', problems.join('; '))
+    if (problems.length > 0)
+      throw new RespcastError('ERR_CONFIG', problems.map(({ text }) => text).join('; '), {
+        directives: problems.flatMap(({ directives }) => directives),
+      })
     const prepared: TrustedIssuer[] = []
     try {
       for (const issuer of issuers) prepared.push(this.#prepareOne(issuer, atOnce))
@@ -168,9 +171,11 @@ export class TrustedIssuers {
   #checkCeilings(issuers: readonly Issuer[]): void {
     for (const { alias, ceiling } of issuers) {
       if (ceiling === '' || this.#parts.findUser(ceiling) !== undefined) continue
+      const directive = issuerDirective({ alias }, 'ceiling')
       throw new RespcastError(
         'ERR_CONFIG',
-        `${alias === undefined ? 'jwt-ceiling' : `issuer ${alias} ceiling`}: ACL user '${ceiling}' does not exist. Create it first.`,
+        `${directive}: ACL user '${ceiling}' does not exist. Create it first.`,
+        { directives: [directive] },
       )
     }
   }

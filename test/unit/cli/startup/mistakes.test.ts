@@ -57,6 +57,24 @@ describe.each([
   })
 })
 
+test.each([
+  ['RESPCAST_CONF_ACLFILE', 'missing'],
+  ['RESPCAST_CONF_JWT_CEILING', 'missing'],
+  ['RESPCAST_CONF_TOKEN_LOG_FILE', 'missing/log'],
+  ['RESPCAST_CONF_PUBLISH_HOOK_SECRET_FILE', 'missing'],
+  ['RESPCAST_CONF_ISSUER', 'shop issuer https://shop.example'],
+])('the error of a subsystem names %s', async (name, value) => {
+  expect((await linesOf(check, [[name, value]])).join()).toContain(`environment ${name}`)
+})
+
+test('a path that spells a directive does not blame its variable', async () => {
+  const mistakes = [
+    ['RESPCAST_CONF_LOGFILE', 'missing; jwt-leeway/log'],
+    ['RESPCAST_CONF_JWT_LEEWAY', '5'],
+  ]
+  expect(await linesOf(check, mistakes)).toEqual([expect.not.stringContaining('JWT_LEEWAY')])
+})
+
 test('each wrong user is reported', async () => {
   expect(await linesOf(check, [['RESPCAST_CONF_USER', 'a +nope\nb +neither']])).toHaveLength(3)
 })

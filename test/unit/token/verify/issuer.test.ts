@@ -164,19 +164,22 @@ describe('an issuer is refused, with the directive to change', () => {
   test.each(bad)('%s', (_name, changes, text) => {
     const problems = issuerProblems([testIssuer(changes)])
     expect(problems).toHaveLength(1)
-    expect(problems[0]).toMatch(text)
+    expect(problems[0].text).toMatch(text)
   })
 })
 
 test('two issuers cannot share an iss, which alone chooses between them', () => {
   expect(issuerProblems([testIssuer(), testIssuer({ alias: 'shop' })])).toEqual([
-    "issuer shop issuer is the same as jwt-issuer: 'https://auth.example'",
+    {
+      directives: ['issuer shop issuer', 'jwt-issuer'],
+      text: "issuer shop issuer is the same as jwt-issuer: 'https://auth.example'",
+    },
   ])
 })
 
 test('two issuers cannot share an alias', () => {
   const twins = [testIssuer({ alias: 'shop' }), testIssuer({ alias: 'shop', iss: 'other' })]
-  expect(issuerProblems(twins)).toEqual(["issuer 'shop' is configured twice"])
+  expect(issuerProblems(twins)).toMatchObject([{ text: "issuer 'shop' is configured twice" }])
 })
 
 test('a secret without named algorithms means HS256', () => {

@@ -111,5 +111,7 @@ test.each([
   [{ requiredClaims: [{ claim: '', values: [] }] }, 'jwt-require-claim must name a claim'],
   [{ requiredClaims: [{ claim: 'azp', values: [''] }] }, 'jwt-require-claim must name a claim'],
 ])('rejects an issuer with %j', (changes, message) => {
-  expect(issuerProblems([testIssuer(changes)])).toEqual([expect.stringContaining(message)])
+  expect(issuerProblems([testIssuer(changes)])).toMatchObject([
+    { text: expect.stringContaining(message) },
+  ])
 })
