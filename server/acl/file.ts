@@ -194,7 +194,8 @@ export class AclFile {
     const isOwn = [digest, this.#written, this.#config.savedFile].includes(oldDigest)
     const isEdited = !isOwn && oldDigest !== this.#loaded
     if (isEdited && !mustWrite) {
-      if (this.#reported !== oldDigest) this.#log.warn({ path }, NOT_MIRRORED)
+      if (this.#reported !== oldDigest)
+        this.#log.warn({ path, directives: ['acl-autosave'] }, NOT_MIRRORED)
       this.#reported = oldDigest
       return
     }
@@ -240,14 +241,21 @@ export class AclFile {
     if (this.#isReadOnly) {
       this.#problem = undefined
       this.#log.warn(
-        { path: this.#path, code },
+        { path: this.#path, code, directives: ['acl-autosave'] },
         "aclfile is read-only: user changes are in effect but not saved there. Edit the file too; 'acl-autosave no' ends this warning",
       )
       return CANNOT_SAVE
     }
     if (this.#problem === undefined) {
       const remedy = this.isAutosaved ? "; if it is read-only, set 'acl-autosave no'" : ''
-      this.#log.error({ err: error, path: this.#path }, `the ACL file cannot be written${remedy}`)
+      this.#log.error(
+        {
+          err: error,
+          path: this.#path,
+          directives: this.isAutosaved ? ['acl-autosave'] : undefined,
+        },
+        `the ACL file cannot be written${remedy}`,
+      )
     }
     this.#problem = `aclfile cannot be written (${code ?? 'failed'}): user changes are in effect but not saved`
     if (this.isAutosaved && !this.#isClosed) {

@@ -143,6 +143,8 @@ function shownItem(item: unknown): unknown {
 interface PeerLine {
   readonly level: 'warn' | 'info' | 'debug'
   readonly text: string
+  /** The directives to check. They become a field of the line, as in other warnings that a directive can remedy. */
+  readonly directives?: readonly string[]
 }
 
 /**
@@ -154,6 +156,7 @@ export const PEER_LINES = {
   connectionLimit: {
     level: 'warn',
     text: 'connection rejected: too many connections in total (maxclients) or from one IP address (ws-max-connections-per-ip, tcp-max-connections-per-ip)',
+    directives: ['maxclients', 'ws-max-connections-per-ip', 'tcp-max-connections-per-ip'],
   },
   notReady: { level: 'warn', text: 'a health check failed: the server is not ready' },
   loginsPaused: {
@@ -163,14 +166,20 @@ export const PEER_LINES = {
   connectionRate: {
     level: 'warn',
     text: 'connections rejected: connection rate limit exceeded for one IP address (http-connection-rate-per-ip, tcp-connection-rate-per-ip)',
+    directives: ['http-connection-rate-per-ip', 'tcp-connection-rate-per-ip'],
   },
   limited: { level: 'warn', text: 'client throttled or rejected: it exceeds a limit' },
   closedTooFast: { level: 'warn', text: 'client closed: it kept exceeding a rate limit' },
   commandTooLarge: {
     level: 'warn',
     text: 'client closed: its input exceeds ws-max-payload or ws-max-arguments',
+    directives: ['ws-max-payload', 'ws-max-arguments'],
   },
-  bodyTooLarge: { level: 'warn', text: 'request rejected: its body exceeds http-max-payload' },
+  bodyTooLarge: {
+    level: 'warn',
+    text: 'request rejected: its body exceeds http-max-payload',
+    directives: ['http-max-payload'],
+  },
   tooLargeForHistory: {
     level: 'warn',
     text: 'message not kept: it exceeds the bytes of its history rule, so followers get a gap and late subscribers miss it',
@@ -178,27 +187,33 @@ export const PEER_LINES = {
   sharedAddress: {
     level: 'warn',
     text: 'many connections come from one address. If it is your proxy, its X-Forwarded-For is missing or not trusted, and users will get 429 at ws-max-connections-per-ip',
+    directives: ['ws-max-connections-per-ip'],
   },
   proxyHeader: {
     level: 'warn',
     text: 'connection rejected: no PROXY header from a trusted proxy (proxy-protocol, trusted-proxies)',
+    directives: ['proxy-protocol', 'trusted-proxies'],
   },
   handshakeFailed: { level: 'debug', text: 'TLS handshake failed' },
   originRefused: {
     level: 'warn',
     text: 'origin rejected; add it to ws-allowed-origins, or with --platform to RESPCAST_ORIGINS',
+    directives: ['ws-allowed-origins'],
   },
   adminOriginRefused: {
     level: 'warn',
     text: 'origin rejected on admin-port, which allows only its own origin; connect pages to http-port',
+    directives: ['admin-port', 'http-port'],
   },
   listenerUndeclared: {
     level: 'warn',
     text: 'WebSocket rejected: it arrived on a public interface, but http-bind allows only loopback',
+    directives: ['http-bind'],
   },
   crossProtocol: {
     level: 'warn',
     text: 'received HTTP, TLS or a PROXY header on a RESP port: possible cross-protocol attack from a web page, or a proxy that needs proxy-protocol yes',
+    directives: ['proxy-protocol'],
   },
   protocolError: { level: 'debug', text: 'protocol error' },
   tokenAccepted: { level: 'debug', text: 'token accepted' },
@@ -209,18 +224,22 @@ export const PEER_LINES = {
   passwordAuthOff: {
     level: 'warn',
     text: 'login rejected: the password is correct, but the public listener accepts only tokens; set ws-password-auth yes to allow passwords',
+    directives: ['ws-password-auth'],
   },
   notApiUser: {
     level: 'warn',
     text: 'login rejected: the password is correct, but http-api-users does not list this user; use the admin listener',
+    directives: ['http-api-users'],
   },
   notAdminUser: {
     level: 'warn',
     text: 'login rejected: the password is correct, but http-admin-users does not list this user',
+    directives: ['http-admin-users'],
   },
   failedLogins: {
     level: 'warn',
     text: 'many failed logins from one address; further failures are delayed by auth-failure-delay',
+    directives: ['auth-failure-delay'],
   },
   outputLimit: { level: 'warn', text: 'client closed for overcoming of output buffer limits' },
   noPong: { level: 'info', text: 'subscriber closed: no reply to a ping within ws-pong-timeout' },
@@ -234,10 +253,12 @@ export const PEER_LINES = {
   patternsWidened: {
     level: 'warn',
     text: 'upstream-max-covers: widening of upstream patterns started or stopped',
+    directives: ['upstream-max-covers'],
   },
   backlogSkipped: {
     level: 'warn',
     text: 'upstream-max-lag: skipped a backlog; subscribers get a gap',
+    directives: ['upstream-max-lag'],
   },
   hookFailed: { level: 'warn', text: 'publish hook failed; the message was not published' },
   hookGaveUp: {
@@ -296,12 +317,12 @@ export class PeerLog {
 
   /** @param fields Called only if the line is written. */
   write(name: PeerLineName, fields: () => PeerFields): void {
-    const { level, text } = PEER_LINES[name]
+    const { level, text, directives }: PeerLine = PEER_LINES[name]
     if (this.#log.isLevelEnabled?.(level) === false) return
     const period = this.#periodOf(name)
     if (period.written < LINES) {
       period.written++
-      this.#log[level](shownFields(fields()), text)
+      this.#log[level]({ ...shownFields(fields()), ...(directives && { directives }) }, text)
     } else if (period.leftOut++ === 0) {
       const restMs = period.startMs + period.lengthMs - this.#clock.monotonicMs()
       this.#clock.after(restMs, () => this.#end(name, period))

@@ -32,7 +32,7 @@ export function deliveryOptions(
     if (loggedMs !== undefined && nowMs - loggedMs < LOG_EVERY_MS) return
     loggedMs = nowMs
     log.warn(
-      { payloadBytes, deliveries: counted },
+      { payloadBytes, deliveries: counted, directives: ['ws-max-message-out'] },
       'not delivered to WebSockets: larger than ws-max-message-out',
     )
     counted = 0

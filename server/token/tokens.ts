@@ -121,7 +121,7 @@ export function createTokens(server: TokenHost): Tokens {
     },
     onUnfinished: ({ offset, bytes }) => {
       log.warn(
-        { path, offset, bytes },
+        { path, offset, bytes, directives: ['token-log-file'] },
         'truncated token-log-file: its last record was incomplete and never acknowledged',
       )
     },

@@ -53,6 +53,7 @@ export class MemoryBudget {
       this.#log.info(`upstream: using ${text} under its maxmemory of ${maxmemory}`)
     } else {
       this.#log.warn(
+        { directives: limits.map(([name]) => name) },
         `upstream: ${text} can fill its maxmemory of ${maxmemory}, and then all writes fail: lower or remove the limits that you set`,
       )
     }

@@ -126,7 +126,7 @@ export class NativeSubscriptions implements UpstreamSubscriptions {
     if (this.#isRefused || isTransient(value.message)) return
     this.#isRefused = true
     this.#log.warn(
-      { reply: shown(causeOf(value.message)) },
+      { reply: shown(causeOf(value.message)), directives: ['upstream-user'] },
       'upstream-user: PUBSUB results omit clients connected directly to the upstream: grant this user +pubsub (see docs/scaling.md)',
     )
   }

@@ -61,7 +61,7 @@ export class Joining {
     if (first !== undefined && ledger.stampOf(markOf(first))?.uuid === uuid) {
       this.#hasCreated = true
       log.warn(
-        { namespace: namespaceOf(settings) },
+        { namespace: namespaceOf(settings), directives: ['upstream-create-namespace'] },
         'created the namespace at the upstream from the local configuration. Unless this is its first start, earlier revocations and ' +
           "user changes are missing; 'upstream-create-namespace no' prevents this",
       )

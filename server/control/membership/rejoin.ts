@@ -128,7 +128,7 @@ export class Rejoin {
     if (missing.length === 0) return true
     if (clock.monotonicMs() < wait.endsMs) return false
     log.warn(
-      { nodes: missing },
+      { nodes: missing, directives: ['upstream-rejoin-wait'] },
       'gateways did not return within upstream-rejoin-wait: changes stored only on them are missing until they rejoin',
     )
     return true

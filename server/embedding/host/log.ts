@@ -3,7 +3,7 @@ import type { FaultCode } from '../../../shared/token/fault.ts'
 import { DEFAULT_LIFETIME_SECONDS } from '../../../shared/token/mint.ts'
 import { systemClock } from '../../base/clock.ts'
 import { logTo, type LineLog, type Logger, type PlainLog } from '../../base/log.ts'
-import { findDirective } from '../../config/directives.ts'
+import { findDirective, type DirectiveName } from '../../config/directives.ts'
 import type { Settings } from '../../config/settings.ts'
 import { generatedSecretOf } from '../channels.ts'
 
@@ -17,20 +17,21 @@ const SUBJECTS = ['directive', 'origin', 'role', 'fault', 'issuer', 'path', 'rul
 const MAX_SUBJECTS = 10
 
 /** The directives to check when a token is rejected. */
-const OF_FAULTS: Readonly<Record<string, string>> = {
-  'unknown-issuer': 'jwt-issuer',
-  'no-audience': 'jwt-audience',
-  'wrong-audience': 'jwt-audience',
-  algorithm: 'jwt-algorithms',
-  signature: 'jwt-secret jwt-secret-file',
-  lifetime: 'jwt-max-lifetime',
-  'too-long': 'jwt-max-token-size',
-} satisfies Partial<Record<FaultCode, string>>
+const OF_FAULTS: Partial<Record<FaultCode, readonly DirectiveName[]>> = {
+  'unknown-issuer': ['jwt-issuer'],
+  'no-audience': ['jwt-audience'],
+  'wrong-audience': ['jwt-audience'],
+  algorithm: ['jwt-algorithms'],
+  signature: ['jwt-secret', 'jwt-secret-file'],
+  lifetime: ['jwt-max-lifetime'],
+  'too-long': ['jwt-max-token-size'],
+}
 
 interface Line extends Record<string, unknown> {
   readonly level: string
   readonly msg: string
   readonly directive?: string
+  readonly directives?: readonly string[]
   readonly fault?: FaultCode
 }
 
@@ -51,7 +52,7 @@ export function emitWarningNow(fields: object, text: string): void {
   )
 }
 
-/** A log for the server that passes each problem on to the application once, with the options that it names. */
+/** A log for the server that passes each problem on to the application once, with the options for the directives in its fields. */
 export function problemLogOf(app: FastifyInstance, config: Settings): Logger {
   // Without a disk, open pages return with tokens that the last process signed with its own generated secret.
   const isGenerated = generatedSecretOf(config) !== undefined
@@ -59,7 +60,7 @@ export function problemLogOf(app: FastifyInstance, config: Settings): Logger {
   const visible = visibleLogOf(app)
   const reported = new Map<string, Set<string>>()
   const write = (json: string): void => {
-    const { level, msg, time: _time, ...fields } = JSON.parse(json) as Line
+    const { level, msg, time: _time, directives = [], ...fields } = JSON.parse(json) as Line
     if (fields.fault === 'signature' && systemClock.monotonicMs() < quietUntilMs) return
     const isBadToken = fields.fault !== undefined && fields.fault !== 'expired'
     // `leftOut` counts repeats.
@@ -69,9 +70,11 @@ export function problemLogOf(app: FastifyInstance, config: Settings): Logger {
     if (subjects.has(subject) || subjects.size >= MAX_SUBJECTS) return
     if (subjects.size === 0) systemClock.after(REPEAT_MS, () => reported.delete(msg))
     reported.set(msg, subjects.add(subject))
-    const named = `${msg} ${fields.directive} ${OF_FAULTS[fields.fault ?? '']}`.match(
-      /[a-z]+(-[a-z]+)+/g,
-    )
+    const named = [
+      directives,
+      fields.directive ?? [],
+      (fields.fault && OF_FAULTS[fields.fault]) ?? [],
+    ].flat()
     const options = [...new Set(named)].filter(findDirective).map((name) => `directives['${name}']`)
     visible[level === 'error' ? level : 'warn'](
       { ...fields, ...(options.length > 0 && { options }) },

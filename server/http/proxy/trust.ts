@@ -32,7 +32,7 @@ export function readForwarded(
     if (!hasWarned && headers['x-forwarded-for'] && (request.ips?.length ?? 1) === 1) {
       hasWarned = true
       log.warn(
-        { address: request.ip },
+        { address: request.ip, directives: ['trusted-proxies', 'trusted-proxy-hops'] },
         'X-Forwarded-For is ignored. If this address is your proxy, add it to trusted-proxies or set trusted-proxy-hops, or all browsers share the limits of one address',
       )
     }

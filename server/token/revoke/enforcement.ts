@@ -547,7 +547,10 @@ export class Enforcement {
     try {
       await audit.append(entry)
     } catch (error) {
-      log.error({ err: error }, 'token-audit-file cannot be written')
+      log.error(
+        { err: error, directives: ['token-audit-file'] },
+        'token-audit-file cannot be written',
+      )
     }
   }
 }

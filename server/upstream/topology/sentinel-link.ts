@@ -77,7 +77,7 @@ export class SentinelLink {
     const subscribed = (value: RespValue): void => {
       if (!isError(value)) return
       this.#host.log.warn(
-        { reply: value.message },
+        { reply: value.message, directives: ['upstream-sentinel-user'] },
         `upstream-sentinel-user: ${this.#text()} rejected SUBSCRIBE, so failover detection is delayed by a second: grant this user +subscribe and the channel ${EVENTS}`,
       )
     }

@@ -96,13 +96,17 @@ describe('a message over the limit of some subscribers', () => {
     publish(registry, 'a', 13)
     expect(lines).toEqual([
       {
-        fields: { payloadBytes: 11, deliveries: 1 },
+        fields: { payloadBytes: 11, deliveries: 1, directives: ['ws-max-message-out'] },
         text: 'not delivered to WebSockets: larger than ws-max-message-out',
       },
     ])
     clock.advance(1)
     publish(registry, 'a', 14)
     expect(lines).toHaveLength(2)
-    expect(lines[1]?.fields).toEqual({ payloadBytes: 14, deliveries: 3 })
+    expect(lines[1]?.fields).toEqual({
+      payloadBytes: 14,
+      deliveries: 3,
+      directives: ['ws-max-message-out'],
+    })
   })
 })
