@@ -1,6 +1,7 @@
 import type { ErrorCause } from '../protocol/error-cause.ts'
 import { errorPrefix } from '../protocol/error-prefix.ts'
 import { isTemporaryError } from '../protocol/temporary-error.ts'
+import { argumentText } from '../protocol/texts-library.ts'
 import { boolean, integer, list, object, orNull, string, type ValueOf } from './schema.ts'
 
 const CAUSE = {
@@ -59,7 +60,7 @@ export class BackendError extends Error implements ErrorCause {
 
 /** @param problem Continues a sentence that begins with the argument's name. */
 export function badArgument(argument: string, problem: string): BackendError {
-  const message = `${argument} ${problem}`
+  const message = argumentText(argument, problem)
   return new BackendError({ code: 'BADREQUEST', message, retry: false, argument })
 }
 

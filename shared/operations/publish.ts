@@ -6,6 +6,7 @@ import {
   utf8ByteString,
   utf8Length,
 } from '../base/bytes.ts'
+import { withBatchIndex } from '../protocol/texts-library.ts'
 import type { CommandArgument } from '../protocol/resp/command.ts'
 import { isError, type RespValue } from '../protocol/resp/types.ts'
 import { MAX_BATCH_MESSAGES, MAX_ID_BYTES } from '../protocol/retry-window.ts'
@@ -188,7 +189,7 @@ function failureOf(commands: readonly Command[], replies: readonly RespValue[]):
   const cause = causeOf(commands, replies)
   return new BackendError({
     ...cause,
-    message: `messages[${replies.findIndex(isError)}]: ${cause.message}`,
+    message: withBatchIndex(replies.findIndex(isError), cause.message),
     receivers: replies.map((reply) => (isError(reply) ? null : Number(reply))),
     errors: replies.map((reply, at) =>
       isError(reply) ? causeOf(commands.slice(at, at + 1), [reply]) : null,

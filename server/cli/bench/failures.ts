@@ -1,4 +1,9 @@
 import { BackendError } from '../../../shared/operations/error.ts'
+import {
+  isCommandDenied,
+  TOO_MANY_CONNECTIONS,
+  TOO_MANY_UNAUTHENTICATED,
+} from '../../../shared/protocol/texts-library.ts'
 
 /** An error that ends the run. */
 export function failure(code: string, message: string): BackendError {
@@ -18,12 +23,12 @@ const CAUSES: readonly (readonly [cause: RegExp, code: string, advice: string])[
     `The bottleneck is the per-address limit ws-max-connections-per-ip, or that of a proxy. ${lift('ws-max-connections-per-ip')}`,
   ],
   [
-    /connections of this user/,
+    new RegExp(TOO_MANY_CONNECTIONS),
     'LIMIT',
     `The bottleneck is the per-user limit ws-max-connections-per-user. ${lift('ws-max-connections-per-user')}`,
   ],
   [
-    /unauthenticated connections/,
+    new RegExp(TOO_MANY_UNAUTHENTICATED),
     'LIMIT',
     'Raise ws-max-unauthenticated-per-ip, ws-max-unauthenticated or maxclients.',
   ],
@@ -75,5 +80,5 @@ export function explain(cause: string): { readonly code: string; readonly text: 
 
 /** The ACL rules that a NOPERM asks for. It names one kind only, because a user with `allchannels` rejects a further pattern. */
 export function missingRules(error: string, glob: string, commands: string): string {
-  return error.includes('permissions to run') ? commands : `'&${glob}'`
+  return isCommandDenied(error) ? commands : `'&${glob}'`
 }

@@ -3,6 +3,7 @@
 import { randomBytes } from 'node:crypto'
 import { errorPrefix } from '../../../shared/protocol/error-prefix.ts'
 import { isError } from '../../../shared/protocol/resp/types.ts'
+import { isChannelDenied } from '../../../shared/protocol/texts-library.ts'
 import { HistoryRules } from '../../history/rules.ts'
 import { nodeText } from '../../upstream/node.ts'
 import { readPasswordFile } from '../../upstream/settings.ts'
@@ -42,7 +43,7 @@ export async function makePlan(
   const isRecorded = error?.startsWith('NOPERM')
     ? mode === 'follow' || rules.match(`${stem}0`) !== undefined
     : !error?.startsWith('NOHISTORY')
-  if (/^NOPERM.*channel/.test(error ?? '') && (isRecorded || !deployment.upstream)) {
+  if (isChannelDenied(error ?? '') && (isRecorded || !deployment.upstream)) {
     // The ceiling usually lacks the channels too.
     const grants = [gateway.user, deployment.ceiling]
       .filter(Boolean)

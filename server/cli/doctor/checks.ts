@@ -1,4 +1,5 @@
 import { BackendError } from '../../../shared/operations/error.ts'
+import { isCutOff } from '../../../shared/protocol/texts-library.ts'
 import { invoke, type Api } from '../remote/api.ts'
 import { noLogin, passwordAdvice, type Login } from '../remote/credentials.ts'
 import { ADMIN_PATH, webSocketUrlOf, type Remote } from '../remote/url.ts'
@@ -57,8 +58,8 @@ export async function* checksOf(url: string, plan: Plan): AsyncGenerator<Check> 
 
   const api = access.status === 'ok' ? given : undefined
   const unknown = api ? skipped('an embedded or older server does not report it') : NEEDS_LOGIN
-  const isCutOff = error?.code === 'TRYAGAIN' && error.message.includes('upstream')
-  yield ['upstream', facts ? checkUpstream(facts) : isCutOff ? CUT_OFF : unknown]
+  const isFenced = error && isCutOff(`${error.code} ${error.message}`)
+  yield ['upstream', facts ? checkUpstream(facts) : isFenced ? CUT_OFF : unknown]
   if (facts) yield* upstreamWarnings(facts)
   yield ['clock', facts ? checkClock(facts) : unknown]
   yield ['address', facts && api ? checkAddress(facts, api) : unknown]

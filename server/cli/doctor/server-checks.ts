@@ -1,6 +1,7 @@
 // The checks of what the server reports about itself and its caller.
 
 import { BackendError } from '../../../shared/operations/error.ts'
+import { isUpstreamProblem } from '../../../shared/protocol/texts-library.ts'
 import { isPrivate } from '../../base/addresses.ts'
 import type { Facts } from '../../http/api/facts.ts'
 import { remedyOf } from '../../upstream/replies.ts'
@@ -35,9 +36,7 @@ export function checkUpstream({ health }: Facts): Finding {
     const remedies = new Set(errors.map(({ remedy }) => remedy))
     return failed(errors.map(({ cause }) => cause).join('; '), [...remedies].join(' '))
   }
-  const problems =
-    health.upstreamProblems ??
-    health.problems.filter((text) => /upstream|^history|^presence/.test(text))
+  const problems = health.upstreamProblems ?? health.problems.filter(isUpstreamProblem)
   for (const problem of problems) {
     const remedy = remedyForQuotedError(problem)
     if (remedy !== undefined)

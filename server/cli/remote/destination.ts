@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { BackendError } from '../../../shared/operations/error.ts'
+import { isTooLargeBeforeLogin } from '../../../shared/protocol/texts-library.ts'
 import { findTextMistake } from '../../base/text-mistakes.ts'
 import { CONFIGURATION } from '../starter/init.ts'
 import type { Api } from './api.ts'
@@ -77,8 +78,7 @@ export class Destination {
 }
 
 function respAdvice({ code, message }: BackendError, { password }: Target): string[] {
-  // Before a login, the server rejects a large command as a protocol error.
-  if (code === 'NOAUTH' || message.includes('unauthenticated'))
+  if (code === 'NOAUTH' || isTooLargeBeforeLogin(`${code} ${message}`))
     return ['Log in with --user <name> --password-file <path>.']
   const mistake = code === 'WRONGPASS' ? findTextMistake(password) : undefined
   return mistake === undefined ? [] : [`The password ${mistake}.`]

@@ -3,6 +3,7 @@ import type { Link } from '../../../shared/operations/operation.ts'
 import type { Schema } from '../../../shared/operations/schema.ts'
 import { operationOf, type OperationName } from '../../../shared/operations/table.ts'
 import { ShapeError } from '../../../shared/protocol/resp/shape.ts'
+import { problemIn } from '../../../shared/protocol/texts-library.ts'
 import { withRemedies } from '../../api/remedies.ts'
 import { prepareOperations, runOperation } from '../../api/run.ts'
 import { sleep, systemClock } from '../../base/clock.ts'
@@ -91,12 +92,12 @@ async function publish({ channel, payload, ...options }: Fields, link: Link): Pr
   return result
 }
 
-/** Names an invalid argument as the command line does. The message of a `badArgument` begins with that name. */
+/** Names an invalid argument as the command line does. */
 function renamed(error: BackendError, { names }: Invocation): BackendError {
   const { code, argument = '', message } = error
   const name = names.get(argument)
   if (code !== 'BADREQUEST' || name === undefined) return error
-  return badArgument(name, message.slice(argument.length + 1))
+  return badArgument(name, problemIn(message, argument))
 }
 
 /** A token's `iat` is rounded down, so one that is minted within the second of a cutoff would be revoked too. */

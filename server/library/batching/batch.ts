@@ -1,5 +1,6 @@
 import type { ErrorFields } from '../../../shared/operations/error.ts'
 import { operationOf, type ResultOf } from '../../../shared/operations/table.ts'
+import { withoutBatchIndex } from '../../../shared/protocol/texts-library.ts'
 import type { Failure } from '../outcome.ts'
 import { errorOf } from '../requests/call-error.ts'
 import type { Call, Encoded } from '../requests/sender.ts'
@@ -162,7 +163,7 @@ function errorAt(
   at: number,
 ): ErrorFields | undefined {
   if (errors) return errors[at] ?? undefined
-  const own = message.replace(/^messages\[\d+]: /, '')
+  const own = withoutBatchIndex(message)
   if (receivers?.indexOf(null) === at) return { code, message: own, retry }
   return retry ? { code: 'TRYAGAIN', message: `its batch failed: ${own}`, retry } : undefined
 }

@@ -4,6 +4,7 @@ import { checkIds, checkMessage } from '../../../shared/operations/publish.ts'
 import type { ResultOf } from '../../../shared/operations/table.ts'
 import { checkCall } from '../checks.ts'
 import { monotonicMs } from '../../../shared/base/clock.ts'
+import { withBatchIndex, withoutBatchIndex } from '../../../shared/protocol/texts-library.ts'
 import { bytesInRequest, RequestSize } from './request-size.ts'
 
 type Fields = Record<string, unknown>
@@ -82,7 +83,7 @@ function failureOf(
 ): BackendError {
   const cause = failures.reduce((first, each) => (each.code === 'UNKNOWN' ? each : first))
   const { code, retry } = cause
-  const message = `messages[${counts.indexOf(null)}]: ${cause.message.replace(/messages\[\d+]: /, '')}`
+  const message = withBatchIndex(counts.indexOf(null), withoutBatchIndex(cause.message))
   const receivers = messages.map((_, at) => counts[at] ?? null)
   const mayDuplicate =
     retry && messages.some((each, at) => receivers[at] !== null && !('id' in each))

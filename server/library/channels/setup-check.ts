@@ -5,6 +5,7 @@ import { hookMatcher } from '../../../shared/protocol/hook/pattern.ts'
 import { BackendError } from '../../../shared/operations/error.ts'
 import type { OperationMethods } from '../../../shared/operations/methods.ts'
 import { monotonicMs } from '../../../shared/base/clock.ts'
+import { isChannelDenied } from '../../../shared/protocol/texts-library.ts'
 import { PROBE_USER } from '../large-tokens.ts'
 import type { TokenMethod } from '../token.ts'
 import { sampleOf, type Family } from './family.ts'
@@ -104,7 +105,7 @@ async function findProblems(
     const channel = sampleOf(family)
     const reading = await outcomeOf(methods.history(channel, { count: 1 }))
     // Nothing reports a missing rule of a denied channel, and it would take a second deploy to find out.
-    const isDenied = reading?.code === 'NOPERM' && reading.message.includes('access a channel')
+    const isDenied = reading && isChannelDenied(`${reading.code} ${reading.message}`)
     const rule = history.get(family)
     if (rule && (isDenied || reading?.code === 'NOHISTORY')) lines.push(`history ${rule.join(' ')}`)
     if (family.presence) {
