@@ -24,9 +24,6 @@ const NO_API =
   'set "http-api yes" or use the admin listener, check the path of the URL, and upgrade a server that has no backend API'
 const WRONG_HOST = 'a proxy denies the request, or the host name is not in admin-hosts'
 
-/** Ends the message of a proxy's 413. */
-export const PROXY_SIZE_LIMIT = 'the request exceeds the size limit of a proxy'
-
 /** The Retry-After of these codes spreads the reconnects of browsers, and is longer than the default timeout. */
 const ADMISSION_ERRORS = ['TOOFAST', 'NOROOM']
 
@@ -37,7 +34,7 @@ const STATUSES: Readonly<Record<number, readonly [code: string, cause: string]>>
   403: ['BADRESPONSE', WRONG_HOST],
   404: ['NOAPI', NO_API],
   405: ['NOAPI', NO_API],
-  413: ['BADRESPONSE', PROXY_SIZE_LIMIT],
+  413: ['BADRESPONSE', 'the request exceeds the size limit of a proxy'],
   421: ['BADRESPONSE', WRONG_HOST],
 }
 
@@ -80,7 +77,12 @@ export async function outcomeOf(
   const [code, cause] = explain(status)
   const message = `${url} answered with HTTP status ${status}: ${cause}`
   const retry = code === 'UNREACHABLE'
-  return { ...facts, isSpoiled, isRejection: !facts.mayHaveRun, error: { code, message, retry } }
+  return {
+    ...facts,
+    isSpoiled,
+    isRejection: !facts.mayHaveRun,
+    error: { code, message, retry, httpStatus: status },
+  }
 }
 
 function isResult(body: JsonObject, fields: readonly string[], count: number | undefined): boolean {

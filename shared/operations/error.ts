@@ -22,8 +22,8 @@ export const ERROR = object(CAUSE, {
   errors: list('For a batch: the error of each message, or null.', orNull(object(CAUSE))),
 })
 
-/** The fields of {@link ERROR}. */
-export type ErrorFields = ValueOf<typeof ERROR>
+/** The fields of {@link ERROR}, and one that the backend library adds. */
+export type ErrorFields = ValueOf<typeof ERROR> & { httpStatus?: number }
 
 /** A failed operation. Decide by `code`, never by the message. */
 export class BackendError extends Error implements ErrorCause {
@@ -42,6 +42,8 @@ export class BackendError extends Error implements ErrorCause {
   declare readonly position?: string
   /** For a batch: each message's receiver count, or null if it failed. */
   declare readonly receivers?: (number | null)[]
+  /** The status of a response that does not come from the backend API, such as a proxy's. */
+  declare readonly httpStatus?: number
   readonly #fields: ErrorFields
 
   constructor(fields: ErrorFields, options?: { readonly cause?: unknown }) {

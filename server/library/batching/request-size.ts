@@ -1,7 +1,6 @@
 import { utf8Length } from '../../../shared/base/bytes.ts'
 import type { ErrorFields } from '../../../shared/operations/error.ts'
 import { MAX_BATCH_MESSAGES } from '../../../shared/protocol/retry-window.ts'
-import { PROXY_SIZE_LIMIT } from '../outcome.ts'
 
 /** The default of `http-max-payload`, less the JSON around the messages. */
 const MAX_BYTES = 65_536 - '{"messages":[]}'.length
@@ -21,9 +20,8 @@ export class RequestSize {
   }
 
   /** Learns from the failure of a request with several messages. @returns Whether it was too large. */
-  shrinkAfter({ code, message }: ErrorFields, bytes: number): boolean {
-    const isTooLarge =
-      code === 'TOOLARGE' || (code === 'BADRESPONSE' && message.endsWith(PROXY_SIZE_LIMIT))
+  shrinkAfter({ code, httpStatus }: ErrorFields, bytes: number): boolean {
+    const isTooLarge = code === 'TOOLARGE' || (code === 'BADRESPONSE' && httpStatus === 413)
     if (isTooLarge) this.#maxBytes = Math.min(this.#maxBytes, bytes / 2)
     return isTooLarge
   }
