@@ -69,7 +69,7 @@ export async function sendAttempt(connection: Connection, attempt: Attempt): Pro
   end()
   signal?.removeEventListener('abort', end)
   signal?.throwIfAborted()
-  const outcome = ending ?? timeoutFailure(url)
+  const outcome = ending ?? timeoutFailure(url, connection.timeoutOption)
   return isHedged && 'error' in outcome ? { ...outcome, isHedged, mayHaveRun: true } : outcome
 }
 

@@ -145,10 +145,8 @@ export function networkFailure(url: string, error: unknown): Failure {
   }
 }
 
-/** Describes a request that was given up. */
-export function timeoutFailure(url: string): Failure {
-  return {
-    error: { code: 'TIMEOUT', message: `${url} did not answer in time (timeoutMs)`, retry: true },
-    mayHaveRun: true,
-  }
+/** Describes a request that was given up. @param option The setting that raises the limit. */
+export function timeoutFailure(url: string, option: string | undefined): Failure {
+  const message = `${url} did not answer in time${option ? ` (${option})` : ''}`
+  return { error: { code: 'TIMEOUT', message, retry: true }, mayHaveRun: true }
 }

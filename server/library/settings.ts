@@ -1,6 +1,7 @@
 import { utf8ByteString } from '../../shared/base/bytes.ts'
 import { HOOK_SECRET_RULE, hookKeysOf } from '../../shared/protocol/hook/secret.ts'
 import { optionNames } from '../../shared/base/options.ts'
+import { BackendError } from '../../shared/operations/error.ts'
 import { badSetting, checkOptions, type OptionKinds } from './checks.ts'
 import type { SigningSettings } from './token.ts'
 
@@ -71,6 +72,8 @@ export interface Connection {
   readonly urls: readonly string[]
   readonly authorization: string
   readonly timeoutMs: number
+  /** The name of that limit in errors, if the user can set it. */
+  readonly timeoutOption: string | undefined
   readonly concurrency: number
   readonly autoBatch: boolean
   readonly fetch: NonNullable<BackendOptions['fetch']>
@@ -104,6 +107,7 @@ export function connectionOf(options: BackendOptions): Connection {
     urls,
     authorization: `Basic ${btoa(utf8ByteString(`${username}:${password}`))}`,
     timeoutMs: options.timeoutMs ?? DEFAULT_TIMEOUT_MS,
+    timeoutOption: 'timeoutMs',
     concurrency: options.concurrency ?? DEFAULT_CONCURRENCY,
     autoBatch: options.autoBatch ?? true,
     fetch: options.fetch ?? ((url, init) => fetch(url, init)),
@@ -167,10 +171,10 @@ function variable({ env }: BackendOptions, name: string): string | undefined {
   const value = withoutLineEnds(found)
   // Otherwise only the browsers' failed logins would show a secret that was pasted wrongly.
   if (/^\s|\s$|^(["']).*\1$/s.test(value)) {
-    throw badSetting(
-      name,
-      'has quotes or white space around it. Remove them, or pass the value as an option if they belong to it',
-    )
+    // The cause is for the command line, which has no options.
+    const cause = badSetting(name, 'has quotes or white space around it. Remove them')
+    const message = `${cause.message}, or pass the value as an option if they belong to it`
+    throw new BackendError({ ...cause.toJSON(), message }, { cause })
   }
   return value || undefined
 }

@@ -3,7 +3,7 @@ import { Transport } from '../../library/transport.ts'
 import { normalized } from '../../../shared/operations/normalize.ts'
 import { operationOf, type OperationName, type ResultOf } from '../../../shared/operations/table.ts'
 import { TIMEOUT_MS } from './connection.ts'
-import { rethrowForShell, type Login } from './credentials.ts'
+import type { Login } from './credentials.ts'
 
 type Fields = Record<string, unknown>
 
@@ -18,7 +18,13 @@ export function invoke<Name extends OperationName>(
   name: Name,
   input: Fields,
 ): Promise<ResultOf<Name>> {
-  return new Transport(connectionOf({ ...api, timeoutMs: TIMEOUT_MS }))
-    .invoke(name, normalized(operationOf(name).input, input) as Fields, {})
-    .catch(rethrowForShell) as Promise<ResultOf<Name>>
+  const connection = {
+    ...connectionOf({ ...api, timeoutMs: TIMEOUT_MS }),
+    timeoutOption: undefined,
+  }
+  return new Transport(connection).invoke(
+    name,
+    normalized(operationOf(name).input, input) as Fields,
+    {},
+  ) as Promise<ResultOf<Name>>
 }

@@ -69,12 +69,10 @@ export function tokenSource(
   return () => createBackend().token(subject, { subscribe }).catch(rethrowForShell)
 }
 
-/** Rewords an error of `respcast/backend`, which names options that a command line does not have. */
-export function rethrowForShell(error: unknown): never {
-  if (!(error instanceof BackendError)) throw error
-  const message = error.message
-    .replace(/ \(timeoutMs\)$|, or pass the value as an option.*/, '')
-    .replace(/^cannot mint token:/, 'cannot mint a token with RESPCAST_JWT_SECRET:')
+/** The message of `respcast/backend` is for a program. The cause has only the problem. */
+function rethrowForShell(error: unknown): never {
+  if (!(error instanceof BackendError && error.cause instanceof Error)) throw error
+  const message = `cannot mint a token with RESPCAST_JWT_SECRET: ${error.cause.message}`
   throw new BackendError({ ...error.toJSON(), message })
 }
 
