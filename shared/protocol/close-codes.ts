@@ -7,7 +7,7 @@ import { utf8Length } from '../base/bytes.ts'
  * - `new-token`: asks for a fresh token first; without a way to get one it stops.
  * - `stop`: reconnecting would end the same way.
  */
-type CloseAction = 'reconnect' | 'new-token' | 'stop'
+export type CloseAction = 'reconnect' | 'new-token' | 'stop'
 
 /** One reason why a WebSocket is closed. */
 interface CloseCode {

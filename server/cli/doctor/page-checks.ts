@@ -36,7 +36,7 @@ interface Session extends Page {
   readonly token: string
 }
 
-/** The remedies for a failed upgrade. The first match applies. */
+/** The remedies for a failed upgrade, by the text of ws. The first match applies. */
 const UPGRADE_REMEDIES: readonly (readonly [cause: RegExp, remedy: string])[] = [
   [
     /response: 426/,
@@ -80,12 +80,12 @@ async function checkUpgrade(url: string, origin?: string): Promise<Finding> {
   connection.close()
   if (!(reply instanceof BackendError))
     return ok(origin ? `${origin} is allowed` : `${url} answers`)
-  if (origin && reply.message.includes('response: 403')) {
+  const { socketError = '' } = connection
+  if (origin && socketError.includes('response: 403')) {
     const remedy = `Add ${origin} to the server's ws-allowed-origins (RESPCAST_ORIGINS with --platform).`
     return failed(`${origin} is not allowed`, remedy)
   }
-  const [, remedy = CHECK_PROXY] =
-    UPGRADE_REMEDIES.find(([cause]) => cause.test(reply.message)) ?? []
+  const [, remedy = CHECK_PROXY] = UPGRADE_REMEDIES.find(([cause]) => cause.test(socketError)) ?? []
   return failed(reply.message, remedy)
 }
 
@@ -105,16 +105,23 @@ async function inSession(
     const reply = await call(connection, 'HELLO', '3').catch(caught)
     if (!(reply instanceof BackendError)) return await check(session, channel)
     const verdict = await denialOf(session, channel)
-    const cause = verdict?.rule ?? errorText(reply)
-    // The fix of `explain` does not name this command's variables.
-    const fix = /signature|issuer|audience/.test(cause) ? undefined : verdict?.fix
-    const advice = verdict || /WRONGPASS|\(4401 /.test(cause) ? TOKEN_ADVICE : SEE_LOG
-    return failed(`a page cannot log in: ${cause}`, fix ?? advice)
+    const isRejected =
+      verdict || reply.code === 'WRONGPASS' || connection.closeAction === 'new-token'
+    return failed(
+      `a page cannot log in: ${verdict?.rule ?? errorText(reply)}`,
+      isRejected ? tokenRemedy(verdict) : SEE_LOG,
+    )
   } catch (error) {
     return failed(errorText(caught(error)), SEE_LOG)
   } finally {
     connection.close()
   }
+}
+
+/** The fix of `explain` does not name this command's variables, which are the likely cause if the token was not verified. */
+function tokenRemedy(verdict: Awaited<ReturnType<typeof denialOf>>): string {
+  if (!verdict?.fix) return TOKEN_ADVICE
+  return verdict.isVerified ? verdict.fix : `${TOKEN_ADVICE} If they do, ${verdict.fix}.`
 }
 
 async function checkRoundTrip({ api, connection }: Session, channel: string): Promise<Finding> {
@@ -156,7 +163,7 @@ async function checkChannel(session: Session, channel: string): Promise<Finding>
 /** Undefined if `explain` cannot run, or finds no reason. */
 async function denialOf({ api, token }: Session, channel: string) {
   const result = api && (await invoke(api, 'explain', { token, channel }).catch(caught))
-  return result instanceof BackendError
-    ? undefined
-    : result?.verdicts.find(({ allowed }) => !allowed)
+  if (result === undefined || result instanceof BackendError) return undefined
+  const verdict = result.verdicts.find(({ allowed }) => !allowed)
+  return verdict && { ...verdict, isVerified: result.user !== null }
 }

@@ -1,5 +1,6 @@
 import { BackendError, unknownOutcome } from '../../../shared/operations/error.ts'
 import { accepted, type Link } from '../../../shared/operations/operation.ts'
+import type { CloseAction } from '../../../shared/protocol/close-codes.ts'
 import { encodeCommand, type CommandArgument } from '../../../shared/protocol/resp/command.ts'
 import { RespReader } from '../../../shared/protocol/resp/reader.ts'
 import { textOf } from '../../../shared/protocol/resp/shape.ts'
@@ -30,6 +31,10 @@ export interface ConnectionOptions {
 /** A RESP2 connection or WebSocket that opens and logs in at its first command, so that invalid arguments never reach the network. */
 export class Connection implements Link {
   user: string | undefined
+  /** The error of the socket: a code of Node.js or else a text of ws. */
+  socketError: string | undefined
+  /** What a page would do, once the WebSocket has closed. */
+  closeAction: CloseAction | undefined
   readonly #findTarget: () => Target | WebSocketTarget
   readonly #options: ConnectionOptions
   // A server can have more channels than the default allows in one reply.
@@ -102,7 +107,12 @@ export class Connection implements Link {
         this.#socket?.pause()
         this.#wake()
       },
-      end: (cause) => this.close(cause),
+      end: (cause, action) => {
+        if (this.#failure !== undefined) return
+        if (action) this.closeAction = action
+        else this.socketError = cause
+        this.close(cause)
+      },
     }
     if ('url' in target) {
       this.#isWebSocket = true

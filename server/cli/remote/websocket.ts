@@ -1,5 +1,5 @@
 import { WebSocket } from 'ws'
-import { parseCloseReason } from '../../../shared/protocol/close-codes.ts'
+import { classifyClose, parseCloseReason } from '../../../shared/protocol/close-codes.ts'
 import { offerSubprotocols } from '../../../shared/protocol/subprotocol.ts'
 import type { Wire, WireListener } from './wire.ts'
 
@@ -22,9 +22,10 @@ export function openWebSocket(
   const socket = new WebSocket(url, offerSubprotocols(token), { origin })
   socket.on('open', open).on('message', data)
   socket.on('error', ({ code, message }: NodeJS.ErrnoException) => end(code ?? message))
-  socket.on('close', (code, reason) =>
-    end(`${code} ${parseCloseReason(reason.toString())?.text || 'connection closed'}`),
-  )
+  socket.on('close', (code, reason) => {
+    const { name, text } = parseCloseReason(reason.toString()) ?? {}
+    end(`${code} ${text || 'connection closed'}`, classifyClose(code, name).action)
+  })
   return {
     write: (bytes) => socket.send(bytes),
     pause: () => socket.pause(),

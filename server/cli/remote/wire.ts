@@ -1,3 +1,4 @@
+import type { CloseAction } from '../../../shared/protocol/close-codes.ts'
 import { openSocket } from '../../upstream/socket.ts'
 import type { Target } from './target.ts'
 
@@ -13,7 +14,8 @@ export interface Wire {
 export interface WireListener {
   readonly open: () => void
   readonly data: (chunk: Buffer) => void
-  readonly end: (cause?: string) => void
+  /** @param action What a page does after this close of a WebSocket. */
+  readonly end: (cause?: string, action?: CloseAction) => void
 }
 
 /** Begins to connect. */
