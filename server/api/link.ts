@@ -48,6 +48,10 @@ export class CallerLink implements Link {
     return this.#settings && channelVariableOf(this.#settings, this.user)
   }
 
+  get maxTokenBytes(): number | undefined {
+    return this.#settings?.memory('jwt-max-token-size')
+  }
+
   async send(command: readonly CommandArgument[]): Promise<RespValue> {
     this.#unanswered++
     const reply = await this.#start(command)

@@ -86,6 +86,7 @@ export const explain = operation({
       sessions: integer(
         "The user's sessions on all gateways; 0 if not connected. Absent for a token.",
       ),
+      maxTokenBytes: integer("The server's jwt-max-token-size. Present for a token, over HTTP."),
     },
   ),
   example: { user: '42', channel: 'room:7' },
@@ -105,6 +106,7 @@ export const explain = operation({
       ...(name === '' ? { user: null, subject: null } : namesOf(name)),
       allowed: verdicts.length === 0 ? null : verdicts.some(({ allowed }) => allowed),
       ...count,
+      ...(ofToken && link.maxTokenBytes && { maxTokenBytes: link.maxTokenBytes }),
       verdicts,
       revocations:
         name === ''

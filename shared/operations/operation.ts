@@ -15,6 +15,8 @@ export interface Link {
   readonly user?: string | undefined
   /** The environment variable with that user's channels. */
   readonly channelVariable?: string | undefined
+  /** The server's `jwt-max-token-size`, for a caller over HTTP. */
+  readonly maxTokenBytes?: number | undefined
   /** Set within the server. See {@link forEach}. */
   readonly forEach?:
     | (<T>(items: Iterable<T>, visit: (item: T) => void) => Promise<void>)

@@ -6,10 +6,12 @@ import { BackendError } from '../../../shared/operations/error.ts'
 import type { OperationMethods } from '../../../shared/operations/methods.ts'
 import { monotonicMs } from '../../../shared/base/clock.ts'
 import { isChannelDenied } from '../../../shared/protocol/texts-library.ts'
-import { PROBE_USER } from '../large-tokens.ts'
 import type { TokenMethod } from '../token.ts'
 import { sampleOf, type Family } from './family.ts'
 import { historyRules } from './rules.ts'
+
+/** The subject of tokens that only ask the server a question. */
+export const PROBE_USER = 'respcast-setup-check'
 
 /** The wait for another check, after a server did not answer. */
 const RETRY_MS = 60_000

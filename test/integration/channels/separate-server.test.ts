@@ -104,6 +104,7 @@ test('a gateway on a platform validates through the hook of an Express applicati
 test.each([
   ['has the limit of init', (text) => text, 200],
   ['has the default limit', (text) => text.replace('jwt-max-token-size 32kb', ''), 66],
+  ['has a limit in between', (text) => text.replace('size 32kb', 'size 16kb'), 136],
 ])('tokens fit a server that %s', async (_name, edit, count) => {
   printedLines()
   const { route, url } = await start(['--presence', 'user:*'], (path) =>
