@@ -12,27 +12,39 @@ test.each([
 })
 
 test.each([
-  ['problemIn', ['for is required', 'for'], 'is required'],
-  ['withoutBatchIndex', ['messages[12]: denied'], 'denied'],
-  ['withoutBatchIndex', ['unknown: messages[0]: lost'], 'unknown: lost'],
-  ['isTooLargeBeforeLogin', ['ERR Protocol error: unauthenticated multibulk length'], true],
-  ['isTooLargeBeforeLogin', ['ERR Protocol error: unauthenticated bulk length'], true],
-  ['isTooLargeBeforeLogin', ['NOHISTORY no rule for unauthenticated'], false],
-  ['isChannelDenied', ['NOPERM No permissions to access a channel: "a". To allow it'], true],
-  ['isChannelDenied', ["NOPERM User channel has no permissions to run the 'xtrim' command"], false],
-  ['isCommandDenied', ["NOPERM User ann has no permissions to run the 'xtrim' command"], true],
-  ['isCommandDenied', ["NOPERM this user has no permissions to run the 'publish' command"], true],
-  ['isCommandDenied', ['NOPERM No permissions to access a channel'], false],
+  [texts.problemIn, ['for is required', 'for'], 'is required'],
+  [texts.withoutBatchIndex, ['messages[12]: denied'], 'denied'],
+  [texts.withoutBatchIndex, ['unknown: messages[0]: lost'], 'unknown: lost'],
+  [texts.isTooLargeBeforeLogin, ['ERR Protocol error: unauthenticated multibulk length'], true],
+  [texts.isTooLargeBeforeLogin, ['ERR Protocol error: unauthenticated bulk length'], true],
+  [texts.isTooLargeBeforeLogin, ['NOHISTORY no rule for unauthenticated'], false],
+  [texts.isChannelDenied, ['NOPERM No permissions to access a channel: "a". To allow it'], true],
   [
-    'isCutOff',
+    texts.isChannelDenied,
+    ["NOPERM User channel has no permissions to run the 'xtrim' command"],
+    false,
+  ],
+  [texts.isCommandDenied, ["NOPERM User ann has no permissions to run the 'xtrim' command"], true],
+  [
+    texts.isCommandDenied,
+    ["NOPERM this user has no permissions to run the 'publish' command"],
+    true,
+  ],
+  [texts.isCommandDenied, ['NOPERM No permissions to access a channel'], false],
+  [
+    texts.isCutOff,
     [
       'TRYAGAIN this gateway is disconnected from the upstream and rejects logins until revocations are synced',
     ],
     true,
   ],
-  ['isCutOff', ['TRYAGAIN issuer keys are temporarily unavailable'], false],
-  ['isUpstreamProblem', ['upstream: this gateway is still syncing users and revocations'], true],
-  ['isUpstreamProblem', ['no keys for issuer default: not loaded yet'], false],
-])('%s reads %j of a released server', (reader, args, result) => {
-  expect(texts[reader](...args)).toBe(result)
+  [texts.isCutOff, ['TRYAGAIN issuer keys are temporarily unavailable'], false],
+  [
+    texts.isUpstreamProblem,
+    ['upstream: this gateway is still syncing users and revocations'],
+    true,
+  ],
+  [texts.isUpstreamProblem, ['no keys for issuer default: not loaded yet'], false],
+])('%o reads %j of a released server', (reader, args, result) => {
+  expect(reader(...args)).toBe(result)
 })
