@@ -1,7 +1,7 @@
 import type { ErrorCause } from '../protocol/error-cause.ts'
 import { errorPrefix } from '../protocol/error-prefix.ts'
 import { isTemporaryError } from '../protocol/temporary-error.ts'
-import { argumentText } from '../protocol/texts-library.ts'
+import { argumentText } from '../protocol/texts.ts'
 import { boolean, integer, list, object, orNull, string, type ValueOf } from './schema.ts'
 
 const CAUSE = {

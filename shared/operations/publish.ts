@@ -6,11 +6,10 @@ import {
   utf8ByteString,
   utf8Length,
 } from '../base/bytes.ts'
-import { withBatchIndex } from '../protocol/texts-library.ts'
+import { withBatchIndex, isNotPublished } from '../protocol/texts.ts'
 import type { CommandArgument } from '../protocol/resp/command.ts'
 import { isError, type RespValue } from '../protocol/resp/types.ts'
 import { MAX_BATCH_MESSAGES, MAX_ID_BYTES } from '../protocol/retry-window.ts'
-import { isNotPublished } from '../protocol/texts.ts'
 import { errorPrefix } from '../protocol/error-prefix.ts'
 import {
   BackendError,

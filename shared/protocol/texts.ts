@@ -29,6 +29,28 @@ export function isUnknownOutcome(line: string): boolean {
   return /^(TRYAGAIN|ERR) (unknown whether|internal|HTTP [^4])/.test(line)
 }
 
+// Operations
+
+/** The message of an invalid argument. @param problem Continues a sentence that begins with the argument's name. */
+export function argumentText(argument: string, problem: string): string {
+  return `${argument} ${problem}`
+}
+
+/** Reads the problem of {@link argumentText}. */
+export function problemIn(message: string, argument: string): string {
+  return message.slice(argument.length + 1)
+}
+
+/** The message of a failed batch, with the index of its first failed message. */
+export function withBatchIndex(at: number, cause: string): string {
+  return `messages[${at}]: ${cause}`
+}
+
+/** Undoes {@link withBatchIndex}, also after the words of an unknown outcome. */
+export function withoutBatchIndex(message: string): string {
+  return message.replace(/messages\[\d+]: /, '')
+}
+
 // Limits
 
 /** The reply and the close text of `ws-max-connections-per-user`. */
@@ -46,6 +68,11 @@ export const TOO_MANY_UNAUTHENTICATED = 'too many unauthenticated connections'
 /** Redis' protocol error for a command that is too large before the login. */
 export function tooLargeBeforeLogin(part: 'multibulk' | 'bulk'): string {
   return `unauthenticated ${part} length`
+}
+
+/** Recognizes Redis' protocol error for a command that is too large before the login. */
+export function isTooLargeBeforeLogin(line: string): boolean {
+  return /^ERR Protocol error: unauthenticated (multi)?bulk length/.test(line)
 }
 
 /** Recognizes the replies of connection limits, which have no code of their own. */
@@ -71,9 +98,19 @@ export function isTooManyNames(line: string): boolean {
 /** Redis' reply, which names neither the channel nor the user. */
 export const CHANNEL_DENIED = 'NOPERM No permissions to access a channel'
 
+/** Recognizes {@link CHANNEL_DENIED}, which a cause or advice may follow. */
+export function isChannelDenied(line: string): boolean {
+  return line.startsWith(CHANNEL_DENIED)
+}
+
 /** Redis' reply to a command that a user may not run. */
 export function commandDenied(user: string, command: string): `NOPERM ${string}` {
   return `NOPERM User ${user} has no permissions to run the '${command}' command`
+}
+
+/** Recognizes the denial of a command, in the words of any version of Redis. */
+export function isCommandDenied(line: string): boolean {
+  return /^NOPERM .* has no permissions to run /.test(line)
 }
 
 /** Reads the user of {@link commandDenied}. */
@@ -154,6 +191,16 @@ export const LEASE_EXPIRED = 'its lease has expired'
 /** The reply of a gateway that has fenced itself. */
 export function cutOff(rejected: 'logins' | 'requests'): `TRYAGAIN ${string}` {
   return `TRYAGAIN this gateway is disconnected from the upstream and rejects ${rejected} until revocations are synced`
+}
+
+/** Recognizes the reply of a gateway that has fenced itself. */
+export function isCutOff(line: string): boolean {
+  return line.startsWith('TRYAGAIN this gateway is disconnected from the upstream')
+}
+
+/** Picks the health problems of the upstream, history and presence for 0.4.0, which does not list them apart. */
+export function isUpstreamProblem(text: string): boolean {
+  return /upstream|^history|^presence/.test(text)
 }
 
 /** The reply to a committed revocation that some gateways have not confirmed or stored. */

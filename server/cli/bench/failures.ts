@@ -3,7 +3,7 @@ import {
   isCommandDenied,
   TOO_MANY_CONNECTIONS,
   TOO_MANY_UNAUTHENTICATED,
-} from '../../../shared/protocol/texts-library.ts'
+} from '../../../shared/protocol/texts.ts'
 
 /** An error that ends the run. */
 export function failure(code: string, message: string): BackendError {

@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto'
 import { errorPrefix } from '../../../shared/protocol/error-prefix.ts'
 import { isError } from '../../../shared/protocol/resp/types.ts'
-import { isChannelDenied } from '../../../shared/protocol/texts-library.ts'
+import { isChannelDenied } from '../../../shared/protocol/texts.ts'
 import { HistoryRules } from '../../history/rules.ts'
 import { nodeText } from '../../upstream/node.ts'
 import { readPasswordFile } from '../../upstream/settings.ts'

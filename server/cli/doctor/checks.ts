@@ -1,5 +1,5 @@
 import { BackendError } from '../../../shared/operations/error.ts'
-import { isCutOff } from '../../../shared/protocol/texts-library.ts'
+import { isCutOff } from '../../../shared/protocol/texts.ts'
 import { invoke, type Api } from '../remote/api.ts'
 import { noLogin, passwordAdvice, type Login } from '../remote/credentials.ts'
 import { ADMIN_PATH, webSocketUrlOf, type Remote } from '../remote/url.ts'

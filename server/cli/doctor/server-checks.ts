@@ -1,7 +1,7 @@
 // The checks of what the server reports about itself and its caller.
 
 import { BackendError } from '../../../shared/operations/error.ts'
-import { isUpstreamProblem } from '../../../shared/protocol/texts-library.ts'
+import { isUpstreamProblem } from '../../../shared/protocol/texts.ts'
 import { isPrivate } from '../../base/addresses.ts'
 import type { Facts } from '../../http/api/facts.ts'
 import { remedyOf } from '../../upstream/replies.ts'

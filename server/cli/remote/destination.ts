@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { BackendError } from '../../../shared/operations/error.ts'
-import { isTooLargeBeforeLogin } from '../../../shared/protocol/texts-library.ts'
+import { isTooLargeBeforeLogin } from '../../../shared/protocol/texts.ts'
 import { findTextMistake } from '../../base/text-mistakes.ts'
 import { CONFIGURATION } from '../starter/init.ts'
 import type { Api } from './api.ts'

@@ -1,6 +1,6 @@
 import type { ErrorFields } from '../../../shared/operations/error.ts'
 import { operationOf, type ResultOf } from '../../../shared/operations/table.ts'
-import { withoutBatchIndex } from '../../../shared/protocol/texts-library.ts'
+import { withoutBatchIndex } from '../../../shared/protocol/texts.ts'
 import type { Failure } from '../outcome.ts'
 import { errorOf } from '../requests/call-error.ts'
 import type { Call, Encoded } from '../requests/sender.ts'

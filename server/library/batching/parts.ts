@@ -4,7 +4,7 @@ import { checkIds, checkMessage } from '../../../shared/operations/publish.ts'
 import type { ResultOf } from '../../../shared/operations/table.ts'
 import { checkCall } from '../checks.ts'
 import { monotonicMs } from '../../../shared/base/clock.ts'
-import { withBatchIndex, withoutBatchIndex } from '../../../shared/protocol/texts-library.ts'
+import { withBatchIndex, withoutBatchIndex } from '../../../shared/protocol/texts.ts'
 import { bytesInRequest, RequestSize } from './request-size.ts'
 
 type Fields = Record<string, unknown>

@@ -74,11 +74,14 @@ test.each<[reader: string, actual: unknown, released: unknown]>([
     ['ERR No such client', 'ERR No such client ID'],
   ],
   ['the command line omits an option', texts.SYNTAX_ERROR, 'ERR syntax error'],
+  ['the command line names a flag', texts.argumentText('for', 'is required'), 'for is required'],
+  ['backends split a failed batch', texts.withBatchIndex(3, 'denied'), 'messages[3]: denied'],
   ['clients detect a missing command', texts.unknownCommandText('X'), "unknown command 'X'"],
 ])('a text is fixed because %s', (_, actual, released) => {
   expect(actual).toEqual(released)
 })
 
+const problemOfFor = (message: string) => texts.problemIn(message, 'for')
 const lacksPosition = (line: string) => texts.isUnknownCommand(line, 'XPOSITION')
 
 test.each<[read: (line: string) => unknown, line: string, result: unknown]>([
@@ -96,6 +99,24 @@ test.each<[read: (line: string) => unknown, line: string, result: unknown]>([
   [texts.revocationTextIn, withDenialCause(CHANNEL_DENIED, 'Muted: spam'), 'Muted: spam'],
   [texts.revocationTextIn, withDenialCause(CHANNEL_DENIED, texts.roleHint('x')), undefined],
   [texts.parseGap, texts.gapLine('a b', '7-1'), { channel: 'a b', position: '7-1' }],
+  [problemOfFor, texts.argumentText('for', 'is required'), 'is required'],
+  [texts.withoutBatchIndex, texts.withBatchIndex(12, 'denied'), 'denied'],
+  [texts.withoutBatchIndex, `unknown: ${texts.withBatchIndex(0, 'lost')}`, 'unknown: lost'],
+  [
+    texts.isTooLargeBeforeLogin,
+    `ERR Protocol error: ${texts.tooLargeBeforeLogin('multibulk')}`,
+    true,
+  ],
+  [texts.isTooLargeBeforeLogin, 'NOHISTORY no rule for unauthenticated', false],
+  [texts.isChannelDenied, withDenialCause(CHANNEL_DENIED, 'Muted'), true],
+  [texts.isChannelDenied, texts.commandDenied('channel', 'xtrim'), false],
+  [texts.isCommandDenied, texts.commandDenied('ann', 'xtrim'), true],
+  [texts.isCommandDenied, "NOPERM this user has no permissions to run the 'publish' command", true],
+  [texts.isCommandDenied, CHANNEL_DENIED, false],
+  [texts.isCutOff, texts.cutOff('logins'), true],
+  [texts.isCutOff, 'TRYAGAIN issuer keys are temporarily unavailable', false],
+  [texts.isUpstreamProblem, 'upstream: this gateway is still syncing users and revocations', true],
+  [texts.isUpstreamProblem, 'no keys for issuer default: not loaded yet', false],
   [texts.isNoSuchClient, texts.NO_SUCH_CLIENT_ID, true],
   [lacksPosition, `ERR ${texts.unknownCommandText('xposition')}`, true],
   [lacksPosition, 'ERR unknown command `XPOSITION`, with args beginning with: ', true],
