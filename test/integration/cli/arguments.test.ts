@@ -12,16 +12,33 @@ test.each([[['a.conf', '--check']], [['serve', 'a.conf', '--check']]])(
   },
 )
 
-test('a file named serve is a configuration file', async () => {
-  const { ended } = respcast(open, ['serve'], { cwd: folderWith({ serve: 'nonsense 1\n' }) })
-  expect((await ended).errors).toContain("serve:1: nonsense ...: unknown directive 'nonsense'")
-})
+const READ = "nonsense ...: unknown directive 'nonsense'"
 
-test('an unknown command is named', async () => {
-  expect(await respcast(open, ['start']).ended).toMatchObject({
-    code: 1,
-    errors: expect.stringContaining("'start' is not a command"),
-  })
+// No line starts a server: each file is invalid.
+test.each([
+  ['serve', 'serve', 1, `serve:1: ${READ}`],
+  ['serve a.conf', 'a.conf', 1, READ],
+  ['audit', 'audit', 1, READ],
+  ['audit --json', 'audit', 1, READ],
+  ['upstream-user --port 1', 'upstream-user', 1, READ],
+  ['publish news', 'publish', 2, 'missing message'],
+  ['token', 'token', 2, 'Usage: respcast token'],
+  ['version', 'version', 0, 'respcast '],
+  ['start', 'a.conf', 1, "'start' is not a command"],
+  ['check', 'a.conf', 1, 'Use respcast --check'],
+  ['Version', 'a.conf', 1, 'Version'],
+  ['a.conf --check --version --help', 'a.conf', 0, 'Respcast: '],
+  ['a.conf --check --version', 'a.conf', 0, 'respcast '],
+  ['serve --help', 'a.conf', 0, 'Respcast: '],
+  ['ban --help', 'ban', 0, 'Usage: respcast ban'],
+  ['a.conf -h', 'a.conf', 1, 'only one configuration file'],
+])('respcast %s, next to the file %s, exits with %i', async (line, file, code, text) => {
+  const cwd = folderWith({ [file]: 'nonsense 1\n' })
+  const outcome = await respcast(open, line.split(' '), { cwd }).ended
+  expect([outcome.code, code === 0 ? outcome.output : outcome.errors]).toEqual([
+    code,
+    expect.stringContaining(text),
+  ])
 })
 
 test('respcast serve warns about a value at startup', { tags: 'posix' }, async () => {

@@ -54,6 +54,17 @@ test.each([
     { channel: 'a', payload: 'a.conf' },
     { argv: ['--bind=-::1', '--timeout=1'] },
   ],
+  [
+    'publish a "" --id 1 --id=2 --json --json --PORT 1 --port 2',
+    { channel: 'a', payload: '', id: '2' },
+    { argv: ['--PORT=1', '--port=2'] },
+  ],
+  [
+    'ban 42 --reason -a-b --port 1 --port=2',
+    { user: '42', reason: '-a-b' },
+    { argv: ['--port=1', '--port=2'] },
+  ],
+  ['ban --reason= 42', { user: '42', reason: '' }, {}],
   ['publish news -', { channel: 'news', payload: '-' }, { piped: 'payload' }],
   ['publish news -- -', { channel: 'news', payload: '-' }, {}],
   ['publish -- -news --port', { channel: '-news', payload: '--port' }, {}],
