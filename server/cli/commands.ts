@@ -22,14 +22,14 @@ async function loadCommand(name: string): Promise<Command | undefined> {
     case 'help':
     case '--help':
     case '-h': {
-      const { HELP } = await import('./help.ts')
+      const { HELP } = await import('./syntax/help.ts')
       return {
         usage: HELP,
         run: async ([topic = 'help']) => print((await loadCommand(topic))?.usage ?? HELP),
       }
     }
     case 'man': {
-      const { USAGE, manPage } = await import('./man-page.ts')
+      const { USAGE, manPage } = await import('./syntax/man-page.ts')
       return { usage: USAGE, run: () => print(manPage()) }
     }
     case '--check': {
@@ -42,7 +42,7 @@ async function loadCommand(name: string): Promise<Command | undefined> {
       return { usage: USAGE, run: init }
     }
     case 'completion': {
-      const { USAGE, completion } = await import('./completions.ts')
+      const { USAGE, completion } = await import('./syntax/completions.ts')
       return { usage: USAGE, run: completion }
     }
     case 'token': {

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { describe, expect, test } from 'vitest'
-import { completion, SHELLS } from '../../../server/cli/completions.ts'
+import { completion, SHELLS } from '../../../server/cli/syntax/completions.ts'
 import { folderWith } from '../../support/folder.ts'
 import { runHere } from '../../support/process.ts'
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { completion, SHELLS } from '../../../server/cli/completions.ts'
-import { runHere } from '../../support/process.ts'
+import { completion, SHELLS } from '../../../../server/cli/syntax/completions.ts'
+import { runHere } from '../../../support/process.ts'
 
 const scriptFor = async (shell: string): Promise<string> =>
   (await runHere('/', () => Promise.resolve(completion([shell])))).output

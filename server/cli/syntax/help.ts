@@ -1,5 +1,5 @@
-import { REMOTE_COMMANDS } from './remote/syntax.ts'
-import { synopsisOf } from './remote/usage.ts'
+import { REMOTE_COMMANDS } from '../remote/syntax.ts'
+import { synopsisOf } from '../remote/usage.ts'
 
 /** First words of the command line other than {@link REMOTE_COMMANDS}, with a line of help each. */
 export const COMMANDS: readonly (readonly [name: string, text: string])[] = [

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import { completion } from '../../../server/cli/completions.ts'
-import { COMMON_FLAGS, HELP } from '../../../server/cli/help.ts'
-import { manPage } from '../../../server/cli/man-page.ts'
-import { loadConfig } from '../../../server/config/load.ts'
-import { runHere } from '../../support/process.ts'
+import { completion } from '../../../../server/cli/syntax/completions.ts'
+import { COMMON_FLAGS, HELP } from '../../../../server/cli/syntax/help.ts'
+import { manPage } from '../../../../server/cli/syntax/man-page.ts'
+import { loadConfig } from '../../../../server/config/load.ts'
+import { runHere } from '../../../support/process.ts'
 
 test('each common flag is valid with its example, and is in the help, the manual page and the completions', async () => {
   const cwd = process.cwd()

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { manPage } from '../../../server/cli/man-page.ts'
-import { DIRECTIVES } from '../../../server/config/directives.ts'
+import { manPage } from '../../../../server/cli/syntax/man-page.ts'
+import { DIRECTIVES } from '../../../../server/config/directives.ts'
 
 const page = manPage()
 

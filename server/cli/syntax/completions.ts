@@ -1,13 +1,13 @@
-import { DIRECTIVES, takesEffect } from '../config/directives.ts'
+import { DIRECTIVES, takesEffect } from '../../config/directives.ts'
 import { COMMANDS, COMMON_FLAGS } from './help.ts'
-import { INIT_FLAGS } from './starter/options.ts'
-import { MINT_FLAGS } from './token/mint-flags.ts'
+import { INIT_FLAGS } from '../starter/options.ts'
+import { MINT_FLAGS } from '../token/mint-flags.ts'
 import {
   CONNECTION_DIRECTIVES,
   REMOTE_COMMANDS,
   SHARED_FLAGS,
   type Syntax,
-} from './remote/syntax.ts'
+} from '../remote/syntax.ts'
 
 /** Shells that {@link completion} knows. */
 export const SHELLS = ['bash', 'zsh', 'fish'] as const

@@ -1,9 +1,9 @@
-import { SECTIONS, takesEffect } from '../config/directives.ts'
-import type { Spec } from '../config/spec.ts'
-import { RESPCAST_VERSION } from '../base/version.ts'
+import { SECTIONS, takesEffect } from '../../config/directives.ts'
+import type { Spec } from '../../config/spec.ts'
+import { RESPCAST_VERSION } from '../../base/version.ts'
 import { COMMANDS, COMMON_FLAGS, EXAMPLES } from './help.ts'
-import { REMOTE_COMMANDS, SHARED_FLAGS, type Flag } from './remote/syntax.ts'
-import { CONNECTING, flagText, synopsisOf } from './remote/usage.ts'
+import { REMOTE_COMMANDS, SHARED_FLAGS, type Flag } from '../remote/syntax.ts'
+import { CONNECTING, flagText, synopsisOf } from '../remote/usage.ts'
 
 /** The text of `--help`. */
 export const USAGE = `Usage: respcast man
