@@ -7,16 +7,9 @@ import { readConfig, withOfflineCore } from './configuration.ts'
 import { CLOSED_TO_BROWSERS, isClosedToBrowsers } from './browsers.ts'
 import { openingsOf, thisMachine, type Opening } from './openings.ts'
 import { reportingAllMistakes } from './startup/mistakes.ts'
+import { parse } from './syntax/parse.ts'
+import { CHECK } from './syntax/table.ts'
 import { checkWrittenFiles } from './written-files.ts'
-
-/** The text of `--help`. */
-export const USAGE = `Usage: respcast --check [--strict] [file] [--directive value ...]
-
-Validates a configuration and prints security warnings, without starting a server. --strict treats warnings as errors.
-`
-
-/** Makes warnings faults. */
-const STRICT = '--strict'
 
 /** A configuration with which a server would start. */
 interface Checked {
@@ -70,18 +63,16 @@ function inspect(config: Config, createsDir: boolean): Promise<Checked> {
  * @throws RespcastError As {@link checkConfiguration}.
  */
 export async function check(args: readonly string[]): Promise<number> {
+  const { flags, argv } = parse(CHECK, args)
   let warnings = 0
   const warn = ({ directive, text, isDeprecation }: ValueWarning): void => {
     if (!isDeprecation) warnings++
     process.stderr.write(`warning: ${directive}: ${text}\n`)
   }
-  const { openings, upstream, isWithoutBrowsers } = await checkConfiguration(
-    args.filter((arg) => arg !== STRICT),
-    warn,
-  )
+  const { openings, upstream, isWithoutBrowsers } = await checkConfiguration(argv, warn)
   for (const opening of openings) warn(opening)
-  if (warnings > 0 && args.includes(STRICT)) {
-    process.stderr.write(`respcast: warnings treated as errors (${STRICT}): ${warnings}\n`)
+  if (warnings > 0 && flags['--strict']) {
+    process.stderr.write(`respcast: warnings treated as errors (--strict): ${warnings}\n`)
     return 1
   }
   process.stdout.write('The configuration is valid.\n')

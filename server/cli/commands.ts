@@ -1,82 +1,48 @@
+import { BackendError } from '../../shared/operations/error.ts'
 import { sleep } from '../base/clock.ts'
-import { hasSwitch } from './flags.ts'
+import { findSyntax } from './remote/syntax.ts'
+import { helpOf, usageHint } from './syntax/help.ts'
+import { hasSwitch, misuse } from './syntax/parse.ts'
+import { findCommand, SERVE, type LOCAL_COMMANDS } from './syntax/table.ts'
+import { linesText } from './terminal.ts'
 
-/** A command other than the server. */
-interface Command {
-  /** The answer to `--help`. */
-  readonly usage: string
-  /** @returns The exit code. */
-  run(args: readonly string[]): number | Promise<number>
+type LocalName = Exclude<(typeof LOCAL_COMMANDS)[number]['name'], 'serve'>
+
+/** The function of each command, which returns the exit code. Each loads its code when it runs. */
+const RUN: Record<LocalName, (args: readonly string[]) => number | Promise<number>> = {
+  init: async (args) => (await import('./starter/init.ts')).init(args),
+  '--check': async (args) => (await import('./check.ts')).check(args),
+  'upstream-user': async (args) => (await import('./upstream-user.ts')).upstreamUser(args),
+  healthcheck: async (args) => (await import('./healthcheck.ts')).healthcheck(args),
+  token: ([word]) => {
+    throw misuse(word === undefined ? 'missing subcommand' : 'unknown subcommand')
+  },
+  'token mint': async (args) => (await import('./token/token.ts')).mint(args),
+  'token verify': async (args) => (await import('./token/token.ts')).verify(args),
+  'token explain': async (args) => (await import('./token/token.ts')).explain(args),
+  help: (args) => print(helpOf(findCommand(args))),
+  man: async () => print((await import('./syntax/man-page.ts')).manPage()),
+  completion: async ([shell]) => print((await import('./syntax/completions.ts')).scriptFor(shell)),
+  version: async () => print(`respcast ${(await import('../base/version.ts')).RESPCAST_VERSION}\n`),
 }
 
-/** Loads only the command with this name. */
-async function loadCommand(name: string): Promise<Command | undefined> {
-  switch (name) {
-    case 'version':
-    case '--version':
-    case '-v': {
-      const { RESPCAST_VERSION } = await import('../base/version.ts')
-      const usage = 'Usage: respcast version\n\nPrints the version.\n'
-      return { usage, run: () => print(`respcast ${RESPCAST_VERSION}\n`) }
-    }
-    case 'help':
-    case '--help':
-    case '-h': {
-      const { HELP } = await import('./syntax/help.ts')
-      return {
-        usage: HELP,
-        run: async ([topic = 'help']) => print((await loadCommand(topic))?.usage ?? HELP),
-      }
-    }
-    case 'man': {
-      const { USAGE, manPage } = await import('./syntax/man-page.ts')
-      return { usage: USAGE, run: () => print(manPage()) }
-    }
-    case '--check': {
-      const { USAGE, check } = await import('./check.ts')
-      return { usage: USAGE, run: check }
-    }
-    case 'init': {
-      const { USAGE } = await import('./starter/options.ts')
-      const { init } = await import('./starter/init.ts')
-      return { usage: USAGE, run: init }
-    }
-    case 'completion': {
-      const { USAGE, completion } = await import('./syntax/completions.ts')
-      return { usage: USAGE, run: completion }
-    }
-    case 'token': {
-      const { USAGE, tokenCommand } = await import('./token/token.ts')
-      return { usage: USAGE, run: tokenCommand }
-    }
-    case 'healthcheck': {
-      const { USAGE, healthcheck } = await import('./healthcheck.ts')
-      return { usage: USAGE, run: healthcheck }
-    }
-    case 'upstream-user': {
-      const { USAGE, upstreamUser } = await import('./upstream-user.ts')
-      return { usage: USAGE, run: upstreamUser }
-    }
-    default: {
-      const syntax = (await import('./remote/syntax.ts')).findSyntax(name)
-      if (syntax === undefined) return undefined
-      const usage = (await import('./remote/usage.ts')).usageOf(syntax)
-      return {
-        usage,
-        run: async (args) => (await import('./remote/run.ts')).runRemote(syntax, args),
-      }
-    }
+/** Runs `<command> [argument ...]`. @returns The exit code, or undefined if the line names no command but the server. */
+export async function runCommand(line: readonly string[]): Promise<number | undefined> {
+  const command = findCommand(line)
+  if (command === undefined || command === SERVE) return undefined
+  const { name } = command
+  const args = line.slice(name.split(' ').length)
+  if (hasSwitch(args, '--help') || (args.length === 1 && args[0] === '-h'))
+    return print(helpOf(command))
+  const remote = findSyntax(name)
+  if (remote) return (await import('./remote/run.ts')).runRemote(remote, args)
+  try {
+    return await RUN[name as LocalName](args)
+  } catch (error) {
+    if (!(error instanceof BackendError && error.code === 'BADREQUEST')) throw error
+    process.stderr.write(linesText([`respcast ${name}: ${error.message}`, ...usageHint(command)]))
+    return 2
   }
-}
-
-/** Runs `<command> [argument ...]`. @returns The exit code, or undefined if there is no such command. */
-export async function runCommand([name = '', ...args]: readonly string[]): Promise<
-  number | undefined
-> {
-  const command = await loadCommand(name)
-  if (command === undefined) return undefined
-  const asksForHelp = hasSwitch(args, '--help') || (args.length === 1 && args[0] === '-h')
-  return asksForHelp ? print(command.usage) : command.run(args)
 }
 
 /** Runs {@link runCommand} and waits until its output is written, because `process.exit` drops what a pipe has not taken. */

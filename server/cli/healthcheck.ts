@@ -7,15 +7,8 @@ import { loadConfig } from '../config/load.ts'
 import { Config } from '../config/store.ts'
 import { adminPorts } from '../config/workers.ts'
 import { localHost } from './local-server.ts'
-
-/** The text of `--help`. */
-export const USAGE = `Usage: respcast healthcheck [file] [--healthz] [--directive value ...]
-
-Asks a running server whether it is ready, at the admin-bind and admin-port of its configuration. Exits with 0 if it is,
-with 1 if not, and with 2 if the admin listener is disabled. With --platform it asks the public port.
-
-  --healthz  Fail only before the server is first ready, and while it drains. Use it where a failure causes a restart.
-`
+import { parse } from './syntax/parse.ts'
+import { HEALTHCHECK } from './syntax/table.ts'
 
 /** Time for the answer, in ms. */
 const TIMEOUT_MS = 3_000
@@ -27,8 +20,8 @@ const TIMEOUT_MS = 3_000
  * @returns The exit code: 0 if it is.
  */
 export async function healthcheck(args: readonly string[]): Promise<number> {
-  const argv = args.filter((arg) => arg !== '--healthz')
-  const path = args.includes('--healthz') ? '/healthz' : '/readyz'
+  const { flags, argv } = parse(HEALTHCHECK, args)
+  const path = flags['--healthz'] ? '/healthz' : '/readyz'
   const config = new Config(loadConfig({ argv, env: process.env, cwd: process.cwd() }))
   const isPublic = config.boolean('platform') && config.integer('admin-port') === 0
   const ports = isPublic ? [config.integer('http-port')] : adminPorts(config)

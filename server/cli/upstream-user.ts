@@ -8,14 +8,8 @@ import { quoteWord } from '../../shared/base/words.ts'
 import { parseUpstream } from '../upstream/address.ts'
 import { COMMANDS, CONTROL_COMMANDS, PUBSUB_COMMANDS } from '../upstream/requirements.ts'
 import { upstreamCredentials } from '../upstream/settings.ts'
-
-/** The text of `--help`. */
-export const USAGE = `Usage: respcast upstream-user [file] [--directive value ...]
-
-Prints the ACL SETUSER command for the gateways' user in Redis or Valkey, with exactly the commands that the configuration needs.
-If the configuration has upstream-user and its password, the command has that password's hash, and is safe to repeat.
-Otherwise it has a new random password. Nothing is changed or contacted.
-`
+import { parse } from './syntax/parse.ts'
+import { UPSTREAM_USER } from './syntax/table.ts'
 
 const CLUSTER_COMMANDS = 'cluster|slots cluster|info cluster|links asking'
 
@@ -52,7 +46,8 @@ function passwordRule(settings: Settings): string {
 }
 
 /** `respcast upstream-user [file] [--directive value ...]`. @returns The exit code. */
-export function upstreamUser(argv: readonly string[]): number {
+export function upstreamUser(args: readonly string[]): number {
+  const { argv } = parse(UPSTREAM_USER, args)
   const config = new Config(loadConfig({ argv, env: process.env, cwd: process.cwd() }))
   const user = quoteWord(config.text('upstream-user') || 'gateways')
   const line = ['ACL SETUSER', user, 'on', passwordRule(config), ...upstreamRules(config)].join(' ')

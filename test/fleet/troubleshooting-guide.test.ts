@@ -5,9 +5,7 @@ import { text } from 'node:stream/consumers'
 import { describe, expect, it, vi } from 'vitest'
 import { systemClock, type Clock } from '../../server/base/clock.ts'
 import { logTo } from '../../server/base/log.ts'
-import { healthcheck } from '../../server/cli/healthcheck.ts'
 import { init } from '../../server/cli/starter/init.ts'
-import { tokenCommand } from '../../server/cli/token/token.ts'
 import { loadConfig } from '../../server/config/load.ts'
 import { Config } from '../../server/config/store.ts'
 import { Gateway } from '../../server/gateway.ts'
@@ -18,7 +16,7 @@ import { FakeClock } from '../support/core/fake-clock.ts'
 import { folderWith } from '../support/folder.ts'
 import { freePort } from '../support/network/free-port.ts'
 import { opener } from '../support/wire/opened.ts'
-import { ROOT, runHere } from '../support/process.ts'
+import { commandHere, ROOT, runHere } from '../support/process.ts'
 import { UPSTREAM, UPSTREAM_CLI } from '../support/programs/programs.ts'
 import { startRedisServer } from '../support/upstream/redis-servers.ts'
 import { connectWebSocket, type WebSocketOptions } from '../support/wire/resp-client.ts'
@@ -146,9 +144,9 @@ class Project {
     const words = diagnostic.replace('<token>', this.token).split(' ')
     if (words[0] === 'curl') return this.#curl(diagnostic)
     if (words[0] !== 'npx') return this.admin(...words)
-    const command = { token: tokenCommand, healthcheck }[words[2] ?? '']
-    if (command === undefined) throw new Error(`unknown diagnostic: ${diagnostic}`)
-    const { output, errors } = await runHere(this.dir, () => command(words.slice(3)))
+    if (words[2] !== 'token' && words[2] !== 'healthcheck')
+      throw new Error(`unknown diagnostic: ${diagnostic}`)
+    const { output, errors } = await commandHere(words.slice(2), this.dir)
     return output + errors
   }
 

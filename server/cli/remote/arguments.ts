@@ -1,16 +1,8 @@
-import { parseArgs } from 'node:util'
-import { BackendError, badArgument } from '../../../shared/operations/error.ts'
+import { badArgument } from '../../../shared/operations/error.ts'
 import { findDirective } from '../../config/directives.ts'
 import { withoutUnits } from '../../config/durations.ts'
-import {
-  CONNECTION_DIRECTIVES,
-  DURATION,
-  SHARED_FLAGS,
-  takesPairs,
-  type Flag,
-  type Parameter,
-  type Syntax,
-} from './syntax.ts'
+import { misuse, parse, type Word } from '../syntax/parse.ts'
+import { DURATION, takesPairs, type Parameter, type Syntax } from './syntax.ts'
 
 /** A parsed command line. The operation's schema has not checked it yet. */
 export interface Invocation {
@@ -26,12 +18,6 @@ export interface Invocation {
   readonly argv: readonly string[]
 }
 
-interface Word {
-  readonly text: string
-  /** It follows `--`. */
-  readonly isLiteral?: boolean
-}
-
 /**
  * Reads `<operand ...> [file]`, with flags anywhere before `--`.
  *
@@ -42,17 +28,19 @@ export function readArguments(
   args: readonly string[],
   isFile: (path: string) => boolean,
 ): Invocation {
-  const { words, flags, directives } = sortArguments(syntax, args)
+  const parsed = parse(syntax, args, syntax.operation === 'publish' ? isAnyDirective : undefined)
+  const textOf = (flag: string): string | undefined => parsed.flags[flag]?.toString()
+  const words = [...parsed.words]
   const file = takeFile(syntax, words, isFile)
   const given = assignOperands(syntax, words)
-  for (const flag of syntax.flags) {
-    const text = flags.get(flag.name)
+  for (const flag of syntax.named) {
+    const text = textOf(flag.name)
     if (text === undefined) continue
     const other = given.find(([{ key }]) => key === flag.key)
     if (other) throw badArgument(flag.name, `cannot be combined with ${other[0].name}`)
     given.push([flag, [{ text }]])
   }
-  const [user, passwordFile] = [flags.get('--user'), flags.get('--password-file')]
+  const [user, passwordFile] = [textOf('--user'), textOf('--password-file')]
   if (user !== undefined && passwordFile === undefined) {
     throw badArgument('--user', 'requires --password-file: it names the ACL user that logs in')
   }
@@ -63,67 +51,21 @@ export function readArguments(
     input: Object.fromEntries(given.map(([each, values]) => [each.key, valueOf(each, values)])),
     names: new Map(given.map(([{ key, name }]) => [key, name])),
     piped: piped?.[0].key,
-    url: flags.get('--url'),
+    url: textOf('--url'),
     user,
     passwordFile,
-    argv: [...file, ...directives],
+    argv: [...file, ...parsed.argv],
   }
 }
 
-function sortArguments(
-  syntax: Syntax,
-  args: readonly string[],
-): { words: Word[]; flags: Map<string, string>; directives: string[] } {
-  const known: readonly Flag[] = [...syntax.flags, ...SHARED_FLAGS]
-  const isSwitch = (arg: string): boolean =>
-    known.some(({ name, value }) => name === arg && value === undefined)
-  const options = Object.fromEntries(
-    args
-      .filter((arg) => arg.startsWith('--') && !isSwitch(arg))
-      .map((arg) => [arg.slice(2), { type: 'string' } as const]),
-  )
-  // Strict mode would reject values such as the -::1 of bind.
-  const { tokens } = parseArgs({ args: [...args], options, strict: false, tokens: true })
-  // For compatibility, publish takes repeated flags and every directive. The configuration reports unknown ones.
-  const isPublish = syntax.operation === 'publish'
-  const words: Word[] = []
-  const flags = new Map<string, string>()
-  const directives: string[] = []
-  let isLiteral = false
-  for (const token of tokens) {
-    if (token.kind === 'option-terminator') isLiteral = true
-    if (token.kind === 'positional') words.push({ text: token.value, isLiteral })
-    if (token.kind !== 'option') continue
-    const { name, rawName, inlineValue } = token
-    const value = inlineValue || !token.value?.startsWith('--') ? token.value : undefined
-    const isOwn = known.some((flag) => flag.name === rawName)
-    const isDirective = isPublish
-      ? findDirective(name) !== undefined || (value !== undefined && !inlineValue)
-      : CONNECTION_DIRECTIVES.some((each) => each === name)
-    if (!rawName.startsWith('--') || !(isOwn || isDirective))
-      throw unknownOption(args[token.index] ?? '', known)
-    if (isSwitch(rawName) !== (value === undefined)) {
-      throw badArgument(rawName, value === undefined ? 'requires a value' : 'takes no value')
-    }
-    if (flags.has(rawName) && !isPublish) throw badArgument(rawName, 'is given twice')
-    if (isOwn) flags.set(rawName, value ?? '')
-    else directives.push(`${rawName}=${value}`)
-  }
-  return { words, flags, directives }
-}
-
-function unknownOption(arg: string, known: readonly Flag[]): BackendError {
-  // The part after = may be a password.
-  const shown = arg.replace(/=.*/s, '=...')
-  const names = known.map(({ name }) => name).join(', ')
-  return misuse(
-    `unknown option '${shown}'. Use ${names} or --port, and put -- before a message or name that starts with a dash.`,
-  )
+/** For compatibility, publish takes every directive. The configuration reports unknown ones. */
+function isAnyDirective(name: string, hasWord: boolean): boolean {
+  return hasWord || findDirective(name) !== undefined
 }
 
 /** Removes the configuration file from the end of the words. */
 function takeFile(
-  { operation, operands }: Syntax,
+  { operation, positional: operands }: Syntax,
   words: Word[],
   isFile: (path: string) => boolean,
 ): string[] {
@@ -148,7 +90,10 @@ function takeFile(
 }
 
 /** Optional operands get only the words that the required ones leave. */
-function assignOperands({ operands }: Syntax, words: readonly Word[]): [Parameter, Word[]][] {
+function assignOperands(
+  { positional: operands }: Syntax,
+  words: readonly Word[],
+): [Parameter, Word[]][] {
   const required = operands.filter(({ isRequired }) => isRequired)
   const missing = required.slice(words.length).map(({ name }) => name)
   if (missing.length > 0) throw misuse(`missing ${missing.join(' and ')}`)
@@ -185,8 +130,4 @@ function secondsOf(flag: string, text: string): number {
   const seconds = withoutUnits('seconds', text)
   if (/^[1-9]\d*$/.test(seconds)) return Number(seconds)
   throw badArgument(flag, 'must be a duration in whole seconds, such as 90s, 10m, 1h or 7d')
-}
-
-function misuse(message: string): BackendError {
-  return new BackendError({ code: 'BADREQUEST', message, retry: false })
 }

@@ -2,8 +2,9 @@ import { resolve } from 'node:path'
 import { BackendError } from '../../../shared/operations/error.ts'
 import { ShapeError } from '../../../shared/protocol/resp/shape.ts'
 import { RespcastError } from '../../base/errors.ts'
-import { hasSwitch } from '../flags.ts'
 import { isFile } from '../server-arguments.ts'
+import { usageHint } from '../syntax/help.ts'
+import { hasSwitch } from '../syntax/parse.ts'
 import { jsonText, linesText } from '../terminal.ts'
 import { readArguments, type Invocation } from './arguments.ts'
 import { NoResponse } from './connection.ts'
@@ -12,7 +13,6 @@ import { inputOf, perform } from './perform.ts'
 import { atIntendedServer } from './same-server.ts'
 import type { Syntax } from './syntax.ts'
 import { tail } from './tail.ts'
-import { usageLine } from './usage.ts'
 
 /**
  * Runs a command against a running server.
@@ -46,7 +46,7 @@ export async function runRemote(syntax: Syntax, args: readonly string[]): Promis
     const alternative = destination?.alternative ?? []
     const isMisuse = code === 'BADREQUEST' && advice === undefined
     if (isJson) process.stdout.write(jsonText({ error }))
-    else if (isMisuse) report(message, '', usageLine(syntax), `See respcast ${syntax.name} --help.`)
+    else if (isMisuse) report(message, ...usageHint(syntax))
     else if (advice === undefined || error instanceof NoResponse) report(message, ...alternative)
     else report(`${code} ${message}`, ...advice, ...alternative)
     return isMisuse ? 2 : 1

@@ -11,15 +11,7 @@ import {
 import type { DirectiveName } from '../../config/directives.ts'
 import { BENCH } from '../bench/options.ts'
 import { DOCTOR } from '../doctor/options.ts'
-
-/** A flag, as help shows it. */
-export interface Flag {
-  /** With its dashes. */
-  readonly name: string
-  /** A placeholder for its value. A switch has none. */
-  readonly value?: string | undefined
-  readonly text: string
-}
+import type { Command, Flag, Operand } from '../syntax/command.ts'
 
 /** An operation's argument, as a flag or by position. */
 export interface Parameter extends Flag {
@@ -31,13 +23,13 @@ export interface Parameter extends Flag {
   readonly readsInput: boolean
 }
 
-/** The arguments of a command. */
-export interface Syntax extends Pick<Operation, 'summary' | 'example'> {
-  /** In kebab case. */
-  readonly name: string
+/** The row of a command for a running server. */
+export interface Syntax extends Command, Pick<Operation, 'example'> {
   readonly operation: OperationName | 'tail' | 'bench' | 'doctor'
-  readonly operands: readonly Parameter[]
-  readonly flags: readonly Parameter[]
+  /** The operation's arguments among the operands. */
+  readonly positional: readonly Parameter[]
+  /** The operation's arguments among the flags. */
+  readonly named: readonly Parameter[]
 }
 
 /** The placeholder of a flag that takes seconds, or a number with a unit. */
@@ -56,6 +48,7 @@ export const SHARED_FLAGS: readonly Flag[] = [
     name: '--password-file',
     value: '<path>',
     text: 'Read the password from this file instead of requirepass or the environment.',
+    completes: 'files',
   },
 ]
 
@@ -71,6 +64,50 @@ export const CONNECTION_DIRECTIVES: readonly DirectiveName[] = [
   'requirepass',
   'include',
 ]
+
+const AT_URL = `At a URL, the login is RESPCAST_USERNAME (backend by default) with RESPCAST_PASSWORD. If the URL ends in /admin, it is
+  admin with RESPCAST_ADMIN_PASSWORD. tail and doctor mint their tokens with RESPCAST_JWT_SECRET.`
+
+/** Help on what these commands have in common. */
+export const CONNECTING: readonly string[] = [
+  'Put -- before an argument that starts with a dash.',
+  AT_URL,
+  `A file, --bind, --port or --tls-port overrides RESPCAST_URL, and selects RESP. So does a RESPCAST_URL that names the server of this
+  folder.`,
+  `The RESP address comes from the configuration file, or from --bind and --port. TLS is used if port is 0 or you pass --tls-port. Without
+  a file, the command uses ./respcast.conf if it exists, and otherwise the development profile. Next to the file .respcast/dev-key it keeps
+  using that profile, unless you pass --password-file.`,
+]
+
+const FILE: Operand = { term: '[file]', text: "The server's configuration file." }
+
+const GROUP: Record<Syntax['operation'], NonNullable<Command['group']>> = {
+  publish: 'messages',
+  position: 'messages',
+  history: 'messages',
+  read: 'messages',
+  members: 'messages',
+  channels: 'messages',
+  tail: 'messages',
+  recheck: 'moderation',
+  recheckChannel: 'moderation',
+  signOut: 'moderation',
+  ban: 'moderation',
+  unban: 'moderation',
+  removeMember: 'moderation',
+  mute: 'moderation',
+  unmute: 'moderation',
+  closeChannel: 'moderation',
+  openChannel: 'moderation',
+  deleteMessage: 'moderation',
+  eraseHistory: 'moderation',
+  revocations: 'moderation',
+  undo: 'moderation',
+  audit: 'moderation',
+  explain: 'diagnostics',
+  bench: 'diagnostics',
+  doctor: 'diagnostics',
+}
 
 type Entry = Pick<Operation, 'summary' | 'input' | 'positional' | 'example'>
 
@@ -89,8 +126,7 @@ export const REMOTE_COMMANDS: readonly Syntax[] = [
   ...OPERATION_NAMES.map((name) => {
     // `--user` names the login.
     if (name === 'audit') return syntaxOf(name, { ...operationOf(name), positional: ['user'] })
-    const syntax = syntaxOf(name, operationOf(name))
-    return name === 'publish' ? forOneMessage(syntax) : syntax
+    return name === 'publish' ? publishSyntax() : syntaxOf(name, operationOf(name))
   }),
   syntaxOf('tail', TAIL),
   syntaxOf('bench', BENCH),
@@ -107,35 +143,45 @@ export function takesPairs({ schema }: Parameter): boolean {
   return schema.type === 'object'
 }
 
-function syntaxOf(
-  operation: Syntax['operation'],
-  { summary, example, input, positional }: Entry,
-): Syntax {
-  const { properties = {}, required = [] } = input
+function syntaxOf(operation: Syntax['operation'], entry: Entry): Syntax {
+  const { properties = {}, required = [] } = entry.input
   const parameterOf = (key: string): Parameter => {
     const schema = properties[key] ?? {}
     const readsInput = key === 'payload' || key === 'token'
+    const word = key === 'payload' ? 'message' : kebabCase(key)
     return {
       key,
       schema,
       readsInput,
-      name: `${positional.includes(key) ? '' : '--'}${kebabCase(key)}`,
+      name: entry.positional.includes(key) ? word : `--${word}`,
       value: key === 'duration' ? DURATION : placeholderOf(schema),
       text: `${schema.description}${readsInput ? ' Pass - to read standard input.' : ''}`,
+      completes: key.endsWith('File') ? 'files' : schema.enum,
       isRequired: required.includes(key),
     }
   }
-  const flags = Object.keys(properties)
-    .filter((key) => !positional.includes(key))
+  const name = kebabCase(operation)
+  const positional = entry.positional.map(parameterOf)
+  const named = Object.keys(properties)
+    .filter((key) => !entry.positional.includes(key))
     .map(parameterOf)
     .flatMap((flag) => (flag.key === 'seconds' ? [flag, withUnit(flag)] : [flag]))
+  const { summary, example } = entry
+  const isAtUrl = operation === 'doctor'
   return {
-    name: kebabCase(operation),
-    operation,
+    name,
+    aliases: [operation],
+    group: GROUP[operation],
     summary,
+    operands: [...positional.map(operandOf), ...(isAtUrl ? [] : [FILE])],
+    flags: [...named, ...SHARED_FLAGS],
+    directives: CONNECTION_DIRECTIVES,
+    notes: isAtUrl ? [AT_URL] : CONNECTING,
+    examples: [exampleOf({ name, positional, named, example })],
+    operation,
     example,
-    operands: positional.map(parameterOf),
-    flags,
+    positional,
+    named,
   }
 }
 
@@ -145,17 +191,41 @@ function withUnit(seconds: Parameter): Parameter {
 }
 
 /** A shell needs neither batches nor base64. */
-function forOneMessage(publish: Syntax): Syntax {
-  return {
+function publishSyntax(): Syntax {
+  const publish = operationOf('publish')
+  const { messages: _, b64payload: __, ...properties } = publish.input.properties ?? {}
+  const syntax = syntaxOf('publish', {
     ...publish,
     summary: 'Publishes a message, and prints the receiver count.',
-    operands: publish.operands.map((operand) => ({
-      ...operand,
-      name: operand.key === 'payload' ? 'message' : operand.name,
-      isRequired: true,
-    })),
-    flags: publish.flags.filter(({ key }) => key !== 'messages' && key !== 'b64payload'),
-  }
+    input: { ...publish.input, properties, required: publish.positional },
+  })
+  return { ...syntax, allows: ['repeats'] }
+}
+
+function operandOf(parameter: Parameter): Operand {
+  const { name, text, isRequired } = parameter
+  if (takesPairs(parameter)) return { term: '<channel>=<position>...', text }
+  return { term: isRequired ? `<${name}>` : `[${name}]`, text }
+}
+
+function exampleOf({
+  name,
+  positional,
+  named,
+  example,
+}: Pick<Syntax, 'name' | 'positional' | 'named' | 'example'>): string {
+  const wordsOf = (value: unknown): string[] =>
+    typeof value === 'object'
+      ? Object.entries(value ?? {}).map((pair) => pair.join('='))
+      : [`${value as string | number}`]
+  const byPosition = positional.flatMap(({ key }) => wordsOf(example[key] ?? null))
+  const byFlag = Object.entries(example).flatMap(([key, value]) => {
+    const flag = named.find((each) => each.key === key)
+    return flag ? [flag.name, ...(flag.value ? wordsOf(value) : [])] : []
+  })
+  return [name, ...byPosition, ...byFlag]
+    .map((word) => (/^[\w:=-]+$/.test(word) ? word : `'${word}'`))
+    .join(' ')
 }
 
 function placeholderOf(schema: JsonSchema): string | undefined {

@@ -7,9 +7,10 @@ import { ROLE, starterUsers } from '../../config/starter/users.ts'
 import { isCovered } from '../../config/warnings/glob-coverage.ts'
 import { SECRET_MODE } from '../../storage/files.ts'
 import { configurationText, HOOK_SECRET, SECRET, USERS } from './configuration.ts'
-import { readOptions, USAGE, type InitOptions } from './options.ts'
+import { readOptions, type InitOptions } from './options.ts'
 import { BACKEND_ENV, backendEnvText, platformEnvText, quoted, type Secrets } from './variables.ts'
-import { linesText } from '../terminal.ts'
+import { misuse, parse } from '../syntax/parse.ts'
+import { INIT } from '../syntax/table.ts'
 
 /** The name of the configuration file that `respcast init` writes. */
 export const CONFIGURATION = 'respcast.conf'
@@ -20,15 +21,13 @@ export const BACKEND_PASSWORD = 'backend-password'
 /**
  * `respcast init [folder] [flags]`.
  *
- * @returns The exit code: 0, or 2 for a command line that is not understood.
+ * @returns The exit code.
+ * @throws {BackendError} `BADREQUEST`
  * @throws RespcastError `ERR_DATA_DIR`: one of the files is there, or cannot be written. None is written then.
  */
 export function init(args: readonly string[]): number {
-  const options = readOptions(args)
-  if (typeof options === 'string') {
-    process.stderr.write(`${USAGE}\n${linesText([`respcast init: ${options}`])}`)
-    return 2
-  }
+  const options = readOptions(parse(INIT, args))
+  if (typeof options === 'string') throw misuse(options)
   const secrets: Secrets = {
     admin: randomBytes(12).toString('base64url'),
     backend: randomBytes(16).toString('hex'),

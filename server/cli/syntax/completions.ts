@@ -1,43 +1,10 @@
 import { DIRECTIVES, takesEffect } from '../../config/directives.ts'
-import { COMMANDS, COMMON_FLAGS } from './help.ts'
-import { INIT_FLAGS } from '../starter/options.ts'
-import { MINT_FLAGS } from '../token/mint-flags.ts'
-import {
-  CONNECTION_DIRECTIVES,
-  REMOTE_COMMANDS,
-  SHARED_FLAGS,
-  type Syntax,
-} from '../remote/syntax.ts'
+import type { Command } from './command.ts'
+import { misuse } from './parse.ts'
+import { COMMANDS, SERVE, SHELLS, subcommandsOf } from './table.ts'
 
-/** Shells that {@link completion} knows. */
-export const SHELLS = ['bash', 'zsh', 'fish'] as const
-
-const TOKEN_ACTIONS = ['mint', 'verify', 'explain']
-
-/** The text of `--help`. */
-export const USAGE = `Usage: respcast completion bash|zsh|fish
-
-  bash   respcast completion bash > /etc/bash_completion.d/respcast
-  zsh    respcast completion zsh > "\${fpath[1]}/_respcast"
-  fish   respcast completion fish > ~/.config/fish/completions/respcast.fish
-`
-
-/**
- * `respcast completion bash|zsh|fish`: prints a script.
- *
- * @returns The exit code: 0, or 2 for a shell that is not known.
- */
-export function completion([shell]: readonly string[]): number {
-  const text = shell === '--help' ? USAGE : scriptFor(shell)
-  if (text === undefined) {
-    process.stderr.write(USAGE)
-    return 2
-  }
-  process.stdout.write(text)
-  return 0
-}
-
-function scriptFor(shell: string | undefined): string | undefined {
+/** Returns the output of `respcast completion`. @throws {BackendError} `BADREQUEST` */
+export function scriptFor(shell: string | undefined): string {
   switch (shell) {
     case 'bash':
       return bash()
@@ -46,7 +13,7 @@ function scriptFor(shell: string | undefined): string | undefined {
     case 'fish':
       return fish()
     default:
-      return undefined
+      throw misuse(`the shell must be one of ${SHELLS.join(', ')}`)
   }
 }
 
@@ -55,61 +22,61 @@ type Candidate = readonly [word: string, text?: string]
 
 /** The candidates at one place of the command line. */
 interface Place {
-  /** Glob for the arguments before the cursor, each followed by a space. */
-  readonly after: string
+  /** Globs for the arguments before the cursor, each followed by a space. */
+  readonly after: readonly string[]
   readonly candidates: readonly Candidate[]
   readonly takesFiles: boolean
 }
 
 const bare = (words: readonly string[]): Candidate[] => words.map((word) => [word])
 
+const FIRST_WORDS = COMMANDS.filter(({ name }) => !name.includes(' ')).map(
+  ({ name, summary }): Candidate => [name, summary],
+)
+
 /** Directives that people set, as flags. */
 const DIRECTIVE_FLAGS = DIRECTIVES.filter(takesEffect).map(({ name }): Candidate => {
-  const common = COMMON_FLAGS.find(([flag]) => flag === `--${name}`)
-  return common ? [common[0], common[2]] : [`--${name}`]
+  const common = SERVE.flags.find((flag) => flag.name === `--${name}`)
+  return common ? [common.name, common.text] : [`--${name}`]
 })
 
-const ALL_COMMANDS = [
-  ...COMMANDS,
-  ...REMOTE_COMMANDS.map(({ name, summary }): Candidate => [name, summary]),
-]
-
-function placesOf({ name, flags }: Syntax): Place[] {
-  const choices = flags.flatMap((flag) =>
-    flag.schema.enum
-      ? [{ after: `${name} *${flag.name} `, candidates: bare(flag.schema.enum), takesFiles: false }]
-      : [],
-  )
+function placesOf(command: Command): Place[] {
+  const { name, operands, flags, directives = [] } = command
+  const place = (after: string[], candidates: readonly Candidate[], takesFiles = false): Place => ({
+    after: after.map((glob) => `${name} ${glob}`),
+    candidates,
+    takesFiles,
+  })
+  const subcommands = subcommandsOf(command).map((each): Candidate => [
+    each.name.slice(name.length + 1),
+    each.summary,
+  ])
+  if (subcommands.length > 0) return [place([''], subcommands)]
+  const words = operands[0]?.completes
+  if (words)
+    return [place([''], words === 'commands' ? FIRST_WORDS : bare(words)), place(['*'], [])]
+  const withValue = flags.filter(({ value, takesWords }) => value && !takesWords)
+  const free = withValue.filter(({ completes }) => !completes).map((flag) => `*${flag.name} `)
   const candidates = [
-    ...[...flags, ...SHARED_FLAGS].map((flag): Candidate => [flag.name, flag.text]),
-    ...bare([...CONNECTION_DIRECTIVES, 'help'].map((each) => `--${each}`)),
+    ...flags.map((flag): Candidate => [flag.name, flag.text]),
+    ...(directives === 'all' ? DIRECTIVE_FLAGS : bare(directives.map((each) => `--${each}`))),
+    ...bare(['--help']),
   ]
-  return [...choices, { after: `${name} *`, candidates, takesFiles: true }]
+  return [
+    ...withValue.flatMap(({ name: flag, completes }) => {
+      if (completes === 'files') return place([`*${flag} `], [], true)
+      return completes ? place([`*${flag} `], bare(completes)) : []
+    }),
+    ...(free.length > 0 ? [place(free, [])] : []),
+    place(['*'], candidates, operands.length > 0),
+  ]
 }
 
-/** The first place that matches counts, in every shell. */
+/** The first place that matches counts, in every shell. The last one is the server's. */
 const PLACES: readonly Place[] = [
-  {
-    after: '',
-    candidates: [...ALL_COMMANDS, ['--check', 'validate a configuration'], ...DIRECTIVE_FLAGS],
-    takesFiles: true,
-  },
-  { after: 'token ', candidates: bare(TOKEN_ACTIONS), takesFiles: false },
-  {
-    after: 'token mint *',
-    candidates: MINT_FLAGS.map(([flag, text]) => [flag.replace(/ .*/, ''), text]),
-    takesFiles: true,
-  },
-  ...REMOTE_COMMANDS.flatMap(placesOf),
-  { after: 'help ', candidates: ALL_COMMANDS, takesFiles: false },
-  { after: 'completion *', candidates: bare(SHELLS), takesFiles: false },
-  { after: 'init *', candidates: bare(INIT_FLAGS), takesFiles: true },
-  {
-    after: '--check *',
-    candidates: [['--strict', 'treat warnings as errors'], ...DIRECTIVE_FLAGS],
-    takesFiles: true,
-  },
-  { after: '*', candidates: DIRECTIVE_FLAGS, takesFiles: true },
+  { after: [''], candidates: [...FIRST_WORDS, ...DIRECTIVE_FLAGS], takesFiles: true },
+  ...COMMANDS.filter((command) => command !== SERVE).flatMap(placesOf),
+  { after: ['*'], candidates: DIRECTIVE_FLAGS, takesFiles: true },
 ]
 
 function quoted(text: string): string {
@@ -119,7 +86,7 @@ function quoted(text: string): string {
 /** Branches of a `case` of bash or zsh that set `list` and `files`. */
 function branches(show: (candidate: Candidate) => string): string {
   return PLACES.map(({ after, candidates, takesFiles }) => {
-    const pattern = after.split('*').map(quoted).join('*')
+    const pattern = after.map((glob) => glob.split('*').map(quoted).join('*')).join('|')
     return `    ${pattern}) files=${takesFiles} list=(${candidates.map(show).map(quoted).join(' ')}) ;;`
   }).join('\n')
 }
@@ -163,7 +130,9 @@ if [[ $zsh_eval_context[-1] == loadautofunc ]]; then _respcast "$@"; else compde
 }
 
 function fish(): string {
-  const cases = PLACES.map(({ after }, at) => `    case ${quoted(after)}; test $argv = ${at}`)
+  const cases = PLACES.map(
+    ({ after }, at) => `    case ${after.map(quoted).join(' ')}; test $argv = ${at}`,
+  )
   const rules = PLACES.flatMap(({ candidates, takesFiles }, at) => {
     const options = candidates.map(
       ([word, text = '']) =>

@@ -1,69 +1,120 @@
-import { REMOTE_COMMANDS } from '../remote/syntax.ts'
-import { synopsisOf } from '../remote/usage.ts'
+import { GROUPS, type Command, type Flag } from './command.ts'
+import { COMMANDS, EXAMPLES, SERVE, subcommandsOf } from './table.ts'
 
-/** First words of the command line other than {@link REMOTE_COMMANDS}, with a line of help each. */
-export const COMMANDS: readonly (readonly [name: string, text: string])[] = [
-  ['serve', 'start the server; the word is optional'],
-  ['init', 'create a starter configuration, signing secret and users'],
-  ['token', 'mint, verify and explain tokens'],
-  ['healthcheck', 'check whether a running server is ready'],
-  ['upstream-user', "print the ACL command for the gateways' user in Redis or Valkey"],
-  ['completion', 'print a shell completion script'],
-  ['man', 'print the manual page'],
-  ['help', 'print the usage, or that of a command'],
-  ['version', 'print the version'],
-]
+const COLUMNS = 80
 
-/** The directives that people set first, as flags with an example value. */
-export const COMMON_FLAGS: readonly (readonly [flag: string, example: string, text: string])[] = [
-  ['--port', '6380', 'RESP port for backends'],
-  ['--http-port', '8080', 'WebSocket and HTTP port for browsers'],
-  ['--admin-port', '8081', 'port of the console and /metrics'],
-  ['--http-bind', '0.0.0.0', 'addresses for browsers; loopback by default'],
-  ['--ws-allowed-origins', 'https://app.example', 'origins of the pages that may connect'],
-  ['--upstream', 'redis://127.0.0.1:6379', 'run in front of this Redis or Valkey'],
-  ['--workers', 'auto', 'use all cores; needs an upstream'],
-  ['--history', "'room:*'", 'keep messages, so that clients can resume'],
-  ['--presence', "'room:*'", 'track who is subscribed'],
-  ['--loglevel', 'verbose', 'log more, or less with warning'],
-]
+/** A longer term gets a line of its own. */
+const MAX_TERM_WIDTH = 24
 
-/** Whole command lines, each with its purpose. */
-export const EXAMPLES: readonly (readonly [command: string, text: string])[] = [
-  ['respcast --port 7000 --http-port 9000', 'Try it on other ports, without a configuration'],
-  ['respcast publish news hello', 'Publish a message, and print the receiver count'],
-  ['respcast ban 42 --for 1h', 'Disconnect a user, and reject their tokens for an hour'],
-  ['respcast init && respcast respcast.conf', 'Create a configuration, and start the server'],
-  [
-    'respcast token mint respcast.conf --sub 42 --role member --channel room:7',
-    'Mint a token for a browser',
-  ],
-  ['respcast token verify <token> respcast.conf', 'See what a token may do, or why it is rejected'],
-]
+/** A term, and its explanation. */
+export type Entry = readonly [term: string, text: string]
 
-/** The text of `respcast --help`. */
-export const HELP = `Respcast: Redis Pub/Sub that browsers can join.
+/** Returns the text of `respcast --help`, or of `respcast <command> --help`. */
+export function helpOf(command?: Command): string {
+  const isOverview = !command || command === SERVE || command.name === 'help'
+  const paragraphs = isOverview ? overview() : details(command)
+  return `${paragraphs
+    .filter((lines) => lines.length > 0)
+    .map((lines) => lines.join('\n'))
+    .join('\n\n')}\n`
+}
 
-Usage: respcast [file] [--directive value ...]   start the server (the development profile if unconfigured)
-       respcast --platform                       start on a hosting platform, with the variables of init --env
-       respcast init [folder]                    create a starter configuration, signing secret and users
-       respcast --check [--strict] [file] [...]  validate a configuration and print security warnings
-       respcast token mint|verify|explain ...    create, verify or explain a token (see respcast token --help)
-       respcast healthcheck [file] [...]         check whether a running server is ready
-       respcast upstream-user [file] [...]       print the ACL command for the gateways' user in Redis or Valkey
-       respcast completion bash|zsh|fish         print a shell completion script
-       respcast man                              print the manual page: respcast man | man -l -
-       respcast version | help [command]
+/** Returns the lines that follow the report of a mistake in a command's arguments. */
+export function usageHint(command: Command): string[] {
+  return ['', ...usageLines(command), `See respcast ${command.name} --help.`]
+}
 
-Commands for a running server (see respcast <command> --help):
-${REMOTE_COMMANDS.map((syntax) => `  ${synopsisOf(syntax).padEnd(36)} ${syntax.summary}`).join('\n')}
+/** Returns the parts of a usage line: `mute`, `<channel>`, `<user>`, `[file]`, `[flags]`. */
+export function synopsisOf({ name, operands, flags }: Command): string[] {
+  return [name, ...operands.map(({ term }) => term), ...(flags.length > 0 ? ['[flags]'] : [])]
+}
 
-Common flags:
-${COMMON_FLAGS.map(([flag, example, text]) => `  ${`${flag} ${example}`.padEnd(46)} ${text}`).join('\n')}
+/** Returns `--reason <text>`, and its help. */
+export function flagEntry({ name, value, text, isRepeatable }: Flag): Entry {
+  return [value ? `${name} ${value}` : name, isRepeatable ? `${text} Repeatable.` : text]
+}
 
-Examples:
-${EXAMPLES.map(([command, text]) => `  # ${text}\n  ${command}`).join('\n')}
+function overview(): string[][] {
+  const width = Math.max(...COMMANDS.map(({ name }) => name.length))
+  return [
+    ['Respcast: Redis Pub/Sub that browsers can join.'],
+    [
+      `Usage: respcast ${SERVE.operands.map(({ term }) => term).join(' ')}`,
+      '       respcast <command> [argument ...] [--help]',
+    ],
+    prose(
+      'The first form starts the server. Without a configuration, it runs the development profile.',
+    ),
+    ...Object.entries(GROUPS).map(([key, title]) => [
+      `${title}:`,
+      ...columns(COMMANDS.filter(({ group }) => group === key).map(commandEntry), width),
+    ]),
+    ['Common flags of the server:', ...columns(SERVE.flags.map(flagEntry))],
+    ['Examples:', ...EXAMPLES.flatMap(([line, text]) => [`  # ${text}`, `  ${line}`])],
+    prose(`Set a directive in the file (redis.conf syntax), as RESPCAST_CONF_NAME in the environment, or as --name value or --name=value.
+      See respcast man or docs/directives.md for all directives.`),
+  ]
+}
 
-Set a directive in the file (redis.conf syntax), as RESPCAST_CONF_NAME in the environment, or as --name value or --name=value.
-See respcast man or docs/directives.md for all directives.
-`
+function details(command: Command): string[][] {
+  const { summary, operands, flags, examples = [], notes = [] } = command
+  return [
+    usageLines(command),
+    prose(summary),
+    columns([
+      ...subcommandsOf(command).map(commandEntry),
+      ...operands.map(({ term, text }): Entry => [term, text]),
+      ...flags.map(flagEntry),
+    ]),
+    examples.flatMap((line) =>
+      wrap('Example: respcast ', line.split(/ (?=--)/), 11, COLUMNS - 2).map((part, at, all) =>
+        at < all.length - 1 ? `${part} \\` : part,
+      ),
+    ),
+    ...notes.map(prose),
+    subcommandsOf(command).length > 0 ? ['Each of them answers --help.'] : [],
+  ]
+}
+
+function usageLines(command: Command): string[] {
+  const subcommands = subcommandsOf(command)
+  return (subcommands.length > 0 ? subcommands : [command]).flatMap((each, at) =>
+    wrap(`${at === 0 ? 'Usage:' : '      '} respcast `, synopsisOf(each)),
+  )
+}
+
+function commandEntry({ name, summary }: Command): Entry {
+  return [name, summary]
+}
+
+function columns(entries: readonly Entry[], least = 0): string[] {
+  const lengths = entries.map(([term]) => term.length).filter((each) => each <= MAX_TERM_WIDTH)
+  const width = Math.max(least, ...lengths)
+  return entries.flatMap(([term, text]) => {
+    const isLong = term.length > width
+    const lines = wrap(`  ${(isLong ? '' : term).padEnd(width)}  `, text.split(' '))
+    return isLong ? [`  ${term}`, ...lines] : lines
+  })
+}
+
+function prose(text: string): string[] {
+  return wrap('', text.split(/\s+/))
+}
+
+function wrap(
+  start: string,
+  [first = '', ...words]: readonly string[],
+  indent = start.length,
+  width = COLUMNS,
+): string[] {
+  const lines: string[] = []
+  let line = start + first
+  for (const word of words) {
+    if (line.length + 1 + word.length <= width) line += ` ${word}`
+    else {
+      lines.push(line)
+      line = ' '.repeat(indent) + word
+    }
+  }
+  return [...lines, line]
+}

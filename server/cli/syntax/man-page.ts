@@ -1,15 +1,12 @@
 import { SECTIONS, takesEffect } from '../../config/directives.ts'
 import type { Spec } from '../../config/spec.ts'
 import { RESPCAST_VERSION } from '../../base/version.ts'
-import { COMMANDS, COMMON_FLAGS, EXAMPLES } from './help.ts'
-import { REMOTE_COMMANDS, SHARED_FLAGS, type Flag } from '../remote/syntax.ts'
-import { CONNECTING, flagText, synopsisOf } from '../remote/usage.ts'
+import { CONNECTING, SHARED_FLAGS } from '../remote/syntax.ts'
+import { GROUPS, type Command } from './command.ts'
+import { flagEntry, synopsisOf, type Entry } from './help.ts'
+import { COMMANDS, EXAMPLES } from './table.ts'
 
-/** The text of `--help`. */
-export const USAGE = `Usage: respcast man
-
-Prints the manual page. To read it: respcast man | man -l -
-`
+const SHARED_TITLE = 'CONNECTING TO A SERVER'
 
 /**
  * The manual page respcast(1) in the language of man(7), made from the tables of commands and directives.
@@ -25,9 +22,6 @@ export function manPage(): string {
     '.B respcast',
     '[\\fIfile\\fR] [\\fB\\-\\-\\fIdirective value\\fR ...]',
     '.br',
-    '.B respcast \\-\\-check',
-    '[\\fB\\-\\-strict\\fR] [\\fIfile\\fR] [\\fB\\-\\-\\fIdirective value\\fR ...]',
-    '.br',
     '.B respcast',
     '\\fIcommand\\fR [\\fIargument\\fR ...] [\\fIfile\\fR] [\\fIflags\\fR]',
     '.SH DESCRIPTION',
@@ -36,21 +30,15 @@ export function manPage(): string {
     '.PP',
     'Set a directive in the file as \\fIname value\\fR (the syntax of redis.conf), in the environment as',
     '\\fBRESPCAST_CONF_\\fINAME\\fR, or on the command line as \\fB\\-\\-\\fIname value\\fR. The command line overrides the environment, which overrides the file.',
-    '.SH COMMANDS',
-    ...COMMANDS.flatMap(([name, text]) => entry(name, text)),
-    '.SH COMMANDS FOR A RUNNING SERVER',
-    ...CONNECTING.split('\n').map((line) => escaped(line) || '.PP'),
-    ...SHARED_FLAGS.flatMap(flagEntry),
-    ...REMOTE_COMMANDS.flatMap((syntax) => [
-      `.SS ${escaped(synopsisOf(syntax))}`,
-      escaped(syntax.summary),
-      ...syntax.operands.flatMap(({ name, text }) => entry(name, text)),
-      ...syntax.flags.flatMap(flagEntry),
+    ...Object.entries(GROUPS).flatMap(([key, title]) => [
+      `.SH ${title.toUpperCase()}`,
+      ...COMMANDS.filter(({ group }) => group === key).flatMap(commandSection),
     ]),
-    '.SH COMMON FLAGS',
-    ...COMMON_FLAGS.flatMap(([flag, example, text]) => entry(`${flag} ${example}`, text)),
+    `.SH ${SHARED_TITLE}`,
+    ...SHARED_FLAGS.map(flagEntry).flatMap(entry),
+    ...CONNECTING.flatMap(paragraph),
     '.SH EXAMPLES',
-    ...EXAMPLES.flatMap(([command, text]) => entry(command, text)),
+    ...EXAMPLES.flatMap(entry),
     '.SH DIRECTIVES',
     ...SECTIONS.flatMap(({ title, table }) => section(title, Object.entries<Spec>(table))),
     '.SH SIGNALS',
@@ -67,12 +55,27 @@ export function manPage(): string {
   ].join('\n')
 }
 
-function entry(term: string, text: string): string[] {
+/** The flags and notes that commands share have a section of their own. */
+function commandSection(command: Command): string[] {
+  const { summary, operands, flags, notes = [], examples = [] } = command
+  const own = flags.filter((flag) => !SHARED_FLAGS.includes(flag))
+  return [
+    `.SS ${escaped(synopsisOf(command).join(' '))}`,
+    escaped(summary),
+    ...(own.length < flags.length ? [`See also ${SHARED_TITLE}.`] : []),
+    ...operands.flatMap(({ term, text }) => entry([term, text])),
+    ...own.map(flagEntry).flatMap(entry),
+    ...notes.filter((note) => !CONNECTING.includes(note)).flatMap(paragraph),
+    ...examples.flatMap((line) => paragraph(`Example: respcast ${line}`)),
+  ]
+}
+
+function entry([term, text]: Entry): string[] {
   return ['.TP', `.B ${escaped(term)}`, escaped(text)]
 }
 
-function flagEntry(flag: Flag): string[] {
-  return entry(flagText(flag), flag.text)
+function paragraph(text: string): string[] {
+  return ['.PP', escaped(text.replaceAll(/\s+/g, ' '))]
 }
 
 /** Directives of a section that have an effect; nothing if there is none. */

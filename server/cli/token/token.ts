@@ -23,52 +23,16 @@ import { readSecretFile } from '../../token/verify/key-set.ts'
 import { looksLikeToken } from '../../token/verify/verify.ts'
 import { withOfflineCore } from '../configuration.ts'
 import { DEV_ISSUER, DEV_ROLE, hasDevKey } from '../dev-profile.ts'
-import { separateValues } from '../flags.ts'
-import { MINT_FLAGS, readMintFlags, type MintDefaults } from './mint-flags.ts'
+import { misuse, parse, type FlagsOf } from '../syntax/parse.ts'
+import { EXPLAIN, MINT, VERIFY } from '../syntax/table.ts'
+import { readMintFlags, type MintDefaults } from './mint-flags.ts'
 import { jsonText, linesText } from '../terminal.ts'
 import { tokenConfiguration } from './configuration.ts'
 import { effectiveChannels, reviewWarnings } from './review.ts'
 
-/** The text of `--help`. */
-export const USAGE = `Usage: respcast token mint [file] --sub <text> [flags]
-       respcast token verify <token> [file] [--directive value ...]
-       respcast token explain <token> [file] [--directive value ...] [-- <command> <arg> ...]
-
-mint signs a token with the secret of a configured issuer. It fails if the server would reject the token. Flags:
-${MINT_FLAGS.map(([flag, text]) => `  ${flag.padEnd(26)} ${text}`).join('\n')}
-
-verify reports whether a configuration accepts a token, and which channels the token can use.
-explain shows why a token, or a command run with it, is allowed or denied. Both work offline and apply the revocations stored
-in dir. Pass - as the token to read it from standard input, which hides it from other local users.
-
-Without a file, all three use ./respcast.conf if it exists, and otherwise the development profile. That profile's own tokens
-keep using it, and so does mint with --role demo or next to .respcast/dev-key. Notes and warnings go to standard error.
-With --platform, they use that profile's variables.
-`
-
-/**
- * `respcast token mint|verify|explain`.
- *
- * @returns The exit code: 0 for yes, 1 for no, 2 for a command line that is not understood.
- */
-export async function tokenCommand(args: readonly string[]): Promise<number> {
-  const [action, ...rest] = args
-  const [first, ...others] = rest
-  if (action === 'mint' && !rest.includes('--help')) {
-    const profile = rest.filter((arg) => arg === '--platform')
-    return mint(separateValues(rest.filter((arg) => arg !== '--platform')), profile)
-  }
-  if (first !== undefined && first !== '--help') {
-    if (action === 'verify') return verify(...tokenAndOthers(first, others))
-    if (action === 'explain') return explain(...tokenAndOthers(first, others))
-  }
-  const asked = args.includes('--help')
-  ;(asked ? process.stdout : process.stderr).write(USAGE)
-  return asked ? 0 : 2
-}
-
 /** Reads `<token> [file] ...`, or `<file> <token> ...`: every other command takes its file first. */
-function tokenAndOthers(first: string, others: readonly string[]): [string, readonly string[]] {
+function tokenAndOthers([first, ...others]: readonly string[]): [string, readonly string[]] {
+  if (first === undefined) throw misuse('missing token')
   const [second = '', ...rest] = others
   if (looksLikeToken(second) && existsSync(resolve(process.cwd(), first)))
     return [second, [first, ...rest]]
@@ -80,22 +44,27 @@ function isDevToken(token: string): boolean {
 }
 
 /** Reports whether the flags of mint, or the current directory, suggest a token for the development profile. */
-function mintsForDev(args: readonly string[]): boolean {
-  const iss = flagValue(args, '--iss')
+function mintsForDev({ '--iss': iss, '--role': roles }: FlagsOf<typeof MINT>): boolean {
   if (iss !== undefined) return iss === DEV_ISSUER.iss
-  const hasDevRole = args.some((arg, at) => arg === '--role' && args[at + 1] === DEV_ROLE)
-  return hasDevRole || hasDevKey(process.cwd())
+  return roles.includes(DEV_ROLE) || hasDevKey(process.cwd())
 }
 
-async function mint(args: readonly string[], profile: readonly string[]): Promise<number> {
-  const file = args[0] === undefined || args[0].startsWith('--') ? [] : [args[0]]
-  const { argv, note, isAmbiguous } = tokenConfiguration([...file, ...profile], mintsForDev(args))
+/** `respcast token mint`. @returns The exit code: 1 if the server would reject the token. */
+export async function mint(args: readonly string[]): Promise<number> {
+  // For compatibility, this switch may even stand between a flag and its value.
+  const profile = args.filter((arg) => arg === '--platform')
+  const { flags, words } = parse(
+    MINT,
+    args.filter((arg) => arg !== '--platform'),
+  )
+  const given = [...words.map(({ text }) => text), ...profile]
+  const { argv, note, isAmbiguous } = tokenConfiguration(given, mintsForDev(flags))
   if (note !== undefined && isAmbiguous) report('mint', note)
   return withOfflineCore(argv, async (core) => {
-    const signer = signerOf(core.config, flagValue(args, '--iss'))
+    const signer = signerOf(core.config, flags['--iss'])
     if (typeof signer === 'string') return failed('mint', signer, 1)
-    const request = readMintFlags(args.slice(file.length), signer)
-    if (typeof request === 'string') return failed('mint', `${request}\n\n${USAGE}`, 2)
+    const request = readMintFlags(flags, signer)
+    if (typeof request === 'string') throw misuse(request)
     const token = await mintToken(signer.secret, request, systemClock)
     const inspected = await judge(core, token)
     if (!inspected.accepted) {
@@ -119,11 +88,6 @@ function warn(action: string, review: TokenReview | undefined): void {
 function failed(action: string, reason: string, code: number): number {
   report(action, reason)
   return code
-}
-
-function flagValue(args: readonly string[], flag: string): string | undefined {
-  const at = args.indexOf(flag)
-  return at < 0 ? undefined : args[at + 1]
 }
 
 /** What `respcast token mint` signs with, and what it fills in. */
@@ -193,7 +157,9 @@ async function judge(core: Core, token: string): Promise<TokenInspection> {
   return { accepted: false, reply, detail: fromByteString(detail) }
 }
 
-function verify(token: string, args: readonly string[]): Promise<number> {
+/** `respcast token verify`. @returns The exit code: 0 if the token is accepted, 1 if not. */
+export function verify(line: readonly string[]): Promise<number> {
+  const [token, args] = tokenAndOthers(parse(VERIFY, line).argv)
   const { argv, note } = tokenConfiguration(args, isDevToken(token))
   if (note !== undefined) report('verify', note)
   return withOfflineCore(argv, async (core) => {
@@ -206,7 +172,9 @@ function verify(token: string, args: readonly string[]): Promise<number> {
   })
 }
 
-function explain(token: string, args: readonly string[]): Promise<number> {
+/** `respcast token explain`. @returns The exit code: 0 for allowed, 1 for denied, 2 for a command that is not understood. */
+export function explain(line: readonly string[]): Promise<number> {
+  const [token, args] = tokenAndOthers(parse(EXPLAIN, line).argv)
   const end = args.indexOf('--')
   const given = end < 0 ? args : args.slice(0, end)
   const { argv, note } = tokenConfiguration(given, isDevToken(token))

@@ -3,7 +3,6 @@ import { createServer, type AddressInfo, type Socket } from 'node:net'
 import { expect, test } from 'vitest'
 import { Connection } from '../../../server/cli/remote/connection.ts'
 import { REMOTE_COMMANDS } from '../../../server/cli/remote/syntax.ts'
-import { usageOf } from '../../../server/cli/remote/usage.ts'
 import { splitWords } from '../../../shared/base/words.ts'
 import { FakeClock } from '../../support/core/fake-clock.ts'
 import { folderWith } from '../../support/folder.ts'
@@ -46,7 +45,7 @@ async function listen(onCommand: (socket: Socket) => void): Promise<Address> {
 test.each(
   REMOTE_COMMANDS.filter(({ name }) => !['tail', 'bench', 'doctor', 'undo'].includes(name)),
 )('the example of $name runs', async (syntax) => {
-  const [, line = ''] = /^Example: respcast (.*)/m.exec(usageOf(syntax)) ?? []
+  const [line = ''] = syntax.examples ?? []
   expect(await run(await open.server(ROOMS), line)).toEqual({
     code: 0,
     output: expect.stringMatching(/.\n$/),

@@ -1,10 +1,9 @@
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { tokenCommand } from '../../../server/cli/token/token.ts'
 import { systemClock } from '../../../server/base/clock.ts'
 import { mintToken } from '../../../server/token/mint.ts'
-import { respcast, runHere, type Outcome } from '../../support/process.ts'
+import { commandHere, respcast, type Outcome } from '../../support/process.ts'
 import { ask } from '../../support/wire/ask.ts'
 import { opener } from '../../support/wire/opened.ts'
 import { folderWith } from '../../support/folder.ts'
@@ -16,7 +15,7 @@ const SECRET = 'a-secret-of-at-least-thirty-two-bytes'
 
 /** Runs `respcast token ...` to its end. */
 function token(cwd: string, args: readonly string[]): Promise<Outcome> {
-  return runHere(cwd, () => tokenCommand(args))
+  return commandHere(['token', ...args], cwd)
 }
 
 /** A folder with a configuration. */
@@ -67,7 +66,7 @@ describe('respcast token', () => {
       expect(explained.output).toMatch(/\nrole {7}demo\nrule {7}allchannels\nsource {5}role\n/)
       const foreign = await token(dir, ['mint', '--sub', '42', '--secret', SECRET])
       expect(foreign).toMatchObject({ code: 2, output: '' })
-      expect(foreign.errors).toMatch(/^respcast token mint: unknown flag '--secret'/)
+      expect(foreign.errors).toMatch(/^respcast token mint: unknown option '--secret'/)
     },
   )
 
@@ -161,9 +160,9 @@ describe('respcast token', () => {
 
   test.each([
     [['mint', '--role', 'demo'], /^respcast token mint: --sub is required\n/],
-    [['explain'], /^Usage: /],
-    [['nosuch'], /^Usage: /],
-    [[], /^Usage: /],
+    [['explain'], /^respcast token explain: missing token\n\nUsage: /],
+    [['nosuch'], /^Usage: /m],
+    [[], /^Usage: /m],
     [['explain', 'a.b.c', '--', 'NOSUCH'], /^respcast token explain: unknown command 'NOSUCH'\n$/],
     [
       ['explain', 'a.b.c', '--', 'SUBSCRIBE'],

@@ -1,7 +1,6 @@
 import { expect, test, vi } from 'vitest'
 import { systemClock } from '../../../server/base/clock.ts'
 import { findSyntax, type Syntax } from '../../../server/cli/remote/syntax.ts'
-import { usageOf } from '../../../server/cli/remote/usage.ts'
 import { OPERATION_NAMES } from '../../../shared/operations/table.ts'
 import { benchFolder } from '../../support/programs/bench-command.ts'
 import {
@@ -42,7 +41,7 @@ async function startTail(env: Env, ...args: string[]) {
 
 test.each(OPERATION_NAMES)('%s prints the same at a URL as over RESP', async (name) => {
   const syntax = findSyntax(name) as Syntax
-  const [, example = ''] = /^Example: respcast (.*)/m.exec(usageOf(syntax)) ?? []
+  const [example = ''] = syntax.examples ?? []
   const run = async (flag: string) => {
     const command = (line: string) =>
       commandWith({ RESPCAST_PASSWORD: PASSWORD }, `${line} ${flag}`)

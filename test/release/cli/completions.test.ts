@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process'
 import { describe, expect, test } from 'vitest'
-import { completion, SHELLS } from '../../../server/cli/syntax/completions.ts'
+import { scriptFor } from '../../../server/cli/syntax/completions.ts'
+import { SHELLS } from '../../../server/cli/syntax/table.ts'
 import { folderWith } from '../../support/folder.ts'
-import { runHere } from '../../support/process.ts'
 
 /** Scripts that load `~/_respcast` and print the candidates for `$LINE`, one on each line. */
 const DRIVERS = {
@@ -51,7 +51,7 @@ describe.each(SHELLS)('completion in %s', (shell) => {
     ['completion ', ['bash', 'fish', 'zsh']],
     [
       'init --',
-      '--audience --channels --env --history --hook --issuer --origin --presence'.split(' '),
+      '--audience --channels --env --help --history --hook --issuer --origin --presence'.split(' '),
     ],
     ['initial.conf --http-bi', ['--http-bind']],
     ['--check my.conf --stric', ['--strict']],
@@ -59,10 +59,13 @@ describe.each(SHELLS)('completion in %s', (shell) => {
     ['help unb', ['unban']],
     ['ban 42 --d', ['--dry-run']],
     ['history news --order ', ['asc', 'desc']],
+    ['ban 42 --reason ', []],
+    ['ban 42 --password-file m', ['my.conf']],
+    ['token mint --platf', ['--platform']],
+    ['healthcheck --healt', ['--healthz']],
     ['--appendonly', []],
-  ])('%j has its candidates', async (line, expected) => {
-    const { output } = await runHere('/', () => Promise.resolve(completion([shell])))
-    const home = folderWith({ _respcast: output, '.zshrc': ZSH_SETUP, found: '' })
+  ])('%j has its candidates', (line, expected) => {
+    const home = folderWith({ _respcast: scriptFor(shell), '.zshrc': ZSH_SETUP, found: '' })
     const found = execFileSync(shell, ['-c', DRIVERS[shell]], {
       cwd: folderWith({ 'my.conf': '', 'initial.conf': '', 'with space': '' }),
       env: { PATH: process.env['PATH'], HOME: home, TERM: 'xterm', LINE: `respcast ${line}` },

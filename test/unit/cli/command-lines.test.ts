@@ -62,14 +62,16 @@ test.each([
   expect(decodeJwt((await run(`token mint ${line}`)).output.trim())).toMatchObject(claims)
 })
 
-test.each(['--platform --sub 1', '--sub 1 --platform', '--platform -b.conf --sub 1 --platform'])(
-  'token mint %s uses the variables of the platform',
-  async (line) => {
-    for (const [name, value] of Object.entries(VARIABLES)) vi.stubEnv(name, value)
-    const { output } = await run(`token mint ${line}`, folderWith({ '-b.conf': '' }))
-    expect(decodeJwt(output.trim())).toMatchObject({ iss: 'respcast', sub: '1' })
-  },
-)
+test.each([
+  '--platform --sub 1',
+  '--sub 1 --platform',
+  '--sub --platform 1',
+  '--platform -b.conf --sub 1 --platform',
+])('token mint %s uses the variables of the platform', async (line) => {
+  for (const [name, value] of Object.entries(VARIABLES)) vi.stubEnv(name, value)
+  const { output } = await run(`token mint ${line}`, folderWith({ '-b.conf': '' }))
+  expect(decodeJwt(output.trim())).toMatchObject({ iss: 'respcast', sub: '1' })
+})
 
 test.each([
   ['verify TOKEN a.conf', 0],
@@ -152,6 +154,7 @@ test.each([
   ['completion', 2, 'Usage: respcast completion'],
   ['completion BASH', 2, 'Usage: respcast completion'],
   ['init a b', 2, "'b'"],
+  ['init -', 2, 'Usage: respcast init'],
   ['init -x', 2, "unknown option '-x'"],
   ['init --ENV', 2, "unknown option '--ENV'"],
   ['init --port 1', 2, "unknown option '--port'"],

@@ -1,10 +1,9 @@
 import { describe, expect, test } from 'vitest'
 import { check } from '../../../server/cli/check.ts'
-import { tokenCommand } from '../../../server/cli/token/token.ts'
 import { readMetricsToken } from '../../../server/config/metrics-token.ts'
 import { valueWarnings } from '../../../server/config/warnings/value-warnings.ts'
 import { folderWith } from '../../support/folder.ts'
-import { runHere } from '../../support/process.ts'
+import { commandHere, runHere } from '../../support/process.ts'
 import { SAVED_FORMS } from '../../support/saved-forms.ts'
 import { settingsOf } from '../../support/core/settings.ts'
 import {
@@ -31,7 +30,7 @@ const signedWith = (secret: string): string =>
   compact({ alg: 'HS256' }, claims(), hmac(Buffer.from(secret, 'latin1')))
 
 const verify = (cwd: string, token: string) =>
-  runHere(cwd, () => tokenCommand(['verify', token, 'a.conf']))
+  commandHere(['token', 'verify', token, 'a.conf'], cwd)
 
 const utf16 = (text: string): string => Buffer.from(`\ufeff${text}`, 'utf16le').toString('latin1')
 

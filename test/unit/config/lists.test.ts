@@ -1,12 +1,14 @@
 import { describe, expect, test } from 'vitest'
 import { readOptions } from '../../../server/cli/starter/options.ts'
+import { parse } from '../../../server/cli/syntax/parse.ts'
+import { INIT } from '../../../server/cli/syntax/table.ts'
 import { VARIABLES } from '../../support/platform/variables.ts'
 import { configOf, failureOf } from './support.ts'
 
 const platform = (env) => configOf({ argv: ['--platform'], env: { ...VARIABLES, ...env } })
 
 function init(...args: string[]) {
-  const options = readOptions(args)
+  const options = readOptions(parse(INIT, args))
   if (typeof options === 'string') throw new Error(options)
   return options
 }

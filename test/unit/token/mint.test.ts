@@ -1,6 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import { mintToken } from '../../../server/token/mint.ts'
-import { MINT_FLAGS, readMintFlags } from '../../../server/cli/token/mint-flags.ts'
+import { parse } from '../../../server/cli/syntax/parse.ts'
+import { MINT } from '../../../server/cli/syntax/table.ts'
+import { readMintFlags } from '../../../server/cli/token/mint-flags.ts'
 import { FakeClock } from '../../support/core/fake-clock.ts'
 import {
   AUD,
@@ -12,10 +14,11 @@ import {
   userOf,
 } from '../../support/token/tokens.ts'
 
-const defaults = { iss: ISS, aud: AUD, claim: 'respcast' }
+const read = (args: string[], claim = 'respcast') =>
+  readMintFlags(parse(MINT, args).flags, { iss: ISS, aud: AUD, claim })
 
 function mint(...flags: string[]): Promise<string> {
-  const request = readMintFlags(flags, defaults)
+  const request = read(flags)
   if (typeof request === 'string') throw new Error(request)
   return mintToken(SECRET, request, new FakeClock(NOW * 1000))
 }
@@ -73,7 +76,7 @@ describe('respcast token mint', () => {
   test('writes a claim name with dots as one key, which is looked up first', async () => {
     const claim = 'https://example.com/respcast'
     const { authenticator } = testAuthenticator({ issuers: [testIssuer({ claim })] })
-    const request = readMintFlags(['--sub', '1', '--role', 'r'], { ...defaults, claim })
+    const request = read(['--sub', '1', '--role', 'r'], claim)
     const token = await mintToken(SECRET, request as never, new FakeClock(NOW * 1000))
     expect(await authenticator.authenticate(token)).toHaveProperty('ok.roles', ['r'])
   })
@@ -86,7 +89,6 @@ describe('respcast token mint', () => {
   test.each([
     [[], '--sub is required'],
     [['--sub', ''], '--sub is required'],
-    [['--sub'], '--sub requires a value'],
     [
       ['--sub', '1', '--ttl', '0'],
       "--ttl must be a positive whole number of seconds, or a duration such as 15m, got '0'",
@@ -97,22 +99,13 @@ describe('respcast token mint', () => {
     ],
     [['--sub', '1', '--claim', 'x'], "--claim must be <name>=<json>, got 'x'"],
     [['--sub', '1', '--claim', 'x=y'], "--claim must be <name>=<json>, got 'x=y'"],
-    [['--sub', '1', '--roles', 'x'], "unknown flag '--roles'"],
   ])('%j: %s', (flags, problem) => {
-    expect(readMintFlags(flags, defaults)).toBe(problem)
+    expect(read(flags)).toBe(problem)
   })
 
   test('--ttl takes a unit', () => {
-    expect(readMintFlags(['--sub', '1', '--ttl', '15m'], defaults)).toMatchObject({
+    expect(read(['--sub', '1', '--ttl', '15m'])).toMatchObject({
       lifetimeSeconds: 900,
     })
-  })
-
-  test('explains every flag it knows', () => {
-    for (const [flag] of MINT_FLAGS) {
-      const name = flag.split(' ')[0] ?? ''
-      const value = name === '--claim' ? 'a=1' : '9'
-      expect(readMintFlags(['--sub', '1', name, value], defaults)).toBeTypeOf('object')
-    }
   })
 })

@@ -4,10 +4,9 @@ import {
   CONNECTION_DIRECTIVES,
   findSyntax,
   REMOTE_COMMANDS,
-  SHARED_FLAGS,
   type Syntax,
 } from '../../../../server/cli/remote/syntax.ts'
-import { usageOf } from '../../../../server/cli/remote/usage.ts'
+import { helpOf } from '../../../../server/cli/syntax/help.ts'
 import { splitWords } from '../../../../shared/base/words.ts'
 
 function read(line: string) {
@@ -20,7 +19,8 @@ function read(line: string) {
 test.each(REMOTE_COMMANDS)(
   '$name reads the example in its help, and no misspelled flag',
   (syntax) => {
-    const [, line = ''] = /^Example: respcast (.*)/m.exec(usageOf(syntax)) ?? []
+    const [, line = ''] =
+      /^Example: respcast (.*)/m.exec(helpOf(syntax).replaceAll('\\\n', '')) ?? []
     expect(read(line).input).toEqual(syntax.example)
     expect(read(`${line} file`)).toMatchObject({ input: syntax.example, argv: ['file'] })
     for (const typo of ['--dryrun', '--dry', '-dry-run', '--jsno=1', '--__proto__'])
@@ -30,14 +30,11 @@ test.each(REMOTE_COMMANDS)(
 
 test.each(REMOTE_COMMANDS)(
   'each flag of $name has one meaning, and a type that a shell can pass',
-  ({ flags }) => {
-    const names = [
-      ...[...flags, ...SHARED_FLAGS].map(({ name }) => name.slice(2)),
-      ...CONNECTION_DIRECTIVES,
-    ]
+  ({ flags, named }) => {
+    const names = [...flags.map(({ name }) => name.slice(2)), ...CONNECTION_DIRECTIVES]
     expect([...new Set(names)]).toEqual(names)
     expect(
-      flags.filter(({ schema }) => schema.type === 'array' || schema.type === 'object'),
+      named.filter(({ schema }) => schema.type === 'array' || schema.type === 'object'),
     ).toEqual([])
   },
 )

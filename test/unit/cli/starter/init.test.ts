@@ -2,13 +2,12 @@ import { readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { check } from '../../../../server/cli/check.ts'
-import { init } from '../../../../server/cli/starter/init.ts'
-import { tokenCommand } from '../../../../server/cli/token/token.ts'
 import { folderWith } from '../../../support/folder.ts'
-import { ROOT, runHere } from '../../../support/process.ts'
+import { commandHere, ROOT, runHere } from '../../../support/process.ts'
 import { TestCore } from '../../../support/core/test-core.ts'
 
-const initIn = (cwd: string, ...args: string[]) => runHere(cwd, () => Promise.resolve(init(args)))
+const initIn = (cwd: string, ...args: string[]) => commandHere(['init', ...args], cwd)
+const tokenIn = (cwd: string, args: string[]) => commandHere(['token', ...args], cwd)
 const MINT = ['mint', 'respcast.conf', '--sub', '42', '--role', 'member']
 const FILES = ['backend-password', 'backend.env', 'jwt-secret', 'respcast.conf', 'users.acl']
 
@@ -41,7 +40,7 @@ test('its secret signs tokens, of the issuer and audience that were named', asyn
   const cwd = folderWith()
   await initIn(cwd, 'here', '--issuer', 'https://a.example', '--audience', 'chat')
   const folder = join(cwd, 'here')
-  const { code, output } = await runHere(folder, () => tokenCommand(MINT))
+  const { code, output } = await tokenIn(folder, MINT)
   expect(code).toBe(0)
   const payload = JSON.parse(
     Buffer.from(output.split('.')[1] ?? '', 'base64url').toString(),
@@ -79,14 +78,14 @@ test.each([
   const cwd = folderWith()
   const { code, output, errors } = await initIn(cwd, ...args)
   expect([code, output]).toEqual([2, ''])
-  expect(errors).toMatch(/^Usage: respcast init/)
+  expect(errors).toMatch(/^Usage: respcast init/m)
   expect(readdirSync(cwd)).toEqual([])
 })
 
 test('its tokens log in, and may run what the client library sends', async () => {
   const cwd = folderWith()
   await initIn(cwd)
-  const token = (await runHere(cwd, () => tokenCommand(MINT))).output.trim()
+  const token = (await tokenIn(cwd, MINT)).output.trim()
   for (const command of [
     'SUBSCRIBE news:all',
     'UNSUBSCRIBE news:all',
@@ -94,9 +93,7 @@ test('its tokens log in, and may run what the client library sends', async () =>
     'TOKEN WHY subscribe a',
   ]) {
     const explain = ['explain', token, 'respcast.conf', '--', ...command.split(' ')]
-    expect((await runHere(cwd, () => tokenCommand(explain))).output, command).toMatch(
-      /^allowed +yes/,
-    )
+    expect((await tokenIn(cwd, explain)).output, command).toMatch(/^allowed +yes/)
   }
 })
 
@@ -104,7 +101,7 @@ test('no token is minted while its ceiling is off', async () => {
   const cwd = folderWith()
   await initIn(cwd)
   writeFileSync(join(cwd, 'users.acl'), 'user browsers off\n')
-  expect(await runHere(cwd, () => tokenCommand(MINT))).toEqual({
+  expect(await tokenIn(cwd, MINT)).toEqual({
     code: 1,
     output: '',
     errors:
@@ -124,7 +121,7 @@ test('its ceiling and its backend allow the channels of the README and the guide
   const channels = [...new Set([...used].map(([, name = '']) => name))]
   expect(channels).toEqual(expect.arrayContaining(['news', 'room:7']))
   const flags = channels.flatMap((name) => ['--channel', name, '--presence', name])
-  expect(await runHere(cwd, () => tokenCommand([...MINT, ...flags]))).toMatchObject({
+  expect(await tokenIn(cwd, [...MINT, ...flags])).toMatchObject({
     code: 0,
     errors: '',
   })
@@ -207,7 +204,7 @@ test('its optional lines are valid together, and TOKEN EXPLAIN names their hook'
   writeFileSync(path, readFileSync(path, 'utf8').replaceAll(optional, ''))
   writeFileSync(join(cwd, 'hook-secret'), `whsec_${'A'.repeat(43)}=\n`, { mode: 0o600 })
   expect(await runHere(cwd, () => check(['--strict', path]))).toMatchObject({ code: 0, errors: '' })
-  const minted = await runHere(cwd, () => tokenCommand([...MINT, '--channel', 'room:7']))
+  const minted = await tokenIn(cwd, [...MINT, '--channel', 'room:7'])
   const explain = ['explain', minted.output.trim(), path, '--', 'XPUBLISH', 'id', 'room:7', 'hi']
-  expect((await runHere(cwd, () => tokenCommand(explain))).output).toMatch(/\nhook +room:\*\n$/)
+  expect((await tokenIn(cwd, explain)).output).toMatch(/\nhook +room:\*\n$/)
 })

@@ -3,6 +3,8 @@ import { join } from 'node:path'
 import { parseEnv } from 'node:util'
 import { afterEach, expect, test, vi } from 'vitest'
 import { readOptions } from '../../../../server/cli/starter/options.ts'
+import { parse } from '../../../../server/cli/syntax/parse.ts'
+import { INIT } from '../../../../server/cli/syntax/table.ts'
 import { loadConfig } from '../../../../server/config/load.ts'
 import { Config } from '../../../../server/config/store.ts'
 import { folderWith } from '../../../support/folder.ts'
@@ -80,7 +82,7 @@ test.each([
   [['--hook', HOOK], { 'publish-hook': [`* ${HOOK}`] }],
   [['--hook', `a:*,b=${HOOK}`], { 'publish-hook': [`a:* ${HOOK}`, `b ${HOOK}`] }],
 ])('%j gives %j', (args, rules) => {
-  expect(readOptions(['--channels', 'a:*,b', ...args])).toMatchObject({ rules })
+  expect(readOptions(parse(INIT, ['--channels', 'a:*,b', ...args]))).toMatchObject({ rules })
 })
 
 test.each([
@@ -92,6 +94,7 @@ test.each([
   [['--presence', 'room:*\nport 1'], /control characters/],
   [['--hook', 'room:*'], /^--hook: /],
   [['folder', '--env'], /no folder/],
-])('%j is rejected', (args, reason) => {
-  expect(readOptions(args)).toMatch(reason)
+])('%j is rejected', async (args, reason) => {
+  const { errors } = await commandHere(['init', ...args])
+  expect(errors.replace('respcast init: ', '')).toMatch(reason)
 })

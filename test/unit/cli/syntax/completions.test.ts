@@ -1,19 +1,17 @@
 import { expect, test } from 'vitest'
-import { completion, SHELLS } from '../../../../server/cli/syntax/completions.ts'
-import { runHere } from '../../../support/process.ts'
+import { scriptFor } from '../../../../server/cli/syntax/completions.ts'
+import { SHELLS } from '../../../../server/cli/syntax/table.ts'
+import { commandHere } from '../../../support/process.ts'
 
-const scriptFor = async (shell: string): Promise<string> =>
-  (await runHere('/', () => Promise.resolve(completion([shell])))).output
-
-test('every shell gets a script that names commands and directives', async () => {
+test('every shell gets a script that names commands and directives', () => {
   for (const shell of SHELLS) {
-    const script = await scriptFor(shell)
+    const script = scriptFor(shell)
     for (const word of ['healthcheck', 'jwt-issuer', 'explain']) expect(script).toContain(word)
   }
 })
 
 test('another shell is answered with those that are known', async () => {
-  const { code, output, errors } = await runHere('/', () => Promise.resolve(completion(['tcsh'])))
+  const { code, output, errors } = await commandHere(['completion', 'tcsh'])
   expect([code, output]).toEqual([2, ''])
-  expect(errors).toMatch(/^Usage: respcast completion bash\|zsh\|fish/)
+  expect(errors).toMatch(/^Usage: respcast completion bash\|zsh\|fish/m)
 })

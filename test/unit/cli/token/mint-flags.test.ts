@@ -1,8 +1,14 @@
 import { expect, test } from 'vitest'
+import { parse } from '../../../../server/cli/syntax/parse.ts'
+import { MINT } from '../../../../server/cli/syntax/table.ts'
 import { readMintFlags } from '../../../../server/cli/token/mint-flags.ts'
 
 const read = (...flags: string[]) =>
-  readMintFlags(['--sub', '42', ...flags], { iss: 'app', aud: 'chat', claim: 'respcast' })
+  readMintFlags(parse(MINT, ['--sub', '42', ...flags]).flags, {
+    iss: 'app',
+    aud: 'chat',
+    claim: 'respcast',
+  })
 
 test('--presence and --info become grants', () => {
   expect(read('--presence', 'a', '--presence', 'b', '--info', '{"name":"Ann"}')).toMatchObject({

@@ -1,14 +1,13 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { tokenCommand } from '../../../../server/cli/token/token.ts'
 import { effectiveChannels, reviewWarnings } from '../../../../server/cli/token/review.ts'
 import { folderWith } from '../../../support/folder.ts'
-import { runHere } from '../../../support/process.ts'
+import { commandHere } from '../../../support/process.ts'
 import { TestCore } from '../../../support/core/test-core.ts'
 import { SECRET, tokenFor } from '../../../support/token/tokens.ts'
 
-const token = (cwd: string, ...args: string[]) => runHere(cwd, () => tokenCommand(args))
+const token = (cwd: string, ...args: string[]) => commandHere(['token', ...args], cwd)
 
 function configured(): string {
   return folderWith({
