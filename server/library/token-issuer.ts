@@ -11,13 +11,8 @@ import {
   readSecret,
   TokenSizeFault,
 } from '../../shared/token/mint.ts'
-import { pkcs8Of } from '../../shared/token/private-key.ts'
-import {
-  KeyFault,
-  keyPairAlgorithm,
-  signerOf,
-  type VerifyingSigner,
-} from '../../shared/token/signer.ts'
+import { pkcs8Of } from './signing/private-key.ts'
+import { KeyFault, keyPairAlgorithm, signerOf, type VerifyingSigner } from './signing/signer.ts'
 import { LARGE_TOKEN_BYTES } from '../../shared/token/status.ts'
 import { isRecord } from './checks.ts'
 import type { IssueClock } from './issue-clock.ts'

@@ -1,4 +1,4 @@
-import { signerOf } from '../../shared/token/signer.ts'
+import { signerOf } from '../library/signing/signer.ts'
 import type { Clock } from '../base/clock.ts'
 
 /** The content of a development token. An absent list differs from an empty one. */

@@ -8,7 +8,7 @@ import type {
   TokenGrants,
   TokenSettings,
 } from '../../shared/token/mint-types.ts'
-import { signerOf } from '../../shared/token/signer.ts'
+import { signerOf } from '../library/signing/signer.ts'
 import type { JsonObject } from '../../shared/token/text.ts'
 import { systemClock, type Clock } from '../base/clock.ts'
 import { RespcastError } from '../base/errors.ts'

@@ -1,6 +1,6 @@
 import { badArgument } from '../../../shared/operations/error.ts'
 import { MAX_PATTERNS } from '../../../shared/token/claims.ts'
-import { digestOf } from '../../../shared/token/signer.ts'
+import { digestOf } from '../signing/signer.ts'
 import { largePageLines, statusOf } from '../../../shared/token/status.ts'
 import {
   callbackBudget,

@@ -1,4 +1,4 @@
-import { digestOf } from '../../../shared/token/signer.ts'
+import { digestOf } from '../signing/signer.ts'
 
 /** Without a colon, so that a guest's id can be a parameter of a channel. */
 export const GUEST_PREFIX = 'guest~'

@@ -1,6 +1,6 @@
 // Web Crypto imports only PKCS #8, while OpenSSL's commands also write the traditional forms of RSA and EC keys.
 
-import { MintFault } from './mint.ts'
+import { MintFault } from '../../../shared/token/mint.ts'
 
 const BLOCK = /-----BEGIN (RSA |EC )?PRIVATE KEY-----([A-Za-z\d+/=\s]+)-----END/
 

@@ -1,10 +1,10 @@
 // Signs every JWT of this project. It uses only Web Crypto, so that the backend library runs anywhere.
 
-import { utf8Bytes } from '../base/bytes.ts'
-import { KEY_PAIR_ALGORITHMS } from './algorithms.ts'
-import { base64url, fromBase64url } from './decode.ts'
-import { headerOf, MintFault, type Signer } from './mint.ts'
-import { MIN_RSA_BITS } from './secret.ts'
+import { utf8Bytes } from '../../../shared/base/bytes.ts'
+import { KEY_PAIR_ALGORITHMS } from '../../../shared/token/algorithms.ts'
+import { base64url, fromBase64url } from '../../../shared/token/decode.ts'
+import { headerOf, MintFault, type Signer } from '../../../shared/token/mint.ts'
+import { MIN_RSA_BITS } from '../../../shared/token/secret.ts'
 
 type Key = Awaited<ReturnType<typeof crypto.subtle.importKey>>
 
