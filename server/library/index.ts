@@ -1,4 +1,4 @@
-// The entry point `respcast/backend`. It needs only `fetch` and Web Crypto.
+// The entry point `respcast/backend`. It needs only `fetch`, Web Crypto and jose.
 
 import { methodsOf, type OperationMethods } from '../../shared/operations/methods.ts'
 import { withParts } from './batching/parts.ts'

@@ -48,6 +48,5 @@ export async function mintToken(
     exp: nowSeconds + request.lifetimeSeconds,
     ...(request.jti === undefined ? {} : { jti: request.jti }),
   }
-  const header = { alg: 'HS256', typ: 'JWT' }
-  return signerOf(header.alg, secret).sign(header, payload)
+  return signerOf('HS256', secret).sign(payload)
 }

@@ -75,7 +75,7 @@ function rethrow(error: unknown): never {
 
 interface SigningKey {
   readonly algorithm: SecretAlgorithm | KeyPairAlgorithm
-  readonly material: Uint8Array
+  readonly material: Uint8Array | string
 }
 
 function signingKey(options: MinterOptions): SigningKey {
@@ -93,7 +93,7 @@ function signingKey(options: MinterOptions): SigningKey {
   if (!fitting.includes(algorithm)) {
     throw new MintFault(`privateKey cannot be used with ${algorithm}: use ${fitting.join(', ')}`)
   }
-  return { algorithm, material: material.export({ type: 'pkcs8', format: 'der' }) }
+  return { algorithm, material: material.export({ type: 'pkcs8', format: 'pem' }).toString() }
 }
 
 function readPrivateKey(key: string | KeyObject): KeyObject {

@@ -44,7 +44,7 @@ export interface Signer {
   readonly algorithm: string
   readonly kid: string | undefined
   /** Returns the token in compact form. */
-  sign(header: { alg: string }, payload: JsonObject): Promise<string>
+  sign(payload: JsonObject): Promise<string>
 }
 
 /** The header of a signer's tokens. */
@@ -111,8 +111,7 @@ export function createMint(
     )
   }
   const issuer = judge(options)
-  const header = headerOf(signer)
-  readHeader(header)
+  readHeader(headerOf(signer))
   return async (request) => {
     const seconds = request.lifetimeSeconds ?? usualSeconds
     const payload = payloadOf(options, issuer.claim, request, seconds, clock)
@@ -121,7 +120,7 @@ export function createMint(
     if (options.countClaimArrays !== false && claimed.roles?.length) {
       for (const name of Object.keys(request.claims ?? {})) checkArrays(name, json[name], claimed)
     }
-    const token = await signer.sign(header, json)
+    const token = await signer.sign(json)
     if (token.length > maxTokenBytes) {
       throw new TokenSizeFault(
         `the token is ${token.length} bytes, the maximum is ${maxTokenBytes}: use a role instead of listing many channels`,

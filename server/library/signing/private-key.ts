@@ -1,5 +1,6 @@
-// Web Crypto imports only PKCS #8, while OpenSSL's commands also write the traditional forms of RSA and EC keys.
+// jose imports only PKCS #8, while OpenSSL's commands also write the traditional forms of RSA and EC keys.
 
+import { byteString } from '../../../shared/base/bytes.ts'
 import { MintFault } from '../../../shared/token/mint.ts'
 
 const BLOCK = /-----BEGIN (RSA |EC )?PRIVATE KEY-----([A-Za-z\d+/=\s]+)-----END/
@@ -17,12 +18,12 @@ const [OCTET_STRING, SEQUENCE] = [4, 48]
 const VERSION = [2, 1, 0]
 
 /**
- * Reads a PEM private key as PKCS #8. It may be in any Unicode encoding, indented, on one line, or escaped as in JSON.
+ * Converts a PEM private key to PKCS #8 PEM. It may be in any Unicode encoding, indented, on one line, or escaped as in JSON.
  *
  * @param algorithm Names the curve of a traditional EC key.
  * @throws {MintFault}
  */
-export function pkcs8Of(pem: unknown, algorithm: string): Uint8Array {
+export function pkcs8Of(pem: unknown, algorithm: string): string {
   // PEM is ASCII, so its UTF-16 and UTF-32 differ only by zero bytes.
   const text = (pem instanceof Uint8Array ? new TextDecoder().decode(pem) : String(pem))
     .replaceAll('\0', '')
@@ -31,11 +32,11 @@ export function pkcs8Of(pem: unknown, algorithm: string): Uint8Array {
   const [, form, base64 = ''] = BLOCK.exec(text) ?? []
   const key = decoded(base64)
   if (key.length === 0) throw new MintFault('privateKey must be an unencrypted PEM private key')
-  if (form === undefined) return Uint8Array.from(key)
   const type = form === 'RSA ' ? RSA_KEY : [...EC_KEY, ...(CURVES[algorithm] ?? [])]
-  return Uint8Array.from(
-    der(SEQUENCE, [...VERSION, ...der(SEQUENCE, type), ...der(OCTET_STRING, key)]),
-  )
+  const pkcs8 = form
+    ? der(SEQUENCE, [...VERSION, ...der(SEQUENCE, type), ...der(OCTET_STRING, key)])
+    : key
+  return `-----BEGIN PRIVATE KEY-----\n${btoa(byteString(Uint8Array.from(pkcs8)))}\n-----END PRIVATE KEY-----`
 }
 
 function decoded(base64: string): number[] {
