@@ -9,7 +9,7 @@ import { readHookAnswer } from '../../shared/protocol/hook/answer.ts'
 import { kindOfError, type FailureKind } from '../../shared/protocol/hook/failure.ts'
 import type { PublishHook, PublishHookMessage } from '../../shared/protocol/hook/publish-hook.ts'
 import { parseJsonObject } from '../../shared/token/text.ts'
-import { readBody } from './body.ts'
+import { readBody } from './http/body.ts'
 import { badSetting } from './checks.ts'
 import { wallMs } from '../../shared/base/clock.ts'
 

@@ -1,5 +1,5 @@
 import { badArgument } from '../../shared/operations/error.ts'
-import { respond, type NodeResponse } from './body.ts'
+import { respond, type NodeResponse } from './http/body.ts'
 import { badSetting, checkOptions } from './checks.ts'
 import { answerCall, type HookCall, type HookFunction, type HookParts } from './hook-call.ts'
 

@@ -1,4 +1,4 @@
-import { readBody } from '../body.ts'
+import { readBody } from '../http/body.ts'
 import { utf8Text } from '../../../shared/base/bytes.ts'
 import { checkText, checkValue } from './body-limits.ts'
 import { chatIdOf } from './question.ts'

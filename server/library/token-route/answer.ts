@@ -18,7 +18,7 @@ import { draftOf } from './draft.ts'
 import { mayExtend } from './extension.ts'
 import { grantsFor, isTooLarge, largestToken, type Draft } from './fit.ts'
 import { GUEST_PREFIX, guestOf } from './guests.ts'
-import { ageMsOf, pathOf, watchDisconnect } from './incoming.ts'
+import { ageMsOf, pathOf, watchDisconnect } from '../http/incoming.ts'
 import { bodyReader } from './request-body.ts'
 
 /** The client has given up on an older request. */

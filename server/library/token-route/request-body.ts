@@ -2,9 +2,9 @@ import { utf8Text } from '../../../shared/base/bytes.ts'
 import { MAX_PATTERN_BYTES } from '../../../shared/token/claims.ts'
 import { MAX_REQUESTED_NAMES, type TokenRequestBody } from '../../../shared/token/status.ts'
 import { parseJsonObject } from '../../../shared/token/text.ts'
-import { readBody } from '../body.ts'
+import { readBody } from '../http/body.ts'
 import { badSetting } from '../checks.ts'
-import { webRequestOf } from './incoming.ts'
+import { webRequestOf } from '../http/incoming.ts'
 
 /** The longest names, with room for the JSON around them. */
 const MAX_BODY_BYTES = 2 * MAX_REQUESTED_NAMES * MAX_PATTERN_BYTES

@@ -1,11 +1,11 @@
 import { badArgument } from '../../../shared/operations/error.ts'
-import { respond, type NodeResponse } from '../body.ts'
+import { respond, type NodeResponse } from '../http/body.ts'
 import type { Warn } from '../channels/decide.ts'
 import { checkOptions } from '../checks.ts'
 import { monotonicMs } from '../../../shared/base/clock.ts'
 import type { TokenRouteMethod } from '../token.ts'
 import { answer, type Reply, type Route } from './answer.ts'
-import { noteArrivals } from './incoming.ts'
+import { noteArrivals } from '../http/incoming.ts'
 
 /** Pages repeat a request that failed, so each problem is logged at most this often. */
 const REPEAT_MS = 60_000

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { readBody } from '../../../server/library/body.ts'
+import { readBody } from '../../../../server/library/http/body.ts'
 
 test('keeps no chunk, so a body of single bytes costs only its size', async () => {
   const chunk = new Uint8Array(1)
