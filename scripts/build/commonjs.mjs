@@ -25,6 +25,9 @@ const GLOBALS = Object.entries({
   )
   .join('\n')
 
+/** Its `crypto` has no `subtle`, which the backend signs with. */
+const CRYPTO = `const crypto = globalThis.crypto?.subtle ? globalThis.crypto : process.getBuiltinModule('crypto').webcrypto;`
+
 // `respcast-client` has only the second folder.
 for (const outDir of ['./dist/cjs', './dist/cjs/web']) {
   const own = entries.filter(({ require }) => posix.dirname(require.default) === outDir)
@@ -51,7 +54,7 @@ for (const outDir of ['./dist/cjs', './dist/cjs/web']) {
           esModule: true,
           strict: true,
           dynamicImportInCjs: false,
-          intro: GLOBALS,
+          intro: outDir.endsWith('web') ? GLOBALS : `${GLOBALS}\n${CRYPTO}`,
           entryFileNames: '[name].cjs',
           chunkFileNames: 'chunks/[name].cjs',
           minifyInternalExports: false,

@@ -23,12 +23,23 @@ const GUIDE = Object.fromEntries(
 )
 const sample = (name) => readFileSync(join(import.meta.dirname, name), 'utf8')
 const [IN_JSDOM] = GUIDE['news.test.mjs'].split('\n')
+const SIGNING = `
+import { generateKeyPairSync } from 'node:crypto'
+import { createBackend } from 'respcast/backend'
+
+const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
+test.each([
+  { secret: 'x'.repeat(32) },
+  { algorithm: 'ES256', privateKey: privateKey.export({ type: 'sec1', format: 'pem' }) },
+])('the backend library signs with key %#', async (jwt) => {
+  expect(await createBackend({ env: {}, jwt }).token('42')).toMatch(/^ey/)
+})`
 const FILES = {
   ...GUIDE,
   'second.test.mjs': GUIDE['app.test.mjs'],
   'backend.test.mjs': sample('backend-sample.mjs'),
   'client.test.mjs': sample('client-sample.mjs'),
-  'jsdom.test.mjs': `${IN_JSDOM}\n${sample('client-sample.mjs').replaceAll("'respcast/client", "'respcast-client").replaceAll("'respcast/", "'respcast-client/")}`,
+  'jsdom.test.mjs': `${IN_JSDOM}\n${sample('client-sample.mjs').replaceAll("'respcast/client", "'respcast-client").replaceAll("'respcast/", "'respcast-client/")}${SIGNING}`,
 }
 
 const asCommonJs = (text) =>
