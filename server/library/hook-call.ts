@@ -9,7 +9,8 @@ import { readHookAnswer } from '../../shared/protocol/hook/answer.ts'
 import { kindOfError, type FailureKind } from '../../shared/protocol/hook/failure.ts'
 import type { PublishHook, PublishHookMessage } from '../../shared/protocol/hook/publish-hook.ts'
 import { parseJsonObject } from '../../shared/token/text.ts'
-import { readBody } from './http/body.ts'
+import { bodyOf, readBody } from './http/body.ts'
+import { headerOf, requestOf } from './http/incoming.ts'
 import { badSetting } from './checks.ts'
 import { wallMs } from '../../shared/base/clock.ts'
 
@@ -26,11 +27,8 @@ export type HookFunction = (message: HookMessage) => ReturnType<PublishHook>
 
 /** One request to a hook, from any HTTP server. */
 export interface HookCall {
-  readonly method: string | undefined
+  readonly request: unknown
   readonly signal: AbortSignal
-  /** Undefined if a body parser has consumed it. */
-  readonly body: AsyncIterable<Uint8Array> | readonly Uint8Array[] | undefined
-  header(name: string): unknown
 }
 
 /** The response to a {@link HookCall}. */
@@ -85,23 +83,25 @@ export async function answerCall(call: HookCall, parts: HookParts): Promise<Hook
 }
 
 async function verifiedBody(
-  call: HookCall,
+  { request }: HookCall,
   { keysOf, maxBodyBytes, report }: HookParts,
 ): Promise<Uint8Array | HookReply> {
-  if (call.method !== 'POST') return [405, { error: 'use POST' }]
+  if (requestOf(request).method !== 'POST') return [405, { error: 'use POST' }]
   const keys = keysOf()
   const [id, time, signatures] = ['id', 'timestamp', 'signature'].map((name) =>
-    call.header(`webhook-${name}`),
+    headerOf(request, `webhook-${name}`),
   )
   if (typeof id !== 'string' || typeof time !== 'string' || typeof signatures !== 'string')
     return UNSIGNED
-  if (call.body === undefined) {
+  const { unread, raw } = bodyOf(request)
+  const chunks = unread ?? (raw && [raw])
+  if (chunks === undefined) {
     throw badSetting(
       'the request body',
-      'was already read, so its signature cannot be verified. Mount the hook before any body parser, such as express.json()',
+      'was already read, so its signature cannot be verified. Mount the hook before any body parser, such as express.json(). In Fastify, use app.post(path, handler.fastify)',
     )
   }
-  const body = await readBody(call.body, maxBodyBytes)
+  const body = await readBody(chunks, maxBodyBytes)
   if (body === 'incomplete') return [408, { error: 'the body is incomplete' }]
   if (body === 'too large')
     return [413, { error: `the body is larger than ${maxBodyBytes} bytes (maxBodyBytes)` }]

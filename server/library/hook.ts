@@ -1,7 +1,8 @@
 import { badArgument } from '../../shared/operations/error.ts'
-import { respond, type NodeResponse } from './http/body.ts'
-import { badSetting, checkOptions } from './checks.ts'
-import { answerCall, type HookCall, type HookFunction, type HookParts } from './hook-call.ts'
+import { checkOptions } from './checks.ts'
+import { answerCall, type HookFunction, type HookParts } from './hook-call.ts'
+import { handlerOf, type NodeResponse } from './http/handler.ts'
+import { whileConnected } from './http/incoming.ts'
 
 /** Fits a payload of 1 MB, whose JSON can be six times as long. */
 const MAX_BODY_BYTES = 8 * 1_048_576
@@ -52,66 +53,23 @@ export function hookMethod(keysOf: HookParts['keysOf'], log: (error: unknown) =>
     checkOptions(options, { maxBodyBytes: 'a positive number', onError: 'a function' })
     const notify = async (error: unknown): Promise<unknown> =>
       options.onError ? options.onError(error) : log(error)
-    return handlerOf({
+    const parts: HookParts = {
       decide,
       keysOf,
       maxBodyBytes: options.maxBodyBytes ?? MAX_BODY_BYTES,
       report: (failure) => void notify(failure).catch(log),
+    }
+    const handler: object = handlerOf({
+      needsRawBody: true,
+      report: parts.report,
+      answer: (request) =>
+        whileConnected(request, async (signal) => {
+          const [status, json] = await answerCall({ request, signal }, parts)
+          return [status, JSON.stringify(json), headersOf(status)] as const
+        }),
     })
+    return handler as HookHandler
   }
-}
-
-function handlerOf(parts: HookParts): HookHandler {
-  const handler = async (
-    request: Request | NodeRequest,
-    response?: NodeResponse,
-  ): Promise<Response | void> => {
-    if ('bodyUsed' in request) return answerFetch(request, parts)
-    if (typeof response?.writeHead === 'function') return answerNode(request, response, parts)
-    const error = badSetting(
-      'the hook',
-      "needs a Request, or Node.js' request and response. In Fastify, use app.post(path, handler.fastify)",
-    )
-    parts.report(error)
-    throw Object.assign(error, { statusCode: 503 })
-  }
-  const fastify: HookRoute = {
-    // The handler would run only after the body is parsed.
-    async onRequest(request, reply) {
-      reply.hijack()
-      await answerNode(request.raw, reply.raw, parts)
-    },
-    handler() {},
-  }
-  return Object.assign(handler, { fastify }) as HookHandler
-}
-
-async function answerFetch(request: Request, parts: HookParts): Promise<Response> {
-  const { method, signal, headers } = request
-  const body = request.bodyUsed ? undefined : ((request.body ?? []) as HookCall['body'])
-  const [status, json] = await answerCall(
-    { method, signal, body, header: (name) => headers.get(name) },
-    parts,
-  )
-  return new Response(JSON.stringify(json), { status, headers: headersOf(status) })
-}
-
-async function answerNode(
-  request: NodeRequest,
-  response: NodeResponse,
-  parts: HookParts,
-): Promise<void> {
-  const { method, headers } = request
-  const abort = new AbortController()
-  response.once('close', () => response.headersSent || abort.abort())
-  // Some parsers keep the bytes, such as `express.raw()`.
-  const kept = [request.rawBody, request.body].find((each) => each instanceof Uint8Array)
-  const body = request.readableDidRead ? kept && [kept] : request
-  const [status, json] = await answerCall(
-    { method, signal: abort.signal, body, header: (name) => headers[name] },
-    parts,
-  )
-  respond(response, status, headersOf(status), JSON.stringify(json))
 }
 
 function headersOf(status: number): Record<string, string> {

@@ -5,6 +5,7 @@ import type {
   SecretKeyOptions,
   TokenSettings,
 } from '../../shared/token/mint-types.ts'
+import type { Handler } from './http/handler.ts'
 
 /** The permissions, lifetime and further claims of a token. */
 export type Grants = Omit<MintRequest<object>, 'sub' | 'issuedAtMs'>
@@ -29,7 +30,7 @@ export interface TokenRouteOptions<Incoming> {
 /** Makes the handler of a token route. The issue time precedes both lookups, so a sign-out or removal during them covers the token. */
 export type TokenRouteMethod = <Incoming = Request>(
   options: TokenRouteOptions<Incoming>,
-) => (request: Incoming) => Promise<Response>
+) => Handler<Incoming>
 
 /** The issuer, and its secret or private key. */
 export type SigningSettings = TokenSettings &

@@ -1,6 +1,9 @@
 import { rawOf } from '../raw-backend.ts'
 import type { UIMessage } from 'ai'
 import { checkOptions } from '../checks.ts'
+import { mountsOf, type AnswerMounts } from '../compat/answer-mounts.ts'
+import { handlerOf, type Handler } from '../http/handler.ts'
+import { headerOf, requestOf, type ServerRequest } from '../http/incoming.ts'
 import { USER_HEADER } from '../../../shared/protocol/expected-user.ts'
 import type { BackendError } from '../../../shared/operations/error.ts'
 import { MARK } from '../../../shared/protocol/answers/protocol.ts'
@@ -13,8 +16,7 @@ import { MAX_BODY_VALUES } from './body-limits.ts'
 import { digestOf, prefixOf } from './channels.ts'
 import { ChatLog } from './chat-log.ts'
 import type { AnswerBackend } from './chat-log.ts'
-import { chatIdIn, headerOf, jsonIn } from './incoming.ts'
-import type { AnyRequest, ServerRequest } from './incoming.ts'
+import { chatIdIn, jsonIn } from './incoming.ts'
 import type { AnswerRoutesOptions } from './options.ts'
 import { FAILURE } from './producer.ts'
 import { questionOf } from './question.ts'
@@ -24,30 +26,19 @@ const MAX_BODY_BYTES = 32 * 1_048_576
 const METHODS = ['POST', 'GET', 'DELETE']
 const HEADERS = { 'cache-control': 'no-store', 'x-content-type-options': 'nosniff' }
 
-/** The used part of Node.js' `ServerResponse`. */
-export interface ServerResponse {
-  statusCode: number
-  readonly headersSent: boolean
-  appendHeader(name: string, value: string): unknown
-  end(body: Uint8Array): unknown
-}
-
 /** The type of `app.respcast` allows for test doubles without the other methods. */
 type Publisher = Pick<AnswerBackend, 'publish'> & Partial<Record<keyof AnswerBackend, unknown>>
 
-/** If a further argument has a `waitUntil` method, as on workerd and Netlify, it keeps the answer running. */
-type Handler = (request: Request, ...context: unknown[]) => Promise<Response>
+/** Next.js needs an export for each method. */
+type Method = (request: Request, ...context: unknown[]) => Promise<Response>
 
-/** The handlers of `POST <api>`, and of `GET` and `DELETE <api>/<chatId>/stream`. Each serves all three. */
-export interface AnswerRoutes {
-  readonly POST: Handler
-  readonly GET: Handler
-  readonly DELETE: Handler
-  readonly fetch: Handler
-  /** For Express and `node:http`: `app.use('/api/chat', routes.node)`. */
-  readonly node: (request: ServerRequest, response: ServerResponse) => void
-  /** For Fastify: `app.all('/api/chat*', routes.fastify)`. */
-  readonly fastify: (request: ServerRequest) => Promise<Response>
+/** The routes `POST <api>`, and `GET` and `DELETE <api>/<chatId>/stream`. */
+export interface AnswerRoutes extends AnswerMounts {
+  /** Serves all three. If a further argument has a `waitUntil` method, as on workerd and Netlify, it keeps the answer running. */
+  readonly handler: Handler<ServerRequest> & Handler
+  readonly POST: Method
+  readonly GET: Method
+  readonly DELETE: Method
   /** Resolves when the answers of this process are stored. Await it before you exit. */
   readonly drain: () => Promise<void>
 }
@@ -66,7 +57,7 @@ export function answerRoutes<Message extends UIMessage = UIMessage, Incoming = R
   const options = checked(backend, given)
   const running = new Set<Promise<void>>()
 
-  async function handle(request: AnyRequest, ...context: unknown[]): Promise<Response> {
+  async function answer(request: unknown, context: readonly unknown[]): Promise<Response> {
     const works: Promise<void>[] = []
     const background = (work: Promise<void>): void => void works.push(work)
     const response = respond(backend, options, request, background).catch((error: unknown) =>
@@ -76,24 +67,21 @@ export function answerRoutes<Message extends UIMessage = UIMessage, Incoming = R
     const work = response.then(() => Promise.all(works)).then(() => void running.delete(work))
     running.add(work)
     try {
-      if (request.method !== 'GET') keeperOf([options, ...context])?.waitUntil(work)
+      if (requestOf(request).method !== 'GET') keeperOf([options, ...context])?.waitUntil(work)
     } catch (error) {
       report(options, error)
     }
     return response
   }
 
+  const handler = handlerOf({ answer, report: (error) => report(options, error) })
+  // Not the handler itself: `export default routes` serves on workerd only as an object.
   return {
-    POST: handle,
-    GET: handle,
-    DELETE: handle,
-    fetch: handle,
-    fastify: (request) => handle(request),
-    node(request, response) {
-      handle(request)
-        .then((result) => send(result, response))
-        .catch((error: unknown) => report(options, error))
-    },
+    ...mountsOf(handler),
+    handler,
+    POST: handler,
+    GET: handler,
+    DELETE: handler,
     async drain() {
       while (running.size > 0) await Promise.all(running)
     },
@@ -123,10 +111,10 @@ function checked(backend: AnswerBackend, options: AnyOptions): AnyOptions {
 async function respond(
   backend: AnswerBackend,
   options: AnyOptions,
-  request: AnyRequest,
+  request: unknown,
   background: Call['background'],
 ): Promise<Response> {
-  const { method = '' } = request
+  const { method = '' } = requestOf(request)
   if (!METHODS.includes(method)) throw new Rejection(405, `Use ${METHODS.join(', ')}.`)
   const user = await options.user(request)
   if (isResponse(user)) return user
@@ -177,15 +165,4 @@ function keeperOf(candidates: readonly unknown[]): Keeper | undefined {
   return [...candidates, globals[Symbol.for('@next/request-context')]?.get?.()].find(
     (each): each is Keeper => typeof (each as Partial<Keeper> | null)?.waitUntil === 'function',
   )
-}
-
-async function send(result: Response, response: ServerResponse): Promise<void> {
-  const body = new Uint8Array(await result.arrayBuffer())
-  // A timeout of the application may have answered.
-  if (response.headersSent) return
-  response.statusCode = result.status
-  result.headers.forEach((value, name) => response.appendHeader(name, value))
-  // The unread rest of the body would block the next request.
-  if (result.status === 413) response.appendHeader('connection', 'close')
-  response.end(body)
 }

@@ -18,6 +18,7 @@ import type { MessageOptions } from '../../../shared/operations/publish.ts'
 import type { Flat } from '../../../shared/operations/schema.ts'
 import type { Schema } from '../../../shared/base/standard-schema.ts'
 import type { EmitOptions } from '../emit.ts'
+import type { Handler } from '../http/handler.ts'
 import type { HookFunction } from '../hook-call.ts'
 import type { HookHandler, HookOptions } from '../hook.ts'
 import type { Grants } from '../token.ts'
@@ -163,12 +164,8 @@ export interface ChannelRouteOptions<Incoming> {
   readonly concurrency?: number | undefined
 }
 
-/** A handler for Express, `node:http`, Fastify, or a server with `Request` and `Response`. */
-export interface ChannelRoute<Incoming> {
-  (request: Incoming): Promise<Response>
-  /** The same as the options of a Fastify route. */
-  readonly fastify: { readonly handler: (request: unknown) => Promise<Response> }
-}
+/** The handler of `tokenRoute`. */
+export interface ChannelRoute<Incoming> extends Handler<Incoming> {}
 
 /** The methods that declared channels change. */
 export interface ChannelMethods<Of extends AnyChannels, Inputs = Of[typeof INPUTS]> {

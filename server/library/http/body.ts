@@ -1,14 +1,40 @@
-/** The used part of Node.js' `ServerResponse`. */
-export interface NodeResponse {
-  readonly headersSent: boolean
-  once(event: 'close', listener: () => void): unknown
-  writeHead(status: number, headers: Record<string, string>): unknown
-  end(body: string): unknown
+import { webRequestOf, type ServerRequest } from './incoming.ts'
+
+type Chunks = AsyncIterable<Uint8Array> | readonly Uint8Array[]
+
+/** The body of a request. It has neither `unread` nor `parsed` if other code has consumed it. */
+export interface Body {
+  readonly unread?: Chunks
+  /** The result of a body parser. */
+  readonly parsed?: unknown
+  /** The bytes as they arrived. Some parsers keep them, such as `express.raw()`. */
+  readonly raw?: Uint8Array | undefined
+}
+
+/** Finds the body of a request. @param isShared Leaves a `Request` readable for the application. */
+export function bodyOf(incoming: unknown, isShared = false): Body {
+  const request = webRequestOf(incoming)
+  if (request) {
+    if (request.bodyUsed || request.body?.locked) return {}
+    const { body } = isShared ? request.clone() : request
+    // Cancelling one branch of a cloned body would wait for the other.
+    return { unread: body && isShared ? chunksOf(body.getReader()) : ((body ?? []) as Chunks) }
+  }
+  const node = Object(incoming) as ServerRequest & { readonly rawBody?: unknown }
+  if (node.readableDidRead === false) return { unread: incoming as Chunks }
+  const raw = [node.rawBody, node.body].find((each) => each instanceof Uint8Array)
+  return { raw, ...('body' in node && { parsed: node.body }) }
+}
+
+async function* chunksOf(reader: {
+  read(): Promise<{ readonly value?: Uint8Array | undefined }>
+}): AsyncIterable<Uint8Array> {
+  for (let chunk; (chunk = (await reader.read()).value);) yield chunk
 }
 
 /** Reads the body of a request, and stops at a limit. */
 export async function readBody(
-  body: AsyncIterable<Uint8Array> | readonly Uint8Array[],
+  body: Chunks,
   maxBytes: number,
 ): Promise<Uint8Array | 'too large' | 'incomplete'> {
   // One growing buffer, because the sender chooses the size of a chunk, and a kept chunk costs far more than its one byte.
@@ -30,18 +56,4 @@ export async function readBody(
     return 'incomplete'
   }
   return buffer.subarray(0, bytes)
-}
-
-/** Answers a request whose body went to {@link readBody}. */
-export function respond(
-  response: NodeResponse,
-  status: number,
-  headers: Record<string, string>,
-  body: string,
-): void {
-  // A timeout of the application may have answered.
-  if (response.headersSent) return
-  // After 413, the unread rest of the body would block the next request.
-  response.writeHead(status, { ...headers, ...(status === 413 && { connection: 'close' }) })
-  response.end(body)
 }

@@ -1,4 +1,4 @@
-// Reads what the token route needs from the request objects of different frameworks.
+// Reads the request objects of different frameworks.
 
 import { monotonicMs } from '../../../shared/base/clock.ts'
 
@@ -42,6 +42,27 @@ function nodeRequestOf(incoming: unknown): NodeRequest | undefined {
   )
 }
 
+/** The used part of a request of Node.js, Express or Fastify. */
+export interface ServerRequest {
+  readonly method?: string | undefined
+  readonly url?: string | undefined
+  readonly headers: Readonly<Record<string, unknown>>
+  readonly readableDidRead?: boolean
+  readonly body?: unknown
+}
+
+/** The object that has the method, the URL and the headers. */
+export function requestOf(incoming: unknown): Request | ServerRequest {
+  return webRequestOf(incoming) ?? (incoming as ServerRequest)
+}
+
+/** Returns a header's value. @param name In lower case. */
+export function headerOf(incoming: unknown, name: string): string | undefined {
+  const request = requestOf(incoming)
+  const value = 'bodyUsed' in request ? request.headers.get(name) : request.headers[name]
+  return typeof value === 'string' ? value : undefined
+}
+
 /** The path of a request, without its query. */
 export function pathOf(incoming: unknown): string {
   const node = nodeRequestOf(incoming)
@@ -49,18 +70,23 @@ export function pathOf(incoming: unknown): string {
   return typeof url === 'string' ? url.replaceAll(/^\w+:\/\/[^/]*|\?.*/gs, '') : ''
 }
 
-/** Calls `gone` if the client disconnects, or already has. @returns A function that stops watching. */
-export function watchDisconnect(incoming: unknown, gone: () => void): () => void {
+/** Runs `work` with a signal that is aborted if the client disconnects meanwhile, or already has. */
+export function whileConnected<Result>(
+  incoming: unknown,
+  work: (signal: AbortSignal) => Promise<Result>,
+): Promise<Result> {
   const signal = webRequestOf(incoming)?.signal
   const node = nodeRequestOf(incoming)
   const socket = (node?.stream as NodeRequest['socket']) ?? node?.socket
+  const abort = new AbortController()
+  const gone = (): void => abort.abort(signal?.reason)
   if (signal?.aborted || socket?.destroyed) gone()
   signal?.addEventListener('abort', gone)
   socket?.once?.('close', gone)
-  return () => {
+  return work(abort.signal).finally(() => {
     signal?.removeEventListener('abort', gone)
     socket?.off?.('close', gone)
-  }
+  })
 }
 
 interface DiagnosticsChannels {

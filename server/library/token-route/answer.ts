@@ -18,7 +18,8 @@ import { draftOf } from './draft.ts'
 import { mayExtend } from './extension.ts'
 import { grantsFor, isTooLarge, largestToken, type Draft } from './fit.ts'
 import { GUEST_PREFIX, guestOf } from './guests.ts'
-import { ageMsOf, pathOf, watchDisconnect } from '../http/incoming.ts'
+import type { Reply } from '../http/handler.ts'
+import { ageMsOf, pathOf, whileConnected } from '../http/incoming.ts'
 import { bodyReader } from './request-body.ts'
 
 /** The client has given up on an older request. */
@@ -33,9 +34,6 @@ const LIMITED =
 
 const SHEDDING =
   "the token route answers 503, because its callbacks are too slow for the requests. Pages will ask again. If the database has capacity to spare, raise the route's concurrency"
-
-/** The response of the token route. */
-export type Reply = readonly [status: number, text: string, headers?: Record<string, string>]
 
 const SIGNED_OUT: Reply = [401, '']
 const BUSY: Reply = [
@@ -69,12 +67,13 @@ export async function answer(route: Route, request: unknown): Promise<Reply> {
     issue: route.issuer.begin(ageMs),
     readBody: bodyReader(request),
   }
-  if (!route.families) return answerByGrants(call)
-  const gone = new AbortController()
-  const stopWatching = watchDisconnect(request, () => gone.abort())
-  const reply = await answerByCallbacks(call, route.families, gone.signal).finally(stopWatching)
-  if (reply === BUSY && !gone.signal.aborted) route.warn(SHEDDING)
-  return reply
+  const { families } = route
+  if (!families) return answerByGrants(call)
+  return whileConnected(request, async (gone) => {
+    const reply = await answerByCallbacks(call, families, gone)
+    if (reply === BUSY && !gone.aborted) route.warn(SHEDDING)
+    return reply
+  })
 }
 
 async function answerByGrants(call: Call): Promise<Reply> {

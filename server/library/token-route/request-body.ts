@@ -2,9 +2,8 @@ import { utf8Text } from '../../../shared/base/bytes.ts'
 import { MAX_PATTERN_BYTES } from '../../../shared/token/claims.ts'
 import { MAX_REQUESTED_NAMES, type TokenRequestBody } from '../../../shared/token/status.ts'
 import { parseJsonObject } from '../../../shared/token/text.ts'
-import { readBody } from '../http/body.ts'
+import { bodyOf, readBody } from '../http/body.ts'
 import { badSetting } from '../checks.ts'
-import { webRequestOf } from '../http/incoming.ts'
 
 /** The longest names, with room for the JSON around them. */
 const MAX_BODY_BYTES = 2 * MAX_REQUESTED_NAMES * MAX_PATTERN_BYTES
@@ -25,34 +24,17 @@ const TOO_LARGE: BadBody = {
   text: `a request can have ${MAX_REQUESTED_NAMES} channels and ${MAX_BODY_BYTES} bytes`,
 }
 
-/** The places where frameworks keep the body. */
-interface AnyRequest {
-  readonly body?: unknown
-  readonly readableDidRead?: boolean
-}
-
 /** Returns a function that reads a request, with distinct names. Call this before the application's code can consume the body. */
 export function bodyReader(incoming: unknown): () => Promise<TokenRequestBody | BadBody> {
-  const any = Object(incoming) as AnyRequest
-  const request = webRequestOf(incoming)
-  const copy = request && !request.bodyUsed && !request.body?.locked ? request.clone() : undefined
+  const body = bodyOf(incoming, true)
   return async () => {
-    // Cancelling one branch of a cloned body would wait for the other.
-    if (copy) return fromStream(copy.body ? chunksOf(copy.body.getReader()) : [])
-    if (!request && any.readableDidRead === false)
-      return fromStream(incoming as AsyncIterable<Uint8Array>)
-    if (!request && 'body' in any) return fromParsed(any.body)
+    if (body.unread) return fromStream(body.unread)
+    if ('parsed' in body) return fromParsed(body.parsed)
     throw badSetting(
       'tokenRoute',
       'cannot read the body. Pass it an unread Request, or the request of Express, Fastify or node:http',
     )
   }
-}
-
-async function* chunksOf(reader: {
-  read(): Promise<{ readonly value?: Uint8Array | undefined }>
-}): AsyncIterable<Uint8Array> {
-  for (let chunk; (chunk = (await reader.read()).value);) yield chunk
 }
 
 async function fromStream(

@@ -1,10 +1,10 @@
 import { badArgument } from '../../../shared/operations/error.ts'
-import { respond, type NodeResponse } from '../http/body.ts'
+import { handlerOf } from '../http/handler.ts'
 import type { Warn } from '../channels/decide.ts'
 import { checkOptions } from '../checks.ts'
 import { monotonicMs } from '../../../shared/base/clock.ts'
 import type { TokenRouteMethod } from '../token.ts'
-import { answer, type Reply, type Route } from './answer.ts'
+import { answer, type Route } from './answer.ts'
 import { noteArrivals } from '../http/incoming.ts'
 
 /** Pages repeat a request that failed, so each problem is logged at most this often. */
@@ -29,40 +29,17 @@ export function tokenRouteMethod({
     if (options.concurrency && !families)
       throw badArgument('concurrency', 'needs declared channels')
     noteArrivals()
-
-    async function handler(request: unknown, ...rest: unknown[]): Promise<Response> {
-      const reply = answer({ ...parts, options }, request)
-      const [response, next] = rest
-      if (!('writeHead' in Object(response))) {
-        const [status, text, headers] = await reply
-        return new Response(text || null, { status, headers: { ...HEADERS, ...headers } })
-      }
-      try {
-        send(response as NodeResponse, await reply)
-      } catch (error) {
-        // Express 4 and node:http would leave a rejection unhandled.
-        if (typeof next === 'function') next(error)
-        else {
-          parts.warn('the token route failed', error)
-          send(response as NodeResponse, [500, ''])
-        }
-      }
-      return new Response(null)
-    }
-    return Object.assign(handler, { fastify: { handler } })
+    return handlerOf({
+      async answer(request) {
+        const [status, text, headers] = await answer({ ...parts, options }, request)
+        return [status, text, { ...HEADERS, ...headers }]
+      },
+      report: (error) => parts.warn('the token route failed', error),
+    })
   }
 }
 
-const HEADERS = { 'cache-control': 'no-store' }
-
-function send(response: NodeResponse, [status, text, headers]: Reply): void {
-  respond(
-    response,
-    status,
-    { ...HEADERS, ...headers, 'content-type': 'text/plain; charset=utf-8' },
-    text,
-  )
-}
+const HEADERS = { 'cache-control': 'no-store', 'content-type': 'text/plain; charset=utf-8' }
 
 function throttled(warn: Warn): Warn {
   const lastMs = new Map<string, number>()

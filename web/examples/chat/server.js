@@ -61,7 +61,7 @@ app.post(
   respcast.tokenRoute({
     user: (request) => findPerson(request.headers['x-demo-user'])?.id,
     grants: (user) => ({ info: { name: findPerson(user).name } }),
-  }),
+  }).fastify,
 )
 
 app.put('/rooms/:room/members/:person', async (request, reply) => {

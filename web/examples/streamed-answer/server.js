@@ -13,7 +13,7 @@ const { app, respcast } = await createApp(await buildPage(import.meta.dirname))
 // One grant covers every answer, so a new answer needs no new token.
 app.post(
   '/token',
-  respcast.tokenRoute({ user, grants: (id) => ({ subscribe: [answerChannels(id)] }) }),
+  respcast.tokenRoute({ user, grants: (id) => ({ subscribe: [answerChannels(id)] }) }).fastify,
 )
 
 const routes = answerRoutes(respcast, {
@@ -23,6 +23,6 @@ const routes = answerRoutes(respcast, {
   load: ({ key }) => chats.get(key),
   save: ({ key, messages }) => chats.set(key, messages),
 })
-app.all('/api/chat*', routes.fastify)
+app.all('/api/chat*', routes.handler.fastify)
 
 await listen(app)
