@@ -37,6 +37,7 @@ const CHANNELS = `
 
 const SERVER = `
   import { createServer, type IncomingMessage } from 'node:http'
+  import { answerRoutes } from 'respcast/answers'
   import express from 'express'
   import fastify, { type FastifyRequest } from 'fastify'
   import plugin, { attach } from 'respcast'
@@ -80,6 +81,15 @@ const SERVER = `
   express().post('/', attached.tokenRoute({ user: (request: express.Request) => request.get('user') }))
   createServer(attached.tokenRoute({ user: (request: IncomingMessage) => request.headers.from }))
   app.post('/', app.respcast.tokenRoute({ user: (request: FastifyRequest) => request.ip }))
+  const fixed = { user: () => '42', grants: () => ({}) }
+  const { handler } = answerRoutes(backend, { ...fixed, answer: () => new ReadableStream(), load: () => [], save() {} })
+  ${['backend.raw.tokenRoute<IncomingMessage>(fixed)', 'backend.hook()', 'handler']
+    .map(
+      (each) =>
+        `express().post('/', ${each}); createServer(${each}); app.post('/', ${each}.fastify)`,
+    )
+    .join('\n')}
+  export const GET: (request: Request) => Promise<Response> = handler
   export const POST: (request: Request) => Promise<Response> = backend.tokenRoute({ user: () => 42 })
 `
 
