@@ -5,6 +5,7 @@ import type {
   SecretKeyOptions,
   TokenSettings,
 } from '../../shared/token/mint-types.ts'
+import type { Added } from './compat/added-members.ts'
 import type { Handler } from './http/handler.ts'
 
 /** The permissions, lifetime and further claims of a token. */
@@ -30,7 +31,7 @@ export interface TokenRouteOptions<Incoming> {
 /** Makes the handler of a token route. The issue time precedes both lookups, so a sign-out or removal during them covers the token. */
 export type TokenRouteMethod = <Incoming = Request>(
   options: TokenRouteOptions<Incoming>,
-) => Handler<Incoming>
+) => ((request: Incoming) => Promise<Response>) & Added<Pick<Handler, 'fastify'>>
 
 /** The issuer, and its secret or private key. */
 export type SigningSettings = TokenSettings &

@@ -59,10 +59,24 @@ const DOUBLES = `
   await respcast.ban()
 `
 
+const ROUTES = `
+  import type { AnswerRoutes } from 'respcast/answers'
+  import type { Backend } from 'respcast/backend'
+
+  const answer = async () => new Response()
+  const tokenRoute: Backend['tokenRoute'] = () => answer
+  const routes: AnswerRoutes = {
+    POST: answer, GET: answer, DELETE: answer, fetch: answer, fastify: answer, node() {}, async drain() {},
+  }
+  fastify().post('/token', tokenRoute({ user: () => '42', grants: () => ({}) }).fastify)
+  fastify().all('/chat*', routes.handler.fastify)
+`
+
 // An augmentation applies to a whole compiler run, so each program has its own.
 test.each([
   ['module augmentation', AUGMENTED],
   ['classes, interfaces and literals as test doubles', DOUBLES],
+  ['test doubles of routes', ROUTES],
 ])('the built RespcastHandle supports %s', async (_what, program) => {
   const folder = folderWith({ 'usage.ts': IMPORTS + program })
   createApplication(folder)

@@ -1,6 +1,7 @@
 import { rawOf } from '../raw-backend.ts'
 import type { UIMessage } from 'ai'
 import { checkOptions } from '../checks.ts'
+import type { Added } from '../compat/added-members.ts'
 import { mountsOf, type AnswerMounts } from '../compat/answer-mounts.ts'
 import { handlerOf, type Handler } from '../http/handler.ts'
 import { headerOf, requestOf, type ServerRequest } from '../http/incoming.ts'
@@ -32,10 +33,13 @@ type Publisher = Pick<AnswerBackend, 'publish'> & Partial<Record<keyof AnswerBac
 /** Next.js needs an export for each method. */
 type Method = (request: Request, ...context: unknown[]) => Promise<Response>
 
-/** The routes `POST <api>`, and `GET` and `DELETE <api>/<chatId>/stream`. */
-export interface AnswerRoutes extends AnswerMounts {
+interface Mountable {
   /** Serves all three. If a further argument has a `waitUntil` method, as on workerd and Netlify, it keeps the answer running. */
   readonly handler: Handler<ServerRequest> & Handler
+}
+
+/** The routes `POST <api>`, and `GET` and `DELETE <api>/<chatId>/stream`. */
+export interface AnswerRoutes extends Added<Mountable>, AnswerMounts {
   readonly POST: Method
   readonly GET: Method
   readonly DELETE: Method
