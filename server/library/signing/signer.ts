@@ -12,8 +12,6 @@ import { base64url } from '../../../shared/token/decode.ts'
 import { headerOf, MintFault, type Signer } from '../../../shared/token/mint.ts'
 import { MIN_RSA_BITS } from '../../../shared/token/secret.ts'
 
-type Key = CryptoKey | Uint8Array
-
 /** A signer that recognizes its own tokens. */
 export interface VerifyingSigner extends Signer {
   /** Checks the header and the signature, and no claim. */
@@ -30,9 +28,9 @@ export function signerOf(
   kid?: string,
 ): VerifyingSigner {
   const header = headerOf({ algorithm, kid })
-  let imported: Promise<Key> | undefined
-  let verifyingKey: Promise<JWK | Uint8Array> | undefined
-  const keyOf = (): Promise<Key> => (imported ??= importKey(algorithm, material))
+  let imported: Promise<CryptoKey> | undefined
+  let verifyingKey: Promise<JWK | CryptoKey> | undefined
+  const keyOf = (): Promise<CryptoKey> => (imported ??= importKey(algorithm, material))
   return {
     algorithm,
     kid,
@@ -68,8 +66,12 @@ export function keyPairAlgorithm(algorithm: string | undefined): string {
   )
 }
 
-async function importKey(algorithm: string, material: Uint8Array | string): Promise<Key> {
-  if (typeof material !== 'string') return new Uint8Array(material)
+async function importKey(algorithm: string, material: Uint8Array | string): Promise<CryptoKey> {
+  if (typeof material !== 'string') {
+    // jose would import the bytes again for each token.
+    const hmac = { name: 'HMAC', hash: `SHA-${algorithm.slice(2)}` }
+    return crypto.subtle.importKey('raw', new Uint8Array(material), hmac, false, ['sign', 'verify'])
+  }
   const key = await importPKCS8(material, algorithm, { extractable: true }).catch(
     (cause: unknown) => {
       throw new KeyFault(`the key cannot be used with ${algorithm}`, { cause })
@@ -81,8 +83,8 @@ async function importKey(algorithm: string, material: Uint8Array | string): Prom
 }
 
 /** Web Crypto gives the public half of a private key only through its JWK. */
-async function verifyingKeyOf(key: Key): Promise<JWK | Uint8Array> {
-  if (key instanceof Uint8Array) return key
+async function verifyingKeyOf(key: CryptoKey): Promise<JWK | CryptoKey> {
+  if (key.type === 'secret') return key
   const members = Object.entries(await exportJWK(key))
   return Object.fromEntries(members.filter(([name]) => /^(kty|crv|x|y|n|e)$/.test(name)))
 }

@@ -38,11 +38,17 @@ export async function finished(promise) {
   return promise
 }
 
-const mac = (key, data) => createHmac('sha256', key).update(data).digest()
+const mac = (key, data) => createHmac('sha256', key.bytes).update(data).digest()
 
 /** Web Crypto answers from another thread, at a moment that no seed controls. */
 const SUBTLE = {
-  importKey: async (_format, key) => Object.assign(key, { algorithm: {} }),
+  importKey: async (_format, bytes, { name, hash }, _isExtractable, usages) => ({
+    [Symbol.toStringTag]: 'CryptoKey',
+    type: 'secret',
+    algorithm: { name, hash: { name: hash } },
+    usages,
+    bytes,
+  }),
   sign: async (_algorithm, key, data) => mac(key, data),
   verify: async (_algorithm, key, signature, data) => mac(key, data).equals(signature),
   digest: async (_algorithm, data) =>

@@ -81,14 +81,14 @@ test.each(['user', 'grants'])('the lookup %s is bounded too', async (name) => {
 
 test('a page that waits for a channel goes before an earlier refresh', async () => {
   const token = await (await ask('bob', ['a:1'], works)).text()
-  vi.spyOn(crypto.subtle, 'importKey').mockResolvedValueOnce({})
-  vi.spyOn(crypto.subtle, 'verify').mockResolvedValue(true)
+  const verify = vi.spyOn(crypto.subtle, 'verify').mockResolvedValue(true)
   for (const [user, body] of [['eve'], ['bob', { token, check: true }], ['ann']]) {
     void ask(user, ['a:1'], { concurrency: 1, body })
     await pass(0.1)
   }
   hung[0].end(true)
   await pass(0)
+  expect(verify).toHaveBeenCalledOnce()
   expect(hung.map(({ user }) => user)).toEqual(['eve', 'ann'])
 })
 
