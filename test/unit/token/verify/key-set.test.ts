@@ -138,7 +138,9 @@ describe('a key set in a file', () => {
       const path = file(content)
       const keys = keySet({ kind: 'jwks-file', path }, ['ES256'])
       await expect(keys.start()).rejects.toThrow(
-        new RespcastError('ERR_CONFIG', `jwt-jwks-file ${path}: ${detail}`),
+        new RespcastError('ERR_CONFIG', `jwt-jwks-file ${path}: ${detail}`, {
+          directives: ['jwt-jwks-file'],
+        }),
       )
     }
     const missing = keySet({ kind: 'jwks-file', path: join(folder, 'missing') }, ['ES256'])
