@@ -19,6 +19,7 @@ const STRICT: Options = {
   verbose: true,
   keywords: [
     'x-expected',
+    'x-rejects-null',
     {
       keyword: 'x-max-bytes',
       type: 'string',

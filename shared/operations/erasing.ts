@@ -36,7 +36,11 @@ export const eraseHistory = operation({
   input: object(
     { pattern: text('A glob, such as room:*.', MAX_NAME_BYTES) },
     {
-      sender: { ...USER, description: 'Only messages with this verified sender: 42 or jwt:42.' },
+      sender: {
+        ...USER,
+        'x-rejects-null': true,
+        description: 'Only messages with this verified sender: 42 or jwt:42.',
+      },
       dryRun: DRY_RUN,
     },
   ),

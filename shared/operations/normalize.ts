@@ -74,8 +74,7 @@ function normalizedFields(
     const schema = Object.hasOwn(properties, name) ? properties[name] : undefined
     if (additionalProperties) setField(result, name, normalized(additionalProperties, value))
     else if (value === undefined || (value === null && schema)) {
-      // Leaving it out would erase the messages of all users.
-      if (name === 'sender' && schema) throw badArgument(name, `is ${value}`)
+      if (schema?.['x-rejects-null']) throw badArgument(name, `is ${value}`)
     } else {
       const bytes = name === 'payload' && schema && !fields['b64payload'] && bytesIn(value)
       if (bytes) setField(result, 'b64payload', btoa(byteString(bytes)))

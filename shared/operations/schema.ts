@@ -23,6 +23,8 @@ export interface JsonSchema {
   readonly 'x-max-bytes'?: number
   /** Completes "must be" in errors, where the keywords would not be clear. */
   readonly 'x-expected'?: string
+  /** Rejects null and undefined, because leaving this optional argument out widens a destructive call. */
+  readonly 'x-rejects-null'?: true
 }
 
 /** A JSON Schema of values of one type. */

@@ -27,7 +27,7 @@ describe.each(OPERATION_NAMES)('%s', (name) => {
 
   test('has valid schemas, and a valid example', () => {
     const customOptions = {
-      keywords: ['x-expected', 'x-max-bytes'],
+      keywords: ['x-expected', 'x-max-bytes', 'x-rejects-null'],
       allowUnionTypes: true,
       removeAdditional: false,
     }
