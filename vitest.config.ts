@@ -53,7 +53,7 @@ const BUILT_CLIENT = {
 const ISOLATED = [
   'test/unit/{library,web/ai}/stream/*.test.ts',
   'test/property/stream.test.ts',
-  'test/property/access/scenarios.test.ts',
+  'test/property/access/app-defaults.test.ts',
   // It counts the long polls of the process.
   'test/unit/library/answers/changes.test.ts',
   // It fills the budget of the process.
@@ -69,11 +69,11 @@ const FROM_SOURCES = { ...CPU_BOUND, globalSetup: [] }
 /** Too costly for `npm test`: they start servers, or run large cross products or long simulations. */
 const SLOW = [
   'test/property/{answers,channel-access,client-model,history,hook-failures,outbox-pipeline,revocation-checker}.test.ts',
-  'test/unit/{config/sources,embed,history/growth}.test.ts',
+  'test/unit/{config/sources,embed,history/growth,library/transport}.test.ts',
 ]
 
 /** Slow, and on fake timers. */
-const ACCESS_PROMISES = 'test/property/access/{in-flight,promises,round-trips}.test.ts'
+const ACCESS_PROMISES = 'test/property/access/{in-flight,promises,round-trips,scenarios}.test.ts'
 
 const FROM_TARBALLS = {
   globalSetup: [PREPARE, 'test/release/packages/pack.ts'],
