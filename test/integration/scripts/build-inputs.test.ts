@@ -44,7 +44,7 @@ test.each(STEPS)('$name builds the same files from its inputs alone', async (ste
 test.each([
   ['server/core.ts', 'server man commonjs package'],
   ['server/library/index.ts', 'server man commonjs package'],
-  ['shared/base/clock.ts', 'server man bindings commonjs package'],
+  ['server/library/checks.ts', 'server man bindings commonjs package'],
   ['web/client/index.ts', 'client bindings page console commonjs package'],
   ['web/client/tabs/tabs-worker.ts', 'client bindings commonjs package'],
   ['web/style/base.css', 'page console'],
