@@ -7,9 +7,9 @@ import { ROOT } from './steps.mjs'
 const folders = process.argv.slice(2)
 const manifest = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
 const reachable = new Set()
-for (const { types } of Object.values(manifest.exports)) {
+for (const types of [manifest.types, ...Object.values(manifest.typesVersions['*']).flat()]) {
   // The other entry points may still be building.
-  if (!folders.some((folder) => types?.startsWith(`./${folder}/`))) continue
+  if (!folders.some((folder) => types.startsWith(`./${folder}/`))) continue
   followTypes(join(ROOT, types), reachable, (from, to) => {
     throw new Error(`${from} imports ${to}, which has no declarations`)
   })

@@ -122,6 +122,10 @@ function alsoBuildGlobal(): Plugin {
 function alsoBuildElement(): Plugin {
   return {
     name: 'also-build-element',
+    // It has no exports, but TypeScript rejects `import()` of a module without declarations.
+    generateBundle() {
+      this.emitFile({ type: 'asset', fileName: 'client/element.d.ts', source: 'export {}\n' })
+    },
     async closeBundle() {
       await build({
         ...shared,

@@ -37,7 +37,8 @@ test.each([
 })
 
 test('moduleResolution node10 finds the types of every subpath', () => {
-  expect(Object.entries(typesVersions['*'])).toEqual(
-    ENTRIES.slice(1).map((path) => [path.slice(2), [exports[path].types]]),
-  )
+  expect(Object.entries(typesVersions['*'])).toEqual([
+    ...ENTRIES.slice(1).map((path) => [path.slice(2), [exports[path].types]]),
+    ['element.js', [exports['./element.js'].replace(/js$/, 'd.ts')]],
+  ])
 })

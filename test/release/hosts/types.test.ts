@@ -18,12 +18,12 @@ beforeAll(() =>
 test.each(['server', 'client'])('the %s package has types under every resolution', async (name) => {
   // These two are scripts for a page, without exports.
   const excluded = ['--exclude-entrypoints', 'tabs-worker.js', 'client.global.js']
-  const { stdout } = await run(folder, bin('attw'), [
-    inject('tarballs')[name],
-    '--no-definitely-typed',
-    ...excluded,
-  ])
-  expect(stdout).toContain('No problems found')
+  const attw = (...flags) =>
+    run(folder, bin('attw'), [inject('tarballs')[name], '--no-definitely-typed', ...flags])
+  expect((await attw(...excluded, 'element.js')).stdout).toContain('No problems found')
+  // It needs a page, so it has no CommonJS build.
+  const element = ['--entrypoints', 'element.js', '--ignore-rules', 'cjs-resolves-to-esm']
+  expect((await attw(...element, '--format', 'ascii')).stdout).toMatch(/node10: 🟢.*bundler: 🟢/s)
 })
 
 const PROGRAM = `
