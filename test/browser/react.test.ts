@@ -12,7 +12,7 @@ const APP = `
   import { createElement as h, StrictMode, useState } from 'react'
   import { createRoot } from 'react-dom/client'
   import { connect } from '${WEB}client/index.ts'
-  import { RespcastProvider, useChannel, useConnection, usePresence, useRespcast } from '${WEB}react/index.ts'
+  import { RespcastProvider, useChannel, useConnection, usePresence, useRespcast } from '${WEB}bindings/react/index.ts'
 
   const sent = []
   class Recording extends WebSocket {

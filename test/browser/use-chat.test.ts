@@ -5,7 +5,7 @@ import { describeInChromium } from './chromium.ts'
 import { describeChatHooks } from './use-chat.suite.ts'
 
 const source = (name) => fileURLToPath(new URL(`../../web/${name}/index.ts`, import.meta.url))
-const modules = { ai: source('ai'), aiReact: source('ai-react'), react: source('react') }
+const modules = { ai: source('ai'), aiReact: source('ai/react'), react: source('bindings/react') }
 
 describeInChromium('answers in React', (browser) => {
   describeChatHooks(() => ({ browser: browser(), kit: { ...answers, respcast }, modules }))
