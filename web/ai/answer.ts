@@ -95,12 +95,18 @@ async function* chunksOf(
       source.applied?.()
     }
   } catch (error) {
-    if (turn.isCancelled) throw cancellation()
-    if (hasCode(error, 'ERR_STREAM_OFFLINE')) throw disconnection(error.message)
-    if (!source.recover) throw error
-    await source.recover(error, signal)
+    // A cancelled answer is recovered too, because its text so far is stored.
+    await recovered(source, error, signal).catch((failure: unknown) => {
+      if (!turn.isCancelled) throw failure
+    })
   }
   if (turn.isCancelled) throw cancellation()
+}
+
+async function recovered({ recover }: Source, error: unknown, signal: AbortSignal): Promise<void> {
+  if (hasCode(error, 'ERR_STREAM_OFFLINE')) throw disconnection(error.message)
+  if (!recover) throw error
+  await recover(error, signal)
 }
 
 /** Reads ahead, and yields the chunks that arrive together. An error follows the chunks before it. */

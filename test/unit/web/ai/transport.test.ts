@@ -4,6 +4,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { RespcastChatTransport } from '../../../../web/ai/index.ts'
 import { connect } from '../../../../web/client/index.ts'
 import { publishStream, StreamError } from '../../../../web/ai/stream/index.ts'
+import { MARK } from '../../../../shared/protocol/answers/protocol.ts'
 import { manualSource, streamBed, watch } from '../../../support/client/streams.ts'
 import { inherited } from '../../../support/client/inherited.ts'
 
@@ -254,6 +255,40 @@ test.each([[{ text: 'q' }], [{ parts: [] }]])(
       true,
       ['POST', 'DELETE'],
     ])
+  },
+)
+
+test.each(['cancelled', 'finished', 'failed'])(
+  'a page that cancels before it learns of a lost stream shows the stored text of a %s answer',
+  async (ending) => {
+    // The token comes last, so the page cannot subscribe before it cancels.
+    let grant
+    const granted = new Promise((resolve) => (grant = resolve))
+    const { WebSocket } = streamBed().server
+    const client = connect('ws://test/ws', { token: () => granted, WebSocket })
+    onTestFinished(() => client.close())
+    const { chat, fetch, transport } = start({
+      client,
+      setMessages: (update) => (chat.messages = update(chat.messages)),
+    })
+    const [question, answer] = [
+      { id: 'q', role: 'user', parts: [{ type: 'text', text: 'q' }] },
+      { id: 'a', role: 'assistant', parts: [{ type: 'text', text: 'so far' }] },
+    ]
+    // The server does not know this epoch, as after a crash.
+    let stored = { state: 'running', channel: 'answer:9', position: '77-0', messages: [question] }
+    fetch.mockImplementation(async (_url, { method }) => {
+      if (method !== 'DELETE') return Response.json({ ...MARK, ...stored })
+      stored = { state: ending, error: 'x', messages: [question, answer] }
+      return new Response(null, { status: 204 })
+    })
+    const resumed = chat.resumeStream()
+    await expect.poll(() => textsOf(chat)).toEqual(['q'])
+    const cancelled = transport.cancel(chat.id)
+    await expect.poll(() => stored.state).toBe(ending)
+    grant('any')
+    await Promise.all([resumed, cancelled])
+    expect([chat.status, textsOf(chat)]).toEqual(['ready', ['q', 'so far']])
   },
 )
 
