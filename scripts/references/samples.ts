@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { format, type FormatConfig } from 'oxfmt'
 
 /** The widest line that the site and a code host show without scrolling. */
-export const SAMPLE_COLUMNS = 88
+const SAMPLE_COLUMNS = 88
 
 const STYLE: FormatConfig = {
   ...(JSON.parse(readFileSync(new URL('../../.oxfmtrc.json', import.meta.url), 'utf8')) as object),

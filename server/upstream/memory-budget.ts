@@ -47,15 +47,16 @@ export class MemoryBudget {
     const limits: [Limit, number][] = [['publish-max-ids', this.maxIds]]
     if (hasHistory) limits.unshift(['history-max-memory', history])
     const bytes = limits.reduce((sum, [name, value]) => sum + value * SHARES[name].unitBytes, 0)
+    const megabytes = Math.ceil(bytes / 1e6)
     const text = limits.map((limit) => limit.join(' ')).join(' and ')
     if (maxmemory === 0) {
       this.#log.info(
-        `upstream: using ${text}, or up to ${Math.ceil(bytes / 1e6)} MB, because it reports no maxmemory`,
+        `upstream: using ${text}, or up to ${megabytes} MB, because it reports no maxmemory`,
       )
     } else if (bytes < maxmemory) {
       const advice =
         bytes > maxmemory / 2 && !this.#settings.boolean('upstream-share-memory')
-          ? `, or up to ${Math.ceil(bytes / 1e6)} MB. If your application needs the room, lower them or set upstream-share-memory yes`
+          ? `, or up to ${megabytes} MB. If your application needs the room, lower them or set upstream-share-memory yes`
           : ''
       this.#log.info(`upstream: using ${text} under its maxmemory of ${maxmemory}${advice}`)
     } else {
