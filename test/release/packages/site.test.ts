@@ -2,7 +2,7 @@ import { appendFileSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import fastifyStatic from '@fastify/static'
 import fastify from 'fastify'
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { MOVED_PAGES, MOVED_SECTIONS } from '../../../site/.vitepress/moved.ts'
 import { PAGES, read } from '../../../site/.vitepress/pages.ts'
 import { complaintsOf, launchChromium } from '../../browser/chromium.ts'
@@ -60,16 +60,27 @@ test('a laptop shows every sample whole, below its file name', async () => {
   }
 })
 
-test('every old address leads to its text', async () => {
-  const page = await newPage({})
+describe('an old address', () => {
   const kept = { 'tokens#log-in': 'guides/permissions#log-in' }
   const urlOf = (path) => `${url}docs/${path.replace(/(?=#|$)/, '.html')}`
-  for (const [from, to] of Object.entries({ ...MOVED_PAGES, ...MOVED_SECTIONS, ...kept })) {
-    await page.goto(urlOf(from), { waitUntil: 'commit' })
-    await page.waitForURL(urlOf(to))
-    const [, id] = to.split('#')
-    await page.locator(id ? `main [id="${id}"]` : 'main h1').waitFor()
-  }
+  let page
+
+  beforeAll(async () => {
+    const browser = await launchChromium()
+    page = await browser.newPage()
+    return () => browser.close()
+  })
+
+  test.each(Object.entries({ ...MOVED_PAGES, ...MOVED_SECTIONS, ...kept }))(
+    '%s leads to %s',
+    async (from, to) => {
+      await page.goto(urlOf(from), { waitUntil: 'commit' })
+      await page.waitForURL(urlOf(to))
+      const [, id] = to.split('#')
+      await page.locator(id ? `main [id="${id}"]` : 'main h1').waitFor()
+      expect(page.url()).toBe(urlOf(to))
+    },
+  )
 })
 
 test.each([
