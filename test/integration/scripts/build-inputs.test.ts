@@ -1,5 +1,6 @@
 import { cpSync, readFileSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
+import { brotliDecompressSync, gunzipSync } from 'node:zlib'
 import { expect, test } from 'vitest'
 import { filesIn, runSteps } from '../../../scripts/build/run-steps.mjs'
 import { ROOT, STEPS } from '../../../scripts/build/steps.mjs'
@@ -21,9 +22,18 @@ const writtenBy = (root: string, { name }: Step) =>
     .split('\n')
     .slice(1)
 
+/** Another version of Node.js may have built `dist/`, and its zlib compresses to other bytes. */
+function bytesOf(path: string) {
+  const bytes = readFileSync(path)
+  if (path.endsWith('.br')) return brotliDecompressSync(bytes)
+  return path.endsWith('.gz') ? gunzipSync(bytes) : bytes
+}
+
 /** A bundle's comments name each dependency by its real path, which a linked `node_modules` changes. */
 const contentOf = (root: string, file: string) =>
-  readFileSync(join(root, file), 'latin1').replaceAll(/^\/\/.*node_modules/gm, '')
+  bytesOf(join(root, file))
+    .toString('latin1')
+    .replaceAll(/^\/\/.*node_modules/gm, '')
 
 test.each(STEPS)('$name builds the same files from its inputs alone', async (step) => {
   const root = folderWith()
