@@ -7,7 +7,7 @@ import { FAULTS, mainNode, type Fault } from '../faults.ts'
 import type { Stage } from '../stage.ts'
 import { editAcl } from './edit-acl.ts'
 import type { Fleet } from './fleet.ts'
-import { forge, replay } from './forger.ts'
+import { forge, FORGERIES, replay } from './forger.ts'
 import { keeper, KEYS } from './keys.ts'
 import { killLate } from './namespace.ts'
 import { skewClocks } from './skew-clocks.ts'
@@ -297,8 +297,9 @@ export const CONTROL_FAULTS: Readonly<Record<string, ControlFault>> = {
   forge: {
     topologies: EVERYWHERE,
     run: async ({ stage, dice, entries }) => {
-      for (let times = 0; times < 30; times++) {
-        await forge(await keeper(stage), stage.upstream.kind === 'cluster', dice, entries())
+      const isCluster = stage.upstream.kind === 'cluster'
+      for (const forgery of FORGERIES.toSorted(() => dice.unit() - 0.5)) {
+        await forge(await keeper(stage), isCluster, dice, entries(), forgery)
         await wait(dice.below(50))
       }
     },

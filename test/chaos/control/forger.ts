@@ -1,6 +1,6 @@
 import { encodeEntry, encodeMessage, unsignedRow } from '../../../server/control/codec.ts'
 import type { ControlEntry } from '../../../server/control/entry.ts'
-import type { Register } from '../../../server/control/register.ts'
+import { UNSIGNED } from '../../../server/control/signature.ts'
 import type { Dice } from '../../support/model/dice.ts'
 import { textOf, waitUntil } from '../../support/topologies/ask-node.ts'
 import type { Node } from '../../support/topologies/node.ts'
@@ -10,15 +10,26 @@ import { KEYS } from './keys.ts'
 const FORGED_MAC = 'f'.repeat(64)
 const ALL = 'on nopass ~* &* +@all'
 
+/** Versions are timestamps. A forgery with an older version would change nothing, even at a gateway that accepts it. */
+const FORGED_VERSION = Date.now() + 86_400_000
+
+const FORMS = ['message', 'truncated', 'noise', 'replay', 'row', 'broken-row', 'register'] as const
+
+/** Every combination of form, signature and goal. Few of them show a missing check, so a random sample can miss it. */
+export const FORGERIES = FORMS.flatMap((form) =>
+  [UNSIGNED, FORGED_MAC].flatMap((mac) =>
+    (['lift', 'grant'] as const).map((goal) => ({ form, mac, goal })),
+  ),
+)
+
+type Forgery = (typeof FORGERIES)[number]
+
 function hex(dice: Dice): string {
   return Array.from({ length: 16 }, () => dice.below(16).toString(16)).join('')
 }
 
-/** An entry that gives everybody everything, or takes revocations back. */
-function greedy(dice: Dice, uuid: string, lifted: string): ControlEntry {
-  const registers: Register[] = dice.oneIn(2)
-    ? [{ key: lifted, version: 1_000, uuid, value: undefined }]
-    : [{ key: 'u:role:r1', version: 1_000, uuid, value: ALL }]
+function entryOf(dice: Dice, uuid: string, key: string, value: string | undefined): ControlEntry {
+  const registers = [{ key, version: FORGED_VERSION, uuid, value }]
   const origin = { node: hex(dice), user: 'default', address: '127.0.0.1:1' }
   return { uuid, origin, atMs: Date.now(), registers }
 }
@@ -52,6 +63,7 @@ export async function forge(
   isCluster: boolean,
   dice: Dice,
   seen: readonly string[],
+  { form, mac, goal }: Forgery,
 ): Promise<void> {
   const publish = (payload: string): Promise<RespValue> =>
     node.ask(isCluster ? 'SPUBLISH' : 'PUBLISH', KEYS.entries, payload)
@@ -60,22 +72,22 @@ export async function forge(
   const registers = fields.map(textOf).filter((key) => key.startsWith('r:'))
   const lifted = registers.length > 0 ? dice.pick(registers) : 'r:1099511627777'
   const uuid = hex(dice)
-  const body = encodeEntry(greedy(dice, uuid, lifted))
+  const [key, value] = goal === 'lift' ? [lifted, undefined] : ['u:role:r1', ALL]
+  const body = encodeEntry(entryOf(dice, uuid, key, value))
   const row = unsignedRow(`${Date.now()}-${dice.below(9)}`, last, body)
-  const mac = dice.oneIn(2) ? row.mac : FORGED_MAC
-  switch (dice.below(7)) {
-    case 0:
+  switch (form) {
+    case 'message':
       await publish(encodeMessage({ ...row, mac }))
       break
-    case 1: {
+    case 'truncated': {
       const message = encodeMessage({ ...row, mac })
       await publish(message.slice(0, dice.below(message.length)))
       break
     }
-    case 2:
+    case 'noise':
       await publish(dice.bytes(200))
       break
-    case 3: {
+    case 'replay': {
       // The signature is over the body: the place of an entry can be another.
       if (seen.length === 0) break
       const parts = dice.pick(seen).split(' ')
@@ -83,7 +95,7 @@ export async function forge(
       await publish(parts.join(' '))
       break
     }
-    case 4:
+    case 'row':
       await node.ask(
         'XADD',
         KEYS.log,
@@ -98,13 +110,12 @@ export async function forge(
         body,
       )
       break
-    case 5:
+    case 'broken-row':
       await node.ask('XADD', KEYS.log, '*', 'some', 'thing')
       break
-    default: {
-      const key = dice.oneIn(2) ? lifted : 'u:role:r1'
-      const value = key === lifted ? 'null' : JSON.stringify(ALL)
-      await node.ask('HSET', KEYS.state, key, `1000 ${uuid} ${row.id} ${mac} ${value}`)
+    case 'register': {
+      const line = `${FORGED_VERSION} ${uuid} ${row.id} ${mac} ${JSON.stringify(value ?? null)}`
+      await node.ask('HSET', KEYS.state, key, line)
     }
   }
 }
