@@ -89,6 +89,13 @@ export function inPage(page: Page, expression: string) {
   return expect.poll(() => page.evaluate(expression), { timeout: 20_000, message: expression })
 }
 
+/** Cuts or restores a page's network, and waits until its requests agree. Chromium applies the change after Playwright returns. */
+export async function setOffline(page: Page, isOffline: boolean): Promise<void> {
+  await page.context().setOffline(isOffline)
+  const fails = `fetch('/', { method: 'HEAD', cache: 'no-store' }).then(() => false, () => true)`
+  await inPage(page, fails).toBe(isOffline)
+}
+
 /** A React component that collects the messages of `name` after `from`. The global `shown` is its last state. */
 export const REACT_LINES = `
   globalThis.Lines = ({ name, from }) => {

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, test } from 'vitest'
 import { answerHost, USER } from '../support/application/answer-host.ts'
 import { manualSource } from '../support/client/streams.ts'
-import { bundle, openWindow } from './client-page.ts'
+import { bundle, openWindow, setOffline } from './client-page.ts'
 
 /** The global `chat` is the last rendered result of a hook. */
 const appOf = (modules) => `
@@ -197,7 +197,7 @@ export function describeChatHooks(setUp) {
       async (state) => {
         const { page, routes, begin, expectChat } = await open(hook, { hasClock: true })
         const answer = await begin()
-        await page.context().setOffline(true)
+        await setOffline(page, true)
         await page.evaluate('socket.close()')
         const later = () => page.clock.fastForward(45_000).then(() => page.evaluate('chat.status'))
         await expect.poll(later).toBe('error')
@@ -206,7 +206,7 @@ export function describeChatHooks(setUp) {
           answer.end()
           await routes.drain()
         }
-        await page.context().setOffline(false)
+        await setOffline(page, false)
         if (isPlain) await page.evaluate(`document.dispatchEvent(new Event('visibilitychange'))`)
         if (state === 'running') {
           await expectChat('streaming', 'Why?', 'One two')
