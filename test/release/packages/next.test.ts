@@ -1,6 +1,7 @@
+import { chromium } from 'playwright-core'
 import type { Browser, BrowserContext, Request } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { launchChromium } from '../../browser/chromium.ts'
+import { shellOptions } from '../../browser/chromium.ts'
 import { folderWith } from '../../support/folder.ts'
 import { pinned } from '../../support/programs/packaged.ts'
 import { NextProject, PATIENCE, type Mode } from './next-project.ts'
@@ -75,7 +76,8 @@ beforeAll(async () => {
   // Before the configuration exists, so the production tests also show that the build froze no URL.
   buildOutput = await project.build()
   await project.configure()
-  browser = await launchChromium()
+  // The full browser paints a background tab once a second, and a click waits for frames.
+  browser = await chromium.launch(shellOptions())
   return () => browser.close()
 }, 480_000)
 
