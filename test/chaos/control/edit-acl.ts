@@ -16,7 +16,7 @@ const VARIANTS = [
  */
 export async function editAcl(fleet: Fleet, isEmptied: boolean, serial: number): Promise<void> {
   const { isEverywhere, isStopped } = VARIANTS[serial % VARIANTS.length] ?? VARIANTS[0]
-  const [first = 0, ...others] = fleet.shuffled(fleet.all)
+  const [first = 0, ...others] = fleet.dice.shuffled(fleet.all)
   const other = others[0] ?? first
   const edited = isEverywhere ? [first, ...others] : [first]
   const { narrowed, deleted, untouched } = PROBED_ROLES
@@ -46,7 +46,7 @@ export async function editAcl(fleet: Fleet, isEmptied: boolean, serial: number):
   if (isStopped) await fleet.editFiles(edited, edits)
 
   if (isEmptied || isStopped) {
-    await fleet.startTogether(fleet.shuffled(isEmptied ? fleet.all : edited))
+    await fleet.startTogether(fleet.dice.shuffled(isEmptied ? fleet.all : edited))
     return
   }
   for (const at of edited) {

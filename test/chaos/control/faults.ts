@@ -171,8 +171,8 @@ export const CONTROL_FAULTS: Readonly<Record<string, ControlFault>> = {
     run: async ({ stage, dice, forgetful }) => {
       const fromMs = Date.now()
       const node = await mainNode(stage, dice)
-      const gateways = [...stage.gateways].sort(() => dice.unit() - 0.5)
-      const killed = [...gateways, node].sort(() => dice.unit() - 0.5)
+      const gateways = dice.shuffled(stage.gateways)
+      const killed = dice.shuffled([...gateways, node])
       for (const one of killed) {
         await one.kill()
         await wait(dice.below(200))
@@ -298,7 +298,7 @@ export const CONTROL_FAULTS: Readonly<Record<string, ControlFault>> = {
     topologies: EVERYWHERE,
     run: async ({ stage, dice, entries }) => {
       const isCluster = stage.upstream.kind === 'cluster'
-      for (const forgery of FORGERIES.toSorted(() => dice.unit() - 0.5)) {
+      for (const forgery of dice.shuffled(FORGERIES)) {
         await forge(await keeper(stage), isCluster, dice, entries(), forgery)
         await wait(dice.below(50))
       }

@@ -51,11 +51,6 @@ export class Fleet {
     return `${prefix}${++this.#names}`
   }
 
-  shuffled(indexes: readonly number[]): number[] {
-    const left = [...indexes]
-    return indexes.flatMap(() => left.splice(this.dice.below(left.length), 1))
-  }
-
   /** Sends commands to a gateway, each until it is acknowledged. Later probes check their effect. */
   async command(at: number, ...kinds: readonly OrderKind[]): Promise<void> {
     for (const kind of kinds) {

@@ -11,7 +11,7 @@ const TTL_MS = { long: 60_000, live: 4_000, short: 1_000 } as const
  * The clocks stay skewed during the faults that follow.
  */
 export async function skewClocks(fleet: Fleet, isEmptied: boolean): Promise<void> {
-  const [fast = 0, slow = 0, ...others] = fleet.shuffled(fleet.all)
+  const [fast = 0, slow = 0, ...others] = fleet.dice.shuffled(fleet.all)
   const revokeChannel = (at: number, channel: string, ttlMs: number): Promise<void> =>
     fleet.command(at, { type: 'revoke-channel', channel, role: undefined, ttlMs })
 
@@ -35,5 +35,5 @@ export async function skewClocks(fleet: Fleet, isEmptied: boolean): Promise<void
   // If every clock is fast, no gateway can restore a record that the others have dropped as expired.
   const isAllFast = fleet.dice.oneIn(2)
   for (const at of fleet.all) fleet.skewClock(at, at === fast && !isAllFast ? -SKEW_MS : SKEW_MS)
-  await fleet.startTogether(fleet.shuffled(fleet.all))
+  await fleet.startTogether(fleet.dice.shuffled(fleet.all))
 }

@@ -17,7 +17,7 @@ const RETURNS = [
  * Afterwards all revocations must be in effect, and the later edit of each user.
  */
 export async function wipeDisk(fleet: Fleet, isEmptied: boolean, serial: number): Promise<void> {
-  const [wiped = 0, ...holders] = fleet.shuffled(fleet.all)
+  const [wiped = 0, ...holders] = fleet.dice.shuffled(fleet.all)
   const way = RETURNS[serial % RETURNS.length]
   const { narrowed, deleted, untouched } = PROBED_ROLES
   const unknown = fleet.unique('unknown')

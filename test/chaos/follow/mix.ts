@@ -27,10 +27,10 @@ export function mixFaults(topology: Topology, count: number, seed: number): stri
   const supported = Object.entries(ALL).filter(([, fault]) => supports(topology, fault))
   const plan: string[] = []
   for (let pass = 0; plan.length < count; pass++) {
-    const left = supported
+    const names = supported
       .filter(([, { slowOn }]) => pass % SLOW_PASSES === 0 || !slowOn?.includes(topology))
       .map(([name]) => name)
-    while (left.length > 0) plan.push(...left.splice(dice.below(left.length), 1))
+    plan.push(...dice.shuffled(names))
   }
   return plan.slice(0, count)
 }

@@ -25,6 +25,11 @@ export class Dice {
     return list[this.below(list.length)] as T
   }
 
+  shuffled<T>(list: readonly T[]): T[] {
+    const left = [...list]
+    return list.flatMap(() => left.splice(this.below(left.length), 1))
+  }
+
   /** Between `least` and `most` things. */
   several<T>(least: number, most: number, make: () => T): T[] {
     return Array.from({ length: least + this.below(most - least + 1) }, make)
