@@ -1,4 +1,4 @@
-import { cpSync } from 'node:fs'
+import { cpSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { attach } from '../../server/embed.ts'
@@ -8,18 +8,25 @@ import {
   embed,
   EMBEDDED_FOLDER,
   embeddedStateOf,
+  secretPrefixOf,
   type RecordedEmbedded,
 } from './support/embedded.ts'
 import { readFixture, releases, RELEASES_DIR } from './support/releases.ts'
 
 test.each(releases().filter(({ hasRecheck }) => hasRecheck))(
-  'an embedded server finds the revocations, audit logs and history of $name',
+  'an embedded server finds the revocations, audit logs, history and secret of $name',
   async ({ name }) => {
-    const { savedAtMs, state } = readFixture(name, 'embedded', 'expected.json') as RecordedEmbedded
-    const dir = workingFolder().folder
-    cpSync(join(RELEASES_DIR, name, 'embedded/dir'), join(dir, EMBEDDED_FOLDER), {
-      recursive: true,
-    })
+    const { savedAtMs, state, secret } = readFixture(
+      name,
+      'embedded',
+      'expected.json',
+    ) as RecordedEmbedded
+    const dir = join(workingFolder().folder, EMBEDDED_FOLDER)
+    cpSync(join(RELEASES_DIR, name, 'embedded/dir'), dir, { recursive: true })
+    if (secret) {
+      const file = join(dir, secretPrefixOf(dir) + secret.suffix)
+      writeFileSync(file, secret.content, { mode: 0o600 })
+    }
     vi.setSystemTime(savedAtMs)
     onTestFinished(() => {
       vi.useRealTimers()
@@ -28,6 +35,10 @@ test.each(releases().filter(({ hasRecheck }) => hasRecheck))(
       const respcast = await embed({ attach, defineChannels })
       onTestFinished(() => respcast.close())
       expect(await embeddedStateOf(respcast), form).toMatchObject(state)
+      if (secret) {
+        const decision = await respcast.explain({ token: secret.token, channel: 'room:7' })
+        expect(decision, form).toMatchObject({ allowed: true })
+      }
       await respcast.close()
     }
   },

@@ -1,5 +1,5 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { dirname, join, parse } from 'node:path'
+import { dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { folderWith } from '../support/folder.ts'
@@ -13,7 +13,7 @@ import {
   KEY_FILES,
 } from './support/documented-server.ts'
 import { HARNESSES, type Harness } from './support/program-harness.ts'
-import { listFixtures, readFixture, releases, RELEASES_DIR } from './support/releases.ts'
+import { listFiles, readFixture, releases, RELEASES_DIR } from './support/releases.ts'
 import type { Server } from './support/server.ts'
 import type { Surface } from './support/surface.ts'
 
@@ -29,7 +29,7 @@ interface Source extends Omit<Harness, 'before' | 'after'> {
 /** Reads a folder of every release. The release tier runs the Python programs. */
 function sourcesOf(kind: 'programs' | 'usages'): Omit<Source, 'output'>[] {
   return releases().flatMap(({ name: release }) =>
-    listFixtures(release, kind)
+    listFiles(release, kind)
       .filter((file) => !file.endsWith('.py'))
       .map((file) => ({
         release,
@@ -40,7 +40,7 @@ function sourcesOf(kind: 'programs' | 'usages'): Omit<Source, 'output'>[] {
 }
 
 function withHarness(program: Omit<Source, 'output'>): Source {
-  const harness = HARNESSES[parse(program.path).name]
+  const harness = HARNESSES[program.path.replaceAll(/^\w+\/programs\/|\.\w+$/g, '')]
   if (harness === undefined) throw new Error(`the program ${program.path} has no harness`)
   const text = [harness.before ?? '', program.text, harness.after ?? ''].join('\n')
   return {
@@ -48,7 +48,8 @@ function withHarness(program: Omit<Source, 'output'>): Source {
     ...harness,
     text: text
       .replaceAll(/'[^']*\/client\/client\.js'/g, "'respcast/client'")
-      .replaceAll("'svelte/store'", "'./svelte-store.ts'"),
+      .replaceAll("'svelte/store'", "'./svelte-store.ts'")
+      .replaceAll("'../users'", "'../users.ts'"),
   }
 }
 
@@ -118,10 +119,12 @@ beforeAll(async () => {
 function addressedTo({ path }: Source, { port, httpPort }: Ports): string {
   const compiled = join(folder, 'out', path.replace(/\.\w+$/, '.js'))
   const origins = /wss:\/\/push\.example\.com|ws:\/\/127\.0\.0\.1:8080/g
+  const bases =
+    /https:\/\/push\.example\.com|http:\/\/127\.0\.0\.1:8080|(?<=connect\(')\/respcast(?=')/g
   const text = readFileSync(compiled, 'utf8')
     .replaceAll(/\b6380\b/g, String(port))
     .replaceAll(origins, `ws://127.0.0.1:${httpPort}`)
-    .replaceAll('https://push.example.com', `http://127.0.0.1:${httpPort}`)
+    .replaceAll(bases, `http://127.0.0.1:${httpPort}`)
     .replaceAll(/(port: |listen\()(3000|8080)/g, (_, before) => `${before}0`)
   const file = compiled.replace(/\.js$/, '.local.js')
   writeFileSync(file, text)

@@ -2,6 +2,7 @@ import { beforeEach, describe, expect, test, vi } from 'vitest'
 import { createBackend } from '../../server/library/index.ts'
 import { answerRoutes } from '../../server/library/answers/index.ts'
 import { historyOf } from './support/channels.ts'
+import { floorsOf } from './support/floors.ts'
 import { publishOnce } from './support/publish-ids.ts'
 import { readFixture, releases } from './support/releases.ts'
 import { chatsAt, commandAuditOf, type RecordedSnapshot } from './support/snapshot.ts'
@@ -34,6 +35,13 @@ describe.each(releases().filter(({ hasApi }) => hasApi))('a snapshot of $name', 
       const history = await historyOf(await open(), Object.keys(expected.history))
       expect(withoutEpochs(history)).toEqual(withoutEpochs(expected.history))
     })
+
+    test.each(expected.floors ? [expected.floors] : [])(
+      'has the floor of each expired channel',
+      async (floors) => {
+        expect(await floorsOf(await open(), Object.keys(floors))).toEqual(floors)
+      },
+    )
 
     // The channel has no subscriber, so only a remembered reply counts one.
     test('answers each publish id with its first reply', async () => {

@@ -2,6 +2,7 @@ import { ask, shownPlain } from '../../support/wire/ask.ts'
 import type { RawClient } from '../../support/wire/resp-client.ts'
 import { askNode, waitUntil } from '../../support/topologies/ask-node.ts'
 import { historyOf, presenceOf, type RecordedChannels } from '../support/channels.ts'
+import { headOf } from '../support/floors.ts'
 import type { Server } from '../support/server.ts'
 import { mint } from '../support/state.ts'
 
@@ -51,14 +52,14 @@ export async function playChannels(
   let turn = 0
   const next = (): Server => servers[turn++ % servers.length] as Server
   const position = async (): Promise<string> => (await next().run('XPOSITION')) as string
-  let count = 0
+  await waitUntil('an epoch has begun', async () => /^[1-9]/.test(await position()))
+  let [, count] = await headOf(next())
   /** Recording is asynchronous. */
   const recorded = (): Promise<void> => {
     const end = `-${++count}`
     return waitUntil('the message is recorded', async () => (await position()).endsWith(end))
   }
 
-  await waitUntil('an epoch has begun', async () => /^[1-9]/.test(await position()))
   for (const [at, [sub, channel, payload]] of MESSAGES.entries()) {
     await send(
       await logIn(servers[at % servers.length] as Server, sub),

@@ -5,6 +5,7 @@ import { startRedisServer } from '../../support/upstream/redis-servers.ts'
 import type { RecordedChannels } from '../support/channels.ts'
 import { createDataDirectory, type DirectoryOptions } from '../support/data-directory.ts'
 import { dumpKeys } from '../support/dump.ts'
+import { playFloors } from '../support/floors.ts'
 import { startProcess, type Server } from '../support/server.ts'
 import { moderationOf, runProbes, stateOf, type Expected } from '../support/state.ts'
 import { playChannels } from './channels.ts'
@@ -55,6 +56,7 @@ async function recordGateways(
         ...options,
         hasHistory: recording.hasHistory,
         merges: recording.hasRecheck,
+        expires: recording.hasRecheckChannel,
       })
       const { root } = recording
       servers.push(
@@ -62,6 +64,9 @@ async function recordGateways(
       )
     }
     await playScenario(servers, recording)
+    const floors = recording.hasRecheckChannel
+      ? await playFloors(servers[0] as Server, upstream)
+      : undefined
     const channels = recording.hasHistory
       ? await playChannels(servers, upstream, recording.hasApi)
       : undefined
@@ -72,7 +77,7 @@ async function recordGateways(
     for (const server of servers) await server.stop()
     writeJson(join(target, 'upstream.json'), await dumpKeys(upstream))
     if (channels) {
-      const recorded: RecordedChannels = { dumpedAtMs: Date.now(), ...channels }
+      const recorded: RecordedChannels = { dumpedAtMs: Date.now(), ...channels, floors }
       writeJson(join(target, 'channels.json'), recorded)
     }
     await saveDirectory(recording, dirs[0], target, upstream.port)

@@ -1,10 +1,13 @@
+import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import {
   embed,
   EMBEDDED_FOLDER,
   embeddedStateOf,
+  secretPrefixOf,
   type EmbeddingLibrary,
   type RecordedEmbedded,
+  type RecordedSecret,
 } from '../support/embedded.ts'
 import { copyStoredFiles, load, newFolder, writeJson, type Recording } from './recording.ts'
 
@@ -26,6 +29,12 @@ export async function recordEmbedded(recording: Recording): Promise<void> {
   await respcast.ban('banned', { reason: 'spam' })
   await respcast.mute('room:7', 'unmuted')
   await respcast.unmute('room:7', 'unmuted')
+  let secret: RecordedSecret | undefined
+  if (recording.hasRecheckChannel) {
+    await respcast.recheckChannel('room:8')
+    const token = await respcast.token('ann', { channels: ['room:7'] })
+    secret = { ...secretFileIn(join(dir, EMBEDDED_FOLDER)), token }
+  }
   const state = await embeddedStateOf(respcast)
   await respcast.close()
 
@@ -34,5 +43,13 @@ export async function recordEmbedded(recording: Recording): Promise<void> {
   writeJson(join(target, 'expected.json'), {
     savedAtMs: Date.now(),
     state,
+    secret,
   } satisfies RecordedEmbedded)
+}
+
+function secretFileIn(folder: string): Omit<RecordedSecret, 'token'> {
+  const prefix = secretPrefixOf(folder)
+  const name = readdirSync(folder).find((each) => each.startsWith(prefix))
+  if (name === undefined) throw new Error(`the release stored no secret in ${prefix}*`)
+  return { suffix: name.slice(prefix.length), content: readFileSync(join(folder, name), 'utf8') }
 }

@@ -1,10 +1,100 @@
 import { existsSync, readFileSync } from 'node:fs'
-import { join, parse } from 'node:path'
-import { MOVED_PAGES } from '../../../site/.vitepress/moved.ts'
+import { join } from 'node:path'
 import { writeText, type Recording } from './recording.ts'
 
-/** Programs by name: the page as 0.4.0 names it, and a text that identifies the first code block to take. */
-const PROGRAMS = {
+/** Programs by name: the page, and a text that identifies the first code block to take. */
+type Programs = Readonly<Record<string, readonly [page: string, marker: string]>>
+
+/** Programs that import each other share a folder. */
+const PROGRAMS: Programs = {
+  'readme-server': ['README.md', 'defineChannels('],
+  'readme-page': ['README.md', '<h1>Inbox'],
+  'readme-publish': ['README.md', "from 'redis'"],
+  channels: ['docs/start/node.md', 'export const channels'],
+  'channels-server': ['docs/start/node.md', 'userIdOf(request)'],
+  'channels-provider': ['docs/start/node.md', 'function Live'],
+  'channels-table': ['docs/start/node.md', 'function Orders'],
+  'channels-hooks': ['docs/start/node.md', 'toast('],
+  'recheck-retry': ['docs/start/node.md', 'async function recheck'],
+  'guests/channels': ['docs/start/node.md', 'guests: true'],
+  'first-application': ['docs/start/separate-server.md', 'createBackend({ channels })'],
+  'socket-io/server': ['docs/start/coming-from.md', 'defineChannels('],
+  'socket-io/page': ['docs/start/coming-from.md', "connect('/respcast'"],
+  'events/channels': ['docs/guides/events.md', 'defineChannels('],
+  'events/routes': ['docs/guides/events.md', 'app.put('],
+  'events/page': ['docs/guides/events.md', 'connect<typeof channels>'],
+  'events/boards': ['docs/guides/events.md', 'function useBoards'],
+  'events/live': ['docs/guides/events.md', "'wave')"],
+  'events/hook': ['docs/guides/events.md', 'onPublish('],
+  'events/cursor': ['docs/guides/events.md', 'pointermove'],
+  'embedding/channels': ['docs/guides/embedding.md', 'defineChannels('],
+  'embedding/express': ['docs/guides/embedding.md', "from 'express'"],
+  'embedding/fastify': ['docs/guides/embedding.md', "from 'fastify'"],
+  'embedding/page': ['docs/guides/embedding.md', "connect('/respcast'"],
+  'embedding/vite': ['docs/guides/embedding.md', 'configureServer'],
+  'channels-plugin': ['docs/guides/embedding.md', 'interface Register'],
+  'client-start': ['docs/guides/client.md', "from 'respcast/client'"],
+  'client-script': ['docs/guides/client.md', '/client/client.js'],
+  'client-loop': ['docs/guides/client.md', 'function showTicker'],
+  'client-stale': ['docs/guides/client.md', 'onStale'],
+  'client-caught-up': ['docs/guides/client.md', 'room.caughtUp'],
+  'client-typed': ['docs/guides/client.md', 'interface Channels'],
+  schema: ['docs/guides/client.md', "from 'valibot'"],
+  'publish-retry': ['docs/guides/client.md', "'hello', { retry: true }"],
+  'client-app-defaults': ['docs/guides/client.md', 'appDefaults'],
+  'client-provider-token': ['docs/guides/identity-providers.md', 'auth0.isAuthenticated'],
+  'history-rules': ['docs/guides/history.md', 'defineChannels('],
+  'history-gap': ['docs/guides/history.md', "reload('room:7')"],
+  'history-pages': ['docs/guides/history.md', 'const newest'],
+  'history-restore': ['docs/guides/history.md', 'function restore'],
+  'history-ticker': ['docs/guides/history.md', 'latest: true'],
+  'presence-change': ['docs/guides/presence.md', 'online: '],
+  'presence-state': ['docs/guides/presence.md', 'ttlMs'],
+  'react-badge': ['docs/guides/presence.md', 'function Badge'],
+  'publishing/channels': ['docs/guides/publishing.md', 'defineChannels('],
+  'publishing/moderate': ['docs/guides/publishing.md', 'export function moderate'],
+  'publishing/embedded': ['docs/guides/publishing.md', 'onPublish('],
+  'publishing/hook': ['docs/guides/publishing.md', "from 'pg'"],
+  'react-provider': ['docs/guides/frameworks.md', 'function Layout'],
+  'react-room': ['docs/guides/frameworks.md', 'function Room'],
+  'react-snapshot': ['docs/guides/frameworks.md', 'function Posts'],
+  'react-client': ['docs/guides/frameworks.md', 'client={client}'],
+  'vue-publish': ['docs/guides/frameworks.md', 'usePublish(name)'],
+  vue: ['docs/guides/frameworks.md', 'use(respcast('],
+  'svelte-provider': ['docs/guides/frameworks.md', 'toStore('],
+  'svelte-stores': ['docs/guides/frameworks.md', 'connection(client)'],
+  'node-client': ['docs/guides/frameworks.md', "from 'ws'"],
+  'test-server': ['docs/guides/frameworks.md', "from 'respcast/testing'"],
+  'answer-channels': ['docs/guides/answers.md', 'defineChannels('],
+  'answer-routes': ['docs/guides/answers.md', 'answerRoutes('],
+  'ai-hook': ['docs/guides/answers.md', 'useRespcastChat('],
+  'ai-chat': ['docs/guides/answers.md', 'new Chat('],
+  'stream-express': ['docs/guides/answers.md', 'generateWords()'],
+  'stream-read': ['docs/guides/answers.md', 'readStream'],
+  'stream-python': ['docs/guides/answers.md', 'def publish_stream'],
+  'ai-express': ['docs/guides/answers.md', 'function forgetWhenDone'],
+  'testing-channels': ['docs/guides/application-tests.md', 'function createApp'],
+  'backend-rooms': ['docs/guides/backend.md', 'db.roomsOf('],
+  'backend-moderate': ['docs/guides/backend.md', 'respcast.mute('],
+  'backend-read': ['docs/guides/backend.md', 'respcast.members('],
+  'backend-erase': ['docs/guides/backend.md', 'respcast.eraseHistory('],
+  'backend-consume': ['docs/guides/backend.md', 'await db.position()'],
+  'recheck-channel': ['docs/guides/revocation.md', 'recheckChannel('],
+  'mint-express': ['docs/guides/token-routes.md', "from 'express'"],
+  'token/route': ['docs/guides/token-routes.md', 'export const POST'],
+  'mint-backend': ['docs/guides/token-routes.md', "claims: { org: 'acme' }"],
+  'mint-es256': ['docs/guides/token-routes.md', "algorithm: 'ES256'"],
+  'mint-jose': ['docs/guides/token-routes.md', 'SignJWT'],
+  'backend-production': ['docs/operate/production.md', 'export const logOut'],
+  'presence-news': ['docs/reference/client.md', 'detail.joined'],
+  'client-authorize': ['docs/reference/client.md', 'async authorize('],
+  'node-redis': ['docs/reference/compatibility.md', "from 'redis'"],
+  ioredis: ['docs/reference/compatibility.md', "from 'ioredis'"],
+  'backend-error': ['docs/reference/errors.md', 'instanceof BackendError'],
+}
+
+/** Those of the releases up to 0.4.0, whose manual has no folders. */
+const FLAT_PROGRAMS: Programs = {
   embed: ['docs/embedding.md', "from 'respcast'"],
   browser: ['docs/client.md', "client.psubscribe('user:42:*'"],
   'mint-jose': ['docs/minting.md', 'SignJWT'],
@@ -73,16 +163,17 @@ const PROGRAMS = {
   'channels-provider': ['docs/channels.md', 'function Live'],
   'channels-table': ['docs/channels.md', 'function Orders'],
   'channels-plugin': ['docs/embedding.md', 'interface Register'],
-} as const
+}
 
 const EXTENSIONS: Readonly<Record<string, string>> = { python: 'py', html: 'js', svelte: 'ts' }
 
 /** Copies the programs of a release's documentation, unchanged. Of an HTML or Svelte block it takes the script. */
 export function recordPrograms({ root, target }: Recording): void {
-  for (const [name, [page, marker]] of Object.entries(PROGRAMS)) {
-    // The first releases have most of these programs in their README, client guide or streams guide.
-    const moved = `docs/${MOVED_PAGES[parse(page).name]?.split('#')[0]}.md`
-    const text = [page, moved, 'README.md', 'docs/client.md', 'docs/streams.md']
+  const isFlat = !existsSync(join(root, 'docs/guides'))
+  // The first releases have most of their programs in their README, client guide or streams guide.
+  const otherPages = isFlat ? ['README.md', 'docs/client.md', 'docs/streams.md'] : []
+  for (const [name, [page, marker]] of Object.entries(isFlat ? FLAT_PROGRAMS : PROGRAMS)) {
+    const text = [page, ...otherPages]
       .filter((file) => existsSync(join(root, file)))
       .map((file) => readFileSync(join(root, file), 'utf8'))
       .join('\n')

@@ -15,6 +15,7 @@ export interface Recording {
   readonly hasPublishIds: boolean
   readonly hasApi: boolean
   readonly hasRecheck: boolean
+  readonly hasRecheckChannel: boolean
 }
 
 /** Imports a module of a release. */

@@ -38,6 +38,7 @@ try {
     hasStreams: has('web/stream', 'server/library/stream'),
     hasApi: has('shared/operations'),
     hasRecheck: has('shared/backend/channels', 'server/library/channels'),
+    hasRecheckChannel: has('server/token/revoke/settling.ts'),
   }
   const recording = { root, scratch, ...features, target: join(RELEASES_DIR, name) }
   for (const part of ['standalone', 'gateway', 'snapshot', 'embedded', 'programs']) {

@@ -75,12 +75,18 @@ const REPEATED = [
   ['removeMember', { user: 'removed-by-pattern', channel: 'room:team:*', pattern: true }],
 ] as const
 
+/** Rechecks by command. The operations make the other revocations that have a purpose. */
+const PURPOSES = [
+  ['SUB', 'rechecked-by-command'],
+  ['CHANNEL', 'room:rechecked:by-command'],
+].map((target) => [...target, 'BEFORE', msOf(2023), 'PURPOSE', 'RECHECK', 'PERSIST'])
+
 const KEY_DIGEST = createHash('sha256').update(issuerSecret('by-key')).digest('hex')
 
 /** Makes every kind of stored change, at each of the servers in turn. */
 export async function playScenario(
   servers: readonly Server[],
-  { hasApi, hasRecheck }: Recording,
+  { hasApi, hasRecheck, hasRecheckChannel }: Recording,
 ): Promise<void> {
   let turn = 0
   const next = (): Server => servers[turn++ % servers.length] as Server
@@ -97,6 +103,11 @@ export async function playScenario(
   for (const [name, input] of hasRecheck ? REPEATED : []) {
     for (const year of [2022, 2024, 2023])
       await next().operate(name, { ...input, beforeMs: Date.UTC(year, 0) })
+  }
+  if (hasRecheckChannel) {
+    for (const words of PURPOSES) await next().run('TOKEN', 'REVOKE', ...words)
+    const input = { channel: 'room:rechecked:by-api', beforeMs: Date.UTC(2023, 0) }
+    await next().operate('recheckChannel', input)
   }
   // The revocations of one second expire.
   await sleep(1500)
@@ -174,6 +185,19 @@ export const PROBES: readonly Probe[] = [
   command('PUBLISH room:api hello', 'api-muted', member),
   command('SUBSCRIBE room:literal-*', '42', member),
   command('SUBSCRIBE room:literal-1', '42', member),
+  ...[2022, 2024].flatMap((year) => [
+    login(`a token of rechecked-by-command from ${year}`, {
+      sub: 'rechecked-by-command',
+      iat: secondsOf(year) + 60,
+    }),
+    ...['room:rechecked:by-command', 'room:rechecked:by-api'].map((channel) =>
+      login(
+        `a token for ${channel} from ${year}`,
+        { iat: secondsOf(year) + 60, respcast: member },
+        { command: ['SUBSCRIBE', channel] },
+      ),
+    ),
+  ]),
   ...REPEATED.flatMap(([, { user: sub }]) =>
     [2022, 2023, 2024].map((year) =>
       login(

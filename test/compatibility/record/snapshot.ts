@@ -1,6 +1,7 @@
 import { appendFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createDataDirectory } from '../support/data-directory.ts'
+import { playFloors } from '../support/floors.ts'
 import { startProcess } from '../support/server.ts'
 import {
   chatsAt,
@@ -14,9 +15,9 @@ import { copyStoredFiles, load, newFolder, writeJson, type Recording } from './r
 
 /** Records a standalone server with `history-save`: its messages, publish ids, chat logs and audited commands. */
 export async function recordSnapshot(recording: Recording): Promise<void> {
-  const { root } = recording
+  const { root, hasRecheckChannel } = recording
   const dir = newFolder(recording)
-  createDataDirectory(dir, { hasHistory: true })
+  createDataDirectory(dir, { hasHistory: true, expires: hasRecheckChannel })
   appendFileSync(
     join(dir, 'respcast.conf'),
     'history answer:* count 20000 age 86400\nhistory-save yes\n',
@@ -24,6 +25,7 @@ export async function recordSnapshot(recording: Recording): Promise<void> {
   const server = await startProcess(root, { dir })
   // The backends of these scenarios connect without a password, as they do to an upstream.
   await server.run('ACL', 'SETUSER', 'default', 'on', 'nopass', '&*', '+@pubsub')
+  const floors = hasRecheckChannel ? await playFloors(server) : undefined
   const { history } = await playChannels([server], server, true)
   const publishes = await playPublishIds([server], server)
   await server.run('ACL', 'SETUSER', 'publisher', 'on', '>redacted', '&caf\xc3\xa9')
@@ -51,6 +53,7 @@ export async function recordSnapshot(recording: Recording): Promise<void> {
   writeJson(join(target, 'expected.json'), {
     savedAtMs: Date.now(),
     history,
+    floors,
     publishes,
     commands,
     database,

@@ -1,3 +1,4 @@
+import type { Floors } from './floors.ts'
 import type { Server } from './server.ts'
 
 /** A kept message, as XRANGE returns it. */
@@ -17,6 +18,8 @@ export interface RecordedChannels {
   readonly position: string
   readonly history: Readonly<Record<string, readonly KeptMessage[]>>
   readonly presence: Readonly<Record<string, Members>>
+  /** Of expired channels. Absent if the release does not remove them. */
+  readonly floors?: Floors | undefined
 }
 
 /** Reads the kept messages of channels. */

@@ -1,5 +1,6 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { BRIEF_RULE } from './floors.ts'
 import { ADMIN } from './server.ts'
 import { issuerSecret, issuerUrl } from './state.ts'
 
@@ -32,6 +33,8 @@ export interface DirectoryOptions {
   readonly signed?: boolean
   /** There are rules for history and presence. */
   readonly hasHistory?: boolean | undefined
+  /** There is a rule whose channels expire during a test. */
+  readonly expires?: boolean
   /** Repeated sign-outs and removals are merged. */
   readonly merges?: boolean
   /** The public listener serves `/admin`, behind a proxy on loopback. */
@@ -58,6 +61,7 @@ export function createDataDirectory(dir: string, options: DirectoryOptions = {})
     ...(options.userLines ? USERS : ['aclfile users.acl']),
     ...(options.signed ? ['upstream-control-key-file control.key'] : []),
     ...(options.hasHistory ? HISTORY_AND_PRESENCE : []),
+    ...(options.expires ? [BRIEF_RULE] : []),
     ...(options.merges ? ['token-merge-revocations yes'] : []),
     ...(options.exposesAdmin ? [`http-admin-users ${ADMIN[0]}`, 'trusted-proxies 127.0.0.1'] : []),
   ])

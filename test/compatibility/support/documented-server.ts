@@ -22,6 +22,8 @@ user backend on >backend-password ~* &* +@all
 history room:* count 200 age 600 sender yes
 history answer:* count 10000 age 600
 history ticker:* count 1 age 86400 conflate 100
+history user:ann count 200 age 600
+history board:* count 200 age 600 sender yes
 presence room:*
 `
 
@@ -56,7 +58,7 @@ export async function environmentFor(
 ): Promise<Record<string, string>> {
   const respcast = {
     roles: ['member'],
-    channels: ['room:*', 'answer:*', 'ticker*', 'news'],
+    channels: ['room:*', 'answer:*', 'ticker*', 'news', 'user:ann', 'board:*'],
     presence: ['room:*'],
     info: { name: 'Ann' },
   }

@@ -1,4 +1,7 @@
+import { createHash } from 'node:crypto'
+import { realpathSync } from 'node:fs'
 import { createServer } from 'node:http'
+import { join } from 'node:path'
 import type { attach } from '../../../server/embed.ts'
 import type { defineChannels } from '../../../server/library/index.ts'
 
@@ -9,6 +12,22 @@ export const EMBEDDED_FOLDER = '.respcast/embedded'
 export interface RecordedEmbedded {
   readonly savedAtMs: number
   readonly state: object
+  /** Absent if the release does not store its generated secret. */
+  readonly secret?: RecordedSecret | undefined
+}
+
+/** The file of a generated secret, and a token for `room:7` that the release signed with it. */
+export interface RecordedSecret {
+  /** Its name after {@link secretPrefixOf}. */
+  readonly suffix: string
+  readonly content: string
+  readonly token: string
+}
+
+/** The start of a generated secret's file name. It depends on the folder, so a test renames the file as if the release had run there. */
+export function secretPrefixOf(stateFolder: string): string {
+  const tokenLog = join(realpathSync(stateFolder), 'token.log')
+  return `.jwt-secret-${createHash('sha256').update(tokenLog).digest('hex').slice(0, 8)}-`
 }
 
 /** The exports of any release that embed a server. */

@@ -37,8 +37,7 @@ const REACT = `${PAGE}
   }`
 
 /** The names that the guides use without defining them. This is valid as JavaScript and as strict TypeScript. */
-const GUIDE = `${PAGE}
-  import { connect } from 'respcast/client'
+const VIEW = `${PAGE}
   const url = 'wss://push.example.com/ws'
   const token = process.env.TOKEN ?? ''
   const shown = ['']
@@ -51,6 +50,9 @@ const GUIDE = `${PAGE}
     await until(() => shown.length > count)
     console.log(shown.slice(1).join())
   }`
+
+const GUIDE = `${VIEW}
+  import { connect } from 'respcast/client'`
 
 const CLIENT = `${GUIDE}
   const client = connect(url, { token })
@@ -87,6 +89,8 @@ const COMPONENTS: Harness = {
   before: 'declare function Lines(props: { lines: string[] }): null',
   output: null,
 }
+
+const TYPED_COMPONENTS: Harness = { ...COMPONENTS, project: 'typed components' }
 
 /** Publishes a blank message and a valid one to the Fastify instance `hooked`, and prints what becomes of them. */
 const THROUGH_HOOK = `
@@ -184,6 +188,62 @@ function authorizedPage(route: string, channel: string, publish: string): string
 
 /** A file of the guide to declared channels. */
 const DECLARED: Harness = { project: 'declared channels', output: null }
+
+/** A client with the app defaults, and a `draw` for its JSON values. */
+const DRAW = `const draw = (data = {}) => show(JSON.stringify(data))`
+const APP = `${GUIDE}
+  ${DRAW}
+  const client = connect(url, { authorize: '/api/token' })
+  await client.connect()`
+
+/** Completes a page that has subscribed: it gets a message, and prints what it shows. */
+function receiving(channel: string, value: string): string {
+  return `
+    await client.subscribe('${channel}').ready
+    await client.publish('${channel}', ${value})
+    await printShown()
+    client.close()`
+}
+
+/** Gives a program that was recorded as `.js` the name under which the others import it. */
+function asModule(name: string): Record<string, string> {
+  return { [`${name}.mjs`]: `export * from './${name}.js'` }
+}
+
+/** Serves the routes of an Express `app` to a page, which reads a stream from `path`. */
+function streamFrom(path: string, body: string, print: string): string {
+  return `
+    import { readStream } from 'respcast/stream'
+    const server = app.listen(0, '127.0.0.1')
+    ${LISTENING}
+    const headers = { 'content-type': 'application/json', connection: 'close' }
+    const response = await fetch('http://' + host + '${path}', { method: 'POST', headers, body: JSON.stringify(${body}) })
+    for await (const chunk of readStream(client, await response.json())) ${print}
+    client.close()
+    server.close()`
+}
+
+const STREAMING_APP = `const realFetch = fetch${CLIENT}${LIBRARY}
+  Object.assign(globalThis, { fetch: realFetch })
+  import createApp from 'express'
+  const app = Object(createApp())
+  const requireUser = (request, _response, next) => next(void (request.user = '42'))`
+
+const PRINT_USER = `
+  await client.connect()
+  console.log(client.identity.user)
+  client.close()`
+
+const POST_NEWS = `fetch('http://' + host + '/news', { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{"text":"hello"}' })`
+
+/** A file of the guide to named events. The page's parts run against the documented server. */
+const EVENTS: Harness = { project: 'named events', output: null }
+
+const EVENTS_PAGE = `${VIEW}
+  import { connect } from 'respcast/client'
+  import type { channels } from './channels.ts'
+  const client = connect<typeof channels>(url, { authorize: '/api/token' })
+  const other = connect<typeof channels>(url, { authorize: '/api/token' })`
 
 /** By the name of the program. */
 export const HARNESSES: Readonly<Record<string, Harness>> = {
@@ -566,7 +626,7 @@ export const HARNESSES: Readonly<Record<string, Harness>> = {
       await respcast.publish('room:7', 'kept')
       const db = {
         position: async () => undefined,
-        save: async (payload: unknown, _position: string) => process.stdout.write(String(payload), () => process.exit()),
+        save: async (payload = Object(), _position = '') => process.stdout.write(String(payload), () => process.exit()),
       }`,
     output: 'kept',
   },
@@ -628,5 +688,464 @@ export const HARNESSES: Readonly<Record<string, Harness>> = {
     after: `
       declare const app: import('fastify').FastifyInstance
       await app.respcast.publish('job:1', { percent: 40 })`,
+  },
+  'channels-hooks': {
+    ...DECLARED,
+    before: 'declare const userId: string\ndeclare function toast(text: string): void',
+  },
+  'recheck-retry': {
+    before: LIBRARY,
+    after: `await recheck('42')${PRINT_REVOCATIONS}`,
+    output: 'signOut 42',
+  },
+  'recheck-channel': {
+    before: LIBRARY,
+    after: `console.log((await respcast.revocations()).revocations.map(({ target }) => target).join())`,
+    output: 'room:7',
+  },
+  'guests/channels': {
+    modules: {
+      'db.ts': `export const db = {
+        mayRead: async (user: string | null, _id: string, _key: string | undefined, signal: AbortSignal) => !user && !signal.aborted,
+      }`,
+    },
+    after: `
+      import { createServer } from 'node:http'
+      import express from 'express'
+      import { attach } from 'respcast'
+      const app = express()
+      const server = createServer(app)
+      const respcast = await attach(server, { channels })
+      app.post('/token', respcast.tokenRoute({ user: () => null }))
+      server.listen(0, '127.0.0.1')
+      ${authorizedPage('/token', 'doc:1', `respcast.publish('doc:1', 'shared')`)}`,
+    output: 'shared',
+  },
+  'readme-server': {
+    before: 'const console = { log(_address) {} }',
+    after: authorizedPage(
+      '/token',
+      'user:ann',
+      `respcast.publish('user:ann', { text: 'Shipped' })`,
+    ),
+    output: "{ text: 'Shipped' }",
+  },
+  'readme-page': {
+    before: `${PAGE}
+      const output = { value: '' }
+      const append = (text, _break) => process.stdout.write(output.value + ' ' + text, () => client.close())
+      const document = { body: { append }, createElement(_tag) {}, querySelector: (_selector) => output }`,
+    after: `
+      while (output.value !== 'live') await new Promise((resolve) => setTimeout(resolve, 10))
+      await client.publish('user:ann', { text: 'Shipped' })`,
+    output: 'live Shipped',
+  },
+  'readme-publish': {
+    before: LIBRARY,
+    after: `console.log((await respcast.history('user:ann')).messages[0].payload)`,
+    output: '{"text":"Shipped"}',
+  },
+  'socket-io/server': {
+    modules: {
+      'app.mjs': `
+        import { createServer } from 'node:http'
+        import express from 'express'
+        export const app = express().use(express.json())
+        export const server = createServer(app)
+        export const userIdOf = (_request) => '42'
+        export const isMember = (user, _id) => user === '42'`,
+    },
+    after: `server.listen(0, '127.0.0.1')${authorizedPage(
+      '/api/token',
+      'room:7',
+      `fetch('http://' + host + '/rooms/7', { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{"text":"hello"}' })`,
+    )}`,
+    output: "{ event: 'message', data: { text: 'hello' } }",
+  },
+  'socket-io/page': {
+    modules: {
+      'view.mjs': `
+        export const input = new EventTarget()
+        export const shown = []
+        export const show = (text) => void shown.push(text)`,
+    },
+    before: PAGE,
+    after: `
+      import { shown } from './view.mjs'
+      const other = connect('wss://push.example.com/ws', { authorize: '/api/token' })
+      await other.subscribe('room:7:live', { on: { typing: () => show('seen') } }).ready
+      await client.subscribe(['room:7', 'room:7:live'], {}).ready
+      for (const step of [
+        () => other.emit('room:7', 'message', { text: 'hello' }),
+        () => other.emit('room:7:live', 'typing'),
+        () => input.dispatchEvent(new Event('input')),
+      ]) {
+        const count = shown.length
+        await step()
+        while (shown.length === count) await new Promise((resolve) => setTimeout(resolve, 10))
+      }
+      console.log(shown.join())
+      for (const each of [client, other]) each.close()`,
+    output: 'hello,42 is typing,seen',
+  },
+  'events/channels': {
+    ...EVENTS,
+    modules: {
+      'db.ts': `
+        export interface Card { id: number; board: number }
+        export const db = {
+          isMember: (user: string, _id: string) => user === '42',
+          isMuted: async (_user: string | undefined) => false,
+          moveCard: async (id: string, _to: unknown): Promise<Card> => ({ id: Number(id), board: 7 }),
+          saveEvent: async (_channel: string, _user: string | undefined, _data: unknown) => {},
+        }`,
+      'server.ts': `
+        import { createServer } from 'node:http'
+        import express from 'express'
+        import { attach } from 'respcast'
+        import { channels } from './channels.ts'
+        export const app = express()
+        export const server = createServer(app)
+        export const respcast = await attach(server, { channels })
+        app.post('/token', respcast.tokenRoute({ user: () => '42' }))`,
+      'view.ts': `
+        import type { Card } from './db.ts'
+        export const seen: unknown[] = []
+        export const moveCard = (card: Card) => void seen.push(card.id)
+        export const removeCard = (id: number) => void seen.push(-id)
+        export const reload = (_channel: string) => void seen.push('reload')
+        export const showCursor = (subject: string | undefined, { x }: { x: number }) => void seen.push(subject, x)`,
+    },
+  },
+  'events/routes': {
+    ...EVENTS,
+    // The import marks it as a program that embeds the server.
+    after: `
+      import type {} from 'respcast'
+      import { server } from './server.ts'
+      server.listen(0, '127.0.0.1')
+      ${authorizedPage('/token', 'board:7', `fetch('http://' + host + '/cards/3', { method: 'PUT' })`)}`,
+    output: "{ event: 'cardMoved', data: { id: 3, board: 7 } }",
+  },
+  'events/page': {
+    ...EVENTS,
+    before: PAGE,
+    after: `
+      import { seen } from './view.ts'
+      const count = async (length: number) => {
+        while (seen.length < length) await new Promise((resolve) => setTimeout(resolve, 10))
+      }
+      await count(1)
+      const other = connect('wss://push.example.com/ws', { authorize: '/api/token' })
+      await other.emit('board:7', 'cardMoved', { id: 3, board: 7 })
+      await other.emit('board:7', 'cardDeleted', { id: 3 })
+      await count(3)
+      console.log(seen.join())
+      for (const each of [client, other]) each.close()`,
+    output: 'reload,3,-3',
+  },
+  'events/boards': {
+    ...EVENTS,
+    after: `
+      import type { channels } from './channels.ts'
+      declare module 'respcast/react' {
+        interface Register { channels: typeof channels }
+      }`,
+  },
+  'events/live': {
+    ...EVENTS,
+    before: `${EVENTS_PAGE}
+      const showCursor = (subject: string | undefined, { x }: { x: number }) => show(subject + ' at ' + x)
+      await other.subscribe('board:7:live', { on: { wave: () => show('wave') } }).ready`,
+    after: `
+      await until(() => shown.length > 1)
+      await client.subscribe('board:7:live', {}).ready
+      await other.emit('board:7:live', 'cursor', { x: 1, y: 2 })
+      await printShown(2)
+      for (const each of [client, other]) each.close()`,
+    output: 'wave,42 at 1',
+  },
+  'events/hook': {
+    ...EVENTS,
+    before: `import { db } from './db.ts'\nimport { respcast } from './server.ts'`,
+  },
+  'events/cursor': {
+    ...EVENTS,
+    before: `${EVENTS_PAGE}
+      await other.subscribe('board:7:live', { on: { cursor: ({ x, y }) => show(x + ' ' + y) } }).ready
+      const addEventListener = (_type: string, listener: (event: { clientX: number; clientY: number }) => void) =>
+        listener({ clientX: 1, clientY: 2 })`,
+    after: `
+      await printShown()
+      for (const each of [client, other]) each.close()`,
+    output: '1 2',
+  },
+  'embedding/channels': { modules: asModule('channels'), output: null },
+  'embedding/express': {
+    after: authorizedPage('/api/token', 'news', POST_NEWS),
+    output: "{ text: 'hello' }",
+  },
+  // Plain JavaScript cannot register the types of its channels, here and in the page.
+  'embedding/fastify': {
+    before: '// @ts-nocheck',
+    after: `
+      const server = { listening: true, once(_event, _listener) {}, address: () => app.server.address(), close: (done) => app.close(done) }
+      ${authorizedPage('/api/token', 'news', POST_NEWS)}`,
+    output: "{ text: 'hello' }",
+  },
+  'embedding/page': {
+    before: `// @ts-nocheck${VIEW}\nconst console = { log: (text) => (shown.push(text), globalThis.console.log(text)) }`,
+    after: `
+      await client.subscribe('news').ready
+      await client.publish('news', { text: 'hello' })
+      await until(() => shown.length > 1)
+      client.close()`,
+    output: 'hello',
+  },
+  'embedding/vite': {
+    after: `
+      import { createServer } from 'node:http'
+      import express from 'express'
+      import { connect } from 'respcast/client'
+      import { WebSocket } from 'ws'
+      const middlewares = express()
+      const server = createServer(middlewares)
+      await configureServer({ httpServer: server, middlewares })
+      server.listen(0, '127.0.0.1')
+      ${LISTENING}
+      const client = connect('http://' + host + '/respcast', { authorize: 'http://' + host + '/api/token', WebSocket })
+      await client.subscribe('news').ready
+      console.log(client.identity.user)
+      client.close()
+      await new Promise((resolve) => server.close(resolve))`,
+    output: 'jwt:42',
+  },
+  'client-start': {
+    before: `${VIEW}\n${DRAW}`,
+    after: 'await printShown()\nclient.close()',
+    output: '{"text":"hello"}',
+  },
+  'client-script': {
+    before: PAGE,
+    after: `
+      await client.subscribe('news').ready
+      await client.publish('news', 'hello')
+      await client.call('PING')
+      client.close()`,
+    output: 'hello',
+  },
+  'client-loop': {
+    before: APP,
+    after: `showTicker().catch(() => {})${receiving('ticker', '7')}`,
+    output: '7',
+  },
+  'client-stale': {
+    before: APP,
+    after: `
+      await until(() => shown.length > 1)
+      await client.publish('room:7', 7)
+      await printShown(2)
+      client.close()`,
+    output: 'gap in room:7,7',
+  },
+  'client-caught-up': {
+    before: `${APP}
+      for (const count of [1, 2]) await client.publish('room:7', count)`,
+    after: 'await printShown(0)\nclient.close()',
+    output: '1,2',
+  },
+  'client-typed': {
+    before: GUIDE,
+    after: receiving('room:7', `{ text: 'hello', by: 'Ann' }`),
+    output: 'hello',
+  },
+  'client-app-defaults': {
+    before: `${GUIDE}\n${DRAW}`,
+    after: `await client.subscribe('room:7', ({ data }) => draw(data)).ready${receiving('room:7', '[7]')}`,
+    output: '[7]',
+  },
+  'client-provider-token': {
+    before: `${VIEW}
+      const auth0 = { isAuthenticated: async () => true, getTokenSilently: async (_options) => token }`,
+    after: PRINT_USER,
+    output: 'jwt:42',
+  },
+  'client-authorize': { before: PAGE, after: PRINT_USER, output: 'jwt:42' },
+  'history-rules': {
+    before: 'declare const db: { roomsOf(user: string): Promise<string[]> }',
+    after: `
+      import { attach } from 'respcast'
+      import { createServer } from 'node:http'
+      const respcast = await attach(createServer(), { channels, testing: true })
+      for (const price of [1, 2]) await respcast.publish('ticker:ACME', price)
+      console.log((await respcast.history('ticker:ACME')).messages.map(({ payload }) => payload).join())
+      await respcast.close()`,
+    output: '2',
+  },
+  'history-gap': {
+    before: `${GUIDE}\n${DRAW}`,
+    after: `
+      await room.ready
+      await until(() => room.position !== undefined)
+      client.disconnect()
+      const other = connect(url, { token })
+      await other.connect()
+      await other.publish('room:7', '"missed"')
+      other.close()
+      await client.connect()
+      await printShown()
+      client.close()`,
+    output: '"missed"',
+  },
+  'history-pages': {
+    before: `${APP}
+      for (let count = 1; count <= 22; count++) await client.publish('room:7', count)`,
+    after: `
+      console.log(newest.length, older.map(({ data }) => data).join())
+      client.close()`,
+    output: '20 2,1',
+  },
+  'history-restore': {
+    before: `${APP}
+      const position = await client.position()
+      const fetch = async (_path, _init) => Response.json({ position })
+      for (const count of [1, 2]) await client.publish('room:9', count)
+      let stored = null
+      const sessionStorage = { getItem: (_key) => stored, setItem: (_key, value) => (stored = value) }`,
+    after: `
+      await printShown(3)
+      console.log(JSON.parse(stored).position === (await client.position()))
+      client.close()`,
+    output: '[],[1],[1,2]\ntrue',
+  },
+  'history-ticker': {
+    before: `${APP}
+      for (const price of [1, 2]) await client.publish('ticker:ACME', price)`,
+    after: 'await printShown()\nclient.close()',
+    output: '2',
+  },
+  'presence-change': {
+    before: `${GUIDE}\n${DRAW}`,
+    after: `
+      await until(() => room.count === 1)
+      console.log(shown.at(-1))
+      client.close()`,
+    output: '1 online: 42',
+  },
+  'presence-state': {
+    before: `${GUIDE}
+      const client = connect(url, { authorize: '/api/token' })
+      await client.connect()
+      const field = new EventTarget()
+      const document = { querySelector: (_selector) => field }
+      const draw = (typing) => typing.forEach(({ subject }) => show(subject))`,
+    after: `
+      input.dispatchEvent(new Event('input'))
+      await printShown()
+      client.close()`,
+    output: '42',
+  },
+  'presence-news': {
+    before: `${APP}
+      const console = { log: (text) => text.endsWith('joined') && show(text) }`,
+    after: `
+      await until(() => shown.length > 1)
+      globalThis.console.log(shown[1])
+      client.close()`,
+    output: 'jwt:42 joined',
+  },
+  'publishing/channels': {
+    modules: {
+      ...asModule('channels'),
+      'db.mjs': `export const db = { isMember: (user, _id) => user === '42' }`,
+    },
+    output: null,
+  },
+  'publishing/moderate': { output: null },
+  'publishing/embedded': {
+    before: `
+      import { createServer } from 'node:http'
+      import express from 'express'
+      import { attach } from 'respcast'
+      import { channels } from './channels.mjs'
+      import { moderate } from './moderate.js'
+      const app = express()
+      const server = createServer(app)`,
+    after: `
+      app.post('/token', respcast.tokenRoute({ user: () => '42' }))
+      server.listen(0, '127.0.0.1')
+      ${authorizedPage('/token', 'room:7', `client.publish('room:7', { text: ' a turnip ' })`)}`,
+    output: "{ text: 'a ***' }",
+  },
+  'publishing/hook': {
+    ...HOOK_ENDPOINT,
+    after: (HOOK_ENDPOINT.after ?? '')
+      .replace("' '", `'{"text":"http://"}'`)
+      .replace("' hello '", `'{"text":" hello "}'`),
+    output: 'REJECTED Links are not allowed {"seq":1,"author":"jwt:42","text":"hello"}',
+  },
+  'react-room': {
+    ...TYPED_COMPONENTS,
+    after: `
+      declare module 'respcast/react' {
+        interface Register { channels: { 'chat:*': string; 'here:*': string } }
+      }`,
+  },
+  'react-badge': TYPED_COMPONENTS,
+  'react-client': {
+    ...TYPED_COMPONENTS,
+    before: `
+      declare const root: import('react-dom/client').Root
+      declare const client: import('respcast/client').RespcastClient`,
+  },
+  'svelte-stores': {
+    before: APP,
+    after: `
+      state.subscribe((current) => console.log(current.status))()
+      client.close()`,
+    output: 'online',
+  },
+  'answer-channels': { output: null },
+  'stream-express': {
+    before: `${STREAMING_APP}
+      const generateWords = () => ['Hello', 'world']`,
+    after: streamFrom('/answers', '{}', 'console.log(chunk)'),
+    output: 'Hello\nworld',
+  },
+  'ai-express': {
+    before: `${STREAMING_APP}${MODEL}`,
+    after: streamFrom(
+      '/api/chat',
+      `{ id: '7', messages: [{ role: 'user', parts: [{ type: 'text', text: 'Hi' }] }] }`,
+      `if (chunk['delta']) console.log(chunk['delta'])`,
+    ),
+    output: 'Hello',
+  },
+  'testing-channels': {
+    after: `
+      const { respcast } = await createApp({ userIdOf: () => 'ann', testing: true })
+      await respcast.publish('inbox:ann', 'hello')
+      console.log((await respcast.history('inbox:ann')).messages[0].payload)
+      await respcast.close()`,
+    output: '"hello"',
+  },
+  'token/route': {
+    modules: { '../users.ts': `export const userIdOf = (_request: Request) => '42'` },
+    after: `console.log(await (await POST(new Request('http://app.example/token', { method: 'POST' }))).text())`,
+    output: 'token',
+  },
+  'backend-rooms': {
+    before: `${LIBRARY}
+      const user = '42'
+      const db = { roomsOf: async (id) => ['user:' + id + ':inbox'] }`,
+    after: 'console.log(token)',
+    output: 'token',
+  },
+  'backend-production': {
+    modules: { 'session.mjs': `export const userIdOf = (_request) => '42'` },
+    after: `
+      console.log(await notify('42', 'hello'))
+      await logOut('42')${PRINT_REVOCATIONS}`,
+    output: '0\nsignOut 42',
   },
 }

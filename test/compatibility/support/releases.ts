@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { extname, join } from 'node:path'
 
 /** The fixtures: one folder per release, named after its commit. */
 export const RELEASES_DIR = join(import.meta.dirname, '../releases')
@@ -21,6 +21,8 @@ export interface Release {
   readonly hasApi?: boolean
   /** It has `recheck`, merged revocations, the moderation log, user digests, `/admin` and `.respcast/embedded`. */
   readonly hasRecheck?: boolean
+  /** It has `recheckChannel`, revocation purposes, history floors, and a stored secret in `.respcast/embedded`. */
+  readonly hasRecheckChannel?: boolean
 }
 
 /** Reads a JSON file of a release's fixtures. */
@@ -31,6 +33,13 @@ export function readFixture(release: string, ...path: readonly string[]): unknow
 /** Lists the recorded releases. */
 export function releases(): Release[] {
   return readdirSync(RELEASES_DIR).map((name) => readFixture(name, 'release.json') as Release)
+}
+
+/** Lists the files below a folder of a release's fixtures, as relative paths. */
+export function listFiles(release: string, folder: string): string[] {
+  return listFixtures(release, folder).flatMap((name) =>
+    extname(name) ? name : listFiles(release, `${folder}/${name}`).map((file) => `${name}/${file}`),
+  )
 }
 
 /** Lists a folder of a release's fixtures. */

@@ -8,7 +8,7 @@ import type { RecordedPublish } from './publish-ids.ts'
 import { ADMIN, type Server } from './server.ts'
 
 /** `snapshot/expected.json`: what the release reported before it stopped. */
-export interface RecordedSnapshot extends Pick<RecordedChannels, 'history'> {
+export interface RecordedSnapshot extends Pick<RecordedChannels, 'history' | 'floors'> {
   readonly savedAtMs: number
   readonly publishes: readonly RecordedPublish[]
   readonly commands: readonly PlainMap[]

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { historyOf, presenceOf, type KeptMessage } from '../../compatibility/support/channels.ts'
+import { floorsOf } from '../../compatibility/support/floors.ts'
 import {
   oldDisk,
   oldUpstream,
@@ -69,6 +70,19 @@ describe.each(gateways)('history and presence of $release, with $variant entries
       'chat:1': [...chat, [follower.position, ['payload', 'new', 'sender', 'jwt:ann']]],
     })
   })
+
+  // The exact floors last for one epoch, so the rolling upgrade checks them.
+  test.each(recorded.channels.floors ? [recorded.channels.floors] : [])(
+    "has a floor for each expired channel, between its own and its rule's",
+    async (floors) => {
+      const { gateway } = await open()
+      const found = await floorsOf(gateway, Object.keys(floors))
+      for (const [channel, floor] of Object.entries(floors)) {
+        expect(found[channel], channel).toBeGreaterThanOrEqual(floor)
+        expect(found[channel], channel).toBeLessThanOrEqual(Math.max(...Object.values(floors)))
+      }
+    },
+  )
 
   test('applies the count limit and XTRIM to the kept messages', async () => {
     const { gateway, upstream } = await open()

@@ -10,6 +10,7 @@ import { push, type RawClient } from '../../support/wire/resp-client.ts'
 import { askNode } from '../../support/topologies/ask-node.ts'
 import { historyOf, presenceOf } from '../../compatibility/support/channels.ts'
 import { buildServer } from '../../compatibility/support/commits.ts'
+import { floorsOf, playFloors } from '../../compatibility/support/floors.ts'
 import { releases } from '../../compatibility/support/releases.ts'
 import { ADMIN, startProcess, type Server } from '../../compatibility/support/server.ts'
 import { mint, outcomeOf, stateOf, type StoredState } from '../../compatibility/support/state.ts'
@@ -191,7 +192,7 @@ async function expectCooperation(a: Gateway, b: Gateway, phase: string): Promise
   expect(await sharedState(a)).toEqual(await sharedState(b))
 }
 
-for (const { name, commit, hasHistory, hasApi } of releases().filter(
+for (const { name, commit, hasHistory, hasApi, hasRecheckChannel } of releases().filter(
   ({ hasGateways }) => hasGateways,
 )) {
   describe(`an upgrade from ${name}`, () => {
@@ -285,6 +286,20 @@ for (const { name, commit, hasHistory, hasApi } of releases().filter(
         .poll(() => everything.pushes('pmessage', 'gap'), PATIENCE)
         .toEqual(all.map((payload) => ['pmessage', '*', 'room:1', payload]))
     }, 180_000)
+
+    test.each(hasRecheckChannel ? [{ expires: true }] : [])(
+      'keeps the exact floor of each expired channel',
+      async (options) => {
+        const upstream = await upstreamForTest()
+        const start = gatewaysOf(upstream)
+        const old = await start('old', newDirectory(options), oldRoot)
+        const floors = await playFloors(old.server, upstream)
+        const current = await start('current', newDirectory(options))
+        await expectMembers([old, current])
+        expect(await floorsOf(current.server, Object.keys(floors))).toEqual(floors)
+      },
+      180_000,
+    )
 
     test('enforces a channel revocation with BEFORE at both versions', async () => {
       const upstream = await upstreamForTest()

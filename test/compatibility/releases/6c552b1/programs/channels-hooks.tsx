@@ -1,0 +1,5 @@
+import { useSubscription } from 'respcast/react'
+
+useSubscription(`inbox:${userId}`, {
+  onMessage: ({ data }) => toast(data.text),
+})

@@ -1,0 +1,7 @@
+import type { channels } from './channels.ts'
+
+declare module 'respcast' {
+  interface Register {
+    channels: typeof channels
+  }
+}

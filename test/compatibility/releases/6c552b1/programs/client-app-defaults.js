@@ -1,0 +1,1 @@
+const client = connect('https://push.example.com', { token, appDefaults: true })

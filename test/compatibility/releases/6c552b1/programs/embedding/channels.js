@@ -1,0 +1,5 @@
+import { defineChannels } from 'respcast/backend'
+
+export const channels = defineChannels({
+  news: { subscribe: () => true },
+})

@@ -1,0 +1,1 @@
+await client.publish('room:7', 'hello', { retry: true })

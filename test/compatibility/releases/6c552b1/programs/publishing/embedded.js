@@ -1,0 +1,2 @@
+const respcast = await attach(server, { channels })
+respcast.onPublish('room:{id}', moderate)

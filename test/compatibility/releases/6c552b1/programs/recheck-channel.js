@@ -1,0 +1,1 @@
+await respcast.recheckChannel('room:7')

@@ -1,0 +1,4 @@
+  import { channel, connection } from 'respcast/svelte'
+
+  const chat = channel(client, 'chat:7')
+  const state = connection(client)

@@ -1,0 +1,4 @@
+import { createApp } from 'vue'
+import { respcast } from 'respcast/vue'
+
+createApp(App).use(respcast(client)).mount('#app')
