@@ -1,4 +1,5 @@
 import { inspect } from 'node:util'
+import type { LossWarning } from '../library/channels/encode.ts'
 import type { Family } from '../library/channels/family.ts'
 import { validating } from '../library/channels/validating.ts'
 import { HookHealth, UNPROCESSABLE, type HookCall } from '../../shared/protocol/hook/health.ts'
@@ -117,20 +118,22 @@ export class Hook {
   }
 
   async #call({ user, key, id, message }: HookRequest): Promise<Verdict> {
-    const { clock, families, limits } = this.#parts
+    const { clock, families, limits, peerLog } = this.#parts
     const { timeoutMs } = limits
     const abort = new AbortController()
     const startMs = clock.monotonicMs()
     const call = { user, key, hasId: id !== undefined, startMs }
     // A schema is the application's function too, even before an endpoint.
     let isFunction = true
+    const warnOfLoss: LossWarning = (rule, losses) =>
+      peerLog.write('lossyMessage', () => ({ rule, path: shown(losses, limits.hidesUserData) }))
     const ask: HookHandler = (sent) => {
       const handler: HookHandler = (valid) => {
         isFunction = this.target === IN_APPLICATION
         // An endpoint may run the schema itself, and must not transform its output again.
         return this.#handler(isFunction ? valid : sent)
       }
-      return (families ? validating(families, handler) : handler)(sent)
+      return (families ? validating(families, handler, warnOfLoss) : handler)(sent)
     }
     let hasAnswered = false
     let giveUp: (error: Error) => void

@@ -7,40 +7,67 @@ export type AsJson<Value> = Value extends string | number
       ? { [Key in keyof Value]: AsJson<Value[Key]> }
       : Value
 
-/** Reports whether JSON may drop or convert a nested value, which is the result of `toJSON` if it has one. */
-export type Tolerance = (value: unknown) => boolean
+/** Gets the nested objects that a value loses, each as in `Set at rows[1].tags`. */
+export type OnLoss = (losses: readonly string[]) => void
 
-/** Programs rely on `publish` to convert as JSON does, as from NaN to null. It rejects only an object that would arrive empty. */
-export const CONVERSIONS: Tolerance = (value) =>
-  typeof value === 'object' && value !== null
-    ? Object.keys(value).length > 0
-    : typeof value !== 'bigint'
+/** Paths can contain keys that users choose. */
+const MAX_REPORTED = 10
+const MAX_REPORTED_LENGTH = 200
 
 /**
- * `JSON.stringify` that loses no data. It applies `toJSON`, and omits undefined properties.
+ * `JSON.stringify` that loses no data unnoticed. It applies `toJSON`, and omits undefined properties.
  *
+ * @param onLoss Makes it convert nested values as JSON does, which programs rely on in `publish`. It is called if an object arrives empty.
  * @throws {TypeError} With the path of the value. The message continues a sentence, as in "The payload ...".
  */
-export function jsonOf(root: unknown, tolerates?: Tolerance): string {
+export function jsonOf(root: unknown, onLoss?: OnLoss): string {
   const paths = new Map<unknown, string>()
+  const losses: string[] = []
   let problem: string | undefined
+  let json: string
   function check(this: Record<string, unknown>, key: string, value: unknown): unknown {
-    const [parent, given, isItem] = [paths.get(this), this[key], Array.isArray(this)]
+    const [parent, isItem] = [paths.get(this), Array.isArray(this)]
     const isRoot = parent === undefined
     const path = isItem ? `${parent}[${key}]` : parent ? `${parent}.${key}` : key
-    const isAbsent = value === undefined && !isItem && !isRoot
-    const lost = isAbsent ? undefined : lostKind(given, value)
-    const isTolerated = lost && !(isRoot && typeof value !== 'number') && tolerates?.(value)
-    if (lost && !isTolerated)
-      throw new TypeError((problem = `, got ${lost}${path && ` at ${path}`}`))
+    const isConverted = onLoss && (isRoot ? typeof value === 'number' : typeof value !== 'bigint')
+    if (isConverted) {
+      // Reading `this[key]` would run a getter again, such as the query of a lazy relation.
+      const lost = typeof value === 'object' && value && lostKind(value, value)
+      if (lost && Object.keys(value).length === 0) losses.push(`${lost} at ${path}`)
+    } else if (value !== undefined || isItem || isRoot) {
+      const lost = lostKind(this[key], value)
+      if (lost) throw new TypeError((problem = `, got ${lost}${path && ` at ${path}`}`))
+    }
     if (typeof value === 'object') paths.set(value, path)
     return value
   }
   try {
-    return JSON.stringify(root, check)
+    json = JSON.stringify(root, check)
   } catch (cause) {
     const why = problem ?? `: ${cause instanceof Error ? cause.message : String(cause)}`
     throw new TypeError(`must be a JSON value${why}`, { cause })
+  }
+  if (losses.length > 0) onLoss?.(losses)
+  return json
+}
+
+/**
+ * Makes an {@link OnLoss} that warns only of new losses, and only of the first few. Paths that differ only in numbers count as one.
+ *
+ * @param reported The caller keeps it between messages.
+ */
+export function warnOfNew(reported: Set<string>, warn: (losses: string) => void): OnLoss {
+  return (losses) => {
+    const fresh: string[] = []
+    for (const loss of losses) {
+      if (reported.size >= MAX_REPORTED) break
+      // Escaped, so that a key cannot forge a log line.
+      const text = JSON.stringify(loss.slice(0, MAX_REPORTED_LENGTH)).slice(1, -1)
+      const shape = text.replaceAll(/\d+/g, '0')
+      if (!reported.has(shape)) fresh.push(text)
+      reported.add(shape)
+    }
+    if (fresh.length > 0) warn(fresh.join(', '))
   }
 }
 

@@ -5,19 +5,20 @@ import type {
 } from '../../../shared/protocol/hook/publish-hook.ts'
 import type { HookFunction } from '../hook-call.ts'
 import type { HookMethod } from '../hook.ts'
-import { encodeFromPage } from './encode.ts'
+import { encodeFromPage, type LossWarning } from './encode.ts'
 import { matchChannel, type Family } from './family.ts'
 
 /** Lets a hook see only messages that their channel's schema accepts, in the form that the schema returns. */
 export function validating<Message extends PublishHookMessage>(
   families: readonly Family[],
   hook: (message: Message) => unknown,
+  warn: LossWarning,
 ): (message: Message) => Promise<PublishHookAnswer> {
   return async (message) => {
     const { family } = matchChannel(families, message.channel) ?? {}
     if (!family?.schema) return readHookAnswer(await hook(message))
     const text = message.b64payload === undefined ? message.payload : undefined
-    const encoded = await encodeFromPage(family, text)
+    const encoded = await encodeFromPage(family, text, warn)
     if ('problem' in encoded) return { reject: `The message ${encoded.problem}` }
     const answer = readHookAnswer(await hook({ ...message, payload: encoded.json }))
     return Object.values(answer).some((each) => each !== undefined)

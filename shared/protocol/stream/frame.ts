@@ -1,4 +1,4 @@
-import { CONVERSIONS, jsonOf } from '../../base/json.ts'
+import { jsonOf } from '../../base/json.ts'
 import { StreamError } from './error.ts'
 
 /** One message of a stream. docs/guides/answers.md specifies the format. */
@@ -40,17 +40,20 @@ export function encodeChunk(chunk: unknown): string {
 
 let hasWarned = false
 
-/** A nested loss only warns: chunks often come from a library, and an error would end an answer that its readers can use. */
+/** A loss only warns: chunks often come from a library, and an error would end an answer that its readers can use. */
 function serialize(chunk: unknown): string {
   try {
-    return jsonOf(chunk, CONVERSIONS)
+    return jsonOf(chunk, ([loss]) => warnOnce(`must be a JSON value, got ${loss}`))
   } catch (error) {
     const json = JSON.stringify(chunk)
-    if (!hasWarned)
-      console.warn(`respcast: a stream loses data. A chunk ${(error as Error).message}`)
-    hasWarned = true
+    warnOnce((error as Error).message)
     return json
   }
+}
+
+function warnOnce(problem: string): void {
+  if (!hasWarned) console.warn(`respcast: a stream loses data. A chunk ${problem}`)
+  hasWarned = true
 }
 
 /** Serializes a frame. @param chunks Results of {@link encodeChunk}. */

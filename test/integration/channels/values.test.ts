@@ -1,18 +1,13 @@
 import { runInNewContext } from 'node:vm'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { z } from 'zod'
 import { createBackend, defineChannels, payload } from '../../../server/library/index.ts'
 import { publishStore } from '../../../web/bindings/store/index.ts'
 import { TestServer } from '../../../web/testing/index.ts'
 import { printedLines, startApplication } from '../../support/application/declared.ts'
+import { LOST, Money, NESTED_LOST } from '../../support/application/lost-values.ts'
 import { memoryClient } from '../../support/client/memory-client.ts'
 
-class Money {
-  #cents = 5
-  get cents() {
-    return this.#cents
-  }
-}
 const cycle = {}
 cycle.self = cycle
 
@@ -29,15 +24,7 @@ const KEPT = [
   [new URL('http://a.test'), 'http://a.test/'],
 ]
 
-const LOST = [
-  ...[Object(NaN), 1n],
-  ...[new Set('a'), new Map([[1, 2]]), new WeakMap(), runInNewContext('new Set([1])'), /a/],
-  ...[new Error('a'), new Money(), Object.create({ a: 1 })],
-  ...[new Blob(['a']), new Headers({ a: 'b' }), new URLSearchParams('a=b'), [1].values()],
-  { toJSON: () => new Set('a') },
-  // A page's `publish` sends bytes as they are, and a schema may await a promise.
-  ...[new ArrayBuffer(1), Promise.resolve(1)].map((value) => ({ value })),
-]
+const asJson = (value) => JSON.parse(JSON.stringify(value))
 
 /** Released programs can rely on how `publish` converts these. */
 const CONVERTED = [
@@ -56,11 +43,16 @@ const PLACES = [
 ]
 
 const open = { subscribe: () => true, publish: () => true }
-const channels = defineChannels({
-  free: open,
-  checked: { schema: z.any(), ...open },
-  'events:{id}': { events: { value: payload() }, ...open },
-})
+const declare = () =>
+  defineChannels({
+    free: open,
+    checked: { schema: z.any(), ...open },
+    'events:{id}': { events: { value: payload() }, ...open },
+    transformed: {
+      schema: z.array(z.string()).transform((tags) => ({ tags: new Set(tags) })),
+      ...open,
+    },
+  })
 
 const orThrow = (store) => async (sent) => (await sent) || Promise.reject(store.snapshot().cause)
 
@@ -96,41 +88,51 @@ const ENTRANCES = {
   'test server emit': async ({ memory }, value) => memory.emit('events:1', 'value', value),
 }
 
+/** Starts every kind of sender, and readers of what they send. */
+async function start() {
+  const printed = printedLines()
+  const channels = declare()
+  const password = 'p'.repeat(32)
+  const directives = { 'http-api': 'yes', user: `backend on >${password} allchannels +@all` }
+  const { respcast, page, origin, warnings } = await startApplication(channels, { directives })
+  const library = createBackend({
+    channels,
+    url: `${origin}/respcast`,
+    username: 'backend',
+    password,
+  })
+  const memory = new TestServer()
+  const all = { embedded: respcast, library, memory, page: page().client }
+  const readers = [page('bob').client, memoryClient(memory.WebSocket)]
+  const arrived = []
+  for (const reader of readers) {
+    onTestFinished(() => reader.close())
+    await Promise.all([
+      reader.subscribe(['free', 'checked', 'transformed'], ({ data }) => arrived.push(data)).ready,
+      reader.subscribe(['events:1', 'events:2'], { on: { value: (data) => arrived.push(data) } })
+        .ready,
+      all.page.connect(),
+    ])
+  }
+  const losses = () => [...printed, ...warnings].filter((line) => line.includes('loses data'))
+  return { all, arrived, losses }
+}
+
 test.each(Object.keys(ENTRANCES))(
   '%s delivers each kind of value, or names its path',
   async (name) => {
-    printedLines()
-    const password = 'p'.repeat(32)
-    const directives = { 'http-api': 'yes', user: `backend on >${password} allchannels +@all` }
-    const { respcast, page, origin } = await startApplication(channels, { directives })
-    const library = createBackend({
-      channels,
-      url: `${origin}/respcast`,
-      username: 'backend',
-      password,
-    })
-    const memory = new TestServer()
-    const all = { embedded: respcast, library, memory, page: page().client }
-    const readers = [page('bob').client, memoryClient(memory.WebSocket)]
-    const arrived = []
-    for (const reader of readers) {
-      onTestFinished(() => reader.close())
-      await Promise.all([
-        reader.subscribe(['free', 'checked'], ({ data }) => arrived.push(data)).ready,
-        reader.subscribe(['events:1', 'events:2'], { on: { value: (data) => arrived.push(data) } })
-          .ready,
-        all.page.connect(),
-      ])
-    }
-
+    const { all, arrived } = await start()
     const send = (value) => ENTRANCES[name](all, value)
     const isStrict = name.includes('emit')
     const expected = []
     for (const [path, place] of PLACES) {
       await expect(send(place(cycle))).rejects.toThrow('circular')
-      for (const value of [...LOST, ...(isStrict ? CONVERTED.map(([given]) => given) : [])])
+      const doubtful = [...LOST, ...NESTED_LOST, ...CONVERTED.map(([given]) => given)]
+      const rejected = isStrict ? doubtful : path ? [] : LOST
+      for (const value of [1n, ...rejected])
         await expect(send(place(value))).rejects.toThrow(path || 'must be a JSON value, got')
-      for (const [value, result] of [...KEPT, ...(isStrict ? [] : CONVERTED)]) {
+      const emptied = [...NESTED_LOST, ...(path ? LOST : [])].map((each) => [each, asJson(each)])
+      for (const [value, result] of [...KEPT, ...(isStrict ? [] : [...CONVERTED, ...emptied])]) {
         await send(place(value))
         expected.push(place(result))
       }
@@ -139,11 +141,49 @@ test.each(Object.keys(ENTRANCES))(
   },
 )
 
-test('a page without declared channels converts as JSON does, but empties nothing', async () => {
+test.each(Object.keys(ENTRANCES).filter((name) => !name.includes('emit')))(
+  '%s warns once of each place where a value arrives empty, and only so often',
+  async (name) => {
+    const { all, losses } = await start()
+    const send = (value) => ENTRANCES[name](all, value)
+    for (const [value] of [...KEPT, ...CONVERTED]) await send({ value })
+    expect(losses()).toEqual([])
+
+    for (const length of [1, 2, 3]) {
+      const rows = Array.from({ length }, () => ({ tags: new Set('a') }))
+      await send({ cause: new Error('a'), rows })
+    }
+    expect(losses()).toEqual([expect.stringContaining('Error at cause, Set at rows[0].tags')])
+
+    for (const key of 'abcdefghijklmnopqrst') await send({ [key]: new Map() })
+    expect(losses()).toHaveLength(9)
+  },
+)
+
+test("a schema's output for a page's message arrives as JSON, with one warning", async () => {
+  const { all, arrived, losses } = await start()
+  for (const tag of 'ab') await all.page.publish('transformed', [tag])
+  await expect.poll(() => arrived).toEqual([{ tags: {} }, { tags: {} }])
+  expect(losses()).toEqual([expect.stringContaining('Set at tags')])
+})
+
+test('publish runs the getter of a lazy relation once', async () => {
+  const { all } = await start()
+  const load = vi.fn<() => Promise<never[]>>(async () => [])
+  await all.embedded.publish(
+    'free',
+    Object.defineProperty({}, 'posts', { get: load, enumerable: true }),
+  )
+  expect(load).toHaveBeenCalledOnce()
+})
+
+test('a page without declared channels converts as JSON does', async () => {
+  const printed = printedLines()
   const server = new TestServer()
   const client = memoryClient(server.WebSocket, { token: 'any', codec: 'json', retry: true })
   onTestFinished(() => client.close())
   await client.publish('a', [NaN, undefined, new Date(NaN)])
-  await expect(client.publish('a', { tags: new Set('a') })).rejects.toThrow('got Set at tags')
-  expect(server.published.map((each) => each.text())).toEqual(['[null,null,null]'])
+  await client.publish('a', { tags: new Set('a') })
+  expect(printed).toEqual([expect.stringContaining('Set at tags')])
+  expect(server.published.map((each) => each.text())).toEqual(['[null,null,null]', '{"tags":{}}'])
 })

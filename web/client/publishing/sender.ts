@@ -1,5 +1,5 @@
 import { utf8Text } from '../../../shared/base/bytes.ts'
-import { CONVERSIONS, jsonOf, type Tolerance } from '../../../shared/base/json.ts'
+import { jsonOf, warnOfNew, type OnLoss } from '../../../shared/base/json.ts'
 import { eventNameProblem } from '../../../shared/protocol/named-events.ts'
 import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { reportUnawaited } from '../../../shared/base/unawaited.ts'
@@ -49,6 +49,9 @@ export class Sender {
   readonly #host: SenderHost
   readonly #outbox: Outbox
   readonly #latest: LatestQueue
+  readonly #onLoss = warnOfNew(new Set(), (losses) =>
+    console.warn(`Respcast: a message loses data as JSON: ${losses}`),
+  )
   #socketId: string | undefined
   /** The user whose messages wait. Undefined: the next one that logs in. */
   #user: string | undefined
@@ -179,7 +182,7 @@ export class Sender {
   /** @throws {TypeError} Or what the codec throws. */
   #encode(channel: Uint8Array, data: unknown): Uint8Array {
     const codec = this.#host.codecOf(utf8Text(channel))
-    const json = { encode: (value: unknown) => serialize(value, CONVERSIONS) }
+    const json = { encode: (value: unknown) => serialize(value, this.#onLoss) }
     return bytesOf(payloadOf(data, codec === 'json' ? json : codecOf(codec)), 'A payload')
   }
 
@@ -188,9 +191,9 @@ export class Sender {
   }
 }
 
-function serialize(data: unknown, tolerates?: Tolerance): string {
+function serialize(data: unknown, onLoss?: OnLoss): string {
   try {
-    return jsonOf(data, tolerates)
+    return jsonOf(data, onLoss)
   } catch (cause) {
     throw new TypeError(`A payload ${(cause as Error).message}`, { cause })
   }
