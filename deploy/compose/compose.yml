@@ -17,7 +17,8 @@ x-gateway: &gateway
     nofile: 65536
   environment:
     RESPCAST_CONF_REQUIREPASS: ${RESPCAST_PASSWORD:?set RESPCAST_PASSWORD}
-    RESPCAST_CONF_USER: backend on ">${RESPCAST_PASSWORD}" allchannels +@all
+    # For the user `backend`, which ../entrypoint.sh defines unless you set RESPCAST_CONF_USER.
+    RESPCAST_COMPOSE_PASSWORD: ${RESPCAST_PASSWORD}
   secrets:
     - jwt-secret
   networks:

@@ -4,6 +4,7 @@ import { onTestFinished } from 'vitest'
 import { Balancer } from '../../chaos/restart/balancer.ts'
 import { folderWith } from '../../support/folder.ts'
 import { freePort } from '../../support/network/free-port.ts'
+import { composeVariables } from '../../support/programs/compose-gateway.ts'
 import { respcast, ROOT } from '../../support/process.ts'
 import { TEST_SECRET } from '../../support/server.ts'
 import { waitUntil } from '../../support/topologies/ask-node.ts'
@@ -12,15 +13,6 @@ import { startStandalone } from '../../support/topologies/standalone.ts'
 const PASSWORD = 'the password of this test'
 
 const read = (name) => readFileSync(join(ROOT, 'deploy/compose', name), 'utf8')
-
-/** The variables of a gateway in compose.yml. */
-const composeVariables = () =>
-  Object.fromEntries(
-    [...read('compose.yml').matchAll(/^ +(RESPCAST_CONF_\w+): (.+)$/gm)].map(([, name, value]) => [
-      name,
-      value.replace(/\$\{RESPCAST_PASSWORD.*?\}/, PASSWORD),
-    ]),
-  )
 
 /** Starts a gateway from deploy/compose's configuration. Only addresses and paths differ, and it has the examples' rules. */
 async function startGateway(upstream: string, origin: string, flags: readonly string[]) {
@@ -38,7 +30,7 @@ async function startGateway(upstream: string, origin: string, flags: readonly st
       ...['--port', `${respPort}`, '--http-port', `${port}`, '--admin-port', `${adminPort}`],
       ...flags,
     ],
-    { env: composeVariables() },
+    { env: composeVariables(PASSWORD) },
   )
   const isReady = async (): Promise<boolean> => {
     const response = await fetch(`http://127.0.0.1:${adminPort}/readyz`)

@@ -7,6 +7,11 @@ import { checkConfiguration } from '../../../server/cli/check.ts'
 import { isHostAllowed } from '../../../server/http/admin.ts'
 import { runProgram } from '../../support/programs/run-program.ts'
 import { JEMALLOC } from '../../support/programs/allocator.ts'
+import {
+  afterEntrypoint,
+  AWKWARD_PASSWORDS,
+  composeVariables,
+} from '../../support/programs/compose-gateway.ts'
 import { folderWith } from '../../support/folder.ts'
 import { freePort } from '../../support/network/free-port.ts'
 import { ROOT } from '../../support/process.ts'
@@ -145,6 +150,7 @@ interface ComposeFile {
       string,
       {
         readonly image: string
+        readonly environment?: object
         readonly build?: object
         readonly pull_policy?: string
         readonly stop_grace_period?: string
@@ -175,6 +181,19 @@ describe('deploy/compose', () => {
       })
     expect(compose('long-and-random')).toMatchObject({ status: 0, stderr: '' })
     expect(compose('').stderr).toContain('set RESPCAST_PASSWORD')
+  })
+
+  // The tests that start its gateways substitute the password in the same way.
+  test.each(AWKWARD_PASSWORDS)('has Compose pass the password %s as it is', (password) => {
+    const args = ['-f', join(DEPLOY, 'compose/compose.yml'), 'config', '--format', 'json']
+    const env = { ...process.env, RESPCAST_PASSWORD: password }
+    // Compose doubles each `$` in what it prints.
+    const text = execFileSync('docker-compose', args, { env, encoding: 'utf8' }).replaceAll(
+      '$$',
+      '$',
+    )
+    const { environment = {} } = (JSON.parse(text) as ComposeFile).services['gateway-1'] ?? {}
+    expect(afterEntrypoint(environment)).toEqual(composeVariables(password))
   })
 
   test('builds the image of its gateways once, and never pulls it', () => {
