@@ -1,8 +1,9 @@
-import { expect, test, vi } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { z } from 'zod'
 import { createBackend, defineChannels, payload } from '../../../server/library/index.ts'
 import { publishStore } from '../../../web/bindings/store/index.ts'
-import { printedLines, startApplication } from '../../support/application/declared.ts'
+import { printedLines, startApplication, tokenRequest } from '../../support/application/declared.ts'
+import { connectPages, PAGE_TRANSPORTS } from '../../support/client/fallback-client.ts'
 
 const open = { subscribe: () => true, publish: () => true }
 const toCents = vi.fn<(value: number) => number>((value) => value * 100)
@@ -12,6 +13,7 @@ const Broken = z.number().refine(() => Promise.reject(new Error('no database')))
 const events = { moved: z.number(), priced: Price, cleared: payload(), broken: Broken }
 const channels = defineChannels({
   'board:{id}': { events, history: true, ...open },
+  'public:{id}': { events, history: { count: 0 }, guests: true, ...open },
   'plain:{id}': { events, ...open },
   'scene:{id}': { bytes: true, history: true, ...open },
   'inbox:{id}': { encoded: true, subscribe: (user, { id }) => id === `google:${user} 1` },
@@ -41,6 +43,37 @@ test.each(['board:1', 'plain:1'])(
     await respcast.raw.publish(name, JSON.stringify({ event: 'moved', data: 3, socket: except }))
     await respcast.emit(name, 'moved', 4, { except: 'x'.repeat(10_000) })
     await expect.poll(() => seen).toEqual([[4], [1, 2, 3, 4], [1, 2, 3, 4]])
+  },
+)
+
+test.each(PAGE_TRANSPORTS.flatMap((each) => ['zoë', ''].map((user) => [each, user])))(
+  "over %s, a member cannot hide an event from a tab of the user '%s'",
+  async (transport, user) => {
+    const { respcast, origin, route, page } = await startApplication(channels)
+    const name = 'public:1'
+    const token = await (await route(tokenRequest([name], user))).text()
+    const tabs = connectPages(transport, `${origin}/respcast`, { token, appDefaults: true })
+    onTestFinished(() => tabs.forEach((tab) => tab.close()))
+    const seen = await Promise.all(tabs.map((tab) => listen(tab, name)))
+    const marked = (data) => ({ event: 'moved', data, socket: tabs[0].socketId })
+    await tabs[0].emit(name, 'moved', 1)
+    await respcast.emit(name, 'moved', 2, { except: tabs[0].socketId })
+    // A backend that publishes with the user's token.
+    await fetch(`${origin}/respcast/publish/${name}`, {
+      method: 'POST',
+      headers: { authorization: `Bearer ${token}` },
+      body: JSON.stringify(marked(3)),
+    })
+    for (const [at, { client }] of [page('bob'), page('')].entries()) {
+      await listen(client, name)
+      await client.publish(name, marked(4 + at))
+    }
+    await expect
+      .poll(() => seen)
+      .toEqual([
+        [4, 5],
+        [1, 2, 3, 4, 5],
+      ])
   },
 )
 

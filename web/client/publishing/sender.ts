@@ -1,4 +1,4 @@
-import { utf8Text } from '../../../shared/base/bytes.ts'
+import { byteString, utf8Bytes, utf8Text } from '../../../shared/base/bytes.ts'
 import { jsonOf, warnOfNew, type OnLoss } from '../../../shared/base/json.ts'
 import { eventNameProblem } from '../../../shared/protocol/named-events.ts'
 import type { RespValue } from '../../../shared/protocol/resp/types.ts'
@@ -73,7 +73,9 @@ export class Sender {
   /** Reports whether a message is an event that this client has sent or caused. */
   isOwn(raw: Message): boolean {
     const id = this.#socketId
-    return id !== undefined && raw.text().includes(id) && eventIn(raw)?.socket === id
+    if (id === undefined || !raw.text().includes(id) || eventIn(raw)?.socket !== id) return false
+    // Any subscriber can copy the id. The server names both the sender and this connection's user.
+    return !raw.sender || byteString(utf8Bytes(raw.sender)) === this.#host.online()?.user
   }
 
   /** Reports whether the outbox has a message for a channel. */

@@ -30,6 +30,29 @@ test.each(['json', 'text', 'bytes'])(
   },
 )
 
+const USERS = ['jwt:ann', 'jwt:bob', 'jwt@partner:ann', 'jwt:guest~1', 'jwt:zoë', 'jwt:zoÃ«']
+const LOGINS = [
+  ...USERS.map((user) => [user, 'an opaque token', { token: 'any' }]),
+  ['jwt:ann', 'a cookie', {}],
+  ['jwt:ann', 'a token as its password', { login: { user: 'jwt', password: 'any' } }],
+  ['ann', 'a password', { login: { user: 'ann', password: 'any' } }],
+]
+
+test.each(LOGINS)("%s with %s skips no other user's event", async (user, _how, login) => {
+  const server = new TestServer({ login: () => user, history: { a: { sender: true } } })
+  const client = memoryClient(server.WebSocket, { ...login, resume: true })
+  onTestFinished(() => client.close())
+  const [live, replayed] = [[], []]
+  const into = (seen) => ({ on: { said: (_data, { sender }) => seen.push(sender) } })
+  await client.subscribe('a', into(live)).ready
+  await client.emit('a', 'said')
+  for (const sender of [undefined, ...USERS])
+    server.emit('a', 'said', 1, { except: client.socketId, sender })
+  await client.subscribe('a', { ...into(replayed), from: 'start' }).caughtUp
+  const others = USERS.filter((each) => each !== user)
+  expect([live, replayed]).toEqual([others, others])
+})
+
 test('the fields of a listener instance are no handlers', async () => {
   const { server, client } = start('json')
   const on = Object.assign(Object.create({ gap() {} }), { reload: vi.fn<() => void>() })
