@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished } from 'vitest'
 import { defineChannels } from '../../../server/library/index.ts'
-import { startApplication } from '../../support/application/declared.ts'
+import { openPage, startApplication } from '../../support/application/declared.ts'
 import { ROOT } from '../../support/process.ts'
 
 const SCRIPTS = {
@@ -28,7 +28,11 @@ export async function startSite(browser, routes, { policy = '' } = {}) {
   const site = { user: 'ann', closed: new Set(), rows: [], requests: [], printed: [], routes }
   const subscribe = (_user, { id }) => !site.closed.has(id)
   const { respcast, server, origin, route } = await startApplication(
-    defineChannels({ 'team:{id}': { subscribe }, 'app:team:{id}': { subscribe } }),
+    defineChannels({
+      'team:{id}': { subscribe },
+      'app:team:{id}': { subscribe },
+      'chat:{id}': { history: true, subscribe, publish: subscribe },
+    }),
     {},
     { user: () => site.user },
   )
@@ -56,6 +60,10 @@ export async function startSite(browser, routes, { policy = '' } = {}) {
   return Object.assign(site, {
     respcast,
     page,
+    /** Connects a client of another user. */
+    connectAs: (user) =>
+      openPage(`${origin}/respcast/ws`, respcast.tokenRoute({ user: () => user })).client,
+    origin,
     open: (path = '/') => page.goto(origin + path),
     publish: (payload, channel = 'team:7') => respcast.raw.publish(channel, payload),
     count: (url) => site.requests.filter((request) => request.url === url).length,

@@ -7,10 +7,20 @@ const stream = (action, html) =>
   `<turbo-stream action="${action}" target="rows"><template>${html}</template></turbo-stream>`
 const asStream = (body) => ({ type: 'text/vnd.turbo-stream.html', body })
 
+const FORGED = stream('append', `${item('forged')}<script src="/forged.js"></script>`)
+const WARNING = expect.stringContaining('"chat:7"')
+const CLIENT = "document.querySelector('respcast-channel').client"
+
 describeInChromium('<respcast-channel> with Turbo', (browser) => {
-  async function start({ attribute = 'turbo="/rows"', head = '', answer = (each) => each } = {}) {
+  async function start({
+    name = 'team:7',
+    attribute = 'turbo="/rows"',
+    inner = '',
+    head = '',
+    answer = (each) => each,
+  } = {}) {
     const render = () => {
-      const body = `<respcast-channel name="team:7" ${attribute}></respcast-channel>
+      const body = `<respcast-channel name="${name}" ${attribute}>${inner}</respcast-channel>
         <ul id="rows">${site.rows.map(item).join('')}</ul><a href="/other">Other</a>`
       const meta = META.replace('>', ` data-user="${site.user}">`) + head
       return pageWith(body, { libraries: ['turbo'], meta })
@@ -25,7 +35,7 @@ describeInChromium('<respcast-channel> with Turbo', (browser) => {
     // Action Cable publishes a stream as a JSON string.
     const add = (row) => (
       site.rows.push(row),
-      site.publish(JSON.stringify(stream('append', item(row))))
+      site.publish(JSON.stringify(stream('append', item(row))), name)
     )
     return Object.assign(site, { add })
   }
@@ -63,6 +73,107 @@ describeInChromium('<respcast-channel> with Turbo', (browser) => {
     await site.add('unwanted')
     await site.page.evaluate('arrived')
     expect(await site.page.locator('li').count()).toBe(0)
+  })
+
+  /** A channel that pages may publish to. `rendered` counts the streams of pages that reach Turbo. */
+  async function startChat(options) {
+    const site = await start({ name: 'chat:7', ...options })
+    await site.assertStatus('live')
+    await site.page.evaluate(`globalThis.rendered = 0
+      addEventListener('turbo:before-stream-render', ({ target }) => {
+        if (target.innerHTML.includes('forged')) rendered++
+      })`)
+    const member = site.connectAs('bob')
+    await member.subscribe('chat:7', () => undefined).ready
+    return Object.assign(site, {
+      member,
+      forge: (payload = FORGED) => member.publish('chat:7', Buffer.from(payload)),
+      rendered: () => site.page.evaluate('rendered'),
+    })
+  }
+
+  const WAYS = {
+    'as text': (site) => site.forge(),
+    'as a JSON string': (site) => site.forge(JSON.stringify(FORGED)),
+    'with retry': (site) => site.member.publish('chat:7', FORGED, { retry: true }),
+    'over HTTP': async (site) => {
+      const token = await site.respcast.token('bob', { channels: ['chat:7'] })
+      const init = { method: 'POST', headers: { authorization: `Bearer ${token}` }, body: FORGED }
+      await fetch(`${site.origin}/respcast/publish/chat:7`, init)
+    },
+    'through a hook that replaces it': (site) => {
+      site.respcast.onPublish('chat:{id}', () => ({ payload: FORGED }))
+      return site.forge('hello')
+    },
+    'from the page itself': (site) =>
+      site.page.evaluate(`${CLIENT}.publish('chat:7', ${JSON.stringify(FORGED)})`),
+    'in a replay': async (site) => {
+      await site.page.evaluate(`${CLIENT}.disconnect()`)
+      await site.forge()
+      await site.page.evaluate(`${CLIENT}.connect()`)
+    },
+  }
+
+  test.each(Object.keys(WAYS))("reloads instead of rendering a page's stream %s", async (way) => {
+    const site = await startChat()
+    await expect.poll(() => site.count('/rows')).toBe(1)
+    site.rows.push('stored')
+    await WAYS[way](site)
+    await site.assertRows()
+    await site.add('from the backend')
+    await site.assertRows()
+    expect([await site.rendered(), site.count('/rows'), site.printed]).toEqual([0, 2, [WARNING]])
+  })
+
+  test('answers a flood during a reload with one more reload, and one warning', async () => {
+    const site = await startChat()
+    await expect.poll(() => site.count('/rows')).toBe(1)
+    const slow = gate()
+    site.answer = slow.pass
+    await site.forge()
+    await expect.poll(() => site.count('/rows')).toBe(2)
+    for (let count = 0; count < 30; count++) await site.forge()
+    await site.page.waitForTimeout(500)
+    expect(site.count('/rows')).toBe(2)
+    site.rows.push('stored')
+    slow.open()
+    await site.assertRows()
+    await site.page.waitForTimeout(700)
+    expect([await site.rendered(), site.count('/rows'), site.printed]).toEqual([0, 3, [WARNING]])
+  })
+
+  test.each(['replace', 'morph'])(
+    "does not loop if a page's stream causes a refresh that must %s",
+    async (method) => {
+      const site = await startChat({
+        head: `<meta name="turbo-refresh-method" content="${method}">`,
+        answer: () => asStream(''),
+      })
+      await expect.poll(() => site.count('/rows')).toBe(1)
+      site.answer = () => asStream('<turbo-stream action="refresh"></turbo-stream>')
+      site.rows.push('stored')
+      await site.forge()
+      await site.assertRows()
+      await site.page.waitForTimeout(700)
+      expect([await site.rendered(), site.count('/'), site.printed]).toEqual([0, 2, [WARNING]])
+    },
+  )
+
+  test("passes a page's messages to listeners, but not to the Turbo of an outer element", async () => {
+    const inner = `<respcast-channel name="chat:7"></respcast-channel>
+      <respcast-channel name="chat:7" turbo></respcast-channel>`
+    const site = await startChat({ name: 'team:7', inner })
+    await expect.poll(() => site.page.locator('[status=live]').count()).toBe(3)
+    await site.page.evaluate(`globalThis.seen = []
+      for (const type of ['message', 'event:message', 'stale'])
+        addEventListener('respcast:' + type, () => seen.push(type))`)
+    const seen = () => site.page.evaluate('seen.toSorted().join()')
+    await site.member.emit('chat:7', 'message', FORGED)
+    await site.page.waitForTimeout(500)
+    await expect.poll(seen).toBe('event:message,event:message,message,message')
+    await site.forge()
+    await expect.poll(seen).toContain('message,message,message,message,stale')
+    expect([await site.rendered(), site.count('/rows')]).toEqual([0, 1])
   })
 
   test.each(['replace', 'morph'])(

@@ -4,7 +4,7 @@ import { SubscriptionStore } from '../store/subscription-store.ts'
 import { watchHtmxReloads } from './htmx-reloads.ts'
 import { htmxSettled } from './htmx.ts'
 import { pageConnection, type PageConnection } from './page-connection.ts'
-import { connectToTurbo, fetchStream } from './turbo.ts'
+import { connectToTurbo, fetchStream, warnOfSender } from './turbo.ts'
 
 /** By then, the page's other scripts have run. A module cannot tell whether `DOMContentLoaded` has passed. */
 const scriptsRan = new Promise((resolve) => {
@@ -14,6 +14,9 @@ const scriptsRan = new Promise((resolve) => {
 
 /** The elements that left the document in this task and were up to date, each as its name and the page's URL. */
 const replaced = new Set<string>()
+
+/** Pages' messages within this time share a reload, so that a flood cannot push this page over its command rate. */
+const RELOAD_DELAY_MS = 250
 
 /** `<respcast-channel name="team:7">`: subscribes while it is in the document, and dispatches DOM events. */
 export class ChannelElement extends HTMLElement {
@@ -73,11 +76,18 @@ export class ChannelElement extends HTMLElement {
     if (this.hasAttribute('turbo')) signal.addEventListener('abort', connectToTurbo(this))
     // A reload that replaces the element itself would otherwise cause the next one.
     let isLoaded = replaced.has(this.#keyAt(location.href))
+    let timer: ReturnType<typeof setTimeout> | undefined
+    const reloadSoon = (): void => {
+      timer ??= setTimeout(() => {
+        timer = undefined
+        store.reload()
+      }, RELOAD_DELAY_MS)
+    }
     const store = new SubscriptionStore<string>(client, prefix + name, {
       codec: 'text',
       // With `on`, messages wait for `onStale`, which is repeated if it fails.
       on: {},
-      onMessage: (message) => this.#receive(message),
+      onMessage: (message) => this.#receive(message, reloadSoon),
       onStale: async () => {
         const isNeeded = !isLoaded
         isLoaded = false
@@ -114,11 +124,17 @@ export class ChannelElement extends HTMLElement {
     this.#dispatch('stale')
   }
 
-  #receive(message: Message<string>): void {
+  #receive(message: Message<string>, reloadSoon: () => void): void {
     const data = parsed(message.data)
     const named = eventIn({ ...message, data })
     this.#reloadedAt = undefined
-    if (typeof data === 'string' && this.hasAttribute('turbo')) this.#stream(data)
+    if (typeof data === 'string' && this.hasAttribute('turbo')) {
+      // Turbo runs the scripts in a stream, and a message with a sender may come from any page.
+      if (message.sender) {
+        warnOfSender(message.channel, message.sender)
+        reloadSoon()
+      } else this.#stream(data)
+    }
     this.#dispatch('message', data)
     // The prefix keeps a publisher from choosing the type of a DOM event.
     if (named) this.#dispatch(`event:${named.event}`, named.data)

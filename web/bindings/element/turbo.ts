@@ -15,6 +15,18 @@ export function connectToTurbo(source: EventTarget): () => void {
   return () => Turbo.disconnectStreamSource(source)
 }
 
+const warned = new Set<string>()
+
+/** Reports, once for each channel, that a message with a sender was not rendered. */
+export function warnOfSender(channel: string, sender: string): void {
+  if (warned.has(channel)) return
+  warned.add(channel)
+  console.warn(
+    `Respcast: <respcast-channel turbo> reloads instead of rendering HTML that ${sender} published to ${JSON.stringify(channel)}. ` +
+      'Publish streams from your backend with a password, and give pages another channel.',
+  )
+}
+
 /** Fetches the stream that brings a page up to date. @throws If the response is no stream, such as a login page. */
 export async function fetchStream(url: string): Promise<string> {
   const response = await fetch(url, { headers: { accept: STREAM_TYPE }, cache: 'no-store' })

@@ -68,6 +68,11 @@ export class SubscriptionStore<Data = unknown> extends LingeringStore<Subscripti
     this.options = options
   }
 
+  /** Asks for a call of `onStale`, as a gap does. */
+  reload(): void {
+    this.#subscription?.reload()
+  }
+
   protected start(): void {
     if (this.#hasSkipped) {
       this.#hasSkipped = false
