@@ -105,6 +105,7 @@ export async function startStack(backend, { lifetime = 900 } = {}) {
     folder,
     env,
     valkey,
+    web,
     api: createBackend({ env }),
     /** Runs a piece of code in the application. */
     runCode(code) {

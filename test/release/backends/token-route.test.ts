@@ -113,3 +113,27 @@ describe.each(Object.entries(BACKENDS))('the token route of %s', (_name, backend
     await expect.poll(statuses, PATIENCE).toBe('denied,denied')
   })
 })
+
+test.each([
+  ['redis', ['private-team.1', 'presence-room.1']],
+  ['log', []],
+  ['null', []],
+])("with Laravel's broadcaster %s, the token route grants %j", async (name, granted) => {
+  const backend = { ...BACKENDS.Laravel, env: { BROADCAST_CONNECTION: name } }
+  const stack = await startStack(backend)
+  const ann = await visit(stack, backend, 'ann')
+  const prefixed = (names) => names.map((each) => `laravel_database_${each}`)
+  const wanted = [
+    'private-team.1',
+    'private-team.2',
+    'presence-room.1',
+    'presence-room.2',
+    'private-x',
+  ]
+  expect(decodeJwt(await ann.token(prefixed(wanted))).respcast).toEqual({
+    subscribe: prefixed(granted),
+    presence: prefixed(granted),
+    literal: true,
+  })
+  await expect.poll(() => stack.web.log.includes('redis broadcaster')).toBe(name !== 'redis')
+})

@@ -10,8 +10,12 @@ $config->set([
         'providers' => ['users' => ['driver' => 'eloquent', 'model' => App\Models\User::class]],
     ],
     'broadcasting' => [
-        'default' => 'redis',
-        'connections' => ['redis' => ['driver' => 'redis', 'connection' => 'default']],
+        'default' => env('BROADCAST_CONNECTION', 'redis'),
+        'connections' => [
+            'redis' => ['driver' => 'redis', 'connection' => 'default'],
+            'log' => ['driver' => 'log'],
+            'null' => ['driver' => 'null'],
+        ],
     ],
     'cache' => ['default' => 'redis', 'stores' => ['redis' => ['driver' => 'redis']]],
     'database' => [
