@@ -1,3 +1,5 @@
+import { once } from 'node:events'
+import { createServer } from 'node:http'
 import { decodeJwt } from 'jose'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { connectBrowser } from '../../support/client/browser-client.ts'
@@ -111,6 +113,26 @@ describe.each(Object.entries(BACKENDS))('the token route of %s', (_name, backend
         .then(() => 'online', String)
     await expect.poll(outcome, { ...PATIENCE, interval: 1000 }).toContain('revoked')
     await expect.poll(statuses, PATIENCE).toBe('denied,denied')
+  })
+
+  test('repeats a recheck that a login page has answered', async () => {
+    const stack = await startStack(backend)
+    const ann = await visit(stack, backend, 'ann')
+    let attempts = 0
+    const login = createServer(({ url }, response) => {
+      if (url === '/api/recheck' && ++attempts === 1)
+        response.writeHead(302, { location: '/login' })
+      response.end('<h1>Sign in</h1>')
+    })
+    await stack.without('respcast', async () => {
+      await once(login.listen(new URL(stack.env.RESPCAST_URL).port, '127.0.0.1'), 'listening')
+      try {
+        await ann.send('/teams/1/remove/2/', { method: 'POST' })
+        await expect.poll(() => attempts, PATIENCE).toBeGreaterThan(2)
+      } finally {
+        login.close().closeAllConnections()
+      }
+    })
   })
 })
 
