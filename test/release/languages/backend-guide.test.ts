@@ -63,6 +63,17 @@ describe(`${PAGE} with curl`, () => {
     })
     await expect(outputOf(shell(project.cwd, 'api ban {}'))).rejects.toThrow('"BADREQUEST"')
   })
+
+  test('fails if a proxy redirects a call to its login page', async () => {
+    const project = await startProject()
+    const proxy = fastify({ forceCloseConnections: true })
+      .post('/api/ban', (_request, reply) => reply.redirect('/login'))
+      .get('/login', () => 'Sign in')
+    onTestFinished(() => proxy.close())
+    project.setUrl(await proxy.listen({ host: '127.0.0.1', port: 0 }))
+    const script = `api ban '{"user":"42"}' || echo "exit $?"`
+    expect(await outputOf(shell(project.cwd, script))).toContain('exit 47')
+  })
 })
 
 describe(`${PAGE} in Python`, () => {
