@@ -4,7 +4,8 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { folderWith } from '../support/folder.ts'
 import { connectRaw } from '../support/wire/resp-client.ts'
 import type { RawClient } from '../support/wire/resp-client.ts'
 import { startServer } from '../support/server.ts'
@@ -88,4 +89,16 @@ describe('the Node.js subscriber', () => {
     expect((await ended)[0]).toBe(0)
     expect(notices).toEqual(['authenticating ', 'online ', 'subscribed news', 'closed closed'])
   })
+})
+
+test('the board example opens a board without a share key only to its members', async () => {
+  const keys = { none: undefined, empty: '', shared: 'key' }
+  const boards = Object.entries(keys).map(([id, shareKey]) => ({ id, members: ['ann'], shareKey }))
+  vi.stubEnv('BOARD_FILE', join(folderWith({ 'db.json': JSON.stringify(boards) }), 'db.json'))
+  onTestFinished(() => void vi.unstubAllEnvs())
+  const { db } = await import('../../web/examples/board/db.ts')
+  for (const [id, key] of Object.entries(keys)) {
+    const answers = await Promise.all(['ann', 'bob', null].map((user) => db.mayOpen(id, user, key)))
+    expect([id, ...answers]).toEqual([id, true, id === 'shared', id === 'shared'])
+  }
 })

@@ -39,7 +39,9 @@ export const db = {
   async mayOpen(id: string, user: string | null, shareKey: string | undefined) {
     const board = find(id)
     if (!board) return false
-    return shareKey === board.shareKey || (user !== null && board.members.includes(user))
+    // A request without a key must not match a board without one.
+    if (shareKey && shareKey === board.shareKey) return true
+    return user !== null && board.members.includes(user)
   },
 
   /**
