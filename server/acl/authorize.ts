@@ -10,6 +10,7 @@ import { errorLine, type ErrorLine } from '../resp/reply-writer.ts'
 /** The identity of a token session, for CLIENT LIST and the log. */
 interface TokenIdentity {
   readonly sub: string
+  readonly isGuest?: boolean
   readonly iss: string
   /** Names of the roles that it asks for, without `role:`. */
   readonly roles?: readonly string[]

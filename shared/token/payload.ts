@@ -8,7 +8,7 @@ import {
 import { mismatch, TokenFault } from './fault.ts'
 import { checkRequiredClaim } from './required-claim.ts'
 import type { PayloadRules } from './rules.ts'
-import { SETTLE_CLAIM } from './status.ts'
+import { isGuestToken, SETTLE_CLAIM } from './status.ts'
 import { lookUp, plainName, type JsonObject } from './text.ts'
 
 /** A source of the Unix time in milliseconds. */
@@ -77,11 +77,13 @@ export function readPayload(
       `token lifetime is ${Math.ceil(lifetime)} seconds, the maximum is ${issuer.maxLifetimeSeconds}`,
     )
   }
+  // An empty list, because without any, `acl-pubsub-default` could grant a guest every channel.
+  const defaultRoles = issuer.defaultRoles && isGuestToken(payload) ? [] : issuer.defaultRoles
   return {
     sub,
     issuedAtMs: Math.floor((iat ?? 0) * 1000),
     expiresAtMs: Math.floor(exp * 1000),
-    claimed: withDefaultRoles(readGrants(payload, issuer), issuer.defaultRoles),
+    claimed: withDefaultRoles(readGrants(payload, issuer), defaultRoles),
   }
 }
 

@@ -24,7 +24,7 @@ export const SETTLE_CLAIM = 'respcast_settle'
 /** The claim with the {@link TokenStatus}. It travels in the token, so that a `token` function needs no code for it. */
 export const STATUS_CLAIM = 'respcast_status'
 
-/** Tells the client about the requested channels, such as which the token lacks although they were not denied. The server ignores it. */
+/** Tells the client about the requested channels, such as which the token lacks although they were not denied. The server reads only `guest`. */
 export interface TokenStatus {
   /** The names whose check failed, separated by spaces. */
   readonly retry?: string
@@ -45,6 +45,12 @@ export interface TokenStatus {
 /** The status among a token's claims. Its fields are not validated. */
 export function statusOf(claims: Readonly<Record<string, unknown>> | undefined): TokenStatus {
   return Object(claims?.[STATUS_CLAIM]) as TokenStatus
+}
+
+/** Reports whether claims are those of a guest: a visitor without a session, who can have any number of ids. */
+export function isGuestToken(claims: Readonly<Record<string, unknown>> | undefined): boolean {
+  const { guest } = statusOf(claims)
+  return typeof guest === 'string' && guest !== ''
 }
 
 /** The directives for pages with 256 channels, each with presence. */

@@ -119,7 +119,7 @@ export const ISSUER_PROPERTIES = {
   }),
   'default-roles': list(
     '',
-    'Roles (without `role:`) that every token of the issuer gets, in addition to its own grants.',
+    'Roles (without `role:`) that every token of the issuer gets, in addition to its own grants. Guests do not get them.',
   ),
   leeway: seconds(5, 'Allowed clock skew for `nbf` and `iat`.'),
   'max-lifetime': seconds(

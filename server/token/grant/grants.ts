@@ -34,6 +34,7 @@ export interface CompiledGrant {
   readonly deny: readonly ChannelRule[]
   readonly group: string | undefined
   readonly sub: string
+  readonly isGuest: boolean
   readonly iss: string
   /** `undefined` for the default issuer. */
   readonly issuerAlias: string | undefined
@@ -131,6 +132,7 @@ export class GrantCompiler {
       deny: this.#denyOf(claimed),
       group: claimed.group,
       sub: token.sub,
+      isGuest: token.isGuest,
       iss: issuerName(issuer),
       issuerAlias: issuer.alias,
       issuerCeiling: issuer.ceiling,

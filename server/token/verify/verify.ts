@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { ClaimedGrant } from '../../../shared/token/claims.ts'
 import { readHeader } from '../../../shared/token/header.ts'
 import { MAX_TOKEN_BYTES, mismatch, TokenFault } from '../../../shared/token/fault.ts'
+import { isGuestToken } from '../../../shared/token/status.ts'
 import type { JsonObject } from '../../../shared/token/text.ts'
 import { toByteString } from '../../base/byte-string.ts'
 import type { Clock } from '../../base/clock.ts'
@@ -41,6 +42,7 @@ export interface VerifiedToken {
   readonly expiresAtMs: number
   /** It has the claim `respcast_settle`. */
   readonly settles: boolean
+  readonly isGuest: boolean
   readonly claimed: ClaimedGrant
   /** The payload as JSON text: placeholders in roles read it, also when a role is edited later. */
   readonly payload: string
@@ -141,6 +143,7 @@ function accept(
         issuedAtMs: read.issuedAtMs,
         expiresAtMs: read.expiresAtMs,
         settles: readSettles(payload),
+        isGuest: isGuestToken(payload),
         claimed: read.claimed,
         payload: json,
       },

@@ -126,7 +126,7 @@ export const EFFECTIVE: readonly Row[] = [
   ["jwt-scope-prefix","text","\"\"","live","For format scope: the prefix of the scopes for this server."],
   ["jwt-groups-claim","text","groups","live","For format groups: the claim with a group or a list of groups."],
   ["jwt-group-role","one per line","","live","For format groups: maps a group to a role."],
-  ["jwt-default-roles","list","\"\"","live","Roles (without role:) that every token of the issuer gets, in addition to its own grants."],
+  ["jwt-default-roles","list","\"\"","live","Roles (without role:) that every token of the issuer gets, in addition to its own grants. Guests do not get them."],
   ["jwt-leeway","seconds, 0..2^31-1","5","live","Allowed clock skew for nbf and iat."],
   ["jwt-max-lifetime","seconds, 1..2^31-1","86400","live","Maximum token lifetime, from iat (or the current time without it) to exp."],
   ["jwt-ceiling","text","\"\"","live","ACL user that is the ceiling (permission boundary) for all tokens of the issuer. Empty means none."],
