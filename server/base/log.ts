@@ -158,6 +158,11 @@ export const PEER_LINES = {
     text: 'connection rejected: too many connections in total (maxclients) or from one IP address (ws-max-connections-per-ip, tcp-max-connections-per-ip)',
     directives: ['maxclients', 'ws-max-connections-per-ip', 'tcp-max-connections-per-ip'],
   },
+  guestEvicted: {
+    level: 'warn',
+    text: 'guest disconnected: maxclients is reached, and other clients go first',
+    directives: ['maxclients'],
+  },
   notReady: { level: 'warn', text: 'a health check failed: the server is not ready' },
   loginsPaused: {
     level: 'warn',

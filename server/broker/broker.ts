@@ -95,12 +95,14 @@ export abstract class Broker {
    *
    * @param _done Called once if the names are pending, with an error line if they could not be had. Names that are not subscribed to by the
    *   end of that call are given up.
+   * @param _raised Called if they exceed `upstream-max-channels`. Returns the limit for this subscriber.
    * @returns Undefined if they can be subscribed to at once; an error line if they cannot be had.
    */
   want(
     _space: Space,
     _names: readonly string[],
     _done: (failure: ErrorLine | undefined) => void,
+    _raised?: (limit: number) => number,
   ): PendingNames | ErrorLine | undefined {
     return undefined
   }

@@ -54,7 +54,7 @@ export interface ClientHost {
   closed(client: Client, cause: CloseCause): void
   /** The socket of a closed client is gone. */
   gone(client: Client): void
-  /** The client has logged in. */
+  /** The client has logged in, and was not logged in before. */
   loggedIn(client: Client): void
   /** The client has to log in: it was just made, or has sent RESET. */
   loggedOut(client: Client): void
@@ -209,6 +209,10 @@ export class Client implements Subscriber {
     return comesByHttp(this.origin.transport)
   }
 
+  get isGuest(): boolean {
+    return this.identity.token?.isGuest === true
+  }
+
   /** A stream of events has messages in its own encoding, and all else as RESP3 that its sink translates. */
   get encoding(): Encoding {
     return this.origin.transport === 'sse' ? 'events' : this.protocol
@@ -243,6 +247,7 @@ export class Client implements Subscriber {
 
   /** It has logged in. */
   authenticate(): void {
+    if (this.authenticated) return
     this.authenticated = true
     this.#endDeadline()
     this.#host.loggedIn(this)

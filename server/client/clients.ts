@@ -5,6 +5,7 @@ import { idBase } from '../control/membership/node.ts'
 import type { Client, ClientHost } from './client.ts'
 import { ClientIndex } from './client-index.ts'
 import { CLOSES, type CloseCause } from './close.ts'
+import { Guests } from './guests.ts'
 import { LingeringClients } from './lingering.ts'
 import { UnauthenticatedClients } from './unauthenticated.ts'
 
@@ -17,6 +18,9 @@ export class ClientTable implements ClientHost {
   readonly blocked = new Set<Client>()
   /** Clients, also closed ones, with a message that has gone to its hook and not yet to the broker. */
   readonly hooked = new Set<Client>()
+  readonly guests = new Guests()
+  /** Called when a client that was not logged in has logged in. */
+  onLoggedIn: ((client: Client) => void) | undefined
   /** During a shutdown, selects the clients whose further messages are neither published nor answered. */
   holdsPublishesOf: ((client: Client) => boolean) | undefined
   readonly #nodeNumber: () => number
@@ -110,6 +114,8 @@ export class ClientTable implements ClientHost {
     client.blocked?.wake()
     if (identity.token) this.#ofStoredUsers.delete(client)
     else this.#ofStoredUsers.add(client)
+    if (identity.token?.isGuest) this.guests.add(client)
+    else if (client.isGuest) this.guests.delete(client)
     if (client.identity.user.name === identity.user.name) {
       // Its place in the index stays, so that a loop over a user's clients may do this to each.
       client.identity = identity
@@ -129,6 +135,7 @@ export class ClientTable implements ClientHost {
     this.#byId.delete(client.id)
     this.#ofStoredUsers.delete(client)
     this.#byUser.delete(client.identity.user.name, client)
+    if (client.isGuest) this.guests.delete(client)
     this.#leaving.add(client)
     this.#unauthenticated.delete(client)
     if (cause !== CLOSES.peerClosed) this.#lingering.add(client)
@@ -144,6 +151,7 @@ export class ClientTable implements ClientHost {
 
   loggedIn(client: Client): void {
     this.#unauthenticated.delete(client)
+    this.onLoggedIn?.(client)
   }
 
   loggedOut(client: Client): void {

@@ -99,6 +99,9 @@ export const CLOSES = {
   /** `ws-max-unauthenticated`, `tcp-max-unauthenticated`, `maxclients`: it gives way to a newcomer. */
   crowdedOut: coded('rate-limited', 'drop', TOO_MANY_UNAUTHENTICATED),
 
+  /** `maxclients`: a guest's slot goes to a client that is no guest. */
+  guestEvicted: coded('unavailable', 'drop', 'max number of clients reached', 5_000),
+
   /** `client-output-buffer-limit`. */
   outputLimit: coded('slow-consumer', 'drop', ''),
   /** `ws-pong-timeout`. */

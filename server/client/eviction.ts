@@ -99,20 +99,23 @@ interface EvictingServer {
 
 /**
  * Closes the biggest clients while all of them together hold at least `maxmemory-clients`. Clients with NO-EVICT count,
- * but are not closed.
+ * but are not closed. All guests count as one client, since anyone can split a backlog among many.
  *
  * Each client is measured after a write to it, and all of them once a second: no message costs a visit of each client.
  */
 export class ClientEviction {
   readonly #server: EvictingServer
-  readonly #ledger = new MemoryLedger()
+  readonly #guests = new MemoryLedger()
+  readonly #others = new MemoryLedger()
   #limitBytes = 0
   #pass: Progress | undefined
   #timer: Timer | undefined
 
   constructor(server: EvictingServer) {
     this.#server = server
-    server.clients.onClosed((client) => this.#ledger.forget(client))
+    server.clients.onClosed((client) => {
+      for (const ledger of [this.#guests, this.#others]) ledger.forget(client)
+    })
     server.config.onChange(['maxmemory-clients', 'maxmemory'], () => this.#limitChanged())
   }
 
@@ -128,14 +131,20 @@ export class ClientEviction {
   /** Measures a client that has just been written to. */
   note(client: Client): void {
     if (this.#limitBytes === 0) return
-    this.#ledger.note(client)
-    if (this.#ledger.total >= this.#limitBytes) this.#evict()
+    this.#measure(client)
+    this.#evict()
+  }
+
+  #measure(client: Client): void {
+    const { isGuest } = client
+    ;(isGuest ? this.#others : this.#guests).forget(client)
+    ;(isGuest ? this.#guests : this.#others).note(client)
   }
 
   #limitChanged(): void {
     this.#limitBytes = this.#server.config.memoryOrPercent('maxmemory-clients')
-    if (this.#limitBytes === 0) this.#ledger.clear()
-    else this.#look()
+    if (this.#limitBytes > 0) return this.#look()
+    for (const ledger of [this.#guests, this.#others]) ledger.clear()
   }
 
   #look(): void {
@@ -143,7 +152,7 @@ export class ClientEviction {
     if (this.#pass?.isDone === false) return
     this.#pass = this.#server.scheduler.forEach(
       this.#server.clients.all(),
-      (client) => this.#ledger.note(client),
+      (client) => this.#measure(client),
       () => this.#evict(),
     )
   }
@@ -151,8 +160,10 @@ export class ClientEviction {
   #evict(): void {
     const { clock, config, counters, peerLog } = this.#server
     // The limit may have been lifted during a sweep.
-    while (this.#limitBytes > 0 && this.#ledger.total >= this.#limitBytes) {
-      const victim = this.#ledger.biggest()
+    while (this.#limitBytes > 0 && this.#guests.total + this.#others.total >= this.#limitBytes) {
+      const other = this.#others.biggest()
+      const isGuestDue = !other || this.#guests.total > clientMemory(other)
+      const victim = (isGuestDue && this.#guests.biggest()) || other
       if (!victim) return
       counters.evictedClients++
       peerLog.write('evicted', () => clientForLog(victim, config, clock.monotonicMs()))

@@ -70,7 +70,9 @@ class Preparation {
       if (failure === undefined) this.#subscribe(space, requests)
       this.#want(at + 1)
     }
-    const pending = this.#server.broker.want(space, [...names], answered)
+    const pending = this.#server.broker.want(space, [...names], answered, (limit) =>
+      this.#server.clients.guests.limitFor(this.#client, limit, space),
+    )
     if (pending === undefined || typeof pending === 'string') {
       answered(pending)
       return

@@ -30,6 +30,7 @@ export interface HookParts {
 
 /** A message that needs a hook's consent. */
 export interface HookRequest extends Pick<HookCall, 'user' | 'key'> {
+  readonly isGuest?: boolean
   /** A byte string, like `user`. */
   readonly id: string | undefined
   /** XCHECK: the verdict is kept for the XPUBLISH that follows. */
@@ -87,14 +88,16 @@ export class Hook {
         // Later, because the handler may publish, and must not run inside a command.
         queueMicrotask(() => void this.#call(request).then(end))
       }
-      const claim: Claim = { user: request.user, start }
+      const reject = (): void => {
+        waiting.cancel()
+        resolve(this.fail('overloaded', 'the queue is full (publish-hook-max-waiting)'))
+      }
+      const claim: Claim = { user: request.user, isGuest: request.isGuest, start, evicted: reject }
       // The call gets its own time limit. With a shared one, every call of a long queue would start too late to finish.
       const waiting = clock.after(limits.timeoutMs, () =>
         end(this.fail('overloaded', 'no call was free in time (publish-hook-max-calls)')),
       )
-      if (this.calls.add(claim)) return
-      waiting.cancel()
-      resolve(this.fail('overloaded', 'the queue is full (publish-hook-max-waiting)'))
+      if (!this.calls.add(claim)) reject()
     })
   }
 

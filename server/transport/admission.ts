@@ -1,4 +1,6 @@
 import { MAX_CLIENTS, TOO_MANY_NEW_CONNECTIONS } from '../../shared/protocol/texts.ts'
+import { claimsOf } from '../../shared/token/decode.ts'
+import { isGuestToken } from '../../shared/token/status.ts'
 import type { UserTable } from '../acl/users.ts'
 import { BackendLogins } from '../auth/backend-logins.ts'
 import { isLoopback, networkOf } from '../base/addresses.ts'
@@ -10,7 +12,7 @@ import {
   type TransportName,
 } from '../client/client.ts'
 import type { ClientTable } from '../client/clients.ts'
-import { CLOSES } from '../client/close.ts'
+import { CLOSES, type CodedCause } from '../client/close.ts'
 import type { Clock } from '../base/clock.ts'
 import type { Rejection, Counters } from '../stats/counters.ts'
 import { ADMIN_PLACES } from '../config/open-files.ts'
@@ -31,6 +33,8 @@ interface Arrival {
   readonly isExposed?: boolean | undefined
   /** A call of the backend API, which may use `maxclients-reserve`. */
   readonly isBackend?: boolean
+  /** The token of its request. It is not verified yet. */
+  readonly token?: string | undefined
 }
 
 interface AdmissionServer {
@@ -63,6 +67,9 @@ const LARGEST_RESERVE = 1 / 4
 /** Of the administrators' listener, clients that have not logged in: half of its own places. */
 const ADMIN_UNAUTHENTICATED = ADMIN_PLACES / 2
 
+/** Connections of one listener that may exceed its limit until their login shows whether they take a guest's slot. */
+const MAX_CONTENDERS = 32
+
 /**
  * Limits on connections that hold for all listeners together or for each address, and protected mode.
  *
@@ -70,6 +77,8 @@ const ADMIN_UNAUTHENTICATED = ADMIN_PLACES / 2
  * administrators' listener has some places of its own beyond it. A client that has not logged in gives way to a newcomer where
  * there is no room, the oldest first. Refusing the newcomer would let a flood of sockets that never log in keep everybody out for
  * as long as it lasts; an honest browser logs in within a round trip, long before it is the oldest.
+ *
+ * Anyone can have any number of guest ids, so at the limit any other client that logs in takes a guest's slot.
  */
 export class Admission {
   readonly backends: BackendLogins
@@ -88,6 +97,7 @@ export class Admission {
     this.backends = new BackendLogins(server)
     this.#upgrades = new UpgradeBatches(server.scheduler, server.clock, 'upgrades')
     server.clients.onClosed((client) => this.#left(client))
+    server.clients.onLoggedIn = (client) => this.#evictGuestFor(client)
   }
 
   /** Reports whether the server is shutting down and admits no connection. */
@@ -205,13 +215,13 @@ export class Admission {
   }
 
   #rejectionOf(
-    { transport, ip, isBackend }: Arrival,
+    { transport, ip, isBackend, token }: Arrival,
     listener: ClientOrigin['listener'],
   ): Rejection | undefined {
-    const { clients, config, publicLimits, users } = this.#server
+    const { config, publicLimits, users } = this.#server
     if (this.#closing || this.#closed.has(listener)) return 'shutdown'
-    const isHopeless = !clients.anyLingers && this.#oldestWithoutLogin(listener) === undefined
-    if (isHopeless && this.#isFull(listener, isBackend)) return 'maxclients'
+    if (this.#isFull(listener, isBackend) && !this.#canMakeRoom(listener, token))
+      return 'maxclients'
     const isWeb = comesByHttp(transport)
     const name = isWeb ? 'ws-max-connections-per-ip' : 'tcp-max-connections-per-ip'
     const most = publicLimits.threshold(name)
@@ -230,13 +240,52 @@ export class Admission {
 
   /** Reports whether a newcomer has to take another's place. */
   #isFull(listener: ClientOrigin['listener'], isBackend = false): boolean {
-    const { clients, config } = this.#server
+    return this.#server.clients.sockets >= this.#slotsOf(listener, isBackend)
+  }
+
+  #slotsOf(listener: ClientOrigin['listener'], isBackend: boolean): number {
+    const { config } = this.#server
     const most = config.integer('maxclients')
-    const taken = clients.sockets
-    if (listener === 'admin') return taken >= most + ADMIN_PLACES
-    if (listener === 'resp' || isBackend) return taken >= most
+    if (listener === 'admin') return most + ADMIN_PLACES
+    if (listener === 'resp' || isBackend) return most
     const reserve = Math.min(config.integer('maxclients-reserve'), most * LARGEST_RESERVE)
-    return taken >= most - Math.floor(reserve)
+    return most - Math.floor(reserve)
+  }
+
+  /** The slots that are left, apart from the listener's connections that have yet to log in. */
+  #freeSlots(listener: ClientOrigin['listener'], isBackend = false): number {
+    const { size, unauthenticated } = this.#server.clients
+    return this.#slotsOf(listener, isBackend) - size + unauthenticated.of(listener).size
+  }
+
+  #canMakeRoom(listener: ClientOrigin['listener'], token: string | undefined): boolean {
+    // It would only be closed after its login, and could evict a user who is logging in.
+    if (this.#freeSlots(listener) <= 0 && token && isGuestToken(claimsOf(token))) return false
+    return (
+      this.#server.clients.anyLingers ||
+      this.#mayContend(listener) ||
+      this.#oldestWithoutLogin(listener) !== undefined
+    )
+  }
+
+  /** Reports whether a new connection may exceed the limit, because its login may take a guest's slot. */
+  #mayContend(listener: ClientOrigin['listener']): boolean {
+    const { guests, unauthenticated } = this.#server.clients
+    const most = listener === 'admin' ? 0 : Math.min(guests.size, MAX_CONTENDERS)
+    return unauthenticated.of(listener).size < most
+  }
+
+  /** Closes one guest if a login exceeds the limit. A new guest displaces no other. */
+  #evictGuestFor(client: Client): void {
+    const { clients, peerLog } = this.#server
+    const { isExposed, transport } = client.origin
+    const listener = isExposed ? 'public' : client.origin.listener
+    if (listener === 'admin' || this.#freeSlots(listener, transport === 'api') >= 0) return
+    const guest = client.isGuest ? client : clients.guests.nextToEvict
+    if (guest === undefined) return
+    const { id, address } = guest.origin
+    peerLog.write('guestEvicted', () => ({ id, address }))
+    this.#close(guest, CLOSES.guestEvicted)
   }
 
   /** The client that gives way to a newcomer of a listener: a public WebSocket to anyone, an administrator's to another. */
@@ -259,7 +308,7 @@ export class Admission {
     }
     if (!this.#isFull(listener, isBackend) || clients.hurryOldest()) return
     const oldest = this.#oldestWithoutLogin(listener)
-    if (oldest) this.#evict(oldest)
+    if (oldest && !this.#mayContend(listener)) this.#evict(oldest)
   }
 
   /** @param most 0 is no limit. */
@@ -272,13 +321,17 @@ export class Admission {
     }
   }
 
-  /** Closes a client, and its socket at once: its peer need not do anything for its place to be free. */
   #evict(client: Client): void {
-    const { output, isWeb } = client
     this.#server.counters.unauthenticatedEvicted++
+    this.#close(client, CLOSES.crowdedOut)
+  }
+
+  /** Closes a client, and its socket at once: its peer need not do anything for its place to be free. */
+  #close(client: Client, cause: CodedCause): void {
+    const { output, isWeb } = client
     if (!isWeb && !output.isBlocked) output.sink.write([Buffer.from(FULL, 'latin1')])
-    client.close(CLOSES.crowdedOut)
-    if (isWeb) output.sink.end(CLOSES.crowdedOut.close)
+    client.close(cause)
+    if (isWeb) output.sink.end(cause.close)
     this.#server.clients.hurry(client)
   }
 

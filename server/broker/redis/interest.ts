@@ -124,13 +124,14 @@ export class Interest {
     space: Space,
     names: readonly string[],
     done: (failure: ErrorLine | undefined) => void,
+    raised = (limit: number): number => limit,
   ): PendingNames | ErrorLine | undefined {
     const { limits, clock } = this.#host
     if (space !== 'pattern') {
       const known = this.#names.channel.size + this.#names.shard.size
       if (known + names.length > limits.maxChannels) {
         const added = new Set(names.filter((name) => !this.#names[space].has(name))).size
-        if (known + added > limits.maxChannels) {
+        if (added > 0 && known + added > raised(limits.maxChannels)) {
           return `ERR this gateway has reached its limit of ${limits.maxChannels} upstream channels`
         }
       }

@@ -76,6 +76,7 @@ export async function askHook(
   const user = client.identity.user.name
   const verdict = await hook.check({
     user,
+    isGuest: client.isGuest,
     key: () => digestOf([user, request.bytes(request.count - 2), request.bytes(request.count - 1)]),
     id: idOf(request)?.toString('latin1'),
     isCheck: command.spec.onlyAsksHook === true,

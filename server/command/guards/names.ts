@@ -76,7 +76,9 @@ function countError(
     }
     let distinct = server.registry.meteredPatternCount
     for (const name of added) if (server.registry.countOf('pattern', name) === 0) distinct++
-    if (distinct <= limits.maxMeteredPatterns) return undefined
+    const most = limits.maxMeteredPatterns
+    if (distinct <= most || distinct <= server.clients.guests.limitFor(client, most, 'pattern'))
+      return undefined
     return `ERR at most ${limits.maxMeteredPatterns} distinct WebSocket patterns are allowed on this server`
   }
   const subscribed = subscriptions.total - subscriptions.names('pattern').size

@@ -80,10 +80,11 @@ function wantSlice(
   const names: string[] = []
   for (let i = from + 1; i <= to; i++) names.push(request.text(i))
   context.nextSlice = { first: from + 1, last: to }
-  const { broker } = context.server
+  const { client, server } = context
+  const raised = (limit: number): number => server.clients.guests.limitFor(client, limit, space)
   return whenConfirmed(
     context,
-    (done) => broker.want(space, names, done),
+    (done) => server.broker.want(space, names, done, raised),
     (current) => {
       subscribeNames(current, space, request, from, to)
       if (to === request.count - 1) return

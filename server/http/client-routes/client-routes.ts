@@ -200,7 +200,7 @@ export class ClientRoutes {
     if (route.kind !== 'read') return serve()
     if (request.raw.socket.destroyed) return DISCONNECTED
     return this.#unsent
-      .reserve(user, reply.raw, route.responseBytes?.(input))
+      .reserve(user, reply.raw, route.responseBytes?.(input), caller.client.isGuest)
       .then((hasRoom) => (hasRoom ? serve() : DISCONNECTED))
   }
 

@@ -118,14 +118,14 @@ export class Logins {
     const { listener, isExposed } = this.#entrance
     const core = this.#core
     const { socket } = request.raw
+    const token = tokenOf(request, core, { query: isStream })
     const hasCredentials =
-      tokenOf(request, core, { query: isStream }) !== undefined ||
-      basicOf(request.headers.authorization) !== undefined
+      token !== undefined || basicOf(request.headers.authorization) !== undefined
     if (!hasCredentials) return failureOfLine(NO_AUTH)
     const tooFast = !isBackend && refusalOfRate(request, ip, this.#entrance)
     if (tooFast) return failureOf(tooFast)
     const transport = isStream ? 'sse' : 'http'
-    const rejection = core.admission.admit({ transport, ip, listener, isExposed, isBackend })
+    const rejection = core.admission.admit({ transport, ip, listener, isExposed, isBackend, token })
     if (rejection) return failureOf(rejectionRefusal(rejection))
     const peer = {
       listener,

@@ -15,6 +15,7 @@ interface Account {
 interface Unsent {
   readonly response: ServerResponse
   readonly account: Account
+  readonly isGuest: boolean
   readonly start: (hasRoom: boolean) => void
   readonly expectedBytes: number
   /** What it counts as in its account. */
@@ -24,6 +25,7 @@ interface Unsent {
 /**
  * Bounds the large responses that their peers have not read, which no output limit sees. A user's requests wait for room
  * (`http-max-unsent-per-user`). Beyond `http-max-unsent` the oldest response is dropped, since waiting would let a few users stall all.
+ * Those of guests go first.
  */
 export class UnsentResponses {
   readonly #host: UnsentHost
@@ -43,11 +45,16 @@ export class UnsentResponses {
    * @param response It has its socket, and is not closed.
    * @returns False if it was closed first.
    */
-  reserve(user: string, response: ServerResponse, expectedBytes = 0): Promise<boolean> {
+  reserve(
+    user: string,
+    response: ServerResponse,
+    expectedBytes = 0,
+    isGuest = false,
+  ): Promise<boolean> {
     const account = this.#accounts.get(user) ?? { bytes: 0, waiting: new Set() }
     this.#accounts.set(user, account)
     return new Promise((start) => {
-      const unsent: Unsent = { response, account, start, expectedBytes, bytes: 0 }
+      const unsent: Unsent = { response, account, isGuest, start, expectedBytes, bytes: 0 }
       account.waiting.add(unsent)
       response.once('close', () => {
         start(false)
@@ -68,8 +75,10 @@ export class UnsentResponses {
     unsent.bytes = bytes
     this.#sendingBytes += bytes
     const { config, counters, peerLog } = this.#host
-    for (const oldest of this.#sending) {
-      if (this.#sendingBytes <= config.limit('http-max-unsent')) break
+    const most = config.limit('http-max-unsent')
+    const sending = this.#sendingBytes > most ? [...this.#sending] : []
+    for (const oldest of sending.sort((a, b) => Number(b.isGuest) - Number(a.isGuest))) {
+      if (this.#sendingBytes <= most) break
       counters.outputLimitDisconnections++
       const address = oldest.response.socket?.remoteAddress
       peerLog.write('outputLimit', () => ({ address, bound: 'http-max-unsent' }))

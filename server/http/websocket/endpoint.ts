@@ -108,7 +108,14 @@ export class WebSocketEndpoint {
     const refusal = refusalOfPlace(request, entrance) ?? refusalOfCookie(request, core)
     if (refusal) return refusal
     if (core.config.boolean('ws-permessage-deflate')) declineSmallWindows(request.headers)
-    const rejection = core.admission.admit({ transport: 'websocket', ip, listener, isExposed })
+    const token = tokenOf(request, core)
+    const rejection = core.admission.admit({
+      transport: 'websocket',
+      ip,
+      listener,
+      isExposed,
+      token,
+    })
     return rejection && rejectionRefusal(rejection)
   }
 

@@ -85,12 +85,7 @@ const EDITS: readonly (readonly [name: string, file: string, search: string, rep
   ],
   ['one response per connection', ROUTES, "kind === 'read' && reply.raw.socket === null", 'false'],
   ['unsent responses per user', UNSENT, 'account.bytes >= most', 'false'],
-  [
-    'unsent responses in total',
-    UNSENT,
-    "this.#sendingBytes <= config.limit('http-max-unsent')",
-    'true',
-  ],
+  ['unsent responses in total', UNSENT, 'this.#sendingBytes <= most', 'true'],
   [
     'redaction',
     TABLE,

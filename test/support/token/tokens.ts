@@ -202,3 +202,8 @@ export function revocationOrder(changes: Partial<RevocationOrder> = {}): Revocat
     ...changes,
   }
 }
+
+/** A guest's token, as a token route issues it. */
+export function guestTokenFor(respcast: unknown, id: number | string): string {
+  return tokenFor(respcast, { sub: `guest~${id}`, respcast_status: { guest: `secret ${id}` } })
+}

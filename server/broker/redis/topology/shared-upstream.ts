@@ -378,8 +378,9 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
     space: Space,
     names: readonly string[],
     done: (failure: ErrorLine | undefined) => void,
+    raised?: (limit: number) => number,
   ): PendingNames | ErrorLine | undefined {
-    return this.control?.refusal ?? this.interest.want(space, names, done)
+    return this.control?.refusal ?? this.interest.want(space, names, done, raised)
   }
 
   /** A pattern is reserved if its literal head is. */
