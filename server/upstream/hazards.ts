@@ -1,5 +1,6 @@
 import { shown } from '../base/log.ts'
 import type { Settings } from '../config/settings.ts'
+import { FULL_SHARE, memoryOf } from './node-memory.ts'
 import { FULL_REMEDY, MAXCLIENTS_REMEDY } from './replies.ts'
 import { namespaceOf } from './settings.ts'
 import { evictingPolicyOf, stepsToPubSubOnly } from './topology/requirements.ts'
@@ -30,9 +31,6 @@ export interface NodeState {
   /** The number of connected gateways, by namespace. */
   readonly gateways: ReadonlyMap<string, number>
 }
-
-/** A full node's memory hovers around its limit, as client buffers come and go. */
-const FULL_SHARE = 0.95
 
 const NAMED_NEIGHBORS = 5
 
@@ -69,22 +67,14 @@ function eviction({ info }: NodeState, { hasKeys }: Tenant): Hazard | undefined 
 }
 
 function memory({ info }: NodeState, { hasKeys }: Tenant): Hazard | undefined {
-  const limit = Number(info.get('maxmemory'))
-  const used = Number(info.get('used_memory')) - Number(info.get('mem_not_counted_for_evict') ?? 0)
-  if (!hasKeys || !(limit > 0 && used >= limit * FULL_SHARE) || canEvict(info)) return undefined
+  const { limit, used, isCache } = memoryOf(info)
+  if (!hasKeys || !(limit > 0 && used >= limit * FULL_SHARE) || isCache) return undefined
   return {
     code: 'memory',
     level: 'error',
     cause: `is full: it uses ${megabytes(used)} of its maxmemory of ${megabytes(limit)}, above which it rejects writes`,
     remedy: `To make room, ${FULL_REMEDY}.`,
   }
-}
-
-/** A cache is meant to stay at its limit. */
-function canEvict(info: NodeState['info']): boolean {
-  if (info.get('maxmemory_policy')?.startsWith('volatile-'))
-    return [...info].some(([name, value]) => /^db\d+$/.test(name) && /\bexpires=[1-9]/.test(value))
-  return evictingPolicyOf(info) !== undefined
 }
 
 function persistence({ info, save }: NodeState, tenant: Tenant): Hazard | undefined {

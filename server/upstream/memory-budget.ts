@@ -1,5 +1,6 @@
 import type { Logger } from '../base/log.ts'
 import type { Settings } from '../config/settings.ts'
+import { memoryOf, type NodeMemory } from './node-memory.ts'
 
 /** The share of `maxmemory` that each limit has by default, and the upstream's bytes for one unit of it. */
 const SHARES = {
@@ -10,17 +11,25 @@ const SHARES = {
 /** An empty Redis needs about this much. A lower `maxmemory`, as without its unit, is no reason to erase what is kept. */
 const LEAST_BYTES = 2_097_152
 
+/** From this part of `maxmemory`, a store that exceeds its lowered limit is evicted down to it. */
+const NEARLY_FULL = 0.9
+
 type Limit = keyof typeof SHARES
 
 /**
  * Lowers the limits that the operator has not set, so that the application keeps most of an upstream's memory. Without
  * `upstream-share-memory`, it lowers only a limit that does not fit at all, because an upstream may have been sized for the default.
+ * While the upstream has room, a lowered limit deletes nothing: a store above it only stops growing.
  */
 export class MemoryBudget {
+  isNearlyFull = false
+  onMemory: ((memory: NodeMemory) => void) | undefined
   readonly #settings: Settings
   readonly #log: Logger
   /** 0 if the upstream has none, or does not report it. */
   #maxmemory: number | undefined
+  /** The limits whose evictions have been logged under this `maxmemory`. */
+  readonly #warned = new Set<Limit>()
 
   constructor(settings: Settings, log: Logger) {
     this.#settings = settings
@@ -31,6 +40,11 @@ export class MemoryBudget {
     return this.#within('publish-max-ids', this.#settings.integer('publish-max-ids'))
   }
 
+  /** The most ids that stay in a store which is above {@link maxIds} already. */
+  get keptIds(): number {
+    return this.isNearlyFull ? this.maxIds : this.#settings.integer('publish-max-ids')
+  }
+
   /** @param agreed The limit that the gateways share. If it is not this gateway's, it was set at the others. */
   historyBytes(agreed: number): number {
     const isOwn = agreed === this.#settings.memory('history-max-memory')
@@ -39,9 +53,29 @@ export class MemoryBudget {
 
   /** Takes the fields of INFO from the node that has the data, and logs the limits if `maxmemory` has changed. */
   note(info: ReadonlyMap<string, string>): void {
-    const maxmemory = Number(info.get('maxmemory')) || 0
-    if (maxmemory === this.#maxmemory || (maxmemory > 0 && maxmemory < LEAST_BYTES)) return
+    const memory = memoryOf(info)
+    const { limit, used, isCache } = memory
+    if (limit > 0 && limit < LEAST_BYTES) return
+    if (limit !== this.#maxmemory) this.#changed(limit)
+    this.isNearlyFull = limit > 0 && used >= limit * NEARLY_FULL && !isCache
+    this.onMemory?.(memory)
+  }
+
+  /** Warns once if a store evicts for a limit that the operator has not chosen. */
+  noteEviction(name: Limit): void {
+    const configured = Number(this.#settings.value(name))
+    const lowered = this.#within(name, configured)
+    if (lowered === configured || this.#warned.has(name)) return
+    this.#warned.add(name)
+    this.#log.warn(
+      { directives: [name] },
+      `upstream: evicting for ${name}, which is lowered to ${lowered} under its maxmemory of ${this.#maxmemory}. To keep more, set ${name}, or raise maxmemory`,
+    )
+  }
+
+  #changed(maxmemory: number): void {
     this.#maxmemory = maxmemory
+    this.#warned.clear()
     const hasHistory = this.#settings.lines('history').length > 0
     const history = this.historyBytes(this.#settings.memory('history-max-memory'))
     const limits: [Limit, number][] = [['publish-max-ids', this.maxIds]]

@@ -1,6 +1,8 @@
 import { UNKNOWN, type PublishAnswer } from '../answer.ts'
 import { IdList, type Listed } from './id-list.ts'
 import {
+  GUESTS,
+  GUESTS_PART,
   KEY_REUSED,
   NEARLY_FULL,
   SAMPLED_USERS,
@@ -26,7 +28,7 @@ export interface SavedId extends Pick<Once, 'user' | 'id'>, Pick<Used, 'digest' 
   readonly counts: readonly (number | undefined)[]
 }
 
-type NewId = Pick<Once, 'user' | 'id' | 'digest' | 'nowMs' | 'limits' | 'evicted'>
+type NewId = Pick<Once, 'user' | 'id' | 'isGuest' | 'digest' | 'nowMs' | 'limits' | 'evicted'>
 
 /** The ids of one user, oldest first. */
 type Ids = IdList<Used>
@@ -50,7 +52,10 @@ export class MemoryIds {
     done: Done,
   ): PublishAnswer | undefined {
     const { index, instead } = once
-    const stored = this.#users.get(once.user)?.get(once.id)
+    const key = keyOf(once)
+    // A snapshot of 0.5.0 has a guest's ids under its own name.
+    const stored =
+      this.#users.get(key.user)?.get(key.id) ?? this.#users.get(once.user)?.get(once.id)
     const known = stored && stored.endsMs > once.nowMs ? stored : undefined
     if (known && known.digest !== once.digest) return KEY_REUSED
     const first = known?.answers[index]
@@ -60,7 +65,8 @@ export class MemoryIds {
     }
     if (typeof instead === 'string') return instead
     const used = known ?? this.#add(once)
-    if (this.#size >= once.limits.maxIds * NEARLY_FULL) once.share = this.#largest.size
+    if (this.#size >= once.limits.maxIds * NEARLY_FULL)
+      once.share = (once.isGuest ? this.#users.get(GUESTS) : this.#largest)?.size
     const repeats: Done[] = []
     used.answers[index] = repeats
     const atOnce =
@@ -103,22 +109,25 @@ export class MemoryIds {
   }
 
   /** A publish that certainly failed does not use up its id. */
-  #settle({ user, id, index }: Once, used: Used, answer: PublishAnswer): void {
-    used.answers[index] = typeof answer === 'number' || answer === UNKNOWN ? answer : undefined
+  #settle(once: Once, used: Used, answer: PublishAnswer): void {
+    used.answers[once.index] = typeof answer === 'number' || answer === UNKNOWN ? answer : undefined
     if (used.answers.some((one) => one !== undefined)) return
+    const { user, id } = keyOf(once)
     const ids = this.#users.get(user)
     if (ids?.get(id) === used) this.#delete(ids, id)
   }
 
   #add(once: NewId): Used {
-    const { user, id, digest, nowMs, limits } = once
+    const { digest, nowMs, limits } = once
+    const { user, id } = keyOf(once)
     // Two, so that the rotation outruns new users.
     this.#nextUser(nowMs)
     this.#nextUser(nowMs)
     const own: Ids = this.#users.get(user) ?? new IdList()
     this.#delete(own, id)
     const youngEndsMs = limits.keptMs ? nowMs + limits.windowMs - limits.keptMs : Infinity
-    for (let left = SWEPT_IDS; left > 0 && own.size >= limits.maxIdsPerUser; left--) {
+    const maxOwn = user === GUESTS ? Infinity : limits.maxIdsPerUser
+    for (let left = SWEPT_IDS; left > 0 && own.size >= maxOwn; left--) {
       if ((own.oldest as Used).endsMs > youngEndsMs) break
       this.#evict(own, once)
     }
@@ -126,7 +135,9 @@ export class MemoryIds {
       const others = Array.from({ length: SAMPLED_USERS }, () => this.#nextUser(nowMs) ?? own)
       for (const ids of others) this.#measure(ids)
       const largest = this.#largest.size > own.size ? this.#largest : own
-      if (this.#size >= limits.maxIds) this.#evict(largest, once)
+      const guests = this.#users.get(GUESTS)
+      const isGuestDue = guests && guests.size > limits.maxIds * GUESTS_PART
+      if (this.#size >= limits.maxIds) this.#evict(isGuestDue ? guests : largest, once)
     }
     const used = {
       id,
@@ -169,4 +180,10 @@ export class MemoryIds {
   #delete(ids: Ids, id: string): void {
     if (ids.delete(id)) this.#size--
   }
+}
+
+/** The list that has an id, and its name there. */
+function keyOf(once: Pick<Once, 'user' | 'id' | 'isGuest'>): Pick<Once, 'user' | 'id'> {
+  const { user, id, isGuest } = once
+  return isGuest ? { user: GUESTS, id: `${user.length} ${user}${id}` } : once
 }

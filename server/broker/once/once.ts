@@ -7,6 +7,12 @@ export const KEY_REUSED = 'KEYREUSED this id was already used for a different me
 /** A full store evicts from the user with the most ids among the publisher, the largest one seen so far, and this many others. */
 export const SAMPLED_USERS = 4
 
+/** The owner of all guests' ids, which are kept in one list because guest ids are free. No user has a name with a space. */
+export const GUESTS = 'all guests'
+
+/** A full store evicts guests' ids first while they exceed this part of it. Below it, they count as one user's. */
+export const GUESTS_PART = 0.1
+
 /** Ids that one call removes at most, which keeps it short. Each further id of a batch allows one more. */
 export const SWEPT_IDS = 32
 
@@ -29,6 +35,7 @@ export interface Once {
   /** Byte strings. */
   readonly user: string
   readonly id: string
+  readonly isGuest?: boolean | undefined
   /** Of all messages that share the id, as their publisher sent them. Only an HTTP batch has several. */
   readonly digest: string
   /** The position of this message among them. */
@@ -44,7 +51,7 @@ export interface Once {
   isRepeat: boolean
   /** Ids that were evicted for it before their window ended. */
   evicted: number
-  /** In a nearly full store, the most ids that any user has. Further ones would evict that user's own. */
+  /** In a nearly full store, the most ids that any user has, or for a guest those of all guests. Further ones would evict that user's own. */
   share?: number | undefined
 }
 

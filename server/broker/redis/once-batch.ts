@@ -4,7 +4,7 @@ import { byteStringOf } from '../../delivery/segment.ts'
 import type { Message } from '../../pubsub/registry.ts'
 import { itemsOf, numbersOf } from '../../upstream/replies.ts'
 import { NOT_PUBLISHED, type PublishAnswer } from '../answer.ts'
-import { digestOf, KEY_REUSED, type Once } from '../once/once.ts'
+import { digestOf, GUESTS, KEY_REUSED, type Once } from '../once/once.ts'
 import { UNPUBLISHED } from './once-script.ts'
 
 /** Room for a full request of `respcast/backend`, and far below any size limit of an upstream. A larger message goes alone. */
@@ -25,7 +25,7 @@ export interface OnceMessage {
 }
 
 type Done = (answer: PublishAnswer) => void
-type Publisher = Pick<Once, 'user' | 'limits'>
+type Publisher = Pick<Once, 'user' | 'isGuest' | 'limits'>
 
 /** Consecutive messages of one user, as one call of `PUBLISH_ONCE`. Its bounds keep the script short, and within Lua's limit for `unpack`. */
 export class OnceBatch {
@@ -36,12 +36,17 @@ export class OnceBatch {
   readonly #publisher: Publisher
   readonly #pending: { readonly once: Once; readonly done: Done }[] = []
 
-  /** @param maxIds The limit in effect. */
-  constructor(publisher: Publisher, maxIds: number) {
+  /**
+   * @param maxIds The limit in effect.
+   * @param keptIds A store between both limits only stops growing.
+   */
+  constructor(publisher: Publisher, maxIds: number, keptIds = maxIds) {
+    const { user, isGuest } = publisher
     const { windowMs, maxIdsPerUser, keptMs = 0 } = publisher.limits
-    const limits = [windowMs, maxIds, maxIdsPerUser, keptMs].map(String)
+    const maxOwn = isGuest ? keptIds : maxIdsPerUser
+    const limits = [windowMs, `${maxIds} ${keptIds}`, maxOwn, keptMs].map(String)
     this.#publisher = publisher
-    this.args = [digestOf([publisher.user]), ...limits, '']
+    this.args = [digestOf([isGuest ? GUESTS : user]), ...limits, '']
   }
 
   static bytesOf({ message, once, note }: OnceMessage): number {
@@ -49,12 +54,13 @@ export class OnceBatch {
     return OVERHEAD_BYTES + message.key.length + payloadBytes + (note?.payload.length ?? 0)
   }
 
-  accepts({ user, limits }: Publisher, bytes: number): boolean {
+  accepts({ user, isGuest, limits }: Publisher, bytes: number): boolean {
     const own = this.#publisher
     return (
       this.#pending.length < MAX_BATCH_MESSAGES &&
       this.bytes + bytes <= MAX_BYTES &&
       user === own.user &&
+      isGuest === own.isGuest &&
       limits.windowMs === own.limits.windowMs &&
       limits.maxIds === own.limits.maxIds &&
       limits.maxIdsPerUser === own.limits.maxIdsPerUser &&

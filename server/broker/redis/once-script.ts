@@ -1,5 +1,12 @@
 import { scriptOf } from '../../upstream/script.ts'
-import { NEARLY_FULL, SAMPLED_USERS, SWEPT_IDS } from '../once/once.ts'
+import {
+  digestOf,
+  GUESTS,
+  GUESTS_PART,
+  NEARLY_FULL,
+  SAMPLED_USERS,
+  SWEPT_IDS,
+} from '../once/once.ts'
 
 /** The layout of the hash. A gateway leaves any other alone. */
 const FORMAT = '1'
@@ -12,6 +19,11 @@ const SWEEP_STEPS = 200
 
 /** The fields that {@link OPENING} expects at the start of the list `fields`. */
 const STATE = "'format', 'total', 'head', 'tail', 'largest'"
+
+const GUESTS_DIGEST = digestOf([GUESTS])
+
+/** The last of `fields`. */
+const GUESTS_FIELD = `'u${GUESTS_DIGEST}'`
 
 /** Reads `fields` into `stored`. Code that runs for each id uses locals, and `format`, because `..` prints a number as a float. */
 const OPENING = `local ids, call, format, match, min = KEYS[1], redis.call, string.format, string.match, math.min
@@ -107,8 +119,12 @@ local function expire(steps)
     steps = steps - 1
   end
 end
--- Evicts each id from the user who then has the most, among all whose ranges have been read.
+-- Evicts from guests, and then each id from the user who has the most, among all whose ranges have been read.
 local function shrink(most, steps)
+  if total > most and stored[#fields] then
+    local guests = rangeOf('${GUESTS_DIGEST}', stored[#fields])
+    steps = steps - dropOldest(guests, min(total - most, steps, guests.size - math.ceil(most * ${GUESTS_PART})))
+  end
   while total > most and steps > 0 do
     local count = min(total - most, steps)
     steps = steps - count
@@ -152,9 +168,9 @@ end`
  * | `s<user><n>`      | `<end of its window> i<id>`, oldest first                             |
  * | `q<n>`            | `<due> <user>`: each user once, from `head` up to `tail`, for sweeps  |
  *
- * Released gateways run their own scripts on the same hash.
+ * Released gateways run their own scripts on the same hash. To them, {@link GUESTS} is a user like any other.
  *
- * ARGV: 1 user, 2 window in ms, 3 limit, 4 limit of the user, 5 `keptMs`, 6 channel of the notes. Then for each message: `i<id>`, digest,
+ * ARGV: 1 user, 2 window in ms, 3 `<limit> <limit of a store that is above that>`, 4 limit of the user, 5 `keptMs`, 6 channel of the notes. Then for each message: `i<id>`, digest,
  * index, action, channel, payload, and its note or nothing. The action is `check`, `drop`, or a number to add to the receiver count.
  *
  * @returns For each message its receiver count, an error, or a list: one of {@link UNPUBLISHED}, and the first count of a repeat. Then the number
@@ -164,6 +180,7 @@ export const PUBLISH_ONCE = scriptOf(`#!lua flags=allow-oom
 local ARGV, user, window, count = ARGV, ARGV[1], ARGV[2] + 0, (#ARGV - 6) / 7
 local fields = {${STATE}, 'u' .. user, ARGV[7]}
 for at = 2, count do fields[6 + at] = ARGV[7 * at] end
+fields[7 + count] = ${GUESTS_FIELD}
 ${OPENING}
 local check, try, canStore = redis.acl_check_cmd, redis.pcall, false
 local nextSlot, ends = match(stored[6] or ' 0', ' (%d+)') + 0, format('%d ', now + window)
@@ -220,22 +237,24 @@ if added == 0 then return reply end
 
 -- The new ids are stored first, so that a large batch evicts its own before those of users with fewer.
 local steps, kept = added - 1 + ${SWEPT_IDS}, ARGV[5] + 0
+local limit, ceiling = match(ARGV[3], '(%d+) (%d+)')
+limit = math.max(limit + 0, min(total - added, ceiling + 0))
 expire(steps)
 dropOldest(own, min(own.size - ARGV[4], steps), kept > 0 and now + window - kept)
-shrink(ARGV[3] + 0, steps)
+shrink(limit, steps)
 saveLargest()
 reply[count + 1] = evicted
-if total >= ARGV[3] * ${NEARLY_FULL} then reply[count + 2] = rangeOf(largest).size end
+if total >= limit * ${NEARLY_FULL} then reply[count + 2] = (user == '${GUESTS_DIGEST}' and own or rangeOf(largest)).size end
 return reply
 `)
 
 /**
  * Removes expired ids and those above the limit, and the hash with the last one. ARGV: the window in ms, the limit.
  *
- * @returns 1 if work may be left.
+ * @returns -1 if it has evicted ids down to the limit, or else 1 if work may be left.
  */
 export const SWEEP_IDS = scriptOf(`#!lua flags=allow-oom
-local user, fields, window = '', {${STATE}}, tonumber(ARGV[1])
+local user, fields, window = '', {${STATE}, ${GUESTS_FIELD}}, tonumber(ARGV[1])
 ${OPENING}
 if not stored[1] then return 0 end
 ${STORE}
@@ -250,5 +269,6 @@ if head == tail then
 end
 saveLargest()
 local removed = totalBefore - total + usersBefore - (tail - head)
+if evicted > 0 and total <= tonumber(ARGV[2]) then return -1 end
 return (removed >= ${SWEEP_STEPS} or (tonumber((peek())) or now) < now) and 1 or 0
 `)

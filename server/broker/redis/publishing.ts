@@ -23,6 +23,8 @@ interface OnceCall extends OnceMessage {
   readonly key: string
   /** The limit in effect, which the upstream's memory may lower. */
   readonly maxIds: number
+  /** See `MemoryBudget.keptIds`. */
+  readonly keptIds: number
   /** Of this gateway. */
   readonly subscribers: number
   /** The key belongs to another node. */
@@ -103,9 +105,9 @@ export class Publishing {
     return undefined
   }
 
-  #openBatch({ once, key, maxIds, moved }: OnceCall): OnceBatch {
+  #openBatch({ once, key, maxIds, keptIds, moved }: OnceCall): OnceBatch {
     const { command } = this.#node
-    const batch = new OnceBatch(once, maxIds)
+    const batch = new OnceBatch(once, maxIds, keptIds)
     const answerTo = (line: string): PublishAnswer => {
       if (isMoved(line)) moved(line)
       return isMissingScript(line) ? NOT_PUBLISHED : this.#refusalOf(line)

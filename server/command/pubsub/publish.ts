@@ -130,6 +130,7 @@ function onceOf({ client, server }: Sender, request: Request, instead: Once['ins
   return {
     user: client.identity.user.name,
     id: request.text(1),
+    isGuest: client.isGuest,
     digest:
       part?.digest ??
       digestOf([request.bytes(request.count - 2), request.bytes(request.count - 1)]),

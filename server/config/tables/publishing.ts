@@ -43,11 +43,11 @@ export const PUBLISHING = {
   'publish-max-ids': integer(
     200_000,
     [1, INT_MAX],
-    'Remembered ids of `XPUBLISH` and idempotency keys. Above it, users with many ids lose their oldest. On gateways, `upstream-share-memory` can lower the default.',
+    'Remembered ids of `XPUBLISH` and idempotency keys. Above it, guests and then users with many ids lose their oldest. On gateways, `upstream-share-memory` can lower the default.',
   ),
   'publish-max-ids-per-user': integer(
     10_000,
     [1, INT_MAX],
-    'The same for each user. Calls of the backend API evict only ids that are older than 10 s.',
+    'The same for each user, except guests. Calls of the backend API evict only ids that are older than 10 s.',
   ),
 }

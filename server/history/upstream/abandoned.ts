@@ -30,7 +30,10 @@ export async function sweepAbandoned(line: DataLine, key: string): Promise<numbe
   const [epoch = 0, idleMs = 0] = numbersOf(stored)
   const policy = idleMs >= ABANDONED_MS && Policy.parse(textOf(itemsOf(stored)[2]))
   if (!policy) return 0
-  const limits = policy.limitsWithin(line.budget.historyBytes(policy.maxMemory))
+  // It cannot grow, so a lowered limit applies only if the upstream needs the room.
+  const limits = line.budget.isNearlyFull
+    ? policy.limitsWithin(line.budget.historyBytes(policy.maxMemory))
+    : policy.limits
   const [, , swept] = numbersOf(await line.run(SWEEP, key, [`${epoch}`, ...limits, 'abandoned']))
   if (swept === SWEPT.outdated) {
     new Reindexer({

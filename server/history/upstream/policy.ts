@@ -49,9 +49,9 @@ export class Policy {
     }
   }
 
-  /** {@link limits} with another memory limit. */
-  limitsWithin(maxMemory: number): string[] {
-    return this.limits.with(0, `${maxMemory}`)
+  /** {@link limits} with another memory limit. @param trims Evicts single messages instead of whole channels. */
+  limitsWithin(maxMemory: number, trims = false): string[] {
+    return this.limits.with(0, `${maxMemory}${trims ? ' trim' : ''}`)
   }
 
   /** Patterns that cover all rules. None overlaps another, so a recorder hears each message once. */

@@ -33,11 +33,13 @@ export interface RecorderParts {
   readonly clock: Clock
   readonly log: Logger
   readonly peerLog: PeerLog
-  readonly line: Pick<DataLine, 'connect' | 'budget'>
+  readonly line: Pick<DataLine, 'connect'>
   readonly names: HistoryNames
   readonly atEndOfTurn: (callback: () => void) => void
   /** The policy in effect. Its globs do not change during a recorder's life. */
   readonly policy: () => Policy
+  /** Its limits as script arguments, within the upstream's memory. */
+  readonly limits: () => readonly string[]
   readonly written: (count: number) => void
   /** It has a numbering. */
   readonly joined: () => void
@@ -209,13 +211,13 @@ export class Recorder {
   #work({ heard = [] }: Attempt, after: Position, isWriting: boolean): void {
     this.#attempt?.timer?.cancel()
     this.#attempt = undefined
-    const { clock, atEndOfTurn, policy, written, joined } = this.#parts
+    const { clock, atEndOfTurn, limits, policy, written, joined } = this.#parts
     const parts = {
       clock,
       atEndOfTurn,
       written,
       link: this.#link,
-      limits: () => policy().limitsWithin(this.#parts.line.budget.historyBytes(policy().maxMemory)),
+      limits,
       outdated: () => this.#reindexer.start(policy()),
       ended: () => this.#join(),
       hole: (head: Position) => this.#bridge(head),

@@ -1,11 +1,14 @@
 /** Bounds the work of one call. */
 const EVICTED_CHANNELS = 160
+const TRIMMED_MESSAGES = 500
 
 /** The least time between two searches for orphans, which a recorder of an earlier release keeps making. */
 const ADOPTION_MS = 10_000
 
 /**
  * Lua that removes whole channels, when they have expired or for memory.
+ *
+ * With `trim`, the last channel loses only as many of its oldest messages as the limit needs.
  *
  * Earlier releases leave *orphans*: channels without messages that are in `:index` but not in `:expiry`. The field `adopting` is the last
  * number that a search for them has reached, and `adopted` the time at which the last search ended.
@@ -54,13 +57,26 @@ local function adopt(count)
   return isDone
 end
 
+-- Returns false if the whole channel has to go.
+local function trim(channel, tail)
+  local size = tail.size
+  if not find(ARGV[2], 'trim') or tail.bytes <= memory - maxMemory then return false end
+  for _ = 1, ${TRIMMED_MESSAGES} do
+    if memory <= maxMemory or tail.length == 0 then break end
+    shift(channel, tail, lists .. channel)
+  end
+  tally(channel, tail, tail.size - size)
+  call('HSET', index, channel, lineOf(tail))
+  return true
+end
+
 -- By fair shares, or the least recently written if there are no accounts. Returns true if work is left.
 local function evict()
   -- No kept message is evicted for an orphan, or unfairly because the accounts are incomplete. Both pass within a few calls.
   if memory > maxMemory and hasOrphans() then return false end
   local isBehind = catchUp()
   if isBehind or memory <= maxMemory then return isBehind end
-  local isTaken, oldest, at = {}, nil, 0
+  local isTaken, oldest, at, isTrimmed = {}, nil, 0, false
   for _ = 1, ${EVICTED_CHANNELS} do
     if memory <= maxMemory then break end
     local channel, line, isEarly
@@ -72,10 +88,15 @@ local function evict()
       if not oldest[at] then break end
       channel, line, isEarly = oldest[at], call('HGET', index, oldest[at]), false
     end
-    if not isTaken[channel] then forget(channel, line and tailOf(line), isEarly) end
+    if not isTaken[channel] then
+      local tail = line and tailOf(line)
+      isTrimmed = tail and trim(channel, tail)
+      if isTrimmed then break end
+      forget(channel, tail, isEarly)
+    end
     isTaken[channel] = true
   end
-  local count = #forgotten
+  local count = #forgotten + (isTrimmed and 1 or 0)
   remove()
   countEvictions(count)
   return memory > maxMemory

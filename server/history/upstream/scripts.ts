@@ -103,11 +103,11 @@ end
 `
 
 /**
- * ARGV: 1 epoch, 2 history-max-memory, 3 number of rules, then count, bytes, age in ms and length of the literal head of each. Further
+ * ARGV: 1 epoch, 2 history-max-memory, which ` trim` may follow (see {@link REMOVAL}), 3 number of rules, then count, bytes, age in ms and length of the literal head of each. Further
  * arguments begin at `rest`.
  */
 export const LIMITS = `
-local maxMemory, ruleCount = ARGV[2] + 0, ARGV[3] + 0
+local maxMemory, ruleCount = match(ARGV[2], '%S+') + 0, ARGV[3] + 0
 local rest = 4 + 4 * ruleCount
 local function limit(rule, offset)
   return rule < ruleCount and ARGV[4 + 4 * rule + offset] + 0 or 0

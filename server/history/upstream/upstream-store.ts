@@ -42,6 +42,7 @@ import {
   type Member,
   type SharedHistory,
 } from './members.ts'
+import { MemoryLimit } from './memory-limit.ts'
 import { historyNames, type HistoryNames } from './names.ts'
 import { CAN_WRITE, Pause, stuckMs } from './pause.ts'
 import { Policy } from './policy.ts'
@@ -82,6 +83,7 @@ export class UpstreamHistoryStore implements HistoryStore {
   readonly #ownPolicy: Policy
   readonly #cache: HistoryCache
   readonly #lag: LinkLag
+  readonly #limit: MemoryLimit
   readonly #rollCall: RollCall
   readonly #eraser: Eraser
   readonly #pause = new Pause()
@@ -133,6 +135,7 @@ export class UpstreamHistoryStore implements HistoryStore {
         unsubscribe: (name) => this.#link?.unsubscribe(name),
       },
     })
+    this.#limit = new MemoryLimit(line.budget, () => this.#policy)
     this.#lag = new LinkLag({ ...parts, cache: this.#cache })
     const link: Pick<DataLink, 'run' | 'publish'> = {
       run: (script, args, done) =>
@@ -385,6 +388,7 @@ export class UpstreamHistoryStore implements HistoryStore {
     const members = readMembers(items[7])
     const evictions = this.#shared.evictions + Math.max(0, evicted - this.#storedEvictions)
     this.#storedEvictions = evicted
+    this.#limit.note(memoryBytes, evictions > this.#shared.evictions)
     const nowMs = clock.monotonicMs()
     this.#progress ??= { number, atMs: -Infinity }
     if (number !== this.#progress.number) this.#progress = { number, atMs: nowMs }
@@ -465,6 +469,7 @@ export class UpstreamHistoryStore implements HistoryStore {
       ...this.#parts,
       names: this.#names,
       policy: () => this.#policy,
+      limits: () => this.#limit.scriptLimits,
       written: (count) => (this.recordedCount += count),
       joined: () => this.#sendCheckIn(),
     })

@@ -62,7 +62,7 @@ export const HISTORY = [
   {
     metric: 'respcast_history_evictions_total',
     type: 'counter',
-    help: 'Channels whose history was dropped for history-max-memory.',
+    help: 'Channels whose history was dropped or shortened for history-max-memory.',
     info: { section: 'History', name: 'history_evictions' },
     read: ({ config, history }) => usageOf(history, config).evictions,
   },

@@ -7,6 +7,13 @@ import { textOf } from '../../support/topologies/ask-node.ts'
 const MB = 1_048_576
 const DATA = '{respcast:default:data}:'
 
+/** Adds data of the application, until the upstream uses this much. */
+async function fill(upstream, bytes) {
+  const used = async () => /used_memory:(\d+)/.exec(textOf(await upstream.ask('INFO', 'memory')))[1]
+  for (let at = 0; (await used()) < bytes; at++)
+    await upstream.ask('SET', `${at}`, 'a'.repeat(50_000))
+}
+
 // `npm run measure -- churn` is the long form.
 test('short-lived channels leave room for the application, and their memory returns', async () => {
   const load = { jobs: 30_000, seconds: 5, maxmemory: 10 * MB }
@@ -59,7 +66,7 @@ test('expired and evicted channels are a gap only for a page that missed a messa
     expect((await LineConnection.follow(b.port, channel, position)).events, channel).toEqual(events)
 })
 
-test('a running gateway follows a lowered maxmemory, and evicts by fair shares', async () => {
+test('a running gateway follows a lowered maxmemory, and evicts by fair shares once it is nearly full', async () => {
   const fleet = await RealFleet.start()
   const gateway = await fleet.add('a', { directives: { history: [['room:*'], ['job:*']] } })
   const backend = await LineConnection.open(fleet.upstream.port)
@@ -68,8 +75,70 @@ test('a running gateway follows a lowered maxmemory, and evicts by fair shares',
   await eventually(() => gateway.metric('respcast_history_channels')).toBe(6_001)
   await fleet.upstream.ask('CONFIG', 'SET', 'maxmemory', '10mb')
   await eventually(() => gateway.metric('respcast_history_max_memory_bytes')).toBe(2 * MB)
+  expect(await gateway.metric('respcast_history_channels')).toBe(6_001)
+  await fill(fleet.upstream, 9.2 * MB)
   await eventually(() => gateway.metric('respcast_history_memory_bytes')).toBeLessThan(2 * MB)
   expect(await gateway.ask('XRANGE room:1 - +')).toHaveLength(1)
+  expect(gateway.warnings(/evicting for history-max-memory/)).toHaveLength(1)
+})
+
+test.each([1, 40])(
+  'a history of %i channels above a lowered limit stays, and a write evicts as much as it adds',
+  async (channels) => {
+    const fleet = await RealFleet.start()
+    const directives = { history: [['room:*', 'count', '1000', 'bytes', '16mb']] }
+    const gateway = await fleet.add('a', { directives })
+    const rooms = Array.from({ length: channels }, (_, at) => `room:${at}`)
+    const state = async (name) =>
+      Number(textOf(await fleet.upstream.ask('HGET', `${DATA}history`, name)))
+    let sent = 0
+    const publish = async (count, bytes) => {
+      for (let at = 0; at < count; at++)
+        await fleet.upstream.ask('PUBLISH', rooms[sent++ % channels], 'a'.repeat(bytes))
+      await eventually(() => state('head')).toBe(sent)
+    }
+    const kept = async () => {
+      const lists = await Promise.all(rooms.map((room) => gateway.ask(`XRANGE ${room} - +`)))
+      return lists.flat().length
+    }
+    await publish(800, 10_000)
+    await gateway.stop()
+    await fleet.upstream.ask('CONFIG', 'SET', 'maxmemory', '25mb')
+    await gateway.start()
+    // Two sweeps under the lowered limit.
+    for (let count = 0; count < 3; count++) {
+      const beat = await state('beat')
+      await eventually(() => state('beat')).toBeGreaterThan(beat)
+    }
+    expect([await kept(), gateway.warnings(/evicting/)]).toEqual([800, []])
+
+    await publish(30, 10)
+    await publish(100, 10_000)
+    await gateway.restart()
+    expect(await kept()).toBe(829)
+    await publish(5, 10_000)
+    await eventually(() => gateway.warnings(/evicting for history-max-memory/)).toHaveLength(1)
+  },
+)
+
+test('ids above a lowered limit stay until the upstream is nearly full', async () => {
+  const fleet = await RealFleet.start()
+  const gateway = await fleet.add('a')
+  const publishes = Array.from({ length: 6_000 }, (_, at) => `XPUBLISH ${at} news a`)
+  await gateway.ask(...publishes)
+  await fleet.upstream.ask('CONFIG', 'SET', 'maxmemory', '10mb')
+  await gateway.restart()
+  await gateway.ask('XPUBLISH new news a', ...publishes.slice(1))
+  const total = async () => textOf(await fleet.upstream.ask('HGET', `${DATA}ids`, 'total'))
+  expect([await total(), await gateway.metric('respcast_publish_repeats_total')]).toEqual([
+    '6000',
+    5_999,
+  ])
+  expect(gateway.warnings(/evicting for publish-max-ids/)).toHaveLength(1)
+  await fill(fleet.upstream, 9.2 * MB)
+  await gateway.restart()
+  await expect.poll(total, { timeout: 60_000 }).toBe('4194')
+  await eventually(() => gateway.warnings(/evicting for publish-max-ids/)).toHaveLength(1)
 })
 
 test('the public readiness is degraded as soon as the upstream is full, without any message', async () => {

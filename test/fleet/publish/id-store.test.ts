@@ -61,8 +61,17 @@ interface Sent {
 }
 
 /** @returns For each message its outcome, its answer, and the number of ids that were evicted for it. */
-async function publishAll(limits: IdLimits, user: string, messages: readonly Sent[]) {
-  const batch = new OnceBatch({ user, limits }, limits.maxIds)
+async function publishAll(
+  limits: IdLimits,
+  user: string,
+  messages: readonly Sent[],
+  keptIds?: number,
+) {
+  const batch = new OnceBatch(
+    { user, isGuest: user.startsWith('guest'), limits },
+    limits.maxIds,
+    keptIds,
+  )
   const results: { outcome: string; answer: unknown; evicted: number }[] = []
   for (const { id, payload = '', index = 0, receivers = 0 } of messages) {
     const once: Once = {
@@ -368,4 +377,28 @@ test("keeps a backend's young ids beyond its limit, within the total, and then s
   nowMs += 100
   for (const id of 'abc') await publish(limits, 'backend', id)
   expect((await inspect()).total).toBe(10)
+})
+
+test('a crowd of guests loses its ids first, also beside a released gateway', async () => {
+  const limits = { windowMs: WINDOW_MS, maxIds: 300, maxIdsPerUser: 250 }
+  const outcomeOf = async (user, id = 'k') => (await publish(limits, user, id)).outcome
+  const ids = fresh(250)
+  await publishAll(limits, 'backend', ids.slice(0, 20))
+  for (let at = 0; at < 400; at++) await outcomeOf(`guest${at}`)
+  expect(await outcomeOf('guest120'), 'beyond the limit of one user').toBe('repeat')
+  for (const part of [ids.slice(20, 140), ids.slice(140)]) await publishAll(limits, 'backend', part)
+  for (let at = 400; at < 800; at++) await outcomeOf(`guest${at}`)
+  expect((await inspect()).total).toBe(300)
+  for (const { id } of ids) expect(await outcomeOf('backend', id)).toBe('repeat')
+  const sent = { id: 'k', payload: '', index: 0, receivers: 0 }
+  expect((await publishReleased(limits, 'guest799', sent)).outcome).toBe('repeat')
+  expect((await publishReleased(limits, 'guest0', sent)).outcome).toBe('first')
+  expect([await outcomeOf('guest0'), (await inspect()).total]).toEqual(['repeat', 300])
+})
+
+test('a store above a lowered limit only stops growing', async () => {
+  const limits = { windowMs: WINDOW_MS, maxIds: 1_000, maxIdsPerUser: 1_000 }
+  await publishAll(limits, 'backend', fresh(100))
+  const [{ evicted }] = await publishAll({ ...limits, maxIds: 10 }, 'backend', fresh(3), 1_000)
+  expect([evicted, (await inspect()).total]).toEqual([3, 100])
 })

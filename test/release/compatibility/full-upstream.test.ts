@@ -3,6 +3,7 @@ import { Redis } from 'ioredis'
 import { expect, onTestFinished, test } from 'vitest'
 import { buildServer } from '../../compatibility/support/commits.ts'
 import { folderWith } from '../../support/folder.ts'
+import { ROOT } from '../../support/process.ts'
 import { LineConnection } from '../../support/wire/line-connection.ts'
 import { GatewayProcess } from '../../support/topologies/gateway.ts'
 import { Node } from '../../support/topologies/node.ts'
@@ -84,3 +85,39 @@ test.each(['starts a new gateway first', 'stops an old gateway first'])(
   },
   400_000,
 )
+
+test('an upgrade from 0.4.0 keeps the history of an upstream that is a third full', async () => {
+  const release = folderWith()
+  await buildServer('47f8fe20', release)
+  const node = await Node.start({ directives: ['--maxmemory', '128mb'] })
+  onTestFinished(() => node.stop())
+  const redis = new Redis(node.port, node.host)
+  onTestFinished(() => redis.disconnect())
+  const gateway = await GatewayProcess.start({
+    upstream: `redis://127.0.0.1:${node.port}`,
+    directives: ['--history', ...RULES[1].split(' ')],
+    dist: join(release, 'dist'),
+  })
+  onTestFinished(() => gateway.stop())
+  const rooms = ROOMS.slice(0, 40)
+  const keptAfterSweeps = async () => {
+    for (let count = 0; count < 5; count++) {
+      const beat = await redis.hget(STATE, 'beat')
+      await eventually(() => redis.hget(STATE, 'beat')).not.toBe(beat)
+    }
+    const reader = new Redis(gateway.port)
+    const lists = await Promise.all(rooms.map((room) => reader.xrange(room, '-', '+')))
+    reader.disconnect()
+    return lists.flat().length
+  }
+  for (let round = 0; round < 100; round++) {
+    await Promise.all(rooms.map((room) => redis.publish(room, 'a'.repeat(10_000))))
+    await eventually(() => redis.hget(STATE, 'head')).toBe(`${(round + 1) * rooms.length}`)
+  }
+  expect(await keptAfterSweeps(), 'on 0.4.0').toBe(4_000)
+
+  await gateway.kill('SIGTERM')
+  gateway.setup = { ...gateway.setup, dist: join(ROOT, 'dist') }
+  await gateway.start()
+  expect(await keptAfterSweeps()).toBe(4_000)
+}, 400_000)

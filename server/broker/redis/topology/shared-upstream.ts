@@ -215,8 +215,12 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
     const note = this.#routing?.noteFor(message)
     const subscribers = this.parts.registry.countReceivers(message.key)
     const moved = (line: string): void => this.misplaced(line, node)
-    const call = { message, once, key, note, subscribers, moved, maxIds: this.budget.maxIds }
-    return owner.publishing.publishOnce(call, done)
+    const { maxIds, keptIds } = this.budget
+    const call = { message, once, key, note, subscribers, moved, maxIds, keptIds }
+    return owner.publishing.publishOnce(call, (answer) => {
+      if (once.evicted > 0 && once.share !== undefined) this.budget.noteEviction('publish-max-ids')
+      done(answer)
+    })
   }
 
   /** With `upstream-control no`, a gateway uses neither keys nor scripts. */
@@ -225,8 +229,10 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
   }
 
   override async sweepSharedIds(): Promise<number> {
-    const limits = [idLimitsOf(this.parts.settings).windowMs, this.budget.maxIds]
-    return Number((await this.run(SWEEP_IDS, this.#idsKey, limits.map(String))) === 1)
+    const limits = [idLimitsOf(this.parts.settings).windowMs, this.budget.keptIds]
+    const swept = await this.run(SWEEP_IDS, this.#idsKey, limits.map(String))
+    if (swept === -1) this.budget.noteEviction('publish-max-ids')
+    return Number(swept === 1)
   }
 
   override publishAll(

@@ -107,3 +107,26 @@ test("keeps a backend's young ids beyond its limit, within the total, and then s
   const sizes = ['a', 'b', 'c'].map((id) => bed.send({ limits, id, nowMs: 100 }) && bed.ids.size)
   expect(sizes).toEqual([69, 38, 10])
 })
+
+test('a crowd of guests loses its ids first, and each guest has its own', () => {
+  const bed = new Bed()
+  const limits = { windowMs: 1_000, maxIds: 300, maxIdsPerUser: 250 }
+  const backend = (id) => bed.send({ user: 'backend', id: `${id}`, limits })
+  const guest = (at, more) => bed.send({ user: `guest${at}`, isGuest: true, limits, ...more })
+  const ids = Array.from({ length: 250 }, (_, at) => at)
+  for (const id of ids.slice(0, 20)) backend(id)
+  for (let at = 0; at < 400; at++) guest(at)
+  expect(guest(120), 'beyond the limit of one user').toBe('repeat 141')
+  for (const id of ids.slice(20)) backend(id)
+  for (let at = 400; at < 800; at++) guest(at)
+  expect(ids.map(backend).filter((answer) => typeof answer === 'number')).toEqual([])
+  expect([guest(799), guest(799, { digest: 'other' })]).toEqual(['repeat 1050', KEY_REUSED])
+  expect([bed.ids.size, guest(0)]).toEqual([300, 1051])
+})
+
+test.each([true, false])("a guest's id outlasts a snapshot, saved as a guest's: %s", (isGuest) => {
+  const [before, after] = [new Bed(), new Bed()]
+  before.send({ isGuest })
+  after.ids.restore([...before.ids.saved()], LIMITS, 0)
+  expect(after.send({ isGuest: true })).toBe('repeat 1')
+})

@@ -1,0 +1,26 @@
+import { evictingPolicyOf } from './topology/requirements.ts'
+
+/** A full node's memory hovers around its limit, as client buffers come and go. */
+export const FULL_SHARE = 0.95
+
+/** The memory of a node, in bytes. */
+export interface NodeMemory {
+  /** Its `maxmemory`; 0 if it has none, or does not report it. */
+  readonly limit: number
+  readonly used: number
+  /** It can evict keys, and so is meant to stay at its limit. */
+  readonly isCache: boolean
+}
+
+/** Reads the fields of INFO. */
+export function memoryOf(info: ReadonlyMap<string, string>): NodeMemory {
+  const bytes = (field: string): number => Number(info.get(field)) || 0
+  const isCache = info.get('maxmemory_policy')?.startsWith('volatile-')
+    ? [...info].some(([name, value]) => /^db\d+$/.test(name) && /\bexpires=[1-9]/.test(value))
+    : evictingPolicyOf(info) !== undefined
+  return {
+    limit: bytes('maxmemory'),
+    used: bytes('used_memory') - bytes('mem_not_counted_for_evict'),
+    isCache,
+  }
+}
