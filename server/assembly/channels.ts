@@ -9,6 +9,7 @@ import { SnapshotFile } from '../history/snapshot/snapshot-file.ts'
 import { PublishHooks } from '../hook/hooks.ts'
 import { Presence } from '../presence/presence.ts'
 import type { Tokens } from '../token/tokens.ts'
+import { PageMemory } from '../upstream/page-memory.ts'
 import type { Connections } from './connections.ts'
 import type { Environment } from './environment.ts'
 import type { Fleet } from './fleet.ts'
@@ -43,8 +44,28 @@ export function createChannels(host: Environment & Connections & Routing & Token
     unrecorded: (follower) => follower instanceof Client && follower.close(CLOSES.upstreamGap),
   })
   const presence = new Presence({ ...stored, catalog: host.table.catalog, tokens: host.tokens })
+  const pageMemory =
+    dataLine &&
+    new PageMemory({
+      clock,
+      config,
+      line: dataLine,
+      presence,
+      gateways: () =>
+        1 + control.nodes.filter(({ leaseEndsMs }) => leaseEndsMs > clock.monotonicMs()).length,
+    })
   const outageNotices = new OutageNotices({ ...host, history, presence })
   const hooks = new PublishHooks(host)
   const sweeper = new Sweeper(host)
-  return { blockedReads, followers, history, hooks, outageNotices, presence, snapshot, sweeper }
+  return {
+    blockedReads,
+    followers,
+    history,
+    hooks,
+    outageNotices,
+    pageMemory,
+    presence,
+    snapshot,
+    sweeper,
+  }
 }

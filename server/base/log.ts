@@ -250,6 +250,10 @@ export const PEER_LINES = {
   noPong: { level: 'info', text: 'subscriber closed: no reply to a ping within ws-pong-timeout' },
   evicted: { level: 'info', text: 'evicting client' },
   upstreamRefusesPublish: { level: 'warn', text: 'the upstream rejected a publish' },
+  upstreamMemory: {
+    level: 'warn',
+    text: "command rejected: the upstream is nearly full, and pages' members and subscriptions take over a tenth of it. Guests are rejected first. If this is no flood, raise its maxmemory",
+  },
   largePublishLost: {
     level: 'warn',
     text: 'the upstream connection ended during a large publish: check proto-max-bulk-len and client-query-buffer-limit on the upstream',

@@ -33,6 +33,7 @@ import type { SharedKills } from '../client/shared-kills.ts'
 import type { SharedRevocations } from '../token/revoke/shared-revocations.ts'
 import type { TokenExplainer } from '../token/explain/explain.ts'
 import type { TokenSessions } from '../token/session/sessions.ts'
+import type { PageMemory } from '../upstream/page-memory.ts'
 import type { Broker } from '../broker/broker.ts'
 import type { ClusterView } from './cluster/view.ts'
 import type { Counters } from '../stats/counters.ts'
@@ -107,6 +108,8 @@ export interface Services extends Pick<ReadinessHost, 'admission' | 'authenticat
   readonly blockedReads: BlockedReads
   readonly hooks: PublishHooks
   readonly presence: Presence
+  /** Undefined on a standalone server. */
+  readonly pageMemory: PageMemory | undefined
   /** What gateways agree on. */
   readonly control: Control
   /** Undefined unless this gateway is one of several `workers`. */

@@ -31,6 +31,7 @@ import { denialOf, permissionError } from './guards/permissions.ts'
 import { enterPipeline } from './guards/pipeline.ts'
 import { chargeSubscriptions } from './guards/subscriptions.ts'
 import { triedRequest } from './guards/try.ts'
+import { memoryError } from './guards/upstream-memory.ts'
 import { untilAnswered, untilClosed, untilRoom } from './guards/waits.ts'
 import { prepare } from './prepare.ts'
 import type { PreparedTransaction } from './prepared.ts'
@@ -340,7 +341,7 @@ export class Dispatcher {
       return onlySubscriberCommands(spec.name)
     }
     if (client.isMonitor && command.touchesData) return MONITORS_ONLY_WATCH
-    return undefined
+    return memoryError(this.#context, command, request)
   }
 
   /** Dispatches a request again, with all checks, after `end`. */
@@ -471,7 +472,8 @@ export class Dispatcher {
       const part = sliceOf(request, slice)
       const error = command.reads
         ? (permissionError(context.server, context.client, command, part) ??
-          namesError(context, command, part))
+          namesError(context, command, part) ??
+          memoryError(context, command, part))
         : undefined
       const next = error === undefined ? completion(context) : context.reply.error(error)
       if (next) return this.#resumeLater(command, request, next, endAudit)

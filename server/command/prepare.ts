@@ -6,6 +6,7 @@ import type { QueuedCommand, Services } from './context.ts'
 import { Deferred } from './deferred.ts'
 import { namesError } from './guards/names.ts'
 import { denialOf } from './guards/permissions.ts'
+import { memoryError } from './guards/upstream-memory.ts'
 import { countPublished, messageOf } from './pubsub/publish.ts'
 import type { Command } from './table.ts'
 import { PreparedTransaction, SPACES } from './prepared.ts'
@@ -92,7 +93,9 @@ class Preparation {
     for (const queued of requests) {
       if (!this.#isAllowed(queued)) continue
       // The names of the commands before it count.
-      const error = this.#namesError(queued)
+      const error =
+        this.#namesError(queued) ??
+        memoryError({ client, server: this.#server }, queued.command, queued.request)
       if (error !== undefined) {
         this.#prepared.wanted.set(queued.request, error)
         continue

@@ -9,8 +9,13 @@ import type { LocalMember, LocalRooms, PresenceStore } from './store.ts'
 /** The subscriptions that make a member. */
 const SPACES = ['channel', 'follow'] as const
 
+/** What a member takes in an upstream besides its texts, roughly. */
+const MEMBER_BYTES = 200
+
 interface Member extends LocalMember {
   subscriptions: number
+  /** Its part of {@link Members.bytes}. */
+  bytes: number
 }
 
 export interface MembersParts extends GracesParts {
@@ -23,6 +28,8 @@ export interface MembersParts extends GracesParts {
 export class Members implements LocalRooms {
   /** Users in rooms: one user counts once for each room. */
   size = 0
+  /** An estimate of the members' memory in an upstream. */
+  bytes = 0
   readonly #parts: MembersParts
   readonly #rooms = new Map<string, Map<string, Member>>()
   /** Outlives the session, since a closed client's subscriptions end after it. */
@@ -70,6 +77,16 @@ export class Members implements LocalRooms {
     return this.#rooms.get(name)
   }
 
+  /** Counts a member with its largest state so far, because one with a TTL ends unseen. */
+  countState(room: string, user: string, stateBytes: number): void {
+    const member = this.#rooms.get(room)?.get(user)
+    if (member === undefined) return
+    const texts = room.length + 2 * user.length + (member.info?.length ?? 0) + stateBytes
+    const growth = Math.max(0, MEMBER_BYTES + texts - member.bytes)
+    member.bytes += growth
+    this.bytes += growth
+  }
+
   *all(): IterableIterator<LocalMember> {
     for (const room of this.#rooms.values()) yield* room.values()
   }
@@ -112,9 +129,18 @@ export class Members implements LocalRooms {
       this.#store?.put(known, false)
       return
     }
-    const member = { room, user, info, state: undefined, serial: ++this.#serial, subscriptions }
+    const member = {
+      room,
+      user,
+      info,
+      state: undefined,
+      serial: ++this.#serial,
+      subscriptions,
+      bytes: 0,
+    }
     this.#rooms.set(room, members.set(user, member))
     this.size++
+    this.countState(room, user, 0)
     this.#store?.put(member, true)
   }
 
@@ -133,6 +159,7 @@ export class Members implements LocalRooms {
     members?.delete(user)
     if (members?.size === 0) this.#rooms.delete(room)
     this.size--
+    this.bytes -= member.bytes
     this.#store?.remove(member)
   }
 }

@@ -20,6 +20,7 @@ const INDEXED_MEMBERS = 64
 export class MemoryPresenceStore implements PresenceStore {
   readonly isAvailable = true
   readonly problems = []
+  readonly backlog = { reads: 0, writes: 0 }
   readonly #local: LocalRooms
   readonly #events: Events
   readonly #maxList: number

@@ -72,6 +72,8 @@ export interface PresenceStore {
   readonly isAvailable: boolean
   /** Sentences for `/readyz`. */
   readonly problems: readonly string[]
+  /** The reads, most of which subscribe to a room, and the changes that wait for their turn at the upstream. */
+  readonly backlog: { readonly reads: number; readonly writes: number }
   start(): void
   stop(): Promise<void>
   listen(listener: RoomListener): void

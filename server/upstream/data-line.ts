@@ -22,6 +22,10 @@ export interface DataLine {
   /** Runs an occasional script without a connection of its own. @returns Undefined if it failed. */
   run(script: Script, key: string, args: readonly string[]): Promise<RespValue | undefined>
   readonly budget: MemoryBudget
+  /** Asks the node that has the data for its memory now, and passes the answer to {@link budget}. */
+  readMemory(): Promise<void>
+  /** The subscriptions of this gateway, on all of its connections. */
+  readonly subscriptionCount: number
   route(routing: PublishRouting): void
   /** Publishes of this gateway are in flight. */
   readonly isPublishing: boolean

@@ -52,6 +52,7 @@ interface Rejection {
  */
 export class DataLink {
   readonly key: string
+  subscriptionCount = 0
   readonly #host: DataLinkHost
   readonly #user: DataLinkUser
   readonly #keyed: KeyedConnection
@@ -76,6 +77,7 @@ export class DataLink {
       up: () => this.#verify(),
       down: () => {
         this.#isVerified = false
+        this.subscriptionCount = 0
         this.#verifyAgain?.cancel()
         user.down()
       },
@@ -218,6 +220,7 @@ export class DataLink {
     what: 'subscribe' | 'probe' = 'subscribe',
     confirmed = (): void => void this.#rejections.delete(what),
   ): void {
+    this.subscriptionCount += command === 'SUNSUBSCRIBE' ? -1 : 1
     const answered = (value: RespValue): void => {
       if (!isError(value)) return confirmed()
       this.#pause?.cancel()

@@ -55,6 +55,14 @@ export class HazardWatch {
     return this.#connection.isUp ? this.#hazards : []
   }
 
+  /** Reads only INFO, for {@link onInfo}. @returns Undefined if the node did not answer. */
+  async readInfo(): Promise<NodeState['info'] | undefined> {
+    const info = infoFields(await this.#ask('INFO'))
+    if (info.size === 0 && !this.#rejected.has('INFO')) return undefined
+    this.onInfo?.(info)
+    return info
+  }
+
   #pollAfter(waitMs: number): void {
     this.#timer = this.#host.clock.after(waitMs, () => {
       this.#pollAfter(POLL_MS)
@@ -64,9 +72,8 @@ export class HazardWatch {
 
   /** @param last Spares an idle node all commands but INFO. */
   async #read(last: NodeState | undefined): Promise<void> {
-    const info = infoFields(await this.#ask('INFO'))
-    if (info.size === 0 && !this.#rejected.has('INFO')) return
-    this.onInfo?.(info)
+    const info = await this.readInfo()
+    if (info === undefined) return
     const channels = this.#isCluster ? 'pubsubshard_channels' : 'pubsub_channels'
     const isSame = (field: string): boolean =>
       info.has(field) && info.get(field) === last?.info.get(field)

@@ -34,7 +34,7 @@ export function chargeSubscriptions(
 }
 
 /** A gateway subscribes to each name that a client holds, and to each channel whose history it caches. */
-function countNew(services: Services, command: Command, request: Request): number {
+export function countNew(services: Services, command: Command, request: Request): number {
   const { history, registry } = services
   const { reveals, group } = command.spec
   if (reveals) {

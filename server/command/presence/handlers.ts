@@ -13,6 +13,7 @@ import type { Request } from '../../resp/request.ts'
 import { parseInteger, textsFrom } from '../arguments.ts'
 import type { CommandContext, Handler } from '../context.ts'
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../error-texts.ts'
+import { stateMemoryError } from '../guards/upstream-memory.ts'
 import { answerWhenKnown } from '../when-known.ts'
 import { inSlices } from '../slices.ts'
 
@@ -83,6 +84,8 @@ export const set: Handler = (context, request) => {
   }
   if (token === undefined) return reply.error(NOT_MEMBER)
   const write = { ...options, state: request.text(3) }
+  const full = stateMemoryError(context, room, write)
+  if (full !== undefined) return reply.error(full)
   const result = server.presence.store.setState(room, user.name, write)
   return answerWhenKnown(context, result, (to, isSet) => (isSet ? to.ok() : to.null()))
 }

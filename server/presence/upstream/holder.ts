@@ -82,6 +82,11 @@ export class Holder {
     return this.#state === 'current'
   }
 
+  /** The changes that are not sent yet. */
+  get backlog(): number {
+    return this.#changes.size
+  }
+
   stop(): void {
     this.#state = 'stopped'
     this.#timer.cancel()

@@ -101,6 +101,10 @@ export class UpstreamPresenceStore implements PresenceStore {
     return [withEventsRule(this.#link?.problem ?? 'presence: registering with the upstream')]
   }
 
+  get backlog(): PresenceStore['backlog'] {
+    return { reads: this.#reads.size, writes: this.#holder?.backlog ?? 0 }
+  }
+
   get #graceMs(): number {
     return this.#parts.config.seconds('presence-grace') * 1000
   }

@@ -285,6 +285,16 @@ export abstract class SharedUpstream extends Broker implements BrokerStatus, Dat
     return value === undefined || isError(value) ? undefined : value
   }
 
+  async readMemory(): Promise<void> {
+    await this.ownerOf(this.#idsKey)?.hazards.readInfo()
+  }
+
+  get subscriptionCount(): number {
+    let count = this.interest.wanted
+    for (const link of this.dataLinks) count += link.subscriptionCount
+    return count
+  }
+
   route(routing: PublishRouting): void {
     this.#routing = routing
   }
