@@ -17,8 +17,7 @@ x-gateway: &gateway
     nofile: 65536
   environment:
     RESPCAST_CONF_REQUIREPASS: ${RESPCAST_PASSWORD:?set RESPCAST_PASSWORD}
-    # For the user `backend`, which ../entrypoint.sh defines unless you set RESPCAST_CONF_USER.
-    RESPCAST_COMPOSE_PASSWORD: ${RESPCAST_PASSWORD}
+    RESPCAST_CONF_USER: backend on password-from=RESPCAST_CONF_REQUIREPASS allchannels +@all
   secrets:
     - jwt-secret
   networks:

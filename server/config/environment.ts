@@ -13,6 +13,9 @@ const PREFIX = 'RESPCAST_CONF_'
 const USER_KEYWORD =
   /(?:^|[ \t])user[ \t]+(?!(?:on|off|nopass|reset(?:pass|keys|channels)?|all(?:keys|channels|commands)|nocommands|clearselectors|(?:skip-)?sanitize-payload)(?:\s|$))(?=\w)/gim
 
+/** A rule of a user that names the variable with its password. Compose and Kubernetes cannot escape a value for a line of words. */
+const PASSWORD_FROM = /^password-from=(\w+)$/
+
 export type Environment = Readonly<Record<string, string | undefined>>
 
 /** Takes a mistake, after which the reading continues without its statement. It may throw it instead. */
@@ -31,7 +34,7 @@ export function readEnvironment(env: Environment, onMistake: OnMistake): Stateme
     .toSorted((a, b) => (padded(a) < padded(b) ? -1 : 1))
     .flatMap((variable) => {
       try {
-        return readVariable(variable, toByteString(env[variable] ?? ''))
+        return readVariable(variable, env)
       } catch (error) {
         if (!(error instanceof ConfigError)) throw error
         onMistake(error)
@@ -40,7 +43,8 @@ export function readEnvironment(env: Environment, onMistake: OnMistake): Stateme
     })
 }
 
-function readVariable(variable: string, text: string): Statement[] {
+function readVariable(variable: string, env: Environment): Statement[] {
+  const text = toByteString(env[variable] ?? '')
   const written = variable.slice(PREFIX.length).toLowerCase().replaceAll('_', '-')
   const unnumbered = written.replace(/-\d+$/, '')
   const name = findDirective(unnumbered)?.type === 'lines' ? unnumbered : written
@@ -63,8 +67,23 @@ function readVariable(variable: string, text: string): Statement[] {
     )
     const words = value.words.slice(skipped)
     const hashes = value.hashes.map((at) => at - skipped)
-    return { name, words, hashes, text: [name, ...words].join(' '), kind: 'environment', where }
+    const line = [name, ...words].join(' ')
+    const resolved = name === 'user' ? words.flatMap((word) => ruleOf(word, env, where)) : words
+    return { name, words: resolved, hashes, text: line, kind: 'environment', where }
   })
+}
+
+/** Replaces {@link PASSWORD_FROM} with the rules that add the password. */
+function ruleOf(word: string, env: Environment, where: string): string[] {
+  const variable = PASSWORD_FROM.exec(word)?.[1]
+  if (variable === undefined) return [word]
+  const password = toByteString(env[variable] ?? '')
+  if (password === '')
+    throw new ConfigError(where, '', 'user', `${variable} is not set`, 'Set it to the password.')
+  // deploy/compose of 0.5.0 read backslashes as escapes, so a backend may log in with their result.
+  const [unescaped = password, ...more] = splitWords(`"${password}"`) ?? []
+  const isOther = password.includes('\\') && more.length === 0 && unescaped !== password
+  return [password, ...(isOther ? [unescaped] : [])].map((one) => `>${one}`)
 }
 
 /** Accepts a pasted ACL file, even from a form that has joined its lines. */

@@ -2,11 +2,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { createBackend } from '../../../server/library/index.ts'
 import { freePort } from '../../support/network/free-port.ts'
 import { respcast } from '../../support/process.ts'
-import {
-  afterEntrypoint,
-  AWKWARD_PASSWORDS,
-  startComposeGateway,
-} from '../../support/programs/compose-gateway.ts'
+import { AWKWARD_PASSWORDS, startComposeGateway } from '../../support/programs/compose-gateway.ts'
 import { TEST_SECRET } from '../../support/server.ts'
 
 test.each([...AWKWARD_PASSWORDS, '"enclosed"', ' spaces ', 'two\nlines\\\n and more'])(
@@ -22,11 +18,6 @@ test.each([...AWKWARD_PASSWORDS, '"enclosed"', ' spaces ', 'two\nlines\\\n and m
 test('deploy/compose also lets backend in with the result of escapes in its password', async () => {
   const { logsIn } = await startComposeGateway(String.raw`an \"escaped\" \\ password`)
   expect(await logsIn('backend', 'an "escaped" \\ password')).toBe(true)
-})
-
-test("the users of an override file replace deploy/compose's backend", () => {
-  const variables = { RESPCAST_COMPOSE_PASSWORD: 'unused', RESPCAST_CONF_USER: 'backend off' }
-  expect(afterEntrypoint(variables)).toEqual(variables)
 })
 
 test.each(AWKWARD_PASSWORDS)(

@@ -7,11 +7,7 @@ import { checkConfiguration } from '../../../server/cli/check.ts'
 import { isHostAllowed } from '../../../server/http/admin.ts'
 import { runProgram } from '../../support/programs/run-program.ts'
 import { JEMALLOC } from '../../support/programs/allocator.ts'
-import {
-  afterEntrypoint,
-  AWKWARD_PASSWORDS,
-  composeVariables,
-} from '../../support/programs/compose-gateway.ts'
+import { AWKWARD_PASSWORDS, composeVariables } from '../../support/programs/compose-gateway.ts'
 import { folderWith } from '../../support/folder.ts'
 import { freePort } from '../../support/network/free-port.ts'
 import { ROOT } from '../../support/process.ts'
@@ -193,7 +189,7 @@ describe('deploy/compose', () => {
       '$',
     )
     const { environment = {} } = (JSON.parse(text) as ComposeFile).services['gateway-1'] ?? {}
-    expect(afterEntrypoint(environment)).toEqual(composeVariables(password))
+    expect(environment).toEqual(composeVariables(password))
   })
 
   test('builds the image of its gateways once, and never pulls it', () => {

@@ -1,5 +1,4 @@
-import { execFileSync } from 'node:child_process'
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { onTestFinished } from 'vitest'
 import { folderWith } from '../folder.ts'
@@ -18,33 +17,15 @@ export const AWKWARD_PASSWORDS = [
   'pässwörd 密码 🔑 of a user',
 ]
 
-/** The variables with which a gateway of a checkout's `deploy/compose` runs: those of compose.yml, after the image's entrypoint. */
+/** The variables with which a gateway of a checkout's `deploy/compose` runs. */
 export function composeVariables(password: string, root = ROOT): Record<string, string> {
   const file = readFileSync(join(root, 'deploy/compose/compose.yml'), 'utf8')
-  const variables = Object.fromEntries(
+  return Object.fromEntries(
     [...file.matchAll(/^ +(RESPCAST_\w+): (.+)$/gm)].map(([, name = '', value = '']) => [
       name,
       value.replace(/\$\{RESPCAST_PASSWORD.*?\}/, () => password),
     ]),
   )
-  return existsSync(join(root, 'deploy/entrypoint.sh'))
-    ? afterEntrypoint(variables, root)
-    : variables
-}
-
-/** Runs the image's entrypoint up to the start of the server, and returns the variables that it would get. */
-export function afterEntrypoint(variables: object, root = ROOT): Record<string, string> {
-  const script = readFileSync(join(root, 'deploy/entrypoint.sh'), 'utf8').replace(
-    /^exec node .*/m,
-    () => `exec "$1" -p 'JSON.stringify(process.env)'`,
-  )
-  const args = [join(folderWith({ 'entrypoint.sh': script }), 'entrypoint.sh'), process.execPath]
-  const env = { ...variables, PATH: process.env['PATH'] }
-  const all = JSON.parse(execFileSync('sh', args, { env, encoding: 'utf8' })) as Record<
-    string,
-    string
-  >
-  return Object.fromEntries(Object.entries(all).filter(([name]) => name.startsWith('RESPCAST_')))
 }
 
 /**
