@@ -100,7 +100,7 @@ export const CLOSES = {
   crowdedOut: coded('rate-limited', 'drop', TOO_MANY_UNAUTHENTICATED),
 
   /** `maxclients`: a guest's slot goes to a client that is no guest. */
-  guestEvicted: coded('unavailable', 'drop', 'max number of clients reached', 5_000),
+  guestEvicted: coded('rate-limited', 'drop', 'max number of clients reached', 5_000),
 
   /** `client-output-buffer-limit`. */
   outputLimit: coded('slow-consumer', 'drop', ''),

@@ -63,8 +63,8 @@ describe('At maxclients', () => {
     expect(logIn(core).client).toMatchObject({ authenticated: true, closed: false })
     expect(closed()).toEqual([2])
     expect(guests[2].client.closeCause.close).toEqual({
-      code: 4503,
-      reason: 'unavailable|5000|max number of clients reached',
+      code: 4429,
+      reason: 'rate-limited|5000|max number of clients reached',
     })
     expect(lines.filter(({ level }) => level === 'warn')).toMatchObject([
       { directives: ['maxclients'] },
