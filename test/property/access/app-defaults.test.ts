@@ -106,7 +106,7 @@ describe.each(Object.entries(FORMS))('%s', (form, optionsOf) => {
 
   test('a payload that JSON would empty is rejected', async () => {
     const { client } = await start()
-    await expect(client.publish('doc:1', { n: new Set('a') })).rejects.toThrow(TypeError)
+    await expect(client.publish('doc:1', new Set('a'))).rejects.toThrow(TypeError)
   })
 
   test('a revoked channel is denied without a loop', async () => {
