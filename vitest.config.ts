@@ -73,7 +73,8 @@ const SLOW = [
 ]
 
 /** Slow, and on fake timers. */
-const ACCESS_PROMISES = 'test/property/access/{in-flight,promises,round-trips,scenarios}.test.ts'
+const ACCESS_PROMISES =
+  'test/property/access/{busy-site,in-flight,promises,round-trips,scenarios}.test.ts'
 
 const FROM_TARBALLS = {
   globalSetup: [PREPARE, 'test/release/packages/pack.ts'],

@@ -1,32 +1,10 @@
-import { monotonicMs, sleep } from '../../../shared/base/clock.ts'
+import { after, sleep, type Timer } from '../../../shared/base/clock.ts'
 import { isRequestScoped } from '../requests/runtime.ts'
+import { Lane, type Census, type Claimant, type Slot, type Waiter } from './callback-lane.ts'
+import { CALLBACK_MS } from './callback-pace.ts'
 
-/** The default of the route's `concurrency`. With a pool of ten connections, the application's own query waits for a few of ours. */
-export const DEFAULT_CONCURRENCY = 32
-
-/** The time limit of a channel's callback, and of the wait for a slot. */
-export const CALLBACK_MS = 5_000
-
-/** A family whose callbacks all hang may start another this often. They may never end, and only a new one can show the recovery. */
-const PROBE_MS = 10_000
-
-/** A callback of this age stops counting when a later one of its family answers in time: it is lost, and not queued. */
-const LOST_MS = 30_000
-
-/** The request for which callbacks run. */
-export interface Claimant {
-  /** Undefined before the session lookup. */
-  readonly user: string | undefined
-  /** Monotonic. Older requests go first, so that some finish when not all can. */
-  readonly sinceMs: number
-  /** Its channels stay live meanwhile, so pages that wait for theirs go first. */
-  readonly canWait?: boolean
-  readonly concurrency: number
-  /** Aborted when the page has gone. */
-  readonly signal: AbortSignal
-  /** Aborted with `signal`. Node.js would warn of as many listeners. */
-  readonly waits: Set<AbortController>
-}
+/** While callbacks wait, the budget looks for overdue ones this often. */
+const TICK_MS = 50
 
 /** Waits for {@link CALLBACK_MS}, unless the controller is aborted or the page has gone. */
 export async function waitFor(wait: AbortController, { waits }: Claimant): Promise<void> {
@@ -38,53 +16,37 @@ export async function waitFor(wait: AbortController, { waits }: Claimant): Promi
 /** Ends a slot. Call it when the callback has really ended, also long after its timeout. */
 export type Release = (hasAnswered: boolean) => void
 
-interface Slot {
-  readonly user: string | undefined
-  readonly startMs: number
-}
-
-interface Waiter {
-  readonly claimant: Claimant
-  admit(release: Release): void
-}
-
-/** The callbacks of one family. Both lists are oldest first. */
-interface Lane {
-  running: Slot[]
-  readonly waiting: Waiter[]
-}
-
-/**
- * Bounds the application's callbacks across token requests. A family gets at most half of the slots that the others leave, and one user
- * at most a quarter of all. An idle family always gets one.
- */
+/** Bounds the application's callbacks across token requests. */
 export class CallbackBudget {
   readonly #lanes = new Map<string, Lane>()
+  #tick: Timer | undefined
 
   /**
    * Waits for a slot. The caller runs the callback, so that it has the `AsyncLocalStorage` of its own request.
    *
+   * @param tenant Callbacks with the same one are likely to hang together.
    * @returns Undefined if the request is shed, or has gone.
    */
-  async take(family: string, claimant: Claimant): Promise<Release | undefined> {
+  async take(family: string, tenant: string, claimant: Claimant): Promise<Release | undefined> {
     const { signal, sinceMs } = claimant
     if (signal.aborted) return undefined
-    const lane = this.#lanes.get(family) ?? { running: [], waiting: [] }
+    const lane = this.#lanes.get(family) ?? new Lane()
     this.#lanes.set(family, lane)
     const { waiting } = lane
     let release: Release | undefined
     let wait: AbortController | undefined
     const waiter: Waiter = {
       claimant,
-      admit(given) {
-        release = given
+      tenant,
+      admit: (slot) => {
+        release = (hasAnswered) => this.#release(lane, slot, hasAnswered)
         wait?.abort(null)
       },
     }
     waiting.splice(waiting.findLastIndex((each) => each.claimant.sinceMs <= sinceMs) + 1, 0, waiter)
     this.#admit()
     // Waiting for a family that hangs would only hold up the page's other channels.
-    if (!release && idleMs(lane) < CALLBACK_MS) {
+    if (!release && lane.idleMs < CALLBACK_MS) {
       wait = new AbortController()
       await waitFor(wait, claimant)
     }
@@ -93,55 +55,33 @@ export class CallbackBudget {
   }
 
   #admit(): void {
-    let used = 0
-    for (const { running } of this.#lanes.values()) used += running.length
+    this.#tick?.cancel()
+    this.#tick = undefined
+    let census: Census | undefined
     for (const [family, lane] of this.#lanes) {
-      for (let waiter; (waiter = nextOf(lane, used)); used++) {
-        const slot = { user: waiter.claimant.user, startMs: monotonicMs() }
-        lane.waiting.splice(lane.waiting.indexOf(waiter), 1)
-        lane.running.push(slot)
-        waiter.admit((hasAnswered) => this.#release(lane, slot, hasAnswered))
-      }
-      if (lane.running.length + lane.waiting.length === 0) this.#lanes.delete(family)
+      while (lane.waiting.length > 0 && lane.admit((census ??= this.#census()))) census = undefined
+      if (lane.waiting.length > 0) this.#tick ??= after(TICK_MS, () => this.#admit())
+      else if (lane.running.length === 0) this.#lanes.delete(family)
     }
   }
 
+  #census(): Census {
+    const census: Census = {
+      regular: 0,
+      unproven: 0,
+      extra: 0,
+      owners: new Set(),
+      overdueOwners: new Set(),
+      overdueTenants: new Set(),
+    }
+    for (const lane of this.#lanes.values()) lane.addTo(census)
+    return census
+  }
+
   #release(lane: Lane, slot: Slot, hasAnswered: boolean): void {
-    const nowMs = monotonicMs()
-    const isHealthy = hasAnswered && nowMs - slot.startMs < CALLBACK_MS
-    lane.running = lane.running.filter(
-      (each) => each !== slot && !(isHealthy && nowMs - each.startMs > LOST_MS),
-    )
+    lane.end(slot, hasAnswered, [...this.#lanes.values()])
     this.#admit()
   }
-}
-
-/** The age of a family's newest running callback. */
-function idleMs({ running }: Lane): number {
-  return monotonicMs() - (running.at(-1)?.startMs ?? -Infinity)
-}
-
-/** The oldest request of the user with the fewest running callbacks, if there is a slot for it. */
-function nextOf(lane: Lane, used: number): Waiter | undefined {
-  const { running, waiting } = lane
-  const concurrency = waiting[0]?.claimant.concurrency
-  if (concurrency === undefined) return undefined
-  const isProbe = idleMs(lane) >= PROBE_MS
-  if (!isProbe && running.length >= concurrency - used) return undefined
-  const counts = new Map<string | undefined, number>()
-  for (const { user } of running)
-    if (user !== undefined) counts.set(user, (counts.get(user) ?? 0) + 1)
-  let next: Waiter | undefined
-  let best = Infinity
-  for (const waiter of waiting) {
-    const { user, canWait, signal } = waiter.claimant
-    const count = counts.get(user) ?? 0
-    const rank = count + (canWait ? running.length + 1 : 0)
-    if (rank < best && (isProbe || count < concurrency / 4) && !signal.aborted)
-      [next, best] = [waiter, rank]
-    if (best === 0) break
-  }
-  return next
 }
 
 /** Shared, because serverless code makes a backend for each request. */

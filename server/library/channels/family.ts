@@ -80,6 +80,11 @@ function decoded(segment: string): string | undefined {
   }
 }
 
+/** A name up to its first parameter, such as `org:7` of `org:7:doc:1`. That is where applications usually put the tenant. */
+export function tenantOf(name: string, { family }: Match): string {
+  return name.split(':', family.segments.findIndex(isParameter) + 1).join(':') || name
+}
+
 /** A name of a family. */
 export function sampleOf({ glob }: Family): string {
   return glob.replaceAll('*', 'sample')

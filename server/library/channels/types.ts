@@ -160,7 +160,7 @@ export interface ChannelRouteOptions<Incoming> {
   user(request: Incoming): Awaitable<string | number | bigint | null | undefined>
   /** Adds to what the callbacks grant, such as `info` for presence. It does not run for guests. */
   grants?(user: string, request: Incoming): Awaitable<Grants>
-  /** The callbacks that run at once in this process, `user` and `grants` included. One template gets half. Default: 32. */
+  /** A fixed limit for the callbacks that run at once in this process, `user` and `grants` included. One template gets half. Default: 32, and more while that helps. */
   readonly concurrency?: number | undefined
 }
 

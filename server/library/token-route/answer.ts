@@ -2,14 +2,10 @@ import { badArgument } from '../../../shared/operations/error.ts'
 import { MAX_PATTERNS } from '../../../shared/token/claims.ts'
 import { digestOf } from '../signing/signer.ts'
 import { largePageLines, SETTLE_CLAIM, statusOf } from '../../../shared/token/status.ts'
-import {
-  callbackBudget,
-  DEFAULT_CONCURRENCY,
-  runIn,
-  type Claimant,
-} from '../channels/callback-budget.ts'
+import { callbackBudget, runIn } from '../channels/callback-budget.ts'
+import type { Claimant } from '../channels/callback-lane.ts'
 import type { Warn } from '../channels/decide.ts'
-import type { Family } from '../channels/family.ts'
+import { matchChannel, tenantOf, type Family } from '../channels/family.ts'
 import type { ChannelRouteOptions } from '../channels/types.ts'
 import { monotonicMs } from '../../../shared/base/clock.ts'
 import { checkedGrants, checkedUser, type TokenIssuer } from '../token-issuer.ts'
@@ -19,7 +15,7 @@ import { mayExtend } from './extension.ts'
 import { grantsFor, isTooLarge, largestToken, type Draft } from './fit.ts'
 import { GUEST_PREFIX, guestOf } from './guests.ts'
 import type { Reply } from '../http/handler.ts'
-import { ageMsOf, pathOf, whileConnected } from '../http/incoming.ts'
+import { ageMsOf, credentialsOf, pathOf, whileConnected } from '../http/incoming.ts'
 import { bodyReader } from './request-body.ts'
 
 /** The client has given up on an older request. */
@@ -28,12 +24,15 @@ const MAX_AGE_MS = 30_000
 /** The refresh of a token with less time left has the priority of a new channel. */
 const URGENT_MS = 120_000
 
+/** The names of a page that identify its tenant. */
+const TENANT_NAMES = 16
+
 const LIMITED =
   `a page wants more channels than its token can hold, so the extra ones fail. The limit is ${MAX_PATTERNS} channels, if the server has ` +
   largePageLines().join(' and ')
 
 const SHEDDING =
-  "the token route answers 503, because its callbacks are too slow for the requests. Pages will ask again. If the database has capacity to spare, raise the route's concurrency"
+  'the token route answers 503, because its callbacks are too slow for the requests. Pages will ask again. If the database has capacity to spare, set a higher concurrency on the route'
 
 const SIGNED_OUT: Reply = [401, '']
 const BUSY: Reply = [
@@ -91,21 +90,22 @@ async function answerByCallbacks(
   signal: AbortSignal,
 ): Promise<Reply> {
   const { issuer, options, request, warn } = call
-  const { concurrency = DEFAULT_CONCURRENCY } = options
   // First, so that a slow sender holds no slot.
   const reading = call.readBody()
-  await reading.catch(() => undefined)
+  const wish = await reading.catch(() => undefined)
+  const tenant = tenantOfPage(families, wish && 'channels' in wish ? wish.channels : [])
   const budget = callbackBudget()
   const unknown: Claimant = {
     user: undefined,
+    credentials: credentialsOf(request),
     sinceMs: monotonicMs(),
-    concurrency,
+    concurrency: options.concurrency,
     signal,
     waits: new Set(),
   }
   signal.addEventListener('abort', () => unknown.waits.forEach((wait) => wait.abort()))
   // No template has a space, so these lookups are families of their own.
-  const userSlot = await budget.take('option user', unknown)
+  const userSlot = await budget.take('option user', tenant, unknown)
   if (!userSlot) return BUSY
   const id = await runIn(userSlot, () => options.user(request))
   const hasGuests = families.some(({ guests }) => guests)
@@ -121,11 +121,11 @@ async function answerByCallbacks(
   if (hasGuests && !guest && user.startsWith(GUEST_PREFIX))
     throw badArgument('user', `must not begin with ${GUEST_PREFIX}, which is reserved for guests`)
   // A visitor can have any number of ids, so all guests share one user's slots.
-  const claimant = { ...unknown, user: guest ? GUEST_PREFIX : user }
+  const claimant = { ...unknown, user: guest ? GUEST_PREFIX : user, isGuest: Boolean(guest) }
 
   let own: Grants = {}
   if (options.grants && !guest) {
-    const slot = await budget.take('option grants', claimant)
+    const slot = await budget.take('option grants', tenant, claimant)
     if (!slot) return BUSY
     own = checkedGrants(await runIn(slot, () => options.grants?.(user, request)))
   }
@@ -149,6 +149,15 @@ async function answerByCallbacks(
     grants: { ...draft.grants, claims: { [SETTLE_CLAIM]: true, ...draft.grants.claims } },
     status: { ...draft.status, extend: route, guest: guest?.secret },
   })
+}
+
+/** The tenant of `user` and `grants`. They have no name, so those of the page stand in. */
+function tenantOfPage(families: readonly Family[], names: readonly string[]): string {
+  const tenants = names.slice(0, TENANT_NAMES).flatMap((name) => {
+    const match = matchChannel(families, name)
+    return match ? tenantOf(name, match) : []
+  })
+  return [...new Set(tenants)].join(' ')
 }
 
 /** Signs a draft, with as many of its names as fit. */

@@ -1,8 +1,9 @@
-// The five promises of docs/start/node.md, under late commits, differing clocks, failing callbacks, restarts and a modified client.
+// The five promises of docs/start/node.md, under late commits, differing clocks, failing callbacks, a tenant that hangs, restarts and a modified client.
 
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { Settling } from '../../../server/token/revoke/settling.ts'
 import { CallbackBudget } from '../../../server/library/channels/callback-budget.ts'
+import { Lane } from '../../../server/library/channels/callback-lane.ts'
 import { Renewals } from '../../../web/client/registry/renewals.ts'
 import { scaled } from '../../support/model/scale.ts'
 import { finished, pass, sleep, World } from './world.ts'
@@ -12,8 +13,8 @@ const SHARED = ['doc:1', 'doc:2', 'order:1', 'order:2']
 /** Those of a user whom no recheck concerns. */
 const OWN = ['doc:7', 'doc:8', 'order:7', 'order:8']
 
-/** The default, and one probe every 10 s for each family that hangs. */
-const MOST_RUNNING = 32 + 2 * 5
+/** The ceiling of one tenant, which is above what the few other users can hold, and one probe every 10 s for each family that hangs. */
+const MOST_RUNNING = 64 + 2 * 5
 
 const ago = (ms) => (Date.now() - (ms ?? 0)) / 1000
 
@@ -70,8 +71,9 @@ async function play(seed, plant) {
   const clients = []
   /** Replays or extends any earlier token, perhaps another user's, and never refreshes. */
   async function misbehave() {
-    if (world.tokens.length === 0) return
-    let { user, token } = dice.pick(world.tokens.slice(dice.oneIn(2) ? -4 : 0))
+    const tokens = world.tokens.filter(({ user }) => !/^(hung|zoe)/.test(user))
+    if (tokens.length === 0) return
+    let { user, token } = dice.pick(tokens.slice(dice.oneIn(2) ? -4 : 0))
     if (dice.oneIn(2)) {
       if (dice.oneIn(4)) user = 'eve'
       const { status, text } = await world.post(user, {
@@ -105,6 +107,21 @@ async function play(seed, plant) {
     void end.then(() => Object.assign(world, { lookup: healthy, intercept: () => undefined }))
     const channels = Array.from({ length: 30 }, (_, at) => `doc:1${at}`)
     if (dice.oneIn(2)) for (const user of ['x', 'y', 'z']) void world.post(user, { channels })
+  }
+
+  /** The callbacks of one name hang for 80 users. Another user then asks for another name. */
+  function hangTenant() {
+    if (ago(until.fault) < 25) return
+    const ms = dice.pick([6000, 20_000])
+    const end = sleep(ms).then(() => void (world.lookup = healthy))
+    until.fault = Date.now() + ms
+    world.lookup = (name) => (name === 'order:hung' ? end : healthy())
+    for (let at = 0; at < 80; at++) void world.post(`hung${at}`, { channels: ['order:hung'] })
+    void sleep(dice.below(ms)).then(async () => {
+      const startMs = Date.now()
+      const { status } = await world.post('zoe', { channels: ['order:zoe'] })
+      if (status !== 200 || ago(startMs) > 1) violations.add(`held up: ${status}`)
+    })
   }
 
   function disconnect() {
@@ -152,8 +169,8 @@ async function play(seed, plant) {
     () => void misbehave(),
     () => dice.oneIn(2) && change(),
   ]
-  await run(50, usual)
-  await run(150, [...usual, () => dice.pick([fail, fail, disconnect])()])
+  await run(50, [...usual, hangTenant])
+  await run(150, [...usual, () => dice.pick([fail, fail, hangTenant, disconnect])()])
   while (ago(until.fault) < 70 || ago(Math.max(until.cut, ...changedMs.values())) < 70)
     await run(5, [() => void misbehave(), () => {}])
 
@@ -208,6 +225,14 @@ test.each([
     'the budget admits everything',
     'overload',
     replacing(CallbackBudget, 'take', async () => () => {}),
+  ],
+  [
+    'the budget has no extra slots',
+    'held up',
+    replacing(Lane, 'addTo', function (census) {
+      census.regular += this.running.length
+      census.unproven = Infinity
+    }),
   ],
   [
     'the client does not repeat a failed request',

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { DEFAULT_CONCURRENCY } from '../../../server/library/channels/callback-budget.ts'
+import { DEFAULT_CONCURRENCY } from '../../../server/library/channels/callback-lane.ts'
 import { buildServer } from '../../compatibility/support/commits.ts'
 import { upstreamForTest } from '../../compatibility/support/upstream.ts'
 import { BACKEND_ENV } from '../../support/application/backend-library.ts'

@@ -1,5 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { Lane } from '../../../../server/library/channels/callback-lane.ts'
 import { createBackend, defineChannels } from '../../../../server/library/index.ts'
 import { grantsOf, printedLines } from '../../../support/application/declared.ts'
 
@@ -19,7 +20,8 @@ beforeEach(() => {
 })
 
 afterEach(async () => {
-  await pass(6)
+  // No request still waits by then.
+  await pass(25)
   for (const { end } of hung) end(false)
   await pass(0)
   vi.useRealTimers()
@@ -41,7 +43,7 @@ const granted = async (response) => grantsOf(await (await response).text()).subs
 const crowd = (options) => names('user', 40).map((user) => ask(user, names('a', 10), options))
 
 test.each([
-  [undefined, 16],
+  [32, 16],
   [100, 50],
 ])(
   'with concurrency %s, a family that hangs holds %i slots, also after its timeouts, and others work',
@@ -72,6 +74,7 @@ test("one user's requests leave room for another user in the same family", async
 
 test.each(['user', 'grants'])('the lookup %s is bounded too', async (name) => {
   const responses = crowd({
+    concurrency: 32,
     [name]: () => hang().then(() => (name === 'user' ? null : {})),
     ...works,
   })
@@ -93,12 +96,34 @@ test('a page that waits for a channel goes before an earlier refresh', async () 
 })
 
 test('a family recovers although its callbacks never end', async () => {
-  void crowd()
+  void crowd({ concurrency: 32 })
   await pass(31)
   expect(await granted(ask('ann', names('a', 3), works))).toEqual(names('a', 3))
   void crowd()
   await pass(0)
   expect(hung).toHaveLength(32)
+})
+
+test('a family gets its extra slots back although their callbacks never end', async () => {
+  void crowd()
+  for (const seconds of [35, 61]) {
+    await pass(seconds)
+    await ask('ann', ['a:1'], works)
+  }
+  const lost = hung.length
+  void crowd()
+  await pass(6)
+  expect([lost, hung.length]).toEqual([64, 128])
+})
+
+test('a family that hangs for hours keeps a bounded number of its callbacks', async () => {
+  const admit = vi.spyOn(Lane.prototype, 'admit')
+  for (const user of names('user', 200)) {
+    void ask(user, ['a:1'])
+    await pass(60)
+  }
+  expect(hung).toHaveLength(200)
+  expect(admit.mock.contexts.at(-1).running.length).toBeLessThan(40)
 })
 
 test('a callback that had to wait runs in the context of its own request', async () => {
