@@ -102,7 +102,7 @@ describe('beside a tenant in trouble', () => {
   ])('%s opens a page of another', async (_who, user, areGuests) => {
     const site = new BusySite()
     troubled(site, { ...usual, names: 'one name', areGuests })
-    await pass(10)
+    await pass(7)
     const page = site.open(user, ['org:well'], 'well')
     await pass(1)
     expectLive([page], 1)

@@ -13,8 +13,11 @@ const SHARED = ['doc:1', 'doc:2', 'order:1', 'order:2']
 /** Those of a user whom no recheck concerns. */
 const OWN = ['doc:7', 'doc:8', 'order:7', 'order:8']
 
-/** The ceiling of one tenant, which is above what the few other users can hold, and one probe every 10 s for each family that hangs. */
-const MOST_RUNNING = 64 + 2 * 5
+/** The default, and one probe every 10 s for each family that hangs. */
+const MOST_RUNNING = 32 + 2 * 5
+
+/** The ceiling, beside a tenant that hangs. */
+const MOST_WITH_TENANT = 96
 
 const ago = (ms) => (Date.now() - (ms ?? 0)) / 1000
 
@@ -114,7 +117,12 @@ async function play(seed, plant) {
     if (ago(until.fault) < 25) return
     const ms = dice.pick([6000, 20_000])
     const end = sleep(ms).then(() => void (world.lookup = healthy))
-    until.fault = Date.now() + ms
+    const { mostRunning } = world
+    until.fault = Date.now() + ms + 1000
+    void sleep(ms + 1000).then(() => {
+      if (world.mostRunning > MOST_WITH_TENANT) violations.add(`overload: ${world.mostRunning}`)
+      world.mostRunning = mostRunning
+    })
     world.lookup = (name) => (name === 'order:hung' ? end : healthy())
     for (let at = 0; at < 80; at++) void world.post(`hung${at}`, { channels: ['order:hung'] })
     void sleep(dice.below(ms)).then(async () => {
