@@ -85,21 +85,25 @@ test('a new client keeps a live channel while callbacks throw, and every mix rec
   }))
 
 test('a new library bounds the callbacks of all pages together', () =>
-  expectInMixes(async ({ pageOf, subscribe, user, state }, isNew) => {
-    let [running, peak] = [0, 0]
-    const stall = isNew('library')
-      ? sleep(3_000)
-      : Promise.resolve(settled(() => peak).toBeGreaterThan(DEFAULT_CONCURRENCY))
-    state.query = async () => {
-      peak = Math.max(peak, ++running)
-      await stall
-      running--
-    }
-    const pages = numbers(5).map((at) => pageOf(`${user}-${at}`))
-    const rooms = pages.flatMap((page) => numbers(10).map((room) => subscribe(room, page)))
-    await Promise.all([stall, ...rooms.map(({ subscription }) => subscription.ready)])
-    expect(peak <= DEFAULT_CONCURRENCY).toBe(isNew('library'))
-  }))
+  expectInMixes(
+    async ({ pageOf, subscribe, user, state }, isNew) => {
+      let [running, peak] = [0, 0]
+      const stall = isNew('library')
+        ? sleep(3_000)
+        : Promise.resolve(settled(() => peak).toBeGreaterThan(DEFAULT_CONCURRENCY))
+      state.query = async () => {
+        peak = Math.max(peak, ++running)
+        await stall
+        running--
+      }
+      const pages = numbers(5).map((at) => pageOf(`${user}-${at}`))
+      const rooms = pages.flatMap((page) => numbers(10).map((room) => subscribe(room, page)))
+      await Promise.all([stall, ...rooms.map(({ subscription }) => subscription.ready)])
+      expect(peak <= DEFAULT_CONCURRENCY).toBe(isNew('library'))
+    },
+    MIXES,
+    (mix) => (hasNew(mix, 'library') ? { routeOptions: { concurrency: DEFAULT_CONCURRENCY } } : {}),
+  ))
 
 test('an early recheck settles with a new library and server', () =>
   expectInMixes(async ({ removeLate, calls }, isNew) => {

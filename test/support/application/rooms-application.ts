@@ -30,6 +30,7 @@ export async function startRooms({
   library = thisLibrary,
   client = thisClient,
   pageOptions = {},
+  routeOptions = {},
 }) {
   const id = randomUUID().slice(0, 8)
   const user = `ann-${id}`
@@ -51,7 +52,7 @@ export async function startRooms({
     timeoutMs: 60_000,
     channels,
   })
-  const route = backend.tokenRoute({ user: ({ headers }) => headers.user })
+  const route = backend.tokenRoute({ user: ({ headers }) => headers.user, ...routeOptions })
   const authorize = await listening(
     (request, response) =>
       void (state.status ? response.writeHead(state.status).end() : route(request, response)),
