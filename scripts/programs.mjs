@@ -94,7 +94,8 @@ export const PROGRAMS = {
     },
     {
       name: 'access',
-      summary: 'the token route in front of a slow PostgreSQL',
+      summary:
+        'the token route in front of a slow PostgreSQL, a slow service and a tenant that hangs',
       file: 'test/bench/access/run.ts',
       steps: ['server', 'client'],
     },

@@ -1,5 +1,6 @@
 // An application whose channels are decided by PostgreSQL. bed.ts forks it with the directory of a build, and calls `commands` over IPC.
 import { createServer } from 'node:http'
+import { setTimeout as sleep } from 'node:timers/promises'
 import express from 'express'
 import { Client, Pool } from 'pg'
 
@@ -31,6 +32,11 @@ async function subscribe(user, { id }) {
   return rows[0].allowed
 }
 
+/** A permission service that never queues. It hangs for one organization. */
+let serviceMs = 0
+const service = (_user, { org }) =>
+  org === 'hung' ? new Promise(() => {}) : sleep(serviceMs, true)
+
 async function ownQuery() {
   const query = { startMs: performance.now() }
   ownQueries.push(query)
@@ -47,6 +53,8 @@ const respcast = await attach(server, {
     'order:{id}': { subscribe },
     'doc:{id}': { subscribe },
     'room:{id}': { subscribe },
+    'org:{org}': { subscribe: service },
+    'org:{org}:doc:{id}': { subscribe: service },
   }),
   // All pages have one address.
   directives: {
@@ -56,7 +64,9 @@ const respcast = await attach(server, {
   },
 })
 
+/** Leaves out the users of the organization that hangs. */
 function count(request, response, next) {
+  if (request.query.user.startsWith('hung')) return next()
   counts.requests++
   response.once('finish', () => (counts.shed += Number(response.statusCode === 503)))
   next()
@@ -65,6 +75,7 @@ app.post('/token', count, respcast.tokenRoute({ user: (request) => request.query
 
 const commands = {
   delay: async (seconds) => void (await admin.query('UPDATE delay SET seconds = $1', [seconds])),
+  serviceDelay: (seconds) => void (serviceMs = seconds * 1000),
   recheck: (users) => Promise.all(users.map((user) => respcast.recheck(user))),
   reset() {
     Object.assign(counts, ZERO)

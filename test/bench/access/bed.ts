@@ -27,6 +27,8 @@ export interface Bed {
   readonly stops: ReadonlyMap<Subscription, number>
   /** The number of lost connections and failed attempts, by cause. */
   readonly closes: ReadonlyMap<string, number>
+  /** Opens a further page, which is not among `pages`. */
+  readonly open: (user: string, names: readonly string[]) => Subscription[]
   /** Runs a command of application.mjs, one at a time. */
   readonly ask: <Reply>(command: string, argument?: unknown) => Promise<Reply>
 }
@@ -75,8 +77,7 @@ export async function withBed<Result>(
     const pages: Page[] = []
     const stops = new Map<Subscription, number>()
     const closes = new Map<string, number>()
-    await times(pageCount, 20, async (at) => {
-      const user = `u${at}`
+    function clientOf(user: string) {
       const authorize = `${origin}/token?user=${user}`
       const client = connect(`${origin}/respcast`, { authorize, WebSocket })
       cleanups.push(() => client.close())
@@ -86,6 +87,11 @@ export async function withBed<Result>(
         const text = cause?.text.replace(authorize, '/token') || cause?.name
         if (text) closes.set(text, (closes.get(text) ?? 0) + 1)
       })
+      return client
+    }
+    await times(pageCount, 20, async (at) => {
+      const user = `u${at}`
+      const client = clientOf(user)
       const subscriptions: Subscription[] = []
       let serial = at
       function open(name = `${FAMILIES[++serial % FAMILIES.length]}:${user}-${serial}`): void {
@@ -111,6 +117,10 @@ export async function withBed<Result>(
       pages,
       stops,
       closes,
+      open(user, names) {
+        const client = clientOf(user)
+        return names.map((name) => client.subscribe(name))
+      },
       ask: (...message) => (application.send(message), reply()),
     })
   } finally {

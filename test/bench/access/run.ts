@@ -7,19 +7,23 @@
  * `npm run bench -- access [option ...]`
  *
  *   --only NAME     `slow`: pages navigate while the database is slow, and then it recovers. `recheck`: all users are rechecked at once.
- *   --pages N       1000 for `slow`, 40 for `recheck`.
- *   --delay S       Seconds per slow query: 2 for `slow`, 0.5 for `recheck`. A running query sleeps on past the recovery.
+ *                   `tenant`: one organization's callback hangs, and pages of another open. `service`: pages with 5 channels open at
+ *                   once. These two ask a permission service that never queues, in place of the database.
+ *   --pages N       1000 for `slow`, 40 for `recheck`, 40 that hang for `tenant`, 200 for `service`.
+ *   --delay S       Seconds per slow query: 2 for `slow`, 0.5 for `recheck`, 0.005 for `tenant`, 0.2 for `service`. A running
+ *                   query sleeps on past the recovery.
  *   --slow S        The length of the slow phase: 120.
  *   --navigate S    Each page replaces its tenth channel this often: 5.
  *   --watch S       Keeps counting until this long after the recheck: 70.
  *   --patience S    The longest wait until all are live: 70.
  *   --against DIR   Measures the server, backend library and client that are built in another directory instead.
+ *   --beside DIR    Also measures that build, and prints it in a second column.
  */
-import { join, resolve } from 'node:path'
+import { basename, join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { markdownTable } from '../table.ts'
 import { withBed } from './bed.ts'
-import { recheckAll, slowDatabase } from './scenarios.ts'
+import { healthyService, hungTenant, recheckAll, slowDatabase, type Report } from './scenarios.ts'
 
 const { values: options } = parseArgs({
   options: {
@@ -31,6 +35,7 @@ const { values: options } = parseArgs({
     watch: { type: 'string', default: '70' },
     patience: { type: 'string', default: '70' },
     against: { type: 'string', default: join(import.meta.dirname, '../../..') },
+    beside: { type: 'string' },
   },
 })
 
@@ -43,25 +48,33 @@ function numberOf(name: keyof typeof options, fallback?: number): number {
 const scenarios = [
   { name: 'slow', run: slowDatabase, pages: 1000, delaySeconds: 2 },
   { name: 'recheck', run: recheckAll, pages: 40, delaySeconds: 0.5 },
+  { name: 'tenant', run: hungTenant, pages: 40, delaySeconds: 0.005, isCold: true },
+  { name: 'service', run: healthyService, pages: 200, delaySeconds: 0.2, isCold: true },
 ].filter(({ name }) => name === (options.only ?? name))
-if (scenarios.length === 0) throw new Error('--only must be slow or recheck')
+if (scenarios.length === 0) throw new Error('--only must be slow, recheck, tenant or service')
 
 // The bed stops PostgreSQL on `exit`, which a signal would skip.
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1))
 
-for (const { name, run, ...defaults } of scenarios) {
+const roots = [options.against, options.beside ?? []].flat().map((root) => resolve(root))
+
+for (const { name, run, isCold, ...defaults } of scenarios) {
   const pages = numberOf('pages', defaults.pages)
   const timing = {
+    pages,
     delaySeconds: numberOf('delay', defaults.delaySeconds),
     slowSeconds: numberOf('slow'),
     navigateSeconds: numberOf('navigate'),
     watchSeconds: numberOf('watch'),
     patienceSeconds: numberOf('patience'),
   }
-  const report = await withBed(resolve(options.against), pages, (bed) => run(bed, timing))
-  const rows = Object.entries(report).map(([label, value]) => [
+  const reports: Report[] = []
+  for (const root of roots)
+    reports.push(await withBed(root, isCold ? 0 : pages, (bed) => run(bed, timing)))
+  const rows = Object.keys(reports[0]).map((label) => [
     label,
-    value.toLocaleString('en-US'),
+    ...reports.map((report) => report[label].toLocaleString('en-US')),
   ])
-  console.log(markdownTable([name, `${pages} pages, ${timing.delaySeconds} s per query`], rows))
+  const title = `${name}: ${pages} pages, ${timing.delaySeconds} s per query`
+  console.log(markdownTable([title, ...roots.map((root) => basename(root))], rows))
 }

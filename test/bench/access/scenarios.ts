@@ -126,3 +126,55 @@ export async function recheckAll(
     'own query throughout': spread(total.ownMs),
   }
 }
+
+const numbers = (count: number): number[] => Array.from({ length: count }, (_, at) => at)
+
+/** Opens pages all at once, and waits until their subscriptions are live. */
+async function openAll(
+  { open, ask }: Bed,
+  pages: readonly (readonly [user: string, names: string[]])[],
+  patienceSeconds: number,
+): Promise<{ seconds: number | string } & Counts> {
+  await ask('reset')
+  const startMs = nowMs()
+  const all = pages.flatMap((page) => open(...page))
+  const countWaiting = () => all.filter((each) => !isLive(each)).length
+  const seconds = await secondsUntilNone(countWaiting, startMs, patienceSeconds)
+  return { seconds, ...(await ask<Counts>('counts')) }
+}
+
+/** The callback of one organization hangs. Ten pages of another open before its first timeout, and ten more after it. */
+export async function hungTenant(
+  bed: Bed,
+  options: Seconds<'delay' | 'patience'> & { readonly pages: number },
+): Promise<Report> {
+  await bed.ask('serviceDelay', options.delaySeconds)
+  for (const at of numbers(options.pages)) bed.open(`hung${at}`, ['org:hung'])
+  const report: Report = {}
+  for (const [label, waitMs] of Object.entries({ early: 1000, later: 6000 })) {
+    await sleep(waitMs)
+    const pages = numbers(10).map((at): [string, string[]] => [`${label}${at}`, ['org:well']])
+    const { seconds, shed } = await openAll(bed, pages, options.patienceSeconds)
+    report[`seconds until the ${label} pages are live`] = seconds
+    report[`503 responses to the ${label} pages`] = shed
+  }
+  return report
+}
+
+/** Pages with five channels open at once, as the first traffic of the process. The service is slow, but never queues. */
+export async function healthyService(
+  bed: Bed,
+  options: Seconds<'delay' | 'patience'> & { readonly pages: number },
+): Promise<Report> {
+  await bed.ask('serviceDelay', options.delaySeconds)
+  const pages = numbers(options.pages).map((at): [string, string[]] => [
+    `u${at}`,
+    numbers(5).map((id) => `org:${at}:doc:${id}`),
+  ])
+  const { seconds, requests, shed } = await openAll(bed, pages, options.patienceSeconds)
+  return {
+    'seconds until all are live': seconds,
+    'token requests': requests,
+    '503 responses': shed,
+  }
+}
