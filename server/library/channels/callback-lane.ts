@@ -179,6 +179,7 @@ export class Lane {
         room: isPressing ? Infinity : lanes.reduce((room, { timely }) => room - timely, CEILING),
         isCalm: lanes.every((lane) => lane.#timelyExtra === 0),
       })
+    else pace.failed(slot.tenant)
     this.running = this.running.filter((each) => each !== slot)
     if (hasAnswered && ms < CALLBACK_MS) this.#forgetLost()
   }

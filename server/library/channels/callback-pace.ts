@@ -24,6 +24,9 @@ const LEVEL = 1.25
 /** Growth stops at this wait for a slot. Any further slot would only add to the queue if the service slowed down. */
 const TARGET_WAIT_MS = 500
 
+/** Failures of this many tenants in a row are taken for a service that rejects the load. */
+const FAILING_TENANTS = 8
+
 /** The most slots that a family gains. */
 const MAX_GROWTH = 512
 
@@ -57,6 +60,9 @@ export class Pace {
   #recent: { readonly ms: number; readonly atMs: number }[] = []
   #unloadedMs: number[] = []
   #sampledAtMs = -Infinity
+  /** The tenants whose callbacks have failed since the last answer. */
+  readonly #failing = new Set<string>()
+  #rejectedAtMs = -Infinity
   #round: Round = { count: 0, totalMs: 0, size: Infinity }
 
   /** The age from which a callback seems to hang. In a queue that moves, none gets much older than the last to leave it. */
@@ -68,6 +74,7 @@ export class Pace {
   /** Records an answer, also a late one. @param isUnloaded The callback started under light load. */
   answered(ms: number, isUnloaded: boolean, load: Load): void {
     if (Math.abs(ms - CALLBACK_MS) < ABORT_MS) return
+    this.#failing.clear()
     const atMs = monotonicMs()
     if (2 * ms > OVERDUE_MS) {
       const slower = this.#recent.filter((each) => each.ms > ms && atMs - each.atMs < RECENT_MS)
@@ -81,6 +88,13 @@ export class Pace {
     if (isHit) return
     this.#round.totalMs += ms
     if (++this.#round.count >= Math.min(load.running, this.#round.size)) this.#endRound(load)
+  }
+
+  /** Records a callback that threw. A service with a quota stays level, and fails fast, so the whole queue would drain into its error. */
+  failed(tenant: string): void {
+    if (this.growth === 0 || this.#failing.add(tenant).size < FAILING_TENANTS) return
+    this.growth = 0
+    this.#rejectedAtMs = monotonicMs()
   }
 
   /** Gives up a gained slot that is unused, or whose callback is overdue. */
@@ -107,7 +121,7 @@ export class Pace {
     const step = Math.min(Math.floor((waiting * meanMs) / TARGET_WAIT_MS) - running, running, room)
     this.#round = { count: 0, totalMs: 0, size: running }
     if (!isLevel) this.growth = Math.max(0, this.growth - Math.ceil(running / 2))
-    else if (step > 0) {
+    else if (step > 0 && nowMs - this.#rejectedAtMs > RECENT_MS) {
       this.growth = Math.min(extra + step, MAX_GROWTH)
       this.#round = { count: 0, totalMs: 0, size: running + step, grownAtMs: nowMs }
     }

@@ -178,6 +178,33 @@ describe('a healthy service takes the first burst of a process', () => {
     expectLive(pages, 6)
   })
 
+  test('while the lookups of a tenant throw', async () => {
+    const site = new BusySite()
+    site.lookup = ({ step, org }) =>
+      step === 'subscribe' && (org === 'well' ? sleep(200) : Promise.reject(new Error('down')))
+    const pages = numbers(200).map((at) => {
+      site.open(`ill${at}`, NAMES['many names']('ill', at), 'ill')
+      return site.open(`u${at}`, NAMES['many names']('well', at), 'well')
+    })
+    await pass(6)
+    expectLive(pages, 6)
+  })
+
+  test('but backs off when it rejects the calls beyond its quota', async () => {
+    const site = new BusySite()
+    let [calls, rejected] = [0, 0]
+    serve(site, async () => {
+      if (calls < 40) return (calls++, sleep(200).then(() => calls--))
+      rejected++
+      await sleep(3)
+      throw new Error('status 429')
+    })
+    const pages = numbers(350).map((at) => site.open(`u${at}`, [`doc:${at}`]))
+    await pass(6)
+    expectLive(pages, 6)
+    expect(rejected, 'about one step of growth').toBeLessThanOrEqual(32)
+  })
+
   test('but never beyond a concurrency that the route sets', async () => {
     const site = new BusySite({ concurrency: 32 })
     serve(site, () => sleep(200))
