@@ -22,15 +22,18 @@ const LONGEST_LOGGED = 512
  * unfinished input, transaction and subscriptions. Takes constant time: names of channels are not measured.
  */
 export function clientMemory(client: Client): number {
-  const { subscriptions, transaction, watched } = client
+  return CONNECTION_BYTES + client.subscriptions.total * SUBSCRIPTION_BYTES + clientBacklog(client)
+}
+
+/** The part of {@link clientMemory} that an idle client does not have. */
+export function clientBacklog(client: Client): number {
+  const { transaction, watched } = client
   return (
-    CONNECTION_BYTES +
     client.output.heldBytes +
     client.queryBytes +
     (client.inFlight?.bytes ?? 0) +
     (transaction?.bytes ?? 0) +
-    (watched ? watched.bytes + watched.keys.size * SUBSCRIPTION_BYTES : 0) +
-    subscriptions.total * SUBSCRIPTION_BYTES
+    (watched ? watched.bytes + watched.keys.size * SUBSCRIPTION_BYTES : 0)
   )
 }
 

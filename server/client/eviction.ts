@@ -5,7 +5,7 @@ import type { Client } from './client.ts'
 import type { Progress, Scheduler } from '../base/scheduler.ts'
 import type { ClientTable } from './clients.ts'
 import { CLOSES } from './close.ts'
-import { clientForLog, clientMemory } from './describe.ts'
+import { clientBacklog, clientForLog, clientMemory } from './describe.ts'
 
 /** Clients below this size are one class; above it each class is twice the one before. */
 const SMALLEST_CLASS_BYTES = 32_768
@@ -15,6 +15,7 @@ const CLASSES = 19
 
 interface Account {
   bytes: number
+  backlog: number
   /** Index into the classes; undefined for a client that may not be evicted. */
   size: number | undefined
 }
@@ -29,6 +30,8 @@ export class MemoryLedger {
   readonly #accounts = new Map<Client, Account>()
   readonly #classes: Set<Client>[] = Array.from({ length: CLASSES }, () => new Set())
   #total = 0
+  /** The part of {@link total} that idle clients do not have. */
+  backlog = 0
 
   /** Bytes of all clients as last measured. */
   get total(): number {
@@ -40,15 +43,18 @@ export class MemoryLedger {
     if (client.closed) return
     const bytes = clientMemory(client)
     const size = client.noEvict ? undefined : classOf(bytes)
+    const backlog = clientBacklog(client)
     const account = this.#accounts.get(client)
+    this.backlog += backlog - (account?.backlog ?? 0)
     if (!account) {
-      this.#accounts.set(client, { bytes, size })
+      this.#accounts.set(client, { bytes, backlog, size })
       this.#total += bytes
       if (size !== undefined) this.#classes[size]?.add(client)
       return
     }
     this.#total += bytes - account.bytes
     account.bytes = bytes
+    account.backlog = backlog
     if (account.size === size) return
     if (account.size !== undefined) this.#classes[account.size]?.delete(client)
     if (size !== undefined) this.#classes[size]?.add(client)
@@ -60,6 +66,7 @@ export class MemoryLedger {
     const account = this.#accounts.get(client)
     if (!account) return
     this.#total -= account.bytes
+    this.backlog -= account.backlog
     if (account.size !== undefined) this.#classes[account.size]?.delete(client)
     this.#accounts.delete(client)
   }
@@ -68,7 +75,7 @@ export class MemoryLedger {
   clear(): void {
     this.#accounts.clear()
     for (const clients of this.#classes) clients.clear()
-    this.#total = 0
+    this.#total = this.backlog = 0
   }
 
   /** A client of the largest size class; undefined where none may be evicted. */
@@ -99,7 +106,7 @@ interface EvictingServer {
 
 /**
  * Closes the biggest clients while all of them together hold at least `maxmemory-clients`. Clients with NO-EVICT count,
- * but are not closed. All guests count as one client, since anyone can split a backlog among many.
+ * but are not closed. Guests go first, unless another client has a larger backlog than all of them together.
  *
  * Each client is measured after a write to it, and all of them once a second: no message costs a visit of each client.
  */
@@ -162,7 +169,8 @@ export class ClientEviction {
     // The limit may have been lifted during a sweep.
     while (this.#limitBytes > 0 && this.#guests.total + this.#others.total >= this.#limitBytes) {
       const other = this.#others.biggest()
-      const isGuestDue = !other || this.#guests.total > clientMemory(other)
+      const isGuestDue =
+        !other || clientBacklog(other) <= Math.max(SMALLEST_CLASS_BYTES, this.#guests.backlog)
       const victim = (isGuestDue && this.#guests.biggest()) || other
       if (!victim) return
       counters.evictedClients++

@@ -136,17 +136,19 @@ test("guests' patterns count against ws-max-distinct-patterns only for guests", 
   expect([accepted(guest, 'a'), accepted(user, 'b')]).toEqual([3, 3])
 })
 
-test('at maxmemory-clients, guests count as one client', () => {
+test.each([
+  ['guests with a backlog', 200_000, 20_000, 100, false, 35],
+  ['idle guests', 20_000, 0, 300, false, 250],
+  ['a stalled subscriber', 400_000, 0, 200, true, 200],
+])('maxmemory-clients closes %s', (_who, otherBytes, guestBytes, count, isClosed, left) => {
   const core = new TestCore({ 'maxmemory-clients': '1mb' })
   core.eviction.start()
-  const backend = core.connect().client
-  backend.queryBytes = 200_000
-  core.eviction.note(backend)
-  for (let count = 0; count < 100; count++) {
-    const { client } = arrive(core, '192.0.2.1', guestToken())
-    client.queryBytes = 20_000
-    core.eviction.note(client)
+  const measure = (page, queryBytes) => {
+    page.read()
+    core.eviction.note(Object.assign(page.client, { queryBytes }))
   }
-  expect(backend.closed).toBe(false)
-  expect(core.clients.guests.size, 'as many as fit').toBe(34)
+  const other = core.connect()
+  measure(other, otherBytes)
+  for (let at = 0; at < count; at++) measure(arrive(core, '192.0.2.1', guestToken()), guestBytes)
+  expect([other.client.closed, core.clients.guests.size]).toEqual([isClosed, left])
 })
