@@ -10,17 +10,19 @@ export interface NodeMemory {
   readonly used: number
   /** It can evict keys, and so is meant to stay at its limit. */
   readonly isCache: boolean
+  readonly hasEvicted: boolean
 }
 
 /** Reads the fields of INFO. */
 export function memoryOf(info: ReadonlyMap<string, string>): NodeMemory {
-  const bytes = (field: string): number => Number(info.get(field)) || 0
+  const numberOf = (field: string): number => Number(info.get(field)) || 0
   const isCache = info.get('maxmemory_policy')?.startsWith('volatile-')
     ? [...info].some(([name, value]) => /^db\d+$/.test(name) && /\bexpires=[1-9]/.test(value))
     : evictingPolicyOf(info) !== undefined
   return {
-    limit: bytes('maxmemory'),
-    used: bytes('used_memory') - bytes('mem_not_counted_for_evict'),
+    limit: numberOf('maxmemory'),
+    used: numberOf('used_memory') - numberOf('mem_not_counted_for_evict'),
     isCache,
+    hasEvicted: numberOf('evicted_keys') > 0,
   }
 }

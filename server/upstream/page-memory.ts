@@ -46,7 +46,7 @@ export interface PageMemoryParts {
 export class PageMemory {
   readonly #parts: PageMemoryParts
   readonly #marks: Marks
-  #memory: NodeMemory = { limit: 0, used: 0, isCache: false }
+  #memory: NodeMemory = { limit: 0, used: 0, isCache: false, hasEvicted: false }
   #gateways = 1
   /** The memory that is not this gateway's pages, and the monotonic time from which a lower reading has to wait. */
   #others = { bytes: 0, atMs: -Infinity }
@@ -64,7 +64,7 @@ export class PageMemory {
 
   /** Reports whether a token session may add to the upstream's memory. */
   hasRoom(isGuest: boolean, growth: Growth): boolean {
-    const { limit, isCache } = this.#memory
+    const { limit, isCache, hasEvicted } = this.#memory
     if (limit === 0) return true
     const heldBytes = this.#heldBytes
     // Each gateway has an equal part of the guarantee, so none needs to know what the others hold.
@@ -74,8 +74,9 @@ export class PageMemory {
     const grownBytes = heldBytes - this.#asked.heldBytes + this.#passingBytes
     if ((isOver && isOld) || grownBytes >= limit * REREAD_GROWTH) void this.#read()
     const used = this.#others.bytes + heldBytes + this.#passingBytes
-    // A cache is always full. There, pages may take up to half.
-    const counted = isCache ? Math.min(used, 2 * fleetBytes) : used
+    // A cache is always full, so there pages may take up to half. But one key with a TTL does not make a shared upstream a cache.
+    const hasSlack = isCache && (this.#marks === DEDICATED || (hasEvicted && !isGuest))
+    const counted = hasSlack ? Math.min(used, 2 * fleetBytes) : used
     return !isOver || counted < limit * this.#marks[isGuest ? 'guest' : 'user'][growth]
   }
 

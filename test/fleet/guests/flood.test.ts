@@ -23,8 +23,9 @@ const open = opener()
 const yes = () => true
 const range = (length) => Array.from({ length }, (_, at) => at)
 
-async function start(directives = {}) {
-  const upstream = await Node.start({ directives: ['--maxmemory', `${MAXMEMORY}`] })
+async function start(directives = {}, policy = 'noeviction') {
+  const settings = argvOf({ maxmemory: `${MAXMEMORY}`, 'maxmemory-policy': policy })
+  const upstream = await Node.start({ directives: settings })
   onTestFinished(() => upstream.stop())
   const cwd = folderWith()
   await respcast(open, ['init', '--history', 'room:*', '--presence', 'room:*'], { cwd }).ended
@@ -73,7 +74,7 @@ async function start(directives = {}) {
     }
     return { names, send, socket }
   }
-  return { application, backend, connect, route, server, url, write }
+  return { application, backend, connect, redis, route, server, url, write }
 }
 
 const subscribe = (names) => names.map((name) => ['SUBSCRIBE', name])
@@ -154,6 +155,24 @@ test.each([
   expect((await flood(site, userOf, [ownRooms, ...rounds])).isRejected).toBe(true)
   await site.write()
   expect(site.application.failures).toBe(0)
+})
+
+test('guests cannot fill an upstream of which the application has most, with one key that expires', async () => {
+  const site = await start({}, 'volatile-lru')
+  for (const at of range(150)) await site.redis.set(`data:${at}`, 'a'.repeat(100_000))
+  await site.redis.set('lock', 'a', 'EX', 3600)
+  const { isRejected } = await flood(
+    site,
+    () => '',
+    FLOODS['joins 100 rooms with 500 bytes of state'],
+  )
+  await site.write()
+  expect([isRejected, site.application.failures, await site.redis.get('lock')]).toEqual([
+    true,
+    0,
+    'a',
+  ])
+  await openPage(site.url, site.route, 'ann').client.subscribe('room:ann', () => {}).ready
 })
 
 test('200 guests of one address join, set states and publish', async () => {

@@ -46,8 +46,10 @@ test.each([
   [{ shares: 'no' }, 80, 94, 'guest,user', 'guest,user'],
   [{ shares: 'no' }, 10, 95, 'user', 'guest,user'],
   [{ shares: 'no' }, 10, 100, '', 'guest,user'],
-  [{ fields: CACHE }, 30, 100, 'guest,user', 'guest,user'],
-  [{ fields: CACHE }, 40, 100, 'user', 'user'],
+  [{ fields: CACHE }, 10, 92, '', 'user'],
+  [{ fields: { ...CACHE, evicted_keys: '1' } }, 40, 100, 'user', 'user'],
+  [{ fields: { ...CACHE, evicted_keys: '1' } }, 50, 100, '', ''],
+  [{ shares: 'no', fields: CACHE }, 40, 100, 'guest,user', 'guest,user'],
   [{ fields: { maxmemory: '0' } }, 500, 600, 'guest,user', 'guest,user'],
 ])('with %o, pages have %i of %i percent in use', async (options, members, used, ...expected) => {
   const { state, answer, admitted } = start(options)
