@@ -12,7 +12,7 @@ const SHARES = {
 const LEAST_BYTES = 2_097_152
 
 /** From this part of `maxmemory`, a store that exceeds its lowered limit is evicted down to it. */
-const NEARLY_FULL = 0.9
+const NEARLY_FULL = { shared: 0.75, dedicated: 0.9 }
 
 type Limit = keyof typeof SHARES
 
@@ -54,10 +54,11 @@ export class MemoryBudget {
   /** Takes the fields of INFO from the node that has the data, and logs the limits if `maxmemory` has changed. */
   note(info: ReadonlyMap<string, string>): void {
     const memory = memoryOf(info)
-    const { limit, used, isCache } = memory
+    const { limit, used } = memory
     if (limit > 0 && limit < LEAST_BYTES) return
     if (limit !== this.#maxmemory) this.#changed(limit)
-    this.isNearlyFull = limit > 0 && used >= limit * NEARLY_FULL && !isCache
+    const use = this.#settings.boolean('upstream-share-memory') ? 'shared' : 'dedicated'
+    this.isNearlyFull = limit > 0 && used >= limit * NEARLY_FULL[use]
     this.onMemory?.(memory)
   }
 

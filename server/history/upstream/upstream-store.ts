@@ -135,7 +135,7 @@ export class UpstreamHistoryStore implements HistoryStore {
         unsubscribe: (name) => this.#link?.unsubscribe(name),
       },
     })
-    this.#limit = new MemoryLimit(line.budget, () => this.#policy)
+    this.#limit = new MemoryLimit(line, () => this.#policy)
     this.#lag = new LinkLag({ ...parts, cache: this.#cache })
     const link: Pick<DataLink, 'run' | 'publish'> = {
       run: (script, args, done) =>

@@ -31,3 +31,16 @@ test.each([
   const msg = expect.stringContaining(`history-max-memory ${bytes} and publish-max-ids ${ids}`)
   expect(lines).toMatchObject([{ level, msg }])
 })
+
+test.each([
+  ['no', 89, 200_000],
+  ['no', 90, 10_486],
+  ['yes', 74, 200_000],
+  ['yes', 75, 10_486],
+])('with upstream-share-memory %s and %i percent in use, %i ids stay', (shares, percent, ids) => {
+  const { config, log } = new TestCore({ 'upstream-share-memory': shares })
+  const budget = new MemoryBudget(config, log)
+  const info = { maxmemory: `${25 * MB}`, used_memory: `${(25 * MB * percent) / 100}` }
+  budget.note(new Map(Object.entries(info)))
+  expect([budget.maxIds, budget.keptIds]).toEqual([10_486, ids])
+})
