@@ -69,6 +69,7 @@ export class CallbackBudget {
     const census: Census = {
       regular: 0,
       unproven: 0,
+      timely: 0,
       extra: 0,
       owners: new Set(),
       overdueOwners: new Set(),

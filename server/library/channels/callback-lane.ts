@@ -64,6 +64,8 @@ export interface Slot {
   /** An extra slot takes no regular one from other families. A probe counts as a regular one. */
   readonly kind: 'regular' | 'probe' | 'extra'
   readonly isUnloaded: boolean
+  /** Until then, it may have been in a queue: all callbacks of its family that started later were still running. */
+  queuedUntilMs: number
   isOverdue: boolean
 }
 
@@ -79,6 +81,8 @@ export interface Census {
   regular: number
   /** Those that count against the ceilings: all but probes and those in gained slots. */
   unproven: number
+  /** Those that are not overdue. */
+  timely: number
   /** Those in extra slots that are not overdue. */
   extra: number
   readonly owners: Set<string | undefined>
@@ -133,6 +137,7 @@ export class Lane {
       if (slot.owner !== undefined) census.overdueOwners.add(slot.owner)
     }
     const extra = this.#timelyExtra
+    census.timely += this.timely
     census.extra += extra
     census.unproven -= Math.min(extra, this.pace.growth)
   }
@@ -154,6 +159,7 @@ export class Lane {
       kind: isProbe ? 'probe' : regular ? 'regular' : 'extra',
       // Families may share a database, so another's growth is load too. The first samples are needed in any case.
       isUnloaded: this.timely < LIGHT_LOAD && (this.#started++ < LIGHT_LOAD || census.extra === 0),
+      queuedUntilMs: census.timely < LIGHT_LOAD ? -Infinity : Infinity,
       isOverdue: false,
     }
     this.waiting.splice(this.waiting.indexOf(waiter), 1)
@@ -171,8 +177,12 @@ export class Lane {
     // A burst's slots must not outlast it, because the service may slow down later.
     if (extra < pace.growth) pace.shrink()
     const isPressing = nowMs - (waiting[0]?.claimant.sinceMs ?? nowMs) >= PRESSING_MS
+    // Families may share a pool. One that was overtaken well before its end has not waited in its queue.
+    const mayHaveQueued = slot.queuedUntilMs > nowMs - ms / 4
+    for (const older of this.running.slice(0, Math.max(0, this.running.indexOf(slot))))
+      older.queuedUntilMs = Math.min(older.queuedUntilMs, nowMs)
     if (hasAnswered)
-      pace.answered(ms, slot.isUnloaded, {
+      pace.answered(ms, slot.isUnloaded && !(mayHaveQueued && pace.isSlower(ms)), {
         running: this.timely,
         extra,
         waiting: waiting.length,

@@ -71,6 +71,11 @@ export class Pace {
     return Math.max(OVERDUE_MS, 2 * (this.#recent.find(({ atMs }) => atMs > sinceMs)?.ms ?? 0))
   }
 
+  /** Reports whether a sample would raise the latency without load. */
+  isSlower(ms: number): boolean {
+    return this.#unloadedMs.length > 0 && ms > Math.max(...this.#unloadedMs)
+  }
+
   /** Records an answer, also a late one. @param isUnloaded The callback started under light load. */
   answered(ms: number, isUnloaded: boolean, load: Load): void {
     if (Math.abs(ms - CALLBACK_MS) < ABORT_MS) return

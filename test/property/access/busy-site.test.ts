@@ -214,6 +214,26 @@ describe('a healthy service takes the first burst of a process', () => {
   })
 })
 
+test.each([200, 500])(
+  'three families that share a pool of ten gain no slots, at %i ms',
+  async (ms) => {
+    const site = new BusySite()
+    serve(
+      site,
+      site.pool(() => ms),
+    )
+    for (const at of numbers(40)) {
+      site.open(
+        `u${at}`,
+        numbers(9).map((id) => `${FAMILIES[id % 3]}:${at}-${id}`),
+      )
+      await pass(0.01)
+    }
+    await pass(20)
+    expect(site.mostRunning).toBeLessThanOrEqual(32)
+  },
+)
+
 describe('a pool of ten gets at most 100 queued queries, and recovers', () => {
   test.each([
     { queryMs: 2000, healthySeconds: 0, hasCache: false },
