@@ -520,6 +520,17 @@ const CAUSES: Record<string, ((project: Project) => void | Promise<void>)[]> = {
     },
   ],
   'A callback throws or hangs': [visiting('throws'), visiting('hangs')],
+  'The upstream has no room for pages': [
+    async (project) => {
+      const port = await startUpstream()
+      await redisCli(port, 'SETRANGE', 'data', '2000000', 'a')
+      await redisCli(port, 'CONFIG', 'SET', 'maxmemory', '2mb')
+      await project.start(`upstream redis://127.0.0.1:${port}\npresence room:*`)
+      project.mint({ respcast: { channels: ['room:*'] } })
+      const page = await project.page()
+      for (let at = 0; at < 500; at++) page.subscribe(`room:${at}`, ignore)
+    },
+  ],
   'The channel names differ': [
     async (project) => {
       await project.start()
