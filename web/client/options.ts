@@ -1,7 +1,7 @@
 import { boundTo, checkNumbers } from '../../shared/base/options.ts'
 import type { AnyCodec, CodecName } from './codec.ts'
 import { isJwt, routeProvider } from './connection/token-route.ts'
-import type { TokenHeaders, TokenProvider } from './connection/token-provider.ts'
+import type { TokenCredentials, TokenHeaders, TokenProvider } from './connection/token-provider.ts'
 import type { Mode } from './mode.ts'
 import { OWNER } from './owner.ts'
 import type { Owner, OwnerOptions } from './owner.ts'
@@ -143,6 +143,8 @@ export interface ConnectOptions extends CommonOptions {
   readonly authorize?: string | TokenProvider | undefined
   /** Headers for the token route, such as a CSRF token. */
   readonly tokenHeaders?: TokenHeaders | undefined
+  /** The `credentials` of `fetch` for the token route. Use `omit` if its CORS policy allows none. Default `include`. */
+  readonly tokenCredentials?: TokenCredentials | undefined
   /** See {@link TokenOptions.tokenInBand}. */
   readonly tokenInBand?: boolean | undefined
   /** See {@link TokenOptions.share}. */
@@ -162,7 +164,10 @@ export const DEFAULT_TIMES = {
 }
 
 /** {@link ConnectOptions} with the mode resolved, and every time limit filled in. */
-export type Settings = Omit<ConnectOptions, 'appDefaults' | 'authorize' | 'tokenHeaders'> &
+export type Settings = Omit<
+  ConnectOptions,
+  'appDefaults' | 'authorize' | 'tokenHeaders' | 'tokenCredentials'
+> &
   Mode & {
     readonly owner?: Owner | undefined
     /** @internal Set if a denial may cause a token request. The client does not import it, which keeps it out of the console's bundle. */
@@ -249,7 +254,7 @@ export function checkAuthorize({
 function authorizerOf(options: ConnectOptions): TokenProvider | undefined {
   checkAuthorize(options)
   const authorize = boundTo(options, options.authorize)
-  return typeof authorize === 'string' ? routeProvider(authorize, options.tokenHeaders) : authorize
+  return typeof authorize === 'string' ? routeProvider(authorize, options) : authorize
 }
 
 /** Reads a time. JavaScript callers may pass a numeric string, or the NaN of an unset variable, which turns the heartbeat off. */

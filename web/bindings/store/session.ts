@@ -206,11 +206,11 @@ export class Session {
   }
 
   async #fetch(request: Parameters<TokenProvider>[0]): Promise<string> {
-    const { authorize, token = authorize ?? '', askWhenDenied, tokenHeaders } = this.#options
+    const { authorize, token = authorize ?? '', askWhenDenied } = this.#options
     if (typeof token === 'function') return token(request)
     const { signal, channels } = request
-    if (hasAppDefaults(this.#options)) return authorizeAt(token, request, tokenHeaders)
-    return fetchToken(token, signal, askWhenDenied ? { channels } : undefined, tokenHeaders)
+    if (hasAppDefaults(this.#options)) return authorizeAt(token, request, this.#options)
+    return fetchToken(token, signal, askWhenDenied ? { channels } : undefined, this.#options)
   }
 
   #admits(accepted: string): boolean {

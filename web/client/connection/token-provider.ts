@@ -37,3 +37,12 @@ type HeaderValues = Readonly<Record<string, string | null | undefined>>
 
 /** Headers for the token route. A function is called for each request. */
 export type TokenHeaders = HeaderValues | (() => HeaderValues | PromiseLike<HeaderValues>)
+
+/** The `credentials` of `fetch`. The DOM's own type is missing in a project for Node.js. */
+export type TokenCredentials = 'include' | 'same-origin' | 'omit'
+
+/** The options that shape a request to the token route. */
+export interface RouteOptions {
+  readonly tokenHeaders?: TokenHeaders | undefined
+  readonly tokenCredentials?: TokenCredentials | undefined
+}

@@ -1,10 +1,13 @@
 import type { ErrorCause } from '../../../shared/protocol/error-cause.ts'
 import { MAX_REQUESTED_NAMES } from '../../../shared/token/status.ts'
 import { SignedOutError } from '../errors.ts'
-import type { TokenHeaders, TokenProvider } from './token-provider.ts'
+import type { RouteOptions, TokenProvider } from './token-provider.ts'
 
 /** Django answers a missing one with 403, Laravel with 419, and Rails with 422. */
 const CSRF_HINT = 'If it needs a CSRF header, set tokenHeaders'
+
+/** A browser blocks a request with credentials if the route allows the origin `*`, and reports only a network error. */
+const CORS_HINT = "If its CORS policy allows no credentials, set tokenCredentials: 'omit'"
 
 /** Bounds `Retry-After`. */
 const MAX_WAIT_MS = 300_000
@@ -53,9 +56,12 @@ export function isJwt(text: string): boolean {
 }
 
 /** The token function for the option `authorize`. */
-export function routeProvider(route: string, headers: TokenHeaders | undefined): TokenProvider {
+export function routeProvider(
+  route: string,
+  { tokenHeaders, tokenCredentials }: RouteOptions,
+): TokenProvider {
   return (request) =>
-    authorizeAt(route, request, headers).catch((error: unknown) => {
+    authorizeAt(route, request, { tokenHeaders, tokenCredentials }).catch((error: unknown) => {
       const isFinal = error instanceof TokenRouteError && error.isFinal
       throw isFinal ? new SignedOutError(error.message) : error
     })
@@ -65,17 +71,17 @@ export function routeProvider(route: string, headers: TokenHeaders | undefined):
 export async function authorizeAt(
   route: string,
   { signal, channels: all, token, check, guest }: Parameters<TokenProvider>[0],
-  headers: TokenHeaders | undefined,
+  options: RouteOptions,
 ): Promise<string> {
   const channels = all.slice(0, MAX_REQUESTED_NAMES)
   try {
     const checked = check === true || check?.slice(0, MAX_REQUESTED_NAMES)
-    return await fetchToken(route, signal, { channels, token, check: checked, guest }, headers)
+    return await fetchToken(route, signal, { channels, token, check: checked, guest }, options)
   } catch (error) {
     // The application's schema or size limit may allow no more than the names.
     if (!(token && error instanceof TokenRouteError && [400, 413, 422].includes(error.status)))
       throw error
-    return fetchToken(route, signal, { channels, guest }, headers)
+    return fetchToken(route, signal, { channels, guest }, options)
   }
 }
 
@@ -92,7 +98,7 @@ export function routeErrorPrinter(): (error: unknown) => boolean {
 }
 
 /**
- * Fetches a token from a route of the application, with the user's cookies.
+ * Fetches a token from a route of the application, by default with the user's cookies.
  *
  * @param body Sent as JSON.
  * @throws {TokenRouteError}
@@ -101,7 +107,7 @@ export async function fetchToken(
   route: string,
   signal: AbortSignal,
   body?: object,
-  headers?: TokenHeaders,
+  { tokenHeaders: headers, tokenCredentials }: RouteOptions = {},
 ): Promise<string> {
   const own = typeof headers === 'function' ? await headers() : headers
   // A spread would lose the entries of a `Headers` object.
@@ -112,13 +118,13 @@ export async function fetchToken(
   if (body) entries.push(['content-type', 'application/json'])
   const init: RequestInit = {
     method: 'POST',
-    credentials: 'include',
+    credentials: tokenCredentials ?? 'include',
     cache: 'no-store',
     signal,
     ...(entries.length > 0 && { headers: Object.fromEntries(entries) }),
     ...(body && { body: JSON.stringify(body) }),
   }
-  let response: Response
+  let response: Response | undefined
   let text: string
   try {
     response = await fetch(route, init)
@@ -130,11 +136,22 @@ export async function fetchToken(
         'setup',
         'redirected to a page that cannot be read, such as a login on another site',
       )
-    throw new TokenRouteError(route, 'temporary', `is unreachable: ${String(error)}`)
+    const mayBeBlocked = !response && init.credentials === 'include' && isCrossOrigin(route)
+    const hint = mayBeBlocked ? `. ${CORS_HINT}` : ''
+    throw new TokenRouteError(route, 'temporary', `is unreachable: ${String(error)}${hint}`)
   }
   const token = response.ok ? tokenIn(text) : undefined
   if (typeof token === 'string' && isJwt(token)) return token
   throw new TokenRouteError(route, ...failureOf(response, text), response)
+}
+
+/** False outside a browser, and for an invalid URL. */
+function isCrossOrigin(route: string): boolean {
+  try {
+    return new URL(route, location.href).origin !== location.origin
+  } catch {
+    return false
+  }
 }
 
 /** To a page, a redirect to another origin looks like a network error. */

@@ -51,6 +51,26 @@ test.each([
   })
 })
 
+test.each([
+  ['https://api.test/token', undefined, true],
+  ['//app.test:8443/token', 'include', true],
+  ['https://api.test/token', 'omit', false],
+  ['https://api.test/token', 'same-origin', false],
+  ['https://app.test/token', undefined, false],
+  ['/token', undefined, false],
+  ['https://', undefined, false],
+] as const)(
+  'a network error at %s with the credentials %s suggests tokenCredentials: %s',
+  async (route, tokenCredentials, isSuggested) => {
+    vi.stubGlobal('location', new URL('https://app.test/page'))
+    vi.stubGlobal('fetch', vi.fn<typeof fetch>().mockRejectedValue(new TypeError('Failed')))
+    const error = await fetchToken(route, signal, undefined, { tokenCredentials }).catch((e) => e)
+    expect(vi.mocked(fetch).mock.calls[0]?.[1]?.credentials).toBe(tokenCredentials ?? 'include')
+    expect(error.outcome).toBe('temporary')
+    expect(error.message.includes('tokenCredentials')).toBe(isSuggested)
+  },
+)
+
 test('a network error is temporary', async () => {
   vi.stubGlobal('fetch', () => Promise.reject(new TypeError('Failed to fetch')))
   await expect(fetchToken('/token', signal)).rejects.toMatchObject({ outcome: 'temporary' })
