@@ -1,18 +1,14 @@
 import type { RespcastClient } from '../../client/client.ts'
+import { deniedLine, NO_GRANT, NO_PRESENCE_GRANT } from '../../client/denial-text.ts'
+import type { Denied } from '../../client/denial-text.ts'
 import { COMMANDS } from '../../client/subscription/pushes.ts'
-import type { Denial } from '../../client/types.ts'
 
 /** The causes that were printed for each client. */
 const PRINTED = new WeakMap<object, Set<string>>()
 
-const NO_GRANT = 'the token does not grant it'
-
 const REMEDIES: Readonly<Record<string, string>> = {
   NOPRESENCE: 'declare it with presence: true, or add a presence directive on the server',
 }
-
-/** A denied subscription, watch or publish. */
-type Denied = Denial & { readonly publish?: true }
 
 /** Tells the developer the cause of a denial of which the page shows only a text for people. Revocations are not mistakes. */
 export async function warnOfSetup(client: RespcastClient, denial: Denied): Promise<void> {
@@ -24,8 +20,8 @@ export async function warnOfSetup(client: RespcastClient, denial: Denied): Promi
   PRINTED.set(client, printed.add(key))
   const remedy = code === 'NOPERM' ? await permissionCause(client, denial) : (REMEDIES[code] ?? '')
   if (remedy === undefined) return void printed.delete(key)
-  const subject = `${presence ? 'presence of ' : publish ? 'publishing to ' : ''}${JSON.stringify(name)}`
-  console.warn(`Respcast: ${subject} is denied: ${message}${remedy && `: ${remedy}`}`)
+  const cause = remedy === NO_PRESENCE_GRANT ? remedy : `${message}${remedy && `: ${remedy}`}`
+  console.warn(deniedLine(denial, cause))
 }
 
 /** Undefined for a revocation. */
@@ -40,6 +36,6 @@ async function permissionCause(
     return "the server's jwt-ceiling lacks it. The server's log has the rule to add"
   if (publish) return `${NO_GRANT}. Check the channel's publish callback, or the token's grants`
   return presence
-    ? `${NO_GRANT}. Check the channel's subscribe callback and presence: true, or the token's presence claim`
+    ? NO_PRESENCE_GRANT
     : `${NO_GRANT}. Check the channel's name and subscribe callback, and that the page has authorize; or the token's grants`
 }

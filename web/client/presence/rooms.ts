@@ -2,8 +2,9 @@ import { byteString, utf8Text } from '../../../shared/base/bytes.ts'
 import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { bytesOf, warnIfPattern } from '../arguments.ts'
 import type { Link } from '../connection/link.ts'
+import { deniedLine, NO_PRESENCE_GRANT } from '../denial-text.ts'
 import { ClosedError, ConnectionError, mayBeUnsupported, ReplyError } from '../errors.ts'
-import type { RespcastError } from '../errors.ts'
+import type { DeniedError, RespcastError } from '../errors.ts'
 import { isHeld, Registry } from '../registry/registry.ts'
 import type { Entry, RegistryParts } from '../registry/registry.ts'
 import type { Bytes, Denial } from '../types.ts'
@@ -106,6 +107,11 @@ export class Rooms extends Registry<Room, Watched> {
 
   protected override denialOf(entry: Watched, code: string, message: string): Denial {
     return { ...super.denialOf(entry, code, message), presence: true }
+  }
+
+  protected override printable(denial: Denial, error: DeniedError): DeniedError | string {
+    if (denial.code !== 'NOPERM') return error
+    return deniedLine(denial, denial.reason ?? NO_PRESENCE_GRANT)
   }
 
   protected override async remove(key: string, room: Room, error: RespcastError): Promise<void> {

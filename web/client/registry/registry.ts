@@ -424,8 +424,13 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
       const id = prefix === TOO_MANY ? prefix : entry.id
       if (isHandled || this.#printed.has(id)) return
       this.#printed.add(id)
-      console.error(error)
+      console.error(this.printable(denial, error))
     })
+  }
+
+  /** Returns what the console shows for a denial that the application does not handle. */
+  protected printable(_denial: Denial, error: DeniedError): DeniedError | string {
+    return error
   }
 
   protected denialOf({ kind, bytes }: Name, code: string, message: string): Denial {

@@ -12,7 +12,8 @@ export function Room({ name, snapshot, user, users, removed, moderator }) {
     itemKey: (message) => message.id,
     onGap: () => router.refresh(),
   })
-  const { subjects: online } = usePresence(name)
+  const presence = usePresence(name)
+  const online = presence.denial ? [] : presence.subjects
 
   if (error) return <p role="alert">{error}</p>
 

@@ -88,7 +88,9 @@ export function Orders({ org, user }: { org: string; user: string }) {
 }
 
 function Viewers({ id }: { id: number }) {
-  const { subjects } = usePresence(`order:${id}`, { join: true })
+  const { subjects, denial } = usePresence(`order:${id}`, { join: true })
+  // A denied room keeps its last list.
+  if (denial) return null
   return (
     <p>
       Viewing order {id}: {subjects.toSorted().join(', ')}
