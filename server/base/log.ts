@@ -164,6 +164,10 @@ export const PEER_LINES = {
     directives: ['maxclients'],
   },
   notReady: { level: 'warn', text: 'a health check failed: the server is not ready' },
+  grantOmitted: {
+    level: 'warn',
+    text: 'a literal grant is omitted: a channel name must have 1 to 256 bytes, without whitespace or control characters',
+  },
   loginsPaused: {
     level: 'warn',
     text: 'token logins are paused: to resume them, turn the ceiling on or create it again with ACL SETUSER',

@@ -13,7 +13,7 @@ import type { WorkerLink } from '../base/worker-link.ts'
 import type { StateFiles } from '../storage/directory-locks.ts'
 import { RespcastError } from '../base/errors.ts'
 import { andThen } from '../base/eventually.ts'
-import { shown, type Logger } from '../base/log.ts'
+import { shown, type Logger, type PeerLog } from '../base/log.ts'
 import type { Scheduler } from '../base/scheduler.ts'
 import type { Registry } from '../pubsub/registry.ts'
 import { TokenExplainer } from './explain/explain.ts'
@@ -37,6 +37,7 @@ interface TokenHost extends StateFiles {
   readonly scheduler: Scheduler
   readonly config: Config
   readonly log: Logger
+  readonly peerLog: PeerLog
   readonly registry: Registry
   readonly table: { readonly catalog: CommandCatalog }
   readonly users: UserTable
@@ -154,7 +155,7 @@ export function createTokens(server: TokenHost): Tokens {
     locks,
     filesOpened: () => opening,
   })
-  const logOmissions = omissionLogger(authenticator.grants, log)
+  const logOmissions = omissionLogger(authenticator.grants, log, server.peerLog)
   sessions.onChange(({ before, after }) => {
     if (after !== undefined && after.token !== before?.token) logOmissions(after)
   })

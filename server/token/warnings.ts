@@ -1,12 +1,13 @@
+import { quoteList } from '../../shared/token/fault.ts'
 import { isRoleName, type User } from '../acl/user.ts'
 import type { UserTable } from '../acl/users.ts'
 import { fromByteString } from '../base/byte-string.ts'
-import type { Logger } from '../base/log.ts'
+import type { Logger, PeerLog } from '../base/log.ts'
 import type { LineStart } from '../config/directives.ts'
 import { issuersOf } from '../config/issuers.ts'
 import type { Settings } from '../config/settings.ts'
 import type { CompiledGrant, GrantCompiler } from './grant/grants.ts'
-import { describeOmission } from './grant/omissions.ts'
+import { describeOmission, nameOmissions } from './grant/omissions.ts'
 import { holdsAny, parseRolePattern } from './grant/placeholders.ts'
 import { issuerDirective, issuerName, mayNameRole, pinnedAlgorithms } from './verify/issuer.ts'
 import type { Issuer } from './verify/issuer.ts'
@@ -121,12 +122,26 @@ function oversizedTokens(config: Settings): TokenWarning[] {
   return [{ directive: 'ws-max-payload', text }]
 }
 
-/** Makes a function that logs the rules that a login did not get: once per rule and cause, since each login would repeat it. */
-export function omissionLogger(grants: GrantCompiler, log: Logger): (grant: CompiledGrant) => void {
+/**
+ * Makes a function that logs the rules that a login did not get: once per rule and cause, since each login would repeat it.
+ * Omitted names are sampled instead, because pages can choose any number of them.
+ */
+export function omissionLogger(
+  grants: GrantCompiler,
+  log: Logger,
+  peerLog: PeerLog,
+): (grant: CompiledGrant) => void {
   const logged = new Set<string>()
   return ({ hasOmissions, token, userName }) => {
+    if (token.claimed.omitted) {
+      peerLog.write('grantOmitted', () => {
+        const names = nameOmissions(token.claimed).map(({ name }) => name)
+        return { user: fromByteString(userName), channels: quoteList(names, ', ') }
+      })
+    }
     if (!hasOmissions) return
-    for (const detail of grants.omissionsOf(token).map(describeOmission)) {
+    const rules = grants.omissionsOf(token).filter(({ cause }) => cause !== 'name')
+    for (const detail of rules.map(describeOmission)) {
       if (logged.has(detail) || logged.size >= MAX_LOGGED_OMISSIONS) continue
       logged.add(detail)
       log.warn(

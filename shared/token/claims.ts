@@ -3,7 +3,7 @@ import { escapeGlob } from '../base/glob.ts'
 import { isJsonObject, lookUp, plainName } from './text.ts'
 import type { JsonObject } from './text.ts'
 import type { PayloadRules } from './rules.ts'
-import { TokenFault, TokenLimitFault } from './fault.ts'
+import { quoteList, TokenFault, TokenLimitFault } from './fault.ts'
 
 /** Most channel patterns of one token, expanded placeholders included. */
 export const MAX_PATTERNS = 256
@@ -32,6 +32,15 @@ export interface ClaimedGrant {
   readonly group: string | undefined
   /** JSON text that other members of a room see. */
   readonly info?: string | undefined
+  /** Entries that the lists leave out. Undefined if there are none. */
+  readonly omitted?: readonly OmittedName[] | undefined
+}
+
+/** An entry of a `literal` grant that is not a valid name. */
+export interface OmittedName {
+  readonly list: (typeof GRANT_LISTS)[number]
+  /** Text as in the token, not a byte string. Untrusted. */
+  readonly name: string
 }
 
 /** The grants of a token without a claim for them, or with an empty one. */
@@ -85,6 +94,7 @@ const CLAIM_KEYS: readonly string[] = ['roles', 'group', 'info', 'literal', 'den
 
 /**
  * Reads the claim object of the server's own format, strictly: a grant that is understood only in part is no grant.
+ * The exception is an invalid name in a `literal` list. A page may have chosen it, and leaving it out only grants less.
  *
  * @param path Claim name, or dotted path of own keys.
  */
@@ -101,14 +111,17 @@ function readClaim(payload: JsonObject, path: string): ClaimedGrant {
   const isLiteral = Object.hasOwn(claim, 'literal') && claim['literal']
   if (typeof isLiteral !== 'boolean')
     throw malformed('literal in the grants claim must be true or false')
-  const [channels, subscribe, publish, presence] = GRANT_LISTS.map((key) => {
-    const list = readList(claim, key, MAX_PATTERN_BYTES)
-    return isLiteral ? list?.map(escapeGlob) : list
+  const omitted: OmittedName[] = []
+  const [channels, subscribe, publish, presence] = GRANT_LISTS.map((list) => {
+    if (!isLiteral) return readList(claim, list, MAX_PATTERN_BYTES)
+    const omit = (name: string): void => void omitted.push({ list, name })
+    return readList(claim, list, MAX_PATTERN_BYTES, omit)?.map(escapeGlob)
   })
   const deny = readList(claim, 'deny', MAX_PATTERN_BYTES) ?? NO_CLAIMS.deny
   const roles = readList(claim, 'roles', MAX_NAME_BYTES)
   const [group, info] = [readGroup(claim), readInfo(claim)]
-  return checkCounts({ roles, channels, subscribe, publish, presence, deny, group, info })
+  const grant = { roles, channels, subscribe, publish, presence, deny, group, info }
+  return checkCounts(omitted.length === 0 ? grant : { ...grant, omitted })
 }
 
 function readInfo(claim: JsonObject): string | undefined {
@@ -121,20 +134,45 @@ function readInfo(claim: JsonObject): string | undefined {
   )
 }
 
-function readList(claim: JsonObject, key: string, maxBytes: number): readonly string[] | undefined {
+/** @param omit Takes a string that is not a valid name. Without it, such a string rejects the token. */
+function readList(
+  claim: JsonObject,
+  key: string,
+  maxBytes: number,
+  omit?: (name: string) => void,
+): readonly string[] | undefined {
   if (!Object.hasOwn(claim, key)) return undefined
   const list = claim[key]
   if (!Array.isArray(list)) throw malformed(`${key} in the grants claim must be an array`)
   if (list.length > MAX_PATTERNS) throw tooMany(`entries in ${key}`)
-  return list.map((entry: unknown) => {
+  const names = list.map((entry: unknown, index) => {
+    if (typeof entry !== 'string')
+      throw invalidEntry(key, maxBytes, `the entry at index ${index} is not a string`)
     const name = plainName(entry, maxBytes)
-    if (name === undefined) {
-      throw malformed(
-        `${key} in the grants claim must contain only strings of 1 to ${maxBytes} bytes without whitespace or control characters`,
-      )
-    }
-    return name
+    if (name !== undefined) return name
+    if (!omit) throw invalidName(key, maxBytes, entry)
+    omit(entry)
+    return undefined
   })
+  // Sessions keep the list, and a filtered copy has spare capacity.
+  return names.every((name) => name !== undefined)
+    ? names
+    : names.filter((name) => name !== undefined)
+}
+
+/** Rejects a grant that the server would accept only in part. @throws TokenFault */
+export function checkNothingOmitted({ omitted: [first] = [] }: ClaimedGrant): void {
+  if (first) throw invalidName(first.list, MAX_PATTERN_BYTES, first.name)
+}
+
+function invalidName(key: string, maxBytes: number, name: string): TokenFault {
+  return invalidEntry(key, maxBytes, `got ${quoteList([name], '')}`)
+}
+
+function invalidEntry(key: string, maxBytes: number, detail: string): TokenFault {
+  return malformed(
+    `${key} in the grants claim must contain only strings of 1 to ${maxBytes} bytes without whitespace or control characters: ${detail}`,
+  )
 }
 
 function readGroup(claim: JsonObject): string | undefined {

@@ -1,6 +1,7 @@
 import {
   MAX_NAME_BYTES,
   NAME_RULE,
+  checkNothingOmitted,
   readGrants,
   withDefaultRoles,
   type ClaimedGrant,
@@ -38,7 +39,7 @@ export function readJti(payload: JsonObject): string | undefined {
  * Checks a payload by the rules of its issuer, all but its age, before anybody signs it.
  *
  * @returns The grants that it asks for.
- * @throws TokenFault where its token would be refused.
+ * @throws TokenFault where its token would be refused, or would lose a grant.
  */
 export function checkPayload(
   rules: PayloadRules,
@@ -47,7 +48,9 @@ export function checkPayload(
 ): ClaimedGrant {
   readJti(payload)
   readSettles(payload)
-  return readPayload(rules, payload, clock).claimed
+  const { claimed } = readPayload(rules, payload, clock)
+  checkNothingOmitted(claimed)
+  return claimed
 }
 
 /** Checks the registered claims and reads the grants. The caller checks the age, so that only an otherwise good token is called expired. */

@@ -1,4 +1,6 @@
 import { escapeInvisible } from '../../../shared/base/words.ts'
+import { roleHint } from '../../../shared/protocol/texts.ts'
+import { quoteList } from '../../../shared/token/fault.ts'
 import {
   allowingSelector,
   authorize,
@@ -13,7 +15,7 @@ import { fromByteString, toByteString } from '../../base/byte-string.ts'
 import type { Client } from '../../client/client.ts'
 import { ArgumentList } from '../../resp/request.ts'
 import { isDenied, type CompiledGrant } from '../grant/grants.ts'
-import { describeOmission } from '../grant/omissions.ts'
+import { couldMatch, describeOmission, nameOmissions } from '../grant/omissions.ts'
 import { describeRoleProblem } from '../grant/role-problems.ts'
 import { CHANNEL_COMMANDS } from '../grant/token-commands.ts'
 import { TokenOverlay, type RevokedChannels } from '../revoke/channels.ts'
@@ -299,7 +301,7 @@ export class TokenExplainer {
   }
 
   /**
-   * What a session's error reply adds about a denial, as a byte string: a missing or misspelt role, the MESSAGE of a mute, or for a
+   * What a session's error reply adds about a denial, as a byte string: an omitted name, a missing or misspelt role, the MESSAGE of a mute, or for a
    * page that arrives after a channel was revoked, the text that the open pages got in a push.
    */
   denialCause(
@@ -328,7 +330,10 @@ export class TokenExplainer {
       return isMember ? toByteString(messageOf(record)) : undefined
     }
     if (grant === undefined || by !== 'user' || !CHANNEL_COMMANDS.includes(name)) return undefined
-    const problem = describeRoleProblem(grant, this.#parts.findUser)
+    const omitted = nameOmissions(grant.token.claimed).find((one) => couldMatch(one, object))
+    const problem = omitted
+      ? roleHint(`an invalid channel name, which is omitted: ${quoteList([omitted.name], '')}`)
+      : describeRoleProblem(grant, this.#parts.findUser)
     return problem && toByteString(problem)
   }
 

@@ -11,7 +11,7 @@ import { ContentPool } from './content-pool.ts'
 import { issuerName, mayNameRole, sessionKeyId, tokenUserName } from '../verify/issuer.ts'
 import { expandRolePattern, fixedText, parseRolePattern } from './placeholders.ts'
 import type { OmissionCause, PlaceholderValues, RolePattern } from './placeholders.ts'
-import type { Omission } from './omissions.ts'
+import { nameOmissions, type Omission } from './omissions.ts'
 import { parseObject } from '../verify/compact.ts'
 import { CommandSets, PRESENCE_RULES, PUBLISH_RULES, SUBSCRIBE_RULES } from './token-commands.ts'
 import type { KeyNames } from '../verify/keys.ts'
@@ -197,9 +197,9 @@ export class GrantCompiler {
     )
   }
 
-  /** The rules of a token's roles whose placeholders it cannot fill. */
+  /** The invalid names of a token's `literal` lists, and the rules of its roles whose placeholders it cannot fill. */
   omissionsOf(token: VerifiedToken): readonly Omission[] {
-    const omissions: Omission[] = []
+    const omissions: Omission[] = nameOmissions(token.claimed)
     this.#roleAlternatives(token, new PatternBudget(countPatterns(token.claimed)), omissions)
     return omissions
   }

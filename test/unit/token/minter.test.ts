@@ -174,6 +174,7 @@ describe('a token is not minted, which the server would refuse', () => {
       'subscribe in the grants claim must contain only strings',
       { sub: '42', subscribe: ['\u200broom'] },
     ],
+    ['control characters: got "room 7"', { sub: '42', literal: true, presence: ['room 7'] }],
     ['group in the grants claim must be a string', { sub: '42', group: '' }],
     [
       'too many channel patterns: the maximum is 256',
