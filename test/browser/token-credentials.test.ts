@@ -50,7 +50,7 @@ async function startApi(bed: Bed) {
     else response.writeHead(401).end()
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
-  onTestFinished(() => void server.close().closeAllConnections())
+  onTestFinished(() => server.close().closeAllConnections())
   api.authorize = `http://127.0.0.1:${(server.address() as AddressInfo).port}/token`
   return api
 }
