@@ -1,7 +1,7 @@
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { formatPosition } from '../../shared/protocol/position.ts'
 import { readStream } from '../../web/ai/stream/index.ts'
-import { KEPT, startStage } from '../property/client-model/stage.ts'
+import { KEPT, startStage } from '../support/client/stage.ts'
 import { connectPages, PAGE_TRANSPORTS } from '../support/client/fallback-client.ts'
 import { callerAt } from '../support/upstream/gateway-on.ts'
 import { watch } from '../support/client/streams.ts'

@@ -1,105 +1,154 @@
-import { join } from 'node:path'
-import { pathToFileURL } from 'node:url'
-import type * as Client from '../../../web/client/index.ts'
-import type * as Events from '../../../web/client/fallback/event-socket.ts'
-import { ENVIRONMENT } from '../../support/client/browser-client.ts'
-import type * as Tabs from '../../unit/web/client/support/fake-tabs.ts'
+import { responseOf } from '../../support/client/site-http.ts'
+import { sleep } from '../../support/client/site.ts'
+import { Scope } from './browser.ts'
+import { MODES } from './modes.ts'
 
-/** A `websocket` has its subscriptions in the upgrade. With `sequential`, the server ignores them, as those up to 0.4.0 do. */
-export const TRANSPORTS = ['websocket', 'sequential', 'sse', 'tabs'] as const
-export type Transport = (typeof TRANSPORTS)[number]
+export const MOST_REQUESTS = 150
 
-/** The client under test. */
-export type Library = Pick<typeof Client, 'connect'> &
-  Pick<typeof Events, 'opener'> &
-  Pick<typeof Tabs, 'openerOf'>
-
-/** The files of a {@link Library}, from the root of a source tree. */
-export const LIBRARY_FILES = [
-  'web/client/index.ts',
-  'web/client/fallback/event-socket.ts',
-  'test/unit/web/client/support/fake-tabs.ts',
-]
-
-export async function loadLibrary(root: string): Promise<Library> {
-  const modules = LIBRARY_FILES.map((file) => import(pathToFileURL(join(root, file)).href))
-  return Object.assign({}, ...(await Promise.all(modules)))
-}
-
-export interface PageParts {
-  readonly library: Library
-  readonly url: string
-  readonly transport: Transport
-  readonly resume: boolean
-  readonly mint: (user: string) => Promise<string>
-  /** The worker that the tabs of a user share. */
-  readonly hubOf: (user: string) => Client.OpenSocket
-}
-
-/** One client in an environment that can sleep. */
+/** One tab, and the application in it. */
 export class Page {
-  readonly client: Client.RespcastClient
-  readonly transport: Transport
-  readonly errors: unknown[] = []
-  user: string
-  isAsleep = false
-  #sleptMs = 0
-  #refreshes = 0
-  #suspend = (): void => undefined
-  #wake = (): void => undefined
+  /** Its subscriptions that it has not ended. */
+  readers = []
+  room
+  /** Each has the time, the response's status once there is one, and whether the client was online then. */
+  requests = []
+  /** Errors that no fault explains. */
+  errors = []
+  /** The user that the application has signed in. Undefined after a sign-out, and null for a visitor. */
+  user
+  /** The route has answered 401 since the application last asked to connect. */
+  wasRejected = false
+  #world
+  #session
+  #library
 
-  constructor({ library, url, transport, resume, mint, hubOf }: PageParts, user: string) {
-    this.user = user
-    this.transport = transport
-    const clock = { ...ENVIRONMENT.clock, wallMs: () => Date.now() + this.#sleptMs }
-    const options = {
-      token: () => mint(this.user),
-      resume,
-      reconnect: { baseMs: 2, maxMs: 10 },
-      share: transport === 'tabs' ? 'tabs' : undefined,
-    } as const
-    const isSent = (name: string) => transport !== 'sequential' || !name.startsWith('try.')
-    const openSocket: Client.OpenSocket = (address, protocols, listener) =>
-      ENVIRONMENT.openSocket(address, protocols.filter(isSent), listener)
-    this.client = library.connect(url, options, {
-      ...ENVIRONMENT,
-      clock,
-      openSocket: transport === 'sse' ? library.opener(clock) : openSocket,
-      shareTabs: async () => hubOf(this.user),
-      onWake: (callback) => {
-        this.#wake = callback
-        return () => undefined
-      },
-      onSuspend: (callback) => {
-        this.#suspend = callback
-        return () => undefined
-      },
+  constructor(world, browser, setup, { build, storage, id }) {
+    Object.assign(this, {
+      browser,
+      setup,
+      storage,
+      id,
+      user: browser.user,
+      mode: MODES[setup.mode],
     })
-    this.client.on('error', (error) => this.errors.push(error))
-    this.client.on('denied', (denial) => this.errors.push(denial))
+    this.#world = world
+    this.scope = new Scope(browser, {
+      build,
+      storage,
+      jitter: setup.jitter,
+      blocksSockets: setup.sse,
+      fetch: (_url, init) => this.#fetch(init),
+    })
+    this.#library = build.page(this.scope.globals)
+    this.client = this.#connect()
+    this.client.on('error', (error) => {
+      // Its scope has classes of its own, but not these.
+      if (error instanceof TypeError || error instanceof RangeError) this.errors.push(error)
+    })
+    if (setup.room) this.#watch(setup.room)
+    if (this.mode.source === 'fixed') {
+      this.client.on('expiring', () => void this.#authenticate())
+      void this.#authenticate().then(() => this.isClosed || this.client.retry())
+    }
   }
 
-  /** A retry timer or a token request would connect it again, which a frozen page could not do. */
-  get canSleep(): boolean {
-    return this.client.state.status === 'online' && this.#refreshes === 0
+  get isClosed() {
+    return this.client.state.status === 'closed'
   }
 
-  async refreshToken(): Promise<void> {
-    if (this.isAsleep) return
-    this.#refreshes++
-    // A change of user aborts it.
-    await this.client.refreshToken().catch(() => undefined)
-    this.#refreshes--
+  /** Denied subscriptions stay, unless the application waits for them. */
+  get keepsDenied() {
+    return this.mode.appDefaults || this.mode.source === 'route'
   }
 
-  sleep(): void {
-    this.isAsleep = true
-    this.#suspend()
+  /** Does what the manual says after a sign-in without a page load. */
+  signIn() {
+    const { client } = this
+    if (!['denied', 'idle'].includes(client.state.status)) client.disconnect()
+    this.user = this.browser.user
+    this.wasRejected = false
+    if (this.mode.source === 'fixed') void this.#authenticate().then(() => client.retry())
+    else client.retry()
   }
 
-  wake(): void {
-    this.isAsleep = false
-    this.#sleptMs += 12_000
-    this.#wake()
+  /** A client without a token function cannot replace a revoked token. */
+  help() {
+    if (!this.user) return
+    if (this.mode.source === 'fixed') void this.#authenticate()
+    if (this.mode.source === 'cookie') this.signIn()
+  }
+
+  close() {
+    this.scope.resume()
+    if (this.#session) this.#session.close()
+    else this.client.close()
+  }
+
+  #connect() {
+    const { setup, mode, user } = this
+    const token = {
+      function: ({ signal }) => this.#token({ signal }),
+      channels: ({ signal, channels }) =>
+        this.#token({ signal, body: JSON.stringify({ channels }) }),
+    }[mode.source]
+    const options = {
+      ...(mode.source === 'route' ? { authorize: '/token' } : { token }),
+      askWhenDenied: mode.askWhenDenied,
+      appDefaults: mode.appDefaults,
+      lazy: mode.source === 'fixed',
+      codec: 'json',
+      resume: setup.resume,
+      tokenInBand: setup.inBand || undefined,
+      share: setup.share ? 'tabs' : undefined,
+      tabsWorker: '/tabs-worker.js',
+      transports: setup.sse ? ['websocket', 'sse'] : undefined,
+    }
+    const url = 'ws://test/ws'
+    if (!mode.isProvider) return this.#library.connect(url, options)
+    this.#session = new this.#library.Session({ ...options, url, user, anonymous: !user })
+    this.#session.resume()
+    return this.#session.client
+  }
+
+  #watch(kind) {
+    const note = this.#world.noter(this, 'room')
+    const on = { status: note, denied: ({ code }) => ((this.wasRoomDenied = true), note(code)) }
+    this.room = this.client.presence('room:1', { countOnly: kind === 'count', on })
+  }
+
+  async #authenticate() {
+    const { user } = this
+    if (!user) return
+    const token = await this.#world.mint(user)
+    if (user === this.user) await this.client.authenticate(token).catch(() => undefined)
+  }
+
+  async #token(init) {
+    const response = await this.scope.globals.fetch('/token', init)
+    if (response.status === 401) throw new this.#library.SignedOutError('no session')
+    if (!response.ok) throw new Error(`status ${response.status}`)
+    return response.text()
+  }
+
+  async #fetch({ body, signal }) {
+    const { site } = this.browser
+    const request = { atMs: this.#world.time.nowMs, ...(body && JSON.parse(body)) }
+    // Ends a loop, which would take long to simulate.
+    if (this.requests.push(request) > MOST_REQUESTS) return new Promise(() => undefined)
+    const { user } = this.browser
+    await sleep(site.delayMs())
+    const answer = async () => {
+      // A function that posts only the channels would be another guest each time.
+      if (body && (user || this.mode.source === 'route'))
+        return site.post(user, JSON.parse(body), signal)
+      return user ? { status: 200, text: await this.#world.mint(user) } : { status: 401 }
+    }
+    const response = (await site.intercept()) ?? (await answer())
+    await sleep(site.delayMs())
+    const wasOnline = this.client.state.status === 'online'
+    if (signal.aborted) throw signal.reason
+    Object.assign(request, { status: response.status, wasOnline })
+    this.wasRejected = response.status === 401
+    return responseOf(response)
   }
 }

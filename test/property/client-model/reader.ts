@@ -3,7 +3,7 @@ import type { From, Message, Schema, Subscription } from '../../../web/client/in
 import { Ledger, type Channel, type Timeline } from './ledger.ts'
 import type { Page } from './page.ts'
 
-/** `plain` has no `from`. A `slow` loop takes messages only when it is told to, and a `dropping` one has an overflow policy too. */
+/** `plain` has no `from`, and is the only one for a channel without history. A `slow` loop takes messages only when it is told to, and a `dropping` one has an overflow policy too. */
 export const STYLES = ['handler', 'validating', 'slow', 'dropping', 'latest', 'plain'] as const
 export type Style = (typeof STYLES)[number]
 
@@ -16,7 +16,7 @@ const SCHEMA: Schema = {
     validate: (value) =>
       Number(value) % 2 === 0
         ? { value }
-        : new Promise((resolve) => setImmediate(() => resolve({ value }))),
+        : new Promise((resolve) => setTimeout(() => resolve({ value }))),
   },
 }
 
@@ -33,8 +33,24 @@ export class Reader {
   #credit = 0
   #isTaking = false
   #isCaughtUp = false
+  #statuses: string[] = []
+  readonly #code = crypto.randomUUID()
+  /** Records an event for the comparison of two builds. */
+  readonly #note: (event: string) => void
+  /** The last message of a `plain` reader, until a gap. */
+  #last: number | undefined
+  /** The newest message that it got. */
+  newest = 0
+  /** The server has denied its subscription. */
+  wasDenied = false
+  /** When it was last restarted after a denied login. */
+  revivedMs = -Infinity
+  /** The page has subscribed to its channel anew before it was live, or soon after its restart. */
+  isReplaced = false
+  mayBeReplaced = false
 
-  constructor(page: Page, channel: Channel, style: Style, from: From, timeline: Timeline) {
+  constructor(page: Page, channel: Channel, style: Style, from: From, timeline: Timeline, note) {
+    this.#note = note
     this.page = page
     this.channel = channel
     this.style = style
@@ -43,11 +59,20 @@ export class Reader {
   }
 
   get violations(): readonly string[] {
-    return this.style === 'plain' ? [] : this.#ledger.violations
+    return this.#ledger.violations
+  }
+
+  get status() {
+    return this.#subscription.status
   }
 
   get isLive(): boolean {
-    return this.#subscription.status === 'live'
+    return this.status === 'live'
+  }
+
+  /** Its loop throws if it is denied before it was live, which ends it. */
+  get isLoop(): boolean {
+    return this.style === 'slow' || this.style === 'dropping'
   }
 
   /** The reason why it is not yet up to date, if there is one. */
@@ -88,25 +113,57 @@ export class Reader {
     const { style } = this
     const ledger = this.#ledger
     const last = typeof from === 'object' ? from.last : from === 'start' ? Infinity : 0
-    const isLoop = style === 'slow' || style === 'dropping'
+    const { isLoop } = this
     const options = {
       from: style === 'plain' ? undefined : from,
       latest: style === 'latest',
       schema: style === 'validating' ? SCHEMA : undefined,
       buffer: { messages: BUFFER, overflow: style === 'dropping' ? 'drop-oldest' : undefined },
       on: {
-        gap: (gap) => ledger.gap(gap, style === 'dropping'),
+        status: (status) => {
+          if (status === 'pending' && this.#statuses.at(-1) === 'ended') this.revivedMs = Date.now()
+          this.#statuses.push(status)
+          this.#note(status)
+        },
+        denied: ({ code }) => ((this.wasDenied = true), this.#note(code)),
+        gap: (gap) => {
+          this.#last = undefined
+          if (style !== 'plain') ledger.gap(gap, style === 'dropping')
+        },
         caughtUp: () => {
           this.#isCaughtUp = true
           ledger.caughtUp(last)
         },
       },
     } as const
-    const handler = isLoop ? [] : [(message) => ledger.message(Number(message.text()))]
-    this.#isCaughtUp = this.#isTaking = false
+    const handler = isLoop ? [] : [({ data }) => this.#take(ledger, data)]
+    // Each reader stands for a component with code of its own.
+    options.on.gap.toString = () => this.#code
+    this.#isCaughtUp = this.#isTaking = this.wasDenied = false
+    this.#statuses = []
+    this.revivedMs = -Infinity
+    this.isReplaced = this.mayBeReplaced = false
+    this.#last = undefined
+    for (const other of this.page.readers) if (other.channel === this.channel) other.#rivaled()
     this.#credit = 0
     this.#subscription = this.page.client.subscribe(this.channel.name, ...handler, options)
     this.#iterator = isLoop ? this.#subscription[Symbol.asyncIterator]() : undefined
+  }
+
+  #rivaled(): void {
+    const isWaiting = this.status !== 'ended' && !this.#statuses.includes('live')
+    this.isReplaced ||= isWaiting && this.revivedMs > 0
+    this.mayBeReplaced ||= this.isReplaced || Date.now() - this.revivedMs < 3000
+  }
+
+  #take(ledger: Ledger, number: number): void {
+    const { published } = this.channel
+    this.#note(`#${number}`)
+    this.newest = number
+    if (this.style !== 'plain') return ledger.message(number)
+    if (this.#last !== undefined && published.indexOf(number) !== published.indexOf(this.#last) + 1)
+      ledger.violations.push(`got ${number} after ${this.#last} without a gap`)
+    this.#last = number
   }
 
   async #loop(): Promise<void> {
@@ -115,8 +172,8 @@ export class Reader {
     if (!iterator || this.#isTaking) return
     this.#isTaking = true
     while (this.#credit-- > 0) {
-      const { done, value } = await iterator.next()
-      if (!done) ledger.message(Number(value.text()))
+      const { done, value } = await iterator.next().catch(() => ({ done: true }))
+      if (!done) this.#take(ledger, value.data)
       if (done || iterator !== this.#iterator) return
     }
     this.#isTaking = false

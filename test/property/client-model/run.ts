@@ -1,71 +1,83 @@
 /**
- * Checks the client library against a model of its contract: random sequences of operations on three pages and a real server.
+ * Checks the client library against a model of its contract: seeded sequences of events for two browsers and a real server, in virtual time.
  *
- * `npm run chaos -- client [--count N --seed S]`: N sequences (2,000). Exits with 1 and prints the sequence if one breaks the contract.
- * `--shrink` looks for a shorter one first. `--mutants` reverts fixes one at a time, and exits with 1 unless the checker notices each.
+ * `npm run chaos -- client [--count N --seed S]`: N sequences (2,000) from seed S. Exits with 1 if one breaks the contract.
+ *
+ * - `--shrink` prints a shorter form of each such sequence.
+ * - `--mode NAME` gives all pages one of the modes in `modes.ts`.
+ * - `--commit C` checks the client of a commit instead. `--beside C` gives it to every other page.
+ * - `--against C` also runs each sequence with that client, and exits with 1 at a difference that `differences.ts` does not explain.
+ * - `--mutants` plants faults one at a time, and exits with 1 unless the model finds each.
  */
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { inspect, parseArgs } from 'node:util'
-import fc from 'fast-check'
-import { mutated } from '../../support/mutated.ts'
+import { parseArgs } from 'node:util'
+import { extractCommit } from '../../compatibility/support/commits.ts'
 import { ROOT } from '../../support/process.ts'
-import { CLIENT_MUTANTS, type ClientMutant } from './mutants.ts'
-import { LIBRARY_FILES, loadLibrary } from './page.ts'
-import { contract } from './property.ts'
-import { startStage } from './stage.ts'
+import { buildClient } from './build.ts'
+import { Comparison } from './compare.ts'
+import { CLIENT_MUTANTS } from './mutants.ts'
+import { play, sequenceOf, shrunk } from './sequence.ts'
 
 const { values } = parseArgs({
   options: {
     count: { type: 'string', default: '2000' },
     seed: { type: 'string', default: '1' },
+    mode: { type: 'string' },
+    commit: { type: 'string' },
+    beside: { type: 'string' },
+    against: { type: 'string' },
     shrink: { type: 'boolean', default: false },
     mutants: { type: 'boolean', default: false },
   },
 })
-const stage = await startStage()
+const seeds = Array.from({ length: Number(values.count) }, (_, at) => Number(values.seed) + at)
 
-/** @returns The finding, if there is one. */
-async function check(root: string): Promise<string | undefined> {
-  const result = await fc.check(contract(stage, await loadLibrary(root)), {
-    numRuns: Number(values.count),
-    seed: Number(values.seed),
-    endOnFailure: !values.shrink,
-  })
-  console.log(
-    `${result.numRuns} sequences, seed ${result.seed}: ${result.failed ? 'failed' : 'passed'}`,
-  )
-  if (!result.failed) return undefined
-  const error = result.errorInstance as Error
-  console.log(`  ${error.message}${error.cause ? `: ${inspect(error.cause)}` : ''}`)
-  if (!values.mutants) console.log(fc.stringify(result.counterexample))
-  return error.message
-}
-
-async function isCaught({ name, breaks, edits }: ClientMutant): Promise<boolean> {
-  const root = mkdtempSync(join(tmpdir(), 'respcast-mutant-'))
+async function buildCommit(commit) {
+  const root = mkdtempSync(join(tmpdir(), 'respcast-client-'))
   try {
-    for (const path of ['package.json', 'shared', 'web/client', ...LIBRARY_FILES])
-      cpSync(join(ROOT, path), join(root, path), { recursive: true })
-    rmSync(join(root, 'web/client/tsconfig.json'))
-    for (const [file, search, replace] of edits) {
-      writeFileSync(
-        join(root, file),
-        mutated(readFileSync(join(root, file), 'utf8'), { name, file, search, replace }),
-      )
-    }
-    console.log(name)
-    return breaks.test((await check(root)) ?? '')
+    extractCommit(commit, root)
+    return await buildClient(root)
   } finally {
     rmSync(root, { recursive: true })
   }
 }
 
-let hasFailed = false
-if (values.mutants) {
-  for (const mutant of CLIENT_MUTANTS) if (!(await isCaught(mutant))) hasFailed = true
-  console.log(hasFailed ? 'A mutant was not caught' : 'All mutants were caught')
-} else hasFailed = (await check(ROOT)) !== undefined
-await stage.stop()
-process.exit(hasFailed ? 1 : 0)
+async function passes() {
+  const builds = [await (values.commit ? buildCommit(values.commit) : buildClient(ROOT))]
+  if (values.beside) builds.push(await buildCommit(values.beside))
+  const old = values.against && (await buildCommit(values.against))
+  const comparison = new Comparison()
+  let failures = 0
+  for (const seed of seeds) {
+    const sequence = sequenceOf(seed, values.mode)
+    const { world, violation } = await play(sequence, ...builds)
+    if (old) comparison.add(seed, (await play(sequence, old)).world, world)
+    if (!violation) continue
+    failures++
+    console.log(`seed ${seed}: ${violation}`)
+    const fails = async (shorter) => (await play(shorter, ...builds)).violation === violation
+    if (values.shrink) console.log(JSON.stringify(await shrunk(sequence, fails)))
+  }
+  if (old) console.log(comparison.report())
+  console.log(`${seeds.length} sequences, ${failures} failed`)
+  return failures === 0 && comparison.unexplained.length === 0
+}
+
+async function isCaught(mutant) {
+  const build = await buildClient(ROOT, mutant)
+  for (const seed of seeds) {
+    const { violation = '' } = await play(sequenceOf(seed, values.mode), build)
+    if (!mutant.breaks.test(violation)) continue
+    console.log(`${mutant.name}\n  seed ${seed}: ${violation}`)
+    return true
+  }
+  console.log(`${mutant.name}\n  not caught`)
+  return false
+}
+
+const results = []
+if (values.mutants) for (const mutant of CLIENT_MUTANTS) results.push(await isCaught(mutant))
+else results.push(await passes())
+process.exit(results.every(Boolean) ? 0 : 1)

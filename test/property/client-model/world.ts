@@ -1,261 +1,289 @@
-import { setTimeout as delay } from 'node:timers/promises'
 import { formatPosition } from '../../../shared/protocol/position.ts'
-import type { From, OpenSocket, PresenceRoom } from '../../../web/client/index.ts'
-import { ENVIRONMENT } from '../../support/client/browser-client.ts'
-import { Channel, type Timeline } from './ledger.ts'
-import { Page, type Library, type Transport } from './page.ts'
-import { Reader, type Style } from './reader.ts'
-import { KEPT, type Stage } from './stage.ts'
+import { Site, sleep, SUBTLE } from '../../support/client/site.ts'
+import { Dice } from '../../support/model/dice.ts'
+import { VirtualTime } from '../../support/model/virtual-time.ts'
+import { NOW } from '../../support/token/tokens.ts'
+import { Browser } from './browser.ts'
+import { Channel } from './ledger.ts'
+import { Members } from './members.ts'
+import { Page } from './page.ts'
+import { Reader } from './reader.ts'
 
-/** This only ends a sequence whose client never gets there. */
-const PATIENCE_MS = 10_000
+export const USERS = ['ann', 'bob']
+export const ROOM = 'room:1'
+/** The first three have history. Guests may have the last. */
+export const NAMES = [ROOM, 'doc:1', 'doc:2', 'order:1', 'order:2', 'score:1']
+/** Pages publish to these. */
+export const FORMS = ['form:1', 'form:2']
 
-export interface PageSetup {
-  readonly transport: Transport
-  readonly resume: boolean
-  /** Such a page cannot see that another has replaced its state. */
-  readonly countOnly: boolean
-}
+/** Messages that each channel keeps. */
+const KEPT = 12
 
-/** What the model knows of a user in the first channel since the last check. */
-interface Member {
-  /** The pages that have held the room all along. */
-  holders: Set<Page>
-  /** A page has given the room up. */
-  wasReleased: boolean
-  /** The server's member at the last check. */
-  serial: number | undefined
-  /** The state that the user must have; undefined if the server may have forgotten it. */
-  state: string | undefined
-}
+/** A cookie is not refreshed, so it outlasts the sequence. */
+const COOKIE_SECONDS = 3600
 
-let worlds = 0
+const hasHistory = (name) => /^(room|doc):/.test(name)
 
-/** Three pages of two users on two channels, and the model that they are checked against. */
+/** The site draws no random numbers, which two builds would take in different orders. */
+const FIXED_DICE = { unit: () => 0.5, pick: ([first]) => first, below: () => 0 }
+
+/** Browsers and their pages in front of a real server and token route, and the truth that they are checked against. */
 export class World {
-  readonly pages: Page[]
-  readonly channels: Channel[]
-  readonly readers: Reader[] = []
-  /** Positions that an application could have stored. */
-  readonly marks: string[]
-  readonly #stage: Stage
-  readonly #timeline: Timeline
-  readonly #users: string[]
-  readonly #rooms: PresenceRoom[]
-  readonly #members = new Map<string, Member>()
-  readonly #closed: Reader[] = []
-  #wasCut = false
-  #states = 0
+  time = new VirtualTime(NOW * 1000)
+  channels = NAMES.map((name) => new Channel(name))
+  pages = []
+  /** Also those that have been closed. */
+  allPages = []
+  allReaders = []
+  /** The messages that pages have published, each with its `outcome` and the `senders` that the server has seen. */
+  sent = []
+  banned = new Set()
+  /** The events of each handle, for the comparison of two builds. */
+  traces = []
+  /** When each fault of the token route began. */
+  faultsMs = []
+  #builds
+  #endFault
 
-  constructor(stage: Stage, library: Library, setups: readonly PageSetup[]) {
-    const id = ++worlds
-    this.#stage = stage
-    this.#timeline = { head: () => stage.history.head, checkedEpoch: stage.history.head.epoch }
-    this.#users = [`ann${id}`, `bob${id}`]
-    this.channels = ['a', 'b'].map((name) => new Channel(`room:${id}:${name}`))
-    this.marks = [formatPosition(stage.history.head)]
-    const hubs = new Map<string, OpenSocket>(
-      this.#users.map((user) => [
-        user,
-        library.openerOf(ENVIRONMENT.clock, ENVIRONMENT.openSocket),
-      ]),
-    )
-    const parts = {
-      library,
-      url: stage.url,
-      mint: (user: string) =>
-        stage.server.mint(user, { channels: ['room:*'], presence: ['room:*'] }),
-      hubOf: (user: string) => hubs.get(user)!,
-    }
-    this.pages = setups.map((setup, at) => new Page({ ...parts, ...setup }, this.#users[at >> 1]))
-    this.#rooms = this.pages.map(({ client }, at) =>
-      client.presence(this.channels[0].name, { countOnly: setups[at].countOnly }),
-    )
+  /** @param builds Pages take them in turn. */
+  constructor(setup, builds) {
+    const ids = new Dice(1)
+    this.setup = setup
+    this.#builds = builds
+    this.time.replace(globalThis, 'crypto', {
+      subtle: SUBTLE,
+      getRandomValues: (bytes) => bytes.map((_, at) => (bytes[at] = ids.below(256))),
+      randomUUID: () => `00000000-0000-4000-8000-${String(ids.below(1e12)).padStart(12, '0')}`,
+    })
+    this.site = new Site({
+      dice: FIXED_DICE,
+      guests: setup.guests,
+      roomsHaveHistory: true,
+      route: { concurrency: 32, grants: () => ({ lifetimeSeconds: setup.lifetimeSeconds }) },
+      directives: {
+        history: [
+          `room:* count ${KEPT} age 86400`,
+          `doc:* count ${KEPT} age 86400`,
+          'form:* sender yes',
+        ].map((line) => line.split(' ')),
+        'presence-grace': '10',
+        'ws-revocation': setup.revocation,
+      },
+    })
+    const { delaysMs } = setup
+    this.site.delayMs = () => delaysMs[Math.floor(this.time.nowMs / 97) % delaysMs.length]
+    this.site.hasTry = setup.hasTry
+    this.#observe()
+    this.timeline = { head: () => this.history.head, checkedEpoch: this.history.head.epoch }
+    /** Positions that an application could have stored. */
+    this.marks = [formatPosition(this.history.head)]
+    this.members = new Members(this.site, ROOM, this.pages)
+    this.browsers = setup.browsers.map(({ user, pages }) => {
+      const browser = new Browser(this.site, user, (name) =>
+        name ? this.mint(name, COOKIE_SECONDS) : undefined,
+      )
+      for (const page of pages) this.pages.push(this.#load(browser, page, new Map()))
+      return browser
+    })
   }
 
-  publish(channel: Channel, count: number): void {
-    const { server, history } = this.#stage
+  get backend() {
+    return this.site.hosts[0]
+  }
+
+  get readers() {
+    return this.pages.flatMap(({ readers }) => readers)
+  }
+
+  isAllowed(user, name) {
+    return user === null ? name === 'score:1' : !this.site.forbidden.has(`${user} ${name}`)
+  }
+
+  /** A token for all that a user may have, as from an identity provider. */
+  async mint(user, lifetimeSeconds = this.setup.lifetimeSeconds) {
+    const allowed = (names) => names.filter((name) => this.isAllowed(user, name))
+    return this.backend.issuer.token(user, {
+      subscribe: allowed(NAMES),
+      publish: allowed(FORMS),
+      presence: allowed([ROOM]),
+      lifetimeSeconds,
+    })
+  }
+
+  /** Returns the function that records the events of a handle. */
+  noter(page, label) {
+    const events = []
+    this.traces.push({ page, label, events })
+    return (event) => void events.push({ event, atMs: this.time.nowMs, state: page.client?.state })
+  }
+
+  publish(channel, count) {
+    if (!this.site.core) return
     for (let left = count; left > 0; left--) {
-      const number = history.head.number + 1
-      void server.core.publish('channel', Buffer.from(channel.name), Buffer.from(`${number}`))
+      const isKept = hasHistory(channel.name)
+      const number = (isKept ? this.history.head.number : channel.published.length) + 1
+      this.site.publish(channel.name, number)
       channel.published.push(number)
       channel.floor = Math.max(channel.floor, channel.published.at(-KEPT - 1) ?? 0)
     }
-    this.marks.push(formatPosition(history.head))
+    this.marks.push(formatPosition(this.history.head))
   }
 
-  trim(channel: Channel): void {
-    const { history } = this.#stage
-    history.trim(channel.name, history.rules.match(channel.name)!)
+  trim(channel) {
+    if (!this.site.core || !hasHistory(channel.name)) return
+    this.history.trim(channel.name, this.history.rules.match(channel.name))
     channel.floor = channel.published.at(-1) ?? 0
   }
 
-  subscribe(page: Page, channel: Channel, style: Style, from: From): void {
-    this.readers.push(new Reader(page, channel, style, from, this.#timeline))
+  subscribe(page, channel, style, from) {
+    const own = hasHistory(channel.name) ? style : 'plain'
+    const note = this.noter(page, `${channel.name} ${own}`)
+    const reader = new Reader(page, channel, own, from, this.timeline, note)
+    page.readers.push(reader)
+    this.allReaders.push(reader)
   }
 
-  unsubscribe(reader: Reader): void {
-    this.#closed.push(...this.readers.splice(this.readers.indexOf(reader), 1))
+  unsubscribe(reader) {
+    const { readers } = reader.page
+    if (reader.channel.name === ROOM) this.members.release(reader.page)
+    readers.splice(readers.indexOf(reader), 1)
     reader.close()
-    if (reader.channel === this.channels[0] && !this.#holds(reader.page)) this.#release(reader.page)
   }
 
-  remount(reader: Reader): void {
-    if (reader.channel === this.channels[0] && !this.#holds(reader.page, reader))
-      this.#release(reader.page)
+  remount(reader) {
+    if (reader.channel.name === ROOM) this.members.release(reader.page)
     reader.remount()
   }
 
-  cut(isNewEpoch: boolean): void {
-    this.#wasCut = true
-    if (isNewEpoch) this.#stage.beginEpoch()
-    else this.#stage.cut()
+  /** A page publishes. */
+  send(page, name, retry) {
+    const message = { page, name, retry, senders: [] }
+    const note = this.noter(page, `publish to ${name}`)
+    const settled = (outcome) => note((message.outcome = outcome))
+    page.client.publish(name, this.sent.push(message) - 1, { retry }).then(
+      () => settled('published'),
+      (error) => settled(error.causeCode === 'UNKNOWN' ? 'unknown' : 'rejected'),
+    )
+    return message
   }
 
-  sleep(page: Page): void {
-    if (page.isAsleep) return page.wake()
-    if (!page.canSleep) return
-    this.#release(page)
-    page.sleep()
+  /** Loads a page again, with the same channels. */
+  reload(page) {
+    this.members.release(page)
+    page.close()
+    const next = this.#load(page.browser, page.setup, page.storage)
+    this.pages[this.pages.indexOf(page)] = next
+    for (const { channel, style } of page.readers) this.subscribe(next, channel, style, 'now')
   }
 
-  switchUser(page: Page): void {
-    this.#release(page)
-    page.client.disconnect()
-    page.user = this.#users.find((user) => user !== page.user)!
-    page.isAsleep = false
-    void page.client.connect()
+  /** @param isNewEpoch As after a failover behind gateways: the kept messages and their numbers stay. */
+  cut(isNewEpoch) {
+    if (!this.site.core) return
+    this.site.cut()
+    const { epoch, number } = this.history.head
+    if (isNewEpoch) this.history.head = { epoch: epoch + 1, number }
   }
 
-  async setState(page: Page): Promise<void> {
-    await this.check()
-    if (!this.#holds(page)) return
-    const state = `${page.user} ${++this.#states}`
-    await this.#rooms[this.pages.indexOf(page)].setState(state)
-    this.#members.get(page.user)!.state = state
+  restart(isClean, downMs) {
+    if (!this.site.core) return
+    for (const message of this.sent) message.wasRestarted ??= !message.outcome || undefined
+    this.site.stop(isClean)
+    setTimeout(() => {
+      const { epoch, number } = this.history.head
+      this.site.start()
+      this.#observe()
+      // The ledgers need numbers that never repeat.
+      this.history.head = { epoch: epoch + 1, number }
+      for (const channel of this.channels) channel.floor = channel.published.at(-1) ?? 0
+    }, downMs)
   }
 
-  /** Waits until the pages that are awake are up to date, and compares them and the server with the model. @throws If they differ. */
-  async check(): Promise<void> {
-    // Lets both sides notice a cut.
-    if (this.#wasCut) await delay(2)
-    const awake = this.readers.filter(({ page }) => !page.isAsleep)
-    for (const reader of awake) reader.take(Infinity)
-    await this.#until(() => {
-      const late = awake.find((reader) => !reader.isLive || reader.backlog)
-      return late && `a ${late.style} reader ${late.backlog ?? 'is not live'}`
-    })
-    for (const reader of awake) reader.take(0)
-    await this.#until(async () => {
-      const pings = this.pages.flatMap(({ client, isAsleep }) =>
-        isAsleep ? [] : client.call('PING'),
-      )
-      const results = await Promise.allSettled(pings)
-      if (results.some(({ status }) => status === 'rejected')) return 'a page is not online'
-      if (awake.some(({ isLive }) => !isLive)) return 'a reader is not live'
-      if (this.#users.some((user) => this.#isBetweenConnections(user))) return 'a page is away'
-      // Only now, so that no grace period ends during a reconnect.
-      this.#stage.clock.advance(500)
-      return this.#users
-        .map((user) => this.#wrongMembership(user) ?? this.#wrongState(user))
-        .find(Boolean)
-    })
-    for (const user of this.#users) this.#noteMember(user)
-    this.#wasCut = false
-    this.#timeline.checkedEpoch = this.#timeline.head().epoch
+  /** Breaks the token route for a time. */
+  fail(kind, ms) {
+    const { site } = this
+    const only = (part, fault) => (name) => name.includes(part) && fault()
+    const thrown = () => Promise.reject(new Error('no database'))
+    this.endFault()
+    this.faultsMs.push(this.time.nowMs)
+    Object.assign(
+      site,
+      {
+        down: { intercept: () => ({ status: 502 }) },
+        busy: { intercept: () => ({ status: 503, headers: { 'retry-after': '2' } }) },
+        csrf: { intercept: () => ({ status: 419 }) },
+        slow: { intercept: () => sleep(3000) },
+        throws: { lookup: thrown },
+        'throws for some': { lookup: only(':1', thrown) },
+      }[kind],
+    )
+    this.#endFault = setTimeout(() => this.endFault(), ms)
   }
 
-  close(): void {
-    for (const { client } of this.pages) client.close()
+  endFault() {
+    clearTimeout(this.#endFault)
+    Object.assign(this.site, { intercept: () => undefined, lookup: () => undefined })
   }
 
-  async #until(problem: () => string | undefined | Promise<string | undefined>): Promise<void> {
-    const endMs = performance.now() + PATIENCE_MS
-    for (;;) {
-      const found = await problem()
-      for (const { style, violations } of [...this.readers, ...this.#closed]) {
-        if (violations.length > 0) throw new Error(`a ${style} reader: ${violations.join('; ')}`)
-      }
-      const [error] = this.pages.flatMap(({ errors }) => errors)
-      if (error) throw new Error('a page reported an error', { cause: error })
-      if (found === undefined) return
-      if (performance.now() > endMs) throw new Error(found)
-      await delay(1)
+  /** Gives a user a channel, or takes it away. @param how The backend's call that follows a removal. */
+  toggle(user, name, how) {
+    const key = `${user} ${name}`
+    const { backend, site } = this
+    if (!site.core) return
+    if (site.forbidden.delete(key)) return void backend.recheck(user)
+    site.forbidden.add(key)
+    if (how === 'recheckChannel') void backend.recheckChannel(name)
+    else if (how === 'removeMember') void backend.removeMember(name, user)
+    else void backend.recheck(user)
+  }
+
+  toggleBan(user) {
+    if (!this.site.core) return
+    if (this.banned.delete(user)) return void this.backend.unban(user)
+    this.banned.add(user)
+    void this.backend.ban(user)
+  }
+
+  /** @param isRevoked False: the session only expires, and the pages learn of it from the route. */
+  signOut(browser, isRevoked) {
+    if (!browser.user) return
+    if (isRevoked && this.site.core) void this.backend.signOut(browser.user)
+    browser.user = null
+    for (const page of this.pages) if (page.browser === browser) page.user = undefined
+  }
+
+  signIn(browser, user) {
+    browser.user = user
+    for (const page of this.pages.filter((each) => each.browser === browser)) {
+      page.scope.resume()
+      // A provider has a client for each user.
+      if (page.mode.isProvider && page.loadedAs !== user) this.reload(page)
+      else page.signIn()
     }
   }
 
-  #holds(page: Page, without?: Reader): boolean {
-    return (
-      !page.isAsleep &&
-      this.readers.some(
-        (reader) =>
-          reader !== without && reader.page === page && reader.channel === this.channels[0],
-      )
-    )
+  async end() {
+    for (const page of this.pages) page.close()
+    this.site.release()
+    await this.time.pass(6000)
+    void this.site.core?.stop()
+    this.time.restore()
   }
 
-  #release(page: Page): void {
-    const member = this.#members.get(page.user)
-    member?.holders.delete(page)
-    if (member) member.wasReleased = true
+  #load(browser, setup, storage) {
+    const id = this.allPages.length
+    const build = this.#builds[id % this.#builds.length]
+    const page = new Page(this, browser, setup, { build, storage, id })
+    this.allPages.push(Object.assign(page, { loadedAs: browser.user }))
+    return page
   }
 
-  #holdersOf(user: string): Page[] {
-    return this.pages.filter((page) => page.user === user && this.#holds(page))
-  }
-
-  #onServer(user: string) {
-    return this.#stage.server.core.presence.members.room(this.channels[0].name)?.get(`jwt:${user}`)
-  }
-
-  #wrongMembership(user: string): string | undefined {
-    const isMember = this.#onServer(user) !== undefined
-    if (isMember !== this.#holdersOf(user).length > 0)
-      return `${user} is${isMember ? '' : ' not'} a member`
-    const stale = this.#rooms.some(
-      (room, at) =>
-        !this.pages[at].isAsleep && room.members && room.members.has(`jwt:${user}`) !== isMember,
-    )
-    return stale ? `a page's list is wrong about ${user}` : undefined
-  }
-
-  /** An event stream answers PING by itself, so only the server knows whether the page has one. */
-  #isBetweenConnections(user: string): boolean {
-    const { clients } = this.#stage.server.core
-    const isSubscribed = [...clients.ofUser(`jwt:${user}`)].some(({ subscriptions }) =>
-      (['channel', 'follow'] as const).some((space) =>
-        subscriptions.names(space).has(this.channels[0].name),
-      ),
-    )
-    return !isSubscribed && this.#holdersOf(user).length > 0
-  }
-
-  /** The member at the last check, if it cannot have left since. */
-  #stayed(user: string): Member | undefined {
-    const before = this.#members.get(user)
-    // A page that releases the room ends the grace period of one that is between two connections or streams.
-    const hasStayed = [...(before?.holders ?? [])].some(
-      ({ transport }) => !before?.wasReleased || (!this.#wasCut && transport !== 'sse'),
-    )
-    return hasStayed ? before : undefined
-  }
-
-  #wrongState(user: string): string | undefined {
-    const { serial, state } = this.#onServer(user) ?? {}
-    const stayed = this.#stayed(user)
-    if (stayed && serial !== stayed.serial) return `${user} left and joined again`
-    const isRight = stayed?.state ? state === stayed.state : (state ?? user).startsWith(user)
-    return isRight
-      ? undefined
-      : `${user} has the state ${state}, expected ${stayed?.state ?? 'its own'}`
-  }
-
-  #noteMember(user: string): void {
-    this.#members.set(user, {
-      holders: new Set(this.#holdersOf(user)),
-      wasReleased: false,
-      serial: this.#onServer(user)?.serial,
-      state: this.#stayed(user)?.state,
-    })
+  #observe() {
+    this.history = this.site.core.history
+    const { log } = this.history
+    const append = log.append.bind(log)
+    log.append = (name, rule, message) => {
+      if (FORMS.includes(name)) this.sent[message.payload].senders.push(message.sender)
+      return append(name, rule, message)
+    }
   }
 }

@@ -6,7 +6,6 @@ import { bulk, FakeServer, record, settle } from '../support/fake-server.ts'
 
 const NOPERM = 'NOPERM No permissions to access a channel'
 const DENIED = `DeniedError: news: ${NOPERM}`
-const ROOM_DENIED = `Respcast: presence of "news" is denied: the token does not grant it. Check the channel's subscribe callback and presence: true, or the token's presence claim`
 const ignore = (): void => undefined
 
 let server: FakeServer
@@ -51,41 +50,20 @@ describe('a denial', () => {
     ['a subscription with only a handler', () => client.subscribe('news', ignore)],
     ['two of them', () => [client.subscribe('news', ignore), client.subscribe('news', ignore)]],
     ['a pattern', () => client.psubscribe('news', ignore)],
+    ['a room', () => client.presence('news')],
     [
       'a client whose listeners do not receive it',
       () => [client.on('state', ignore), client.on('error', ignore), client.subscribe('news')],
     ],
     ['a component that reads the value', () => render(channelStore(client, 'news', {}), 'value')],
-  ])('is printed for %s', async (_name, subscribe) => {
-    subscribe()
-    await deny()
-    expect(printed).toEqual([DENIED])
-  })
-
-  test.each<[string, () => unknown]>([
-    ['a room', () => client.presence('news')],
     [
       'a component that reads the count',
       () => render(new PresenceStore(client, 'news', {}), 'count'),
     ],
-  ])("is printed without Redis' text for %s", async (_name, watch) => {
-    watch()
+  ])('is printed for %s', async (_name, subscribe) => {
+    subscribe()
     await deny()
-    expect(printed).toEqual([ROOM_DENIED])
-  })
-
-  test("of a room keeps the server's text in the event and in ready", async () => {
-    const denials = record(client, 'denied')
-    const error = client.presence('news').ready.catch(String)
-    await deny()
-    expect([await error, denials]).toMatchObject([DENIED, [{ code: 'NOPERM', message: NOPERM }]])
-  })
-
-  test('of a room is printed as it is if the cause is not a permission', async () => {
-    client.presence('news')
-    server.socket.receive('-NOPRESENCE no rule\r\n')
-    await settle()
-    expect(printed).toEqual(['DeniedError: news: NOPRESENCE no rule'])
+    expect(printed).toEqual([DENIED])
   })
 
   test.each<[string, () => unknown]>([
@@ -106,8 +84,8 @@ describe('a denial', () => {
 
   test.each([
     ['news', true, []],
-    ['news', false, [ROOM_DENIED]],
-    ['other', true, [ROOM_DENIED]],
+    ['news', false, [DENIED]],
+    ['other', true, [DENIED]],
   ])(
     'of a room beside a binding that shows the error of %s (denied: %s) prints %j',
     async (name, isDenied, expected) => {

@@ -2,8 +2,8 @@ import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
 import { CLOSES } from '../../../server/client/close.ts'
 import type { MemoryHistoryStore } from '../../../server/history/memory-store.ts'
-import { FakeClock } from '../../support/core/fake-clock.ts'
-import { startServer } from '../../support/server.ts'
+import { FakeClock } from '../core/fake-clock.ts'
+import { startServer } from '../server.ts'
 
 /** Messages that each channel keeps. */
 export const KEPT = 12
