@@ -2,7 +2,7 @@ import { byteString, utf8Text } from '../../../shared/base/bytes.ts'
 import type { RespValue } from '../../../shared/protocol/resp/types.ts'
 import { bytesOf, warnIfPattern } from '../arguments.ts'
 import type { Link } from '../connection/link.ts'
-import { deniedLine, NO_PRESENCE_GRANT } from '../denial-text.ts'
+import { deniedLine, isPresenceUngranted, NO_PRESENCE_GRANT } from '../denial-text.ts'
 import { ClosedError, ConnectionError, mayBeUnsupported, ReplyError } from '../errors.ts'
 import type { DeniedError, RespcastError } from '../errors.ts'
 import { isHeld, Registry } from '../registry/registry.ts'
@@ -110,7 +110,7 @@ export class Rooms extends Registry<Room, Watched> {
   }
 
   protected override printable(denial: Denial, error: DeniedError): DeniedError | string {
-    if (denial.code !== 'NOPERM') return error
+    if (!isPresenceUngranted(denial)) return error
     return deniedLine(denial, denial.reason ?? NO_PRESENCE_GRANT)
   }
 
