@@ -123,6 +123,8 @@ class EventSocket implements ClientSocket {
   readonly #reader = new RespReader()
   readonly #commands: Command[] = []
   #authorization: string | undefined
+  /** It was opened with a token. Otherwise it reports `opened` at once, for an `AUTH`. */
+  readonly #hasBearer: boolean
   /** Byte strings. */
   readonly #names = { channel: new Set<string>(), pattern: new Set<string>() }
   readonly #follows = new Follows((push) => this.#reply(push))
@@ -187,6 +189,7 @@ class EventSocket implements ClientSocket {
     this.#url.protocol = this.#url.protocol.replace(/^ws/, 'http')
     this.#listener = listener
     this.#authorization = token === undefined ? undefined : `Bearer ${token}`
+    this.#hasBearer = token !== undefined
     void this.#start()
   }
 
@@ -523,7 +526,7 @@ class EventSocket implements ClientSocket {
     if (isAnother) {
       // The backlog of the previous stream was lost with it.
       if (isHeld) this.#gap('', 0)
-    } else if (this.#authorization?.startsWith('Bearer') === true) this.#listener.opened()
+    } else if (this.#hasBearer) this.#listener.opened()
     this.#deliveredMs = this.#requestedMs = requestedMs
     this.#rooms = new Set(
       linesOf(first, ': member ').map((json) => field(JSON.parse(json) as EventData, 'channel')),
