@@ -53,7 +53,9 @@ const BUILT_CLIENT = {
 const ISOLATED = [
   'test/unit/{library,web/ai}/stream/*.test.ts',
   'test/property/stream.test.ts',
-  'test/property/access/app-defaults.test.ts',
+  'test/property/access/{app-defaults,sign-in}.test.ts',
+  // It replaces the timers of the process.
+  'test/property/client-model.test.ts',
   // It counts the long polls of the process.
   'test/unit/library/answers/changes.test.ts',
   // It fills the budget of the process.
@@ -68,7 +70,7 @@ const FROM_SOURCES = { ...CPU_BOUND, globalSetup: [] }
 
 /** Too costly for `npm test`: they start servers, or run large cross products or long simulations. */
 const SLOW = [
-  'test/property/{answers,channel-access,client-model,history,hook-failures,outbox-pipeline,revocation-checker}.test.ts',
+  'test/property/{answers,channel-access,history,hook-failures,outbox-pipeline,revocation-checker}.test.ts',
   'test/unit/{config/sources,embed,history/growth,library/transport}.test.ts',
 ]
 

@@ -1,16 +1,19 @@
-import fc from 'fast-check'
-import { onTestFinished, test } from 'vitest'
-import { opener } from '../../web/client/fallback/event-socket.ts'
-import { connect } from '../../web/client/index.ts'
+import { beforeAll, expect, test } from 'vitest'
 import { scaled } from '../support/model/scale.ts'
-import { openerOf } from '../unit/web/client/support/fake-tabs.ts'
-import { contract } from './client-model/property.ts'
-import { startStage } from './client-model/stage.ts'
+import { ROOT } from '../support/process.ts'
+import { buildClient } from './client-model/build.ts'
+import { MODES } from './client-model/modes.ts'
+import { play, sequenceOf } from './client-model/sequence.ts'
+
+let build
+beforeAll(async () => void (build = await buildClient(ROOT)))
 
 // The long form is `npm run chaos -- client`.
-test('the client keeps its contract over WebSockets, event streams and shared tabs', async () => {
-  const stage = await startStage()
-  onTestFinished(() => stage.stop())
-  const property = contract(stage, { connect, opener, openerOf })
-  await fc.assert(property, { numRuns: scaled(40), endOnFailure: true })
+test.each(Object.keys(MODES))('the client keeps its contract with %s', async (mode) => {
+  const count = scaled(MODES[mode].source === 'route' ? 4 : 1)
+  const first = 100 * Object.keys(MODES).indexOf(mode)
+  for (let seed = first; seed < first + count; seed++) {
+    const { violation } = await play(sequenceOf(seed, mode), build)
+    expect(violation, `seed ${seed}`).toBeUndefined()
+  }
 })

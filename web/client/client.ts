@@ -156,12 +156,8 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
         outages.offline()
       },
       channels: () => [
-        ...new Set([
-          ...this.#subscriptions.channels,
-          ...(this.#rooms?.channels ?? []),
-          ...this.#sharedChannels,
-          ...(this.#renewals?.published ?? []),
-        ]),
+        [...this.#registries.flatMap(({ channels }) => channels), ...this.#sharedChannels],
+        this.#renewals?.published ?? [],
       ],
       switched: () => this.#sender?.drop(),
       pushed: (kind, items) => {
@@ -457,7 +453,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     const isSending = (channel: string): boolean => this.#sender?.isSending(channel) === true
     const marked = handler === given ? options : { ...options, hasEvents: true }
     const add = (one: Bytes, take: typeof handler, own: SubscribeOptions) =>
-      this.#subscriptions.add(kind, one, take, own, { decode, isOwn, isSending })
+      this.#subscriptions.add(kind, one, take, own, { decode, given, isOwn, isSending })
     return kind === 'channel' && Array.isArray(name)
       ? subscribeToList(add, name, handler, marked)
       : add(name as Bytes, handler, marked)
@@ -528,6 +524,9 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     }
     this.#serveOutbox()
     for (const check of this.#waiters.splice(0)) check()
+    // Only a background attempt leads from `denied` directly to `online`.
+    if (state.status !== 'denied' && state.status !== 'closed')
+      for (const registry of this.#registries) registry.denialEnded(state.status !== 'online')
     const isHeard = this.#events.emit('state', state)
     // Any other denial is a mistake in the setup, which the text of a binding does not explain.
     const isAboutUser =
@@ -535,10 +534,6 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
       /^(revoked|forbidden|signed-out|other-user)$/.test(state.cause.name)
     const bindings = isAboutUser ? this.#handles.filter(({ isBinding }) => isBinding) : []
     this.#serve()
-    const { status } = this.state
-    // Only a background attempt leads from `denied` directly to `online`.
-    if (status !== 'denied')
-      for (const registry of this.#registries) registry.denialEnded(status === 'online')
     if (state.status !== 'denied') return
     const error = errorOf(state)
     // A client must not stop in silence.

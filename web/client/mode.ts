@@ -10,6 +10,8 @@ export interface Mode {
   readonly asksAhead?: boolean
   /** The same token again makes a denial final: it comes from a cache. A route's next one would be newer. */
   readonly acceptsRepeat?: boolean
+  /** A sign-out ends a live connection too. With a `token` function, the token stays in use until it expires. */
+  readonly stopsWhenSignedOut?: boolean
   /** Only a call of the application may change the user. */
   readonly keepsUser?: boolean
   /** Repeated rejections by the token route count as the end of the session. This ends promises and waiting messages. */

@@ -200,6 +200,7 @@ export function settingsOf(options: ConnectOptions & OwnerOptions): Settings {
     renewsForChannels: isApp && canRenew,
     asksAhead: authorize !== undefined,
     acceptsRepeat: isApp && !authorize,
+    stopsWhenSignedOut: authorize !== undefined,
     keepsUser: isApp && !owner,
     infersSessionEnd: options.appDefaults === true || owner !== undefined,
     expectsDeclared: isApp,

@@ -54,7 +54,7 @@ interface ConnectionListener {
   offline(cause?: Cause): void
   pushed(kind: string, items: readonly RespValue[]): void
   /** The channels that a new token should grant. */
-  channels(): string[]
+  channels(): string[][]
   /** No link is online, and the next one will log in with a token of another subject. */
   switched(): void
 }
@@ -195,7 +195,10 @@ export class Connection {
     try {
       await this.tokens.replace(reason, logIn, scopeOf)
     } catch (error) {
-      if (error instanceof OtherUserError && !this.isStopped) {
+      const isSignedOut = error instanceof SignedOutError && !(error instanceof SessionEndedError)
+      const stops =
+        error instanceof OtherUserError || (isSignedOut && this.#settings.stopsWhenSignedOut)
+      if (stops && !this.isStopped) {
         this.#link?.drop(1000, '')
         this.#lost()
         this.tokens.refuse(this.#token, 'initial')
@@ -277,6 +280,8 @@ export class Connection {
   stop(state: ConnectionState): void {
     this.#link?.drop(1000, '')
     this.#lost()
+    // A listener may have started another attempt.
+    this.#epoch++
     this.tokens.close()
     this.#enter(state)
   }

@@ -26,7 +26,8 @@ interface SourceParts {
   readonly mode: Mode
   /** Keeps the secret of a guest. */
   readonly guest: TabValue | undefined
-  channels(): string[]
+  /** The wanted channels, in lists from the most to the least important. */
+  channels(): string[][]
   /** A token has another subject than the one before it. */
   switched(): void
 }
@@ -96,6 +97,11 @@ export class TokenSource {
     return this.#held.answer
   }
 
+  /** Another tab has logged the connection in, so {@link answer} says nothing about the server's decisions. */
+  get isOfOtherTab(): boolean {
+    return this.shared !== undefined && this.shared !== this.#held.token
+  }
+
   get isReplacing(): boolean {
     return this.#replacing !== undefined
   }
@@ -117,7 +123,8 @@ export class TokenSource {
   wanted(): string[] {
     const { channels } = this.#held.answer
     const place = (name: string): number => channels.get(name)?.at ?? channels.size
-    return this.#parts.channels().sort((a, b) => place(a) - place(b))
+    const ranks = this.#parts.channels().map((names) => names.sort((a, b) => place(a) - place(b)))
+    return [...new Set(ranks.flat())]
   }
 
   /** The token to connect with: the one in use while it is valid, else a fresh one. */

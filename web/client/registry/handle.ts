@@ -30,6 +30,8 @@ export interface HandleParts {
     readonly signal?: AbortSignal
     readonly on?: { readonly [Name in keyof Notices]?: (detail: Notices[Name]) => void }
   }
+  /** The application's handler for messages. */
+  readonly given?: unknown
   /** Adds it to its registry, which asks the server for its name. */
   join(): void
   /** Removes it from its registry. @returns Resolves when the server has answered. */
@@ -63,6 +65,9 @@ export async function areHandled(handles: readonly Handle[]): Promise<boolean> {
   return handles.some((handle) => handle.isHandled)
 }
 
+/** A subscription this soon after a sign-in is taken for the page's reaction to it. */
+const SIGN_IN_MS = 3000
+
 /** Some platforms have no events: then handlers and loops work, and there is nothing to add a listener to. */
 const HAS_EVENTS = typeof EventTarget === 'function' && typeof CustomEvent === 'function'
 const Target = HAS_EVENTS ? EventTarget : (Object as unknown as typeof EventTarget)
@@ -90,6 +95,8 @@ export class Handle extends Target {
   #isRejected = false
   #status: SubscriptionStatus = 'pending'
   #isConfirmed = false
+  /** Set once the client has restarted it: the denial that had ended it, and the time if the application caused the restart. */
+  #revival: { readonly error: RespcastError; readonly signInMs: number | undefined } | undefined
 
   constructor(parts: HandleParts) {
     super()
@@ -144,13 +151,38 @@ export class Handle extends Target {
   retry(mayAsk = true): Promise<void> {
     if (this.#status === 'denied' || this.error instanceof DeniedError) {
       this.mayAsk = mayAsk
-      this.restart()
+      this.#restart()
     }
     return this.ready
   }
 
-  /** Starts again, with a new `ready`. */
-  restart(): void {
+  /** Starts again after a denied login has ended it, unless the application has dealt with that. */
+  revive(signInMs: number | undefined): void {
+    if (!this.error || !this.isUnattended) return
+    this.#revival = { error: this.error, signInMs }
+    this.#restart()
+  }
+
+  /**
+   * A page may subscribe anew for a handle that a denied login ended, and must not get each message twice. So a revived handle gives
+   * way to a new one that comes before it is live, or after a sign-in, to one that comes soon or has the same code.
+   *
+   * @returns The error that ends it again, if it gives way.
+   */
+  replacedBy(other: Handle, nowMs: number): RespcastError | undefined {
+    if (!this.#revival || !this.isUnattended || other.#revival || other.wasReady) return undefined
+    const { error, signInMs } = this.#revival
+    const isRepeat =
+      signInMs !== undefined && (nowMs - signInMs < SIGN_IN_MS || this.#code === other.#code)
+    return isRepeat || !this.wasReady ? error : undefined
+  }
+
+  get #code(): string {
+    const { given, options } = this.#parts
+    return [given, ...Object.values(options.on ?? {})].join()
+  }
+
+  #restart(): void {
     this.#ready = deferred()
     this.#isRejected = false
     this.start()

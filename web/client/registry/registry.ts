@@ -78,8 +78,8 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
   readonly #printed = new Set<string>()
   /** Names that the server has ended, whose denial waits for its reason. */
   readonly #lost = new Set<Name>()
-  /** Handles that a denied login ended, with the ids of their entries. */
-  readonly #stranded = new Map<Held, string>()
+  /** Handles that a denied login ended. */
+  readonly #stranded = new Set<Held>()
   /** Names that wait for a token or a check, each with the end of its last trial. */
   readonly #preparing = new Map<Name, Promise<unknown> | undefined>()
   /** The commands in the upgrade of the next link. */
@@ -177,22 +177,17 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
     for (const entry of this.all()) {
       for (const handle of entry.handles) {
         if (handle.wasReady && !(error instanceof ClosedError)) continue
-        if (error instanceof DeniedError) this.#stranded.set(handle, entry.id)
+        if (error instanceof DeniedError) this.#stranded.add(handle)
         this.drop(entry, handle, error)
       }
     }
   }
 
-  /**
-   * The client is no longer denied. If it recovered by itself, a page that loaded during the denial would be online but receive
-   * nothing, so its handles start again, unless the application has dealt with their end or asked for the name anew.
-   */
-  denialEnded(hasRecovered: boolean): void {
-    const unnoticed = [...this.#stranded].filter(
-      ([handle, id]) => handle.isUnattended && !this.entries.has(id),
-    )
+  /** The client is no longer denied. Otherwise a page that loaded during the denial would be online, but receive nothing. */
+  denialEnded(isBySignIn: boolean): void {
+    const stranded = [...this.#stranded]
     this.#stranded.clear()
-    if (hasRecovered) for (const [handle] of unnoticed) handle.restart()
+    for (const handle of stranded) handle.revive(isBySignIn ? this.nowMs : undefined)
   }
 
   /** Groups names that can share a command. */
@@ -344,6 +339,10 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
     this.entries.set(entry.id, entry)
     entry.handles.add(handle)
     if (handle.mayAsk) entry.requests = this.parts.renewals?.requests
+    for (const other of entry.handles) {
+      const error = other.replacedBy(handle, this.nowMs)
+      if (error) this.drop(entry, other, error)
+    }
   }
 
   /** Notifies each handle once of a temporary error. */

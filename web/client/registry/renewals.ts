@@ -116,6 +116,7 @@ export class Renewals {
     const checked = answer.checked(name)
     return (
       checked > after &&
+      !(this.#tokens.isOfOtherTab && answer.mayGrant(name, right)) &&
       (!answer.mayGrant(name, right) || (checked === answer.issued && !this.#awaitsNewer))
     )
   }
