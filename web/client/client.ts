@@ -22,7 +22,6 @@ import type { Sender } from './publishing/sender.ts'
 import { areHandled, type Handle } from './registry/handle.ts'
 import { Outages } from './registry/outages.ts'
 import type { RegistryParts } from './registry/registry.ts'
-import type { Renewals } from './registry/renewals.ts'
 import { checkCall } from './reserved-commands.ts'
 import type { Schema } from '../../shared/base/standard-schema.ts'
 import { startPulse } from './connection/pulse.ts'
@@ -30,8 +29,6 @@ import { routeErrorPrinter } from './connection/token-route.ts'
 import { readBack, readPage } from './subscription/history.ts'
 import type { HistoryOptions } from './subscription/history.ts'
 import { textOf } from './subscription/pushes.ts'
-import { tokenRefresh } from './connection/refresh.ts'
-import type { Refresh } from './connection/refresh.ts'
 import { decoderOf, type DecoderHost } from './subscription/decoder.ts'
 import { subscribeToList, type SubscriptionList } from './subscription/list.ts'
 import { withEvents } from './subscription/named.ts'
@@ -78,9 +75,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
   readonly #events = new Emitter(
     (error) => this.#settings.owner?.handles(error) ?? this.#printRouteError(error),
   )
-  readonly #renewals: Renewals | undefined
   readonly #connection: Connection
-  readonly #refresh: Refresh
   readonly #subscriptions: Subscriptions
   readonly #rooms: Rooms | undefined
   readonly #sender: Sender | undefined
@@ -93,72 +88,34 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
   /** A lazy client that has not changed its state yet: a subscription or a publish with `retry` starts it. */
   #isUnused = true
   #identity: Identity | undefined
-  /** The channels of the other tabs that share the connection, and so the token. */
-  #sharedChannels: string[] = []
 
   /** Use `connect`. */
   constructor(url: string, settings: Settings, environment: Environment) {
     bindMembers(this)
     this.#environment = environment
     this.#settings = settings
-    if (settings.Renewals)
-      this.#renewals = new settings.Renewals(environment, () => this.#connection, settings)
     const outages = new Outages({
       clock: environment.clock,
       link: () => this.#connection.online,
       handles: () => this.#handles,
     })
-    const parts: RegistryParts = {
-      outages,
-      environment,
-      events: this.#events,
-      joined: () => {
-        this.#use()
-        this.#serve()
-      },
-      renewals: this.#renewals,
-      mode: settings,
-      isShared: settings.share !== undefined,
-    }
-    this.#subscriptions = new Subscriptions(parts, settings, (key) => this.#rooms?.subscribed(key))
-    this.#rooms =
-      settings.Rooms && new settings.Rooms(parts, (key) => this.#subscriptions.isJoining(key))
-    this.#registries = this.#rooms ? [this.#subscriptions, this.#rooms] : [this.#subscriptions]
-    const codecOf: DecoderHost['codecOf'] = (channel) =>
-      this.#renewals?.carriesBytes(channel) ? 'bytes' : settings.codec
-    this.#decoding = {
-      events: this.#events,
-      codecOf,
-      validated: settings.expectsDeclared ? secondRunWarning() : undefined,
-    }
-    this.#sender =
-      settings.Sender &&
-      new settings.Sender(environment, settings, {
-        events: this.#events,
-        codecOf,
-        renewals: settings.renewsForChannels ? this.#renewals : undefined,
-        online: () => this.#connection.online,
-        send: (args, options) => this.#send(args, options, true),
-        queued: () => {
-          this.#use()
-          this.#serveOutbox()
-        },
-      })
     this.#connection = new Connection(url, settings, environment, this.#events, {
       state: (state) => this.#enter(state),
       opening: (link) => this.#registries.forEach((registry) => registry.opening(link)),
       renewing: () => this.#registries.forEach((registry) => registry.renewing()),
       online: () => this.#online(),
       offline: (cause) => {
-        this.#refresh.stop()
-        this.#renewals?.stop()
         for (const registry of this.#registries) registry.offline(cause)
         outages.offline()
       },
-      channels: () => [
-        [...this.#registries.flatMap(({ channels }) => channels), ...this.#sharedChannels],
-        this.#renewals?.published ?? [],
+      demands: () => [
+        this.#registries.flatMap(({ demands }) => demands),
+        ...(this.#sender?.names?.demands ?? []),
       ],
+      decided: (demands, failure) => {
+        for (const registry of this.#registries) registry.decided(demands, failure)
+        this.#sender?.names?.decided(demands, failure)
+      },
       switched: () => this.#sender?.drop(),
       pushed: (kind, items) => {
         outages.pushed(kind, items)
@@ -169,7 +126,43 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
         else for (const registry of this.#registries) registry.pushed(kind, items, key)
       },
     })
-    this.#refresh = tokenRefresh(this.#connection, environment, settings)
+    const { access } = this.#connection
+    const parts: RegistryParts = {
+      outages,
+      environment,
+      events: this.#events,
+      joined: () => {
+        this.#use()
+        this.#serve()
+      },
+      access,
+      mode: settings,
+      checks: 0,
+    }
+    this.#subscriptions = new Subscriptions(parts, settings, (key) => this.#rooms?.subscribed(key))
+    this.#rooms =
+      settings.Rooms && new settings.Rooms(parts, (key) => this.#subscriptions.isJoining(key))
+    this.#registries = this.#rooms ? [this.#subscriptions, this.#rooms] : [this.#subscriptions]
+    const codecOf: DecoderHost['codecOf'] = (channel) =>
+      access.policy.newest?.isDeclared('bytes', channel) ? 'bytes' : settings.codec
+    this.#decoding = {
+      events: this.#events,
+      codecOf,
+      validated: settings.expectsDeclared ? secondRunWarning() : undefined,
+    }
+    this.#sender =
+      settings.Sender &&
+      new settings.Sender(environment, settings, {
+        events: this.#events,
+        codecOf,
+        access,
+        online: () => this.#connection.online,
+        send: (args, options) => this.#send(args, options, true),
+        queued: () => {
+          this.#use()
+          this.#serveOutbox()
+        },
+      })
     settings.signal?.addEventListener('abort', this.#abort)
     if (settings.signal?.aborted) this.close()
     else if (!settings.lazy) this.#connection.start()
@@ -434,7 +427,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
   async refreshToken(): Promise<void> {
     if (!this.#connection.tokens.canRefresh)
       throw new RespcastError('ERR_COMMAND', 'refreshToken needs a token function')
-    await this.#connection.renew('requested')
+    await this.#connection.access.request()
   }
 
   /** Closes the connection and ends all subscriptions. The client cannot be used again. */
@@ -514,7 +507,6 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     if (login && state.status === 'online')
       this.#identity = { user: login.user, expiresAtMs: Infinity }
     this.#isUnused = false
-    if (state.status === 'online') this.#refresh.connected()
     if (this.#connection.isStopped) {
       this.#stopPulse?.()
       this.#stopPulse = undefined
@@ -571,13 +563,12 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
       if (this.#identity?.user !== textOf(first)) this.#forgetReasons()
       this.#identity = { user: textOf(first), expiresAtMs }
       this.#rooms?.signedIn(this.#identity.user)
-      this.#connection.tokens.lasts(expiresAtMs)
-      this.#connection.tokens.isOutdated = false
+      this.#connection.tokens.accepted(expiresAtMs)
       this.#connection.accepted()
       this.#serveOutbox()
       this.#events.emit(name, this.#identity)
     } else if (name === 'channels' && Array.isArray(first)) {
-      this.#sharedChannels = first.map(textOf)
+      this.#connection.access.sharedChannels = first.map(textOf)
       this.#connection.tokens.shared = Array.isArray(second) ? second.map(textOf)[0] : undefined
     } else if (name === 'granted') {
       this.#forgetReasons()
@@ -585,15 +576,15 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
       void this.#askAll()
     } else if (name === 'expiring') {
       this.#events.emit(name, { leftMs: Number(first) })
-      this.#refresh.start(name)
+      this.#connection.access.refresh(name)
     } else if (name === 'expired') {
       this.#events.emit(name, { graceMs: Number(first) })
-      this.#refresh.start(name)
+      this.#connection.access.refresh(name)
     } else if (name === 'recheck') {
       this.#connection.isRechecked = true
     } else if (name === 'outdated') {
       this.#connection.tokens.isOutdated = true
-      this.#refresh.start('revoked')
+      this.#connection.access.refresh('revoked')
     } else if (name === 'revoked') {
       const key = first instanceof Uint8Array ? byteString(first) : ''
       for (const registry of this.#registries) registry.revoked(key, textOf(second))

@@ -1,5 +1,7 @@
 import { boundTo, checkNumbers } from '../../shared/base/options.ts'
 import type { AnyCodec, CodecName } from './codec.ts'
+import { AskWhenDenied } from './compat/ask-when-denied.ts'
+import { FollowChannels } from './connection/follow-channels.ts'
 import { isJwt, routeProvider } from './connection/token-route.ts'
 import type { TokenCredentials, TokenHeaders, TokenProvider } from './connection/token-provider.ts'
 import type { Mode } from './mode.ts'
@@ -7,7 +9,6 @@ import { OWNER } from './owner.ts'
 import type { Owner, OwnerOptions } from './owner.ts'
 import { Rooms } from './presence/rooms.ts'
 import { Sender } from './publishing/sender.ts'
-import { Renewals } from './registry/renewals.ts'
 import type { Cause } from './types.ts'
 
 /** Waits before a reconnect. Milliseconds. */
@@ -171,7 +172,7 @@ export type Settings = Omit<
   Mode & {
     readonly owner?: Owner | undefined
     /** @internal Set if a denial may cause a token request. The client does not import it, which keeps it out of the console's bundle. */
-    readonly Renewals?: typeof Renewals | undefined
+    readonly Policy?: typeof FollowChannels | undefined
     /** @internal Only the console's client lacks it, and has no `presence` in its type. */
     readonly Rooms?: typeof Rooms
     /** @internal Only the console's client lacks it, and has no `publish` in its type. */
@@ -214,7 +215,7 @@ export function settingsOf(options: ConnectOptions & OwnerOptions): Settings {
     resume: options.resume ?? isApp,
     retry: options.retry,
     askWhenDenied,
-    Renewals: askWhenDenied && canRenew ? Renewals : undefined,
+    Policy: askWhenDenied && canRenew ? (isApp ? FollowChannels : AskWhenDenied) : undefined,
     Rooms,
     Sender,
     lazy: options.lazy,

@@ -4,7 +4,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { Settling } from '../../../server/token/revoke/settling.ts'
 import { CallbackBudget } from '../../../server/library/channels/callback-budget.ts'
 import { Lane } from '../../../server/library/channels/callback-lane.ts'
-import { Renewals } from '../../../web/client/registry/renewals.ts'
+import { Registry } from '../../../web/client/registry/registry.ts'
 import { scaled } from '../../support/model/scale.ts'
 import { finished, pass, sleep, World } from './world.ts'
 
@@ -211,6 +211,9 @@ const reading = (change) => (issuer) => ({
   read: (text) => issuer.read(text).then((token) => token && change(token, issuer)),
 })
 
+// oxlint-disable-next-line unbound-method
+const { move } = Registry.prototype
+
 const replacing = (owner, method, fault) => (issuer) => {
   const spy = vi.spyOn(owner.prototype, method).mockImplementation(fault)
   onTestFinished(() => spy.mockRestore())
@@ -245,7 +248,10 @@ test.each([
   [
     'the client does not repeat a failed request',
     'stuck',
-    replacing(Renewals, 'retryWhile', () => {}),
+    replacing(Registry, 'move', function (entry, phase) {
+      move.call(this, entry, phase)
+      if (phase === 'blocked') entry.waits = undefined
+    }),
   ],
 ])('the property fails if %s', async (_fault, promise, plant) => {
   let found

@@ -135,6 +135,7 @@ export function sequenceOf(seed, mode) {
     lifetimeSeconds: dice.pick([120, 900, 900]),
     // Without it, subscriptions wait for the login, as with a server up to 0.4.0.
     hasTry: !dice.oneIn(5),
+    splitsWrites: seed % 4 === 0,
     delaysMs: dice.pick([[1], [10], [60], [1, 10, 30, 200]]),
   }
   // Each sequence leaves some operations out, so that the others meet more often.

@@ -24,6 +24,12 @@ const COOKIE_SECONDS = 3600
 
 const hasHistory = (name) => /^(room|doc):/.test(name)
 
+const beforeEachPush = (bytes) =>
+  Buffer.from(bytes)
+    .toString('latin1')
+    .split(/(?<=\r\n)(?=>)/)
+    .map((part) => Uint8Array.from(Buffer.from(part, 'latin1')))
+
 /** The site draws no random numbers, which two builds would take in different orders. */
 const FIXED_DICE = { unit: () => 0.5, pick: ([first]) => first, below: () => 0 }
 
@@ -73,6 +79,7 @@ export class World {
     const { delaysMs } = setup
     this.site.delayMs = () => delaysMs[Math.floor(this.time.nowMs / 97) % delaysMs.length]
     this.site.hasTry = setup.hasTry
+    if (setup.splitsWrites) this.site.split = beforeEachPush
     this.#observe()
     this.timeline = { head: () => this.history.head, checkedEpoch: this.history.head.epoch }
     /** Positions that an application could have stored. */

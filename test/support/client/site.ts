@@ -67,6 +67,8 @@ export class Site {
   delayMs = () => 10
   /** False: the server ignores the subprotocol `try.`, as those up to 0.4.0 do. */
   hasTry = true
+  /** Divides what the server writes at once into messages of the WebSocket. */
+  split = (bytes) => [bytes]
   log = recordedLog()
   tokens = []
   jwt = { secret: SECRET, issuer: ISS, audience: AUD }
@@ -211,13 +213,14 @@ export class Site {
   /** @param cookie Resolves to the token in the cookie of the upgrade. */
   socket(protocols, listener, cookie) {
     const [up, down] = [this.wire(), this.wire()]
+    const { split } = this
     const end = ({ code = 1006, reason = '' } = {}) => down(() => listener.closed(code, reason))
     const sink = Object.assign(new RecordingSink(true), {
       end,
       terminate: end,
       write(buffers) {
         const bytes = Uint8Array.from(Buffer.concat(unframe(Buffer.concat(buffers))))
-        down(() => listener.received(bytes))
+        for (const part of split(bytes)) down(() => listener.received(part))
         return true
       },
     })

@@ -11,10 +11,11 @@ import type { Emitter } from '../emitter.ts'
 import { ReplyError, SignedOutError } from '../errors.ts'
 import { Link } from './link.ts'
 import type { Settings } from '../options.ts'
+import { Access, type AccessListener } from './access.ts'
 import { isGuestToken } from './token-answer.ts'
 import { SessionEndedError } from './token-pacing.ts'
 import type { TokenReason } from './token-provider.ts'
-import { OtherUserError, subjectOf, TokenSource, type Scope } from './token-source.ts'
+import { OtherUserError, subjectOf, type TokenSource } from './token-source.ts'
 import type { Cause, ConnectionState } from '../types.ts'
 
 /** Upper limit of a server's retry hint, and of the application's own backoff: an hour. Timers overflow at 24.8 days. */
@@ -42,7 +43,7 @@ const UNAVAILABLE = closeNamed('unavailable').code
 const NO_CONNECTION = 'server unreachable or origin not allowed'
 
 /** Events of a connection. */
-interface ConnectionListener {
+interface ConnectionListener extends AccessListener {
   state(state: ConnectionState): void
   /** The upgrade of a link has a token, and can carry subscriptions. */
   opening(link: Link): void
@@ -53,8 +54,6 @@ interface ConnectionListener {
   /** The link that was online has ended. @param cause Set if the server or the network closed it. */
   offline(cause?: Cause): void
   pushed(kind: string, items: readonly RespValue[]): void
-  /** The channels that a new token should grant. */
-  channels(): string[][]
   /** No link is online, and the next one will log in with a token of another subject. */
   switched(): void
 }
@@ -65,11 +64,10 @@ interface ConnectionListener {
  * There is one way to connect, whatever the reason. Each attempt has an epoch; results of an earlier epoch are dropped.
  */
 export class Connection {
+  readonly access: Access
   readonly tokens: TokenSource
   /** The server has said that its next close is for a recheck. */
   isRechecked = false
-  /** The number of token requests when the service was last down, and so could not take a recheck. */
-  requestsAtOutage = -1
   readonly #url: string
   readonly #settings: Settings
   readonly #environment: Environment
@@ -106,16 +104,21 @@ export class Connection {
     this.#events = events
     if (settings.debug) this.#trace = environment.debug?.(settings.debug, events, this)
     this.#listener = listener
-    this.tokens = new TokenSource({
-      token: settings.token,
-      clock: environment.clock,
-      mode: settings,
-      guest: environment.tabValue?.(`respcast guest ${url}`),
-      channels: () => listener.channels(),
+    this.access = new Access({
+      url,
+      settings,
+      environment,
+      events,
+      demands: listener.demands,
+      decided: listener.decided,
+      online: () => this.online,
+      logIn: (token, mayStart) => this.#renew(token, mayStart),
+      signedOut: (error) => this.#signedOut(error),
       switched: () => {
         if (!this.online) listener.switched()
       },
     })
+    this.tokens = this.access.tokens
   }
 
   get state(): ConnectionState {
@@ -165,6 +168,7 @@ export class Connection {
     this.#refusedTokens = 0
     this.#arm(this.#settings.reconnect?.resetAfterMs ?? 10_000, () => this.#resetBackoff())
     this.#enter({ status: 'online' })
+    this.access.connected()
     void this.#listener.online()
   }
 
@@ -176,51 +180,34 @@ export class Connection {
     return this.#swapped(link, token, true)
   }
 
-  /**
-   * Logs in with a new token of the provider.
-   *
-   * @param only If this link ends first, the token is kept for the next connection.
-   * @throws What the provider throws, or a `ReplyError`.
-   */
-  async renew(reason: TokenReason, scopeOf: () => Scope = () => true, only?: Link): Promise<void> {
-    const logIn = async (token: string): Promise<void> => {
-      if (only && only !== this.online) return
-      // A guest who has signed in needs another connection.
-      const link = isGuestToken(this.#token) && this.#isOfOther(token) ? undefined : this.online
-      const swap = this.#swap(link, token)
-      if (link?.isLoggingIn && !this.#isOfOther(token)) this.#listener.renewing()
-      await swap
-      void this.#swapped(link, token, reason === 'requested')
-    }
-    try {
-      await this.tokens.replace(reason, logIn, scopeOf)
-    } catch (error) {
-      const isSignedOut = error instanceof SignedOutError && !(error instanceof SessionEndedError)
-      const stops =
-        error instanceof OtherUserError || (isSignedOut && this.#settings.stopsWhenSignedOut)
-      if (stops && !this.isStopped) {
-        this.#link?.drop(1000, '')
-        this.#lost()
-        this.tokens.refuse(this.#token, 'initial')
-        this.#withoutToken(error)
-      }
-      throw error
-    }
+  /** Logs in with a new token of the provider. @throws {ReplyError} */
+  async #renew(token: string, mayStart: boolean): Promise<void> {
+    // A guest who has signed in needs another connection.
+    const link = isGuestToken(this.#token) && this.#isOfOther(token) ? undefined : this.online
+    const swap = this.#swap(link, token)
+    if (link?.isLoggingIn && !this.#isOfOther(token)) this.#listener.renewing()
+    await swap
+    void this.#swapped(link, token, mayStart)
   }
 
-  /** Reports the failure of an automatic {@link renew}. With `renewsForChannels`, only an error of the application's own code is uncaught. */
-  renewFailed(error: unknown): void {
-    const isForeseen =
-      this.#settings.renewsForChannels &&
-      (error instanceof ReplyError || error instanceof SignedOutError)
-    if (isForeseen || error instanceof SessionEndedError) this.#events.report(error)
-    else this.#events.failed(error)
+  #signedOut(error: SignedOutError): void {
+    if (this.isStopped) return
+    this.#link?.drop(1000, '')
+    this.#lost()
+    this.tokens.refuse(this.#token, 'initial')
+    this.#withoutToken(error)
   }
 
   /** Logs in on a live link. If the link ends first, the next one uses the token. @throws {ReplyError} */
   async #swap(link: Link | undefined, token: string): Promise<void> {
+    const { tokens } = this
+    const { acceptances } = tokens
     try {
-      await link?.call(['AUTH', 'jwt', token], undefined, () => this.#loggedIn(token))
+      await link?.call(['AUTH', 'jwt', token], undefined, () => {
+        // On a WebSocket, the notices about a token follow the reply.
+        tokens.isUnannounced = acceptances === tokens.acceptances
+        this.#loggedIn(token)
+      })
     } catch (error) {
       if (error instanceof ReplyError) throw error
     }
@@ -307,7 +294,7 @@ export class Connection {
     let openSocket: OpenSocket | undefined
     try {
       const { debug, share, tabsWorker, transports } = this.#settings
-      token = await this.tokens.current()
+      token = await this.access.current()
       if (epoch === this.#epoch) this.#loggedIn(token)
       const mayFallBack = transports?.includes('sse')
       if (share === 'tabs')
@@ -462,7 +449,9 @@ export class Connection {
     this.#link = undefined
     this.isRechecked = false
     this.tokens.pacing.disconnected()
-    if (link) this.#listener.offline(cause)
+    if (!link) return
+    this.#listener.offline(cause)
+    this.access.disconnected()
   }
 
   /**
@@ -473,8 +462,7 @@ export class Connection {
    */
   #wait(cause: Cause, hintMs?: number): void {
     if (this.#isDenied) return this.#retryInBackground(hintMs)
-    if (cause.code === UNAVAILABLE || this.#state.status !== 'online')
-      this.requestsAtOutage = this.tokens.requests
+    if (cause.code === UNAVAILABLE || this.#state.status !== 'online') this.access.outage()
     const {
       baseMs = 500,
       maxMs = MAX_BACKOFF_MS,

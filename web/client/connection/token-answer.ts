@@ -4,11 +4,11 @@ import type { TokenRequestBody, TokenStatus } from '../../../shared/token/status
 
 /** One call of the token function. */
 export interface TokenRequest extends TokenRequestBody {
-  /** Counts the calls, from 1. */
+  /** Its time, by `TokenSource.mark`. */
   readonly number: number
 }
 
-/** What a token says about the channels that it was requested for. Its times are numbers of requests. */
+/** What a token says about the channels that it was requested for. Its times are the numbers of requests. */
 export class TokenAnswer {
   readonly number: number
   /** The request that gave the token its issue time. It is an earlier one for an extended token. */

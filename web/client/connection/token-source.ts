@@ -13,8 +13,8 @@ const PROVIDER_TIMEOUT_MS = 30_000
 /** A token with less time left is replaced, even by one that lacks the channels whose checks fail. */
 const LAST_MS = 2_000
 
-/** The channels to check besides those that the token has no answer for, or true for all. Undefined: no token is needed. */
-export type Scope = readonly string[] | true | undefined
+/** The channels to check besides those that the token has no answer for, or true for all. */
+export type Scope = readonly string[] | true
 
 /** The route has answered for another user than the page's. */
 export class OtherUserError extends SignedOutError {}
@@ -48,6 +48,10 @@ export class TokenSource {
   readonly pacing: TokenPacing
   /** The server has said that a recheck took a channel from the connection's token. */
   isOutdated = false
+  /** Counts the notices `accepted`. */
+  acceptances = 0
+  /** The connection has a token whose notices have not arrived, so {@link isOutdated} is about the one before. */
+  isUnannounced = false
   /** The token of a connection that tabs share. */
   shared: string | undefined
   readonly #parts: SourceParts
@@ -60,8 +64,9 @@ export class TokenSource {
     answer: this.#answer,
   }
   #pending: Promise<string> | undefined
-  /** A {@link replace}, with its login. */
-  #replacing: Promise<void> | undefined
+  /** A {@link replace} runs, with its login. */
+  #isReplacing = false
+  #lastMark = 0
   #abort: ((error: Error) => void) | undefined
   #reason: TokenReason = 'initial'
   /** The newest call. */
@@ -82,11 +87,6 @@ export class TokenSource {
     return this.#provider !== undefined
   }
 
-  /** The number of calls of the provider so far. */
-  get requests(): number {
-    return this.#request.number
-  }
-
   /** The answer of the token by which the server decides. A newer token counts only from its login. */
   get answer(): TokenAnswer {
     return this.#answer
@@ -102,8 +102,9 @@ export class TokenSource {
     return this.shared !== undefined && this.shared !== this.#held.token
   }
 
-  get isReplacing(): boolean {
-    return this.#replacing !== undefined
+  /** The request in flight, until the login with its token has ended. */
+  get request(): TokenRequest | undefined {
+    return this.#pending || this.#isReplacing ? this.#request : undefined
   }
 
   /** The time for which the token is worth keeping. */
@@ -112,11 +113,14 @@ export class TokenSource {
     return token === undefined ? 0 : expiresAtMs - LAST_MS - this.#parts.clock.wallMs()
   }
 
-  /** Reports whether the request in flight named a channel, or without one, that of the connection's token. */
-  wasAskedFor(channel: string): boolean {
-    return (this.#pending ?? this.#replacing)
-      ? this.#request.channels.includes(channel)
-      : this.#answer.channels.has(channel)
+  /** Reports whether the newest request named a channel. */
+  wasRequested(channel: string): boolean {
+    return this.#request.channels.includes(channel)
+  }
+
+  /** Returns a time that no earlier request exceeds, and that every later one does: microseconds of the wall clock, which tabs share. */
+  mark(): number {
+    return (this.#lastMark = Math.max(this.#lastMark + 1, this.#parts.clock.wallMs() * 1000))
   }
 
   /** The channels of the next request. Those of the last one come first, so that new ones do not displace them at a limit. */
@@ -141,41 +145,38 @@ export class TokenSource {
     if (token === this.#held.token) this.#answer = this.#held.answer
   }
 
-  /**
-   * Fetches a token that knows the current channels, and logs in with it. If either fails, the old token stays in use.
-   *
-   * @param scopeOf Called once earlier replacements have ended.
-   */
+  /** Fetches a token that knows the current channels, and logs in with it. If either fails, the old token stays in use. */
   async replace(
     reason: TokenReason,
-    logIn: (token: string) => Promise<void>,
-    scopeOf: () => Scope,
+    scope: Scope,
+    logIn: (token: string) => Promise<void> | undefined,
   ): Promise<void> {
-    for (let busy; (busy = this.#replacing ?? this.#pending);) await busy.catch(() => undefined)
-    const scope = scopeOf()
-    if (!scope) return
     const old = this.#held
-    const run = async (): Promise<void> => {
-      const token = await this.#fresh(reason, scope)
-      try {
-        await logIn(token)
-      } catch (error) {
-        const isRejected = error instanceof ReplyError && !error.isTemporary
-        // The server could not validate it, and the old one is about to end.
-        if (!isRejected && reason !== 'requested' && reason !== 'denied') throw error
-        if (this.#parts.mode.renewsForChannels && isRejected) {
-          this.pacing.loginFailed()
-          if (this.#held.answer.issued === old.answer.issued) old.isSpent = true
-        }
-        if (this.#held.token === token) this.#held = old
-        throw error
+    let token: string | undefined
+    this.#isReplacing = true
+    try {
+      token = await this.#fresh(reason, scope)
+      await logIn(token)
+    } catch (error) {
+      const isRejected = error instanceof ReplyError && !error.isTemporary
+      // The server could not validate it, and the old one is about to end.
+      const isKept = !isRejected && reason !== 'requested' && reason !== 'denied'
+      if (token === undefined || isKept) throw error
+      if (this.#parts.mode.renewsForChannels && isRejected) {
+        this.pacing.loginFailed()
+        if (this.#held.answer.issued === old.answer.issued) old.isSpent = true
       }
+      if (this.#held.token === token) this.#held = old
+      throw error
+    } finally {
+      this.#isReplacing = false
     }
-    return (this.#replacing = run().finally(() => (this.#replacing = undefined)))
   }
 
-  /** Sets the expiry of the token in use. */
-  lasts(expiresAtMs: number): void {
+  /** Takes the server's notice for a login. */
+  accepted(expiresAtMs: number): void {
+    this.acceptances++
+    this.isOutdated = this.isUnannounced = false
     this.#held.expiresAtMs = expiresAtMs
   }
 
@@ -227,7 +228,7 @@ export class TokenSource {
     if (before !== undefined && before !== subject) this.#parts.switched()
   }
 
-  #fresh(reason: TokenReason, scope: NonNullable<Scope>): Promise<string> {
+  #fresh(reason: TokenReason, scope: Scope): Promise<string> {
     const base = this.#held
     const request = (this.#request = this.#requestFor(scope))
     const pending: Promise<string> = this.#fetch(reason, request)
@@ -255,10 +256,10 @@ export class TokenSource {
     return (this.#pending = pending)
   }
 
-  #requestFor(scope: NonNullable<Scope>): TokenRequest {
+  #requestFor(scope: Scope): TokenRequest {
     const { token: own, answer, isSpent } = this.#held
     const channels = this.wanted()
-    const request = { number: this.requests + 1, channels }
+    const request = { number: this.mark(), channels }
     if (!this.#parts.mode.renewsForChannels) return request
     const guest = (this.#guest ??= this.#parts.guest?.get())
     const token = this.shared ?? own

@@ -5,8 +5,8 @@ import type { Link } from '../connection/link.ts'
 import { deniedLine, isPresenceUngranted, NO_PRESENCE_GRANT } from '../denial-text.ts'
 import { ClosedError, ConnectionError, mayBeUnsupported, ReplyError } from '../errors.ts'
 import type { DeniedError, RespcastError } from '../errors.ts'
-import { isHeld, Registry } from '../registry/registry.ts'
-import type { Entry, RegistryParts } from '../registry/registry.ts'
+import { isHeld, type Entry } from '../registry/phases.ts'
+import { Registry, type RegistryParts } from '../registry/registry.ts'
 import type { Bytes, Denial } from '../types.ts'
 import { explained, ownStateOf, setCommand } from './own-state.ts'
 import type { OwnState } from './own-state.ts'
@@ -42,7 +42,8 @@ export class Rooms extends Registry<Room, Watched> {
         options,
         events: this.parts.events,
         isInterrupted: () => this.parts.outages.isPaused('presence'),
-        join: () => this.#join(bytes, key, room),
+        join: (mayAsk) =>
+          this.#join(this.entries.get(key) ?? this.entryOf('channel', bytes, key), room, mayAsk),
         leave: (error) => this.remove(key, room, error),
       },
       Boolean(options.countOnly),
@@ -55,8 +56,8 @@ export class Rooms extends Registry<Room, Watched> {
   /** Takes `presence` or `unwatch`. @param key The second item, as a byte string. */
   pushed(word: string, items: readonly RespValue[], key: string): void {
     const entry = this.entries.get(key)
-    if (word === 'unwatch' && entry?.state === 'live') return this.lose(entry)
-    if (word !== 'presence' || entry?.state !== 'live') return
+    if (word === 'unwatch' && entry?.phase === 'live') return this.lose(entry)
+    if (word !== 'presence' || entry?.phase !== 'live') return
     applyPush(entry, items)
     const { own, members } = entry
     const shown = members?.get(own?.user ?? '')?.state
@@ -121,17 +122,8 @@ export class Rooms extends Registry<Room, Watched> {
     await left
   }
 
-  #join(bytes: Uint8Array, key: string, room: Room): void {
-    const entry: Watched = this.entries.get(key) ?? {
-      kind: 'channel',
-      bytes,
-      key,
-      id: key,
-      handles: new Set(),
-      state: 'idle',
-      askedMs: 0,
-    }
-    this.hold(entry, room)
+  #join(entry: Watched, room: Room, mayAsk: boolean): void {
+    this.hold(entry, room, mayAsk)
     this.#adjust(entry)
     void this.askAll([entry])
     room.enter('pending')
@@ -142,7 +134,7 @@ export class Rooms extends Registry<Room, Watched> {
 
   /** Watches again if the rooms of a channel need the other mode. */
   #adjust(entry: Watched): void {
-    if (entry.state === 'tried') return
+    if (entry.isTried) return
     if (isHeld(entry) && entry.countOnly !== isCountOnly(entry)) void this.ask([entry])
   }
 
@@ -223,5 +215,5 @@ function isCountOnly({ handles }: Watched): boolean {
 }
 
 function update(entry: Watched): void {
-  for (const room of Array.from(entry.handles)) if (entry.state === 'live') room.update(entry)
+  for (const room of Array.from(entry.handles)) if (entry.phase === 'live') room.update(entry)
 }

@@ -6,17 +6,18 @@ import { reportUnawaited } from '../../../shared/base/unawaited.ts'
 import { bytesOf, payloadOf } from '../arguments.ts'
 import { checkTimeout, inTime, type CallOptions } from '../call-options.ts'
 import { codecOf } from '../codec.ts'
+import type { Access } from '../connection/access.ts'
 import type { Link } from '../connection/link.ts'
 import type { Environment } from '../environment.ts'
 import { ClosedError, ReplyError, type RespcastError } from '../errors.ts'
 import type { Mode } from '../mode.ts'
-import type { Renewals } from '../registry/renewals.ts'
 import type { DecoderHost } from '../subscription/decoder.ts'
 import { eventIn } from '../subscription/named.ts'
 import type { Bytes, Message } from '../types.ts'
 import { LatestQueue } from './latest.ts'
 import { randomId, type PublishOptions } from './message.ts'
 import { Outbox } from './outbox.ts'
+import { PublishedNames } from './published-names.ts'
 
 const OPTIONS: readonly string[] = [
   'latest',
@@ -34,8 +35,7 @@ interface Settings extends Mode {
 
 /** The parts of the client that publishing uses. */
 interface SenderHost extends Pick<DecoderHost, 'events' | 'codecOf'> {
-  /** Set with `renewsForChannels`, where a page can also publish to a channel that it does not subscribe to. */
-  readonly renewals: Renewals | undefined
+  readonly access: Access
   readonly online: () => Link | undefined
   send(args: readonly Bytes[], options?: CallOptions): Promise<RespValue>
   /** A message waits for {@link Sender.advance}. */
@@ -44,6 +44,8 @@ interface SenderHost extends Pick<DecoderHost, 'events' | 'codecOf'> {
 
 /** Encodes a client's messages, and sends each at once, through the outbox, or as the latest of its kind. */
 export class Sender {
+  /** Set with `renewsForChannels`, where a page can also publish to a channel that it does not subscribe to. */
+  readonly names: PublishedNames | undefined
   readonly #environment: Environment
   readonly #settings: Settings
   readonly #host: SenderHost
@@ -60,6 +62,7 @@ export class Sender {
     this.#environment = environment
     this.#settings = settings
     this.#host = host
+    if (settings.renewsForChannels) this.names = new PublishedNames(host.access, settings)
     this.#outbox = new Outbox(environment, settings, this.#link, this.#prepare)
     this.#latest = new LatestQueue(environment.clock, this.#link, (channel, payload) =>
       this.#now('PUBLISH', channel, payload),
@@ -136,8 +139,7 @@ export class Sender {
   readonly #prepare = (
     channel: Uint8Array,
     wasDenied = false,
-  ): Promise<ReplyError | undefined> | undefined =>
-    this.#host.renewals?.preparePublish(channel, wasDenied)
+  ): Promise<ReplyError | undefined> | undefined => this.names?.prepare(channel, wasDenied)
 
   async #route(
     channel: Bytes,

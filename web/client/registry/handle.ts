@@ -1,4 +1,5 @@
 import { bindMembers } from '../bind-members.ts'
+import { deferred } from '../deferred.ts'
 import type { Emitter } from '../emitter.ts'
 import { ClosedError, DeniedError } from '../errors.ts'
 import type { RespcastError } from '../errors.ts'
@@ -32,31 +33,14 @@ export interface HandleParts {
   }
   /** The application's handler for messages. */
   readonly given?: unknown
-  /** Adds it to its registry, which asks the server for its name. */
-  join(): void
+  /** Adds it to its registry, which asks the server for its name. @param mayAsk See {@link Handle.retry}. */
+  join(mayAsk: boolean): void
   /** Removes it from its registry. @returns Resolves when the server has answered. */
   leave(error: RespcastError): Promise<void>
   /** The server has reported that it cannot deliver to it now. */
   isInterrupted(): boolean
   /** Takes errors of the application's callbacks. */
   readonly events: Emitter
-}
-
-/** A promise with the functions that settle it. */
-export interface Deferred {
-  readonly promise: Promise<void>
-  resolve(): void
-  reject(error: RespcastError): void
-}
-
-/** Its rejection is never unhandled: a page that ignores it learns of a denial by the `denied` event, or in the console. */
-export function deferred(): Deferred {
-  let settlers!: Omit<Deferred, 'promise'>
-  const promise = new Promise<void>((resolve, reject) => {
-    settlers = { resolve, reject }
-  })
-  promise.catch(() => undefined)
-  return { promise, ...settlers }
 }
 
 /** Reports whether the application learns of a denial through any of the handles. Deferred: a denial within `subscribe` precedes the caller's listeners. */
@@ -81,8 +65,6 @@ export class Handle extends Target {
   isPaused = false
   /** The server has ended it, and the denial waits for its reason. No event reports this: listeners expect `denied` after `live`. */
   isLost = false
-  /** A denial may cost a token request: none has been made for it since it was started or live. */
-  mayAsk = true
   /** The application has taken a promise or an iterator, which throws a denial that comes before the first confirmation. */
   isAwaited = false
   /** The events that `addEventListener` was called for. */
@@ -149,10 +131,7 @@ export class Handle extends Target {
 
   /** @param mayAsk False for an automatic retry, which must not cause a token request. */
   retry(mayAsk = true): Promise<void> {
-    if (this.#status === 'denied' || this.error instanceof DeniedError) {
-      this.mayAsk = mayAsk
-      this.#restart()
-    }
+    if (this.#status === 'denied' || this.error instanceof DeniedError) this.#restart(mayAsk)
     return this.ready
   }
 
@@ -160,7 +139,7 @@ export class Handle extends Target {
   revive(signInMs: number | undefined): void {
     if (!this.error || !this.isUnattended) return
     this.#revival = { error: this.error, signInMs }
-    this.#restart()
+    this.#restart(true)
   }
 
   /**
@@ -182,10 +161,10 @@ export class Handle extends Target {
     return [given, ...Object.values(options.on ?? {})].join()
   }
 
-  #restart(): void {
+  #restart(mayAsk: boolean): void {
     this.#ready = deferred()
     this.#isRejected = false
-    this.start()
+    this.start(mayAsk)
   }
 
   override addEventListener(...args: Parameters<EventTarget['addEventListener']>): void {
@@ -199,12 +178,12 @@ export class Handle extends Target {
   }
 
   /** Asks for the name, for the first time or again. */
-  start(): void {
+  start(mayAsk = true): void {
     const { signal } = this.#parts.options
     this.error = undefined
     signal?.addEventListener('abort', this.#abort)
     if (signal?.aborted) this.#abort()
-    else this.#parts.join()
+    else this.#parts.join(mayAsk)
   }
 
   /** Changes the status. `live` shows as `pending` while the server cannot deliver. */
@@ -217,7 +196,7 @@ export class Handle extends Target {
       // A first denial may have rejected `ready` without ending it.
       if (this.#isRejected) this.#ready = deferred()
       this.#isRejected = false
-      this.wasReady = this.mayAsk = true
+      this.wasReady = true
       this.#ready.resolve()
     }
     const shown = this.#isConfirmed && this.#parts.isInterrupted() ? 'pending' : status

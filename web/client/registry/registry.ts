@@ -1,8 +1,12 @@
 import { fullJitter } from '../../../shared/base/backoff.ts'
-import { utf8Text } from '../../../shared/base/bytes.ts'
+import { byteString, utf8Text } from '../../../shared/base/bytes.ts'
 import { SKIPPED, TRY } from '../../../shared/protocol/try.ts'
 import { revocationTextIn } from '../../../shared/protocol/texts.ts'
+import { RIGHTS } from '../../../shared/token/status.ts'
+import type { Access } from '../connection/access.ts'
 import type { Link } from '../connection/link.ts'
+import { FIXED_GRANTS, TOO_MANY, type Demand } from '../connection/policy.ts'
+import { deferred } from '../deferred.ts'
 import { elapsedMs } from '../elapsed.ts'
 import type { Emitter } from '../emitter.ts'
 import type { ClientTimer, Environment } from '../environment.ts'
@@ -10,10 +14,11 @@ import { ClosedError, ConnectionError, DeniedError, ReplyError, RespcastError } 
 import type { Mode } from '../mode.ts'
 import { COMMANDS } from '../subscription/pushes.ts'
 import type { Cause, Denial, SubscriptionKind } from '../types.ts'
+import { verdictOf } from '../verdict.ts'
 import { areHandled } from './handle.ts'
 import type { Handle } from './handle.ts'
 import type { Outages } from './outages.ts'
-import { TOO_MANY, type Renewals } from './renewals.ts'
+import { isAwaited, isHeld, PHASES, type Entry, type Phase } from './phases.ts'
 
 /** Waits before the retry of a command that got a temporary error. */
 export const RETRY = { baseMs: 500, maxMs: 5000 }
@@ -24,49 +29,24 @@ const NOTICE_WAIT_MS = 250
 /** A name that does not fit into the token is denied after this time. A page that was just left keeps its channels for a second. */
 const ROOM_WAIT_MS = 2500
 
-/** One name with all its handles. */
-export interface Entry<Held extends Handle> {
-  readonly kind: SubscriptionKind
-  readonly bytes: Uint8Array
-  /** Byte string. */
-  readonly key: string
-  /** Its key in the registry. */
-  readonly id: string
-  readonly handles: Set<Held>
-  /** `idle`: no connection, or waiting for a retry. `preparing`: waiting for a token. `asked`: sent, not confirmed. `tried`: the same with `TRY`. */
-  state: 'idle' | 'preparing' | 'tried' | 'asked' | 'live' | 'denied'
-  /** The server holds the name, possibly in a mode that is no longer wanted. */
-  isOnServer?: boolean
-  /** When the name was last sent to the server, by `elapsedMs`. */
-  askedMs: number
-  /** The text of the revocation that took the name away, until it is live again. */
-  reason?: string | undefined
-  /** The number of token requests when it was last wanted anew, or live. A later token's answer is final. */
-  requests?: number | undefined
-}
-
-/** A command that was sent with `TRY`. */
-export interface Trial<Name> {
-  readonly batch: readonly Name[]
-  /** Resolves to undefined if the names were confirmed. */
-  readonly error: Promise<unknown>
-}
+/** Further new channels get a token unchecked, because the server limits the rate of commands. */
+const MAX_CHECKS = 32
 
 export interface RegistryParts {
   readonly environment: Environment
   readonly events: Emitter
   readonly outages: Outages
-  /** Undefined if denials are final. */
-  readonly renewals: Renewals | undefined
+  readonly access: Access
   readonly mode: Mode
-  /** The connection may have the token of another tab. */
-  readonly isShared: boolean
+  /** The `TOKEN WHY` commands in flight, of all registries. */
+  checks: number
   /** A handle was added or retried. */
   joined(): void
 }
 
 /**
- * Keeps names on the server across reconnects: asks for them, retries temporary errors, and reports denials.
+ * Keeps names on the server across reconnects: asks for them, retries temporary errors, and reports denials. `phases.ts` has the
+ * steps.
  *
  * A name is live only once the current connection confirmed it. Handles of one name share it on the server.
  */
@@ -76,47 +56,43 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
   protected link: Link | undefined
   /** The ids of entries whose denial was printed, and that have not been live since. */
   readonly #printed = new Set<string>()
-  /** Names that the server has ended, whose denial waits for its reason. */
-  readonly #lost = new Set<Name>()
   /** Handles that a denied login ended. */
   readonly #stranded = new Set<Held>()
-  /** Names that wait for a token or a check, each with the end of its last trial. */
-  readonly #preparing = new Map<Name, Promise<unknown> | undefined>()
-  /** The commands in the upgrade of the next link. */
-  #offered: Trial<Name>[] = []
-  #noticeWait: ClientTimer | undefined
-  #roomWait: ClientTimer | undefined
+  /** The names of a phase share its deadline, so that they share commands too. */
+  readonly #deadlines = new Map<Phase, ClientTimer>()
+  /** Names whose check has just ended. */
+  readonly #checked: Name[] = []
+  /** The names in the upgrade of the next link. */
+  #offered: Name[] = []
   /** The last `revoked` notice of this link, in case a close follows it. */
   #notice: { readonly key: string; readonly text: string } | undefined
-  #retry: ClientTimer | undefined
   /** Retries in a row that left a name waiting. */
   #attempt = 0
+  #hasChanged = false
 
   constructor(parts: RegistryParts) {
     this.parts = parts
   }
 
   /** The wanted channels and shard channels. A name may occur twice. */
-  get channels(): string[] {
-    return this.all().flatMap(({ kind, bytes }) => (kind === 'pattern' ? [] : utf8Text(bytes)))
+  get demands(): Demand[] {
+    return this.all().filter(({ kind }) => kind !== 'pattern')
   }
 
   get handles(): Handle[] {
     return this.all().flatMap(({ handles }) => [...handles])
   }
 
-  /** Puts names into the upgrade. They stay idle until the login, since the server may ignore them. */
+  /** Puts names into the upgrade. They stay offline until the login, since the server may ignore them. */
   opening(link: Link): void {
-    for (const entry of this.all()) this.release(entry, 'idle')
-    this.#offered = this.sendTrials(
-      link,
-      this.all().filter((entry) => this.#isExpected(entry)),
-    )
+    for (const entry of this.#offered) this.#untry(entry)
+    this.#offered = this.all().filter(isExpected)
+    this.sendTrials(link, this.#offered)
   }
 
   /** Sends the names that wait for a token right behind its `AUTH`. */
   renewing(): void {
-    this.#tryPreparing([...this.#preparing.keys()].filter((entry) => this.#isExpected(entry)))
+    this.#try([...this.#in('checking'), ...this.#in('needsToken')].filter(isExpected))
   }
 
   /**
@@ -126,21 +102,16 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
    */
   online(link: Link | undefined): Promise<void> {
     this.link = link
-    const trials = this.#offered.splice(0)
-    const offered = trials.flatMap(({ batch }) => batch)
-    if (!link?.tries?.runsUpgrade) {
-      for (const entry of offered) this.release(entry, 'idle')
-      return this.askAll(this.all())
+    for (const entry of this.#offered.splice(0)) {
+      if (!link?.tries?.runsUpgrade) this.#untry(entry)
+      else if (entry.handles.size === 0) void this.giveUp(link, entry)
     }
-    const ends = trials.map((trial) => this.#awaitTrial(link, trial))
-    for (const entry of offered) if (entry.handles.size === 0) void this.giveUp(link, entry)
-    return this.askAll(this.all(), ends)
+    return this.askAll(this.all())
   }
 
   /** The connection ended: no name is live. */
   offline(cause?: Cause): void {
     this.link = undefined
-    this.#preparing.clear()
     // A close repeats the text of its own notice, cut to fit.
     if (
       cause?.name === 'permissions-changed' &&
@@ -150,20 +121,27 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
       this.#explain(this.all().filter(({ isOnServer }) => isOnServer))
     this.#notice = undefined
     this.#denyLost()
-    this.#retry?.cancel()
-    this.#roomWait?.cancel()
-    this.#retry = this.#roomWait = undefined
+    for (const timer of this.#deadlines.values()) timer.cancel()
+    this.#deadlines.clear()
     for (const entry of this.all()) {
-      entry.isOnServer = false
-      this.release(entry, 'idle')
+      entry.isOnServer = entry.isTried = false
+      this.move(entry, 'offline')
       for (const handle of entry.handles) handle.enter('pending')
     }
+  }
+
+  /** Goes on with the names that have waited for a token request. */
+  decided(demands: ReadonlySet<Demand>, failure?: ReplyError): void {
+    const entries = this.all().filter((entry) => demands.has(entry))
+    if (failure) return entries.forEach((entry) => entry.waits && this.#withhold(entry, failure))
+    for (const entry of entries) entry.mayAsk = false
+    this.#askInGroups(entries)
   }
 
   /** Takes a `revoked` notice. @param key Empty if several names were lost. */
   revoked(key: string, text: string): void {
     this.#notice = { key, text }
-    this.#explain(this.#lost)
+    this.#explain(this.#in('lost'))
     this.#denyLost()
   }
 
@@ -204,101 +182,101 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
     return false
   }
 
-  /** Sends commands that the server skips instead of denying them. */
-  protected sendTrials(link: Link, entries: readonly Name[], prefix = [TRY]): Trial<Name>[] {
-    for (const entry of entries) entry.askedMs = this.nowMs
-    return this.batchesOf(entries).map((batch) => ({
-      batch,
-      error: link
-        .prefixed(prefix, () => this.request(link, batch))
-        .then(
-          () => undefined,
-          (error: unknown) => error,
-        ),
-    }))
+  /** Forgets how a name was held or asked for. */
+  protected reset(_entry: Name): void {}
+
+  /** Changes the phase of a name. The caller then notifies its handles. */
+  protected move(entry: Name, phase: Phase): void {
+    const { asks, isHeld: holds, waits } = PHASES[phase]
+    const { access } = this.parts
+    if (entry.phase === 'live' && !holds) entry.since = access.tokens.mark()
+    if (!holds && !entry.isTried) this.reset(entry)
+    if (phase === 'live' || phase === 'denied' || phase === 'offline') entry.deniedBy = undefined
+    if (asks || phase === 'live') entry.outcome = void entry.outcome?.resolve()
+    else entry.outcome ??= deferred()
+    if (waits !== entry.waits) this.#demandsChanged()
+    entry.phase = phase
+    entry.waits = waits
   }
 
-  /** Asks for those names that the server does not hold. @param others Further requests: the backoff starts over only if they succeed too. */
+  /** The fields of a new entry. */
+  protected entryOf(kind: SubscriptionKind, bytes: Uint8Array, id: string): Entry<Held> {
+    return {
+      kind,
+      bytes,
+      id,
+      key: byteString(bytes),
+      name: utf8Text(bytes),
+      right: RIGHTS.subscribe,
+      handles: new Set(),
+      policy: kind === 'pattern' ? FIXED_GRANTS : this.parts.access.policy,
+      phase: 'offline',
+      since: 0,
+      mayAsk: false,
+      askedMs: 0,
+    }
+  }
+
+  /** Adds a handle to its entry. @param mayAsk False for an automatic retry, which must not cause a token request. */
+  protected hold(entry: Name, handle: Held, mayAsk: boolean): void {
+    this.entries.set(entry.id, entry)
+    entry.handles.add(handle)
+    if (mayAsk) Object.assign(entry, { mayAsk, since: this.parts.access.tokens.mark() })
+    for (const other of entry.handles) {
+      const error = other.replacedBy(handle, this.nowMs)
+      if (error) this.drop(entry, other, error)
+    }
+    this.#demandsChanged()
+  }
+
+  /**
+   * Asks for those names that are not on their way already.
+   *
+   * @param others Further requests: the backoff starts over only if they succeed too.
+   */
   protected async askAll(entries: readonly Name[], others: Promise<void>[] = []): Promise<void> {
     // The answer to this request replaces a denial that is still waiting.
-    for (const entry of entries)
-      if (this.#lost.delete(entry)) for (const handle of entry.handles) handle.enter('pending')
+    for (const entry of entries.filter(({ phase }) => phase === 'lost')) {
+      this.move(entry, 'offline')
+      for (const handle of entry.handles) handle.enter('pending')
+    }
+    const { link } = this
     const wanted = entries.filter(
-      (entry) => entry.handles.size > 0 && !isHeld(entry) && entry.state !== 'preparing',
+      ({ handles, phase }) => link && handles.size && PHASES[phase].asks,
     )
     // A name that has been live is no news to the token, so a reconnect needs no checks.
-    const isNew = ({ handles }: Name): boolean => ![...handles].some(({ wasReady }) => wasReady)
-    const doubtful = new Set(
-      wanted.filter((entry) => this.#renewalsFor(entry)?.isDoubtful(entry.bytes) && isNew(entry)),
+    const routes = wanted.map((entry) =>
+      !link || entry.isTried || [...entry.handles].some(({ wasReady }) => wasReady)
+        ? 'send'
+        : entry.policy.routeOf(entry, link),
     )
-    await Promise.all([
-      this.#askInBatches(wanted.filter((entry) => !doubtful.has(entry))),
-      this.#prepare([...doubtful]),
-      ...others,
-    ])
-    if (!this.#retry) this.#attempt = 0
+    this.#askInBatches(wanted.filter((_entry, at) => routes[at] === 'send'))
+    for (const [at, entry] of wanted.entries()) {
+      if (routes[at] === 'send' || !link || link !== this.link) continue
+      entry.group = wanted
+      if (routes[at] === 'check' && this.parts.checks < MAX_CHECKS) void this.#check(link, entry)
+      else this.move(entry, 'needsToken')
+    }
+    await Promise.all([...wanted.flatMap(({ outcome }) => outcome?.promise ?? []), ...others])
+    if (!this.#deadlines.has('backoff')) this.#attempt = 0
   }
 
+  /** Sends one command for names. Those with a trial in flight are sent only if that is skipped. */
   protected async ask(names: readonly Name[]): Promise<void> {
     const { link } = this
-    const entries = names.filter((entry) => link && !this.#isWithheld(entry))
-    if (!link || entries.length === 0) return
-    for (const entry of entries) {
-      entry.state = 'asked'
-      entry.askedMs = this.nowMs
-    }
-    const login = this.parts.renewals?.login
-    try {
-      await this.request(link, entries)
-    } catch (error) {
-      await this.#failed(link, entries, error, login)
-    }
+    const entries = names.filter((entry) => link && (entry.isTried || !this.#isWithheld(entry)))
+    if (!link || link !== this.link) return
+    for (const entry of entries) this.move(entry, 'asked')
+    await this.#send(
+      link,
+      entries.filter(({ isTried }) => !isTried),
+      [],
+    )
   }
 
-  /** Handles the error of a command. @param login The login that it was sent for. */
-  async #failed(
-    link: Link,
-    entries: readonly Name[],
-    error: unknown,
-    login?: object,
-  ): Promise<void> {
-    const { mode, renewals } = this.parts
-    const first = entries[0] as Name
-    if (link !== this.link || !(error instanceof RespcastError)) return
-    const wanted = entries.filter(isAwaited)
-    if (error instanceof ReplyError && error.isTemporary) {
-      for (const entry of wanted) this.pause(entry, error)
-      // One shard may be down while others work. In sequence, since the server takes seconds to give up on each.
-      if (first.kind === 'shard' && entries.length > 1) {
-        for (const entry of wanted)
-          if (link === this.link && isAwaited(entry)) await this.ask([entry])
-      } else if (link === this.link) this.retryLater(wanted)
-    } else if (mode.renewsForChannels && error.prefix === 'NOPERM' && login !== renewals?.login) {
-      // The denial may be that of the earlier token.
-      for (const entry of wanted) this.release(entry, 'idle')
-      await this.#askInBatches(wanted)
-    } else if (entries.length > 1) {
-      await Promise.all(this.split(wanted, error).map((batch) => this.ask(batch)))
-    } else if (wanted.length > 0) await this.rejected(first, error)
-  }
-
-  /** Names that the server skips go on as if they had not been tried: they wait for their token, or are asked for. */
-  async #awaitTrial(
-    link: Link,
-    { batch, error: outcome }: Trial<Name>,
-    wasPreparing = false,
-  ): Promise<void> {
-    for (const entry of batch) entry.state = 'tried'
-    const error = await outcome
-    if (!error || link !== this.link) return
-    const wanted = batch.filter(({ handles, state }) => handles.size > 0 && state === 'tried')
-    if (error instanceof ReplyError && error.prefix !== SKIPPED) {
-      for (const entry of wanted) entry.state = 'asked'
-      return this.#failed(link, batch, error)
-    }
-    for (const entry of wanted) this.release(entry, 'idle')
-    if (wasPreparing) for (const entry of wanted) entry.state = 'preparing'
-    else await Promise.all(this.batchesOf(wanted).map((each) => this.ask(each)))
+  /** Sends commands that the server skips instead of denying them. The phases stay, unless it runs them. */
+  protected sendTrials(link: Link, entries: readonly Name[], prefix = [TRY]): void {
+    for (const batch of this.batchesOf(entries)) void this.#send(link, batch, prefix)
   }
 
   /** Divides a batch that was rejected. An error names no channel, so the names are retried one by one. */
@@ -307,42 +285,22 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
   }
 
   protected confirmed(entry: Name): void {
-    entry.state = 'live'
-    entry.isOnServer = true
+    this.move(entry, 'live')
+    entry.isOnServer = entry.mayAsk = true
+    entry.isTried = false
     entry.reason = undefined
     this.#printed.delete(entry.id)
   }
 
-  /** Handles a permanent error for one name: asks for a token, or denies the name. */
-  protected async rejected(entry: Name, error: RespcastError): Promise<void> {
-    const { link } = this
+  /** Handles a permanent error for one name: waits for a token, or denies the name. */
+  protected rejected(entry: Name, error: RespcastError): void {
     // The token may have changed since the name was sent.
     if (error.prefix === 'NOPERM' && this.#isWithheld(entry)) return
-    if (!this.mayRenew(entry, error)) return this.deny(entry, error)
-    const obstacle = await this.parts.renewals?.denied(entry.bytes)
-    if (link !== this.link || !isAwaited(entry)) return
-    if (obstacle) return this.#withhold(entry, obstacle)
-    for (const handle of entry.handles) handle.mayAsk = false
-    this.release(entry, 'idle')
-    return this.ask([entry])
-  }
-
-  protected mayRenew(entry: Name, { prefix }: RespcastError): boolean {
-    const { mode, isShared, renewals } = this.parts
-    if (prefix !== 'NOPERM' || entry.kind === 'pattern') return false
-    if (mode.renewsForChannels && !renewals?.isFinal(entry.bytes, entry.requests)) return true
-    return (!mode.renewsForChannels || isShared) && this.#renewalsFor(entry) !== undefined
-  }
-
-  /** Adds a handle to its entry. */
-  protected hold(entry: Name, handle: Held): void {
-    this.entries.set(entry.id, entry)
-    entry.handles.add(handle)
-    if (handle.mayAsk) entry.requests = this.parts.renewals?.requests
-    for (const other of entry.handles) {
-      const error = other.replacedBy(handle, this.nowMs)
-      if (error) this.drop(entry, other, error)
-    }
+    if (!mayRenew(entry, error)) return this.deny(entry, error)
+    entry.policy.denied?.(entry)
+    // Another denial would spoil a batch.
+    entry.group = entry
+    this.move(entry, 'needsToken')
   }
 
   /** Notifies each handle once of a temporary error. */
@@ -357,14 +315,10 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
   }
 
   protected retryLater(entries: readonly Name[]): void {
-    const { environment } = this.parts
-    for (const entry of entries) entry.state = 'idle'
-    const waitMs = fullJitter(this.#attempt, RETRY, () => environment.random())
-    this.#retry ??= environment.clock.after(waitMs, () => {
-      this.#retry = undefined
+    const waitMs = fullJitter(this.#attempt, RETRY, () => this.parts.environment.random())
+    this.#wait(entries, 'backoff', waitMs, () => {
       this.#attempt++
-      const idle = this.all().filter(({ state }) => state === 'idle')
-      void this.askAll(idle, this.retryOthers())
+      void this.askAll(this.#in('backoff'), this.retryOthers())
     })
   }
 
@@ -376,10 +330,8 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
   /** The server has taken a name away. */
   protected lose(entry: Name): void {
     entry.isOnServer = false
-    this.release(entry, 'denied')
     for (const handle of entry.handles) handle.isLost = true
-    this.#lost.add(entry)
-    this.#noticeWait ??= this.parts.environment.clock.after(NOTICE_WAIT_MS, () => this.#denyLost())
+    this.#wait([entry], 'lost', NOTICE_WAIT_MS, () => this.#denyLost())
   }
 
   /**
@@ -392,18 +344,19 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
     { prefix = 'ERR', message: text }: Pick<RespcastError, 'prefix' | 'message'>,
     only?: readonly Held[],
   ): void {
-    if (!only) this.release(entry, 'denied')
+    if (!only) this.move(entry, 'denied')
+    const { mode } = this.parts
     const revocation = revocationTextIn(text)
     const reason = revocation ?? (/^(NOPERM|LOST)$/.test(prefix) ? entry.reason : undefined)
     const detail =
       prefix === 'NOHISTORY'
-        ? `${this.parts.mode.expectsDeclared ? 'declare it with history: true, or ' : ''}add a history directive on the server`
+        ? `${mode.expectsDeclared ? 'declare it with history: true, or ' : ''}add a history directive on the server`
         : !revocation && reason
-    const { renewals, mode } = this.parts
     // Each token is requested for the names that stay, so a later one can grant them.
     const isUndecided =
       (prefix === 'NOPERM' || prefix === TOO_MANY) &&
-      ((mode.keepsDenied && entry.kind !== 'pattern') || renewals?.isAnswered(entry.bytes) === true)
+      ((mode.keepsDenied && entry.kind !== 'pattern') ||
+        entry.policy.answer?.channels.has(entry.name) === true)
     const stays = ({ wasReady, isAwaited: throws, isBinding }: Held): boolean =>
       wasReady ||
       (!throws && (revocation !== undefined || (isUndecided && (mode.keepsDenied || isBinding))))
@@ -432,14 +385,8 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
     return error
   }
 
-  protected denialOf({ kind, bytes }: Name, code: string, message: string): Denial {
-    return { kind, name: utf8Text(bytes), nameBytes: bytes, code, message }
-  }
-
-  /** Records that the name is not live. */
-  protected release(entry: Name, state: 'idle' | 'denied'): void {
-    if (entry.state === 'live') entry.requests = this.parts.renewals?.requests
-    entry.state = state
+  protected denialOf({ kind, name, bytes }: Name, code: string, message: string): Denial {
+    return { kind, name, nameBytes: bytes, code, message }
   }
 
   /** Ends a handle, and gives its name up if it was the last. If the connection ends first, the name ends with it. */
@@ -466,7 +413,8 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
   protected drop(entry: Name, handle: Held, error: RespcastError): void {
     if (entry.handles.delete(handle) && entry.handles.size === 0) {
       this.entries.delete(entry.id)
-      this.parts.renewals?.useRoom()
+      entry.outcome?.resolve()
+      this.#demandsChanged()
     }
     handle.end(error)
   }
@@ -479,148 +427,170 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
     return [...this.entries.values()]
   }
 
+  #in(phase: Phase): Name[] {
+    return this.all().filter((entry) => entry.phase === phase)
+  }
+
+  /** In a microtask, because a page may change a thousand names at once. */
+  #demandsChanged(): void {
+    if (this.#hasChanged) return
+    this.#hasChanged = true
+    queueMicrotask(() => {
+      this.#hasChanged = false
+      this.parts.access.advance()
+    })
+  }
+
+  /** Moves names to a phase with a deadline. */
+  #wait(entries: readonly Name[], phase: Phase, waitMs: number, due: () => void): void {
+    for (const entry of entries) this.move(entry, phase)
+    if (this.#deadlines.has(phase)) return
+    const timer = this.parts.environment.clock.after(waitMs, () => {
+      this.#deadlines.delete(phase)
+      due()
+    })
+    this.#deadlines.set(phase, timer)
+  }
+
+  /** Finds out whether the token covers a name. The server logs and counts a denied subscription, but not `TOKEN WHY`. */
+  async #check(link: Link, entry: Name): Promise<void> {
+    this.move(entry, 'checking')
+    this.#try([entry])
+    this.parts.checks++
+    const command = COMMANDS[entry.kind].subscribe
+    const verdict = await link.call(['TOKEN', 'WHY', command, entry.bytes]).then(verdictOf, String)
+    this.parts.checks--
+    if (link !== this.link || entry.phase !== 'checking') return
+    // A token for it may have arrived meanwhile.
+    if (verdict !== 'ok' && entry.policy.routeOf(entry, link) !== 'send')
+      return this.move(entry, 'needsToken')
+    entry.mayAsk &&= verdict === 'ok'
+    if (this.#checked.push(entry) > 1) return
+    await Promise.resolve()
+    this.#askInGroups(this.#checked.splice(0).filter(({ phase }) => phase === 'checking'))
+  }
+
+  #try(entries: readonly Name[]): void {
+    const untried = entries.filter(({ isTried }) => !isTried)
+    if (this.link?.tries) this.sendTrials(this.link, untried)
+  }
+
+  #untry(entry: Name): void {
+    entry.isTried = false
+    this.reset(entry)
+  }
+
+  #askInGroups(entries: readonly Name[]): void {
+    for (const group of new Set(entries.map((entry) => entry.group)))
+      this.#askInBatches(entries.filter((entry) => entry.group === group))
+  }
+
+  #askInBatches(names: readonly Name[]): void {
+    const entries = names.filter(({ handles }) => handles.size > 0)
+    this.#try(
+      entries.filter(
+        (entry) => this.mayBePlain(entry) && isExpected(entry) && !entry.policy.obstacleOf(entry),
+      ),
+    )
+    for (const batch of this.batchesOf(entries)) void this.ask(batch)
+  }
+
+  /** Sends the command of a batch, and handles its error. @param prefix Makes it a trial. */
+  async #send(link: Link, batch: readonly Name[], prefix: readonly string[]): Promise<void> {
+    const [first] = batch
+    if (!first) return
+    const isTried = prefix.length > 0
+    const { answer } = first.policy
+    for (const entry of batch) Object.assign(entry, { isTried, askedMs: this.nowMs })
+    try {
+      await link.prefixed(prefix, () => this.request(link, batch))
+    } catch (error) {
+      if (link !== this.link || !(error instanceof RespcastError)) return
+      const isSkipped = isTried && (!(error instanceof ReplyError) || error.prefix === SKIPPED)
+      for (const entry of batch.filter((each) => isTried && each.isTried)) {
+        if (isSkipped) this.#untry(entry)
+        else this.move(Object.assign(entry, { isTried: false }), 'asked')
+      }
+      const wanted = batch.filter(isAwaited)
+      if (isSkipped) for (const each of this.batchesOf(wanted)) void this.ask(each)
+      else if (error instanceof ReplyError && error.isTemporary) await this.#paused(batch, error)
+      else if (error.prefix === 'NOPERM' && answer !== first.policy.answer) {
+        // The denial may be that of the earlier token.
+        for (const entry of wanted) this.reset(entry)
+        this.#askInBatches(wanted)
+      } else if (batch.length > 1)
+        await Promise.all(this.split(wanted, error).map((each) => this.ask(each)))
+      else if (wanted.length > 0) this.rejected(first, error)
+    }
+  }
+
+  async #paused(batch: readonly Name[], error: ReplyError): Promise<void> {
+    const { link } = this
+    const wanted = batch.filter(isAwaited)
+    for (const entry of wanted) this.pause(entry, error)
+    // One shard may be down while others work. In sequence, since the server takes seconds to give up on each.
+    if (batch[0]?.kind === 'shard' && batch.length > 1) {
+      for (const entry of wanted)
+        if (link === this.link && isAwaited(entry)) await this.ask([entry])
+    } else if (link === this.link) this.retryLater(wanted)
+  }
+
   /** Gives the text of the last notice to the names that it may be about. Those that are confirmed again drop it. */
-  #explain(entries: Iterable<Name>): void {
+  #explain(entries: readonly Name[]): void {
     const { key, text } = this.#notice ?? {}
     for (const entry of entries) if (key === '' || key === entry.key) entry.reason = text
   }
 
   #denyLost(): void {
-    this.#noticeWait?.cancel()
-    this.#noticeWait = undefined
+    const { mode, access } = this.parts
+    this.#deadlines.get('lost')?.cancel()
+    this.#deadlines.delete('lost')
     // A recheck or another token has ended it, and only the route can say why.
-    const { mode, renewals } = this.parts
-    const unexplained = [...this.#lost].filter(
-      ({ reason, bytes }) =>
-        renewals?.isOutdated || (!reason && (mode.keepsDenied || renewals?.obstacleOf(bytes))),
+    const unexplained = this.#in('lost').filter(
+      (entry) =>
+        access.policy.isOutdated ||
+        (!entry.reason && (mode.keepsDenied || entry.policy.obstacleOf(entry))),
     )
     if (unexplained.length > 0) void this.askAll(unexplained)
-    for (const entry of this.#lost) {
-      this.#lost.delete(entry)
-      if (entry.handles.size > 0)
+    for (const entry of this.#in('lost'))
+      if (entry.phase === 'lost' && entry.handles.size > 0)
         this.deny(entry, { prefix: 'LOST', message: 'the server ended the subscription' })
-    }
   }
 
   /** Pauses or denies a name if the token gives a reason for lacking it. */
   #isWithheld(entry: Name): boolean {
-    const obstacle = this.#obstacleOf(entry)
+    const obstacle = entry.policy.obstacleOf(entry)
     if (obstacle) this.#withhold(entry, obstacle)
     return obstacle !== undefined
   }
 
-  #obstacleOf({ kind, bytes }: Name): ReplyError | undefined {
-    return kind === 'pattern' ? undefined : this.parts.renewals?.obstacleOf(bytes)
-  }
-
   /** Handles a name for which there is no token. */
   #withhold(entry: Name, obstacle: ReplyError): void {
-    const { environment, renewals } = this.parts
-    // Other names may have been dropped while the token was requested.
-    if (obstacle.prefix === TOO_MANY) renewals?.useRoom()
     if (obstacle.isTemporary) {
-      this.release(entry, 'idle')
+      this.move(entry, 'blocked')
       entry.askedMs ||= this.nowMs
-      // `preparing` follows each new token, and must not reset the backoff.
-      renewals?.retryWhile(
-        entry,
-        () => entry.handles.size > 0 && /idle|preparing|tried/.test(entry.state),
-        (error) => this.deny(entry, error),
-      )
       this.pause(entry, obstacle)
-    } else if (obstacle.prefix !== TOO_MANY) {
-      this.deny(entry, obstacle)
-    } else if (![...entry.handles].every(({ status }) => status === 'denied')) {
-      this.release(entry, 'idle')
-      this.#roomWait ??= environment.clock.after(ROOM_WAIT_MS, () => this.#denyOverLimit())
-    } else this.release(entry, 'denied')
+    } else if (obstacle.prefix !== TOO_MANY) this.deny(entry, obstacle)
+    else if ([...entry.handles].every(({ status }) => status === 'denied'))
+      this.move(entry, 'denied')
+    else this.#wait([entry], 'overLimit', ROOM_WAIT_MS, () => this.#denyOverLimit())
   }
 
   #denyOverLimit(): void {
-    this.#roomWait = undefined
-    const fitting = new Set(this.parts.renewals?.fitting)
-    for (const entry of this.all()) {
-      const obstacle = entry.state === 'idle' ? this.#obstacleOf(entry) : undefined
-      if (obstacle?.prefix === TOO_MANY && !fitting.has(utf8Text(entry.bytes)))
-        this.deny(entry, obstacle)
+    const fitting = new Set(this.parts.access.policy.fitting)
+    for (const entry of this.#in('overLimit')) {
+      const obstacle = entry.phase === 'overLimit' ? entry.policy.obstacleOf(entry) : undefined
+      if (obstacle?.prefix === TOO_MANY && !fitting.has(entry.name)) this.deny(entry, obstacle)
     }
-  }
-
-  /** Undefined if a name may not cause a token request. */
-  #renewalsFor({ kind, handles }: Name): Renewals | undefined {
-    const { renewals } = this.parts
-    return renewals && kind !== 'pattern' && [...handles].some(({ mayAsk }) => mayAsk)
-      ? renewals
-      : undefined
-  }
-
-  #isExpected({ kind, bytes }: Name): boolean {
-    return kind === 'pattern' || this.parts.renewals?.isExpected(bytes) !== false
-  }
-
-  #tryPreparing(entries: readonly Name[]): void {
-    const { link } = this
-    if (!link?.tries) return
-    const wanted = entries.filter(({ handles, state }) => handles.size > 0 && state === 'preparing')
-    for (const trial of this.sendTrials(link, wanted)) {
-      const end = this.#awaitTrial(link, trial, true)
-      for (const entry of trial.batch) this.#preparing.set(entry, end)
-    }
-  }
-
-  /** Asks for names once the token is known to have been requested for them, or to grant them. */
-  async #prepare(entries: readonly Name[]): Promise<void> {
-    const { link } = this
-    if (!link || entries.length === 0) return
-    const ready: Name[] = []
-    await Promise.all(
-      entries.map(async (entry) => {
-        entry.state = 'preparing'
-        const command = COMMANDS[entry.kind].subscribe
-        this.#preparing.set(entry, undefined)
-        const wasAsked = await this.parts.renewals?.prepare(link, command, entry.bytes, () =>
-          this.#tryPreparing([entry]),
-        )
-        if (link !== this.link) return
-        const trial = this.#preparing.get(entry)
-        this.#preparing.delete(entry)
-        if (trial) await trial
-        if (link !== this.link || entry.state !== 'preparing') return
-        if (wasAsked instanceof ReplyError) return this.#withhold(entry, wasAsked)
-        if (wasAsked) for (const handle of entry.handles) handle.mayAsk = false
-        // Names that get ready together share commands, and none waits for the token of another.
-        if (ready.push(entry) > 1) return
-        await Promise.resolve()
-        const batch = ready.splice(0).filter(({ handles }) => handles.size > 0)
-        if (link === this.link) await this.#askInBatches(batch)
-      }),
-    )
-  }
-
-  #askInBatches(entries: readonly Name[]): Promise<unknown> {
-    const { link } = this
-    const plain = entries.filter(
-      (entry) =>
-        link?.tries &&
-        this.mayBePlain(entry) &&
-        this.#isExpected(entry) &&
-        !this.#obstacleOf(entry),
-    )
-    return Promise.all([
-      ...(link ? this.sendTrials(link, plain).map((trial) => this.#awaitTrial(link, trial)) : []),
-      ...this.batchesOf(entries.filter((entry) => !plain.includes(entry))).map((batch) =>
-        this.ask(batch),
-      ),
-    ])
   }
 }
 
-/** Reports whether the server holds the name as it is wanted, or has been asked to. */
-export function isHeld({ state }: Entry<Handle>): boolean {
-  return state === 'live' || state === 'asked' || state === 'tried'
+/** Reports whether another token may end the server's denial of a name. */
+export function mayRenew(entry: Entry<Handle>, { prefix }: RespcastError): boolean {
+  return prefix === 'NOPERM' && !entry.policy.isFinal(entry)
 }
 
-/** Reports whether a handle still waits for the server's answer. */
-export function isAwaited({ handles, state }: Entry<Handle>): boolean {
-  return handles.size > 0 && state === 'asked'
+/** False if the newest token was not requested for a name, or lacks it. */
+function isExpected({ name, policy }: Entry<Handle>): boolean {
+  return policy.newest?.mayGrant(name) !== false
 }

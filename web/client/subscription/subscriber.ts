@@ -1,10 +1,11 @@
 import { formatPosition } from '../../../shared/protocol/position.ts'
 import type { Position } from '../../../shared/protocol/position.ts'
 import type { AnyCodec, CodecName } from '../codec.ts'
+import { deferred } from '../deferred.ts'
 import type { Environment } from '../environment.ts'
 import { ClosedError, OverflowError } from '../errors.ts'
 import type { RespcastError } from '../errors.ts'
-import { deferred, Handle } from '../registry/handle.ts'
+import { Handle } from '../registry/handle.ts'
 import type { BindingOptions, HandleParts } from '../registry/handle.ts'
 import type { Outage, Outages } from '../registry/outages.ts'
 import type { Schema } from '../../../shared/base/standard-schema.ts'
@@ -193,12 +194,12 @@ export class Subscriber extends Handle implements Untyped {
     }
   }
 
-  override start(): void {
+  override start(mayAsk?: boolean): void {
     if (this.error) {
       this.#buffer = this.#newBuffer()
       this.#caughtUp = deferred()
     }
-    super.start()
+    super.start(mayAsk)
   }
 
   override enter(status: SubscriptionStatus): void {

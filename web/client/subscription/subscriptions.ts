@@ -5,8 +5,8 @@ import { bytesOf, warnIfPattern } from '../arguments.ts'
 import { replyError, type Link } from '../connection/link.ts'
 import type { ReplyError, RespcastError } from '../errors.ts'
 import type { Settings } from '../options.ts'
-import { isAwaited, isHeld, Registry } from '../registry/registry.ts'
-import type { Entry, RegistryParts, Trial } from '../registry/registry.ts'
+import { isAwaited, isHeld, type Entry } from '../registry/phases.ts'
+import { mayRenew, Registry, type RegistryParts } from '../registry/registry.ts'
 import { cursorOf, optionsOf } from './cursor.ts'
 import type { Cursor } from './cursor.ts'
 import { Feed } from './feed.ts'
@@ -74,7 +74,8 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
       cursor: cursorOf(options.from ?? 'now', Boolean(options.latest)),
       ...reading,
       environment,
-      join: () => this.#join({ kind, bytes, key, id }, subscriber),
+      join: (mayAsk) =>
+        this.#join(this.entries.get(id) ?? this.#entryOf(kind, bytes, id), subscriber, mayAsk),
       leave: (error) => this.remove(id, subscriber, error),
       uncertainMs: () => this.#uncertainMs(id, subscriber),
       missed: () => {
@@ -96,14 +97,14 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
   /** Reports whether a subscription to a channel waits for the server. */
   isJoining(key: string): boolean {
     return ['channel', 'follow'].some((kind) => {
-      const state = this.entries.get(kind + key)?.state
-      return state !== undefined && state !== 'live' && state !== 'denied'
+      const phase = this.entries.get(kind + key)?.phase
+      return phase !== undefined && !['live', 'lost', 'denied'].includes(phase)
     })
   }
 
   override offline(cause?: Cause): void {
     for (const entry of this.all())
-      if (entry.state === 'live') entry.gapSinceMs ??= this.#deliveredMs(entry)
+      if (entry.phase === 'live') entry.gapSinceMs ??= this.#deliveredMs(entry)
     super.offline(cause)
   }
 
@@ -126,7 +127,7 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
       const isMessage = word === COMMANDS[kind].message
       if (!isMessage && word !== COMMANDS[kind].unsubscribe.toLowerCase()) continue
       for (const entry of this.#entriesOf(kind, key)) {
-        if (entry.state !== 'live' || entry.feed) continue
+        if (entry.phase !== 'live' || entry.feed) continue
         const message = isMessage && messageOf(kind, items)
         if (message) for (const subscriber of entry.handles) subscriber.deliver(message)
         else if (!isMessage) this.lose(entry)
@@ -202,25 +203,21 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
     return (
       this.#followKind === 'channel' &&
       isFollowed(entry) &&
-      this.parts.renewals?.isPlain(entry.bytes) === true &&
+      entry.policy.newest?.isDeclared('plain', entry.name) === true &&
       ![...entry.handles].some(({ needsHistory }) => needsHistory)
     )
   }
 
   /** The server may have a history rule for a channel that is declared without, so it checks that. */
-  protected override sendTrials(link: Link, entries: readonly Subscribed[]): Trial<Subscribed>[] {
+  protected override sendTrials(link: Link, entries: readonly Subscribed[]): void {
     const plain = entries.filter((entry) => this.mayBePlain(entry))
     for (const entry of plain)
-      entry.fallback = replyError(
-        `${NO_HISTORY} no history rule matches '${utf8Text(entry.bytes)}'`,
-      )
-    return [
-      ...super.sendTrials(link, plain, [TRY, NO_HISTORY]),
-      ...super.sendTrials(
-        link,
-        entries.filter((entry) => !plain.includes(entry)),
-      ),
-    ]
+      entry.fallback = replyError(`${NO_HISTORY} no history rule matches '${entry.name}'`)
+    super.sendTrials(link, plain, [TRY, NO_HISTORY])
+    super.sendTrials(
+      link,
+      entries.filter((entry) => !plain.includes(entry)),
+    )
   }
 
   /**
@@ -242,18 +239,18 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
   }
 
   /** Falls back to `SUBSCRIBE` for the subscribers that can do without history. */
-  protected override async rejected(entry: Subscribed, error: RespcastError): Promise<void> {
+  protected override rejected(entry: Subscribed, error: RespcastError): void {
     const strict = [...entry.handles].filter(({ needsHistory }) => needsHistory)
     const fallsBack =
       isFollowed(entry) &&
       CANNOT_FOLLOW.has(error.prefix) &&
       strict.length < entry.handles.size &&
       // A new token may keep the others alive, and their positions.
-      !((strict.length > 0 || this.parts.renewals?.isChanging) && this.mayRenew(entry, error))
+      !((strict.length > 0 || entry.policy.isChanging) && mayRenew(entry, error))
     if (!fallsBack) return super.rejected(entry, error)
     // The others end only if `SUBSCRIBE` works. Otherwise the channel is the cause, and all of them wait for a grant.
     entry.fallback = error
-    await this.ask([entry])
+    void this.ask([entry])
   }
 
   /** A temporary error starts a gap. */
@@ -267,8 +264,7 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
     super.lose(entry)
   }
 
-  protected override release(entry: Subscribed, state: 'idle' | 'denied'): void {
-    super.release(entry, state)
+  protected override reset(entry: Subscribed): void {
     entry.feed?.clear()
     entry.feed = entry.fallback = undefined
   }
@@ -278,23 +274,21 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
     super.drop(entry, subscriber, error)
   }
 
-  #join(name: Pick<Subscribed, 'kind' | 'bytes' | 'key' | 'id'>, subscriber: Subscriber): void {
-    const entry: Subscribed = this.entries.get(name.id) ?? {
-      ...name,
-      handles: new Set(),
-      wantsHistory: name.id === this.#followKind + name.key,
-      state: 'idle',
-      askedMs: 0,
-    }
-    this.hold(entry, subscriber)
-    if (entry.state !== 'live') void this.askAll([entry])
-    if (entry.state === 'live' && !entry.feed && !subscriber.needsHistory) {
+  #entryOf(kind: SubscriptionKind, bytes: Uint8Array, id: string): Subscribed {
+    const entry = this.entryOf(kind, bytes, id)
+    return { ...entry, wantsHistory: id === this.#followKind + entry.key }
+  }
+
+  #join(entry: Subscribed, subscriber: Subscriber, mayAsk: boolean): void {
+    this.hold(entry, subscriber, mayAsk)
+    if (entry.phase !== 'live') void this.askAll([entry])
+    if (entry.phase === 'live' && !entry.feed && !subscriber.needsHistory) {
       subscriber.enter('live')
       // Later, so that the caller can add listeners first.
       queueMicrotask(() => subscriber.isConfirmed && subscriber.reader.caughtUp())
     } else {
       subscriber.enter('pending')
-      if (subscriber.needsHistory && entry.fallback && entry.state === 'live')
+      if (subscriber.needsHistory && entry.fallback && entry.phase === 'live')
         this.deny(entry, entry.fallback, [subscriber])
       else if (entry.handles.has(subscriber)) this.#read(entry, subscriber)
     }
@@ -304,7 +298,7 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
   /** Adds a subscriber to the feed of its channel, if there is one. */
   #read(entry: Subscribed, { reader }: Subscriber): void {
     if (!entry.feed?.start.isLatest || reader.cursor.isLatest) return entry.feed?.add(reader)
-    this.release(entry, 'idle')
+    this.move(entry, 'offline')
     void this.askAll([entry])
   }
 
@@ -317,7 +311,7 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
     const strict = fallback ? [...entry.handles].filter(({ needsHistory }) => needsHistory) : []
     if (fallback && strict.length > 0) this.#denyStrict(entry, fallback, strict)
     for (const subscriber of Array.from(entry.handles)) {
-      if (!entry.handles.has(subscriber) || entry.state !== 'live') continue
+      if (!entry.handles.has(subscriber) || entry.phase !== 'live') continue
       const { cursor } = subscriber.reader
       if (!feed) cursor.position = undefined
       // A subscriber added in between has missed nothing, and one with a position resumes.
@@ -350,7 +344,7 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
 
   #gapPushed(items: readonly RespValue[], key: string): void {
     for (const entry of this.all()) {
-      if (entry.state !== 'live' || entry.feed || (key !== '' && key !== entry.key)) continue
+      if (entry.phase !== 'live' || entry.feed || (key !== '' && key !== entry.key)) continue
       const fromMs = Number(items[2])
       // The clocks of server and client differ, and the push may have been queued ever since the last checkpoint.
       const queuedMs = fromMs && this.nowMs - Math.max(entry.askedMs, this.link?.checkpointMs ?? 0)
@@ -369,7 +363,7 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
 
   #uncertainMs(id: string, { behindSinceMs }: Subscriber): number {
     const entry = this.entries.get(id)
-    const liveMs = entry?.state === 'live' ? this.#deliveredMs(entry) : undefined
+    const liveMs = entry?.phase === 'live' ? this.#deliveredMs(entry) : undefined
     const { nowMs } = this
     return nowMs - (behindSinceMs ?? entry?.gapSinceMs ?? liveMs ?? nowMs)
   }
