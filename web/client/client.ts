@@ -116,13 +116,15 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
         for (const registry of this.#registries) registry.decided(demands, failure)
         this.#sender?.names?.decided(demands, failure)
       },
+      adopted: () => this.#registries.forEach((registry) => registry.adopted()),
       switched: () => this.#sender?.drop(),
       pushed: (kind, items) => {
         outages.pushed(kind, items)
         const [, name, first = null, second = null] = items
         if (!(name instanceof Uint8Array)) return
         const key = byteString(name)
-        if (kind === 'token') this.#noticed(key, first, second)
+        if (kind === 'token' && key === 'channels') this.#connection.shared(items.slice(2))
+        else if (kind === 'token') this.#noticed(key, first, second)
         else for (const registry of this.#registries) registry.pushed(kind, items, key)
       },
     })
@@ -553,7 +555,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
    * Takes a notice of the server about the token of this connection.
    *
    * @param name `accepted` (user, ms left), `granted`, `expiring` (ms left), `expired` (ms of grace), `revoked` (channel, message),
-   *   `recheck`, `outdated`, `channels` (names, token; from the worker of shared tabs); servers may have others.
+   *   `recheck`, `outdated`; servers may have others.
    */
   #noticed(name: string, first: RespValue, second: RespValue): void {
     if (name === 'accepted') {
@@ -567,9 +569,6 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
       this.#connection.accepted()
       this.#serveOutbox()
       this.#events.emit(name, this.#identity)
-    } else if (name === 'channels' && Array.isArray(first)) {
-      this.#connection.access.sharedChannels = first.map(textOf)
-      this.#connection.tokens.shared = Array.isArray(second) ? second.map(textOf)[0] : undefined
     } else if (name === 'granted') {
       this.#forgetReasons()
       this.#events.emit(name, undefined)

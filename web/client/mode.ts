@@ -1,6 +1,5 @@
 /** The behavior that `appDefaults` and `authorize` select. */
 export interface Mode {
-  readonly share?: 'tabs' | undefined
   /** A relative URL is the server's base. */
   readonly isUrlBase?: boolean
   /** A denied subscription stays, for a later token. */

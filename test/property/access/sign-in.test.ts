@@ -167,3 +167,20 @@ test.each([1, 2, 3, 4, 5])(
     expect(views.flatMap(({ statuses }) => statuses)).not.toContain('denied')
   },
 )
+
+test.each([12, 25])(
+  "a sign-in %i ms into a banned user's background attempt uses none of that token",
+  async (ms) => {
+    const world = new World()
+    await finished(world.hosts[0].ban('ann'))
+    const page = world.page('ann')
+    const view = page.open('doc:1')
+    while (page.client.state.status !== 'denied') await pass(1)
+    for (const { length } = page.requests; page.requests.length === length;) await pass(0.005)
+    await pass(ms / 1000)
+    page.user = 'bob'
+    page.client.retry()
+    await pass(5)
+    expect([page.client.identity.user, view.status]).toEqual(['jwt:bob', 'live'])
+  },
+)

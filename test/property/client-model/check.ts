@@ -3,7 +3,7 @@
 import { MOST_REQUESTS } from './page.ts'
 import { FORMS, USERS } from './world.ts'
 
-/** Outlasts every backoff, and the settling of a recheck. The same for each build, so that they can be compared. */
+/** Outlasts every backoff, and the settling of a recheck. */
 const CALM_MS = 50_000
 
 /** This only ends a sequence whose client never gets there. */
@@ -29,8 +29,14 @@ export async function check(world) {
     pages.map((page) => wrongPage(world, page)).find(Boolean) ??
     wrongServer(world) ??
     members.problem(USERS)
-  for (let left = PATIENCE_MS; left > 0 && problem(); left -= 1000) await time.pass(1000)
-  const found = looping(world) ?? problem() ?? (await wrongDelivery(world)) ?? wrongRecord(world)
+  const givenMs = world.givenWaitsMs?.[world.waitsMs.length]
+  let waitedMs = 0
+  for (; waitedMs < (givenMs ?? (problem() ? PATIENCE_MS : 0)); waitedMs += 1000)
+    await time.pass(1000)
+  world.waitsMs.push(waitedMs)
+  const found = [looping(world), problem(), await wrongDelivery(world), wrongRecord(world)].find(
+    Boolean,
+  )
   for (const reader of world.readers) reader.take(0)
   members.note(USERS)
   world.timeline.checkedEpoch = world.timeline.head().epoch

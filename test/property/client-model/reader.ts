@@ -158,7 +158,7 @@ export class Reader {
 
   #take(ledger: Ledger, number: number): void {
     const { published } = this.channel
-    this.#note(`#${number}`)
+    this.#note(`#${published.indexOf(number)}`)
     this.newest = number
     if (this.style !== 'plain') return ledger.message(number)
     if (this.#last !== undefined && published.indexOf(number) !== published.indexOf(this.#last) + 1)

@@ -53,7 +53,8 @@ async function passes() {
   for (const seed of seeds) {
     const sequence = sequenceOf(seed, values.mode)
     const { world, violation } = await play(sequence, ...builds)
-    if (old) comparison.add(seed, (await play(sequence, old)).world, world)
+    if (old)
+      comparison.add(seed, (await play({ ...sequence, waitsMs: world.waitsMs }, old)).world, world)
     if (!violation) continue
     failures++
     console.log(`seed ${seed}: ${violation}`)

@@ -57,7 +57,11 @@ const OPERATIONS = {
     onPage((world, page) => world.members.setState(page, (ms) => world.time.pass(ms))),
   ],
   cut: [3, [[false, false, true]], (world, isNewEpoch) => world.cut(isNewEpoch)],
-  restart: [1, [BOOLEAN, [10, 300, 4000]], upsetting((world, ...args) => world.restart(...args))],
+  restart: [
+    1,
+    [BOOLEAN, [10, 300, 4000]], // A call of the backend needs a moment to arrive.
+    upsetting((world, ...args) => world.time.pass(1).then(() => world.restart(...args))),
+  ],
   sleepOrWake: [
     2,
     [INDEX],
@@ -155,8 +159,9 @@ export function sequenceOf(seed, mode) {
 }
 
 /** Runs a sequence to its end, and then a check. @returns The ended world, and the first violation. */
-export async function play({ setup, steps }, ...builds) {
+export async function play({ setup, steps, waitsMs }, ...builds) {
   const world = new World(setup, builds)
+  world.givenWaitsMs = waitsMs
   let violation
   try {
     for (const { name, args, pauseMs } of [...steps, { name: 'check', args: [], pauseMs: 0 }]) {

@@ -6,6 +6,7 @@ import { NOW } from '../../support/token/tokens.ts'
 import { Browser } from './browser.ts'
 import { Channel } from './ledger.ts'
 import { Members } from './members.ts'
+import { MODES } from './modes.ts'
 import { Page } from './page.ts'
 import { Reader } from './reader.ts'
 
@@ -46,8 +47,11 @@ export class World {
   banned = new Set()
   /** The events of each handle, for the comparison of two builds. */
   traces = []
-  /** When each fault of the token route began. */
-  faultsMs = []
+  /** The times in which the token route was broken. */
+  faults = []
+  /** How much longer than usual each check has waited, and for a comparison, how long it must. */
+  waitsMs = []
+  givenWaitsMs
   #builds
   #endFault
 
@@ -86,9 +90,9 @@ export class World {
     this.marks = [formatPosition(this.history.head)]
     this.members = new Members(this.site, ROOM, this.pages)
     this.browsers = setup.browsers.map(({ user, pages }) => {
-      const browser = new Browser(this.site, user, (name) =>
-        name ? this.mint(name, COOKIE_SECONDS) : undefined,
-      )
+      const hasCookie = MODES[pages[0].mode].source === 'cookie'
+      const cookie = (name) => (hasCookie && name ? this.mint(name, COOKIE_SECONDS) : undefined)
+      const browser = new Browser(this.site, user, cookie)
       for (const page of pages) this.pages.push(this.#load(browser, page, new Map()))
       return browser
     })
@@ -211,7 +215,7 @@ export class World {
     const only = (part, fault) => (name) => name.includes(part) && fault()
     const thrown = () => Promise.reject(new Error('no database'))
     this.endFault()
-    this.faultsMs.push(this.time.nowMs)
+    this.faults.push({ fromMs: this.time.nowMs, toMs: this.time.nowMs + ms })
     Object.assign(
       site,
       {

@@ -7,6 +7,7 @@ import { ReplyError, SignedOutError } from '../errors.ts'
 import type { Settings } from '../options.ts'
 import type { Link } from './link.ts'
 import { FIXED_GRANTS, type Demand, type Policy } from './policy.ts'
+import { SharedToken, type TabReport, type TabView } from './shared-token.ts'
 import type { TokenAnswer } from './token-answer.ts'
 import { SessionEndedError } from './token-pacing.ts'
 import type { TokenReason } from './token-provider.ts'
@@ -53,6 +54,8 @@ export interface AccessListener {
   demands(): Demand[][]
   /** A request for these demands has ended. Without a failure, the connection has its token, which may or may not grant them. */
   decided(demands: ReadonlySet<Demand>, failure: ReplyError | undefined): void
+  /** Another tab has logged the connection in. */
+  adopted(): void
 }
 
 export interface AccessParts extends AccessListener {
@@ -76,9 +79,8 @@ export interface AccessParts extends AccessListener {
 export class Access {
   readonly tokens: TokenSource
   readonly policy: Policy
-  /** The channels of the other tabs that share the connection, and so the token. */
-  sharedChannels: string[] = []
   readonly #parts: AccessParts
+  readonly #shared = new SharedToken()
   /** When each cause is due, by `elapsedMs`. */
   readonly #dueMs = new Map<Cause, number>()
   #timer: ClientTimer | undefined
@@ -99,8 +101,9 @@ export class Access {
       mode: settings,
       guest: environment.tabValue?.(`respcast guest ${parts.url}`),
       channels: () => {
-        const [first = [], ...rest] = parts.demands().map((rank) => rank.map(({ name }) => name))
-        return [[...first, ...this.sharedChannels], ...rest]
+        const [own, others] = [this.#names, this.#shared.view.names]
+        const length = Math.max(own.length, others.length)
+        return Array.from({ length }, (_, at) => [...(own[at] ?? []), ...(others[at] ?? [])])
       },
       switched: parts.switched,
     })
@@ -154,23 +157,58 @@ export class Access {
   disconnected(): void {
     this.#refresh = undefined
     this.#dueMs.clear()
+    this.#shared.release()
     this.#timer?.cancel()
     if (!this.#isRunning) this.#decide(() => true)
+  }
+
+  /**
+   * Takes the news of the worker of shared tabs.
+   *
+   * @param token That of the connection.
+   * @param takesReports False for a worker of a release up to 0.5.0.
+   */
+  shared(link: Link, view: TabView, token: string | undefined, takesReports: boolean): void {
+    const follows = this.policy !== FIXED_GRANTS
+    this.#shared.take(view, follows && takesReports ? link : undefined)
+    // The worker repeats its news after the reply to an AUTH.
+    if (follows && token && !link.isLoggingIn && this.tokens.adopt(token, view.decisions)) {
+      const { answer } = this.tokens
+      this.#parts.adopted()
+      this.#decide(({ name, deniedBy = 0 }) => answer.checked(name) > deniedBy)
+    }
+    this.advance()
   }
 
   /** Starts the request that is due, or sets the timer for the next. Any event may call it. */
   advance(): void {
     this.#timer?.cancel()
     this.#schedule()
-    const [next] = [...this.#dueMs].sort(([, a], [, b]) => Number(a > b) - Number(a < b))
-    if (!next || this.#isRunning || this.tokens.request) return
-    const [cause, dueMs] = next
-    if (dueMs === NOW) return void this.#run(cause)
-    if (dueMs === Infinity) return
-    this.#timer = this.#parts.environment.clock.after(Math.max(dueMs - this.#nowMs, 0), () => {
+    if (!this.#isRunning && !this.tokens.request) this.#step()
+    this.#shared.report(this.#report)
+  }
+
+  #step(): void {
+    const nowMs = this.#nowMs
+    const [cause, dueMs = Infinity] =
+      [...this.#dueMs].sort(([, a], [, b]) => Number(a > b) - Number(a < b))[0] ?? []
+    if (dueMs !== NOW) this.#shared.release()
+    if (!cause || dueMs === Infinity) return
+    const waitMs = dueMs === NOW ? this.#shared.claim(nowMs) : Math.max(dueMs - nowMs, 0)
+    if (dueMs === NOW && waitMs === 0) return void this.#run(cause)
+    this.#timer = this.#parts.environment.clock.after(waitMs, () => {
       this.#dueMs.set(cause, NOW)
       this.advance()
     })
+  }
+
+  get #names(): string[][] {
+    return this.#parts.demands().map((rank) => rank.map(({ name }) => name))
+  }
+
+  readonly #report = (): TabReport => {
+    const { token, decisions } = this.tokens.newest
+    return { names: this.#names, token, decisions }
   }
 
   get #nowMs(): number {
@@ -234,7 +272,11 @@ export class Access {
         await tokens.replace(
           refresh?.reason ?? (requested ? 'requested' : 'denied'),
           scope,
-          (token) => (isUnused() ? undefined : logIn(token, !!requested)),
+          (token) => {
+            // The worker passes the decisions on with the token.
+            this.#shared.report(this.#report)
+            return isUnused() ? undefined : logIn(token, !!requested)
+          },
         )
       requested?.resolve()
     } catch (error) {
@@ -243,13 +285,14 @@ export class Access {
       this.#failed(error, () => !requested && (refresh ? link === online() : this.isOnline))
     }
     this.#isRunning = false
+    this.#shared.release()
     if (refresh && refresh === this.#refresh) this.#refreshed(refresh, before, failure)
     if (isForDemands) for (const each of ['next', 'retry'] as const) this.#dueMs.delete(each)
     if (cause === 'retry') this.#attempt++
     // After a refresh that has failed, an extension may still work.
     if (isForDemands || !failure || !this.isOnline)
       this.#decide(
-        (name) => isHeldBack || !this.isOnline || tokens.wasRequested(name),
+        ({ name }) => isHeldBack || !this.isOnline || tokens.wasRequested(name),
         isForDemands && failure ? this.policy.failureOf?.(failure.error) : undefined,
       )
     this.advance()
@@ -270,7 +313,7 @@ export class Access {
   /** Schedules the next attempt of a refresh, in case this one has left the token stale. */
   #refreshed(refresh: Refresh, before: TokenAnswer, failure?: { readonly error?: unknown }): void {
     const { answer, isOutdated, keepMs, pacing } = this.tokens
-    const isExtended = answer !== before && answer.isFull && answer.issued < answer.number
+    const isExtended = answer !== before && answer.decisions.isFull && answer.issued < answer.number
     const error = failure?.error
     if (!this.#isStale) return
     if (isExtended && !isOutdated && keepMs > 0) return this.#refreshWithin(AFTER_EXTENSION_MS)
@@ -289,8 +332,8 @@ export class Access {
     this.#dueMs.set('refresh', this.#nowMs + minMs + (maxMs - minMs) * this.#random())
   }
 
-  #decide(isCovered: (name: string) => boolean, failure?: ReplyError): void {
-    const demands = this.#demands.filter(({ name, waits }) => waits && isCovered(name))
+  #decide(isCovered: (demand: Demand) => boolean, failure?: ReplyError): void {
+    const demands = this.#demands.filter((demand) => demand.waits && isCovered(demand))
     this.#parts.decided(new Set(demands), failure)
   }
 }

@@ -12,6 +12,8 @@ import { ReplyError, SignedOutError } from '../errors.ts'
 import { Link } from './link.ts'
 import type { Settings } from '../options.ts'
 import { Access, type AccessListener } from './access.ts'
+import type { TabView } from './shared-token.ts'
+import { textOf } from '../subscription/pushes.ts'
 import { isGuestToken } from './token-answer.ts'
 import { SessionEndedError } from './token-pacing.ts'
 import type { TokenReason } from './token-provider.ts'
@@ -85,6 +87,8 @@ export class Connection {
   /** Waits since a server with few clients announced its stop. Undefined after any other loss. */
   #restartWaits: number | undefined
   #refusedTokens = 0
+  /** A denied client's attempt is in flight. */
+  #isInBackground = false
   /** Attempts in a row that were closed before their login. With subscriptions, the headers may be too large for the server or a proxy. */
   #failedUpgrades = 0
   /** The server asked for no attempt before this time of the wall clock. */
@@ -111,6 +115,10 @@ export class Connection {
       events,
       demands: listener.demands,
       decided: listener.decided,
+      adopted: () => {
+        if (!this.#isOfOther(this.tokens.answer.token)) this.#token = this.tokens.answer.token
+        listener.adopted()
+      },
       online: () => this.online,
       logIn: (token, mayStart) => this.#renew(token, mayStart),
       signedOut: (error) => this.#signedOut(error),
@@ -136,11 +144,12 @@ export class Connection {
   }
 
   /** Connects now. Does nothing unless the connection is waiting, idle or denied. */
-  start(): void {
+  start(hasNewToken = false): void {
     if (this.#state.status === 'closed') return
     if (this.isStopped) {
       // A background attempt may have a token from before the application's call.
       this.#link?.drop(1000, '')
+      if (this.#isInBackground && !hasNewToken) this.tokens.close()
       this.#resetBackoff()
       this.tokens.allowSwitch()
     }
@@ -170,6 +179,21 @@ export class Connection {
     this.#enter({ status: 'online' })
     this.access.connected()
     void this.#listener.online()
+  }
+
+  /** Takes the push `token channels` of the worker of shared tabs. Each value is in a list, whose items the debug log does not print. */
+  shared(items: readonly RespValue[]): void {
+    const [names = [], [token] = [], [json] = []] = items.map((item) =>
+      Array.isArray(item) ? item.map(textOf) : [],
+    )
+    const view = JSON.parse(json ?? '{"names":[]}') as TabView
+    if (this.#link)
+      this.access.shared(
+        this.#link,
+        { ...view, names: [names, ...view.names.slice(1)] },
+        token,
+        !!json,
+      )
   }
 
   /** Logs in with a token of the application. @throws {ReplyError} */
@@ -228,7 +252,7 @@ export class Connection {
       this.#lost()
       if (!this.isStopped) void this.#connect()
     } else if (mayStart && this.#state.status !== 'idle') {
-      this.start()
+      this.start(true)
     }
   }
 
@@ -240,7 +264,7 @@ export class Connection {
     )
   }
 
-  #isOfOther(token: string): boolean {
+  #isOfOther(token: string | undefined): boolean {
     return subjectOf(this.#token) !== subjectOf(token)
   }
 
@@ -285,6 +309,7 @@ export class Connection {
     if (cause) return this.stop({ status: 'idle', cause })
     this.#timer?.cancel()
     const epoch = ++this.#epoch
+    this.#isInBackground = inBackground
     if (!inBackground) this.#enter({ status: 'connecting' })
     // Lets the subscriptions that directly follow `connect` join the first token request.
     if (this.#settings.askWhenDenied) await Promise.resolve()
@@ -318,6 +343,7 @@ export class Connection {
   }
 
   #withoutToken(error: unknown): void {
+    this.#isInBackground = false
     const text = error instanceof Error ? error.message : String(error)
     if (error instanceof SessionEndedError) {
       this.#retryInBackground()
@@ -447,7 +473,7 @@ export class Connection {
     this.#epoch++
     this.#timer?.cancel()
     this.#link = undefined
-    this.isRechecked = false
+    this.isRechecked = this.#isInBackground = false
     this.tokens.pacing.disconnected()
     if (!link) return
     this.#listener.offline(cause)

@@ -51,21 +51,16 @@ export class FollowChannels implements Policy {
       return replyError(
         `${TOO_MANY} the page wants more than the ${answer.limit} channels that fit into its token`,
       )
-    const wasTried = answer.isFull && answer.number > (demand.deniedBy ?? Infinity)
+    const wasTried = answer.decisions.isFull && answer.number > (demand.deniedBy ?? Infinity)
     return answer.failed.has(demand.name) || (wasTried && this.#needsNewToken(demand))
       ? replyError('TRYAGAIN the token route could not check this channel')
       : undefined
   }
 
   /** If the route granted the channel, a revocation may cover the older issue time of an extended token. */
-  isFinal({ name, right, since, mayAsk }: Demand): boolean {
+  isFinal({ name, right, since }: Demand): boolean {
     const { answer } = this
     const checked = answer.checked(name)
-    if (
-      this.#mode.share &&
-      ((mayAsk && right === 1) || (this.#tokens.isOfOtherTab && answer.mayGrant(name, right)))
-    )
-      return false
     return (
       checked > since &&
       (!answer.mayGrant(name, right) || (checked === answer.issued && !this.#awaitsNewer))
@@ -98,7 +93,7 @@ export class FollowChannels implements Policy {
 
   /** The token is outdated, and the provider may have a newer one. */
   get #awaitsNewer(): boolean {
-    return this.isOutdated && !(this.#mode.acceptsRepeat && this.answer.isRepeat)
+    return this.isOutdated && !(this.#mode.acceptsRepeat && this.answer.decisions.isRepeat)
   }
 
   /** Reports whether the server denies what the token grants, which no extension changes. */

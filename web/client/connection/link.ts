@@ -140,6 +140,11 @@ export class Link {
     }
   }
 
+  /** Sends a command that the worker of shared tabs takes without a reply. */
+  notify(args: readonly CommandArgument[]): void {
+    this.#socket.send(encodeCommand(args))
+  }
+
   /** Puts a prefix before the command that `call` sends at once. If the server skips it, the error is `SKIPPED`. */
   prefixed<Result>(prefix: readonly string[], call: () => Result): Result {
     this.#prefix = prefix

@@ -8,13 +8,52 @@ export interface TokenRequest extends TokenRequestBody {
   readonly number: number
 }
 
-/** What a token says about the channels that it was requested for. Its times are the numbers of requests. */
-export class TokenAnswer {
+/** What was requested for a token, as JSON. Its times are the numbers of requests. */
+export interface Decisions {
   readonly number: number
   /** The request that gave the token its issue time. It is an earlier one for an extended token. */
   readonly issued: number
   /** The request asked for a decision of all channels. */
   readonly isFull: boolean
+  /** The provider has returned the token that it had returned before. */
+  readonly isRepeat: boolean
+  /** In the order of the request, each with the request that last checked it. */
+  readonly channels: readonly (readonly [name: string, checked: number])[]
+}
+
+/** For a token whose request is unknown. */
+const NO_DECISIONS: Decisions = {
+  number: 0,
+  issued: 0,
+  isFull: true,
+  isRepeat: false,
+  channels: [],
+}
+
+/** @param base The answer of the token that the request had. */
+export function decisionsOf(request: TokenRequest, token: string, base?: TokenAnswer): Decisions {
+  const { number, channels, check } = request
+  const [claims, sent] = [claimsOf(token), claimsOf(request.token)]
+  const extended =
+    sent && ['iat', 'jti'].every((name) => sent[name] === claims?.[name]) ? base : undefined
+  return {
+    number,
+    issued: extended?.issued ?? number,
+    isFull: check === true || !extended,
+    isRepeat: token === base?.token,
+    channels: channels.map((name) => {
+      const isCopied = extended && check !== true && check?.includes(name) === false
+      return [name, isCopied ? extended.checked(name) : number]
+    }),
+  }
+}
+
+/** What a token says about the channels that it was requested for. */
+export class TokenAnswer {
+  readonly token: string | undefined
+  readonly decisions: Decisions
+  readonly number: number
+  readonly issued: number
   /** It has the claim of a token route. */
   readonly settles: boolean
   readonly status: TokenStatus
@@ -23,28 +62,21 @@ export class TokenAnswer {
   /** The channels that it lacks because their check failed. */
   readonly failed: ReadonlySet<string>
   readonly limit: number
-  /** The provider has returned the token that it had returned before. */
-  isRepeat = false
   readonly #grants: Readonly<Record<string, unknown>>
 
-  /** @param base The answer of the token that the request had. */
-  constructor(request: TokenRequest, token?: string, base?: TokenAnswer) {
-    const { number, channels, check } = request
-    const [claims, sent] = [claimsOf(token), claimsOf(request.token)]
-    const extended =
-      sent && ['iat', 'jti'].every((name) => sent[name] === claims?.[name]) ? base : undefined
-    this.number = number
-    this.issued = extended?.issued ?? number
-    this.isFull = check === true || !extended
+  constructor(token?: string, decisions = NO_DECISIONS) {
+    const claims = claimsOf(token)
+    this.token = token
+    this.decisions = decisions
+    this.number = decisions.number
+    this.issued = decisions.issued
     this.settles = claims?.[SETTLE_CLAIM] === true
     this.status = statusOf(claims)
     this.#grants = Object(claims?.['respcast']) as Record<string, unknown>
     this.failed = new Set(wordsOf(this.status.retry))
     this.limit = typeof this.status.limit === 'number' ? this.status.limit : Infinity
-    for (const [at, name] of channels.entries()) {
-      const isCopied = extended && check !== true && check?.includes(name) === false
-      this.channels.set(name, { at, checked: isCopied ? extended.checked(name) : number })
-    }
+    for (const [at, [name, checked]] of decisions.channels.entries())
+      this.channels.set(name, { at, checked })
   }
 
   /** 0 for a channel that it was not requested for. */

@@ -3,7 +3,7 @@ import type { ClientClock, TabValue } from '../environment.ts'
 import { ReplyError, SignedOutError } from '../errors.ts'
 import type { Mode } from '../mode.ts'
 import { replyError } from './link.ts'
-import { TokenAnswer, type TokenRequest } from './token-answer.ts'
+import { decisionsOf, TokenAnswer, type Decisions, type TokenRequest } from './token-answer.ts'
 import { TokenPacing } from './token-pacing.ts'
 import type { TokenProvider, TokenReason } from './token-provider.ts'
 
@@ -52,11 +52,9 @@ export class TokenSource {
   acceptances = 0
   /** The connection has a token whose notices have not arrived, so {@link isOutdated} is about the one before. */
   isUnannounced = false
-  /** The token of a connection that tabs share. */
-  shared: string | undefined
   readonly #parts: SourceParts
   readonly #provider: TokenProvider | undefined
-  #answer = new TokenAnswer({ number: 0, channels: [] })
+  #answer = new TokenAnswer()
   #held: Held = {
     token: undefined,
     subject: undefined,
@@ -95,11 +93,6 @@ export class TokenSource {
   /** The answer of the newest token, whose login may be in flight. */
   get newest(): TokenAnswer {
     return this.#held.answer
-  }
-
-  /** Another tab has logged the connection in, so {@link answer} says nothing about the server's decisions. */
-  get isOfOtherTab(): boolean {
-    return this.shared !== undefined && this.shared !== this.#held.token
   }
 
   /** The request in flight, until the login with its token has ended. */
@@ -141,8 +134,18 @@ export class TokenSource {
 
   /** From now on, the server decides by this token. */
   loggedIn(token: string | undefined): void {
-    this.shared = undefined
     if (token === this.#held.token) this.#answer = this.#held.answer
+  }
+
+  /** Takes over the token of a shared connection, which another tab may have requested. @returns False if that is no news. */
+  adopt(token: string, decisions: Decisions | undefined): boolean {
+    if (token === this.#answer.token && (decisions?.number ?? 0) <= this.#answer.number)
+      return false
+    const { subject, expiresAtMs } = this.#held
+    const answer = (this.#answer = new TokenAnswer(token, decisions))
+    this.#lastMark = Math.max(this.#lastMark, answer.number)
+    if (subjectOf(token) === subject) this.#held = { token, subject, expiresAtMs, answer }
+    return true
   }
 
   /** Fetches a token that knows the current channels, and logs in with it. If either fails, the old token stays in use. */
@@ -183,7 +186,10 @@ export class TokenSource {
   /** Replaces the token by one that the application provides. */
   use(token: string): void {
     const { number, channels } = this.#held.answer
-    this.#hold(token, new TokenAnswer({ number, channels: [...channels.keys()] }, token))
+    this.#hold(
+      token,
+      new TokenAnswer(token, decisionsOf({ number, channels: [...channels.keys()] }, token)),
+    )
     // It may have been requested for other channels.
     this.#held.isSpent = true
   }
@@ -235,8 +241,7 @@ export class TokenSource {
       .then((token) => {
         // `close` disowns a call: its outcome must not touch the next one.
         if (this.#pending !== pending) return token
-        const answer = new TokenAnswer(request, token, base.answer)
-        answer.isRepeat = token === base.token
+        const answer = new TokenAnswer(token, decisionsOf(request, token, base.answer))
         // An extension ends with its base.
         if (answer.issued < answer.number && base.token === undefined)
           return this.#fresh(this.#reason, true)
@@ -257,17 +262,16 @@ export class TokenSource {
   }
 
   #requestFor(scope: Scope): TokenRequest {
-    const { token: own, answer, isSpent } = this.#held
+    const { token, answer, isSpent } = this.#held
     const channels = this.wanted()
     const request = { number: this.mark(), channels }
     if (!this.#parts.mode.renewsForChannels) return request
     const guest = (this.#guest ??= this.#parts.guest?.get())
-    const token = this.shared ?? own
     const whole = { ...request, ...(guest && { guest }) }
     if (!token || !answer.status.extend || isSpent || this.keepMs <= 0) return whole
     if (scope === true) return { ...whole, token, check: true }
-    // Only the route knows what another tab's token lacks.
-    if (token !== own) return { ...whole, token }
+    // Only the route knows what the token of an unknown request lacks.
+    if (answer.number === 0) return { ...whole, token }
     return {
       ...whole,
       token,

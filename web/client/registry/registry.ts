@@ -130,6 +130,11 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
     }
   }
 
+  /** Asks for the names that another tab's token may grant. Asking for the others would only repeat their denials. */
+  adopted(): void {
+    void this.askAll(this.all().filter(({ name, policy }) => policy.answer?.mayGrant(name)))
+  }
+
   /** Goes on with the names that have waited for a token request. */
   decided(demands: ReadonlySet<Demand>, failure?: ReplyError): void {
     const entries = this.all().filter((entry) => demands.has(entry))

@@ -1,4 +1,4 @@
-import { bytesOfString, byteString, utf8Bytes } from '../../../shared/base/bytes.ts'
+import { bytesOfString, byteString, utf8Bytes, utf8Text } from '../../../shared/base/bytes.ts'
 import { classifyClose, parseCloseReason } from '../../../shared/protocol/close-codes.ts'
 import { RespReader } from '../../../shared/protocol/resp/reader.ts'
 import { isError } from '../../../shared/protocol/resp/types.ts'
@@ -8,12 +8,14 @@ import { BEARER_PREFIX, readSubprotocols } from '../../../shared/protocol/subpro
 import { elapsedMs } from '../elapsed.ts'
 import type { ClientClock, OpenSocket } from '../environment.ts'
 import { Link } from '../connection/link.ts'
+import { TAB_REPORT, type TabReport } from '../connection/shared-token.ts'
 import { subjectOf } from '../connection/token-source.ts'
 import { commandOf, dispatch } from '../imitation/commands.ts'
 import type { Command, Handlers, Space } from '../imitation/commands.ts'
 import { pushOf } from '../imitation/replies.ts'
 import { COMMANDS, FOLLOW, KINDS } from '../subscription/pushes.ts'
 import { TabFeeds } from './tab-feeds.ts'
+import { TabTokens } from './tab-tokens.ts'
 import { TabWatches } from './tab-watches.ts'
 
 const SPACES: readonly Space[] = [...KINDS, 'follow']
@@ -47,6 +49,9 @@ export type TabNotice =
 /** A tab with more unprocessed bytes is disconnected; it then reconnects and reports the gap. */
 const MAX_UNTAKEN_BYTES = 4 * 1024 * 1024
 
+/** A tab with a rejected token waits this long for another tab to connect with the next. Milliseconds. */
+const REPLACEMENT_WAIT_MS = 3000
+
 /** Message port of a tab. */
 interface TabPort {
   post(notice: TabNotice): void
@@ -69,7 +74,7 @@ interface Tab {
  * Shares one connection between tabs. To each tab it looks like a server.
  *
  * Commands go to the server in the order of arrival, and each answer goes to the tab that asked. A message goes to the tabs that
- * subscribed to its name; a name is unsubscribed when the last tab leaves it. The hub decides nothing: when the connection ends
+ * subscribed to its name; a name is unsubscribed when the last tab leaves it. When the connection ends,
  * every tab is told how, and the first tab that reconnects opens the next one.
  */
 export class TabHub {
@@ -81,10 +86,7 @@ export class TabHub {
   #feeds: TabFeeds<Tab> | undefined
   #watches: TabWatches<Tab> | undefined
   #isAnnouncing = false
-  /** The tab whose token the connection has. */
-  #owner: Tab | undefined
-  /** The token that the connection has. */
-  #token: string | undefined
+  readonly #tokens = new TabTokens<Tab>()
   /** The accepted user, and the end of its token in milliseconds of the wall clock. */
   #accepted: { readonly user: RespValue; readonly untilMs: number } | undefined
   /** The last pushes `paused` and `outage`, for tabs that join later, with their time by `elapsedMs`. */
@@ -128,7 +130,12 @@ export class TabHub {
     } else if (request.type === 'send') {
       tab.reader.push(request.bytes)
       for (let value = tab.reader.next(); value !== undefined; value = tab.reader.next()) {
-        if (isCommand(value)) dispatch(handlers, commandOf(value))
+        if (!isCommand(value)) continue
+        const [name, json] = value
+        if (name && json && isWord(name, TAB_REPORT)) {
+          this.#tokens.reported(tab, JSON.parse(utf8Text(json)) as TabReport)
+          this.#announce()
+        } else dispatch(handlers, commandOf(value))
       }
     } else if (request.type === 'taken') {
       tab.untakenBytes -= request.bytes
@@ -153,10 +160,17 @@ export class TabHub {
       this.#repeatNotices(tab)
       return
     }
-    this.#notices.clear()
-    this.#owner = tab
     const { token } = readSubprotocols(protocols)
-    this.#token = token
+    if (token !== undefined && token === this.#tokens.rejected) {
+      this.#clock.after(REPLACEMENT_WAIT_MS, () => {
+        if (token === this.#tokens.rejected) this.#tokens.rejected = undefined
+        if (this.#tabs.has(tab) && !this.#upstream) this.#open(tab, url, protocols)
+      })
+      return
+    }
+    this.#notices.clear()
+    this.#tokens.source = tab
+    this.#tokens.token = token
     this.#subjects = new Set(token === undefined ? [] : [subjectOf(token)])
     try {
       this.#upstream = this.#connect(tab, url, protocols)
@@ -198,6 +212,8 @@ export class TabHub {
   #welcome(tab: Tab): void {
     if (!this.#accepted) return
     const { user, untilMs } = this.#accepted
+    // First, so that a tab whose token goes by AUTH does not replace the connection's.
+    this.#share(tab)
     this.#openTab(tab)
     const limits = this.#upstream?.limits ?? []
     if (limits.length > 0) this.#answer(tab, { type: 'push', items: limits })
@@ -215,25 +231,34 @@ export class TabHub {
     }
   }
 
-  /** Tells each tab the channels of the others: whichever tab fetches the next token must ask for all of them, and extend the connection's. */
+  /** Changes that come together are shared once. */
   #announce(): void {
     if (this.#isAnnouncing) return
     this.#isAnnouncing = true
     queueMicrotask(() => {
       this.#isAnnouncing = false
-      for (const tab of this.#tabs) {
-        if (!tab.isOpen) continue
-        const keys = [...this.#tabs].flatMap((other) => {
-          const { channel, shard, follow } = other.names
-          return other === tab ? [] : [...channel, ...shard, ...follow, ...this.#watchedBy(other)]
-        })
-        const channels = [...new Set(keys)].map(bytesOfString)
-        // In a list, whose items the debug log of no release prints.
-        const token = this.#token === undefined ? [] : [utf8Bytes(this.#token)]
-        const items = [utf8Bytes('token'), utf8Bytes('channels'), channels, token]
-        this.#answer(tab, { type: 'push', items })
-      }
+      this.#shareWithAll()
     })
+  }
+
+  #shareWithAll(): void {
+    for (const tab of this.#tabs) if (tab.isOpen) this.#share(tab)
+  }
+
+  /** Tells a tab the connection's token, and the channels of the others: whichever tab fetches the next token must ask for all of them. */
+  #share(tab: Tab): void {
+    const { token } = this.#tokens
+    const view = this.#tokens.viewOf(tab)
+    const keys = [...this.#tabs].flatMap((other) => {
+      const { channel, shard, follow } = other.names
+      return other === tab ? [] : [...channel, ...shard, ...follow, ...this.#watchedBy(other)]
+    })
+    const reported = view.names[0]?.map((name) => byteString(utf8Bytes(name))) ?? []
+    const channels = [...new Set([...keys, ...reported])].map(bytesOfString)
+    // In lists, whose items the debug log of no release prints.
+    const lists = [token === undefined ? [] : [utf8Bytes(token)], [utf8Bytes(JSON.stringify(view))]]
+    const items = [utf8Bytes('token'), utf8Bytes('channels'), channels, ...lists]
+    this.#answer(tab, { type: 'push', items })
   }
 
   #handlersOf(tab: Tab): Handlers<void> {
@@ -261,13 +286,14 @@ export class TabHub {
         this.#announce()
       },
       auth: (command) => {
-        this.#owner = tab
+        this.#tokens.source = tab
         this.#loggingIn(tab, subjectOf(command.secret))
         this.#upstream?.send(command.words, {
           replied: (reply) => {
-            if (!isError(reply)) this.#token = command.secret
+            if (!isError(reply)) this.#tokens.token = command.secret
             replied(reply)
-            this.#announce()
+            // At once: the replies that follow were decided by this token.
+            this.#shareWithAll()
           },
         })
       },
@@ -439,6 +465,7 @@ export class TabHub {
   #leave(tab: Tab): void {
     if (!this.#tabs.delete(tab)) return
     tab.port.close()
+    this.#tokens.left(tab)
     for (const key of tab.names.follow) this.#feeds?.remove(tab, key)
     this.#announce()
     if (this.#tabs.size === 0) {
@@ -458,12 +485,11 @@ export class TabHub {
 
   /** Tells all tabs how the connection ended. Only the tab that the token came from is told that it is no longer valid. */
   #lost(code: number, reason: string): void {
-    const owner = this.#owner
     const isByToken = classifyClose(code, parseCloseReason(reason)?.name).action === 'new-token'
+    const owner = this.#tokens.ended(isByToken)
     this.#feeds?.clear()
     this.#upstream = undefined
     this.#accepted = undefined
-    this.#owner = undefined
     const tabs = [...this.#tabs]
     this.#tabs.clear()
     for (const tab of tabs) {

@@ -22,9 +22,9 @@ export async function shareTabs(
   mayFallBack = false,
 ): Promise<OpenSocket | undefined> {
   if (typeof SharedWorker !== 'function' || !globalThis.navigator?.locks) return undefined
-  // The worker of an older page would pass a tab's `REPLACE` on, and so move the other tabs' subscription.
+  // Pages of earlier releases keep a worker of their own, since they would replace the token out of turn.
   const name = JSON.stringify([
-    'respcast 2',
+    'respcast 3',
     url,
     subjectOf(token),
     ...(mayFallBack ? ['sse'] : []),

@@ -1,0 +1,59 @@
+import type { Link } from './link.ts'
+import type { Decisions } from './token-answer.ts'
+
+/** The command with a {@link TabReport} as JSON. The worker takes it, and does not reply. */
+export const TAB_REPORT = 'RESPCAST-TAB'
+
+/** A tab waits at most this long for its turn: another may be stuck in a dialog, or have a slow route. Milliseconds. */
+const TURN_WAIT_MS = 5000
+
+/** What a tab whose tokens follow its channels tells the worker. */
+export interface TabReport {
+  /** The channels that it wants, in lists from the most to the least important. */
+  readonly names: readonly (readonly string[])[]
+  /** Its newest token, and what that was requested for. */
+  readonly token?: string | undefined
+  readonly decisions?: Decisions | undefined
+  /** Set from when it needs a token until it has logged in with one. Differs each time. */
+  readonly claim?: number | undefined
+}
+
+/** What the worker tells a tab: the other tabs' `names`, the `decisions` of the connection's token, and its `claim` once it has the turn. */
+export type TabView = Omit<TabReport, 'token'>
+
+/** A tab's part in a shared connection, whose worker lets one tab at a time request a token. Without sharing, it always has the turn. */
+export class SharedToken {
+  view: TabView = { names: [] }
+  /** The link whose worker takes reports. That of a release up to 0.5.0 would pass them on to the server. */
+  #link: Link | undefined
+  #claim: number | undefined
+  #claims = 0
+  #claimedMs = 0
+  #reported = ''
+
+  /** @param link Undefined if the worker takes no reports. */
+  take(view: TabView, link: Link | undefined): void {
+    if (link !== this.#link) this.#reported = ''
+    this.view = view
+    this.#link = link
+  }
+
+  /** Asks for the turn. @returns The longest wait for it; 0 if the tab may go ahead. */
+  claim(nowMs: number): number {
+    if (this.#link?.isEnded !== false) return 0
+    if (this.#claim === undefined) [this.#claim, this.#claimedMs] = [++this.#claims, nowMs]
+    if (this.view.claim === this.#claim) return 0
+    return Math.max(Math.ceil(this.#claimedMs + TURN_WAIT_MS - nowMs), 0)
+  }
+
+  release(): void {
+    this.#claim = undefined
+  }
+
+  /** Sends a report, if it differs from the last. */
+  report(stateOf: () => TabReport): void {
+    if (this.#link?.isEnded !== false) return
+    const text = JSON.stringify({ ...stateOf(), claim: this.#claim })
+    if (text !== this.#reported) this.#link.notify([TAB_REPORT, (this.#reported = text)])
+  }
+}
