@@ -108,15 +108,6 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
         for (const registry of this.#registries) registry.offline(cause)
         outages.offline()
       },
-      demands: () => [
-        this.#registries.flatMap(({ demands }) => demands),
-        ...(this.#sender?.names?.demands ?? []),
-      ],
-      decided: (demands, failure) => {
-        for (const registry of this.#registries) registry.decided(demands, failure)
-        this.#sender?.names?.decided(demands, failure)
-      },
-      adopted: () => this.#registries.forEach((registry) => registry.adopted()),
       switched: () => this.#sender?.drop(),
       pushed: (kind, items) => {
         outages.pushed(kind, items)
@@ -146,7 +137,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
       settings.Rooms && new settings.Rooms(parts, (key) => this.#subscriptions.isJoining(key))
     this.#registries = this.#rooms ? [this.#subscriptions, this.#rooms] : [this.#subscriptions]
     const codecOf: DecoderHost['codecOf'] = (channel) =>
-      access.policy.newest?.isDeclared('bytes', channel) ? 'bytes' : settings.codec
+      access.policy?.tokens.newest.isDeclared('bytes', channel) ? 'bytes' : settings.codec
     this.#decoding = {
       events: this.#events,
       codecOf,

@@ -1,4 +1,4 @@
-/** A change to the client's source that reverts a fix. */
+/** A fault to plant in the client's source. */
 export interface ClientMutant {
   readonly name: string
   /** The checker's finding. */
@@ -8,6 +8,7 @@ export interface ClientMutant {
 
 const SUBSCRIBER = 'web/client/subscription/subscriber.ts'
 const ROOMS = 'web/client/presence/rooms.ts'
+const ACCESS = 'web/client/connection/access.ts'
 
 export const CLIENT_MUTANTS: readonly ClientMutant[] = [
   {
@@ -30,5 +31,48 @@ export const CLIENT_MUTANTS: readonly ClientMutant[] = [
       [ROOMS, "const isRestore = own.phase === 'applied'", 'const isRestore = false'],
       [ROOMS, 'own.isReplaced ||', ''],
     ],
+  },
+  {
+    name: 'a sign-in does not restart what the denied login ended',
+    breaks: /is ended, expected/,
+    edits: [
+      ['web/client/registry/handle.ts', 'if (!this.error || !this.isUnattended)', 'if (true)'],
+    ],
+  },
+  {
+    name: 'a tab does not take over the token of its connection',
+    breaks: /is denied, expected live/,
+    edits: [[ACCESS, 'this.tokens.adopt(token, decisions)', 'false']],
+  },
+  {
+    name: 'a page stays online after a 401',
+    breaks: /online after a 401/,
+    edits: [[ACCESS, 'settings.stopsWhenSignedOut', 'false']],
+  },
+  {
+    name: 'a failed request is not repeated',
+    breaks: /is pending, expected/,
+    edits: [[ACCESS, "waits.has('retry')", 'false']],
+  },
+  {
+    name: "a tab requests a token without the others' denied and published channels",
+    breaks: /keeps requesting|a publish of/,
+    edits: [['web/client/tabs/tab-tokens.ts', 'names[at] ?? []', '[]']],
+  },
+  {
+    name: 'a denial under an outdated token is final',
+    breaks: /is denied, expected live|is ended, expected live|a publish of/,
+    edits: [
+      [
+        'web/client/connection/follow-channels.ts',
+        '(checked === answer.issued && !this.#awaitsNewer)',
+        'true',
+      ],
+    ],
+  },
+  {
+    name: 'a name that is given up stays on the server',
+    breaks: /the server holds/,
+    edits: [['web/client/registry/phases.ts', 'isTried === true', 'false']],
   },
 ]

@@ -144,7 +144,11 @@ export class Reader {
     this.revivedMs = -Infinity
     this.isReplaced = this.mayBeReplaced = false
     this.#last = undefined
-    for (const other of this.page.readers) if (other.channel === this.channel) other.#rivaled()
+    // Without `resume`, a subscription with a start and one without are separate.
+    const isSame = (other: Reader) =>
+      other.channel === this.channel &&
+      (this.page.setup.resume || (other.style === 'plain') === (style === 'plain'))
+    for (const other of this.page.readers.filter(isSame)) other.#rivaled()
     this.#credit = 0
     this.#subscription = this.page.client.subscribe(this.channel.name, ...handler, options)
     this.#iterator = isLoop ? this.#subscription[Symbol.asyncIterator]() : undefined

@@ -96,7 +96,7 @@ const OPERATIONS = {
       if (site.core) void backend[USERS.includes(name) ? 'recheck' : 'recheckChannel'](name)
     }),
   ],
-  ban: [1, [USERS], upsetting((world, user) => world.toggleBan(user))],
+  ban: [1, [USERS], upsetting((world, user) => (world.toggleBan(user), world.time.pass(1)))],
   signOut: [
     1,
     [INDEX, BOOLEAN],

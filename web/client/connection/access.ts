@@ -1,17 +1,19 @@
 import { fullJitter } from '../../../shared/base/backoff.ts'
+import type { RespValue } from '../../../shared/protocol/resp/types.ts'
+import { RIGHTS } from '../../../shared/token/status.ts'
 import { deferred, type Deferred } from '../deferred.ts'
 import { elapsedMs } from '../elapsed.ts'
 import type { Emitter } from '../emitter.ts'
 import type { ClientTimer, Environment } from '../environment.ts'
 import { ReplyError, SignedOutError } from '../errors.ts'
 import type { Settings } from '../options.ts'
+import type { Demand, Demands } from './demand.ts'
+import type { FollowChannels } from './follow-channels.ts'
 import type { Link } from './link.ts'
-import { FIXED_GRANTS, type Demand, type Policy } from './policy.ts'
-import { SharedToken, type TabReport, type TabView } from './shared-token.ts'
-import type { TokenAnswer } from './token-answer.ts'
+import { SharedToken, type TabReport } from './shared-token.ts'
 import { SessionEndedError } from './token-pacing.ts'
 import type { TokenReason } from './token-provider.ts'
-import { OtherUserError, TokenSource } from './token-source.ts'
+import { OtherUserError, TokenSource, type Scope } from './token-source.ts'
 
 /** Channels that need a token within this time share one request. Milliseconds. */
 const WINDOW_MS = 20
@@ -44,26 +46,16 @@ interface Refresh {
   reason: TokenReason
   /** The token must be of a later request than this. */
   since: number
-  /** 0 while it is only scheduled. */
+  /** 0 before the first. */
   attempt: number
 }
 
-/** The subscriptions, rooms and publishes of a client. */
-export interface AccessListener {
-  /** In lists from the most to the least important. */
-  demands(): Demand[][]
-  /** A request for these demands has ended. Without a failure, the connection has its token, which may or may not grant them. */
-  decided(demands: ReadonlySet<Demand>, failure: ReplyError | undefined): void
-  /** Another tab has logged the connection in. */
-  adopted(): void
-}
-
-export interface AccessParts extends AccessListener {
+export interface AccessParts {
   readonly url: string
   readonly settings: Settings
   readonly environment: Environment
   readonly events: Emitter
-  online(): Link | undefined
+  isOnline(): boolean
   /** @param mayStart Without a live link, connects. @throws {ReplyError} */
   logIn(token: string, mayStart: boolean): Promise<void>
   /** The page must not go on as the connection's user. */
@@ -78,19 +70,21 @@ export interface AccessParts extends AccessListener {
  */
 export class Access {
   readonly tokens: TokenSource
-  readonly policy: Policy
+  /** Undefined if no request changes what is granted, as with a plain `token`, a cookie or a password. */
+  readonly policy: FollowChannels | undefined
+  readonly holders: Demands[] = []
   readonly #parts: AccessParts
   readonly #shared = new SharedToken()
   /** When each cause is due, by `elapsedMs`. */
   readonly #dueMs = new Map<Cause, number>()
   #timer: ClientTimer | undefined
-  #isRunning = false
   #requested: Deferred | undefined
   #refresh: Refresh | undefined
   /** Retries in a row that left a demand waiting. */
   #attempt = 0
   /** When the service was last down, and so could not take a recheck. */
   #outageAt = -1
+  #hasChanged = false
 
   constructor(parts: AccessParts) {
     const { settings, environment } = parts
@@ -100,27 +94,10 @@ export class Access {
       clock: environment.clock,
       mode: settings,
       guest: environment.tabValue?.(`respcast guest ${parts.url}`),
-      channels: () => {
-        const [own, others] = [this.#names, this.#shared.view.names]
-        const length = Math.max(own.length, others.length)
-        return Array.from({ length }, (_, at) => [...(own[at] ?? []), ...(others[at] ?? [])])
-      },
+      channels: () => this.#names.map((own, rank) => own.concat(this.#shared.names[rank] ?? [])),
       switched: parts.switched,
     })
-    this.policy = settings.Policy ? new settings.Policy(this.tokens, settings) : FIXED_GRANTS
-  }
-
-  get isOnline(): boolean {
-    return this.#parts.online() !== undefined
-  }
-
-  /** The token to connect with. */
-  async current(): Promise<string | undefined> {
-    try {
-      return await this.tokens.current()
-    } finally {
-      this.advance()
-    }
+    this.policy = settings.Policy && new settings.Policy(this.tokens, settings)
   }
 
   /** Logs in with a new token, after the request in flight. @throws What the provider throws, or a `ReplyError`. */
@@ -132,13 +109,9 @@ export class Access {
 
   /** Replaces the token of a live connection, until that succeeds or the connection ends. */
   refresh(reason: TokenReason): void {
-    const since = this.tokens.answer.issued
-    if (this.#refresh?.attempt) this.#refresh.since = since
-    else if (this.tokens.canRefresh) {
-      this.#refresh = { reason, since, attempt: 1 }
-      this.#dueMs.set('refresh', NOW)
-      this.advance()
-    }
+    if (this.#refresh?.attempt) this.#refresh.since = this.tokens.answer.issued
+    else this.#planRefresh(reason, NOW)
+    this.advance()
   }
 
   outage(): void {
@@ -149,49 +122,64 @@ export class Access {
   connected(): void {
     const { issued, settles } = this.tokens.answer
     if ((this.#parts.settings.asksAhead || settles) && issued <= this.#outageAt)
-      this.#refreshWithin(AFTER_OUTAGE_MS)
+      this.#planRefresh('expiring', this.#within(AFTER_OUTAGE_MS))
     this.advance()
   }
 
-  /** The next connection asks for all channels again. A publish still waits for the request in flight. */
-  disconnected(): void {
-    this.#refresh = undefined
-    this.#dueMs.clear()
-    this.#shared.release()
-    this.#timer?.cancel()
-    if (!this.#isRunning) this.#decide(() => true)
-  }
-
-  /**
-   * Takes the news of the worker of shared tabs.
-   *
-   * @param token That of the connection.
-   * @param takesReports False for a worker of a release up to 0.5.0.
-   */
-  shared(link: Link, view: TabView, token: string | undefined, takesReports: boolean): void {
-    const follows = this.policy !== FIXED_GRANTS
-    this.#shared.take(view, follows && takesReports ? link : undefined)
-    // The worker repeats its news after the reply to an AUTH.
-    if (follows && token && !link.isLoggingIn && this.tokens.adopt(token, view.decisions)) {
-      const { answer } = this.tokens
-      this.#parts.adopted()
-      this.#decide(({ name, deniedBy = 0 }) => answer.checked(name) > deniedBy)
+  /** Takes the push `token channels` of the worker of shared tabs. */
+  shared(link: Link, items: readonly RespValue[]): void {
+    const { token, decisions } = this.#shared.take(items, this.policy && link)
+    // The worker repeats the push after the reply to an AUTH.
+    if (this.policy && token && !link.isLoggingIn && this.tokens.adopt(token, decisions)) {
+      for (const holder of this.holders) holder.adopted?.()
+      this.#decide(({ name, deniedBy = 0 }) => this.tokens.answer.checked(name) > deniedBy)
     }
     this.advance()
   }
 
+  /** Advances in a microtask, because a page may change a thousand demands at once. */
+  demandsChanged(): void {
+    if (!this.#hasChanged) queueMicrotask(() => this.#hasChanged && this.advance())
+    this.#hasChanged = true
+  }
+
   /** Starts the request that is due, or sets the timer for the next. Any event may call it. */
   advance(): void {
+    this.#hasChanged = false
     this.#timer?.cancel()
     this.#schedule()
-    if (!this.#isRunning && !this.tokens.request) this.#step()
+    if (!this.tokens.request) this.#step()
     this.#shared.report(this.#report)
+  }
+
+  /** Gives each cause that holds a time, and drops the others. */
+  #schedule(): void {
+    const { pacing, answer, isOutdated, isRenewing } = this.tokens
+    const isOnline = this.#parts.isOnline()
+    const plan = (cause: Cause, holds: unknown, waitMs: () => number): void => {
+      if (!holds) this.#dueMs.delete(cause)
+      else if (!this.#dueMs.has(cause)) this.#dueMs.set(cause, this.#nowMs + waitMs())
+    }
+    const waits = new Set(isOnline ? this.#demands.map((demand) => demand.waits) : [])
+    plan('requested', this.#requested, () => NOW)
+    plan('next', waits.has('next'), () => WINDOW_MS)
+    if (!isOnline) this.#refresh = undefined
+    if (isRenewing) return
+    // A publish does not wait for another connection.
+    if (!isOnline) this.#decide(() => true)
+    if (!isOutdated && answer.issued > (this.#refresh?.since ?? 0)) this.#refresh = undefined
+    plan('refresh', this.#refresh, () => NOW)
+    // Only a request can show that the session is back.
+    const isSignedOut = pacing.hasSessionEnded && !this.#refresh
+    const retries = waits.has('retry') || (isOnline && (isSignedOut || this.policy?.fitting.length))
+    if (!retries && answer.failed.size === 0) this.#attempt = 0
+    plan('retry', retries, () => pacing.waitMs + WINDOW_MS + this.#backoffMs(this.#attempt, RETRY))
   }
 
   #step(): void {
     const nowMs = this.#nowMs
-    const [cause, dueMs = Infinity] =
-      [...this.#dueMs].sort(([, a], [, b]) => Number(a > b) - Number(a < b))[0] ?? []
+    const dueMs = Math.min(...this.#dueMs.values())
+    const cause = [...this.#dueMs.keys()].find((each) => this.#dueMs.get(each) === dueMs)
     if (dueMs !== NOW) this.#shared.release()
     if (!cause || dueMs === Infinity) return
     const waitMs = dueMs === NOW ? this.#shared.claim(nowMs) : Math.max(dueMs - nowMs, 0)
@@ -202,8 +190,108 @@ export class Access {
     })
   }
 
+  async #run(cause: Cause): Promise<void> {
+    const [requested, refresh] = [this.#requested, this.#refresh]
+    this.tokens.isRenewing = true
+    if (cause === 'requested') {
+      this.#requested = undefined
+      await this.#replace(cause, true).then(requested?.resolve, requested?.reject)
+    } else if (cause === 'refresh') await this.#renew(refresh as Refresh)
+    else await this.#extend()
+    if (cause === 'retry') this.#attempt++
+    this.tokens.isRenewing = false
+    this.#shared.release()
+    this.advance()
+  }
+
+  /** Requests a token for the demands that wait. */
+  async #extend(): Promise<void> {
+    const policy = this.policy as FollowChannels
+    if (this.tokens.pacing.waitMs > 0) this.#decide(() => true, policy.failureOf(undefined))
+    else
+      await this.#replace('denied', policy.scopeOf(this.#demands)).catch((error: unknown) => {
+        if (this.#parts.isOnline()) this.#reportError(error)
+        this.#decide(({ name }) => this.tokens.wasRequested(name), policy.failureOf(error))
+      })
+    this.#dueMs.delete('next')
+    this.#dueMs.delete('retry')
+  }
+
+  /** Makes one attempt of a refresh, and schedules the next in case the token is still stale. Demands may get an extension meanwhile. */
+  async #renew(refresh: Refresh): Promise<void> {
+    const { tokens } = this
+    const { renewsForChannels } = this.#parts.settings
+    const before = tokens.answer
+    const isCurrent = (): boolean => refresh === this.#refresh
+    let backoffMs = this.#backoffMs(++refresh.attempt, REFRESH_RETRY)
+    try {
+      // The token of a plain function is for this connection. A later one only connects with it.
+      if (tokens.pacing.waitMs === 0)
+        await this.#replace(refresh.reason, true, () => renewsForChannels || isCurrent())
+    } catch (error) {
+      if (isCurrent()) this.#reportError(error)
+      if (isSignOut(error)) backoffMs = Infinity
+      // After a temporary error, the token may be good.
+      if (error instanceof ReplyError && !error.isTemporary) refresh.reason = 'refused'
+    }
+    const { answer, isOutdated, keepMs, pacing } = tokens
+    if (!isCurrent()) return
+    const isExtended = answer !== before && answer.issued < answer.number
+    if (isExtended && !isOutdated && keepMs > 0)
+      return this.#planRefresh('expiring', this.#within(AFTER_EXTENSION_MS))
+    // One attempt falls into the token's last moments, when a token without the failing channels is accepted.
+    if (renewsForChannels && keepMs > 0 && backoffMs < Infinity)
+      backoffMs = Math.min(backoffMs, keepMs)
+    this.#dueMs.set('refresh', this.#nowMs + pacing.waitMs + backoffMs)
+  }
+
+  /** Requests a token, and logs in with it. If either fails, the old token stays in use. */
+  async #replace(reason: TokenReason, scope: Scope, isUsed = () => true): Promise<void> {
+    const { settings, logIn, signedOut } = this.#parts
+    try {
+      await this.tokens.replace(reason, scope, (token) => {
+        // The worker passes the decisions on with the token.
+        this.#shared.report(this.#report)
+        return isUsed() ? logIn(token, reason === 'requested') : undefined
+      })
+    } catch (error) {
+      if (error instanceof OtherUserError || (isSignOut(error) && settings.stopsWhenSignedOut))
+        signedOut(error)
+      throw error
+    }
+    this.#decide(({ name }) => this.tokens.wasRequested(name))
+  }
+
+  /** With `renewsForChannels`, only an error of the application's own code is uncaught. */
+  #reportError(error: unknown): void {
+    const { settings, events } = this.#parts
+    const isForeseen = error instanceof ReplyError || error instanceof SignedOutError
+    if ((isForeseen && settings.renewsForChannels) || error instanceof SessionEndedError)
+      events.report(error)
+    else events.failed(error)
+  }
+
+  #planRefresh(reason: TokenReason, dueMs: number): void {
+    if (!this.tokens.canRefresh) return
+    this.#refresh = { reason, since: this.tokens.answer.issued, attempt: 0 }
+    this.#dueMs.set('refresh', dueMs)
+  }
+
+  #decide(isCovered: (demand: Demand) => boolean, failure?: ReplyError): void {
+    for (const holder of this.holders)
+      holder.decided((demand) => demand.waits !== undefined && isCovered(demand), failure)
+  }
+
+  get #demands(): Demand[] {
+    return this.holders.flatMap(({ demands }) => demands)
+  }
+
+  /** At a token's limit, subscriptions come first, then the channels that a message waits for, and then those that were published to. */
   get #names(): string[][] {
-    return this.#parts.demands().map((rank) => rank.map(({ name }) => name))
+    const ranks: string[][] = [[], [], []]
+    for (const { name, right, waits } of this.#demands)
+      ranks[right === RIGHTS.subscribe ? 0 : waits ? 1 : 2]?.push(name)
+    return ranks
   }
 
   readonly #report = (): TabReport => {
@@ -215,126 +303,12 @@ export class Access {
     return elapsedMs(this.#parts.environment.clock)
   }
 
-  get #isStale(): boolean {
-    const { isOutdated, answer } = this.tokens
-    return this.#refresh !== undefined && (isOutdated || answer.issued <= this.#refresh.since)
+  #backoffMs(attempt: number, limits: typeof RETRY): number {
+    return fullJitter(attempt, limits, () => this.#parts.environment.random())
   }
 
-  readonly #random = (): number => this.#parts.environment.random()
-
-  /** Gives each cause that holds a time, and drops the others. */
-  #schedule(): void {
-    const { isOnline } = this
-    const { pacing } = this.tokens
-    const plan = (cause: Cause, holds: unknown, waitMs: () => number): void => {
-      if (!holds) this.#dueMs.delete(cause)
-      else if (!this.#dueMs.has(cause)) this.#dueMs.set(cause, this.#nowMs + waitMs())
-    }
-    const waits = new Set(isOnline ? this.#demands.map((demand) => demand.waits) : [])
-    plan('requested', this.#requested, () => NOW)
-    plan('next', waits.has('next'), () => WINDOW_MS)
-    if (this.#isRunning) return
-    if (!isOnline || !this.#isStale) this.#refresh = undefined
-    // Only a request can show that the session is back.
-    const isSignedOut = pacing.hasSessionEnded && !this.#refresh
-    const retries = waits.has('retry') || (isOnline && (isSignedOut || this.policy.fitting.length))
-    if (!retries && this.tokens.answer.failed.size === 0) this.#attempt = 0
-    plan('refresh', this.#refresh, () => NOW)
-    plan(
-      'retry',
-      retries,
-      () => pacing.waitMs + WINDOW_MS + fullJitter(this.#attempt, RETRY, this.#random),
-    )
-  }
-
-  get #demands(): Demand[] {
-    return this.#parts.demands().flat()
-  }
-
-  /** Requests a token, logs in with it, and then updates the state. If either fails, the old token stays in use. */
-  async #run(cause: Cause): Promise<void> {
-    const { tokens } = this
-    const { settings, online, logIn } = this.#parts
-    const [link, before] = [online(), tokens.answer]
-    const requested = cause === 'requested' ? this.#requested : undefined
-    const refresh = cause === 'refresh' ? this.#refresh : undefined
-    const isForDemands = !requested && !refresh
-    const scope = (isForDemands && this.policy.scopeOf?.(this.#demands)) || true
-    // A plain `token` function's refresh is for its connection. A later one only connects with it.
-    const isUnused = (): boolean => !!refresh && !settings.renewsForChannels && link !== online()
-    const isHeldBack = !requested && tokens.pacing.waitMs > 0
-    let failure: { readonly error?: unknown } | undefined = isHeldBack ? {} : undefined
-    if (requested) this.#requested = undefined
-    if (refresh) refresh.attempt ||= 1
-    this.#isRunning = true
-    try {
-      if (!isHeldBack)
-        await tokens.replace(
-          refresh?.reason ?? (requested ? 'requested' : 'denied'),
-          scope,
-          (token) => {
-            // The worker passes the decisions on with the token.
-            this.#shared.report(this.#report)
-            return isUnused() ? undefined : logIn(token, !!requested)
-          },
-        )
-      requested?.resolve()
-    } catch (error) {
-      failure = { error }
-      requested?.reject(error)
-      this.#failed(error, () => !requested && (refresh ? link === online() : this.isOnline))
-    }
-    this.#isRunning = false
-    this.#shared.release()
-    if (refresh && refresh === this.#refresh) this.#refreshed(refresh, before, failure)
-    if (isForDemands) for (const each of ['next', 'retry'] as const) this.#dueMs.delete(each)
-    if (cause === 'retry') this.#attempt++
-    // After a refresh that has failed, an extension may still work.
-    if (isForDemands || !failure || !this.isOnline)
-      this.#decide(
-        ({ name }) => isHeldBack || !this.isOnline || tokens.wasRequested(name),
-        isForDemands && failure ? this.policy.failureOf?.(failure.error) : undefined,
-      )
-    this.advance()
-  }
-
-  /** Stops a page that is signed out, or reports the error. With `renewsForChannels`, only one of the application's own code is uncaught. */
-  #failed(error: unknown, isReported: () => boolean): void {
-    const { settings, events } = this.#parts
-    const isSignedOut = isSignOut(error)
-    if (error instanceof OtherUserError || (isSignedOut && settings.stopsWhenSignedOut))
-      this.#parts.signedOut(error)
-    if (!isReported()) return
-    const isForeseen = settings.renewsForChannels && (isSignedOut || error instanceof ReplyError)
-    if (isForeseen || error instanceof SessionEndedError) events.report(error)
-    else events.failed(error)
-  }
-
-  /** Schedules the next attempt of a refresh, in case this one has left the token stale. */
-  #refreshed(refresh: Refresh, before: TokenAnswer, failure?: { readonly error?: unknown }): void {
-    const { answer, isOutdated, keepMs, pacing } = this.tokens
-    const isExtended = answer !== before && answer.decisions.isFull && answer.issued < answer.number
-    const error = failure?.error
-    if (!this.#isStale) return
-    if (isExtended && !isOutdated && keepMs > 0) return this.#refreshWithin(AFTER_EXTENSION_MS)
-    // After a temporary error, the token may be good.
-    if (error instanceof ReplyError && !error.isTemporary) refresh.reason = 'refused'
-    const backoffMs = fullJitter(refresh.attempt++, REFRESH_RETRY, this.#random)
-    // One attempt falls into the token's last moments, when a token without the failing channels is accepted.
-    const mostMs = this.#parts.settings.renewsForChannels && keepMs > 0 ? keepMs : Infinity
-    const waitMs = isSignOut(error) ? Infinity : pacing.waitMs + Math.min(backoffMs, mostMs)
-    this.#dueMs.set('refresh', this.#nowMs + waitMs)
-  }
-
-  #refreshWithin([minMs, maxMs]: readonly [number, number]): void {
-    if (!this.tokens.canRefresh) return
-    this.#refresh = { reason: 'expiring', since: this.tokens.answer.issued, attempt: 0 }
-    this.#dueMs.set('refresh', this.#nowMs + minMs + (maxMs - minMs) * this.#random())
-  }
-
-  #decide(isCovered: (demand: Demand) => boolean, failure?: ReplyError): void {
-    const demands = this.#demands.filter((demand) => demand.waits && isCovered(demand))
-    this.#parts.decided(new Set(demands), failure)
+  #within([minMs, maxMs]: readonly [number, number]): number {
+    return this.#nowMs + minMs + (maxMs - minMs) * this.#parts.environment.random()
   }
 }
 

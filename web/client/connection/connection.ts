@@ -11,9 +11,7 @@ import type { Emitter } from '../emitter.ts'
 import { ReplyError, SignedOutError } from '../errors.ts'
 import { Link } from './link.ts'
 import type { Settings } from '../options.ts'
-import { Access, type AccessListener } from './access.ts'
-import type { TabView } from './shared-token.ts'
-import { textOf } from '../subscription/pushes.ts'
+import { Access } from './access.ts'
 import { isGuestToken } from './token-answer.ts'
 import { SessionEndedError } from './token-pacing.ts'
 import type { TokenReason } from './token-provider.ts'
@@ -45,7 +43,7 @@ const UNAVAILABLE = closeNamed('unavailable').code
 const NO_CONNECTION = 'server unreachable or origin not allowed'
 
 /** Events of a connection. */
-interface ConnectionListener extends AccessListener {
+interface ConnectionListener {
   state(state: ConnectionState): void
   /** The upgrade of a link has a token, and can carry subscriptions. */
   opening(link: Link): void
@@ -113,13 +111,7 @@ export class Connection {
       settings,
       environment,
       events,
-      demands: listener.demands,
-      decided: listener.decided,
-      adopted: () => {
-        if (!this.#isOfOther(this.tokens.answer.token)) this.#token = this.tokens.answer.token
-        listener.adopted()
-      },
-      online: () => this.online,
+      isOnline: () => this.online !== undefined,
       logIn: (token, mayStart) => this.#renew(token, mayStart),
       signedOut: (error) => this.#signedOut(error),
       switched: () => {
@@ -181,19 +173,11 @@ export class Connection {
     void this.#listener.online()
   }
 
-  /** Takes the push `token channels` of the worker of shared tabs. Each value is in a list, whose items the debug log does not print. */
+  /** Takes the push `token channels` of the worker of shared tabs. */
   shared(items: readonly RespValue[]): void {
-    const [names = [], [token] = [], [json] = []] = items.map((item) =>
-      Array.isArray(item) ? item.map(textOf) : [],
-    )
-    const view = JSON.parse(json ?? '{"names":[]}') as TabView
-    if (this.#link)
-      this.access.shared(
-        this.#link,
-        { ...view, names: [names, ...view.names.slice(1)] },
-        token,
-        !!json,
-      )
+    const before = this.tokens.newest
+    if (this.#link) this.access.shared(this.#link, items)
+    if (this.tokens.newest !== before) this.#token = this.tokens.newest.token
   }
 
   /** Logs in with a token of the application. @throws {ReplyError} */
@@ -264,7 +248,7 @@ export class Connection {
     )
   }
 
-  #isOfOther(token: string | undefined): boolean {
+  #isOfOther(token: string): boolean {
     return subjectOf(this.#token) !== subjectOf(token)
   }
 
@@ -319,7 +303,7 @@ export class Connection {
     let openSocket: OpenSocket | undefined
     try {
       const { debug, share, tabsWorker, transports } = this.#settings
-      token = await this.access.current()
+      token = await this.tokens.current()
       if (epoch === this.#epoch) this.#loggedIn(token)
       const mayFallBack = transports?.includes('sse')
       if (share === 'tabs')
@@ -330,6 +314,9 @@ export class Connection {
     } catch (error) {
       if (epoch === this.#epoch) this.#withoutToken(error)
       return
+    } finally {
+      // A request may have waited for this one.
+      this.access.advance()
     }
     if (epoch === this.#epoch) this.#open(token, openSocket)
   }
@@ -475,9 +462,8 @@ export class Connection {
     this.#link = undefined
     this.isRechecked = this.#isInBackground = false
     this.tokens.pacing.disconnected()
-    if (!link) return
-    this.#listener.offline(cause)
-    this.access.disconnected()
+    if (link) this.#listener.offline(cause)
+    this.access.advance()
   }
 
   /**

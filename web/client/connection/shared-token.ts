@@ -1,3 +1,5 @@
+import type { RespValue } from '../../../shared/protocol/resp/types.ts'
+import { textOf } from '../subscription/pushes.ts'
 import type { Link } from './link.ts'
 import type { Decisions } from './token-answer.ts'
 
@@ -23,26 +25,38 @@ export type TabView = Omit<TabReport, 'token'>
 
 /** A tab's part in a shared connection, whose worker lets one tab at a time request a token. Without sharing, it always has the turn. */
 export class SharedToken {
-  view: TabView = { names: [] }
+  /** The channels of the other tabs, by rank. */
+  names: TabReport['names'] = []
   /** The link whose worker takes reports. That of a release up to 0.5.0 would pass them on to the server. */
   #link: Link | undefined
   #claim: number | undefined
   #claims = 0
+  #turn: number | undefined
   #claimedMs = 0
   #reported = ''
 
-  /** @param link Undefined if the worker takes no reports. */
-  take(view: TabView, link: Link | undefined): void {
+  /**
+   * Reads the items of the push `token channels`. Each is a list, whose items the debug log does not print.
+   *
+   * @param link Undefined if the tab has nothing to report.
+   */
+  take(items: readonly RespValue[], link: Link | undefined): Omit<TabReport, 'names'> {
+    const [names = [], [token] = [], [json] = []] = items.map((item) =>
+      Array.isArray(item) ? item.map(textOf) : [],
+    )
+    const view = JSON.parse(json ?? '{"names":[]}') as TabView
     if (link !== this.#link) this.#reported = ''
-    this.view = view
-    this.#link = link
+    this.#link = json ? link : undefined
+    this.#turn = view.claim
+    this.names = [names, ...view.names.slice(1)]
+    return { token, decisions: view.decisions }
   }
 
   /** Asks for the turn. @returns The longest wait for it; 0 if the tab may go ahead. */
   claim(nowMs: number): number {
     if (this.#link?.isEnded !== false) return 0
     if (this.#claim === undefined) [this.#claim, this.#claimedMs] = [++this.#claims, nowMs]
-    if (this.view.claim === this.#claim) return 0
+    if (this.#turn === this.#claim) return 0
     return Math.max(Math.ceil(this.#claimedMs + TURN_WAIT_MS - nowMs), 0)
   }
 

@@ -52,6 +52,8 @@ export class TokenSource {
   acceptances = 0
   /** The connection has a token whose notices have not arrived, so {@link isOutdated} is about the one before. */
   isUnannounced = false
+  /** `Access` runs a {@link replace}, with its login. */
+  isRenewing = false
   readonly #parts: SourceParts
   readonly #provider: TokenProvider | undefined
   #answer = new TokenAnswer()
@@ -62,8 +64,6 @@ export class TokenSource {
     answer: this.#answer,
   }
   #pending: Promise<string> | undefined
-  /** A {@link replace} runs, with its login. */
-  #isReplacing = false
   #lastMark = 0
   #abort: ((error: Error) => void) | undefined
   #reason: TokenReason = 'initial'
@@ -97,7 +97,7 @@ export class TokenSource {
 
   /** The request in flight, until the login with its token has ended. */
   get request(): TokenRequest | undefined {
-    return this.#pending || this.#isReplacing ? this.#request : undefined
+    return this.#pending || this.isRenewing ? this.#request : undefined
   }
 
   /** The time for which the token is worth keeping. */
@@ -155,24 +155,19 @@ export class TokenSource {
     logIn: (token: string) => Promise<void> | undefined,
   ): Promise<void> {
     const old = this.#held
-    let token: string | undefined
-    this.#isReplacing = true
+    const token = await this.#fresh(reason, scope)
     try {
-      token = await this.#fresh(reason, scope)
       await logIn(token)
     } catch (error) {
       const isRejected = error instanceof ReplyError && !error.isTemporary
       // The server could not validate it, and the old one is about to end.
-      const isKept = !isRejected && reason !== 'requested' && reason !== 'denied'
-      if (token === undefined || isKept) throw error
+      if (!isRejected && reason !== 'requested' && reason !== 'denied') throw error
       if (this.#parts.mode.renewsForChannels && isRejected) {
         this.pacing.loginFailed()
         if (this.#held.answer.issued === old.answer.issued) old.isSpent = true
       }
       if (this.#held.token === token) this.#held = old
       throw error
-    } finally {
-      this.#isReplacing = false
     }
   }
 

@@ -1,7 +1,8 @@
 import { utf8Text } from '../../../shared/base/bytes.ts'
 import { RIGHTS } from '../../../shared/token/status.ts'
 import type { Access } from '../connection/access.ts'
-import type { Demand } from '../connection/policy.ts'
+import type { Demand, Demands } from '../connection/demand.ts'
+import type { FollowChannels } from '../connection/follow-channels.ts'
 import { deferred, type Deferred } from '../deferred.ts'
 import type { ReplyError } from '../errors.ts'
 import type { Mode } from '../mode.ts'
@@ -15,25 +16,30 @@ interface Published extends Demand {
 }
 
 /** The channels that a page publishes to, as demands on its token. */
-export class PublishedNames {
+export class PublishedNames implements Demands {
   readonly #access: Access
+  readonly #policy: FollowChannels
   readonly #mode: Mode
   /** Oldest first. */
   readonly #names = new Map<string, Published>()
 
   constructor(access: Access, mode: Mode) {
+    access.holders.push(this)
     this.#access = access
+    this.#policy = access.policy as FollowChannels
     this.#mode = mode
   }
 
-  /** Those with waiting messages, and the others. */
-  get demands(): Demand[][] {
-    const all = [...this.#names.values()]
-    return [all.filter(({ waits }) => waits), all.filter(({ waits }) => !waits)]
+  get demands(): Demand[] {
+    return [...this.#names.values()]
   }
 
   /** Has the token requested for a channel. @returns Undefined if the message need not wait, or its denial is final. */
-  prepare(channel: Uint8Array, wasDenied: boolean): Promise<ReplyError | undefined> | undefined {
+  prepare(
+    channel: Uint8Array,
+    wasDenied: boolean,
+    isOnline: boolean,
+  ): Promise<ReplyError | undefined> | undefined {
     const name = utf8Text(channel)
     const names = this.#names
     const demand = names.get(name) ?? { name, right: RIGHTS.publish, since: 0, mayAsk: true }
@@ -41,37 +47,34 @@ export class PublishedNames {
     for (const [oldest, { waits }] of names)
       if (names.size >= MAX_PUBLISHED && !waits) names.delete(oldest)
     names.set(name, demand)
-    if (!demand.request && this.#access.isOnline) {
+    if (!demand.request && isOnline) {
       // First, because it changes the rank, and so whether the name fits.
       demand.waits = 'next'
-      if (this.#needsToken(demand, wasDenied)) this.#wait(demand, wasDenied)
-      else demand.waits = undefined
+      if (this.#needsToken(demand, wasDenied)) {
+        if (wasDenied) this.#policy.denied(demand)
+        demand.request = deferred()
+        this.#access.demandsChanged()
+      } else demand.waits = undefined
     }
     const request = demand.request?.promise
     // Denied messages are older, so they are sent first.
     return wasDenied ? request : request?.then((obstacle) => obstacle)
   }
 
-  decided(demands: ReadonlySet<Demand>, failure: ReplyError | undefined): void {
+  decided(isDecided: (demand: Demand) => boolean, failure: ReplyError | undefined): void {
     for (const demand of this.#names.values()) {
-      if (!demands.has(demand)) continue
-      demand.request?.resolve(failure ?? this.#access.policy.obstacleOf(demand))
+      if (!isDecided(demand)) continue
+      demand.request?.resolve(failure ?? this.#policy.obstacleOf(demand))
       demand.request = demand.waits = demand.deniedBy = undefined
     }
   }
 
   #needsToken(demand: Demand, wasDenied: boolean): boolean {
-    const { policy, tokens } = this.#access
-    const { answer } = tokens
+    const policy = this.#policy
+    const { answer } = policy.tokens
     const { name } = demand
     if (wasDenied) return !policy.isFinal(demand)
     if (answer.isOverLimit(name)) return policy.fitting.includes(name)
     return answer.failed.has(name) || (this.#mode.asksAhead === true && !answer.channels.has(name))
-  }
-
-  #wait(demand: Published, wasDenied: boolean): void {
-    if (wasDenied) this.#access.policy.denied?.(demand)
-    demand.request = deferred()
-    this.#access.advance()
   }
 }

@@ -44,11 +44,11 @@ interface SenderHost extends Pick<DecoderHost, 'events' | 'codecOf'> {
 
 /** Encodes a client's messages, and sends each at once, through the outbox, or as the latest of its kind. */
 export class Sender {
-  /** Set with `renewsForChannels`, where a page can also publish to a channel that it does not subscribe to. */
-  readonly names: PublishedNames | undefined
   readonly #environment: Environment
   readonly #settings: Settings
   readonly #host: SenderHost
+  /** Set with `renewsForChannels`, where a page can also publish to a channel that it does not subscribe to. */
+  readonly #names: PublishedNames | undefined
   readonly #outbox: Outbox
   readonly #latest: LatestQueue
   readonly #onLoss = warnOfNew(new Set(), (losses) =>
@@ -62,7 +62,7 @@ export class Sender {
     this.#environment = environment
     this.#settings = settings
     this.#host = host
-    if (settings.renewsForChannels) this.names = new PublishedNames(host.access, settings)
+    if (settings.renewsForChannels) this.#names = new PublishedNames(host.access, settings)
     this.#outbox = new Outbox(environment, settings, this.#link, this.#prepare)
     this.#latest = new LatestQueue(environment.clock, this.#link, (channel, payload) =>
       this.#now('PUBLISH', channel, payload),
@@ -139,7 +139,8 @@ export class Sender {
   readonly #prepare = (
     channel: Uint8Array,
     wasDenied = false,
-  ): Promise<ReplyError | undefined> | undefined => this.names?.prepare(channel, wasDenied)
+  ): Promise<ReplyError | undefined> | undefined =>
+    this.#names?.prepare(channel, wasDenied, this.#host.online() !== undefined)
 
   async #route(
     channel: Bytes,

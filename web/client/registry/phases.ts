@@ -1,4 +1,5 @@
-import type { Demand, Policy } from '../connection/policy.ts'
+import type { Demand } from '../connection/demand.ts'
+import type { FollowChannels } from '../connection/follow-channels.ts'
 import type { Deferred } from '../deferred.ts'
 import type { SubscriptionKind } from '../types.ts'
 import type { Handle } from './handle.ts'
@@ -47,7 +48,8 @@ export interface Entry<Held extends Handle> extends Demand {
   /** Its key in the registry. */
   readonly id: string
   readonly handles: Set<Held>
-  readonly policy: Policy
+  /** Undefined if its denials are final, as for every pattern. */
+  readonly policy: FollowChannels | undefined
   /** Only `Registry.move` changes it. */
   phase: Phase
   /** A command with `TRY` is in flight for it, which the server skips instead of denying it. */

@@ -4,8 +4,8 @@ import { SKIPPED, TRY } from '../../../shared/protocol/try.ts'
 import { revocationTextIn } from '../../../shared/protocol/texts.ts'
 import { RIGHTS } from '../../../shared/token/status.ts'
 import type { Access } from '../connection/access.ts'
+import { TOO_MANY, type Demand, type Demands } from '../connection/demand.ts'
 import type { Link } from '../connection/link.ts'
-import { FIXED_GRANTS, TOO_MANY, type Demand } from '../connection/policy.ts'
 import { deferred } from '../deferred.ts'
 import { elapsedMs } from '../elapsed.ts'
 import type { Emitter } from '../emitter.ts'
@@ -50,7 +50,7 @@ export interface RegistryParts {
  *
  * A name is live only once the current connection confirmed it. Handles of one name share it on the server.
  */
-export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
+export abstract class Registry<Held extends Handle, Name extends Entry<Held>> implements Demands {
   protected readonly entries = new Map<string, Name>()
   protected readonly parts: RegistryParts
   protected link: Link | undefined
@@ -68,10 +68,10 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
   #notice: { readonly key: string; readonly text: string } | undefined
   /** Retries in a row that left a name waiting. */
   #attempt = 0
-  #hasChanged = false
 
   constructor(parts: RegistryParts) {
     this.parts = parts
+    parts.access.holders.push(this)
   }
 
   /** The wanted channels and shard channels. A name may occur twice. */
@@ -132,12 +132,12 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
 
   /** Asks for the names that another tab's token may grant. Asking for the others would only repeat their denials. */
   adopted(): void {
-    void this.askAll(this.all().filter(({ name, policy }) => policy.answer?.mayGrant(name)))
+    void this.askAll(this.all().filter(({ name, policy }) => policy?.tokens.answer.mayGrant(name)))
   }
 
   /** Goes on with the names that have waited for a token request. */
-  decided(demands: ReadonlySet<Demand>, failure?: ReplyError): void {
-    const entries = this.all().filter((entry) => demands.has(entry))
+  decided(isDecided: (demand: Demand) => boolean, failure: ReplyError | undefined): void {
+    const entries = this.all().filter(isDecided)
     if (failure) return entries.forEach((entry) => entry.waits && this.#withhold(entry, failure))
     for (const entry of entries) entry.mayAsk = false
     this.#askInGroups(entries)
@@ -199,7 +199,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
     if (phase === 'live' || phase === 'denied' || phase === 'offline') entry.deniedBy = undefined
     if (asks || phase === 'live') entry.outcome = void entry.outcome?.resolve()
     else entry.outcome ??= deferred()
-    if (waits !== entry.waits) this.#demandsChanged()
+    if (waits !== entry.waits) access.demandsChanged()
     entry.phase = phase
     entry.waits = waits
   }
@@ -214,7 +214,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
       name: utf8Text(bytes),
       right: RIGHTS.subscribe,
       handles: new Set(),
-      policy: kind === 'pattern' ? FIXED_GRANTS : this.parts.access.policy,
+      policy: kind === 'pattern' ? undefined : this.parts.access.policy,
       phase: 'offline',
       since: 0,
       mayAsk: false,
@@ -231,7 +231,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
       const error = other.replacedBy(handle, this.nowMs)
       if (error) this.drop(entry, other, error)
     }
-    this.#demandsChanged()
+    this.parts.access.demandsChanged()
   }
 
   /**
@@ -253,7 +253,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
     const routes = wanted.map((entry) =>
       !link || entry.isTried || [...entry.handles].some(({ wasReady }) => wasReady)
         ? 'send'
-        : entry.policy.routeOf(entry, link),
+        : (entry.policy?.routeOf(entry, link) ?? 'send'),
     )
     this.#askInBatches(wanted.filter((_entry, at) => routes[at] === 'send'))
     for (const [at, entry] of wanted.entries()) {
@@ -302,7 +302,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
     // The token may have changed since the name was sent.
     if (error.prefix === 'NOPERM' && this.#isWithheld(entry)) return
     if (!mayRenew(entry, error)) return this.deny(entry, error)
-    entry.policy.denied?.(entry)
+    entry.policy?.denied(entry)
     // Another denial would spoil a batch.
     entry.group = entry
     this.move(entry, 'needsToken')
@@ -361,7 +361,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
     const isUndecided =
       (prefix === 'NOPERM' || prefix === TOO_MANY) &&
       ((mode.keepsDenied && entry.kind !== 'pattern') ||
-        entry.policy.answer?.channels.has(entry.name) === true)
+        entry.policy?.tokens.answer.channels.has(entry.name) === true)
     const stays = ({ wasReady, isAwaited: throws, isBinding }: Held): boolean =>
       wasReady ||
       (!throws && (revocation !== undefined || (isUndecided && (mode.keepsDenied || isBinding))))
@@ -419,7 +419,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
     if (entry.handles.delete(handle) && entry.handles.size === 0) {
       this.entries.delete(entry.id)
       entry.outcome?.resolve()
-      this.#demandsChanged()
+      this.parts.access.demandsChanged()
     }
     handle.end(error)
   }
@@ -434,16 +434,6 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
 
   #in(phase: Phase): Name[] {
     return this.all().filter((entry) => entry.phase === phase)
-  }
-
-  /** In a microtask, because a page may change a thousand names at once. */
-  #demandsChanged(): void {
-    if (this.#hasChanged) return
-    this.#hasChanged = true
-    queueMicrotask(() => {
-      this.#hasChanged = false
-      this.parts.access.advance()
-    })
   }
 
   /** Moves names to a phase with a deadline. */
@@ -467,7 +457,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
     this.parts.checks--
     if (link !== this.link || entry.phase !== 'checking') return
     // A token for it may have arrived meanwhile.
-    if (verdict !== 'ok' && entry.policy.routeOf(entry, link) !== 'send')
+    if (verdict !== 'ok' && entry.policy?.routeOf(entry, link) !== 'send')
       return this.move(entry, 'needsToken')
     entry.mayAsk &&= verdict === 'ok'
     if (this.#checked.push(entry) > 1) return
@@ -494,7 +484,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
     const entries = names.filter(({ handles }) => handles.size > 0)
     this.#try(
       entries.filter(
-        (entry) => this.mayBePlain(entry) && isExpected(entry) && !entry.policy.obstacleOf(entry),
+        (entry) => this.mayBePlain(entry) && isExpected(entry) && !entry.policy?.obstacleOf(entry),
       ),
     )
     for (const batch of this.batchesOf(entries)) void this.ask(batch)
@@ -505,7 +495,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
     const [first] = batch
     if (!first) return
     const isTried = prefix.length > 0
-    const { answer } = first.policy
+    const answer = first.policy?.tokens.answer
     for (const entry of batch) Object.assign(entry, { isTried, askedMs: this.nowMs })
     try {
       await link.prefixed(prefix, () => this.request(link, batch))
@@ -519,7 +509,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
       const wanted = batch.filter(isAwaited)
       if (isSkipped) for (const each of this.batchesOf(wanted)) void this.ask(each)
       else if (error instanceof ReplyError && error.isTemporary) await this.#paused(batch, error)
-      else if (error.prefix === 'NOPERM' && answer !== first.policy.answer) {
+      else if (error.prefix === 'NOPERM' && answer !== first.policy?.tokens.answer) {
         // The denial may be that of the earlier token.
         for (const entry of wanted) this.reset(entry)
         this.#askInBatches(wanted)
@@ -553,8 +543,8 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
     // A recheck or another token has ended it, and only the route can say why.
     const unexplained = this.#in('lost').filter(
       (entry) =>
-        access.policy.isOutdated ||
-        (!entry.reason && (mode.keepsDenied || entry.policy.obstacleOf(entry))),
+        access.policy?.isOutdated ||
+        (!entry.reason && (mode.keepsDenied || entry.policy?.obstacleOf(entry))),
     )
     if (unexplained.length > 0) void this.askAll(unexplained)
     for (const entry of this.#in('lost'))
@@ -564,7 +554,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
 
   /** Pauses or denies a name if the token gives a reason for lacking it. */
   #isWithheld(entry: Name): boolean {
-    const obstacle = entry.policy.obstacleOf(entry)
+    const obstacle = entry.policy?.obstacleOf(entry)
     if (obstacle) this.#withhold(entry, obstacle)
     return obstacle !== undefined
   }
@@ -582,9 +572,9 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
   }
 
   #denyOverLimit(): void {
-    const fitting = new Set(this.parts.access.policy.fitting)
+    const fitting = new Set(this.parts.access.policy?.fitting)
     for (const entry of this.#in('overLimit')) {
-      const obstacle = entry.phase === 'overLimit' ? entry.policy.obstacleOf(entry) : undefined
+      const obstacle = entry.phase === 'overLimit' ? entry.policy?.obstacleOf(entry) : undefined
       if (obstacle?.prefix === TOO_MANY && !fitting.has(entry.name)) this.deny(entry, obstacle)
     }
   }
@@ -592,10 +582,10 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> {
 
 /** Reports whether another token may end the server's denial of a name. */
 export function mayRenew(entry: Entry<Handle>, { prefix }: RespcastError): boolean {
-  return prefix === 'NOPERM' && !entry.policy.isFinal(entry)
+  return prefix === 'NOPERM' && entry.policy?.isFinal(entry) === false
 }
 
 /** False if the newest token was not requested for a name, or lacks it. */
 function isExpected({ name, policy }: Entry<Handle>): boolean {
-  return policy.newest?.mayGrant(name) !== false
+  return policy?.tokens.newest.mayGrant(name) !== false
 }

@@ -203,7 +203,7 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
     return (
       this.#followKind === 'channel' &&
       isFollowed(entry) &&
-      entry.policy.newest?.isDeclared('plain', entry.name) === true &&
+      entry.policy?.tokens.newest.isDeclared('plain', entry.name) === true &&
       ![...entry.handles].some(({ needsHistory }) => needsHistory)
     )
   }
@@ -246,7 +246,7 @@ export class Subscriptions extends Registry<Subscriber, Subscribed> {
       CANNOT_FOLLOW.has(error.prefix) &&
       strict.length < entry.handles.size &&
       // A new token may keep the others alive, and their positions.
-      !((strict.length > 0 || entry.policy.isChanging) && mayRenew(entry, error))
+      !((strict.length > 0 || entry.policy?.isChanging) && mayRenew(entry, error))
     if (!fallsBack) return super.rejected(entry, error)
     // The others end only if `SUBSCRIBE` works. Otherwise the channel is the cause, and all of them wait for a grant.
     entry.fallback = error
