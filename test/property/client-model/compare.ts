@@ -20,7 +20,13 @@ function firstDifference(old, now, at) {
     if (first < 0) return []
     const [was, is] = lists.map((list) => list[first])
     const atMs = Math.min(was?.atMs ?? Infinity, is?.atMs ?? Infinity)
-    return { ...(pair[0] ?? pair[1]), was, is, previous: lists[0][first - 1], atMs }
+    const wasSooner = lists[1]
+      .slice(0, first + 1)
+      .some(
+        ({ event, atMs: ms }, n) =>
+          /^(live|denied)$/.test(event) && ms < (lists[0][n]?.atMs ?? Infinity),
+      )
+    return { ...(pair[0] ?? pair[1]), wasSooner, was, is, previous: lists[0][first - 1], atMs }
   })
   return differences.flat().sort((a, b) => a.atMs - b.atMs)[0]
 }

@@ -20,15 +20,37 @@ const KINDS = {
     !found.mode.isProvider &&
     requestsOf(found).some(({ status, wasOnline }) => status === 401 && wasOnline),
 
+  'a sign-in discards the token of a background attempt': ({ before }) =>
+    before.some(({ requests, signInsMs }) =>
+      requests.some(
+        ({ wasDenied, atMs }) =>
+          wasDenied && signInsMs.some((ms) => ms >= atMs && ms - atMs < 1000),
+      ),
+    ),
+
   'an event stream whose token goes by AUTH logs in once': ({ after }) =>
     after.some(({ setup }) => setup.sse && setup.inBand),
 
   'shared tabs take turns, and use the token of their connection': ({ mode, after }) =>
     followsChannels(mode) && after[0].setup.share,
 
+  "a tab with a plain token asks for its denied channels again after another tab's login": ({
+    after,
+    difference,
+  }) => after[0].setup.share && isDenial(difference?.previous) && difference.is,
+
   'each token repeats a denial, and one came before a token instead of after it': ({
     difference: { was, is, previous } = {},
   }) => isDenial(previous) && [was, is].some((step) => step?.event === previous.event),
+
+  'a name is asked for with the first token that answers for it, and so is decided sooner': ({
+    mode,
+    difference,
+  }) => followsChannels(mode) && difference?.wasSooner,
+
+  'a publish without retry that waits for a request fails when its connection ends, not 20 ms later':
+    ({ difference: { was, is } = {} }) =>
+      is?.event === 'rejected' && is.state.status !== 'online' && was?.event === 'published',
 
   'one backoff repeats failed requests, so they fall at other times': (found) =>
     followsChannels(found.mode) &&

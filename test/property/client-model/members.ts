@@ -47,7 +47,11 @@ export class Members {
   note(users) {
     for (const user of users) {
       const { serial } = this.#onServer(user) ?? {}
-      if (serial === undefined) this.#known.delete(user)
+      // A page whose session has ended stops at its next request.
+      const mayLeave = this.#pages.some(
+        (page) => !page.user && page.client.identity?.user === `jwt:${user}`,
+      )
+      if (serial === undefined || mayLeave) this.#known.delete(user)
       else this.#known.set(user, { ...this.#known.get(user), serial })
     }
   }

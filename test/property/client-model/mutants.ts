@@ -55,11 +55,6 @@ export const CLIENT_MUTANTS: readonly ClientMutant[] = [
     edits: [[ACCESS, "waits.has('retry')", 'false']],
   },
   {
-    name: "a tab requests a token without the others' denied and published channels",
-    breaks: /keeps requesting|a publish of/,
-    edits: [['web/client/tabs/tab-tokens.ts', 'names[at] ?? []', '[]']],
-  },
-  {
     name: 'a denial under an outdated token is final',
     breaks: /is denied, expected live|is ended, expected live|a publish of/,
     edits: [

@@ -18,6 +18,7 @@ export class Page {
   user
   /** The route has answered 401 since the application last asked to connect. */
   wasRejected = false
+  signInsMs = []
   #world
   #session
   #library
@@ -67,6 +68,7 @@ export class Page {
     if (!['denied', 'idle'].includes(client.state.status)) client.disconnect()
     this.user = this.browser.user
     this.wasRejected = false
+    this.signInsMs.push(this.#world.time.nowMs)
     if (this.mode.source === 'fixed') void this.#authenticate().then(() => client.retry())
     else client.retry()
   }
@@ -135,6 +137,7 @@ export class Page {
     const request = { atMs: this.#world.time.nowMs, ...(body && JSON.parse(body)) }
     // Ends a loop, which would take long to simulate.
     if (this.requests.push(request) > MOST_REQUESTS) return new Promise(() => undefined)
+    request.wasDenied = this.client?.state.status === 'denied'
     const { user } = this.browser
     await sleep(site.delayMs())
     const answer = async () => {

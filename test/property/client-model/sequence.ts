@@ -24,12 +24,8 @@ const onReader = (name) =>
   onPage((world, { readers }, at) => readers.length > 0 && world[name](pick(readers, at)))
 
 /** For operations after which a user may be away from its rooms. */
-const upsetting =
-  (run) =>
-  (world, ...args) => {
-    world.members.forget()
-    return run(world, ...args)
-  }
+const upsetting = (run) =>
+  Object.assign((world, ...args) => (world.members.forget(), run(world, ...args)), { upsets: true })
 
 /** Each has its weight, the choices for each argument, and its effect. A new feature of the client adds its events here. */
 const OPERATIONS = {
@@ -47,6 +43,14 @@ const OPERATIONS = {
     (world, channel, count) => world.publish(pick(world.channels, channel), count),
   ],
   unsubscribe: [2, [INDEX, INDEX], onReader('unsubscribe')],
+  peek: [
+    3,
+    [INDEX, INDEX, [1, 15, 45, 100, 170, 230]],
+    onPage((world, page, channel, ms) => {
+      const reader = world.subscribe(page, pick(world.channels, channel), 'plain', 'now')
+      return world.time.pass(ms).then(() => world.unsubscribe(reader))
+    }),
+  ],
   remount: [2, [INDEX, INDEX], onReader('remount')],
   take: [2, [[1, 2, 4]], ({ readers }, count) => readers.forEach((reader) => reader.take(count))],
   trim: [1, [INDEX], (world, channel) => world.trim(pick(world.channels, channel))],
@@ -135,6 +139,7 @@ export function sequenceOf(seed, mode) {
   const setup = {
     browsers: [browserOf(USERS[0], 3), browserOf(dice.pick(USERS), 2)],
     guests: dice.oneIn(3),
+    hasRole: dice.oneIn(4),
     revocation: dice.pick(['close', 'unsubscribe']),
     lifetimeSeconds: dice.pick([120, 900, 900]),
     // Without it, subscriptions wait for the login, as with a server up to 0.4.0.
@@ -142,16 +147,24 @@ export function sequenceOf(seed, mode) {
     splitsWrites: seed % 4 === 0,
     delaysMs: dice.pick([[1], [10], [60], [1, 10, 30, 200]]),
   }
-  // Each sequence leaves some operations out, so that the others meet more often.
-  const names = Object.entries(OPERATIONS).flatMap(([name, [weight]], at) =>
-    at < 2 || !dice.oneIn(3) ? Array(weight).fill(name) : [],
+  // Each sequence leaves some operations out, so that the others meet more often. In some, all pages stay in the room.
+  const isInRoom = dice.oneIn(6)
+  const names = Object.entries(OPERATIONS).flatMap(([name, [weight, , run]], at) =>
+    at < 2 || !(isInRoom ? run.upsets : dice.oneIn(3))
+      ? Array(isInRoom && /^(setState|cut)$/.test(name) ? 12 : weight).fill(name)
+      : [],
   )
+  const entering = [0, 1, 2, 3, 4].map((at) => ({
+    name: 'subscribe',
+    args: [at, 0, 'plain', 'now'],
+  }))
   const stepOf = (name, pauseMs) => ({
     name,
     args: OPERATIONS[name][1].map((choices) => dice.pick(choices)),
     pauseMs,
   })
   const steps = [
+    ...(isInRoom ? [...entering, { name: 'check', args: [] }] : []),
     ...dice.several(2, 6, () => stepOf('subscribe', 0)),
     ...dice.several(10, 40, () => stepOf(dice.pick(names), dice.pick(PAUSES_MS))),
   ]
@@ -164,7 +177,7 @@ export async function play({ setup, steps, waitsMs }, ...builds) {
   world.givenWaitsMs = waitsMs
   let violation
   try {
-    for (const { name, args, pauseMs } of [...steps, { name: 'check', args: [], pauseMs: 0 }]) {
+    for (const { name, args, pauseMs } of [...steps, { name: 'check', args: [] }]) {
       const result = OPERATIONS[name][2](world, ...args)
       if (name === 'check') {
         const found = await result

@@ -17,6 +17,13 @@ export const NAMES = [ROOM, 'doc:1', 'doc:2', 'order:1', 'order:2', 'score:1']
 /** Pages publish to these. */
 export const FORMS = ['form:1', 'form:2']
 
+/** It covers a channel for every user, whatever the token has. */
+const BY_ROLE = 'order:2'
+const ROLE = {
+  user: `role:reader off resetchannels &${BY_ROLE} +subscribe +@stream`,
+  'jwt-default-roles': 'reader',
+}
+
 /** Messages that each channel keeps. */
 const KEPT = 12
 
@@ -78,6 +85,7 @@ export class World {
         ].map((line) => line.split(' ')),
         'presence-grace': '10',
         'ws-revocation': setup.revocation,
+        ...(setup.hasRole && ROLE),
       },
     })
     const { delaysMs } = setup
@@ -152,6 +160,7 @@ export class World {
     const reader = new Reader(page, channel, own, from, this.timeline, note)
     page.readers.push(reader)
     this.allReaders.push(reader)
+    return reader
   }
 
   unsubscribe(reader) {
@@ -239,7 +248,7 @@ export class World {
   toggle(user, name, how) {
     const key = `${user} ${name}`
     const { backend, site } = this
-    if (!site.core) return
+    if (!site.core || (this.setup.hasRole && name === BY_ROLE)) return
     if (site.forbidden.delete(key)) return void backend.recheck(user)
     site.forbidden.add(key)
     if (how === 'recheckChannel') void backend.recheckChannel(name)

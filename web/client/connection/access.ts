@@ -128,11 +128,17 @@ export class Access {
 
   /** Takes the push `token channels` of the worker of shared tabs. */
   shared(link: Link, items: readonly RespValue[]): void {
-    const { token, decisions } = this.#shared.take(items, this.policy && link)
-    // The worker repeats the push after the reply to an AUTH.
-    if (this.policy && token && !link.isLoggingIn && this.tokens.adopt(token, decisions)) {
+    const { tokens, policy } = this
+    const before = this.#shared.token
+    const decisions = this.#shared.take(items, policy && link)
+    const { token } = this.#shared
+    // The worker repeats the push after the reply to an AUTH. Without a policy, a tab keeps its own token for the next connection.
+    const isNew = policy
+      ? token && !link.isLoggingIn && tokens.adopt(token, decisions)
+      : token !== before && token !== tokens.newest.token && !link.isLoggingIn
+    if (isNew) {
       for (const holder of this.holders) holder.adopted?.()
-      this.#decide(({ name, deniedBy = 0 }) => this.tokens.answer.checked(name) > deniedBy)
+      this.#decide(({ name, deniedBy = 0 }) => tokens.answer.checked(name) > deniedBy)
     }
     this.advance()
   }
@@ -221,7 +227,7 @@ export class Access {
   async #renew(refresh: Refresh): Promise<void> {
     const { tokens } = this
     const { renewsForChannels } = this.#parts.settings
-    const before = tokens.answer
+    const { answer: before, isOutdated: wasOutdated } = tokens
     const isCurrent = (): boolean => refresh === this.#refresh
     let backoffMs = this.#backoffMs(++refresh.attempt, REFRESH_RETRY)
     try {
@@ -237,7 +243,9 @@ export class Access {
     const { answer, isOutdated, keepMs, pacing } = tokens
     if (!isCurrent()) return
     const isExtended = answer !== before && answer.issued < answer.number
-    if (isExtended && !isOutdated && keepMs > 0)
+    // The same token is still outdated, although that notice may come later.
+    if (wasOutdated && (isExtended || answer.decisions.isRepeat)) refresh.since = answer.issued
+    else if (isExtended && !isOutdated && keepMs > 0)
       return this.#planRefresh('expiring', this.#within(AFTER_EXTENSION_MS))
     // One attempt falls into the token's last moments, when a token without the failing channels is accepted.
     if (renewsForChannels && keepMs > 0 && backoffMs < Infinity)

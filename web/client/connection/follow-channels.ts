@@ -35,12 +35,14 @@ export class FollowChannels {
   }
 
   routeOf({ name, mayAsk }: Demand, link: Link): Route {
-    const { answer, request } = this.tokens
+    const { answer, request, isAdopted } = this.tokens
     if (!mayAsk) return 'send'
     // The page may have reopened a channel that the token in flight will take away.
     if (answer.channels.has(name))
       return request?.channels.includes(name) === false ? 'wait' : 'send'
-    return link.tries?.hasDefaultRoles === false && answer.lacks(name) ? 'wait' : 'check'
+    if (answer.lacks(name)) return link.tries?.hasDefaultRoles === false ? 'wait' : 'check'
+    // Another tab's token probably grants what this tab's own did.
+    return isAdopted && !request && this.tokens.wasRequested(name) ? 'send' : 'check'
   }
 
   /** The reason why the token has no answer for a demand, although it was requested for it. */

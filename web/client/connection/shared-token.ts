@@ -25,6 +25,8 @@ export type TabView = Omit<TabReport, 'token'>
 
 /** A tab's part in a shared connection, whose worker lets one tab at a time request a token. Without sharing, it always has the turn. */
 export class SharedToken {
+  /** The connection's. */
+  token: string | undefined
   /** The channels of the other tabs, by rank. */
   names: TabReport['names'] = []
   /** The link whose worker takes reports. That of a release up to 0.5.0 would pass them on to the server. */
@@ -40,7 +42,7 @@ export class SharedToken {
    *
    * @param link Undefined if the tab has nothing to report.
    */
-  take(items: readonly RespValue[], link: Link | undefined): Omit<TabReport, 'names'> {
+  take(items: readonly RespValue[], link: Link | undefined): Decisions | undefined {
     const [names = [], [token] = [], [json] = []] = items.map((item) =>
       Array.isArray(item) ? item.map(textOf) : [],
     )
@@ -49,7 +51,8 @@ export class SharedToken {
     this.#link = json ? link : undefined
     this.#turn = view.claim
     this.names = [names, ...view.names.slice(1)]
-    return { token, decisions: view.decisions }
+    this.token = token
+    return view.decisions
   }
 
   /** Asks for the turn. @returns The longest wait for it; 0 if the tab may go ahead. */

@@ -65,6 +65,7 @@ export class TokenSource {
   }
   #pending: Promise<string> | undefined
   #lastMark = 0
+  #adopted: TokenAnswer | undefined
   #abort: ((error: Error) => void) | undefined
   #reason: TokenReason = 'initial'
   /** The newest call. */
@@ -93,6 +94,11 @@ export class TokenSource {
   /** The answer of the newest token, whose login may be in flight. */
   get newest(): TokenAnswer {
     return this.#held.answer
+  }
+
+  /** Another tab has requested the connection's token. */
+  get isAdopted(): boolean {
+    return this.#answer === this.#adopted
   }
 
   /** The request in flight, until the login with its token has ended. */
@@ -142,7 +148,7 @@ export class TokenSource {
     if (token === this.#answer.token && (decisions?.number ?? 0) <= this.#answer.number)
       return false
     const { subject, expiresAtMs } = this.#held
-    const answer = (this.#answer = new TokenAnswer(token, decisions))
+    const answer = (this.#answer = this.#adopted = new TokenAnswer(token, decisions))
     this.#lastMark = Math.max(this.#lastMark, answer.number)
     if (subjectOf(token) === subject) this.#held = { token, subject, expiresAtMs, answer }
     return true

@@ -132,7 +132,9 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> im
 
   /** Asks for the names that another tab's token may grant. Asking for the others would only repeat their denials. */
   adopted(): void {
-    void this.askAll(this.all().filter(({ name, policy }) => policy?.tokens.answer.mayGrant(name)))
+    void this.askAll(
+      this.all().filter(({ name, policy }) => policy?.tokens.answer.mayGrant(name) !== false),
+    )
   }
 
   /** Goes on with the names that have waited for a token request. */
