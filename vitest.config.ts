@@ -53,7 +53,7 @@ const BUILT_CLIENT = {
 const ISOLATED = [
   'test/unit/{library,web/ai}/stream/*.test.ts',
   'test/property/stream.test.ts',
-  'test/property/access/{app-defaults,sign-in}.test.ts',
+  'test/property/access/{app-defaults,sign-in,tabs}.test.ts',
   // It replaces the timers of the process.
   'test/property/client-model.test.ts',
   // It counts the long polls of the process.

@@ -194,7 +194,7 @@ const TOOLS = {
   'release:tools': [...others, postgres],
   'release:languages': others,
   'release:packages': others,
-  'release:compatibility': [upstream, program('git'), program('python3')],
+  'release:compatibility': [chromium, upstream, program('git'), program('python3')],
   'release:hosts': [upstream, chromium, program('git'), program('ps', 'procps')],
   'release:access': [upstream, program('curl'), program('zsh')],
   'release:properties': [],

@@ -574,6 +574,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
       this.#connection.isRechecked = true
     } else if (name === 'outdated') {
       this.#connection.tokens.isOutdated = true
+      this.#connection.tokens.isUnannounced = false
       this.#connection.access.refresh('revoked')
     } else if (name === 'revoked') {
       const key = first instanceof Uint8Array ? byteString(first) : ''

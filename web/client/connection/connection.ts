@@ -208,12 +208,9 @@ export class Connection {
 
   /** Logs in on a live link. If the link ends first, the next one uses the token. @throws {ReplyError} */
   async #swap(link: Link | undefined, token: string): Promise<void> {
-    const { tokens } = this
-    const { acceptances } = tokens
     try {
       await link?.call(['AUTH', 'jwt', token], undefined, () => {
-        // On a WebSocket, the notices about a token follow the reply.
-        tokens.isUnannounced = acceptances === tokens.acceptances
+        this.tokens.isUnannounced = true
         this.#loggedIn(token)
       })
     } catch (error) {

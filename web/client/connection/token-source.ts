@@ -48,9 +48,7 @@ export class TokenSource {
   readonly pacing: TokenPacing
   /** The server has said that a recheck took a channel from the connection's token. */
   isOutdated = false
-  /** Counts the notices `accepted`. */
-  acceptances = 0
-  /** The connection has a token whose notices have not arrived, so {@link isOutdated} is about the one before. */
+  /** No notice has followed the last login, so {@link isOutdated} is about the token before. */
   isUnannounced = false
   /** `Access` runs a {@link replace}, with its login. */
   isRenewing = false
@@ -150,6 +148,7 @@ export class TokenSource {
     const { subject, expiresAtMs } = this.#held
     const answer = (this.#answer = this.#adopted = new TokenAnswer(token, decisions))
     this.#lastMark = Math.max(this.#lastMark, answer.number)
+    this.isUnannounced = true
     if (subjectOf(token) === subject) this.#held = { token, subject, expiresAtMs, answer }
     return true
   }
@@ -179,7 +178,6 @@ export class TokenSource {
 
   /** Takes the server's notice for a login. */
   accepted(expiresAtMs: number): void {
-    this.acceptances++
     this.isOutdated = this.isUnannounced = false
     this.#held.expiresAtMs = expiresAtMs
   }

@@ -432,6 +432,7 @@ export class TabHub {
     const name = word instanceof Uint8Array ? byteString(word) : ''
     if (name === 'accepted') {
       this.#accepted = { user: first ?? '', untilMs: this.#clock.wallMs() + Number(second) }
+      this.#tokens.rejected = undefined
       // The subject of a cookie is unknown.
       if (this.#subjects.size === 0) this.#subjects.add('cookie')
       for (const tab of this.#tabs) this.#welcome(tab)
