@@ -1,8 +1,8 @@
 /** A promise with the functions that settle it. */
 export interface Deferred<Value = void> {
   readonly promise: Promise<Value>
-  resolve(value: Value): void
-  reject(error: unknown): void
+  readonly resolve: (value: Value) => void
+  readonly reject: (error: unknown) => void
 }
 
 /** Its rejection is never unhandled: a page that ignores it learns of a denial by the `denied` event, or in the console. */

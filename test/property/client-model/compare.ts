@@ -10,24 +10,27 @@ function firstDifference(old, now, at) {
   const [before, after] = [old, now].map(({ traces, browsers }) =>
     traces.filter(({ page }) => page.browser === browsers[at]),
   )
-  const differences = Array.from({ length: Math.max(before.length, after.length) }, (_, index) => {
-    const pair = [before[index], after[index]]
-    const lists = pair.map((trace) => (trace ? eventsOf(trace) : []))
-    const length = Math.max(...lists.map((list) => list.length))
-    const first = Array.from({ length }).findIndex(
-      (_, n) => lists[0][n]?.event !== lists[1][n]?.event,
-    )
-    if (first < 0) return []
-    const [was, is] = lists.map((list) => list[first])
-    const atMs = Math.min(was?.atMs ?? Infinity, is?.atMs ?? Infinity)
-    const wasSooner = lists[1]
-      .slice(0, first + 1)
-      .some(
-        ({ event, atMs: ms }, n) =>
-          /^(live|denied)$/.test(event) && ms < (lists[0][n]?.atMs ?? Infinity),
+  const differences = Array.from(
+    { length: Math.max(before.length, after.length) },
+    (_trace, index) => {
+      const pair = [before[index], after[index]]
+      const lists = pair.map((trace) => (trace ? eventsOf(trace) : []))
+      const length = Math.max(...lists.map((list) => list.length))
+      const first = Array.from({ length }).findIndex(
+        (_, n) => lists[0][n]?.event !== lists[1][n]?.event,
       )
-    return { ...(pair[0] ?? pair[1]), wasSooner, was, is, previous: lists[0][first - 1], atMs }
-  })
+      if (first < 0) return []
+      const [was, is] = lists.map((list) => list[first])
+      const atMs = Math.min(was?.atMs ?? Infinity, is?.atMs ?? Infinity)
+      const wasSooner = lists[1]
+        .slice(0, first + 1)
+        .some(
+          ({ event, atMs: ms }, n) =>
+            /^(live|denied)$/.test(event) && ms < (lists[0][n]?.atMs ?? Infinity),
+        )
+      return { ...(pair[0] ?? pair[1]), wasSooner, was, is, previous: lists[0][first - 1], atMs }
+    },
+  )
   return differences.flat().sort((a, b) => a.atMs - b.atMs)[0]
 }
 

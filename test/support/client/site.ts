@@ -25,7 +25,7 @@ export const clock = {
   wallMs: () => Date.now(),
   monotonicMs: () => performance.now() + 1000,
   after(delayMs, callback) {
-    const timer = setTimeout(callback, Math.min(Math.ceil(delayMs), 2 ** 31 - 1))
+    const timer = setTimeout(() => callback(), Math.min(Math.ceil(delayMs), 2 ** 31 - 1))
     return { cancel: () => clearTimeout(timer) }
   },
   every(periodMs, callback) {

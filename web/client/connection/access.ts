@@ -6,13 +6,13 @@ import { elapsedMs } from '../elapsed.ts'
 import type { Emitter } from '../emitter.ts'
 import type { ClientTimer, Environment } from '../environment.ts'
 import { ReplyError, SignedOutError } from '../errors.ts'
-import type { Settings } from '../options.ts'
+import type { Mode } from '../mode.ts'
 import type { Demand, Demands } from './demand.ts'
 import type { FollowChannels } from './follow-channels.ts'
 import type { Link } from './link.ts'
 import { SharedToken, type TabReport } from './shared-token.ts'
 import { SessionEndedError } from './token-pacing.ts'
-import type { TokenReason } from './token-provider.ts'
+import type { TokenProvider, TokenReason } from './token-provider.ts'
 import { OtherUserError, TokenSource, type Scope } from './token-source.ts'
 
 /** Channels that need a token within this time share one request. Milliseconds. */
@@ -50,18 +50,24 @@ interface Refresh {
   attempt: number
 }
 
-export interface AccessParts {
+/** The settings of the client that `Access` reads. */
+interface Settings extends Mode {
+  readonly token?: string | TokenProvider | undefined
+  readonly Policy?: typeof FollowChannels | undefined
+}
+
+interface AccessParts {
   readonly url: string
   readonly settings: Settings
   readonly environment: Environment
   readonly events: Emitter
-  isOnline(): boolean
+  readonly isOnline: () => boolean
   /** @param mayStart Without a live link, connects. @throws {ReplyError} */
-  logIn(token: string, mayStart: boolean): Promise<void>
+  readonly logIn: (token: string, mayStart: boolean) => Promise<void>
   /** The page must not go on as the connection's user. */
-  signedOut(error: SignedOutError): void
+  readonly signedOut: (error: SignedOutError) => void
   /** A token has another subject than the one before it. */
-  switched(): void
+  readonly switched: () => void
 }
 
 /**

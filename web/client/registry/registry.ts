@@ -199,8 +199,9 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> im
     if (entry.phase === 'live' && !holds) entry.since = access.tokens.mark()
     if (!holds && !entry.isTried) this.reset(entry)
     if (phase === 'live' || phase === 'denied' || phase === 'offline') entry.deniedBy = undefined
-    if (asks || phase === 'live') entry.outcome = void entry.outcome?.resolve()
-    else entry.outcome ??= deferred()
+    const isSettled = asks ?? phase === 'live'
+    if (isSettled) entry.outcome?.resolve()
+    entry.outcome = isSettled ? undefined : (entry.outcome ?? deferred())
     if (waits !== entry.waits) access.demandsChanged()
     entry.phase = phase
     entry.waits = waits
