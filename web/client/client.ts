@@ -100,7 +100,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
       handles: () => this.#handles,
     })
     this.#connection = new Connection(url, settings, environment, this.#events, {
-      state: (state) => this.#enter(state),
+      state: (state, before) => this.#enter(state, before),
       opening: (link) => this.#registries.forEach((registry) => registry.opening(link)),
       renewing: () => this.#registries.forEach((registry) => registry.renewing()),
       online: () => this.#online(),
@@ -131,6 +131,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
       access,
       mode: settings,
       checks: 0,
+      isDenied: () => this.state.status === 'denied',
     }
     this.#subscriptions = new Subscriptions(parts, settings, (key) => this.#rooms?.subscribed(key))
     this.#rooms =
@@ -495,7 +496,7 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     }
   }
 
-  #enter(state: ConnectionState): void {
+  #enter(state: ConnectionState, before: ConnectionState): void {
     const { login } = this.#settings
     if (login && state.status === 'online')
       this.#identity = { user: login.user, expiresAtMs: Infinity }
@@ -509,9 +510,6 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
     }
     this.#serveOutbox()
     for (const check of this.#waiters.splice(0)) check()
-    // Only a background attempt leads from `denied` directly to `online`.
-    if (state.status !== 'denied' && state.status !== 'closed')
-      for (const registry of this.#registries) registry.denialEnded(state.status !== 'online')
     const isHeard = this.#events.emit('state', state)
     // Any other denial is a mistake in the setup, which the text of a binding does not explain.
     const isAboutUser =
@@ -519,6 +517,9 @@ export class RespcastClient<Channels extends object = Record<string, Uint8Array>
       /^(revoked|forbidden|signed-out|other-user)$/.test(state.cause.name)
     const bindings = isAboutUser ? this.#handles.filter(({ isBinding }) => isBinding) : []
     this.#serve()
+    // Only a background attempt leads from `denied` directly to `online`.
+    if (this.#connection.online)
+      for (const registry of this.#registries) registry.restartStranded(before.status !== 'denied')
     if (state.status !== 'denied') return
     const error = errorOf(state)
     // A client must not stop in silence.

@@ -1,5 +1,7 @@
 /** The behavior that `appDefaults` and `authorize` select. */
 export interface Mode {
+  /** The token may be another tab's. */
+  readonly share?: 'tabs' | undefined
   /** A relative URL is the server's base. */
   readonly isUrlBase?: boolean
   /** A denied subscription stays, for a later token. */

@@ -63,6 +63,45 @@ describe('after a sign-in', () => {
     expect(await page.delivered()).toEqual(['hello'])
   })
 
+  test.each([2, 32])(
+    'a page that subscribes whenever it has ended gets one copy, after %i s',
+    async (seconds) => {
+      for (const style of ['polling', 'listening']) {
+        const world = new World()
+        const page = world.page(null)
+        const seen = []
+        let view
+        const listen = () => {
+          view = page.client.subscribe('doc:1', ({ data }) => seen.push(data), {
+            on: {
+              status: (now) => style === 'listening' && now === 'ended' && setTimeout(listen, 5000),
+            },
+          })
+        }
+        const poll = () => (view.status === 'ended' && listen(), setTimeout(poll, 5000))
+        listen()
+        if (style === 'polling') poll()
+        await pass(seconds)
+        page.user = 'ann'
+        page.client.retry()
+        await pass(30)
+        world.publish('doc:1', 'hello')
+        await pass(1)
+        expect(seen).toEqual(['hello'])
+        await world.end()
+      }
+    },
+  )
+
+  test('a later room with no listeners ends nothing', async () => {
+    const { client, room } = await afterSignIn()
+    client.retry()
+    await pass(5)
+    client.presence('room:1', { countOnly: true })
+    await pass(1)
+    expect(room.status).toBe('live')
+  })
+
   test('a later subscriber with other code ends nothing', async () => {
     const page = await afterSignIn()
     page.client.retry()

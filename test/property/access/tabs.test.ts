@@ -51,9 +51,9 @@ test("a tab's token keeps the channels that the others publish to, or are denied
 })
 
 test.each([
-  ['hangs', 6, () => undefined],
-  ['is closed', 1, ({ client }) => client.close()],
-])('a tab that %s during its request holds up no other for %i s', async (_name, seconds, act) => {
+  ['hangs', () => undefined],
+  ['is closed', ({ client }) => client.close()],
+])('a tab that %s during its request holds up no other', async (_name, act) => {
   const { world } = await start()
   const hanging = world.page('ann', {
     share: 'tabs',
@@ -68,6 +68,31 @@ test.each([
   await pass(1)
   const view = world.page('ann', { share: 'tabs' }).open('order:2')
   act(hanging)
-  await pass(seconds)
+  await pass(0.5)
   expect(view.status).toBe('live')
+})
+
+test("a tab does not inherit another's denial of a publish", async () => {
+  const { world, pages } = await start()
+  world.forbidden.add('ann form:1')
+  await expect(finished(pages[0].client.publish('form:1', 1))).rejects.toThrow('NOPERM')
+  world.forbidden.clear()
+  expect(await finished(pages[1].client.publish('form:1', 1))).toBe(0)
+})
+
+test("one tab's denied channels leave room for another's, which can all be given up at once", async () => {
+  const { world, pages } = await start()
+  const open = (page, family, length) =>
+    Array.from({ length }, (_, at) => page.open(`${family}:n${at}`).statuses)
+  for (let at = 0; at < 200; at++) world.forbidden.add(`ann order:n${at}`)
+  open(pages[0], 'order', 200)
+  await pass(10)
+  const histories = open(pages[1], 'doc', 150)
+  await pass(10)
+  const { length } = world.tokens
+  await pass(60)
+  expect([new Set(histories.map(String)), world.tokens.length]).toEqual([new Set(['live']), length])
+  pages[1].client.close()
+  await pass(1)
+  expect([...world.core.clients.all()].map(({ subscriptions }) => subscriptions.total)).toEqual([4])
 })

@@ -19,6 +19,8 @@ export async function check(world) {
   world.endFault()
   for (const { scope } of pages) if (scope.isFrozen) scope.resume()
   while (!site.core) await time.pass(500)
+  // A token that is given during an attempt is only for the next one.
+  await time.pass(2000)
   for (const page of pages) {
     if (page.mode.source === 'cookie') members.release(page)
     page.help()

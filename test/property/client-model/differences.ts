@@ -18,7 +18,9 @@ const KINDS = {
   'a page with authorize stops at a 401': (found) =>
     found.mode.source === 'route' &&
     !found.mode.isProvider &&
-    requestsOf(found).some(({ status, wasOnline }) => status === 401 && wasOnline),
+    requestsOf(found).some(
+      ({ status, wasOnline, token }) => status === 401 && (wasOnline || token),
+    ),
 
   'a sign-in discards the token of a background attempt': ({ before }) =>
     before.some(({ requests, signInsMs }) =>
@@ -51,6 +53,11 @@ const KINDS = {
   'a publish without retry that waits for a request fails when its connection ends, not 20 ms later':
     ({ difference: { was, is } = {} }) =>
       is?.event === 'rejected' && is.state.status !== 'online' && was?.event === 'published',
+
+  'with askWhenDenied, a denial under the token before is not final': ({
+    mode,
+    difference: { was, is } = {},
+  }) => mode.source === 'channels' && was?.event === 'denied' && is?.event === 'live',
 
   'one backoff repeats failed requests, so they fall at other times': (found) =>
     followsChannels(found.mode) &&

@@ -35,9 +35,7 @@ export const CLIENT_MUTANTS: readonly ClientMutant[] = [
   {
     name: 'a sign-in does not restart what the denied login ended',
     breaks: /is ended, expected/,
-    edits: [
-      ['web/client/registry/handle.ts', 'if (!this.error || !this.isUnattended)', 'if (true)'],
-    ],
+    edits: [['web/client/registry/stranded.ts', 'isRepeated && signInMs', 'signInMs']],
   },
   {
     name: 'a tab does not take over the token of its connection',

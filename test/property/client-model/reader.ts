@@ -45,7 +45,7 @@ export class Reader {
   wasDenied = false
   /** When it was last restarted after a denied login. */
   revivedMs = -Infinity
-  /** The page has subscribed to its channel anew before it was live, or soon after its restart. */
+  /** The page has subscribed to its channel anew before its restart. Soon afterwards, that may end it too. */
   isReplaced = false
   mayBeReplaced = false
 
@@ -155,9 +155,10 @@ export class Reader {
   }
 
   #rivaled(): void {
-    const isWaiting = this.status !== 'ended' && !this.#statuses.includes('live')
-    this.isReplaced ||= isWaiting && this.revivedMs > 0
-    this.mayBeReplaced ||= this.isReplaced || Date.now() - this.revivedMs < 3000
+    const isWaiting = this.#statuses.includes('ended') && !this.#statuses.includes('live')
+    const isDenied = this.page.client.state.status === 'denied'
+    this.isReplaced ||= isWaiting && !isDenied && this.status === 'ended'
+    this.mayBeReplaced ||= (isWaiting && !isDenied) || Date.now() - this.revivedMs < 3000
   }
 
   #take(ledger: Ledger, number: number): void {

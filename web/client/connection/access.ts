@@ -42,6 +42,12 @@ const NOW = -Infinity
  */
 type Cause = 'requested' | 'refresh' | NonNullable<Demand['waits']>
 
+/** With shared tabs, the longest wait for another tab's request: that tab may be stuck in a dialog, or have a slow channel. */
+const TURN_WAITS_MS: Record<Cause, number> = { requested: 0, refresh: 1000, next: 250, retry: 250 }
+
+/** Of causes that are due together, the first runs. */
+const CAUSES = Object.keys(TURN_WAITS_MS) as Cause[]
+
 interface Refresh {
   reason: TokenReason
   /** The token must be of a later request than this. */
@@ -191,10 +197,13 @@ export class Access {
   #step(): void {
     const nowMs = this.#nowMs
     const dueMs = Math.min(...this.#dueMs.values())
-    const cause = [...this.#dueMs.keys()].find((each) => this.#dueMs.get(each) === dueMs)
+    const cause = CAUSES.find((each) => this.#dueMs.get(each) === dueMs)
     if (dueMs !== NOW) this.#shared.release()
     if (!cause || dueMs === Infinity) return
-    const waitMs = dueMs === NOW ? this.#shared.claim(nowMs) : Math.max(dueMs - nowMs, 0)
+    const waitMs = Math.max(
+      dueMs === NOW ? this.#shared.claim(nowMs, TURN_WAITS_MS[cause]) : dueMs - nowMs,
+      0,
+    )
     if (dueMs === NOW && waitMs === 0) return void this.#run(cause)
     this.#timer = this.#parts.environment.clock.after(waitMs, () => {
       this.#dueMs.set(cause, NOW)
@@ -300,11 +309,16 @@ export class Access {
     return this.holders.flatMap(({ demands }) => demands)
   }
 
-  /** At a token's limit, subscriptions come first, then the channels that a message waits for, and then those that were published to. */
+  /**
+   * At a token's limit, subscriptions come first, then the channels that a message waits for, and then those that were published to.
+   * What one tab is denied must not take the room of the others.
+   */
   get #names(): string[][] {
     const ranks: string[][] = [[], [], []]
-    for (const { name, right, waits } of this.#demands)
-      ranks[right === RIGHTS.subscribe ? 0 : waits ? 1 : 2]?.push(name)
+    for (const { name, right, waits, isRefused } of this.#demands) {
+      const isSpare = right === RIGHTS.subscribe ? isRefused && this.#parts.settings.share : !waits
+      ranks[isSpare ? 2 : Number(right === RIGHTS.publish)]?.push(name)
+    }
     return ranks
   }
 

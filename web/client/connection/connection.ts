@@ -44,7 +44,7 @@ const NO_CONNECTION = 'server unreachable or origin not allowed'
 
 /** Events of a connection. */
 interface ConnectionListener {
-  state(state: ConnectionState): void
+  state(state: ConnectionState, before: ConnectionState): void
   /** The upgrade of a link has a token, and can carry subscriptions. */
   opening(link: Link): void
   /** An `AUTH` with a new token of the same user was sent, and subscriptions can follow it. */
@@ -523,9 +523,10 @@ export class Connection {
   }
 
   #enter(state: ConnectionState): void {
-    if (this.#state.status === 'closed') return
+    const before = this.#state
+    if (before.status === 'closed') return
     this.#state = state
-    this.#listener.state(state)
+    this.#listener.state(state, before)
   }
 }
 

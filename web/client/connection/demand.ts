@@ -14,6 +14,8 @@ export interface Demand {
   mayAsk: boolean
   /** The request of the token under which the server denied it, while another token may end that denial. */
   deniedBy?: number | undefined
+  /** Its last answer was a final denial. */
+  isRefused?: boolean
   /** It waits for the `next` request, or for a `retry` of one that did not decide it. */
   waits?: 'next' | 'retry' | undefined
 }

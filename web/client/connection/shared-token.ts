@@ -6,9 +6,6 @@ import type { Decisions } from './token-answer.ts'
 /** The command with a {@link TabReport} as JSON. The worker takes it, and does not reply. */
 export const TAB_REPORT = 'RESPCAST-TAB'
 
-/** A tab waits at most this long for its turn: another may be stuck in a dialog, or have a slow route. Milliseconds. */
-const TURN_WAIT_MS = 5000
-
 /** What a tab whose tokens follow its channels tells the worker. */
 export interface TabReport {
   /** The channels that it wants, in lists from the most to the least important. */
@@ -55,12 +52,12 @@ export class SharedToken {
     return view.decisions
   }
 
-  /** Asks for the turn. @returns The longest wait for it; 0 if the tab may go ahead. */
-  claim(nowMs: number): number {
+  /** Asks for the turn. @returns The rest of `patienceMs`; 0 or less if the tab may go ahead. */
+  claim(nowMs: number, patienceMs: number): number {
     if (this.#link?.isEnded !== false) return 0
     if (this.#claim === undefined) [this.#claim, this.#claimedMs] = [++this.#claims, nowMs]
     if (this.#turn === this.#claim) return 0
-    return Math.max(Math.ceil(this.#claimedMs + TURN_WAIT_MS - nowMs), 0)
+    return Math.ceil(this.#claimedMs + patienceMs - nowMs)
   }
 
   release(): void {

@@ -42,7 +42,9 @@ export class PublishedNames implements Demands {
   ): Promise<ReplyError | undefined> | undefined {
     const name = utf8Text(channel)
     const names = this.#names
-    const demand = names.get(name) ?? { name, right: RIGHTS.publish, since: 0, mayAsk: true }
+    // Another tab may have been denied the channel long ago.
+    const since = this.#mode.share ? this.#access.tokens.mark() : 0
+    const demand = names.get(name) ?? { name, right: RIGHTS.publish, since, mayAsk: true }
     names.delete(name)
     for (const [oldest, { waits }] of names)
       if (names.size >= MAX_PUBLISHED && !waits) names.delete(oldest)

@@ -49,8 +49,7 @@ export async function areHandled(handles: readonly Handle[]): Promise<boolean> {
   return handles.some((handle) => handle.isHandled)
 }
 
-/** A subscription this soon after a sign-in is taken for the page's reaction to it. */
-const SIGN_IN_MS = 3000
+const MAX_COMPARED = 8
 
 /** Some platforms have no events: then handlers and loops work, and there is nothing to add a listener to. */
 const HAS_EVENTS = typeof EventTarget === 'function' && typeof CustomEvent === 'function'
@@ -67,6 +66,8 @@ export class Handle extends Target {
   isLost = false
   /** The application has taken a promise or an iterator, which throws a denial that comes before the first confirmation. */
   isAwaited = false
+  /** A change of its status is no event. */
+  isMuted = false
   /** The events that `addEventListener` was called for. */
   protected readonly listened = new Set<string>()
   /** The error that ended it. */
@@ -77,8 +78,8 @@ export class Handle extends Target {
   #isRejected = false
   #status: SubscriptionStatus = 'pending'
   #isConfirmed = false
-  /** Set once the client has restarted it: the denial that had ended it, and the time if the application caused the restart. */
-  #revival: { readonly error: RespcastError; readonly signInMs: number | undefined } | undefined
+  /** Those that `addEventListener` has got. */
+  readonly #listeners: unknown[] = []
 
   constructor(parts: HandleParts) {
     super()
@@ -131,37 +132,23 @@ export class Handle extends Target {
 
   /** @param mayAsk False for an automatic retry, which must not cause a token request. */
   retry(mayAsk = true): Promise<void> {
-    if (this.#status === 'denied' || this.error instanceof DeniedError) this.#restart(mayAsk)
+    if (this.#status === 'denied' || this.error instanceof DeniedError) this.restart(mayAsk)
     return this.ready
   }
 
-  /** Starts again after a denied login has ended it, unless the application has dealt with that. */
-  revive(signInMs: number | undefined): void {
-    if (!this.error || !this.isUnattended) return
-    this.#revival = { error: this.error, signInMs }
-    this.#restart(true)
-  }
-
-  /**
-   * A page may subscribe anew for a handle that a denied login ended, and must not get each message twice. So a revived handle gives
-   * way to a new one that comes before it is live, or after a sign-in, to one that comes soon or has the same code.
-   *
-   * @returns The error that ends it again, if it gives way.
-   */
-  replacedBy(other: Handle, nowMs: number): RespcastError | undefined {
-    if (!this.#revival || !this.isUnattended || other.#revival || other.wasReady) return undefined
-    const { error, signInMs } = this.#revival
-    const isRepeat =
-      signInMs !== undefined && (nowMs - signInMs < SIGN_IN_MS || this.#code === other.#code)
-    return isRepeat || !this.wasReady ? error : undefined
+  /** Reports whether two handles have handlers or listeners of the same source text, as when one function has made both. */
+  hasCodeOf(other: Handle): boolean {
+    return this.#code !== '' && this.#code === other.#code
   }
 
   get #code(): string {
     const { given, options } = this.#parts
-    return [given, ...Object.values(options.on ?? {})].join()
+    return [given, ...Object.values(options.on ?? {}), ...this.#listeners].join('')
   }
 
-  #restart(mayAsk: boolean): void {
+  /** Starts again, with a new `ready`. */
+  restart(mayAsk: boolean): void {
+    this.isMuted = false
     this.#ready = deferred()
     this.#isRejected = false
     this.start(mayAsk)
@@ -169,6 +156,8 @@ export class Handle extends Target {
 
   override addEventListener(...args: Parameters<EventTarget['addEventListener']>): void {
     this.listened.add(args[0])
+    // Only the first few, since it does not learn of their removal.
+    if (this.#listeners.length < MAX_COMPARED) this.#listeners.push(args[1])
     super.addEventListener(...args)
   }
 
@@ -202,7 +191,7 @@ export class Handle extends Target {
     const shown = this.#isConfirmed && this.#parts.isInterrupted() ? 'pending' : status
     if (this.#status === shown) return
     this.#status = shown
-    this.emit('status', shown)
+    if (!this.isMuted) this.emit('status', shown)
   }
 
   /** Rejects `ready`, if it is pending. */

@@ -19,6 +19,7 @@ import { areHandled } from './handle.ts'
 import type { Handle } from './handle.ts'
 import type { Outages } from './outages.ts'
 import { isAwaited, isHeld, PHASES, type Entry, type Phase } from './phases.ts'
+import { Stranded } from './stranded.ts'
 
 /** Waits before the retry of a command that got a temporary error. */
 export const RETRY = { baseMs: 500, maxMs: 5000 }
@@ -40,6 +41,7 @@ export interface RegistryParts {
   readonly mode: Mode
   /** The `TOKEN WHY` commands in flight, of all registries. */
   checks: number
+  isDenied(): boolean
   /** A handle was added or retried. */
   joined(): void
 }
@@ -56,8 +58,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> im
   protected link: Link | undefined
   /** The ids of entries whose denial was printed, and that have not been live since. */
   readonly #printed = new Set<string>()
-  /** Handles that a denied login ended. */
-  readonly #stranded = new Set<Held>()
+  readonly #stranded = new Stranded<Held>()
   /** The names of a phase share its deadline, so that they share commands too. */
   readonly #deadlines = new Map<Phase, ClientTimer>()
   /** Names whose check has just ended. */
@@ -76,7 +77,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> im
 
   /** The wanted channels and shard channels. A name may occur twice. */
   get demands(): Demand[] {
-    return this.all().filter(({ kind }) => kind !== 'pattern')
+    return [...this.all(), ...this.#stranded.entries].filter(({ kind }) => kind !== 'pattern')
   }
 
   get handles(): Handle[] {
@@ -162,17 +163,15 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> im
     for (const entry of this.all()) {
       for (const handle of entry.handles) {
         if (handle.wasReady && !(error instanceof ClosedError)) continue
-        if (error instanceof DeniedError) this.#stranded.add(handle)
+        if (error instanceof DeniedError) this.#stranded.add(handle, entry, error)
         this.drop(entry, handle, error)
       }
     }
   }
 
-  /** The client is no longer denied. Otherwise a page that loaded during the denial would be online, but receive nothing. */
-  denialEnded(isBySignIn: boolean): void {
-    const stranded = [...this.#stranded]
-    this.#stranded.clear()
-    for (const handle of stranded) handle.revive(isBySignIn ? this.nowMs : undefined)
+  /** The client is online. Without this, a page that loaded during a denial would receive nothing. */
+  restartStranded(isBySignIn: boolean): void {
+    this.#stranded.restart(isBySignIn ? this.nowMs : undefined)
   }
 
   /** Groups names that can share a command. */
@@ -199,7 +198,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> im
     if (entry.phase === 'live' && !holds) entry.since = access.tokens.mark()
     if (!holds && !entry.isTried) this.reset(entry)
     if (phase === 'live' || phase === 'denied' || phase === 'offline') entry.deniedBy = undefined
-    const isSettled = asks ?? phase === 'live'
+    const isSettled = asks ?? (phase === 'live' || entry.handles.size === 0)
     if (isSettled) entry.outcome?.resolve()
     entry.outcome = isSettled ? undefined : (entry.outcome ?? deferred())
     if (waits !== entry.waits) access.demandsChanged()
@@ -229,11 +228,10 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> im
   protected hold(entry: Name, handle: Held, mayAsk: boolean): void {
     this.entries.set(entry.id, entry)
     entry.handles.add(handle)
-    if (mayAsk) Object.assign(entry, { mayAsk, since: this.parts.access.tokens.mark() })
-    for (const other of entry.handles) {
-      const error = other.replacedBy(handle, this.nowMs)
-      if (error) this.drop(entry, other, error)
-    }
+    if (mayAsk)
+      Object.assign(entry, { mayAsk, isRefused: false, since: this.parts.access.tokens.mark() })
+    const now = { isDenied: this.parts.isDenied(), nowMs: this.nowMs }
+    this.#stranded.joined(entry, handle, now, (other, error) => this.drop(entry, other, error))
     this.parts.access.demandsChanged()
   }
 
@@ -295,7 +293,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> im
   protected confirmed(entry: Name): void {
     this.move(entry, 'live')
     entry.isOnServer = entry.mayAsk = true
-    entry.isTried = false
+    entry.isTried = entry.isRefused = false
     entry.reason = undefined
     this.#printed.delete(entry.id)
   }
@@ -354,6 +352,7 @@ export abstract class Registry<Held extends Handle, Name extends Entry<Held>> im
   ): void {
     if (!only) this.move(entry, 'denied')
     const { mode } = this.parts
+    if (!only && prefix === 'NOPERM') entry.isRefused = true
     const revocation = revocationTextIn(text)
     const reason = revocation ?? (/^(NOPERM|LOST)$/.test(prefix) ? entry.reason : undefined)
     const detail =

@@ -61,3 +61,6 @@ export function messageOf(
 export function textOf(value: RespValue): string {
   return value instanceof Uint8Array ? utf8Text(value) : ''
 }
+
+/** A server accepts 128 arguments in one command of a browser; batches use half of that. */
+export const MAX_BATCH_NAMES = 64

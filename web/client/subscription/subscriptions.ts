@@ -13,11 +13,10 @@ import { Feed } from './feed.ts'
 import { follow } from './follow.ts'
 import { Subscriber } from './subscriber.ts'
 import type { SubscribeOptions, SubscriberParts } from './subscriber.ts'
-import { COMMANDS, FOLLOW, KINDS, messageOf } from './pushes.ts'
+import { COMMANDS, FOLLOW, KINDS, MAX_BATCH_NAMES, messageOf } from './pushes.ts'
 import type { Bytes, Cause, MessageHandler, SubscriptionKind } from '../types.ts'
 
-/** A server accepts 128 arguments and 64 KiB in one command of a browser; batches use half of that. */
-const MAX_BATCH_NAMES = 64
+/** A server accepts 64 KiB in one command of a browser; batches use half of that. */
 const MAX_BATCH_BYTES = 32 * 1024
 
 /** Errors of `XSUBSCRIBE` that `SUBSCRIBE` may not get: no rule, an unknown command, or no permission for the command. */

@@ -13,7 +13,7 @@ import { subjectOf } from '../connection/token-source.ts'
 import { commandOf, dispatch } from '../imitation/commands.ts'
 import type { Command, Handlers, Space } from '../imitation/commands.ts'
 import { pushOf } from '../imitation/replies.ts'
-import { COMMANDS, FOLLOW, KINDS } from '../subscription/pushes.ts'
+import { COMMANDS, FOLLOW, KINDS, MAX_BATCH_NAMES } from '../subscription/pushes.ts'
 import { TabFeeds } from './tab-feeds.ts'
 import { TabTokens } from './tab-tokens.ts'
 import { TabWatches } from './tab-watches.ts'
@@ -50,7 +50,7 @@ export type TabNotice =
 const MAX_UNTAKEN_BYTES = 4 * 1024 * 1024
 
 /** A tab with a rejected token waits this long for another tab to connect with the next. Milliseconds. */
-const REPLACEMENT_WAIT_MS = 3000
+const REPLACEMENT_WAIT_MS = 1000
 
 /** Message port of a tab. */
 interface TabPort {
@@ -251,7 +251,8 @@ export class TabHub {
     const view = this.#tokens.viewOf(tab)
     const keys = [...this.#tabs].flatMap((other) => {
       const { channel, shard, follow } = other.names
-      return other === tab ? [] : [...channel, ...shard, ...follow, ...this.#watchedBy(other)]
+      if (other === tab || this.#tokens.hasReported(other)) return []
+      return [...channel, ...shard, ...follow, ...this.#watchedBy(other)]
     })
     const reported = view.names[0]?.map((name) => byteString(utf8Bytes(name))) ?? []
     const channels = [...new Set([...keys, ...reported])].map(bytesOfString)
@@ -480,7 +481,8 @@ export class TabHub {
       const names = [...tab.names[kind]]
         .filter((name) => !this.#isWanted(kind, name))
         .map(bytesOfString)
-      if (names.length > 0) this.#leaveNames(kind, names, () => undefined)
+      while (names.length > 0)
+        this.#leaveNames(kind, names.splice(0, MAX_BATCH_NAMES), () => undefined)
     }
   }
 

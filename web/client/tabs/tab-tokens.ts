@@ -18,6 +18,10 @@ export class TabTokens<Tab> {
     this.#reports.set(tab, report)
   }
 
+  hasReported(tab: Tab): boolean {
+    return this.#reports.has(tab)
+  }
+
   left(tab: Tab): void {
     this.#reports.delete(tab)
     this.#queue.delete(tab)
