@@ -93,6 +93,15 @@ describe('after a sign-in', () => {
     },
   )
 
+  test('the retry() of another subscription to its channel ends nothing', async () => {
+    const page = await afterSignIn()
+    const awaited = other(page)
+    await expect(awaited.ready).rejects.toThrow('Not signed in')
+    page.client.retry()
+    void awaited.retry()
+    expect(await page.delivered()).toEqual(['hello', 'hello'])
+  })
+
   test('a later room with no listeners ends nothing', async () => {
     const { client, room } = await afterSignIn()
     client.retry()
@@ -223,3 +232,18 @@ test.each([12, 25])(
     expect([page.client.identity.user, view.status]).toEqual(['jwt:bob', 'live'])
   },
 )
+
+test("a sign-in during a banned user's refreshToken() continues as the new user", async () => {
+  const world = new World()
+  await finished(world.hosts[0].ban('ann'))
+  const page = world.page('ann')
+  const view = page.open('doc:1')
+  while (page.client.state.status !== 'denied') await pass(1)
+  const refreshed = page.client.refreshToken()
+  await pass(0.015)
+  page.user = 'bob'
+  page.client.retry()
+  await pass(5)
+  await refreshed
+  expect([page.client.identity.user, view.status]).toEqual(['jwt:bob', 'live'])
+})

@@ -58,8 +58,9 @@ export class Comparison {
   add(seed, old, now) {
     for (const { before, requests, differs, kind, difference } of compare(old, now)) {
       const { mode } = before[0].setup
-      const sums = this.#modes.get(mode) ?? [0, 0, 0, 0]
-      const counts = [1, Number(differs), ...requests.map(({ length }) => length)]
+      const sums = this.#modes.get(mode) ?? [0, 0, 0, 0, 0]
+      const [was, is] = requests.map(({ length }) => length)
+      const counts = [1, Number(differs), Number(is > was), was, is]
       this.#modes.set(
         mode,
         sums.map((sum, at) => sum + counts[at]),
@@ -73,7 +74,7 @@ export class Comparison {
     const row = (...cells) =>
       cells.map((cell, at) => (at ? String(cell).padStart(10) : cell.padEnd(44))).join('')
     return [
-      row('mode', 'browsers', 'differ', 'requests', 'now'),
+      row('mode', 'browsers', 'differ', 'ask more', 'requests', 'now'),
       ...[...this.#modes].map(([mode, sums]) => row(mode, ...sums)).sort(),
       ...[...this.#kinds].map(
         ([kind, seeds]) => `${seeds.length} × ${kind} (first: seed ${seeds[0]})`,

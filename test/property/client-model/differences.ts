@@ -12,8 +12,8 @@ const followsChannels = ({ source, appDefaults }) =>
 
 /** Each reason, and the evidence for it in one browser's pages. The first that holds explains a difference. */
 const KINDS = {
-  'what a denied login ended restarts': ({ difference: { was, is, previous } = {} }) =>
-    previous?.event === 'ended' && previous.state?.status === 'denied' && !was && is,
+  'what a denied login ended restarts': ({ difference: { is, previous } = {} }) =>
+    previous?.event === 'ended' && previous.state?.status === 'denied' && is?.event === 'pending',
 
   'a page with authorize stops at a 401': (found) =>
     found.mode.source === 'route' &&
@@ -39,7 +39,8 @@ const KINDS = {
   "a tab with a plain token asks for its denied channels again after another tab's login": ({
     after,
     difference,
-  }) => after[0].setup.share && isDenial(difference?.previous) && difference.is,
+  }) =>
+    after[0].setup.share && (isDenial(difference?.previous) || difference?.was?.event === 'denied'),
 
   'each token repeats a denial, and one came before a token instead of after it': ({
     difference: { was, is, previous } = {},
@@ -64,6 +65,15 @@ const KINDS = {
     requestsOf(found).some(({ atMs }) =>
       found.now.faults.some(({ fromMs, toMs }) => fromMs - 500 <= atMs && atMs <= toMs),
     ),
+
+  'no request is made for a name that was given up, or that the token has': ({
+    mode,
+    requests,
+    difference,
+  }) => {
+    const [was, is] = requests.map((list) => requestsOf({ requests: [list], difference }).length)
+    return followsChannels(mode) && difference && is < was
+  },
 }
 
 export function kindOf(found) {

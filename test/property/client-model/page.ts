@@ -133,6 +133,7 @@ export class Page {
   }
 
   async #fetch({ body, signal }) {
+    if (signal.aborted) throw signal.reason
     const { site } = this.browser
     const request = { atMs: this.#world.time.nowMs, ...(body && JSON.parse(body)) }
     // Ends a loop, which would take long to simulate.

@@ -83,7 +83,7 @@ export class World {
           `doc:* count ${KEPT} age 86400`,
           'form:* sender yes',
         ].map((line) => line.split(' ')),
-        'presence-grace': '10',
+        'presence-grace': '30',
         'ws-revocation': setup.revocation,
         ...(setup.hasRole && ROLE),
       },

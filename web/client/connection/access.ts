@@ -228,13 +228,13 @@ export class Access {
   /** Requests a token for the demands that wait. */
   async #extend(): Promise<void> {
     const policy = this.policy as FollowChannels
+    this.#dueMs.delete('next')
     if (this.tokens.pacing.waitMs > 0) this.#decide(() => true, policy.failureOf(undefined))
     else
       await this.#replace('denied', policy.scopeOf(this.#demands)).catch((error: unknown) => {
         if (this.#parts.isOnline()) this.#reportError(error)
         this.#decide(({ name }) => this.tokens.wasRequested(name), policy.failureOf(error))
       })
-    this.#dueMs.delete('next')
     this.#dueMs.delete('retry')
   }
 

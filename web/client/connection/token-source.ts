@@ -69,7 +69,8 @@ export class TokenSource {
   /** The newest call. */
   #request: TokenRequest = { number: 0, channels: [] }
   #guest: string | undefined
-  #maySwitch = false
+  /** Set while the user may change: when the application asked to connect. */
+  #switchAt: number | undefined
 
   constructor(parts: SourceParts) {
     const { token } = parts
@@ -179,6 +180,7 @@ export class TokenSource {
   /** Takes the server's notice for a login. */
   accepted(expiresAtMs: number): void {
     this.isOutdated = this.isUnannounced = false
+    this.#switchAt = undefined
     this.#held.expiresAtMs = expiresAtMs
   }
 
@@ -195,7 +197,7 @@ export class TokenSource {
 
   /** The application has asked to connect, perhaps after a sign-in. */
   allowSwitch(): void {
-    this.#maySwitch = this.#held.token === undefined
+    this.#switchAt = this.#held.token === undefined ? this.mark() : undefined
   }
 
   /**
@@ -225,7 +227,8 @@ export class TokenSource {
     const [before, subject] = [this.#held.subject, subjectOf(token)]
     const { guest } = answer.status
     this.#held = { token, subject, expiresAtMs: Infinity, answer }
-    this.#maySwitch = false
+    // An earlier request may have had the session of the user before.
+    if (answer.number > (this.#switchAt ?? 0)) this.#switchAt = undefined
     if (guest) {
       this.#guest = guest
       this.#parts.guest?.set(guest)
@@ -282,7 +285,7 @@ export class TokenSource {
     const { subject, answer } = this.#held
     if (
       !this.#parts.mode.keepsUser ||
-      this.#maySwitch ||
+      this.#switchAt !== undefined ||
       answer.status.guest ||
       subject === undefined
     )

@@ -49,6 +49,7 @@ export async function areHandled(handles: readonly Handle[]): Promise<boolean> {
   return handles.some((handle) => handle.isHandled)
 }
 
+/** Listeners that count for {@link Handle.hasCodeOf}. */
 const MAX_COMPARED = 8
 
 /** Some platforms have no events: then handlers and loops work, and there is nothing to add a listener to. */
@@ -66,6 +67,7 @@ export class Handle extends Target {
   isLost = false
   /** The application has taken a promise or an iterator, which throws a denial that comes before the first confirmation. */
   isAwaited = false
+  wasRestarted = false
   /** A change of its status is no event. */
   isMuted = false
   /** The events that `addEventListener` was called for. */
@@ -149,6 +151,7 @@ export class Handle extends Target {
   /** Starts again, with a new `ready`. */
   restart(mayAsk: boolean): void {
     this.isMuted = false
+    this.wasRestarted = true
     this.#ready = deferred()
     this.#isRejected = false
     this.start(mayAsk)

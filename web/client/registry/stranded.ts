@@ -39,14 +39,14 @@ export class Stranded<Held extends Handle> {
     }
   }
 
-  /** Takes a handle that was added to an entry. @param end Ends a restarted handle that it repeats. */
+  /** Takes a handle that was added to an entry. Only a new one of the page's own can be a repeat. @param end Ends a restarted handle that it repeats. */
   joined(
     { id, handles }: Entry<Held>,
     handle: Held,
     { isDenied, nowMs }: { readonly isDenied: boolean; readonly nowMs: number },
     end: (other: Held, error: RespcastError) => void,
   ): void {
-    if (handle.wasReady || this.#restarted.has(handle)) return
+    if (handle.wasRestarted || handle.isBinding) return
     for (const [other, record] of this.#ended) {
       if (record.entry.id !== id) continue
       if (!isDenied) this.#ended.delete(other)
