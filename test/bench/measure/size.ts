@@ -23,7 +23,7 @@ const SOCKET_IO_PAGE = `
 
 /** A source file belongs to the first part that matches. */
 const PARTS = Object.entries({
-  'Tokens and authorize': /token|renewals|refresh/,
+  'Tokens and authorize': /token|access|follow-channels|published-names|compat\//,
   'Connection and reconnects': /connection\/|browser-environment|close-codes|backoff/,
   'History and resuming': /subscription\/(cursor|feed|follow|history|past)|position|outages/,
   'Events, lists and latest':

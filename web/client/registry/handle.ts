@@ -145,7 +145,10 @@ export class Handle extends Target {
 
   get #code(): string {
     const { given, options } = this.#parts
-    return [given, ...Object.values(options.on ?? {}), ...this.#listeners].join('')
+    // Bound functions differ only in their names.
+    return [given, ...Object.values(options.on ?? {}), ...this.#listeners]
+      .map((each) => (typeof each === 'function' ? `${each.name} ${String(each)}` : ''))
+      .join('')
   }
 
   /** Starts again, with a new `ready`. */

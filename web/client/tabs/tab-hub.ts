@@ -74,8 +74,8 @@ interface Tab {
  * Shares one connection between tabs. To each tab it looks like a server.
  *
  * Commands go to the server in the order of arrival, and each answer goes to the tab that asked. A message goes to the tabs that
- * subscribed to its name; a name is unsubscribed when the last tab leaves it. When the connection ends,
- * every tab is told how, and the first tab that reconnects opens the next one.
+ * subscribed to its name; a name is unsubscribed when the last tab leaves it. When the connection ends, every tab is told
+ * how, and the first tab that reconnects opens the next one.
  */
 export class TabHub {
   readonly #clock: ClientClock
