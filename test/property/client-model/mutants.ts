@@ -40,7 +40,7 @@ export const CLIENT_MUTANTS: readonly ClientMutant[] = [
   {
     name: 'a tab does not take over the token of its connection',
     breaks: /is denied, expected live/,
-    edits: [[ACCESS, 'this.tokens.adopt(token, decisions)', 'false']],
+    edits: [[ACCESS, 'tokens.adopt(token, decisions)', 'false']],
   },
   {
     name: 'a page stays online after a 401',

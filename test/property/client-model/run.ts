@@ -5,7 +5,7 @@
  *
  * - `--shrink` prints a shorter form of each such sequence.
  * - `--mode NAME` gives all pages one of the modes in `modes.ts`.
- * - `--commit C` checks the client of a commit instead. `--beside C` gives it to every other page.
+ * - `--commit C` checks the client of a commit instead.
  * - `--against C` also runs each sequence with that client, and exits with 1 at a difference that `differences.ts` does not explain.
  * - `--mutants` plants faults one at a time, and exits with 1 unless the model finds each.
  */
@@ -26,7 +26,6 @@ const { values } = parseArgs({
     seed: { type: 'string', default: '1' },
     mode: { type: 'string' },
     commit: { type: 'string' },
-    beside: { type: 'string' },
     against: { type: 'string' },
     shrink: { type: 'boolean', default: false },
     mutants: { type: 'boolean', default: false },
@@ -45,20 +44,19 @@ async function buildCommit(commit) {
 }
 
 async function passes() {
-  const builds = [await (values.commit ? buildCommit(values.commit) : buildClient(ROOT))]
-  if (values.beside) builds.push(await buildCommit(values.beside))
+  const build = await (values.commit ? buildCommit(values.commit) : buildClient(ROOT))
   const old = values.against && (await buildCommit(values.against))
   const comparison = new Comparison()
   let failures = 0
   for (const seed of seeds) {
     const sequence = sequenceOf(seed, values.mode)
-    const { world, violation } = await play(sequence, ...builds)
+    const { world, violation } = await play(sequence, build)
     if (old)
       comparison.add(seed, (await play({ ...sequence, waitsMs: world.waitsMs }, old)).world, world)
     if (!violation) continue
     failures++
     console.log(`seed ${seed}: ${violation}`)
-    const fails = async (shorter) => (await play(shorter, ...builds)).violation === violation
+    const fails = async (shorter) => (await play(shorter, build)).violation === violation
     if (values.shrink) console.log(JSON.stringify(await shrunk(sequence, fails)))
   }
   if (old) console.log(comparison.report())

@@ -172,8 +172,8 @@ export function sequenceOf(seed, mode) {
 }
 
 /** Runs a sequence to its end, and then a check. @returns The ended world, and the first violation. */
-export async function play({ setup, steps, waitsMs }, ...builds) {
-  const world = new World(setup, builds)
+export async function play({ setup, steps, waitsMs }, build) {
+  const world = new World(setup, build)
   world.givenWaitsMs = waitsMs
   let violation
   try {

@@ -59,14 +59,13 @@ export class World {
   /** How much longer than usual each check has waited, and for a comparison, how long it must. */
   waitsMs = []
   givenWaitsMs
-  #builds
+  #build
   #endFault
 
-  /** @param builds Pages take them in turn. */
-  constructor(setup, builds) {
+  constructor(setup, build) {
     const ids = new Dice(1)
     this.setup = setup
-    this.#builds = builds
+    this.#build = build
     this.time.replace(globalThis, 'crypto', {
       subtle: SUBTLE,
       getRandomValues: (bytes) => bytes.map((_, at) => (bytes[at] = ids.below(256))),
@@ -291,8 +290,7 @@ export class World {
 
   #load(browser, setup, storage) {
     const id = this.allPages.length
-    const build = this.#builds[id % this.#builds.length]
-    const page = new Page(this, browser, setup, { build, storage, id })
+    const page = new Page(this, browser, setup, { build: this.#build, storage, id })
     this.allPages.push(Object.assign(page, { loadedAs: browser.user }))
     return page
   }
