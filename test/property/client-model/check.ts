@@ -134,7 +134,14 @@ async function wrongDelivery(world) {
 }
 
 /** What went wrong at any time so far. */
-function wrongRecord({ allReaders, allPages, browsers, sent }) {
+function wrongRecord({ allReaders, allPages, browsers, sent, traces }) {
+  // With a token route, only the application denies a channel.
+  for (const { page, label, events } of traces)
+    if (
+      page.mode.source === 'route' &&
+      events.some(({ event, isAllowed }) => event === 'denied' && isAllowed)
+    )
+      return `page ${page.id}: ${label} was denied, although it is allowed`
   for (const { style, violations } of allReaders)
     if (violations.length > 0) return `a ${style} reader: ${violations.join('; ')}`
   for (const { id, errors, scope, isClosed } of allPages) {

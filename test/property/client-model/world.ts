@@ -52,6 +52,8 @@ export class World {
   /** The messages that pages have published, each with its `outcome` and the `senders` that the server has seen. */
   sent = []
   banned = new Set()
+  /** The channels that a user has ever lost. */
+  withdrawn = new Set()
   /** The events of each handle, for the comparison of two builds. */
   traces = []
   /** The times in which the token route was broken. */
@@ -132,7 +134,16 @@ export class World {
   noter(page, label) {
     const events = []
     this.traces.push({ page, label, events })
-    return (event) => void events.push({ event, atMs: this.time.nowMs, state: page.client?.state })
+    const [name] = label.split(' ')
+    const isAllowed = () =>
+      page.user && this.faults.length === 0 && !this.withdrawn.has(name === 'room' ? ROOM : name)
+    return (event) =>
+      void events.push({
+        event,
+        atMs: this.time.nowMs,
+        isAllowed: isAllowed(),
+        state: page.client?.state,
+      })
   }
 
   publish(channel, count) {
@@ -250,6 +261,7 @@ export class World {
     if (!site.core || (this.setup.hasRole && name === BY_ROLE)) return
     if (site.forbidden.delete(key)) return void backend.recheck(user)
     site.forbidden.add(key)
+    this.withdrawn.add(name)
     if (how === 'recheckChannel') void backend.recheckChannel(name)
     else if (how === 'removeMember') void backend.removeMember(name, user)
     else void backend.recheck(user)
