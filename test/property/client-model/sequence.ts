@@ -96,7 +96,8 @@ const OPERATIONS = {
   recheck: [
     2,
     [[...USERS, ...NAMES]],
-    upsetting(({ backend, site }, name) => {
+    upsetting(({ backend, site, rechecked }, name) => {
+      rechecked.add(name)
       if (site.core) void backend[USERS.includes(name) ? 'recheck' : 'recheckChannel'](name)
     }),
   ],

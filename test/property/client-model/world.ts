@@ -54,6 +54,7 @@ export class World {
   banned = new Set()
   /** The channels that a user has ever lost. */
   withdrawn = new Set()
+  rechecked = new Set()
   /** The events of each handle, for the comparison of two builds. */
   traces = []
   /** The times in which the token route was broken. */
@@ -134,9 +135,11 @@ export class World {
   noter(page, label) {
     const events = []
     this.traces.push({ page, label, events })
-    const [name] = label.split(' ')
-    const isAllowed = () =>
-      page.user && this.faults.length === 0 && !this.withdrawn.has(name === 'room' ? ROOM : name)
+    const name = label === 'room' ? ROOM : label.split(' ')[0]
+    // Between two event streams, the denial for a recheck can precede the notice that explains it. The next token ends it.
+    const mayBeDenied = () =>
+      this.withdrawn.has(name) || (page.setup.sse && this.rechecked.has(name))
+    const isAllowed = () => page.user && this.faults.length === 0 && !mayBeDenied()
     return (event) =>
       void events.push({
         event,
