@@ -211,7 +211,7 @@ const reading = (change) => (issuer) => ({
   read: (text) => issuer.read(text).then((token) => token && change(token, issuer)),
 })
 
-// oxlint-disable-next-line unbound-method
+// oxlint-disable-next-line unbound-method -- the planted fault calls it with its own `this`
 const { move } = Registry.prototype
 
 const replacing = (owner, method, fault) => (issuer) => {

@@ -44,7 +44,7 @@ export async function buildClient(root, mutant = { edits: [] }) {
       },
     })
     const code = `var exported; ${output[0].code}; return exported`
-    // oxlint-disable-next-line no-implied-eval
+    // oxlint-disable-next-line no-implied-eval -- each tab runs our bundle with its own globals
     return new Function(`{ ${SCOPE.join()} }`, code)
   }
   const [page, worker] = [

@@ -8,7 +8,7 @@ const SIGN_IN_MS = 3000
 /**
  * The handles that a denied login ended. They start again once the client is online, unless the application waited for them.
  *
- * A page may instead subscribe anew, at any time, and must not get each message twice. So a handle gives way to such a repeat.
+ * A page may instead subscribe anew, at any time, and must not get each message twice. So such a repeat replaces the handle.
  */
 export class Stranded<Held extends Handle> {
   readonly #ended = new Map<Held, { entry: Entry<Held>; error: RespcastError; isRepeated?: true }>()
